@@ -7,7 +7,7 @@
 #include <stdarg.h>
 
 /* The answer, for json_free. */
-static struct json *call(const char *operation, const char *format, ...)
+PRINTF_LIKE(2, 3) static struct json *call(const char *operation, const char *format, ...)
 {
 	static const struct api_caller caller = {"127.0.0.1", "test", .service = &api_kms};
 	struct bytes output = BYTES_INIT;
