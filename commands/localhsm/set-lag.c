@@ -74,7 +74,8 @@ const struct command command_set_lag_realistic = {
 	"- A backup: 60 seconds\n"
 	"- A migration in place: 30 minutes for each HSM\n\n"
 	"Clients wait, too: if a key is on too few HSMs for an operation, they try again for "
-	"87 seconds before the operation fails. up and apply always finish at once.\n\n"
+	"87 seconds before the operation fails. Each HSM serves 10 reads and 1 write of "
+	"stored certificates a second. up and apply always finish at once.\n\n"
 	"If there is no estate, it is made.",
     .examples = realistic_examples,
     .n_examples = ARRAY_LENGTH(realistic_examples),

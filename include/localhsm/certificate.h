@@ -22,6 +22,14 @@ struct certificate {
 };
 void certificates_free(struct certificate *certificates, size_t count); /* takes NULL */
 
+/*
+ * Counts one call of an application, where the estate has the delays of the service. All clients of
+ * a cluster share the calls that its HSMs serve in a second. ERR_CERTIFICATE_RATE.
+ */
+enum certificate_call { CERTIFICATE_READ, CERTIFICATE_WRITE };
+MUST_CHECK int certificate_count_call(
+    struct connection *connection, enum certificate_call call, struct error *err);
+
 /* In order of reference; *certificates is for certificates_free. ERR_POLICY. */
 MUST_CHECK int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err);

@@ -63,6 +63,14 @@ bool store_has(const struct session *session)
 	return config_certificate_storage(module.host.config, session->slot);
 }
 
+CK_RV store_count(const struct session *session, enum certificate_call call)
+{
+	struct error err = ERROR_INIT;
+	int rc = certificate_count_call(session_connection(session), call, &err);
+
+	return rc == 0 ? CKR_OK : code_of(&err);
+}
+
 /* What the slot has now; held_forget lets go of it. */
 static CK_RV load(const struct session *session)
 {
@@ -232,8 +240,10 @@ static CK_RV put(const struct session *session, const struct certificate *before
 {
 	struct certificate certificate = {.reference = before ? before->reference : 0};
 	struct error err = ERROR_INIT;
-	CK_RV code = CKR_OK;
+	CK_RV code = store_count(session, CERTIFICATE_WRITE);
 
+	if (code != CKR_OK)
+		return code;
 	for (size_t i = 0; i < N_ATTRIBUTES; i++) {
 		const CK_ATTRIBUTE *given = find_wanted(wanted, attributes[i].type);
 		size_t len = 0;
@@ -292,6 +302,8 @@ CK_RV store_delete(const struct session *session, CK_OBJECT_HANDLE object)
 	CK_RV code = session->is_rw ? find(session, object, &certificate) : CKR_SESSION_READ_ONLY;
 	uint32_t reference;
 
+	if (code == CKR_OK)
+		code = store_count(session, CERTIFICATE_WRITE);
 	if (code != CKR_OK)
 		return code;
 	reference = certificate->reference;

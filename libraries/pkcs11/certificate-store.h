@@ -10,6 +10,8 @@
 #define FIRST_CERTIFICATE (UINT64_C(1) << 32)
 
 bool store_has(const struct session *session);
+/* Once for each call that reads certificates. Calls that write count themselves. */
+CK_RV store_count(const struct session *session, enum certificate_call call);
 CK_RV store_create(
     const struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object);
 /* Appends the value. CKR_OBJECT_HANDLE_INVALID, CKR_ATTRIBUTE_TYPE_INVALID. */

@@ -89,6 +89,8 @@ CK_RV object_read(
 
 	if (code != CKR_OK)
 		return code;
+	if (!key && store_count(session, CERTIFICATE_READ) != CKR_OK)
+		return CKR_DEVICE_ERROR;
 	/* All are filled that can be; any of the codes may be returned. */
 	for (CK_ULONG i = 0; i < count; i++) {
 		CK_RV one = fill(session, handle, key, &template[i]);
@@ -283,6 +285,9 @@ static CK_RV search_certificates(
 	if (!grown)
 		return CKR_HOST_MEMORY;
 	session->found = grown;
+	code = store_count(session, CERTIFICATE_READ);
+	if (code != CKR_OK)
+		return code;
 	for (size_t i = 0; i < CERTIFICATES_MAX; i++) {
 		code = store_at(session, i, &object);
 		if (code != CKR_OK || object == 0)
@@ -308,9 +313,12 @@ CK_RV object_find_init(struct session *session, const CK_ATTRIBUTE *template, CK
 		code = search_keys(session,
 		    &(struct key_filter){.conditions = search.conditions, .count = search.count},
 		    template, count);
-	if (is_possible && code == CKR_OK && store_has(session))
+	if (is_possible && code == CKR_OK && store_has(session) &&
+	    template_may_be_certificate(&(struct wanted){template, count}))
 		code = search_certificates(session, template, count);
-	session->is_finding = code == CKR_OK;
+	session->is_finding = true;
+	if (code != CKR_OK)
+		object_find_final(session);
 	return code;
 }
 

@@ -366,3 +366,10 @@ bool template_is_certificate(const struct wanted *wanted)
 
 	return find_number(wanted, CKA_CLASS, &number) == CKR_OK && number == CKO_CERTIFICATE;
 }
+
+bool template_may_be_certificate(const struct wanted *wanted)
+{
+	CK_ULONG number = 0;
+
+	return find_number(wanted, CKA_CLASS, &number) != CKR_OK || number == CKO_CERTIFICATE;
+}

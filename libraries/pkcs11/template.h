@@ -45,6 +45,7 @@ void template_done(struct template *template);
  * CKR_ATTRIBUTE_VALUE_INVALID. */
 CK_RV template_kind(const struct wanted *wanted, enum key_type *type, enum key_class *class);
 bool template_is_certificate(const struct wanted *wanted);
+bool template_may_be_certificate(const struct wanted *wanted); /* it names no other class */
 
 /* template-read.c: CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE, for C_GetAttributeValue */
 bool template_is_one(CK_ATTRIBUTE_TYPE type);

@@ -3,6 +3,66 @@
 
 #include "certificate.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SECOND INT64_C(1000000)
+
+static const struct {
+	const char *setting;
+	int64_t calls; /* a second, of one HSM */
+} rates[] = {
+    [CERTIFICATE_READ] = {"certificate-reads", 10},
+    [CERTIFICATE_WRITE] = {"certificate-writes", 1},
+};
+
+/* A setting of each cluster holds the time of the first call of a second, and the calls since. */
+static int count_call(struct connection *connection, enum certificate_call call, struct error *err)
+{
+	struct store *store = connection->client->store;
+	int64_t now = store_lived(store), first = 0, calls = 0;
+	char name[32 + RESOURCE_ID_MAX], counted[48], *value = NULL, *end;
+	int rc;
+
+	(void)snprintf(name, sizeof(name), "%s %s", rates[call].setting, connection->cluster_id);
+	rc = store_setting_get(store, name, &value, err);
+	if (rc != 0)
+		return rc;
+	if (value) {
+		first = strtoll(value, &end, 10);
+		calls = strtoll(end, NULL, 10);
+		free(value);
+	}
+	if (now - first >= SECOND) {
+		first = now;
+		calls = 0;
+	}
+	if (calls >= rates[call].calls * (int64_t)connection->n_links)
+		return error_raise(err, ERR_CERTIFICATE_RATE);
+	(void)snprintf(counted, sizeof(counted), "%" PRId64 " %" PRId64, first, calls + 1);
+	return store_setting_set(store, name, counted, err);
+}
+
+int certificate_count_call(
+    struct connection *connection, enum certificate_call call, struct error *err)
+{
+	struct store *store = connection->client->store;
+	int rc;
+
+	if (!connection_has_lag(connection))
+		return 0;
+	rc = store_begin(store, STORE_NO_FLUSH, err);
+	if (rc == 0)
+		rc = connection_refresh(connection, err);
+	if (rc == 0)
+		rc = count_call(connection, call, err);
+	if (rc == 0)
+		return store_commit(store, err);
+	store_rollback(store);
+	return rc;
+}
+
 int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err)
 {

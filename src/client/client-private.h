@@ -177,6 +177,8 @@ void connection_warn(struct connection *connection, struct bytes *text);
 
 /* client-wait.c: none of them inside a transaction */
 
+/* Whether the estate has the delays of the service; false if that cannot be read. */
+bool connection_has_lag(const struct connection *connection);
 bool connection_is_slow(const struct connection *connection);
 /* A slow HSM lets its client wait, once however many of them there are. */
 void connection_wait_for_slow(struct connection *connection);

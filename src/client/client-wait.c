@@ -32,9 +32,9 @@ void connection_answered(struct connection *connection)
 	connection->has_answered = true;
 }
 
-/* An estate that answers as late as the service does; one that cannot say so does not. */
-static bool lag_is_realistic(struct store *store)
+bool connection_has_lag(const struct connection *connection)
 {
+	struct store *store = connection->client->store;
 	struct error ignored = ERROR_INIT;
 	char *value = NULL;
 	bool is_realistic = false;
@@ -69,8 +69,7 @@ bool connection_try_again(
 
 	/* In a bundle everybody else would wait, too. */
 	if (rc != ERR_KEY_AVAILABILITY || !left || store_is_bundling(connection->client->store) ||
-	    !lag_is_realistic(connection->client->store) ||
-	    !ports_sleep(connection->client->ports, pause))
+	    !connection_has_lag(connection) || !ports_sleep(connection->client->ports, pause))
 		return false;
 	*waited += pause;
 	join(connection);

@@ -328,6 +328,27 @@ class SessionTest(unittest.TestCase):
         session.call("C_DestroyObject", made)
         self.refuses(ck.OBJECT_HANDLE_INVALID, session.get, made, ck.VALUE)
 
+    def test_certificate_calls_a_second(self):
+        template = {ck.CLASS: 1, 0x80: 0, 0x101: b"subject", ck.VALUE: b"a certificate"}
+        self.start()
+        self.module.call("C_Finalize", None)
+        self.estate.run("configure-pkcs11", "--enable-certificate-storage", check=True)
+        self.module.call("C_Initialize", None)
+        session = self.user()
+        made = session.create(template)
+        self.estate.lab_command("set", "lag", "realistic")
+        label = ck.template({ck.LABEL: "label"})
+        for served, code, call in (
+                (2, ck.FUNCTION_FAILED, lambda: session.call("C_SetAttributeValue", made, label, 1)),
+                (20, ck.DEVICE_ERROR, lambda: session.call("C_GetAttributeValue", made, label, 1)),
+                (20, ck.FUNCTION_FAILED, lambda: session.find({ck.CLASS: 1}))):
+            self.estate.lab_command("clock", "advance", "--by", "1s")
+            for _ in range(served):
+                call()
+            # On a busy machine the next second may have begun.
+            self.refuses(code, lambda: [call() for _ in range(500)])
+        self.assertEqual([], session.find({ck.CLASS: 3, ck.LABEL: "keys do not count"}))
+
     # What others do
 
     def test_a_change_by_another_process_counts_at_once(self):
