@@ -1,6 +1,7 @@
 /* api-log: the calls of the control plane, as CloudTrail records them. */
 #include "commands.h"
 
+#include "api-model.h"
 #include "api.h"
 #include "app.h"
 #include "args.h"
@@ -15,20 +16,37 @@
 
 enum option { OPT_EVENT_NAME, OPT_SINCE, OPT_LIMIT };
 
-static const struct option_choice names[] = {
-#define OPERATION(symbol, name) {.value = #name},
-#include "cloudhsmv2.def"
-#undef OPERATION
-};
+/* The names of all operations, and of what KMS does by itself, that begin with word. */
+static void offer_names(
+    void *app UNUSED, const char *word, void (*add)(void *to, const char *candidate), void *to)
+{
+	static const struct api_service *const services[] = {&api_cloudhsmv2, &api_kms};
+	static const char *const events[] = {"DeleteExpiredKeyMaterial", "DeleteKey"};
+	size_t len = strlen(word);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
+		for (size_t j = 0; j < services[i]->n_groups; j++) {
+			const struct api_group *group = services[i]->groups[j];
+
+			for (size_t k = 0; k < group->count; k++) {
+				if (strncmp(group->operations[k].name, word, len) == 0)
+					add(to, group->operations[k].name);
+			}
+		}
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(events); i++) {
+		if (strncmp(events[i], word, len) == 0)
+			add(to, events[i]);
+	}
+}
 
 static const struct option_spec options[] = {
     [OPT_EVENT_NAME] =
 	{
 	    .name = "event-name",
-	    .type = OPTION_ENUM,
-	    .choices = names,
-	    .n_choices = ARRAY_LENGTH(names),
-	    .help = "Operation whose calls to print; left out, those of all",
+	    .type = OPTION_STRING,
+	    .complete = offer_names,
+	    .help = "Operation whose calls to print, such as CreateHsm; left out, those of all",
 	},
     [OPT_SINCE] =
 	{
@@ -55,12 +73,13 @@ static const struct example examples[] = {
 };
 
 static const struct reply_node identity_fields[] = {
-    {.name = "type", .type = REPLY_STRING},
-    {.name = "principalId", .type = REPLY_STRING},
-    {.name = "arn", .type = REPLY_STRING},
+    OPTIONAL_STRING("type"),
+    OPTIONAL_STRING("principalId"),
+    OPTIONAL_STRING("arn"),
     {.name = "accountId", .type = REPLY_STRING},
-    {.name = "accessKeyId", .type = REPLY_STRING},
-    {.name = "userName", .type = REPLY_STRING},
+    OPTIONAL_STRING("accessKeyId"),
+    OPTIONAL_STRING("userName"),
+    OPTIONAL_STRING("invokedBy"),
 };
 
 static const struct reply_node record_fields[] = {
@@ -79,12 +98,14 @@ static const struct reply_node record_fields[] = {
     OPTIONAL_STRING("errorMessage"),
     {.name = "requestParameters", .type = REPLY_JSON},
     {.name = "responseElements", .type = REPLY_JSON},
-    {.name = "requestID", .type = REPLY_STRING},
+    OPTIONAL_STRING("requestID"),
     {.name = "eventID", .type = REPLY_STRING},
     {.name = "readOnly", .type = REPLY_BOOL},
+    {.name = "resources", .type = REPLY_JSON, .flags = REPLY_OPTIONAL},
     {.name = "eventType", .type = REPLY_STRING},
-    {.name = "managementEvent", .type = REPLY_BOOL},
+    {.name = "managementEvent", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
     {.name = "recipientAccountId", .type = REPLY_STRING},
+    {.name = "serviceEventDetails", .type = REPLY_JSON, .flags = REPLY_OPTIONAL},
     {.name = "eventCategory", .type = REPLY_STRING},
 };
 
@@ -112,11 +133,26 @@ static int reply_record(void *to, const char *record, struct error *err)
 	return 0;
 }
 
+static void clear_if_same(void *name, const char *candidate)
+{
+	const char **unknown = name;
+
+	if (*unknown && strcmp(*unknown, candidate) == 0)
+		*unknown = NULL;
+}
+
 static int check(const struct args *args, struct error *err)
 {
 	const char *since = args_text(args, OPT_SINCE);
+	const char *unknown = args_text(args, OPT_EVENT_NAME);
 	int64_t time;
 
+	offer_names(NULL, "", clear_if_same, &unknown);
+	if (unknown)
+		return error_raisef(err, ERR_USAGE,
+		    "invalid value '%s' for '--event-name <EVENT_NAME>': give an operation of "
+		    "cloudhsmv2 or kms, such as CreateHsm or Sign",
+		    unknown);
 	return since ? lab_time_read(since, &time, err) : 0;
 }
 
@@ -124,9 +160,8 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	const char *since = args_text(args, OPT_SINCE);
-	int name = args_choice(args, OPT_EVENT_NAME);
 	struct api_log_filter filter = {
-	    .event_name = name < 0 ? NULL : names[name].value,
+	    .event_name = args_text(args, OPT_EVENT_NAME),
 	    .newest = args_number(args, OPT_LIMIT, 0),
 	};
 	struct app *app = context->app;
@@ -148,7 +183,8 @@ const struct command command_api_log = {
     .description =
 	"Prints the calls of operations of cloudhsmv2 and kms in all regions as AWS CloudTrail "
 	"records "
-	"them, the oldest first. Calls that were refused are printed, too. Certificates and "
+	"them, the oldest first. Calls that were refused are printed, too, and so are the "
+	"events DeleteKey and DeleteExpiredKeyMaterial of KMS. Certificates and "
 	"policies are shown as they were given. jq .data turns the answer into a log file of "
 	"CloudTrail.\n\n"
 	"Some calls are not recorded: those that the program refuses before they reach the "

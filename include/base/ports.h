@@ -48,6 +48,9 @@ struct error;
 
 /* The port's random, with a text: ERR_CRYPTO. */
 MUST_CHECK int ports_random(const struct ports *ports, void *data, size_t len, struct error *err);
+/* A random UUID, as text. */
+#define UUID_SIZE 37
+MUST_CHECK int ports_uuid(const struct ports *ports, char uuid[UUID_SIZE], struct error *err);
 /* The port's sleep. Never inside a transaction: everybody else would wait as long. */
 bool ports_sleep(const struct ports *ports, unsigned milliseconds);
 /* ERR_INTERRUPTED when the user has asked for an end. */

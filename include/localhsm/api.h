@@ -60,11 +60,6 @@ MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
  */
 const char *api_exception_name(enum error_code code);
 
-/* A random UUID. */
-#define API_UUID_SIZE 37
-struct ports;
-MUST_CHECK int api_uuid(const struct ports *ports, char uuid[API_UUID_SIZE], struct error *err);
-
 /* For how long calls are recorded, in days of the estate's clock. */
 #define API_LOG_DAYS 90
 

@@ -18,7 +18,6 @@
 #include <time.h>
 
 #define MICROSECONDS 1000000
-#define UUID_SIZE 16
 /* For how long the record of a call that changed nothing waits for others who write. */
 #define WAIT_MS 1000
 /* How deep values are shown: no member of the API is as deep, but what is passed over may be. */
@@ -137,31 +136,12 @@ static void put_time(struct json_writer *writer, int64_t now)
 	json_write_text(writer, "eventTime", text);
 }
 
-int api_uuid(const struct ports *ports, char uuid[API_UUID_SIZE], struct error *err)
-{
-	unsigned char id[UUID_SIZE];
-	size_t at = 0;
-	int rc = ports_random(ports, id, sizeof(id), err);
-
-	if (rc != 0)
-		return rc;
-	id[6] = (unsigned char)((id[6] & 0x0fU) | 0x40U);
-	id[8] = (unsigned char)((id[8] & 0x3fU) | 0x80U);
-	for (size_t i = 0; i < sizeof(id); i++) {
-		bool hyphen = i == 4 || i == 6 || i == 8 || i == 10;
-
-		(void)snprintf(uuid + at, API_UUID_SIZE - at, "%s%02x", hyphen ? "-" : "", id[i]);
-		at += hyphen ? 3 : 2;
-	}
-	return 0;
-}
-
 /* given: NULL for a new one. */
 static int put_uuid(struct json_writer *writer, const char *name, const char *given,
     const struct ports *ports, struct error *err)
 {
-	char made[API_UUID_SIZE];
-	int rc = given ? 0 : api_uuid(ports, made, err);
+	char made[UUID_SIZE];
+	int rc = given ? 0 : ports_uuid(ports, made, err);
 
 	if (rc == 0)
 		json_write_text(writer, name, given ? given : made);

@@ -48,3 +48,22 @@ int ports_random(const struct ports *ports, void *data, size_t len, struct error
 		return 0;
 	return error_raise(err, ERR_CRYPTO, "there is no randomness");
 }
+
+int ports_uuid(const struct ports *ports, char uuid[UUID_SIZE], struct error *err)
+{
+	unsigned char id[16];
+	size_t at = 0;
+	int rc = ports_random(ports, id, sizeof(id), err);
+
+	if (rc != 0)
+		return rc;
+	id[6] = (unsigned char)((id[6] & 0x0fU) | 0x40U);
+	id[8] = (unsigned char)((id[8] & 0x3fU) | 0x80U);
+	for (size_t i = 0; i < sizeof(id); i++) {
+		bool hyphen = i == 4 || i == 6 || i == 8 || i == 10;
+
+		(void)snprintf(uuid + at, UUID_SIZE - at, "%s%02x", hyphen ? "-" : "", id[i]);
+		at += hyphen ? 3 : 2;
+	}
+	return 0;
+}

@@ -80,6 +80,8 @@ static int delete_key(struct store *store, const struct kms_key *key, struct err
 	free(tags);
 	if (rc == 0)
 		rc = store_policy_remove(store, key->id, err);
+	if (rc == 0)
+		rc = kms_record_event(store, "DeleteKey", key, NULL, err);
 	return rc == 0 ? store_kms_remove(store, key->number, err) : rc;
 }
 
@@ -94,9 +96,10 @@ static int expire(struct store *store, struct kms_key *key, int64_t now, struct 
 
 		if (material->expires == 0 || material->expires > now)
 			continue;
-		if (strcmp(material->id, key->material) == 0)
-			key->has_material = false;
-		rc = kms_material_drop(store, material, err);
+		rc = kms_material_drop(store, key, material, err);
+		if (rc == 0)
+			rc = kms_record_event(store, "DeleteExpiredKeyMaterial", key,
+			    key->spec == KMS_SYMMETRIC_DEFAULT ? material->id : NULL, err);
 	}
 	kms_materials_free(materials, count);
 	return rc;

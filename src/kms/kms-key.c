@@ -2,6 +2,7 @@
 #include "kms.h"
 
 #include "error.h"
+#include "resource.h"
 #include "store-kms.h"
 
 #include <stdio.h>
@@ -158,4 +159,10 @@ int kms_key_list(struct store *store, const char *region, int64_t after, uint64_
 void kms_keys_free(struct kms_key *keys, size_t count)
 {
 	kms_items_free(&reader, keys, count);
+}
+
+void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE])
+{
+	(void)snprintf(
+	    arn, KMS_ARN_SIZE, KMS_ARN_START "%s:" ESTATE_ACCOUNT ":key/%s", key->region, key->id);
 }

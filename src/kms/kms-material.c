@@ -61,6 +61,8 @@ static int put(struct store *store, struct kms_material *material, struct error 
 	bytes_append_u32(&row.record, material->on_demand);
 	bytes_append_u64(&row.record, (uint64_t)material->expires);
 	bytes_append_blob(&row.record, material->sealed.data, material->sealed.len);
+	bytes_append_u32(&row.record, material->is_pending);
+	bytes_append_blob(&row.record, material->description, strlen(material->description));
 	rc = store_kms_put(store, &row, err);
 	material->number = row.number;
 	kms_row_done(&row);
@@ -70,9 +72,9 @@ static int put(struct store *store, struct kms_material *material, struct error 
 static int read_material(
     const struct kms_row *row, struct kms_material *material, struct error *err)
 {
-	const unsigned char *sealed;
+	const unsigned char *sealed, *description;
 	struct bytes_reader reader;
-	size_t len = 0;
+	size_t len = 0, description_len = 0;
 
 	*material =
 	    (struct kms_material){.number = row->number, .key = row->owner, .sealed = BYTES_INIT};
@@ -83,25 +85,34 @@ static int read_material(
 	material->on_demand = bytes_read_u32(&reader) != 0;
 	material->expires = (int64_t)bytes_read_u64(&reader);
 	sealed = bytes_read_blob(&reader, &len);
-	if (reader.failed)
+	material->is_pending = bytes_read_u32(&reader) != 0;
+	description = bytes_read_blob(&reader, &description_len);
+	if (reader.failed || description_len >= sizeof(material->description))
 		return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+	if (description_len > 0)
+		memcpy(material->description, description, description_len);
 	if (len > 0)
 		bytes_append(&material->sealed, sealed, len);
 	return bytes_failed(&material->sealed) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* The row that is there already, where the same material comes again. */
-static int find_number(struct store *store, struct kms_material *material, struct error *err)
+/* Stores imported material and keeps the current one. The key works only if none is missing. */
+static int put_other(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
-	struct kms_material present;
-	bool found = false;
-	int rc = kms_material_get(store, material->region, material->id, &present, &found, err);
+	struct kms_material *all = NULL;
+	size_t count = 0;
+	int rc = put(store, material, err);
 
-	if (rc == 0 && found) {
-		material->number = present.number;
-		kms_material_done(&present);
-	}
-	return rc;
+	if (rc == 0)
+		rc = kms_material_list(store, key, &all, &count, err);
+	if (rc != 0)
+		return rc;
+	key->has_material = true;
+	for (size_t i = 0; i < count; i++)
+		key->has_material = key->has_material && all[i].sealed.len > 0;
+	kms_materials_free(all, count);
+	return 0;
 }
 
 /* Stores it as the key's current one. */
@@ -130,12 +141,12 @@ int kms_material_add(struct store *store, struct kms_key *key, const struct secr
 	material.key = key->number;
 	memcpy(material.region, key->region, sizeof(material.region));
 	rc = kms_material_id(store, key, plain, material.id, err);
-	if (rc == 0)
-		rc = find_number(store, &material, err);
 	purpose_of(material.id, purpose);
 	if (rc == 0)
 		rc = store_seal(store, purpose, plain, &material.sealed, err);
-	if (rc == 0)
+	if (rc == 0 && (material.number != 0 || material.is_pending))
+		rc = put_other(store, key, &material, err);
+	else if (rc == 0)
 		rc = put_current(store, key, &material, err);
 	kms_material_done(&material);
 	return rc;
@@ -205,9 +216,39 @@ int kms_material_open(struct store *store, const struct kms_material *material,
 	    store, purpose, material->sealed.data, material->sealed.len, plain, err);
 }
 
-int kms_material_drop(struct store *store, struct kms_material *material, struct error *err)
+int kms_material_drop(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
+	if (material->is_pending)
+		return store_kms_remove(store, material->number, err);
 	bytes_done(&material->sealed);
 	material->expires = 0;
+	key->has_material = false;
 	return put(store, material, err);
+}
+
+int kms_material_pending(struct store *store, const struct kms_key *key,
+    struct kms_material *material, bool *found, struct error *err)
+{
+	struct kms_material *all = NULL;
+	size_t count = 0;
+	int rc = kms_material_list(store, key, &all, &count, err);
+
+	if (rc != 0)
+		return rc;
+	/* No material is added while one is pending. */
+	*found = count > 0 && all[count - 1].is_pending;
+	if (*found)
+		*material = all[--count];
+	kms_materials_free(all, count);
+	return 0;
+}
+
+int kms_material_promote(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	material->is_pending = false;
+	material->on_demand = true;
+	material->rotated = store_lived(store);
+	return put_current(store, key, material, err);
 }

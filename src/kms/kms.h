@@ -18,10 +18,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define KMS_KEY_ID_LEN 36      /* a UUID, or "mrk-" and 32 hexadecimal digits */
-#define KMS_MATERIAL_ID_LEN 64 /* hexadecimal digits */
-#define KMS_STORE_ID_LEN 21    /* "cks-" and 17 hexadecimal digits */
-#define KMS_SYMMETRIC_LEN 32   /* bytes of a symmetric key */
+#define KMS_KEY_ID_LEN 36                /* a UUID, or "mrk-" and 32 hexadecimal digits */
+#define KMS_MATERIAL_ID_LEN 64           /* hexadecimal digits */
+#define KMS_STORE_ID_LEN 21              /* "cks-" and 17 hexadecimal digits */
+#define KMS_SYMMETRIC_LEN 32             /* bytes of a symmetric key */
+#define KMS_MATERIAL_DESCRIPTION_MAX 256 /* characters */
 #define KMS_DAY (INT64_C(86400) * 1000000)
 
 /* These three are stored by their numbers: new ones go to the end. */
@@ -61,7 +62,7 @@ struct kms_key {
 	enum kms_usage usage;
 	enum kms_origin origin;
 	bool is_disabled;
-	bool has_material;                      /* the current one is there, and can be used */
+	bool has_material;                      /* none is missing that was ever current */
 	char material[KMS_MATERIAL_ID_LEN + 1]; /* the current one; "": there never was one */
 	int64_t created, deletion;
 	uint64_t rotation_days; /* 0: it does not rotate by itself */
@@ -74,6 +75,9 @@ struct kms_key {
 	bool is_unavailable; /* the key store is not connected: who looks for the key says so */
 };
 void kms_key_done(struct kms_key *key);
+#define KMS_ARN_START "arn:aws:kms:"
+#define KMS_ARN_SIZE 128
+void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE]);
 
 /* What a key encrypts with: one, or after rotations several of them. */
 struct kms_material {
@@ -82,7 +86,9 @@ struct kms_material {
 	char id[KMS_MATERIAL_ID_LEN + 1];
 	int64_t rotated; /* when it became the current one by a rotation */
 	bool on_demand;  /* somebody has asked for that rotation */
+	bool is_pending; /* imported for the next rotation */
 	int64_t expires;
+	char description[4 * KMS_MATERIAL_DESCRIPTION_MAX + 1];
 	struct bytes sealed; /* empty: it was deleted, or has expired */
 };
 void kms_material_done(struct kms_material *material);
@@ -125,8 +131,9 @@ MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struc
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
 /*
- * Gives a stored key its material, which becomes the current one. template has what is to be said
- * of it beside that; NULL: nothing. The caller puts the key.
+ * Gives a stored key material. template has the rest of its row, or is NULL. New material becomes
+ * the current one, unless it is pending; to restore material, pass its row. The caller puts the
+ * key.
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);
@@ -138,9 +145,19 @@ MUST_CHECK int kms_material_list(struct store *store, const struct kms_key *key,
 void kms_materials_free(struct kms_material *materials, size_t count);
 MUST_CHECK int kms_material_open(struct store *store, const struct kms_material *material,
     struct secret *plain, struct error *err);
-/* Forgets the material itself. The caller puts the key, if it was its current one. */
+/* Deletes imported material. Its row stays, unless it was pending. The caller puts the key. */
 MUST_CHECK int kms_material_drop(
-    struct store *store, struct kms_material *material, struct error *err);
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
+/* The material that waits for a rotation; *material is the caller's if it is found. */
+MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *key,
+    struct kms_material *material, bool *found, struct error *err);
+/* Makes that material the current one. The caller puts the key. */
+MUST_CHECK int kms_material_promote(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
+
+/* kms-event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
+MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
+    const char *material, struct error *err);
 
 /* kms-due.c */
 

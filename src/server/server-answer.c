@@ -20,7 +20,7 @@
 struct answer {
 	unsigned status;
 	struct bytes body;
-	char request_id[API_UUID_SIZE];
+	char request_id[UUID_SIZE];
 	const char *type;
 };
 
@@ -216,7 +216,7 @@ enum MHD_Result server_answer(
 	    .status = MHD_HTTP_OK, .body = BYTES_INIT, .type = "application/x-amz-json-1.1"};
 	struct error ignored = ERROR_INIT;
 
-	if (api_uuid(&host->ports, answer.request_id, &ignored) != 0)
+	if (ports_uuid(&host->ports, answer.request_id, &ignored) != 0)
 		answer.request_id[0] = '\0';
 	if (strcmp(request->method, "GET") == 0 && strcmp(request->path, "/metrics") == 0)
 		answer_metrics(host, &answer);

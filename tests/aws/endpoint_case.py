@@ -1,6 +1,10 @@
 """What the tests of the endpoint share: a server over an estate of its own, and clients that know no other address."""
 
+import base64
+import contextlib
 import fcntl
+import http.client
+import json
 import os
 import signal
 import socket
@@ -75,6 +79,18 @@ class EndpointTest(unittest.TestCase):
     def client(cls, service, region=REGION):
         return boto3.client(service, endpoint_url=cls.url, region_name=region, aws_access_key_id="test",
                             aws_secret_access_key="test", config=Config(retries={"max_attempts": 0}))
+
+    def call(self, operation, **members):
+        """Calls KMS with what is newer than Debian's boto3. Blobs of the answer stay base64."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
+            connection.request("POST", "/", json.dumps(members, default=lambda blob: base64.b64encode(blob).decode()), {
+                "X-Amz-Target": f"TrentService.{operation}",
+                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/kms/aws4_request, "
+                                 "SignedHeaders=host, Signature=0"})
+            answer = json.load(connection.getresponse())
+        if "__type" in answer:
+            raise ClientError({"Error": {"Code": answer["__type"], "Message": answer.get("message", "")}}, operation)
+        return answer
 
     def refused(self, name, text, function, /, **arguments):
         """The exception, and the whole text or a part of it."""

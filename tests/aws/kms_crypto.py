@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """What keys of kms do, with OpenSSL as the judge: signatures, ciphertexts, codes, shared secrets, and imports."""
 
+import base64
+import calendar
 import os
 import subprocess
 import tempfile
@@ -157,6 +159,25 @@ class CryptoTest(EndpointTest):
         self.refused("ValidationException", "Value '1025' at 'numberOfBytes' failed to satisfy constraint: Member must "
                      "have value less than or equal to 1024", self.kms.generate_random, NumberOfBytes=1025)
 
+    def test_shared_secrets(self):
+        key, _ = self.make(KeySpec="ECC_NIST_P384", KeyUsage="KEY_AGREEMENT")
+
+        def derive(peer):
+            public = self.openssl("pkey", "-inform", "DER", "-in", "@k", "-pubout", "-outform", "DER", k=peer)
+            return self.call("DeriveSharedSecret", KeyId=key, KeyAgreementAlgorithm="ECDH", PublicKey=public)
+        peer = self.private_key("EC", "ec_paramgen_curve:secp384r1")
+        self.assertEqual(self.openssl("pkeyutl", "-derive", "-keyform", "DER", "-inkey", "@k", "-peerform", "DER",
+                                      "-peerkey", "@p", k=peer, p=self.public(key)),
+                         base64.b64decode(derive(peer)["SharedSecret"]))
+        self.refused("ValidationException", "", derive, peer=self.private_key("EC", "ec_paramgen_curve:prime256v1"))
+
+    def test_ed25519(self):
+        key, _ = self.make(KeySpec="ECC_NIST_EDWARDS25519", KeyUsage="SIGN_VERIFY")
+        signature = self.kms.sign(KeyId=key, Message=b"m", SigningAlgorithm="ED25519_SHA_512")["Signature"]
+        self.assertIn(b"Successfully", self.openssl(
+            "pkeyutl", "-verify", "-rawin", "-pubin", "-keyform", "DER", "-inkey", "@p", "-in", "@m", "-sigfile", "@s",
+            p=self.public(key), m=b"m", s=signature))
+
     # Imports
 
     def private_key(self, kind, option):
@@ -260,7 +281,59 @@ class CryptoTest(EndpointTest):
         metadata = self.kms.describe_key(KeyId=key)["KeyMetadata"]
         self.assertEqual("PendingImport", metadata["KeyState"])
         self.assertNotIn("ValidTo", metadata)
+        record, = self.estate.lab_command("api-log", "--event-name", "DeleteExpiredKeyMaterial").data["Records"]
+        self.assertEqual(("AwsServiceEvent", key), (record["eventType"], record["serviceEventDetails"]["keyId"]))
+        self.assertAlmostEqual(day, calendar.timegm(time.strptime(record["eventTime"], "%Y-%m-%dT%H:%M:%SZ")), delta=5)
         self.bring(key, material)
+        self.assertEqual(b"text", self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
+
+    def test_rotation_to_imported_material(self):
+        key, arn = self.make(Origin="EXTERNAL")
+        parameters = self.parameters(key)
+        old, dropped, new = (os.urandom(32) for _ in range(3))
+
+        def bring(material, **more):
+            return self.call("ImportKeyMaterial", KeyId=key, ImportToken=parameters["ImportToken"], **FOREVER,
+                             EncryptedKeyMaterial=self.wrap(parameters, material), **more)["KeyMaterialId"]
+
+        def listed(*members, include="ALL_KEY_MATERIAL"):
+            answer = self.call("ListKeyRotations", KeyId=key, IncludeKeyMaterial=include)
+            return [tuple(map(entry.get, members)) for entry in answer["Rotations"]]
+
+        def rotate():
+            self.call("RotateKeyOnDemand", KeyId=key)
+
+        as_new = {"ImportType": "NEW_KEY_MATERIAL"}
+        self.refused("KMSInvalidStateException", f"{arn} is pending import.", rotate)
+        first = bring(old, KeyMaterialDescription="first")
+        blob = self.kms.encrypt(KeyId=key, Plaintext=b"text")["CiphertextBlob"]
+        self.refused("KMSInvalidStateException", f"No available key material pending rotation for the key: {arn}.",
+                     rotate)
+        self.refused("IncorrectKeyMaterialException", "NEW_KEY_MATERIAL", bring, material=new)
+        self.refused("IncorrectKeyMaterialException", "EXISTING_KEY_MATERIAL", bring, material=old, **as_new)
+        self.refused("ValidationException", "KeyMaterialId", bring, material=new, KeyMaterialId=first, **as_new)
+
+        pending = bring(dropped, **as_new)
+        self.assertEqual([("CURRENT",), ("PENDING_ROTATION",)], listed("KeyMaterialState"))
+        self.refused("KMSInvalidStateException", f") cannot be imported into KMS key {arn}, because another key "
+                     f"material (id: {pending}) is pending rotation.", bring, material=new, **as_new)
+        self.call("DeleteImportedKeyMaterial", KeyId=key, KeyMaterialId=pending)
+        self.assertEqual("Enabled", self.state(key))
+
+        second = bring(new, **as_new)
+        rotate()
+        self.assertEqual([(second, "ON_DEMAND")], listed("KeyMaterialId", "RotationType", include="ROTATIONS_ONLY"))
+        self.refused("NotFoundException", first, self.call, operation="DeleteImportedKeyMaterial",
+                     KeyId=self.make(Origin="EXTERNAL")[0], KeyMaterialId=first)
+
+        # The key needs all its materials, and one that comes back does not become the current one.
+        self.call("DeleteImportedKeyMaterial", KeyId=key, KeyMaterialId=first)
+        bring(new)
+        self.assertEqual("PendingImport", self.state(key))
+        self.assertEqual([("PENDING_IMPORT",), ("IMPORTED",)], listed("ImportState"))
+        bring(old)
+        self.assertEqual([("NON_CURRENT", "first"), ("CURRENT", None)],
+                         listed("KeyMaterialState", "KeyMaterialDescription"))
         self.assertEqual(b"text", self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
 
 

@@ -11,21 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ARN_START "arn:aws:kms:"
 #define ALIAS_START "alias/"
 #define HEX "0123456789abcdefABCDEF"
-
-void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE])
-{
-	(void)snprintf(
-	    arn, KMS_ARN_SIZE, ARN_START "%s:" ESTATE_ACCOUNT ":key/%s", key->region, key->id);
-}
 
 char *kms_alias_arn(const char *region, const char *name)
 {
 	struct bytes arn = BYTES_INIT;
 
-	bytes_append_format(&arn, ARN_START "%s:" ESTATE_ACCOUNT ":%s", region, name);
+	bytes_append_format(&arn, KMS_ARN_START "%s:" ESTATE_ACCOUNT ":%s", region, name);
 	return bytes_detach(&arn, NULL);
 }
 
@@ -33,9 +26,9 @@ char *kms_alias_arn(const char *region, const char *name)
 static int strip_arn(struct estate *estate, const char **name, struct error *err)
 {
 	const char *region = estate_chosen_region(estate), *at = *name, *end;
-	size_t len = strlen(ARN_START);
+	size_t len = strlen(KMS_ARN_START);
 
-	if (strncmp(at, ARN_START, len) != 0)
+	if (strncmp(at, KMS_ARN_START, len) != 0)
 		return 0;
 	at += len;
 	end = strchr(at, ':');

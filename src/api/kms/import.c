@@ -10,6 +10,7 @@
 #include "estate.h"
 #include "import-token.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -111,7 +112,8 @@ static const struct api_shape expiration = {.type = JSON_STRING,
     .words = (const char *const[]){"KEY_MATERIAL_EXPIRES", "KEY_MATERIAL_DOES_NOT_EXPIRE", NULL}};
 static const struct api_shape import_type = {.type = JSON_STRING,
     .words = (const char *const[]){"NEW_KEY_MATERIAL", "EXISTING_KEY_MATERIAL", NULL}};
-static const struct api_shape material_description = {.type = JSON_STRING, .max = 256};
+static const struct api_shape material_description = {
+    .type = JSON_STRING, .max = KMS_MATERIAL_DESCRIPTION_MAX};
 static const struct api_shape material_id = {.type = JSON_STRING, .min = 64, .max = 64};
 static const struct api_member import_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -196,67 +198,117 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 	return rc;
 }
 
-/* The first material stays that of the key, also after it was deleted. */
-static int check_same(struct store *store, const struct json *input, const struct kms_key *key,
-    const struct secret *material, struct error *err)
+/* Without an ImportType, only the first material of a key is new. */
+static int read_type(
+    const struct json *input, const struct kms_key *key, bool *is_new, struct error *err)
 {
 	const char *type = input_text(input, "ImportType"),
-		   *given = input_text(input, "KeyMaterialId");
-	char id[KMS_MATERIAL_ID_LEN + 1];
-	int rc;
+		   *id = input_text(input, "KeyMaterialId");
 
-	if ((type || given || input_text(input, "KeyMaterialDescription")) &&
+	*is_new = type ? strcmp(type, "NEW_KEY_MATERIAL") == 0 : key->material[0] == '\0';
+	if ((type || id || input_text(input, "KeyMaterialDescription")) &&
 	    key->spec != KMS_SYMMETRIC_DEFAULT)
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "ImportType, KeyMaterialDescription and KeyMaterialId are for symmetric "
 		    "encryption keys.");
-	rc = kms_material_id(store, key, material, id, err);
+	if (*is_new && id)
+		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "KeyMaterialId cannot be specified with the ImportType NEW_KEY_MATERIAL.");
+	return 0;
+}
+
+static int check_none_pending(
+    struct store *store, const struct kms_key *key, const char *id, struct error *err)
+{
+	struct kms_material pending;
+	char arn[KMS_ARN_SIZE];
+	bool found = false;
+	int rc = kms_material_pending(store, key, &pending, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	kms_material_done(&pending);
+	kms_arn(key, arn);
+	return error_raisef(err, ERR_KMS_STATE,
+	    "New key material (id: %s) cannot be imported into KMS key %s, because another key "
+	    "material (id: %s) is pending rotation.",
+	    id, arn, pending.id);
+}
+
+/* The row of the material with this id: the one that it had before, or a new one. */
+static int find_row(struct store *store, const struct json *input, const struct kms_key *key,
+    const char *id, struct kms_material *row, struct error *err)
+{
+	const char *given = input_text(input, "KeyMaterialId");
+	bool is_new, found = false;
+	int rc = read_type(input, key, &is_new, err);
+
+	if (rc == 0)
+		rc = kms_material_get(store, key->region, id, row, &found, err);
 	if (rc != 0)
 		return rc;
 	if (given && strcmp(given, id) != 0)
 		return error_raisef(err, ERR_KMS_MATERIAL, "%s",
 		    "The key material is not that of the KeyMaterialId.");
-	if (key->material[0] == '\0' || strcmp(key->material, id) == 0)
+	if (is_new && found)
+		return error_raisef(err, ERR_KMS_MATERIAL, "%s",
+		    "The key material was imported before. Use the ImportType "
+		    "EXISTING_KEY_MATERIAL.");
+	if (found)
 		return 0;
-	if (type && strcmp(type, "NEW_KEY_MATERIAL") == 0)
-		return kms_refuse_missing("Further key material for a key is", err);
-	return error_raisef(err, ERR_KMS_MATERIAL, "%s",
-	    "The key material is not the same as the one that was imported before. To use other "
-	    "material, create another key.");
+	if (!is_new)
+		return error_raisef(err, ERR_KMS_MATERIAL,
+		    "The key material is not the same as the one that was imported before. To use "
+		    "other "
+		    "material, %s.",
+		    key->spec == KMS_SYMMETRIC_DEFAULT ? "set the ImportType NEW_KEY_MATERIAL"
+						       : "create another key");
+	row->is_pending = key->material[0] != '\0';
+	return check_none_pending(store, key, id, err);
 }
 
 static int take_material(struct store *store, const struct json *input, struct kms_key *key,
-    struct secret *material, struct error *err)
+    char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
 {
-	struct kms_material template = {.sealed = BYTES_INIT};
+	const char *description = input_text(input, "KeyMaterialDescription");
+	struct kms_material row = {.sealed = BYTES_INIT};
 	struct import_token token = {.private_key = SECRET_INIT};
-	int rc = read_expiry(store, input, &template.expires, err);
+	struct secret material = SECRET_INIT;
+	int64_t expires;
+	int rc = read_expiry(store, input, &expires, err);
 
 	if (rc == 0)
 		rc = import_token_open(store, input, key, &token, err);
 	if (rc == 0)
-		rc = import_token_unwrap(input, &token, material, err);
+		rc = import_token_unwrap(input, &token, &material, err);
 	if (rc == 0)
-		rc = check_material(key, material, err);
+		rc = check_material(key, &material, err);
 	if (rc == 0)
-		rc = check_same(store, input, key, material, err);
+		rc = kms_material_id(store, key, &material, id, err);
 	if (rc == 0)
-		rc = kms_material_add(store, key, material, &template, err);
+		rc = find_row(store, input, key, id, &row, err);
+	row.expires = expires;
+	if (description)
+		(void)snprintf(row.description, sizeof(row.description), "%s", description);
+	if (rc == 0)
+		rc = kms_material_add(store, key, &material, &row, err);
+	kms_material_done(&row);
+	secret_done(&material);
 	secret_done(&token.private_key);
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
 
-static void put_result(struct json_writer *answer, const struct kms_key *key)
+static void put_result(struct json_writer *answer, const struct kms_key *key, const char *id)
 {
 	kms_put_arn(answer, "KeyId", key);
-	if (key->spec == KMS_SYMMETRIC_DEFAULT && key->material[0] != '\0')
-		json_write_text(answer, "KeyMaterialId", key->material);
+	if (key->spec == KMS_SYMMETRIC_DEFAULT && id[0] != '\0')
+		json_write_text(answer, "KeyMaterialId", id);
 }
 
 static int import_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	struct secret material = SECRET_INIT;
+	char id[KMS_MATERIAL_ID_LEN + 1];
 	struct kms_key key;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
@@ -265,10 +317,9 @@ static int import_material(
 	if (rc == 0)
 		rc = kms_check_state(&key, KMS_CHANGE, err);
 	if (rc == 0)
-		rc = take_material(estate_store(estate), input, &key, &material, err);
+		rc = take_material(estate_store(estate), input, &key, id, err);
 	if (rc == 0)
-		put_result(answer, &key);
-	secret_done(&material);
+		put_result(answer, &key, id);
 	return kms_end(estate, rc, &key, err);
 }
 
@@ -279,28 +330,37 @@ static const struct api_member delete_members[] = {
     {"KeyMaterialId", &material_id, false},
 };
 
+static int drop(struct store *store, struct kms_key *key, const char *id, struct error *err)
+{
+	struct kms_material material = {.sealed = BYTES_INIT};
+	bool found = false;
+	int rc = kms_material_get(store, key->region, id, &material, &found, err);
+
+	if (rc == 0 && (!found || material.key != key->number))
+		rc = error_raisef(err, ERR_API_NOT_FOUND,
+		    "The key has no key material %s. ListKeyRotations lists its key materials.",
+		    id);
+	if (rc == 0)
+		rc = kms_material_drop(store, key, &material, err);
+	kms_material_done(&material);
+	return rc == 0 ? kms_key_put(store, key, err) : rc;
+}
+
 static int delete_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	struct store *store = estate_store(estate);
-	struct kms_material material;
+	const char *id = input_text(input, "KeyMaterialId");
 	struct kms_key key;
-	bool found = false;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
+	if (!id)
+		id = key.material;
 	if (rc == 0)
 		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
-	if (rc == 0 && key.has_material)
-		rc = kms_material_get(store, key.region, key.material, &material, &found, err);
-	if (rc == 0 && found) {
-		rc = kms_material_drop(store, &material, err);
-		kms_material_done(&material);
-		key.has_material = false;
-		if (rc == 0)
-			rc = kms_key_put(store, &key, err);
-	}
+	if (rc == 0 && id[0] != '\0')
+		rc = drop(estate_store(estate), &key, id, err);
 	if (rc == 0)
-		put_result(answer, &key);
+		put_result(answer, &key, id);
 	return kms_end(estate, rc, &key, err);
 }
 

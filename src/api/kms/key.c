@@ -4,6 +4,7 @@
 #include "error.h"
 #include "estate.h"
 #include "key-store.h"
+#include "ports.h"
 #include "store-estate.h"
 
 #include <stdio.h>
@@ -99,7 +100,7 @@ static int read_key(
 	if (rc == 0 && input_text(input, "Policy"))
 		rc = kms_check_policy(input_text(input, "Policy"), err);
 	if (rc == 0)
-		rc = api_uuid(store_ports(estate_store(estate)), key->id, err);
+		rc = ports_uuid(store_ports(estate_store(estate)), key->id, err);
 	if (rc != 0)
 		return rc;
 	(void)snprintf(key->region, sizeof(key->region), "%s", estate_chosen_region(estate));

@@ -65,9 +65,7 @@ MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secr
 
 /* find.c: keys by name, and what may be done with them */
 
-#define KMS_ARN_SIZE 128
-void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE]);
-/* The alias's, which is longer; for the caller to free. NULL: no memory. */
+/* The ARN of an alias, for the caller to free. NULL: no memory. */
 char *kms_alias_arn(const char *region, const char *name);
 
 enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
@@ -140,6 +138,8 @@ void kms_put_number(struct json_writer *answer, const char *name, uint64_t value
 void kms_put_time(struct json_writer *answer, const char *name, struct store *store, int64_t lived);
 void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key);
 void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key);
+void kms_put_expiry(
+    struct json_writer *answer, struct store *store, const struct kms_material *material);
 /* KeyMetadata. ERR_ESTATE_* */
 MUST_CHECK int kms_put_metadata(struct json_writer *answer, struct estate *estate,
     const struct kms_key *key, struct error *err);

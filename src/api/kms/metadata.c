@@ -57,6 +57,15 @@ void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key)
 	json_write_end(answer);
 }
 
+void kms_put_expiry(
+    struct json_writer *answer, struct store *store, const struct kms_material *material)
+{
+	if (material->expires != 0)
+		kms_put_time(answer, "ValidTo", store, material->expires);
+	json_write_text(answer, "ExpirationModel",
+	    material->expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE");
+}
+
 /* How long the material that was imported is there. */
 static int put_expiry(
     struct json_writer *answer, struct store *store, const struct kms_key *key, struct error *err)
@@ -67,10 +76,7 @@ static int put_expiry(
 
 	if (rc != 0 || !found)
 		return rc;
-	if (material.expires != 0)
-		kms_put_time(answer, "ValidTo", store, material.expires);
-	json_write_text(answer, "ExpirationModel",
-	    material.expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE");
+	kms_put_expiry(answer, store, &material);
 	kms_material_done(&material);
 	return 0;
 }

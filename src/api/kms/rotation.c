@@ -16,12 +16,14 @@ static const struct api_member enable_members[] = {
     {"RotationPeriodInDays", &period, false},
 };
 
-/* Others never get other material. */
-static int check_kind(const struct kms_key *key, struct error *err)
+/* Only symmetric keys rotate, and those with imported material only on demand. */
+static int check_kind(const struct kms_key *key, bool on_demand, struct error *err)
 {
-	return key->spec == KMS_SYMMETRIC_DEFAULT
-		   ? kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err)
-		   : error_raisef(err, ERR_KMS_UNSUPPORTED, "%s", "");
+	if (key->spec != KMS_SYMMETRIC_DEFAULT)
+		return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s", "");
+	if (on_demand && key->origin == KMS_ORIGIN_EXTERNAL)
+		return 0;
+	return kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err);
 }
 
 static int set_rotation(
@@ -32,7 +34,7 @@ static int set_rotation(
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
 	if (rc == 0)
-		rc = check_kind(&key, err);
+		rc = check_kind(&key, false, err);
 	if (rc == 0)
 		rc = kms_check_state(&key, KMS_ROTATE, err);
 	if (rc == 0) {
@@ -97,6 +99,25 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 			 ON_DEMAND_MAX);
 }
 
+static int rotate_to_imported(struct store *store, struct kms_key *key, struct error *err)
+{
+	struct kms_material pending;
+	char arn[KMS_ARN_SIZE];
+	bool found = false;
+	int rc = kms_material_pending(store, key, &pending, &found, err);
+
+	if (rc != 0)
+		return rc;
+	if (!found) {
+		kms_arn(key, arn);
+		return error_raisef(err, ERR_KMS_STATE,
+		    "No available key material pending rotation for the key: %s.", arn);
+	}
+	rc = kms_material_promote(store, key, &pending, err);
+	kms_material_done(&pending);
+	return rc;
+}
+
 static int rotate_on_demand(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
@@ -105,13 +126,14 @@ static int rotate_on_demand(
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
 	if (rc == 0)
-		rc = check_kind(&key, err);
+		rc = check_kind(&key, true, err);
 	if (rc == 0)
 		rc = kms_check_state(&key, KMS_ROTATE, err);
 	if (rc == 0)
 		rc = check_count(store, &key, err);
 	if (rc == 0)
-		rc = kms_rotate(store, &key, true, err);
+		rc = key.origin == KMS_ORIGIN_EXTERNAL ? rotate_to_imported(store, &key, err)
+						       : kms_rotate(store, &key, true, err);
 	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
 	if (rc == 0)
@@ -121,12 +143,21 @@ static int rotate_on_demand(
 
 /* ListKeyRotations */
 
+static const struct api_shape included = {.type = JSON_STRING,
+    .words = (const char *const[]){"ALL_KEY_MATERIAL", "ROTATIONS_ONLY", NULL}};
 static const struct api_member list_members[] = {
     {"KeyId", &kms_key_name, true},
-    {"IncludeKeyMaterial", &kms_any_text, false},
+    {"IncludeKeyMaterial", &included, false},
     {"Limit", &kms_limit, false},
     {"Marker", &kms_marker, false},
 };
+
+static const char *state_of(const struct kms_key *key, const struct kms_material *material)
+{
+	if (material->is_pending)
+		return "PENDING_ROTATION";
+	return strcmp(material->id, key->material) == 0 ? "CURRENT" : "NON_CURRENT";
+}
 
 static void put_rotation(struct json_writer *answer, struct store *store, const struct kms_key *key,
     const struct kms_material *material)
@@ -134,10 +165,19 @@ static void put_rotation(struct json_writer *answer, struct store *store, const 
 	json_write_object(answer, NULL);
 	kms_put_arn(answer, "KeyId", key);
 	json_write_text(answer, "KeyMaterialId", material->id);
-	json_write_text(answer, "KeyMaterialState",
-	    strcmp(material->id, key->material) == 0 ? "CURRENT" : "NON_CURRENT");
-	kms_put_time(answer, "RotationDate", store, material->rotated);
-	json_write_text(answer, "RotationType", material->on_demand ? "ON_DEMAND" : "AUTOMATIC");
+	if (material->description[0] != '\0')
+		json_write_text(answer, "KeyMaterialDescription", material->description);
+	if (key->origin == KMS_ORIGIN_EXTERNAL)
+		json_write_text(answer, "ImportState",
+		    material->sealed.len > 0 ? "IMPORTED" : "PENDING_IMPORT");
+	json_write_text(answer, "KeyMaterialState", state_of(key, material));
+	if (key->origin == KMS_ORIGIN_EXTERNAL && material->sealed.len > 0)
+		kms_put_expiry(answer, store, material);
+	if (material->rotated != 0) {
+		kms_put_time(answer, "RotationDate", store, material->rotated);
+		json_write_text(
+		    answer, "RotationType", material->on_demand ? "ON_DEMAND" : "AUTOMATIC");
+	}
 	json_write_end(answer);
 }
 
@@ -146,6 +186,8 @@ static int list_rotations(
 {
 	struct store *store = estate_store(estate);
 	struct kms_material *materials = NULL;
+	const char *include = input_text(input, "IncludeKeyMaterial");
+	bool lists_all = include && strcmp(include, "ALL_KEY_MATERIAL") == 0;
 	struct kms_page page;
 	struct kms_key key = {.number = 0};
 	size_t count = 0, told = 0;
@@ -157,12 +199,15 @@ static int list_rotations(
 	if (rc != 0)
 		return rc;
 	rc = kms_find_key(estate, input_text(input, "KeyId"), KMS_BY_ID, &key, err);
+	if (rc == 0 && include)
+		rc = check_kind(&key, true, err);
 	if (rc == 0)
 		rc = kms_material_list(store, &key, &materials, &count, err);
 	if (rc == 0) {
 		json_write_array(answer, "Rotations");
 		for (size_t i = 0; i < count && last == 0; i++) {
-			if (materials[i].rotated == 0 || materials[i].number <= page.after)
+			if ((materials[i].rotated == 0 && !lists_all) ||
+			    materials[i].number <= page.after)
 				continue;
 			if (told == page.limit)
 				last = materials[i - 1].number;
