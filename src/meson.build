@@ -79,7 +79,7 @@ client = static_library('client',
   'client/client-reach.c', 'client/client-replicate.c', 'client/client-request.c', 'client/client-select.c',
   'client/client-sign.c', 'client/client-user.c', 'client/client-user-copy.c',
   'client/client-situation.c', 'client/client-wait.c', 'client/client-wrap.c',
-  'client/token-file.c', 'client/token-file-write.c',
+  'client/token-file.c', 'client/token-file-write.c', 'client/use-cache.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store']
     + quote['src/partition'] + quote['src/topology'] + quote['src/client'])
 
@@ -133,5 +133,6 @@ server = static_library('server',
   c_args: see_engine + quote['src/server'], dependencies: [microhttpd, dependency('threads')])
 
 host = static_library('host',
+  'host/application.c',
   'host/home.c', 'host/home-access.c', 'host/home-client.c', 'host/home-sudo.c', 'host/host.c', 'host/machine.c', 'host/program.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/host'] + client_prefix)

@@ -32,6 +32,9 @@ struct config;
  */
 #define CONFIG_CLI "cli"
 #define CONFIG_PKCS11 "pkcs11"
+#define CONFIG_JCE "jce"
+#define CONFIG_DYN "dyn"
+#define CONFIG_OPENSSL_PROVIDER "openssl-provider"
 
 enum config_log_type { CONFIG_LOG_FILE, CONFIG_LOG_TERM };
 enum config_log_rotation { CONFIG_ROTATE_NEVER, CONFIG_ROTATE_HOURLY, CONFIG_ROTATE_DAILY, CONFIG_ROTATE_WEEKLY };

@@ -15,7 +15,7 @@
 #include "error.h"
 #include "host.h"
 #include "key.h"
-#include "use.h"
+#include "use-cache.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,15 +26,6 @@ struct mechanism;
 
 /* The application's sessions, for all slots. */
 #define SESSIONS_MAX 1024
-
-/* What a key is opened for. */
-struct key_wanted {
-	size_t slot;
-	uint64_t handle;
-	enum key_purpose purpose;
-	enum cipher_mechanism cipher; /* CIPHER_MECHANISMS: it is for signatures, with: */
-	struct sign_parameters sign;
-};
 
 /* A message, and what is done to it; there can be one of each kind in a session. */
 struct operation {
@@ -70,13 +61,6 @@ struct known_key {
 	struct key_view view;
 };
 
-/* Keys that were opened last: applications use one again and again. See held.c. */
-#define HELD_MAX 64
-struct held_key {
-	struct key_use *use; /* NULL: a free place */
-	struct key_wanted wanted;
-};
-
 /* What a slot keeps of certificates: see certificate-store.c. */
 struct known_certificates {
 	bool is_known;
@@ -95,8 +79,7 @@ struct module {
 	struct session sessions[SESSIONS_MAX];
 	struct known_key known;
 	struct known_certificates certificates;
-	struct held_key held[HELD_MAX];
-	size_t next_held;
+	struct use_cache held;
 	uint64_t changes; /* how often all that was known was let go of */
 	/* When all that is known was known: see module_refresh. */
 	struct client_sight sight;

@@ -1,0 +1,44 @@
+/* Keys that stay open from one use to the next. */
+#include "use-cache.h"
+
+static bool is_same(const struct key_wanted *a, const struct key_wanted *b)
+{
+	return a->handle == b->handle && a->purpose == b->purpose && a->cipher == b->cipher &&
+	       a->sign.mechanism == b->sign.mechanism && a->sign.data_type == b->sign.data_type &&
+	       a->sign.hash == b->sign.hash && a->sign.mgf == b->sign.mgf &&
+	       a->sign.salt_length == b->sign.salt_length;
+}
+
+int use_cache_open(struct use_cache *cache, struct connection *connection,
+    const struct key_wanted *wanted, struct key_use **use, struct error *err)
+{
+	struct cached_use *place;
+	int rc;
+
+	for (place = cache->places; place < cache->places + USE_CACHE_MAX && place->use; place++) {
+		if (place->connection == connection && is_same(&place->wanted, wanted)) {
+			*use = key_use_share(place->use);
+			return 0;
+		}
+	}
+	rc = wanted->cipher == CIPHER_MECHANISMS ? key_use_open(connection, &wanted->sign,
+						       wanted->purpose, wanted->handle, use, err)
+						 : key_use_open_cipher(connection, wanted->cipher,
+						       wanted->purpose, wanted->handle, use, err);
+	if (rc != 0)
+		return rc;
+	place = &cache->places[cache->next];
+	cache->next = (cache->next + 1) % USE_CACHE_MAX;
+	key_use_free(place->use);
+	*place = (struct cached_use){key_use_share(*use), connection, *wanted};
+	return 0;
+}
+
+void use_cache_clear(struct use_cache *cache)
+{
+	for (size_t i = 0; i < USE_CACHE_MAX; i++) {
+		key_use_free(cache->places[i].use);
+		cache->places[i].use = NULL;
+	}
+	cache->next = 0;
+}
