@@ -57,6 +57,8 @@ MUST_CHECK int config_load_file(
 /* What stands on a client host. A file that cannot be read or is not valid is somebody's, too. */
 enum config_state { CONFIG_ABSENT, CONFIG_UNCONFIGURED, CONFIG_CONFIGURED };
 enum config_state config_state_at(const char *client_dir);
+/* Whether a program has a file of its own there. */
+bool config_exists_for(const char *program, const char *client_dir);
 /*
  * Two more directories of client hosts, or NULL: where the certificate of the CA is taken from when
  * there is none where a configuration has it by default, and where the log goes when it cannot be
@@ -66,6 +68,8 @@ MUST_CHECK int config_set_fallbacks(
     struct config *config, const char *ca_dir, const char *log_dir, struct error *err);
 /* The configuration that stands on a host before configure-cli has run: the shipped template. */
 MUST_CHECK int config_new(const char *client_dir, struct config **config, struct error *err);
+MUST_CHECK int config_new_for(
+    const char *program, const char *client_dir, struct config **config, struct error *err);
 /*
  * For whoever is going to change the file: config_load, which then lets a cluster without servers
  * pass, or config_new where there is no file at all, with the directories made and the file kept from
@@ -104,6 +108,8 @@ bool config_ecdsa_weak_hash(const struct config *config, size_t cluster);
 bool config_ecdh_without_kdf(const struct config *config, size_t cluster);
 /* Whether applications may keep certificates beside their keys; default false. */
 bool config_certificate_storage(const struct config *config, size_t cluster);
+/* Whether Java may read the bytes of extractable keys; default false. */
+bool config_clear_key_extraction(const struct config *config, size_t cluster);
 /* What PKCS #11's CKM_AES_KEY_WRAP stands for; false: nothing. The words in the file are guesses. */
 enum aes_key_wrap { AES_KEY_WRAP_NO_PAD, AES_KEY_WRAP_PKCS5_PAD, AES_KEY_WRAP_ZERO_PAD };
 extern const char *const config_aes_key_wraps[];

@@ -102,6 +102,10 @@ void host_close(struct host *host);
  * sudo. ERR_HOME_UNKNOWN; ERR_SUDO_DROPPED if sudo removed a variable that named another place.
  */
 MUST_CHECK int host_find(struct host *host, enum home_use use, struct error *err);
+/* In place of host_find: the estate in a directory, with its own client host. ERR_HOME_UNUSABLE. */
+MUST_CHECK int host_choose(struct host *host, const char *directory, struct error *err);
+/* Before host_open_client: takes over a configuration that is in no file, and opens its log. */
+void host_adopt_config(struct host *host, struct config *config);
 /* create: makes the estate if there is none. Errors as estate_open. */
 MUST_CHECK int host_open_estate(struct host *host, bool create, struct error *err);
 /*

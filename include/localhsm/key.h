@@ -235,6 +235,7 @@ enum wrap_mechanism {
 	WRAP_RSA_AES,          /* OAEP of a fresh AES-256 key ‖ KWP: PKCS#11's CKM_RSA_AES_KEY_WRAP */
 	WRAP_RSA_OAEP,         /* RFC 8017, 7.1, MGF1 and an empty label */
 	WRAP_RSA_PKCS,         /* RFC 8017, 7.2: PKCS#1 v1.5 */
+	WRAP_AES_CBC,          /* SP 800-38A, without padding: only Java has it, and only to unwrap */
 	WRAP_MECHANISMS
 };
 
@@ -250,7 +251,7 @@ struct wrap_parameters {
 	unsigned tag_bits;            /* both GCM */
 	const void *aad;              /* both GCM: additional authenticated data; NULL when aad_len is 0 */
 	size_t aad_len;
-	const unsigned char *iv; /* unwrapping with aes-gcm: WRAP_IV_LEN bytes */
+	const unsigned char *iv; /* unwrapping with aes-gcm: WRAP_IV_LEN bytes; with CBC: 16 */
 };
 
 /* What wrapping yields. Free with wrapped_key_done. */

@@ -2,6 +2,7 @@
 #include "client-private.h"
 
 #include "crypto.h"
+#include "key-numbers.h"
 
 #include <string.h>
 
@@ -94,6 +95,30 @@ int key_export_public_pem(struct connection *connection, const struct key_filter
 	if (!rc)
 		rc = crypto_public_to_pem(
 		    key.public_material.data, key.public_material.len, pem, err);
+	key_object_done(&key);
+	return rc;
+}
+
+int key_get_public(struct connection *connection, uint64_t handle, struct key_view *view,
+    struct bytes *spki, struct error *err)
+{
+	struct selected_key selected;
+	struct key_object key;
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	key_object_init(&key);
+	rc = select_single(connection, KEY_HANDLE(handle), &selected, err);
+	if (!rc)
+		rc = load_selected(connection, &selected, &key, err);
+	if (!rc) {
+		set_coverage(&key.view, selected_coverage(connection, &selected));
+		bytes_append(spki, key.public_material.data, key.public_material.len);
+		rc = bytes_failed(spki) ? error_raise(err, ERR_MEMORY)
+					: key_view_copy(view, &key.view, err);
+	}
+	connection_end_read(connection);
 	key_object_done(&key);
 	return rc;
 }

@@ -1,4 +1,4 @@
-/* Keys that come in clear, and keys that are derived from others. */
+/* Keys that come and go in clear, and keys that are derived from others. */
 #include "client-private.h"
 
 #include "crypto.h"
@@ -19,10 +19,12 @@ static int kind_of(enum key_type type, enum key_class class, const struct key_nu
 	rc = crypto_public_info(spki->data, spki->len, &info, err);
 	if (rc)
 		return rc;
+	if (info.type != type)
+		rc = error_raise(err, ERR_KEY_NUMBERS, "they are those of a key of another type");
 	kind->curve = info.curve;
 	kind->modulus_bits = info.modulus_bits;
 	crypto_public_info_done(&info);
-	return 0;
+	return rc;
 }
 
 int key_create(struct connection *connection, const struct key_template *template,
@@ -50,6 +52,45 @@ int key_create(struct connection *connection, const struct key_template *templat
 	secret_done(&material);
 	bytes_done(&spki);
 	key_object_done(&key);
+	return rc;
+}
+
+struct extraction {
+	uint64_t handle;
+	struct secret *material;
+};
+
+static int extract_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	const struct extraction *extraction = fan_out->context;
+	struct selected_key key;
+	int rc = select_one(connection, KEY_HANDLE(extraction->handle), &key, err);
+
+	if (!rc)
+		fan_out->only = holder_of(connection, &key);
+	return rc;
+}
+
+static int extract_each(struct hsm_link *link, void *context, struct error *err)
+{
+	const struct extraction *extraction = context;
+
+	return partition_extract(
+	    &link->partition, &link->session, extraction->handle, extraction->material, err);
+}
+
+int key_extract(
+    struct connection *connection, uint64_t handle, struct secret *material, struct error *err)
+{
+	struct extraction extraction = {handle, material};
+	struct fan_out fan_out = {.before = extract_before,
+	    .each = extract_each,
+	    .context = &extraction,
+	    .durability = STORE_NO_FLUSH};
+	int rc = connection_fan_out(connection, &fan_out, err);
+
+	if (rc)
+		secret_done(material);
 	return rc;
 }
 
@@ -85,6 +126,8 @@ int key_derive_secret(struct connection *connection, const struct derive_paramet
 	rc = make_prepare(connection, KEY_GENERATED, &kind, template, &key, err);
 	if (!rc)
 		rc = derive_material(connection, parameters, base, length_bytes, &material, err);
+	if (!rc && type == KEY_DES3)
+		crypto_set_des_parity(&material);
 	if (!rc)
 		rc = make_finish(connection, &key, &material, NULL, NULL, view, err);
 	secret_done(&material);

@@ -14,6 +14,7 @@ struct making {
 	struct key_object *keys[2];
 	size_t count;
 	const struct unwrapping *unwrapping; /* NULL: they do not come out of another key */
+	struct hsm_link *holder;             /* of those that are session keys */
 	size_t placed;                       /* HSMs that have taken them */
 };
 
@@ -50,6 +51,16 @@ static bool is_session(const struct key_object *key)
 	return !key_view_flag(&key->view, ATTR_TOKEN);
 }
 
+/* Applications may ask for a pair of which only one half is a session key. */
+static size_t count_session_keys(const struct making *making)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < making->count; i++)
+		count += is_session(making->keys[i]);
+	return count;
+}
+
 /* The first HSM that has room for all of the keys: session keys that belong together lie together.
  */
 static int find_room(struct connection *connection, const struct key_counts *more,
@@ -80,14 +91,18 @@ static int place_before(struct connection *connection, struct fan_out *fan_out, 
 {
 	struct making *making = fan_out->context;
 	struct key_counts more = {0};
+	size_t in_session = count_session_keys(making);
 	int rc;
 
 	for (size_t i = 0; i < making->count; i++) {
 		more.total++;
 		more.asymmetric += making->keys[i]->view.class != KEY_CLASS_SECRET;
 	}
-	rc = is_session(making->keys[0]) ? find_room(connection, &more, &fan_out->only, err)
-					 : connection_check_availability(connection, err);
+	rc = in_session < making->count ? connection_check_availability(connection, err) : 0;
+	if (!rc && in_session > 0)
+		rc = find_room(connection, &more, &making->holder, err);
+	if (in_session == making->count)
+		fan_out->only = making->holder;
 	for (size_t i = 0; !rc && i < making->count; i++) {
 		do {
 			rc = choose_handle(connection, &making->keys[i]->view.reference, err);
@@ -107,9 +122,11 @@ static int insert_each(struct hsm_link *link, void *context, struct error *err)
 	if (making->unwrapping && !making->placed)
 		rc = partition_unwrapped(&link->partition, &link->session,
 		    making->unwrapping->handle, making->unwrapping->approval, err);
-	for (size_t i = 0; !rc && i < making->count; i++)
-		rc = partition_key_insert(
-		    &link->partition, &link->session, making->keys[i], arrival, err);
+	for (size_t i = 0; !rc && i < making->count; i++) {
+		if (!is_session(making->keys[i]) || link == making->holder)
+			rc = partition_key_insert(
+			    &link->partition, &link->session, making->keys[i], arrival, err);
+	}
 	making->placed += !rc;
 	return rc;
 }
@@ -132,14 +149,15 @@ static int place(struct connection *connection, struct making *making, struct er
 	    .before = place_before,
 	    .each = insert_each,
 	    .context = making,
-	    .durability = is_session(making->keys[0]) ? STORE_NO_FLUSH : STORE_FLUSH,
+	    .durability =
+		count_session_keys(making) == making->count ? STORE_NO_FLUSH : STORE_FLUSH,
 	    .approvals = {making->unwrapping ? making->unwrapping->approval : NULL},
 	    .remedy = REMEDY_KEYS_FOLLOW,
 	};
 	int rc = connection_fan_out(connection, &fan_out, err);
 
 	if (rc)
-		undo_session_keys(fan_out.only, making);
+		undo_session_keys(making->holder, making);
 	for (size_t i = 0; !rc && i < making->count; i++)
 		set_coverage(&making->keys[i]->view,
 		    fan_out.only || fan_out.accepted == connection->n_hsms ? COVERAGE_FULL
@@ -219,6 +237,8 @@ static int generate_symmetric(struct connection *connection, enum key_type type,
 		rc = error_raise(err, ERR_MEMORY);
 	if (!rc)
 		rc = crypto_random(material.data, material.len, err);
+	if (!rc && type == KEY_DES3)
+		crypto_set_des_parity(&material);
 	if (!rc)
 		rc = make_finish(connection, &key, &material, NULL, NULL, view, err);
 	secret_done(&material);

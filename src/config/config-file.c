@@ -287,7 +287,7 @@ static bool set_template_logging(struct config *config)
 	return false;
 }
 
-static int make_new(
+int config_new_for(
     const char *program, const char *client_dir, struct config **config, struct error *err)
 {
 	struct config *made = NULL;
@@ -306,7 +306,7 @@ static int make_new(
 
 int config_new(const char *client_dir, struct config **config, struct error *err)
 {
-	return make_new(CONFIG_CLI, client_dir, config, err);
+	return config_new_for(CONFIG_CLI, client_dir, config, err);
 }
 
 static int make_directories(
@@ -397,7 +397,7 @@ int config_edit_for(const char *program, const char *client_dir, const struct fi
 {
 	struct config *template = NULL;
 	int lock = -1;
-	int rc = make_new(program, client_dir, &template, err);
+	int rc = config_new_for(program, client_dir, &template, err);
 
 	if (rc != 0 || !template)
 		return rc;

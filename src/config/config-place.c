@@ -21,6 +21,15 @@ char *config_place(const char *client_dir, enum config_place place, const char *
 	return path;
 }
 
+bool config_exists_for(const char *program, const char *client_dir)
+{
+	char *path = config_place(client_dir, CONFIG_FILE, program);
+	bool exists = path && file_exists(path);
+
+	free(path);
+	return exists;
+}
+
 enum config_state config_state_at(const char *client_dir)
 {
 	char *path = config_place(client_dir, CONFIG_FILE, CONFIG_CLI);

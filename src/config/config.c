@@ -43,36 +43,37 @@ const char *config_cluster_id(const struct config *config, size_t cluster)
 	return text_or(config_cluster(config, cluster), "cluster_id", "");
 }
 
+static bool is_on(const struct config *config, size_t cluster, const char *option)
+{
+	const struct json *value =
+	    member(member(config_cluster(config, cluster), "options"), option);
+
+	return value && json_bool(value);
+}
+
 bool config_key_availability_check(const struct config *config, size_t cluster)
 {
-	const struct json *options = member(config_cluster(config, cluster), "options");
-	const struct json *disabled = member(options, "disable_key_availability_check");
-
-	return !disabled || !json_bool(disabled);
+	return !is_on(config, cluster, "disable_key_availability_check");
 }
 
 bool config_ecdsa_weak_hash(const struct config *config, size_t cluster)
 {
-	const struct json *options = member(config_cluster(config, cluster), "options");
-	const struct json *enabled = member(options, "enable_ecdsa_with_weak_hash_function");
-
-	return enabled && json_bool(enabled);
+	return is_on(config, cluster, "enable_ecdsa_with_weak_hash_function");
 }
 
 bool config_ecdh_without_kdf(const struct config *config, size_t cluster)
 {
-	const struct json *options = member(config_cluster(config, cluster), "options");
-	const struct json *enabled = member(options, "enable_ecdh_without_kdf");
-
-	return enabled && json_bool(enabled);
+	return is_on(config, cluster, "enable_ecdh_without_kdf");
 }
 
 bool config_certificate_storage(const struct config *config, size_t cluster)
 {
-	const struct json *options = member(config_cluster(config, cluster), "options");
-	const struct json *enabled = member(options, "enable_certificate_storage");
+	return is_on(config, cluster, "enable_certificate_storage");
+}
 
-	return enabled && json_bool(enabled);
+bool config_clear_key_extraction(const struct config *config, size_t cluster)
+{
+	return is_on(config, cluster, "enable_clear_key_extraction_in_software");
 }
 
 const char *const config_aes_key_wraps[] = {"no-pad", "pkcs5-pad", "zero-pad", NULL};

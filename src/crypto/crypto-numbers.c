@@ -6,6 +6,7 @@
 #include "error.h"
 
 #include <openssl/bn.h>
+#include <openssl/rsa.h>
 #include <string.h>
 
 #define CANDIDATES 100 /* each finds the primes with a probability of one half at least */
@@ -249,12 +250,22 @@ struct key_number key_bare_point(enum key_curve curve, struct key_number point)
 	return point;
 }
 
+/* Takes key over, which may be NULL. */
+static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
+{
+	int rc = key && crypto_is_consistent(key, KEY_CLASS_PUBLIC)
+		     ? crypto_store_public(key, spki, err)
+		     : refuse(err, "they are none of a public key");
+
+	EVP_PKEY_free(key);
+	return rc;
+}
+
 static int make_public(
     enum key_type type, const struct key_numbers *numbers, struct bytes *spki, struct error *err)
 {
 	struct key_number point = key_bare_point(numbers->curve, numbers->ec_point);
 	struct bytes algorithm = BYTES_INIT, content = BYTES_INIT, key = BYTES_INIT;
-	EVP_PKEY *loaded = NULL;
 	int rc = append_algorithm(type, numbers->curve, &algorithm, err);
 
 	if (type == KEY_RSA) {
@@ -266,12 +277,9 @@ static int make_public(
 		bytes_append(&key, point.data, point.len);
 	}
 	if (rc == 0)
-		loaded = crypto_load_public_parts(algorithm.data, algorithm.len, key.data, key.len);
-	if (rc == 0 && (!loaded || !crypto_is_consistent(loaded, KEY_CLASS_PUBLIC)))
-		rc = refuse(err, "they are none of a public key");
-	if (rc == 0)
-		rc = crypto_store_public(loaded, spki, err);
-	EVP_PKEY_free(loaded);
+		rc = store_public(
+		    crypto_load_public_parts(algorithm.data, algorithm.len, key.data, key.len),
+		    spki, err);
 	bytes_done(&algorithm);
 	bytes_done(&content);
 	bytes_done(&key);
@@ -282,13 +290,17 @@ int crypto_key_of_numbers(enum key_type type, enum key_class class,
     const struct key_numbers *numbers, struct secret *material, struct bytes *spki,
     struct error *err)
 {
+	const struct key_number *whole =
+	    class == KEY_CLASS_SECRET ? &numbers->value : &numbers->encoded;
 	int rc;
 
 	crypto_start();
+	if (class == KEY_CLASS_PUBLIC && whole->len > 0)
+		return store_public(crypto_load_public(whole->data, whole->len), spki, err);
 	if (class == KEY_CLASS_PUBLIC)
 		return make_public(type, numbers, spki, err);
-	if (class == KEY_CLASS_SECRET)
-		rc = secret_set(material, numbers->value.data, numbers->value.len) == 0
+	if (class == KEY_CLASS_SECRET || whole->len > 0)
+		rc = secret_set(material, whole->data, whole->len) == 0
 			 ? 0
 			 : error_raise(err, ERR_MEMORY);
 	else
@@ -301,4 +313,54 @@ int crypto_key_of_numbers(enum key_type type, enum key_class class,
 	if (rc == 0 && class == KEY_CLASS_PRIVATE)
 		rc = crypto_public_of_private(material, spki, err);
 	return rc;
+}
+
+/* A prime p for which p - 1 has no factor in common with the exponent. */
+static bool find_prime(BN_CTX *context, int bits, BIGNUM *prime)
+{
+	do {
+		if (!BN_generate_prime_ex2(prime, bits, 0, NULL, NULL, NULL, context))
+			return false;
+	} while (BN_mod_word(prime, RSA_F4) == 1);
+	return true;
+}
+
+int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *err)
+{
+	enum { N, E, D, P, Q, PHI, COUNT };
+	unsigned char data[PHI][RSA_BITS_MAX / 8];
+	struct key_numbers numbers = {.curve = CURVE_NONE};
+	struct key_number *const places[PHI] = {&numbers.modulus, &numbers.public_exponent,
+	    &numbers.private_exponent, &numbers.primes[0], &numbers.primes[1]};
+	BN_CTX *context;
+	BIGNUM *x[COUNT];
+	bool ok;
+	int rc;
+
+	crypto_start();
+	context = BN_CTX_secure_new();
+	if (!context)
+		return error_raise(err, ERR_MEMORY);
+	BN_CTX_start(context);
+	for (size_t i = 0; i < COUNT; i++)
+		x[i] = BN_CTX_get(context);
+	/* OpenSSL sets the two top bits of a prime, so that the product has the full length. */
+	ok = x[PHI] && bits <= RSA_BITS_MAX && BN_set_word(x[E], RSA_F4) &&
+	     find_prime(context, bits / 2, x[P]) && find_prime(context, bits / 2, x[Q]) &&
+	     BN_mul(x[N], x[P], x[Q], context) && BN_sub(x[PHI], x[N], x[P]) &&
+	     BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
+	     BN_mod_inverse(x[D], x[E], x[PHI], context);
+	for (size_t i = 0; ok && i < PHI; i++)
+		*places[i] = (struct key_number){data[i], (size_t)BN_bn2bin(x[i], data[i])};
+	rc = ok ? make_private(KEY_RSA, &numbers, material, err) : crypto_fail(err, "an RSA key");
+	secret_wipe(data, sizeof(data));
+	BN_CTX_end(context);
+	BN_CTX_free(context);
+	return rc;
+}
+
+void crypto_set_des_parity(struct secret *material)
+{
+	for (size_t i = 0; i < material->len; i++)
+		material->data[i] ^= __builtin_parity(material->data[i]) == 0;
 }

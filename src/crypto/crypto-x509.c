@@ -11,17 +11,11 @@
 #include <time.h>
 
 #define CERTIFICATE_KEY_BITS 2048
-#define CERTIFICATE_KEY_EXPONENT 65537
 #define SERIAL_LEN 16
 
 int crypto_certificate_key(struct secret *private_material, struct error *err)
 {
-	struct bytes public_material = BYTES_INIT;
-	int rc = crypto_generate_rsa(CERTIFICATE_KEY_BITS, CERTIFICATE_KEY_EXPONENT,
-	    private_material, &public_material, err);
-
-	bytes_done(&public_material);
-	return rc;
+	return crypto_generate_plain_rsa(CERTIFICATE_KEY_BITS, private_material, err);
 }
 
 static bool add_name(X509_NAME *name, const char *field, const char *value)

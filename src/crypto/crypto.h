@@ -291,6 +291,13 @@ MUST_CHECK int crypto_derive(const struct secret *material,
 MUST_CHECK int crypto_key_of_numbers(enum key_type type, enum key_class class,
     const struct key_numbers *numbers, struct secret *material, struct bytes *spki,
     struct error *err);
+/*
+ * A key for the certificates that localhsm makes up, with the exponent 65537. It is made several
+ * times as fast as by crypto_generate_rsa, whose primes meet the further conditions of FIPS 186.
+ */
+MUST_CHECK int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *err);
+/* Gives each byte of a 3DES key odd parity. */
+void crypto_set_des_parity(struct secret *material);
 /* Wipes the private keys that signing and unwrapping have left opened. */
 void crypto_close_keys(void);
 /* ERR_SIGNATURE for whatever is wrong with the signature, its length among that. */

@@ -7,6 +7,9 @@
 #include "estate.h"
 #include "journal.h"
 
+#include <errno.h>
+#include <string.h>
+
 void host_init(struct host *host, host_prefix_fn *find_prefix)
 {
 	*host = (struct host){.find_prefix = find_prefix};
@@ -41,6 +44,21 @@ void host_close(struct host *host)
 int host_find(struct host *host, enum home_use use, struct error *err)
 {
 	return host->home.estate ? 0 : home_find(&host->home, host->find_prefix, use, err);
+}
+
+int host_choose(struct host *host, const char *directory, struct error *err)
+{
+	struct home *home = &host->home;
+
+	home->estate = home_resolve(directory);
+	if (!home->estate)
+		return error_raise(err, ERR_HOME_UNUSABLE, directory, strerror(errno));
+	home->own = path_join(home->estate, "client");
+	home->client = home->own ? strdup(home->own) : NULL;
+	if (home->client)
+		return 0;
+	home_done(home);
+	return error_raise(err, ERR_MEMORY);
 }
 
 int host_open_estate(struct host *host, bool create, struct error *err)
@@ -120,6 +138,14 @@ static void open_log(struct host *host, const char **warning)
 		return;
 	host->ports.context = host->log;
 	host->ports.log = client_log_write;
+}
+
+void host_adopt_config(struct host *host, struct config *config)
+{
+	const char *ignored = NULL;
+
+	host->config = config;
+	open_log(host, &ignored);
 }
 
 int host_open_client(

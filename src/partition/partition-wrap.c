@@ -168,6 +168,25 @@ int partition_wrapped(struct partition *partition, const struct partition_sessio
 	return rc;
 }
 
+int partition_extract(struct partition *partition, const struct partition_session *session,
+    uint64_t handle, struct secret *material, struct error *err)
+{
+	struct key_object key;
+	int rc = partition_permit_role(session, PERMIT_KEY_WRAP, err);
+
+	key_object_init(&key);
+	if (rc == 0)
+		rc = load_payload(partition, session, handle, NULL, &key, err);
+	if (rc == 0 && key_view_flag(&key.view, ATTR_WRAP_WITH_TRUSTED))
+		rc = error_raise(err, ERR_WRAP_TRUSTED);
+	if (rc == 0)
+		rc = partition_audit_key(partition, session, AUDIT_WRAP_KEY, &key.view, err);
+	if (rc == 0)
+		secret_move(material, &key.material);
+	key_object_done(&key);
+	return rc;
+}
+
 static int check_unwrapping_key(
     const struct wrap_mechanism_spec *mechanism, const struct key_object *key, struct error *err)
 {

@@ -433,6 +433,10 @@ MUST_CHECK int partition_wrap_at_once(struct partition *partition,
 MUST_CHECK int partition_wrapped(struct partition *partition,
     const struct partition_session *session, enum wrap_mechanism mechanism, uint64_t payload,
     uint64_t wrapping, const struct wrap_approvals *approvals, struct error *err);
+/* See key_extract; in a write transaction. */
+MUST_CHECK int partition_extract(struct partition *partition,
+    const struct partition_session *session, uint64_t handle, struct secret *material,
+    struct error *err);
 /*
  * The material, checked to be a key of the type and class; it stays empty on failure. In this
  * order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the unwrapping key ERR_KEY_NOT_SINGLE "0",

@@ -1,6 +1,7 @@
 /* The table of wrap mechanisms, and what fits each of them to its algorithm. */
 #include "wrap-mechanism.h"
 
+#include "cipher.h"
 #include "crypto.h"
 #include "error.h"
 
@@ -94,6 +95,35 @@ static int unwrap_aes_kwp(const struct wrap_parameters *p, const struct key_obje
 	return crypto_unwrap_aes_kwp(&key->material, wrapped, wrapped_len, payload, err);
 }
 
+static int wrap_aes_cbc(const struct wrap_parameters *p UNUSED, const struct key_object *key UNUSED,
+    const struct secret *payload UNUSED, struct wrapped_key *wrapped UNUSED, struct error *err)
+{
+	return error_raise(err, ERR_CRYPTO, "AES-CBC can only unwrap keys");
+}
+
+static int unwrap_aes_cbc(const struct wrap_parameters *p, const struct key_object *key,
+    const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err)
+{
+	struct cipher_parameters parameters = {.aad = NULL};
+	struct bytes plain = BYTES_INIT;
+	struct cipher *cipher = NULL;
+	struct key_use *use = NULL;
+	int rc = crypto_use_cipher(
+	    CIPHER_AES_CBC, KEY_TO_DECRYPT, &key->material, &key->public_material, &use, err);
+
+	memcpy(parameters.iv, p->iv, sizeof(parameters.iv));
+	if (rc == 0)
+		rc = cipher_begin(use, &parameters, &cipher, err);
+	if (rc == 0)
+		rc = cipher_whole(cipher, wrapped, wrapped_len, &plain, err);
+	if (rc == 0 && secret_set(payload, plain.data, plain.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_wipe(&plain);
+	cipher_free(cipher);
+	key_use_free(use);
+	return rc == ERR_DATA_LENGTH ? error_raise(err, ERR_UNWRAP_FAILED) : rc;
+}
+
 /* Of the key that is made for one wrapping. */
 #define AES_BITS 256
 
@@ -154,6 +184,7 @@ static const struct wrap_mechanism_spec table[WRAP_MECHANISMS] = {
     [WRAP_RSA_AES] = {POLICY_WRAP_RSA_AES, RSA, wrap_rsa_aes, unwrap_rsa_aes},
     [WRAP_RSA_OAEP] = {POLICY_WRAP_RSA_OAEP, RSA, wrap_rsa_oaep, unwrap_rsa_oaep},
     [WRAP_RSA_PKCS] = {POLICY_WRAP_RSA_PKCS, RSA, wrap_rsa_pkcs, unwrap_rsa_pkcs},
+    [WRAP_AES_CBC] = {POLICY_AES, AES, wrap_aes_cbc, unwrap_aes_cbc},
 };
 /* clang-format on */
 

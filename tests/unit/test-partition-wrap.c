@@ -221,7 +221,7 @@ START_TEST(a_wrapping_key_is_of_its_mechanisms_kind)
 	make_ec(&alice, CURVE_SECP256R1, 50, NULL, NULL);
 	make_secret(&alice, KEY_AES, 16, PAYLOAD, NULL);
 	make_secret(&alice, KEY_GENERIC_SECRET, 16, PAYLOAD + 1, wraps);
-	for (enum wrap_mechanism m = WRAP_AES_GCM; m < WRAP_MECHANISMS; m++) {
+	for (enum wrap_mechanism m = WRAP_AES_GCM; m <= WRAP_RSA_PKCS; m++) {
 		const uint64_t wrong[] = {
 		    is_rsa(m) ? AES_KEY : RSA_PUBLIC, RSA_PRIVATE, 51, PAYLOAD + 1};
 
@@ -239,7 +239,7 @@ START_TEST(an_unwrapping_key_is_of_its_mechanisms_kind)
 
 	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS);
 	make_wrapping_keys(&alice);
-	for (enum wrap_mechanism m = WRAP_AES_GCM; m < WRAP_MECHANISMS; m++) {
+	for (enum wrap_mechanism m = WRAP_AES_GCM; m <= WRAP_RSA_PKCS; m++) {
 		const uint64_t wrong[] = {is_rsa(m) ? AES_KEY : RSA_PRIVATE, RSA_PUBLIC};
 
 		for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++)
@@ -495,7 +495,7 @@ START_TEST(a_wrap_that_finds_no_memory_leaves_nothing)
 	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS);
 	make_wrapping_keys(&alice);
 	make_secret(&alice, KEY_AES, 16, PAYLOAD, NULL);
-	for (enum wrap_mechanism i = 0; i < WRAP_MECHANISMS; i++) {
+	for (enum wrap_mechanism i = 0; i <= WRAP_RSA_PKCS; i++) {
 		const struct wrap_parameters parameters = by(i);
 
 		wrapped.data.failed = true;
@@ -515,7 +515,7 @@ int main(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, each_mechanism_gives_back_what_it_took, 0, WRAP_MECHANISMS);
+	tcase_add_loop_test(tcase, each_mechanism_gives_back_what_it_took, 0, WRAP_RSA_PKCS + 1);
 	tcase_add_test(tcase, cloudhsm_aes_gcm_puts_the_iv_in_front);
 	tcase_add_test(tcase, a_wrap_that_finds_no_memory_leaves_nothing);
 	tcase_add_test(tcase, each_kind_of_payload_is_wrapped);
