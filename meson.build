@@ -68,7 +68,7 @@ subdir('commands')
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')
 subdir('libraries')
 subdir('man')
-install_data('share/estate.schema.json', 'share/estate.example.json',
+install_data('share/estate.schema.json', 'share/estate.example.json', 'share/kms.example.json',
   install_dir: get_option('datadir') / 'localhsm')
 install_data('scripts/collect', install_dir: get_option('datadir') / 'localhsm', install_mode: 'rwxr-xr-x')
 if get_option('tests') != 'false'

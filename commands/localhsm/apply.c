@@ -40,7 +40,7 @@ static const struct reply_node cluster_fields[] = {
 static const struct reply_node cluster_node = OBJECT_NODE("", cluster_fields);
 
 static const struct reply_node item_fields[] = {
-    {.name = "cluster", .type = REPLY_STRING},
+    OPTIONAL_STRING("cluster"),
     {.name = "kind", .type = REPLY_STRING},
     {.name = "name", .type = REPLY_STRING},
     {.name = "action", .type = REPLY_STRING},
@@ -48,11 +48,32 @@ static const struct reply_node item_fields[] = {
 
 static const struct reply_node item_node = OBJECT_NODE("", item_fields);
 
+static const struct reply_node key_store_fields[] = {
+    {.name = "name", .type = REPLY_STRING},
+    {.name = "key-store-id", .type = REPLY_STRING},
+};
+
+static const struct reply_node key_store_node = OBJECT_NODE("", key_store_fields);
+
+static const struct reply_node kms_key_fields[] = {
+    {.name = "alias", .type = REPLY_STRING},
+    {.name = "key-id", .type = REPLY_STRING},
+    {.name = "arn", .type = REPLY_STRING},
+};
+
+static const struct reply_node kms_key_node = OBJECT_NODE("", kms_key_fields);
+
+static const struct reply_node kms_fields[] = {
+    LIST_NODE("key-stores", &key_store_node),
+    LIST_NODE("keys", &kms_key_node),
+};
+
 static const struct reply_node members[] = {
     {.name = "created", .type = REPLY_NUMBER},
     {.name = "changed", .type = REPLY_NUMBER},
     {.name = "unchanged", .type = REPLY_NUMBER},
     LIST_NODE("clusters", &cluster_node),
+    {"kms", REPLY_OBJECT, REPLY_OPTIONAL, kms_fields, ARRAY_LENGTH(kms_fields)},
     LIST_NODE("items", &item_node),
     {.name = "config", .type = REPLY_STRING},
 };
@@ -73,7 +94,32 @@ static const char *const kinds[] = {
     [LAB_KEY] = "key",
     [LAB_KEY_PAIR] = "key-pair",
     [LAB_QUORUM_VALUE] = "quorum-value",
+    [LAB_KEY_STORE] = "key-store",
+    [LAB_KMS_KEY] = "kms-key",
 };
+
+static void show_kms(struct reply *reply, const struct lab_report *report)
+{
+	reply_object(reply, "kms");
+	reply_array(reply, "key-stores");
+	for (size_t i = 0; i < report->n_key_stores; i++) {
+		reply_object(reply, NULL);
+		reply_string(reply, "name", report->key_stores[i].name);
+		reply_string(reply, "key-store-id", report->key_stores[i].id);
+		reply_end(reply);
+	}
+	reply_end(reply);
+	reply_array(reply, "keys");
+	for (size_t i = 0; i < report->n_kms_keys; i++) {
+		reply_object(reply, NULL);
+		reply_string(reply, "alias", report->kms_keys[i].alias);
+		reply_string(reply, "key-id", report->kms_keys[i].id);
+		reply_string(reply, "arn", report->kms_keys[i].arn);
+		reply_end(reply);
+	}
+	reply_end(reply);
+	reply_end(reply);
+}
 
 static void show(struct reply *reply, const struct lab_report *report, const char *config)
 {
@@ -89,10 +135,13 @@ static void show(struct reply *reply, const struct lab_report *report, const cha
 		reply_end(reply);
 	}
 	reply_end(reply);
+	if (report->kms_keys)
+		show_kms(reply, report);
 	reply_array(reply, "items");
 	for (size_t i = 0; i < report->n_items; i++) {
 		reply_object(reply, NULL);
-		reply_string(reply, "cluster", report->items[i].cluster);
+		if (report->items[i].cluster)
+			reply_string(reply, "cluster", report->items[i].cluster);
 		reply_string(reply, "kind", kinds[report->items[i].kind]);
 		reply_string(reply, "name", report->items[i].name);
 		reply_string(reply, "action", actions[report->items[i].action]);
@@ -205,6 +254,15 @@ const struct command command_apply = {
 	"again: the answer says remade, and "
 	"counts it as created. If a cluster exists but is missing in the configuration of this "
 	"client host, it is added there, which counts as changed.\n\n"
+	"The member kms declares KMS keys and key-stores, and the answer has their ids. A file "
+	"with kms needs no clusters. A KMS key is identified by its aliases. Its description, "
+	"tags, rotation and enabled are changed in place, and aliases are added. key-spec, "
+	"key-usage, key-store and the material cannot be changed. Known material is imported "
+	"from material-file, or as base64 from material or material-env.\n\n"
+	"A key store has a name, a cluster of the file, and a password, with which the user "
+	"kmsuser is made. It is connected unless connected is false. KMS then changes the "
+	"password. A later run sets it again only if the key store has to be connected and KMS "
+	"cannot log in. kms.example.json is an example.\n\n"
 	"A mistake in the file ends the command before anything is done, and the error has its "
 	"line and place: line 12, clusters[0].users[2].role. The same goes for differences that "
 	"cannot be changed, more clusters or HSMs than the quotas allow, and more users or keys "

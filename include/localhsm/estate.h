@@ -94,6 +94,7 @@ const char *estate_region_at(size_t index);
  */
 MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
+void estate_bundle_undo(struct estate *estate); /* ends a bundle, and keeps nothing of it */
 /*
  * Lets what is asked for happen at once, whatever the setting lag says, until the bundle ends: for a
  * caller that makes a whole cluster in one step.

@@ -82,8 +82,8 @@ MUST_CHECK int lab_write_ca_file(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err);
 
 /*
- * An estate as a document declares it: clusters, and the users, keys and quorum values in them.
- * share/estate.schema.json describes the document.
+ * An estate as a document declares it: clusters, and the users, keys and quorum values in them;
+ * KMS keys and key stores. share/estate.schema.json describes the document.
  */
 struct lab_plan;
 
@@ -110,16 +110,24 @@ enum lab_action {
 	LAB_CREATED,
 	LAB_CHANGED,
 	LAB_REMADE,  /* created in place of a cluster that was never finished */
-	LAB_UNTRIED, /* unchanged; a password could not be tested because of a second factor */
+	LAB_UNTRIED, /* unchanged; a password, or the state of a KMS key, could not be tested */
 };
-enum lab_kind { LAB_CLUSTER, LAB_USER, LAB_KEY, LAB_KEY_PAIR, LAB_QUORUM_VALUE };
+enum lab_kind {
+	LAB_CLUSTER,
+	LAB_USER,
+	LAB_KEY,
+	LAB_KEY_PAIR,
+	LAB_QUORUM_VALUE,
+	LAB_KEY_STORE,
+	LAB_KMS_KEY,
+};
 
 /* What was done, also if lab_apply failed halfway. Texts belong to the plan. */
 struct lab_report {
 	size_t created, changed, unchanged; /* remade items are created, untried ones unchanged */
 	size_t removed;                     /* clusters that were never finished */
 	struct lab_item {
-		const char *cluster;
+		const char *cluster; /* NULL for a KMS key outside a key store */
 		enum lab_kind kind;
 		const char *name;
 		enum lab_action action;
@@ -129,6 +137,14 @@ struct lab_report {
 		const char *name, *cluster_id; /* "": it was not made */
 	} *clusters; /* in the order of the document */
 	size_t n_clusters;
+	/* Both are NULL unless the document has the member kms. */
+	struct lab_key_store {
+		const char *name, *id;
+	} *key_stores;
+	struct lab_kms_key {
+		const char *alias, *id, *arn;
+	} *kms_keys;
+	size_t n_key_stores, n_kms_keys;
 };
 #define LAB_REPORT_INIT {.n_items = 0}
 void lab_report_done(struct lab_report *report);

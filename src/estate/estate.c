@@ -32,6 +32,12 @@ int estate_bundle_end(struct estate *estate, int rc, struct error *err)
 	return rc;
 }
 
+void estate_bundle_undo(struct estate *estate)
+{
+	estate->whole->skips_lag = false;
+	store_bundle_undo(estate->store);
+}
+
 char *estate_copy_text(const char *text, bool *failed)
 {
 	char *copy = text ? strdup(text) : NULL;

@@ -3,6 +3,7 @@
 
 #include "error.h"
 #include "lab-find.h"
+#include "lab-kms.h"
 #include "ports.h"
 
 #include <stdlib.h>
@@ -11,6 +12,8 @@ void lab_report_done(struct lab_report *report)
 {
 	free(report->items);
 	free(report->clusters);
+	free(report->key_stores);
+	free(report->kms_keys);
 	*report = (struct lab_report)LAB_REPORT_INIT;
 }
 
@@ -25,7 +28,7 @@ static size_t count_items(const struct lab_plan *plan)
 		for (enum quorum_service j = 0; j < QUORUM_VALUES; j++)
 			count += cluster->quorum[j] != 0;
 	}
-	return count;
+	return plan->kms ? count + plan->kms->n_stores + plan->kms->n_keys : count;
 }
 
 /* Has room for all items, and names the clusters, which get their ids later. */
@@ -65,7 +68,8 @@ int work_report(const struct work *work, const struct declared_cluster *cluster,
 {
 	struct lab_report *report = work->report;
 
-	report->items[report->n_items++] = (struct lab_item){cluster->name, kind, name, action};
+	report->items[report->n_items++] =
+	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
 	++*total_of(report, action);
 	ports_progress(
 	    work->lab->ports, "Making clusters, users and keys", report->n_items, work->n_items);
@@ -80,5 +84,7 @@ int lab_apply(
 
 	if (rc == 0)
 		rc = plan_find(lab, plan, err);
-	return rc == 0 ? plan_make(&work, err) : rc;
+	if (rc == 0)
+		rc = plan_make(&work, err);
+	return rc == 0 && plan->kms ? plan_make_kms(&work, err) : rc;
 }

@@ -3,6 +3,7 @@
 
 #include "client.h"
 #include "error.h"
+#include "lab-kms.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -142,6 +143,13 @@ static int find_password(
 {
 	int rc;
 
+	/* A wrong login would count towards a lock-out, and a new password would shut KMS out. */
+	if (user->is_left_to_kms) {
+		user->is_untried = !user->is_there || user->has_other_password;
+		user->is_there = true;
+		user->has_other_password = false;
+		return 0;
+	}
 	if (!user->is_there || user->has_other_password)
 		return 0;
 	rc = client_login(connection, user->username, user->role, &user->password, err);
@@ -328,6 +336,8 @@ int plan_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 	}
 	if (rc == 0)
 		rc = check_quotas(lab, plan, err);
+	if (rc == 0 && plan->kms)
+		rc = plan_find_kms(lab, plan, err);
 	if (rc == 0)
 		rc = enter_clusters(lab, plan, err);
 	if (rc == 0)

@@ -126,7 +126,7 @@ static bool source_has_user(const struct target *target, const struct declared_u
 	const struct declared_user *other =
 	    index == PLAN_NONE ? NULL : &target->source->users[index];
 
-	return other && other->role == user->role &&
+	return other && !other->is_left_to_kms && other->role == user->role &&
 	       secret_equal(&other->password, &user->password);
 }
 

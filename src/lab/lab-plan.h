@@ -33,6 +33,7 @@ struct declared_user {
 	bool is_there;
 	bool has_other_password;
 	bool is_untried; /* the password could not be tested because of a second factor */
+	bool is_left_to_kms; /* kmsuser of a key store that exists: KMS manages the password */
 };
 
 /* A secret key, or one half of a pair. */
@@ -97,7 +98,16 @@ struct lab_plan {
 	struct place place, clusters_place;
 	struct declared_cluster *clusters;
 	size_t n_clusters;
+	struct declared_kms *kms; /* lab-kms.h; NULL: the document has none */
 };
+
+/* names: the member for the password itself, and the one for a variable. One of them is given. */
+MUST_CHECK int plan_read_password(const struct lab_plan *plan, const struct place *place,
+    const char *const names[2], const char *const given[2], struct secret *password,
+    struct error *err);
+
+/* The index of the cluster of that name, or PLAN_NONE. */
+size_t declared_find_cluster(const struct lab_plan *plan, const char *name);
 
 /* The index of the cluster's user of that name, or PLAN_NONE. */
 size_t declared_find_user(const struct declared_cluster *cluster, const char *username);

@@ -4,6 +4,7 @@
 #include "error.h"
 #include "files.h"
 #include "hsm-rules.h"
+#include "lab-kms.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,6 +38,7 @@ void lab_plan_free(struct lab_plan *plan)
 	for (size_t i = 0; i < plan->n_clusters; i++)
 		cluster_done(&plan->clusters[i]);
 	free(plan->clusters);
+	declared_kms_free(plan->kms);
 	json_free(plan->document);
 	free(plan);
 }
@@ -52,8 +54,7 @@ size_t declared_find_user(const struct declared_cluster *cluster, const char *us
 
 /* Passwords */
 
-/* names: the member for the password itself, and the one for a variable. One of them is given. */
-static int read_password(const struct lab_plan *plan, const struct place *place,
+int plan_read_password(const struct lab_plan *plan, const struct place *place,
     const char *const names[2], const char *const given[2], struct secret *password,
     struct error *err)
 {
@@ -121,7 +122,7 @@ static int read_user(const struct lab_plan *plan, const struct declared_cluster 
 	if (rc != 0)
 		return rc;
 	user->role = user_role_from_name(members.role);
-	return read_password(
+	return plan_read_password(
 	    plan, &user->place, user_password, members.password, &user->password, err);
 }
 
@@ -191,7 +192,7 @@ static const struct json_field cluster_fields[] = {
 };
 #undef AT
 
-static size_t find_cluster(const struct lab_plan *plan, const char *name)
+size_t declared_find_cluster(const struct lab_plan *plan, const char *name)
 {
 	for (size_t i = 0; i < plan->n_clusters; i++) {
 		if (strcmp(plan->clusters[i].name, name) == 0)
@@ -214,7 +215,7 @@ static int read_name(const struct lab_plan *plan, const char *name,
 	if (!is_name(name))
 		return place_refuse_member(&cluster->place, "name", err,
 		    "it must be 1 to %d letters, digits, _ and -", PLAN_NAME_MAX);
-	if (find_cluster(plan, name) != PLAN_NONE)
+	if (declared_find_cluster(plan, name) != PLAN_NONE)
 		return place_refuse_member(
 		    &cluster->place, "name", err, "there are two clusters %s", name);
 	cluster->name = name;
@@ -251,7 +252,7 @@ static int read_shape(const struct lab_plan *plan, const struct cluster_members 
 static int read_source(const struct lab_plan *plan, const char *name,
     struct declared_cluster *cluster, struct error *err)
 {
-	cluster->source = name ? find_cluster(plan, name) : PLAN_NONE;
+	cluster->source = name ? declared_find_cluster(plan, name) : PLAN_NONE;
 	return !name || cluster->source != PLAN_NONE
 		   ? 0
 		   : place_refuse_member(&cluster->place, "source", err,
@@ -313,7 +314,7 @@ static int read_cluster(const struct lab_plan *plan, const struct json *value,
 	if (rc == 0)
 		rc = read_shape(plan, &members, cluster, err);
 	if (rc == 0)
-		rc = read_password(plan, &cluster->place, cluster_password, members.password,
+		rc = plan_read_password(plan, &cluster->place, cluster_password, members.password,
 		    &cluster->admin_password, err);
 	if (rc == 0)
 		rc = read_contents(plan, &members, cluster, err);
@@ -345,10 +346,15 @@ static int read_clusters(struct lab_plan *plan, const struct json *array, struct
 	return rc;
 }
 
-/* The struct is a pointer to the array of clusters. */
+struct document_members {
+	const struct json *clusters, *kms;
+};
+
 static const struct json_field document_fields[] = {
     {"$schema", JSON_STRING, 0, JSON_NOWHERE},
-    {"clusters", JSON_ARRAY, JSON_REQUIRED, 0, .max = PLAN_CLUSTERS_MAX},
+    {"clusters", JSON_ARRAY, 0, offsetof(struct document_members, clusters),
+	.max = PLAN_CLUSTERS_MAX},
+    {"kms", JSON_OBJECT, 0, offsetof(struct document_members, kms)},
 };
 
 /* Takes the document over. has_lines: it was parsed from the text that the user has. */
@@ -356,7 +362,7 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
     struct lab_plan **plan, struct error *err)
 {
 	struct lab_plan *made = calloc(1, sizeof(*made));
-	const struct json *clusters = NULL;
+	struct document_members members = {NULL, NULL};
 	int rc;
 
 	if (!made) {
@@ -368,9 +374,13 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
 	made->place = (struct place){.whole = document, .has_lines = has_lines};
 	made->clusters_place = (struct place){.within = &made->place, .name = "clusters"};
 	rc = place_read_object(
-	    &made->place, document, document_fields, ARRAY_LENGTH(document_fields), &clusters, err);
-	if (rc == 0)
-		rc = read_clusters(made, clusters, err);
+	    &made->place, document, document_fields, ARRAY_LENGTH(document_fields), &members, err);
+	if (rc == 0 && !members.clusters && !members.kms)
+		rc = place_refuse(&made->clusters_place, err, "it is missing");
+	if (rc == 0 && members.clusters)
+		rc = read_clusters(made, members.clusters, err);
+	if (rc == 0 && members.kms)
+		rc = plan_read_kms(made, members.kms, err);
 	if (rc == 0)
 		*plan = made;
 	else

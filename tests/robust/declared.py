@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.p
 
 import lab
 from lab import LabTest
-from recipes import DECLARED
+from recipes import DECLARED, DECLARED_KMS
 
 SCHEMA = os.path.join(os.path.dirname(DECLARED), "estate.schema.json")
 GONE = object()
@@ -136,6 +136,48 @@ COMMAND_REFUSES = (
     ("clusters.0.admin-password", {"admin-password-env": "NONE_OF_THIS_NAME"}, "clusters[0]"),
 )
 
+# The same for the example with KMS.
+KMS_BOTH_REFUSE = (
+    ("kms", [], "kms"),
+    ("kms.key-stores", [{}] * 11, "kms.key-stores"),
+    ("kms.key-stores.0.password", GONE, "kms.key-stores[0].password"),
+    ("kms.key-stores.0.password", "short", "kms.key-stores[0].password"),
+    ("kms.keys.0.aliases", GONE, "kms.keys[0].aliases"),
+    ("kms.keys.0.aliases", [], "kms.keys[0].aliases"),
+    ("kms.keys.0.aliases.1", 1, "kms.keys[0].aliases[1]"),
+    ("kms.keys.0.aliases.1", "orders", "kms.keys[0].aliases[1]"),
+    ("kms.keys.0.aliases.1", "alias/orders", "kms.keys[0].aliases[1]"),
+    ("kms.keys.0.tags.team", 1, "kms.keys[0].tags.team"),
+    ("kms.keys.0.enabled", "no", "kms.keys[0].enabled"),
+    ("kms.keys.0.rotation", False, "kms.keys[0].rotation-period-in-days"),
+    ("kms.keys.3.key-store", "store", "kms.keys[3]"),
+)
+
+KMS_COMMAND_REFUSES = (
+    ("clusters", GONE, "kms.key-stores[0].cluster"),
+    ("clusters.0.hsms", 1, "clusters[0].hsms"),
+    ("clusters.0.users", [{"username": "kmsuser", "role": "admin", "password": lab.PASSWORD}],
+     "clusters[0].users[0].username"),
+    ("kms.key-stores", [{"name": name, "cluster": "vault", "password": lab.PASSWORD} for name in "ab"],
+     "kms.key-stores[1].cluster"),
+    ("kms", {"key-stores": [{"name": "", "cluster": "vault", "password": lab.PASSWORD}]}, "kms.key-stores[0].name"),
+    ("kms.keys.0.aliases.1", "alias/aws/s3", "kms.keys[0].aliases[1]"),
+    ("kms.keys.0.description", "x" * 8193, "kms.keys[0].description"),
+    ("kms.keys.0.tags.aws:a", "", "kms.keys[0].tags.aws:a"),
+    ("kms.keys.0.rotation-period-in-days", 89, "kms.keys[0].rotation-period-in-days"),
+    ("kms.keys.1.aliases.0", "alias/orders", "kms.keys[1].aliases[0]"),
+    ("kms.keys.1.key-usage", "ENCRYPT_DECRYPT", "kms.keys[1].key-spec"),
+    ("kms.keys.1.key-store", "store", "kms.keys[1].key-spec"),
+    ("kms.keys.1.rotation", True, "kms.keys[1].rotation"),
+    ("kms.keys.1.material-env", "NONE_OF_THIS_NAME", "kms.keys[1].material-env"),
+    ("kms.keys.1.material-file", "absent", "kms.keys[1].material-file"),
+    ("kms.keys.1.material-file", "wrong.json", "kms.keys[1].material-file"),
+    ("kms.keys.2.aliases.0", "alias/a b", "kms.keys[2].aliases[0]"),
+    ("kms.keys.2.key-store", "other", "kms.keys[2].key-store"),
+    ("kms.keys.2.rotation", True, "kms.keys[2].rotation"),
+    *(("kms.keys.3.material", text, "kms.keys[3].material") for text in ("", "?", "AAAA", "AAAA" * 100)),
+)
+
 
 def edited(document, place, value):
     """A copy in which the member at a place is another, or (GONE) not there; {name: value} in its stead."""
@@ -199,6 +241,28 @@ class DeclaredTest(LabTest):
                 self.assertTrue(self.validator.is_valid(document))
                 said = self.refused(estate, document)
                 self.assertTrue(said.startswith(f"{named}: ") or said.startswith(f"{named}."), said)
+
+    def test_kms_is_refused_before_any_change(self):
+        estate = self.lab.estate("none")
+        with open(DECLARED_KMS, encoding="utf-8") as file:
+            example = json.load(file)
+        self.assertEqual(list(self.validator.iter_errors(example)), [])
+        for is_valid, cases in ((False, KMS_BOTH_REFUSE), (True, KMS_COMMAND_REFUSES)):
+            for place, value, named in cases:
+                with self.subTest(place=place, value=value):
+                    document = edited(example, place, value)
+                    self.assertEqual(self.validator.is_valid(document), is_valid)
+                    said = self.refused(estate, document)
+                    self.assertTrue(said.startswith(f"{named}: "), said)
+        data = estate.lab_command("apply", DECLARED_KMS).data
+        self.assertEqual((data["created"], data["changed"], data["unchanged"]), (7, 0, 0))
+
+    def test_schema_has_the_words_of_kms(self):
+        estate = self.lab.estate("none")
+        for member in ("key-spec", "key-usage"):
+            *words, last = self.validator.schema["$defs"]["kms-key"]["properties"][member]["enum"]
+            self.assertEqual(self.refused(estate, {"kms": {"keys": [{member: "other"}]}}),
+                             f"kms.keys[0].{member}: it must be {', '.join(words)} or {last}")
 
     def test_what_no_copy_can_be(self):
         estate = self.lab.estate("none")

@@ -11,7 +11,7 @@ prefix=${bin%/bin}
 for file in bin/cloudhsm-cli bin/configure-cli bin/configure-pkcs11 bin/localhsm share/man/man1/cloudhsm-cli.1 \
 	include/pkcs11/cloudhsm_pkcs11_vendor_defs.h \
 	share/man/man1/cloudhsm-cli-key-wrap-rsa-aes.1 share/man/man7/localhsm-errors.7 \
-	share/localhsm/estate.schema.json share/localhsm/estate.example.json \
+	share/localhsm/estate.schema.json share/localhsm/estate.example.json share/localhsm/kms.example.json \
 	share/bash-completion/completions/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm} \
 	share/fish/vendor_completions.d/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm}.fish \
 	share/zsh/{site-functions,vendor-completions}/_cloudhsm-cli; do

@@ -96,11 +96,11 @@ endforeach
 
 unit_tests += {
   'lab': {
-    'libs': [lab, client, config, estate, topology, partition, kms, store, json, crypto, base],
+    'libs': [lab, api, client, config, estate, topology, partition, kms, store, json, crypto, base],
     'see': see_engine,
   },
   'estate-schema': {
-    'libs': [lab, client, config, estate, topology, partition, kms, store, json, crypto, base],
+    'libs': [lab, api, client, config, estate, topology, partition, kms, store, json, crypto, base],
     'see': see_engine + quote['src/lab'] + ['-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json')],
   },
 }

@@ -1,4 +1,5 @@
 /* Compares the numbers in estate.schema.json with the rules that localhsm apply goes by. */
+#include "api-kms.h"
 #include "bytes.h"
 #include "error.h"
 #include "files.h"
@@ -18,6 +19,9 @@ static const struct {
 	uint64_t limit;
 } limits[] = {
     {"clusters.maxItems", PLAN_CLUSTERS_MAX},
+    {"kms.key-stores.maxItems", KMS_STORES_MAX},
+    {"kms.keys.maxItems", PLAN_KEYS_MAX},
+    {"kms-key.aliases.minItems", 1},
     {"cluster.hsms.minimum", 1},
     {"cluster.hsms.maximum", CLUSTER_HSMS_MAX},
     {"cluster.hsms.default", LAB_HSMS_DEFAULT},

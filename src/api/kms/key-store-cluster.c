@@ -1,14 +1,13 @@
 /* Which clusters can have a key store. */
 #include "key-store.h"
 
+#include "api-kms.h"
 #include "crypto.h"
 #include "error.h"
 #include "store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define HSMS_MIN 2
 
 /* HSMs that serve, in different zones. */
 static int count_zones(struct store *store, const char *cluster, size_t *zones, struct error *err)
@@ -52,9 +51,9 @@ int key_store_cluster(
 		rc = error_raisef(err, ERR_KMS_CLUSTER_INACTIVE, "Cluster %s is not active.", id);
 	if (rc == 0)
 		rc = count_zones(store, id, &zones, err);
-	if (rc == 0 && zones < HSMS_MIN)
+	if (rc == 0 && zones < KMS_STORE_HSMS_MIN)
 		rc = error_raisef(err, ERR_KMS_CLUSTER_HSMS,
-		    "Cluster %s needs active HSMs in at least %d zones.", id, HSMS_MIN);
+		    "Cluster %s needs active HSMs in at least %d zones.", id, KMS_STORE_HSMS_MIN);
 	if (rc != 0)
 		cluster_row_done(row);
 	return rc;

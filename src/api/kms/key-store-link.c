@@ -1,6 +1,7 @@
 /* KMS as a client of clusters: as kmsuser, it makes keys there and uses them. */
 #include "key-store.h"
 
+#include "api-kms.h"
 #include "cipher.h"
 #include "client.h"
 #include "config.h"
@@ -14,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KMS_USER "kmsuser"
 #define TAG_BITS 128
 #define NEW_PASSWORD 32 /* characters: letters and digits */
 

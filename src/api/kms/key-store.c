@@ -1,6 +1,7 @@
 /* Key stores in clusters: making, connecting, changing, describing and deleting them. */
 #include "key-store.h"
 
+#include "api-kms.h"
 #include "crypto.h"
 #include "error.h"
 #include "kms-api.h"
@@ -12,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STORES_MAX 10
 #define ID_DIGITS 17
 
 static const struct api_shape store_id = {.type = JSON_STRING, .min = 1, .max = 64};
@@ -42,9 +42,9 @@ static int check_others(struct estate *estate, const char *name, const struct cl
 	size_t count = 0;
 	int rc = key_store_list(estate, &rows, &count, err);
 
-	if (rc == 0 && count >= STORES_MAX)
+	if (rc == 0 && count >= KMS_STORES_MAX)
 		rc = error_raisef(
-		    err, ERR_API_LIMIT, "A region can have %d custom key stores.", STORES_MAX);
+		    err, ERR_API_LIMIT, "A region can have %d custom key stores.", KMS_STORES_MAX);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		struct cluster_row other;
 		bool found = false, is_related = false;

@@ -1,0 +1,45 @@
+/* The caller's part of an import: wraps key material for KMS. */
+#include "api-kms.h"
+
+#include "crypto.h"
+#include "error.h"
+#include "import-token.h"
+#include "kms-api.h"
+
+#include <string.h>
+
+#define AES_BITS 256
+
+static bool is_pair(const char *name)
+{
+	enum kms_spec spec = (enum kms_spec)kms_word(kms_spec_names, name, KMS_SPECS);
+
+	return spec != KMS_SPECS &&
+	       (kms_spec_info(spec)->type == KEY_RSA || kms_spec_info(spec)->type == KEY_EC);
+}
+
+const char *api_kms_wrapping(const char *spec)
+{
+	return import_wrapping_names[is_pair(spec) ? KEY_WRAP_SHA_256 : OAEP_SHA_256];
+}
+
+int api_kms_wrap(const char *spec, const char *public_key, const struct secret *material,
+    struct bytes *encrypted, struct error *err)
+{
+	struct bytes spki = BYTES_INIT, wrapped = BYTES_INIT;
+	int rc;
+
+	if (!bytes_from_base64(&spki, public_key, strlen(public_key)))
+		rc = error_raise(err, ERR_INTERNAL, "the wrapping key is not base64");
+	else if (is_pair(spec))
+		rc = crypto_wrap_rsa_aes(spki.data, spki.len, HASH_SHA256, HASH_SHA256, AES_BITS,
+		    material, &wrapped, err);
+	else
+		rc = crypto_wrap_rsa_oaep(
+		    spki.data, spki.len, HASH_SHA256, HASH_SHA256, material, &wrapped, err);
+	if (rc == 0)
+		bytes_append_base64(encrypted, wrapped.data, wrapped.len);
+	bytes_done(&spki);
+	bytes_done(&wrapped);
+	return rc == 0 && bytes_failed(encrypted) ? error_raise(err, ERR_MEMORY) : rc;
+}

@@ -1,0 +1,182 @@
+#!/usr/bin/python3
+"""KMS keys and key stores that localhsm apply makes, used through the endpoint and carried by snapshots."""
+
+import base64
+import hmac
+import json
+import unittest
+
+from endpoint_case import EndpointTest
+from lab import ADMIN, Estate
+from recipes import DECLARED_KMS
+
+
+class DeclaredCase(EndpointTest):
+    def run_apply(self, document, **more):
+        self.estate.write("kms.json", json.dumps(document))
+        return self.estate.run("localhsm", "apply", "kms.json", **more)
+
+    def apply(self, document, **more):
+        """What was created or changed, by name. A second run must change nothing."""
+        first, second = (self.run_apply(document, **more) for _ in range(2))
+        self.assertEqual((first.status, second.status), (0, 0), f"{first}{second}")
+        self.assertEqual((second.data["created"], second.data["changed"]), (0, 0))
+        self.assertEqual(first.data["kms"], second.data["kms"])
+        self.made = first.data["kms"]
+        return {item["name"]: item["action"] for item in first.data["items"] if item["action"] != "unchanged"}
+
+    def conflict(self, document, place, text):
+        before = self.kms.list_keys()["Keys"]
+        result = self.run_apply(document)
+        self.assertEqual(result.status, 1, str(result))
+        self.assertIn(f"line 1, kms.{place}: ", result.data)
+        self.assertIn(text, result.data)
+        self.assertNotIn("What was done before", result.data)
+        self.assertEqual(self.kms.list_keys()["Keys"], before)
+
+    def encrypt(self, alias):
+        return self.kms.encrypt(KeyId=alias, Plaintext=b"text")["CiphertextBlob"]
+
+    def assertDecrypts(self, alias, blob):
+        self.assertEqual(self.kms.decrypt(KeyId=alias, CiphertextBlob=blob)["Plaintext"], b"text")
+
+
+def keys(*declared):
+    return {"kms": {"keys": declared}}
+
+
+class KeysTest(DeclaredCase):
+    def test_changes_in_place(self):
+        key = {"aliases": ["alias/a"], "description": "one", "tags": {"a": "1", "b": ""}, "enabled": False}
+        self.assertEqual(self.apply(keys(key)), {"alias/a": "created"})
+        made, = self.made["keys"]
+        key = {"aliases": ["alias/b", "alias/a"], "description": "it's \"two\"", "tags": {"a": "2"},
+               "rotation": True, "rotation-period-in-days": 90}
+        self.assertEqual(self.apply(keys(key)), {"alias/b": "changed"})
+        shown = self.kms.describe_key(KeyId="alias/b")["KeyMetadata"]
+        self.assertEqual([shown[name] for name in ("KeyId", "Arn", "Description", "KeyState")],
+                         [made["key-id"], made["arn"], key["description"], "Disabled"])
+        tags = self.kms.list_resource_tags(KeyId=made["arn"])["Tags"]
+        self.assertEqual({tag["TagKey"]: tag["TagValue"] for tag in tags}, {"a": "2", "b": ""})
+        self.assertTrue(self.kms.get_key_rotation_status(KeyId=made["arn"])["KeyRotationEnabled"])
+        self.assertEqual(self.apply(keys({**key, "rotation-period-in-days": 91})), {"alias/b": "changed"})
+        self.apply(keys({"aliases": ["alias/a"], "enabled": True, "rotation": False}))
+        self.assertFalse(self.kms.get_key_rotation_status(KeyId=made["arn"])["KeyRotationEnabled"])
+        self.assertDecrypts("alias/b", self.encrypt("alias/a"))
+
+    def test_known_material(self):
+        self.estate.shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-521 -out ec.pem && "
+                          "openssl pkcs8 -topk8 -nocrypt -in ec.pem -outform DER -out ec.der")
+        self.apply(keys({"aliases": ["alias/ec"], "key-spec": "ECC_NIST_P521", "key-usage": "SIGN_VERIFY",
+                         "material-file": "ec.der"}))
+        signed = self.kms.sign(KeyId="alias/ec", Message=b"text", SigningAlgorithm="ECDSA_SHA_512")
+        self.estate.write("signature", signed["Signature"])
+        self.estate.shell("printf text | openssl dgst -sha512 -prverify ec.pem -signature signature")
+
+    def test_material_comes_back_and_stays_the_same(self):
+        document = keys({"aliases": ["alias/aes"], "material-env": "KEY"})
+        env = {"KEY": base64.b64encode(b"k" * 32).decode()}
+        self.apply(document, env=env)
+        blob = self.encrypt("alias/aes")
+        self.kms.delete_imported_key_material(KeyId=self.made["keys"][0]["key-id"])
+        self.assertEqual(self.apply(document, env=env), {"alias/aes": "changed"})
+        self.conflict(keys({"aliases": ["alias/aes"], "material": base64.b64encode(b"x" * 32).decode()}),
+                      "keys[0].material", "IncorrectKeyMaterialException")
+        self.assertDecrypts("alias/aes", blob)
+
+    def test_conflicts(self):
+        self.apply(keys({"aliases": ["alias/x", "alias/y"]}, {"aliases": ["alias/z"]}))
+        self.kms.schedule_key_deletion(KeyId=self.made["keys"][1]["key-id"])
+        new, old = {"aliases": ["alias/new"]}, {"aliases": ["alias/x"]}
+        for member, value in (("key-spec", "HMAC_256"), ("key-usage", "SIGN_VERIFY"), ("material", "AAAA")):
+            self.conflict(keys(new, {**old, member: value}), f"keys[1].{member}", "cannot be changed")
+        self.conflict(keys(new, {"aliases": ["alias/x", "alias/z"]}), "keys[1].aliases[1]", "another key")
+        self.conflict(keys(new, old, {"aliases": ["alias/y"]}), "keys[2].aliases", "the same key")
+        self.conflict(keys(new, {"aliases": ["alias/z"]}), "keys[1]", "pending deletion")
+
+    def test_region(self):
+        self.apply(keys({"aliases": ["alias/far"]}), env={"AWS_REGION": "eu-west-1"})
+        shown = self.client("kms", "eu-west-1").describe_key(KeyId="alias/far")["KeyMetadata"]
+        self.assertEqual(shown["Arn"], self.made["keys"][0]["arn"])
+        self.refused("NotFoundException", "alias/far", self.kms.describe_key, KeyId="alias/far")
+
+
+class KeyStoreTest(DeclaredCase):
+    recipe = "declared"
+
+    def setUp(self):
+        with open(DECLARED_KMS, encoding="utf-8") as file:
+            self.example = json.load(file)
+        # Without the imported key, which takes the most time.
+        self.imported = self.example["kms"]["keys"].pop()
+        self.store, = self.example["kms"]["key-stores"]
+        self.apply(self.example)
+
+    def test_more_runs_do_not_lock_kmsuser_out(self):
+        calls = self.estate.lab_command("api-log").stdout
+        for _ in range(3):
+            self.assertEqual(self.apply(self.example), {})
+        self.assertEqual(self.estate.lab_command("api-log").stdout, calls)
+        self.stop()
+        self.start(self.port)
+        self.assertDecrypts("alias/cards", self.encrypt("alias/cards"))
+
+    def test_disconnected_store_gets_keys(self):
+        blob = self.encrypt("alias/cards")
+        self.store["connected"] = False
+        self.assertEqual(self.apply(self.example), {"store": "changed"})
+        late = {"aliases": ["alias/late"], "key-store": "store"}
+        self.example["kms"]["keys"].append(late)
+        self.assertEqual(self.apply(self.example), {"alias/late": "created"})
+        self.assertEqual(self.state("alias/late"), "Unavailable")
+        late["enabled"] = False
+        self.assertEqual(self.apply(self.example), {"alias/late": "untried"})
+        self.store["connected"] = True
+        self.assertEqual(self.apply(self.example), {"store": "changed", "alias/late": "changed"})
+        self.assertEqual(self.state("alias/late"), "Disabled")
+        self.assertDecrypts("alias/cards", blob)
+
+    def test_failed_store_is_connected_again(self):
+        store = self.made["key-stores"][0]["key-store-id"]
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.estate.cli("user", "change-password", "--username", "kmsuser", "--role", "crypto-user",
+                        "--password", "0therPassword", as_user=ADMIN, check=True)
+        self.kms.connect_custom_key_store(CustomKeyStoreId=store)
+        self.assertEqual(self.apply(self.example), {"kmsuser": "changed", "store": "changed"})
+        self.assertDecrypts("alias/cards", self.encrypt("alias/cards"))
+
+    def test_conflicts(self):
+        self.example["kms"]["keys"][0] = {"aliases": ["alias/orders"], "key-store": "store"}
+        self.conflict(self.example, "keys[0].key-store", "cannot be changed")
+        clusters = self.example["clusters"]
+        clusters.append({**clusters[0], "name": "clone", "source": "vault"})
+        for change, text in (({"name": "second"}, "CloudHsmClusterInUseException"),
+                             ({"name": "second", "cluster": "clone"}, "CloudHsmClusterInUseException"),
+                             ({"cluster": "clone"}, "does not move it")):
+            self.conflict({"clusters": clusters, "kms": {"key-stores": [{**self.store, **change}]}},
+                          "key-stores[0].cluster", text)
+
+    def test_snapshot(self):
+        self.example["kms"]["keys"].append(self.imported)
+        self.apply(self.example)
+        made = self.made
+        blobs = {alias: self.encrypt(alias) for alias in ("alias/invoices", "alias/cards")}
+        self.pass_time("181d")  # a rotation
+        snapshot = self.estate.path("kms.snapshot")
+        self.estate.lab_command("snapshot", "save", snapshot)
+        self.stop()
+        type(self).estate = Estate(self.lab, "elsewhere")
+        self.estate.lab_command("snapshot", "load", snapshot)
+        self.start(self.port)
+        store, = self.kms.describe_custom_key_stores()["CustomKeyStores"]
+        self.assertEqual(store["ConnectionState"], "CONNECTED")
+        for alias, blob in blobs.items():
+            self.assertDecrypts(alias, blob)
+        mac = self.kms.generate_mac(KeyId="alias/cookies", Message=b"text", MacAlgorithm="HMAC_SHA_256")["Mac"]
+        self.assertEqual(mac, hmac.digest(base64.b64decode(self.imported["material"]), b"text", "sha256"))
+        self.assertEqual(self.apply(self.example), {})
+        self.assertEqual(self.made, made)
+
+
+if __name__ == "__main__":
+    unittest.main()
