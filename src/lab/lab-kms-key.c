@@ -4,6 +4,8 @@
 #include "bytes.h"
 #include "error.h"
 
+#include <string.h>
+
 struct key_work {
 	struct estate *estate;
 	struct declared_kms_key *key;
@@ -325,17 +327,31 @@ static int provide_state(struct key_work *work, struct error *err)
 	return 0;
 }
 
+/* Sets work->estate, which the caller closes. */
+static int enter_region(struct estate *estate, struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+
+	if (key->store && strcmp(key->region, estate_chosen_region(estate)) != 0)
+		return place_refuse_member(&key->place, "region", err,
+		    "it must be that of the key store, %s", estate_chosen_region(estate));
+	if (estate_in_region(estate, key->region, &work->estate, err) != 0)
+		return place_blame(&key->place, "region", err);
+	return 0;
+}
+
 int plan_provide_kms_key(
     struct estate *estate, struct declared_kms_key *key, bool is_rehearsal, struct error *err)
 {
 	static int (*const steps[])(struct key_work *, struct error *) = {find_or_create,
 	    provide_aliases, provide_description, provide_tags, provide_material, provide_rotation,
 	    provide_state};
-	struct key_work work = {.estate = estate, .key = key, .is_rehearsal = is_rehearsal};
-	int rc = 0;
+	struct key_work work = {.key = key, .is_rehearsal = is_rehearsal};
+	int rc = enter_region(estate, &work, err);
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(steps); i++)
 		rc = steps[i](&work, err);
 	json_free(work.described);
+	estate_close(work.estate);
 	return rc;
 }

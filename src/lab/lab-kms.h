@@ -29,7 +29,7 @@ enum declared_flag { FLAG_UNDECLARED, FLAG_FALSE, FLAG_TRUE };
 struct declared_kms_key {
 	struct place place, aliases_place;
 	const struct json *aliases, *tags;
-	const char *spec, *usage, *description;
+	const char *region, *spec, *usage, *description;
 	enum declared_flag enabled, rotation;
 	uint64_t rotation_days;
 	struct declared_store *store;

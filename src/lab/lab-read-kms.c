@@ -189,10 +189,13 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 
 /* Keys */
 
-/* Whether the document has the same alias before this one. */
-static bool is_repeated(const struct declared_kms *kms, const struct json *alias)
+/* Whether the document has the same alias before this one, in the same region. */
+static bool is_repeated(
+    const struct declared_kms *kms, const char *region, const struct json *alias)
 {
 	for (size_t i = 0; i < kms->n_keys; i++) {
+		if (strcmp(kms->keys[i].region, region) != 0)
+			continue;
 		for (const struct json *at = json_first(kms->keys[i].aliases); at && at != alias;
 		     at = json_next(at)) {
 			if (strcmp(json_string(at), json_string(alias)) == 0)
@@ -218,7 +221,7 @@ static int check_aliases(
 		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
 			return place_refuse(
 			    &place, err, "it must be a string that begins with alias/");
-		if (is_repeated(kms, at))
+		if (is_repeated(kms, key->region, at))
 			return place_refuse(&place, err, "the file has %s twice", name);
 	}
 	return 0;
@@ -269,6 +272,7 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 		.words = shape_of("CreateKey", "KeySpec")->words},
 	    {"key-usage", JSON_STRING, 0, AT(usage),
 		.words = shape_of("CreateKey", "KeyUsage")->words},
+	    {"region", JSON_STRING, 0, AT(region)},
 	    {"description", JSON_STRING, 0, AT(description)},
 	    {"tags", JSON_OBJECT, 0, AT(tags)},
 	    {"enabled", JSON_BOOL, 0, AT(enabled), .take = take_flag},
@@ -281,6 +285,7 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 	    {origins[FROM_STORE], JSON_STRING, 0, JSON_NOWHERE},
 	};
 
+	key->region = estate_region_at(0);
 	key->spec = "SYMMETRIC_DEFAULT";
 	return place_read_object(&key->place, object, fields, ARRAY_LENGTH(fields), key, err);
 }

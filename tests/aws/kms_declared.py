@@ -95,7 +95,7 @@ class KeysTest(DeclaredCase):
         self.conflict(keys(new, {"aliases": ["alias/z"]}), "keys[1]", "pending deletion")
 
     def test_region(self):
-        self.apply(keys({"aliases": ["alias/far"]}), env={"AWS_REGION": "eu-west-1"})
+        self.apply(keys(*({"aliases": ["alias/far"], "region": region} for region in ("eu-west-1", "us-west-2"))))
         shown = self.client("kms", "eu-west-1").describe_key(KeyId="alias/far")["KeyMetadata"]
         self.assertEqual(shown["Arn"], self.made["keys"][0]["arn"])
         self.refused("NotFoundException", "alias/far", self.kms.describe_key, KeyId="alias/far")

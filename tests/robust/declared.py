@@ -174,6 +174,8 @@ KMS_COMMAND_REFUSES = (
     ("kms.keys.1.material-file", "wrong.json", "kms.keys[1].material-file"),
     ("kms.keys.2.aliases.0", "alias/a b", "kms.keys[2].aliases[0]"),
     ("kms.keys.2.key-store", "other", "kms.keys[2].key-store"),
+    ("kms.keys.0.region", "moon", "kms.keys[0].region"),
+    ("kms.keys.2.region", "eu-west-1", "kms.keys[2].region"),
     ("kms.keys.2.rotation", True, "kms.keys[2].rotation"),
     *(("kms.keys.3.material", text, "kms.keys[3].material") for text in ("", "?", "AAAA", "AAAA" * 100)),
 )
