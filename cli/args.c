@@ -71,6 +71,11 @@ bool args_has_by_name(const struct args *args, const char *name)
 	return args_has(args, args_option(args, name));
 }
 
+const char *args_path(const struct args *args)
+{
+	return args->command->path;
+}
+
 const void *args_data(const struct args *args)
 {
 	return args->command->data;

@@ -89,12 +89,24 @@ static void append_optional(const struct option_spec *option, struct bytes *out)
 	bytes_done(&usage);
 }
 
-void man_synopsis(const struct command *command, struct bytes *out)
+static bool is_shared(const struct option_spec *option)
+{
+	return is_shown(option) &&
+	       (option->flags & (OPTION_ANYWHERE | OPTION_SUFFICES | OPTION_LATER)) != 0;
+}
+
+static bool is_own(const struct option_spec *option)
+{
+	return is_shown(option) && !is_shared(option);
+}
+
+static void append_synopsis(const struct command *command,
+    bool (*is_wanted)(const struct option_spec *option), struct bytes *out)
 {
 	for (size_t i = 0; i < table_option_count(command); i++) {
 		const struct option_spec *option = table_option(command, i);
 
-		if (!is_shown(option))
+		if (!is_wanted(option))
 			continue;
 		if (option->one_of != 0) {
 			if (first_of_group(command, i))
@@ -109,6 +121,16 @@ void man_synopsis(const struct command *command, struct bytes *out)
 		append_macro(option, out);
 		bytes_append_char(out, '\n');
 	}
+}
+
+void man_synopsis(const struct command *command, struct bytes *out)
+{
+	append_synopsis(command, is_shown, out);
+}
+
+void man_own_synopsis(const struct command *command, struct bytes *out)
+{
+	append_synopsis(command, is_own, out);
 }
 
 static void append_choices(const struct option_spec *option, struct bytes *out)
@@ -167,14 +189,25 @@ static void append_option(const struct option_spec *option, struct bytes *out)
 	bytes_done(&text);
 }
 
-void man_options(const struct command *command, struct bytes *out)
+static void append_options(const struct command *command,
+    bool (*is_wanted)(const struct option_spec *option), struct bytes *out)
 {
 	bytes_append_text(out, ".Sh OPTIONS\n.Bl -tag -width Ds\n");
 	for (size_t i = 0; i < table_option_count(command); i++) {
-		if (is_shown(table_option(command, i)))
+		if (is_wanted(table_option(command, i)))
 			append_option(table_option(command, i), out);
 	}
 	bytes_append_text(out, ".It Fl h , Fl \\-help\nPrint help.\n.El\n");
+}
+
+void man_options(const struct command *command, struct bytes *out)
+{
+	append_options(command, is_shown, out);
+}
+
+void man_shared_options(const struct command *command, struct bytes *out)
+{
+	append_options(command, is_shared, out);
 }
 
 static const char *type_name(enum reply_type type)

@@ -8,6 +8,9 @@ struct bytes;
 
 /* The options of a synopsis, behind the name. */
 void man_synopsis(const struct command *command, struct bytes *out);
+/* The same without the options that all commands of a group have, and OPTIONS with only those. */
+void man_own_synopsis(const struct command *command, struct bytes *out);
+void man_shared_options(const struct command *command, struct bytes *out);
 /* OPTIONS, if there are any. */
 void man_options(const struct command *command, struct bytes *out);
 /* ANSWER, if there is one. */

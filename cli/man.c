@@ -334,12 +334,55 @@ static void print_command(
 	append_see_also(program, command->path, out);
 }
 
+static void print_group(
+    const struct program *program, const struct command_group *group, struct bytes *out)
+{
+	struct statuses statuses = {false, false, false};
+	const struct command *command = NULL;
+
+	append_head(program, group->path, group->summary, out);
+	bytes_append_text(out, ".Sh SYNOPSIS\n");
+	append_typed_name(program, group->path, out);
+	bytes_append_text(out, ".Ar command\n.Op Ar options\n.Sh DESCRIPTION\n");
+	man_paragraphs(group->description, out);
+	bytes_append_text(out, ".Sh COMMANDS\n.Bl -tag -width Ds\n");
+	for (size_t i = 0; i < program->n_commands; i++) {
+		if (!is_parent(group->path, program->commands[i]->path))
+			continue;
+		command = program->commands[i];
+		add_statuses(command, &statuses);
+		bytes_append_text(out, ".It Ic ");
+		man_argument(command->path, out);
+		bytes_append_char(out, '\n');
+		man_own_synopsis(command, out);
+	}
+	bytes_append_text(out, ".El\n");
+	if (command)
+		man_shared_options(command, out);
+	append_exit_status(&statuses, out);
+	bytes_append_text(out, ".Sh SEE ALSO\n");
+	man_reference(program->name, out);
+	bytes_append_char(out, '\n');
+}
+
+static const struct command_group *group_with_page(const struct program *program, const char *path)
+{
+	for (size_t i = 0; path && i < program->n_groups; i++) {
+		if (program->groups[i].description && strcmp(program->groups[i].path, path) == 0)
+			return &program->groups[i];
+	}
+	return NULL;
+}
+
 int man_print(const struct program *program, const char *path, struct bytes *out)
 {
+	const struct command_group *group = group_with_page(program, path);
 	const struct command *command;
 
 	if (!path || *path == '\0') {
 		print_program(program, out);
+	} else if (group) {
+		print_group(program, group, out);
 	} else {
 		command = table_command(program, path);
 		if (!command)

@@ -13,8 +13,8 @@ struct bytes;
 #define MAN_DATE "November 28, 2026"
 
 /*
- * Appends the page of a command ("key wrap rsa-aes"), or with path NULL that of the program. 0;
- * ERR_USAGE if there is no such command; ERR_MEMORY.
+ * Appends the page of a command ("key wrap rsa-aes") or of a group with a description, or with
+ * path NULL that of the program. 0; ERR_USAGE if there is no such command; ERR_MEMORY.
  */
 MUST_CHECK int man_print(const struct program *program, const char *path, struct bytes *out);
 

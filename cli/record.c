@@ -69,6 +69,20 @@ static bool is_told(const struct parsed *parsed, int rc)
 	return parsed->outcome == PARSE_RUN && (command->flags & COMMAND_REPL) == 0;
 }
 
+/* Only a service's refusals never quote a secret. Words that were not read may be secrets, too. */
+static void withhold(const struct parsed *parsed, struct bytes *line, struct said *said)
+{
+	said->answer = "";
+	if (said->status != 0 &&
+	    (said->error == ERR_OK || error_class_of(said->error) != CLASS_API))
+		said->refusal = "The message is not kept: it may quote a secret";
+	if (parsed->outcome == PARSE_RUN && said->error != ERR_NOT_SIMULATED)
+		return;
+	bytes_clear(line);
+	bytes_append_format(line, "%s ...", parsed->path);
+	said->line = bytes_text(line);
+}
+
 void record_end(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int status, const struct error *err)
 {
@@ -85,6 +99,8 @@ void record_end(struct shell *shell, const struct words *words, const struct par
 	said.refusal = err->code != ERR_OK ? err->text : bytes_text(&shell->refused);
 	said.answer = bytes_text(&shell->answered);
 	said.guesses = bytes_text(&guesses);
+	if (parsed->args.command && (parsed->args.command->flags & COMMAND_PRIVATE) != 0)
+		withhold(parsed, &line, &said);
 	program->record(&shell->context, &said);
 	bytes_done(&guesses);
 	bytes_done(&line);

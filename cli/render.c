@@ -154,7 +154,8 @@ static void append_envelope(const struct error *error, struct bytes *answer)
 static void append_exception(const struct program *program, const char *path,
     const struct error *error, struct bytes *message)
 {
-	const char *name = program->exception_name ? program->exception_name(error->code) : NULL;
+	const char *name =
+	    program->exception_name ? program->exception_name(path, error->code) : NULL;
 
 	bytes_append_format(message, "\nAn error occurred (%s) when calling the ",
 	    name ? name : error_name(error->code));

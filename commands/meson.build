@@ -76,7 +76,8 @@ program_sources = {
     'localhsm/advice.c', 'localhsm/api-log.c', 'localhsm/app.c', 'localhsm/apply.c',
     'localhsm/audit-log.c', 'localhsm/aws-answer.c', 'localhsm/aws-call.c', 'localhsm/aws-file.c',
     'localhsm/aws-input.c', 'localhsm/aws-paging.c', 'localhsm/aws-python.c',
-    'localhsm/aws-shorthand.c', 'localhsm/aws-skeleton.c',
+    'localhsm/aws-shorthand.c', 'localhsm/aws-skeleton.c', 'localhsm/aws-value.c',
+    'localhsm/kms-command.c', 'localhsm/kms-group.c',
     'localhsm/aws-validate.c', 'localhsm/client-host.c', 'localhsm/clock.c', 'localhsm/cluster-reply.c',
     'localhsm/compare-fix.c', 'localhsm/compare.c',
     'localhsm/destroy.c', 'localhsm/fault.c', 'localhsm/lab-time.c', 'localhsm/leftover.c',
@@ -92,6 +93,7 @@ program_sources = {
 # The tables without the mains, for the man pages and the tests too.
 tables = {}
 programs = []
+program_named = {}
 see_program = {
   'cloudhsm-cli': quote['commands/cloudhsm-cli'],
   'configure-cli': quote['commands/configure-cli'],
@@ -105,4 +107,5 @@ foreach name, sources : program_sources
     c_args: see_command + see_program[name] + version,
     link_with: [tables[name], cli] + engine,
     install: true)
+  program_named += {name: programs[-1]}
 endforeach

@@ -78,6 +78,14 @@ foreach name, names : pages
     install_dir: man1)
 endforeach
 
+# The commands of this group are in no table until the program runs.
+man_pages += custom_target('man-kms',
+  output: 'localhsm-kms.1',
+  command: [program_named['localhsm'], '__man', 'kms'],
+  capture: true,
+  install: true,
+  install_dir: man1)
+
 man_pages += custom_target('man-errors',
   output: 'localhsm-errors.7',
   command: executable('print-errors', 'print-errors.c',

@@ -91,6 +91,8 @@ static bool take_option(struct reader *reader, char *line, int *rc, struct error
 		*rc = replace(&reader->settings->region, value, err);
 	else if (reader->in_profile && strcasecmp(line, "output") == 0)
 		*rc = replace(&reader->settings->output, value, err);
+	else if (reader->in_profile && strcasecmp(line, "cli_binary_format") == 0)
+		reader->settings->has_raw_blobs = strcmp(value, AWS_RAW_BLOBS) == 0;
 	return true;
 }
 

@@ -8,13 +8,17 @@
 
 #include "attributes.h"
 
+#include <stdbool.h>
+
 struct error;
 
 #define AWS_REGION_DEFAULT "us-east-1"
+#define AWS_RAW_BLOBS "raw-in-base64-out"
 
 struct aws_settings {
 	char *region; /* AWS_REGION, AWS_DEFAULT_REGION, the profile's, else AWS_REGION_DEFAULT */
 	char *output; /* AWS_DEFAULT_OUTPUT, the profile's, else NULL */
+	bool has_raw_blobs; /* the profile's cli_binary_format is AWS_RAW_BLOBS */
 };
 
 /*

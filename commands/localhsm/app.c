@@ -99,10 +99,13 @@ int app_settings(struct command_context *context, const struct args *args, const
 {
 	struct app *app = context->app;
 	const char *region = args_text_by_name(args, "region");
+	const char *binary_format = args_text_by_name(args, "cli-binary-format");
 	int rc = aws_settings_read(args_text_by_name(args, "profile"), &app->aws, err);
 
 	if (rc == 0 && region)
 		rc = aws_settings_set_region(&app->aws, region, err);
+	if (binary_format)
+		app->aws.has_raw_blobs = strcmp(binary_format, AWS_RAW_BLOBS) == 0;
 	if (rc == 0)
 		*output = app->aws.output;
 	return rc;

@@ -5,6 +5,7 @@
 #include "json.h"
 #include "reply.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -15,9 +16,9 @@
  * ISO 8601 as Python's isoformat writes it: the service counts milliseconds, Python prints
  * microseconds, and none if there are none.
  */
-static void fill_time(struct reply *reply, const char *name, const char *number)
+static const char *time_text(const char *number, char shown[TIME_MAX])
 {
-	char *end, *rest, text[TIME_MAX];
+	char *end, *rest, text[TIME_MAX / 2];
 	time_t seconds = (time_t)strtoll(number, &end, 10);
 	long thousandths = *end == '.' ? strtol(end + 1, &rest, 10) : 0;
 	struct tm utc;
@@ -25,15 +26,50 @@ static void fill_time(struct reply *reply, const char *name, const char *number)
 	if (!gmtime_r(&seconds, &utc) || strftime(text, sizeof(text), "%FT%T", &utc) == 0)
 		text[0] = '\0';
 	if (thousandths > 0)
-		reply_format(reply, name, "%s.%03ld000+00:00", text, thousandths);
+		(void)snprintf(shown, TIME_MAX, "%s.%03ld000+00:00", text, thousandths);
 	else
-		reply_format(reply, name, "%s+00:00", text);
+		(void)snprintf(shown, TIME_MAX, "%s+00:00", text);
+	return shown;
+}
+
+const struct reply_node aws_any_answer = {.name = "", .type = REPLY_JSON};
+
+static bool convert_time(struct json *object, const struct json *member)
+{
+	struct bytes number = BYTES_INIT;
+	char shown[TIME_MAX];
+	bool good;
+
+	json_print(member, 0, &number);
+	good = !bytes_failed(&number);
+	if (good && strchr(bytes_text(&number), '.'))
+		good = json_set(object, json_name(member),
+		    json_new_string(time_text(bytes_text(&number), shown)));
+	bytes_done(&number);
+	return good;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than the answer */
+bool aws_answer_convert_times(struct json *answer)
+{
+	bool good = true;
+
+	for (size_t i = 0, count = json_count(answer); i < count && good; i++) {
+		struct json *part = json_at_mutable(answer, i);
+
+		if (json_type_of(part) == JSON_NUMBER && json_name(part))
+			good = convert_time(answer, part);
+		else
+			good = aws_answer_convert_times(part);
+	}
+	return good;
 }
 
 static void fill_plain(
     struct reply *reply, const struct reply_node *node, const char *name, const struct json *value)
 {
 	struct bytes text = BYTES_INIT;
+	char shown[TIME_MAX];
 
 	if (node->type == REPLY_STRING && json_type_of(value) == JSON_STRING) {
 		reply_string(reply, name, json_string(value));
@@ -41,7 +77,7 @@ static void fill_plain(
 	}
 	json_print(value, 0, &text);
 	if (node->type == REPLY_STRING)
-		fill_time(reply, name, bytes_text(&text));
+		reply_string(reply, name, time_text(bytes_text(&text), shown));
 	else if (node->type == REPLY_BOOL)
 		reply_bool(reply, name, strcmp(bytes_text(&text), "true") == 0);
 	else

@@ -14,4 +14,9 @@ struct reply;
 void aws_answer_fill(
     struct reply *reply, const struct reply_node *node, const char *name, const struct json *value);
 
+/* The answer of an operation whose model declares none: it is shown as it comes. */
+extern const struct reply_node aws_any_answer;
+/* Turns the times of such an answer, its numbers with a fraction, into texts. False: no memory. */
+MUST_CHECK bool aws_answer_convert_times(struct json *answer);
+
 #endif

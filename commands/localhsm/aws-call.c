@@ -40,26 +40,27 @@ static bool is_label(const char *text)
 	       (len == 0 || (text[0] != '-' && text[len - 1] != '-'));
 }
 
-/* *answer is the caller's. */
-static int call(const struct app *app, const struct api_operation *operation,
-    const struct json *input, struct json **answer, struct error *err)
+static const struct api_service *service_of(const char *path)
 {
-	const struct api_caller caller = {
-	    "127.0.0.1", "localhsm/" LOCALHSM_VERSION, .region = app->aws.region};
-
-	return api_call_tree(app->host.estate, &caller, operation->name, input, answer, err);
+	return strncmp(path, "kms ", strlen("kms ")) == 0 ? &api_kms : &api_cloudhsmv2;
 }
 
-static int call_once(const struct app *app, const struct api_operation *operation,
-    const struct json *input, struct reply *reply, struct error *err)
+const char *aws_exception_name(const char *path, enum error_code code)
 {
-	struct json *answer = NULL;
-	int rc = call(app, operation, input, &answer, err);
+	return service_of(path)->exception_name(code);
+}
 
-	/* Nothing is printed of an answer without members. */
-	if (rc == 0 && operation->answer && json_count(answer) > 0)
-		aws_answer_fill(reply, operation->answer, NULL, answer);
-	json_free(answer);
+/* *answer is the caller's, also on failure. */
+static int call(const struct app *app, const struct aws_request *request, const struct json *input,
+    struct json **answer, struct error *err)
+{
+	const struct api_caller caller = {"127.0.0.1", "localhsm/" LOCALHSM_VERSION,
+	    .region = app->aws.region, .service = request->service};
+	int rc =
+	    api_call_tree(app->host.estate, &caller, request->operation->name, input, answer, err);
+
+	if (rc == 0 && !request->operation->answer && !aws_answer_convert_times(*answer))
+		rc = error_raise(err, ERR_MEMORY);
 	return rc;
 }
 
@@ -71,72 +72,117 @@ static bool has_member(const struct json *input, const char *name)
 }
 
 /* The input of the call for the page that comes next; NULL when memory runs out. */
-static struct json *input_of_page(const struct paging *paging, const struct json *input)
+static struct json *input_of_page(
+    const struct api_paging *names, const struct paging *paging, const struct json *input)
 {
 	struct json *page = json_copy(input);
 	bool good = page != NULL;
 
-	if (good && paging_size(paging) > 0 && !has_member(input, "MaxResults"))
-		good = json_set(page, "MaxResults", json_new_number((double)paging_size(paging)));
-	if (good && paging->token && !has_member(input, "NextToken"))
-		good = json_set(page, "NextToken", json_new_string(paging->token));
+	if (good && paging_size(paging) > 0 && !has_member(input, names->limit))
+		good = json_set(page, names->limit, json_new_number((double)paging_size(paging)));
+	if (good && paging->token && !has_member(input, names->token))
+		good = json_set(page, names->token, json_new_string(paging->token));
 	if (good)
 		return page;
 	json_free(page);
 	return NULL;
 }
 
-static int take_page(const char *list, const struct reply_node *element, const struct json *answer,
-    struct paging *paging, struct reply *reply, struct error *err)
+/* Adds the list with which a page begins to that of whole. */
+static bool gather(struct json *whole, const struct json *items)
 {
-	const struct json *items = json_member(answer, list);
-	const struct json *token = json_member(answer, "NextToken");
+	bool good = json_first(whole) || json_set(whole, json_name(items), json_new_array());
+
+	for (const struct json *at = json_first(items); at && good; at = json_next(at))
+		good = json_append(json_at_mutable(whole, 0), json_copy(at));
+	return good;
+}
+
+static int take_page(const struct api_paging *names, const struct json *page, struct paging *paging,
+    struct reply *reply, struct error *err)
+{
+	const struct json *token = json_member(page, names->next_token);
 	char *next_token = token ? strdup(json_string(token)) : NULL;
+	size_t count = json_count(json_first(page));
 
 	if (token && !next_token)
 		return error_raise(err, ERR_MEMORY);
-	for (const struct json *at = json_first(items); at; at = json_next(at))
-		aws_answer_fill(reply, element, NULL, at);
-	if (!paging->one_page)
-		reply_page(reply, json_count(items), next_token);
-	paging_advance(paging, json_count(items), next_token);
+	reply_page(reply, count, next_token);
+	paging_advance(paging, count, next_token);
 	return 0;
 }
 
-static int show_page(const struct app *app, const struct api_operation *operation,
-    const struct reply_node *element, const struct json *input, struct paging *paging,
-    struct reply *reply, struct error *err)
+static int call_page(const struct app *app, const struct aws_request *request,
+    const struct json *input, const struct paging *paging, struct json **page, struct error *err)
 {
-	struct json *page = input_of_page(paging, input), *answer = NULL;
-	int rc = page ? call(app, operation, page, &answer, err) : error_raise(err, ERR_MEMORY);
+	struct json *asked = input_of_page(&request->service->paging, paging, input);
+	int rc = asked ? call(app, request, asked, page, err) : error_raise(err, ERR_MEMORY);
 
-	if (rc == 0)
-		rc = take_page(operation->list, element, answer, paging, reply, err);
-	json_free(answer);
-	json_free(page);
+	json_free(asked);
 	return rc;
 }
 
-static int call_by_pages(const struct app *app, const struct api_operation *operation,
-    const struct args *args, const struct json *input, struct reply *reply, struct error *err)
+static int call_pages(const struct app *app, const struct aws_request *request,
+    const struct json *input, struct paging *paging, struct reply *reply, struct json **whole,
+    struct error *err)
 {
-	/* A user who writes pages into the input wants the page that they ask for. */
-	bool one_page = has_member(input, "NextToken") || has_member(input, "MaxResults");
-	const struct reply_node *list = operation->answer->children;
-	struct paging paging;
-	int rc = paging_start(&paging, args, one_page, operation->page_max, err);
+	int rc = 0;
 
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_array(reply, operation->list);
-	while (rc == 0 && !paging.is_done)
-		rc = show_page(app, operation, list->children, input, &paging, reply, err);
-	reply_end(reply);
-	if (rc == 0 && paging.token)
-		reply_string(reply, "NextToken", paging.token);
-	reply_end(reply);
+	*whole = json_new_object();
+	if (!*whole)
+		return error_raise(err, ERR_MEMORY);
+	while (rc == 0 && !paging->is_done) {
+		struct json *page = NULL;
+
+		rc = call_page(app, request, input, paging, &page, err);
+		if (rc == 0 && !gather(*whole, json_first(page)))
+			rc = error_raise(err, ERR_MEMORY);
+		if (rc == 0)
+			rc = take_page(&request->service->paging, page, paging, reply, err);
+		json_free(page);
+	}
+	/* AWS CLI has this name for the token of every service. */
+	if (rc == 0 && paging->token &&
+	    !json_set(*whole, "NextToken", json_new_string(paging->token)))
+		rc = error_raise(err, ERR_MEMORY);
+	return rc;
+}
+
+static int call_list(const struct app *app, const struct aws_request *request,
+    const struct json *input, struct reply *reply, struct json **answer, struct error *err)
+{
+	const struct api_paging *names = &request->service->paging;
+	/* A user who writes pages into the input wants the page that they ask for. */
+	bool one_page = has_member(input, names->token) || has_member(input, names->limit);
+	uint64_t page_max = request->operation->page_max;
+	struct paging paging;
+	int rc;
+
+	if (page_max == 0)
+		page_max = api_member_shape(&request->operation->input, names->limit)->max;
+	rc = paging_start(&paging, request->args, one_page, page_max, err);
+	if (rc == 0 && paging.one_page)
+		rc = call_page(app, request, input, &paging, answer, err);
+	else if (rc == 0)
+		rc = call_pages(app, request, input, &paging, reply, answer, err);
 	paging_done(&paging);
+	return rc;
+}
+
+static int call_and_show(const struct app *app, const struct aws_request *request,
+    const struct json *input, struct reply *reply, struct error *err)
+{
+	const struct api_operation *operation = request->operation;
+	struct json *answer = NULL;
+	int rc = api_member_shape(&operation->input, request->service->paging.token)
+		     ? call_list(app, request, input, reply, &answer, err)
+		     : call(app, request, input, &answer, err);
+
+	/* Nothing is printed of an answer without members. */
+	if (rc == 0 && json_count(answer) > 0)
+		aws_answer_fill(
+		    reply, operation->answer ? operation->answer : &aws_any_answer, NULL, answer);
+	json_free(answer);
 	return rc;
 }
 
@@ -172,19 +218,21 @@ static void explain_file(
 	struct aws_option option = {.flag = "--cli-input-json"};
 	bool is_found = names_file(args_text_by_name(args, "cli-input-json"));
 	struct bytes text = BYTES_INIT;
+	bool is_blob = false;
 
 	for (size_t i = 0; i < structure->n_members && !is_found; i++) {
 		enum json_type type = structure->members[i].shape->type;
 
 		option = aws_option_of(args, &structure->members[i]);
+		is_blob = (structure->members[i].shape->flags & API_BLOB) != 0;
 		is_found = (type == JSON_STRING || type == JSON_OBJECT) &&
 			   names_file(args_text(args, option.index));
 	}
 	if (!is_found)
 		return;
 	bytes_append_format(&text,
-	    "%s has the name of a file. To give what is in the file, put file:// before it.",
-	    option.flag);
+	    "%s has the name of a file. To give what is in the file, put %s:// before it.",
+	    option.flag, is_blob ? "fileb" : "file");
 	context_explain(context, bytes_text(&text));
 	bytes_done(&text);
 }
@@ -192,9 +240,10 @@ static void explain_file(
 int aws_call(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	const struct api_operation *operation =
-	    api_operation_find(&api_cloudhsmv2, args_data(args));
+	const struct api_service *service = service_of(args_path(args));
+	const struct api_operation *operation = api_operation_find(service, args_data(args));
 	const struct app *app = context->app;
+	const struct aws_request request = {args, service, operation, app->aws.has_raw_blobs};
 	struct json *input = NULL;
 	enum aws_skeleton skeleton;
 	int rc;
@@ -203,7 +252,7 @@ int aws_call(struct command_context *context, const struct args *args, struct re
 		return aws_skeleton_input(operation, reply, err);
 	rc = check_url(args, err);
 	if (rc == 0)
-		rc = aws_input_read(args, operation, &input, err);
+		rc = aws_input_read(&request, &input, err);
 	if (aws_skeleton_wanted(args, &skeleton)) {
 		json_free(input);
 		if (rc == 0 && operation->answer)
@@ -213,10 +262,8 @@ int aws_call(struct command_context *context, const struct args *args, struct re
 	/* Whether there is such a region, AWS CLI finds out by asking it. */
 	if (rc == 0 && !is_label(app->aws.region))
 		rc = error_raise(err, ERR_AWS_REGION_FORM, app->aws.region);
-	if (rc == 0 && operation->list)
-		rc = call_by_pages(app, operation, args, input, reply, err);
-	else if (rc == 0)
-		rc = call_once(app, operation, input, reply, err);
+	if (rc == 0)
+		rc = call_and_show(app, &request, input, reply, err);
 	if (rc == ERR_API_NOT_FOUND)
 		explain_region(context, input);
 	else if (rc != 0)

@@ -1,5 +1,5 @@
 /*
- * Operations of the control plane as commands: options become the members of a call's input, and
+ * Operations of AWS's services as commands: options become the members of a call's input, and
  * the members of its answer the command's. A command is its words and the operation's name.
  */
 #ifndef LOCALHSM_AWS_CALL_H
@@ -21,5 +21,7 @@ struct reply;
 /* The run hook: calls the operation, in the region of --region, and fills in the answer. */
 MUST_CHECK int aws_call(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err);
+/* The exception_name hook: each service has its own names. */
+const char *aws_exception_name(const char *path, enum error_code code);
 
 #endif

@@ -124,7 +124,17 @@ static int load(const char *flag, const char *member, const char *url, bool is_t
 		rc = take_text(flag, path, &contents, text, err);
 	else if (rc == 0)
 		rc = refuse_bytes(member, &contents, err);
-	bytes_done(&contents);
+	bytes_wipe(&contents);
+	free(path);
+	return rc;
+}
+
+int parameter_load_bytes(
+    const char *flag, const char *url, struct bytes *contents, struct error *err)
+{
+	char *path = aws_path_expand(url + strlen("fileb://"));
+	int rc = path ? read_file(flag, url, path, contents, err) : error_raise(err, ERR_MEMORY);
+
 	free(path);
 	return rc;
 }

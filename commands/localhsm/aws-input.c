@@ -5,9 +5,11 @@
 #include "aws-file.h"
 #include "aws-python.h"
 #include "aws-shorthand.h"
+#include "aws-value.h"
 #include "bytes.h"
 #include "json.h"
 #include "error.h"
+#include "secret.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -59,7 +61,51 @@ struct aws_option aws_negation_of(const struct args *args, const struct api_memb
 struct given {
 	const struct api_member *member;
 	struct aws_option option;
+	bool has_raw_blobs;
 };
+
+/* The value of an option that takes one word, secret or not; NULL if it is not given. */
+static const char *word_of(const struct args *args, unsigned option)
+{
+	const struct secret *secret = args_secret(args, option);
+
+	if (!secret || args_text(args, option))
+		return args_text(args, option);
+	return secret->data ? (const char *)secret->data : "";
+}
+
+static void free_text(char *text)
+{
+	if (text)
+		secret_wipe(text, strlen(text));
+	free(text);
+}
+
+/* A time that cannot be read stays a text, which the validation refuses. */
+static int read_text(const struct api_shape *shape, const char *text, bool has_raw_blobs,
+    struct json **value, struct error *err)
+{
+	double seconds;
+
+	if (shape->flags & API_BLOB)
+		return aws_blob_read(text, has_raw_blobs, value, err);
+	if ((shape->flags & API_TIME) && aws_time_read(text, &seconds))
+		*value = json_new_number(seconds);
+	else
+		*value = json_new_string(text);
+	return 0;
+}
+
+static int read_bytes(const char *flag, const char *url, struct json **value, struct error *err)
+{
+	struct bytes contents = BYTES_INIT;
+	int rc = parameter_load_bytes(flag, url, &contents, err);
+
+	if (rc == 0)
+		*value = aws_blob_new(bytes_text(&contents), contents.len);
+	bytes_wipe(&contents);
+	return rc;
+}
 
 static char first_character(const char *text)
 {
@@ -134,13 +180,16 @@ static int read_word(
 {
 	const struct api_shape *shape = given->member->shape;
 	char *text = NULL;
-	int rc = parameter_load(given->option.flag, given->member->name, word, &text, err);
+	int rc;
 
+	if ((shape->flags & API_BLOB) && strncmp(word, "fileb://", strlen("fileb://")) == 0)
+		return read_bytes(given->option.flag, word, value, err);
+	rc = parameter_load(given->option.flag, given->member->name, word, &text, err);
 	if (rc == 0 && shape->type == JSON_OBJECT)
 		rc = read_structure(given, shape, text, looks_like_json(text), value, err);
 	else if (rc == 0)
-		*value = json_new_string(text);
-	free(text);
+		rc = read_text(shape, text, given->has_raw_blobs, value, err);
+	free_text(text);
 	return rc;
 }
 
@@ -202,6 +251,8 @@ static int read_value(
 	case JSON_ARRAY:
 		return read_list(args, given, value, err);
 	case JSON_NUMBER:
+		if (given->member->shape->flags & API_TIME)
+			break;
 		*value = json_new_number((double)args_number(args, given->option.index, 0));
 		return 0;
 	case JSON_BOOL:
@@ -212,17 +263,19 @@ static int read_value(
 	case JSON_NULL:
 		break;
 	}
-	return read_word(given, args_text(args, given->option.index), value, err);
+	return read_word(given, word_of(args, given->option.index), value, err);
 }
 
-static int take_options(const struct args *args, const struct api_shape *structure,
-    struct json *input, struct error *err)
+static int take_options(const struct aws_request *request, struct json *input, struct error *err)
 {
+	const struct api_shape *structure = &request->operation->input;
+	const struct args *args = request->args;
 	int rc = 0;
 
 	for (size_t i = 0; i < structure->n_members && rc == 0; i++) {
 		const struct api_member *member = &structure->members[i];
-		const struct given given = {member, aws_option_of(args, member)};
+		const struct given given = {
+		    member, aws_option_of(args, member), request->has_raw_blobs};
 		struct json *value = NULL;
 
 		if (!args_has(args, given.option.index) &&
@@ -237,9 +290,28 @@ static int take_options(const struct args *args, const struct api_shape *structu
 
 /* --cli-input-json: members by their names in the API. An option that says the same comes first. */
 
-static int take_members(
-    const struct args *args, const struct json *given, struct json *input, struct error *err)
+static int take_member(const struct aws_request *request, const struct json *member,
+    struct json *input, struct error *err)
 {
+	const struct api_shape *shape =
+	    api_member_shape(&request->operation->input, json_name(member));
+	struct json *value = NULL;
+	int rc = 0;
+
+	if (shape && json_string(member))
+		rc = read_text(shape, json_string(member), request->has_raw_blobs, &value, err);
+	else
+		value = json_copy(member);
+	if (rc == 0 && !json_set(input, json_name(member), value))
+		rc = error_raise(err, ERR_MEMORY);
+	return rc;
+}
+
+static int take_members(const struct aws_request *request, const struct json *given,
+    struct json *input, struct error *err)
+{
+	const struct args *args = request->args;
+	int rc = 0;
 	bool has_paging =
 	    args_has_by_name(args, "page-size") || args_has_by_name(args, "max-items");
 
@@ -247,20 +319,21 @@ static int take_members(
 		return error_raisef(err, ERR_USAGE,
 		    "Error parsing parameter '%s': Invalid type: expecting map, received %s",
 		    input_flag, python_class(given));
-	for (const struct json *at = json_first(given); at; at = json_next(at)) {
+	for (const struct json *at = json_first(given); at && rc == 0; at = json_next(at)) {
 		const char *name = json_name(at);
 
-		if (json_member(input, name) || (has_paging && strcmp(name, "MaxResults") == 0))
+		if (json_member(input, name) ||
+		    (has_paging && strcmp(name, request->service->paging.limit) == 0))
 			continue;
-		if (!json_set(input, name, json_copy(at)))
-			return error_raise(err, ERR_MEMORY);
+		rc = take_member(request, at, input, err);
 	}
-	return 0;
+	return rc;
 }
 
-static int take_document(const struct args *args, struct json *input, struct error *err)
+static int take_document(const struct aws_request *request, struct json *input, struct error *err)
 {
-	const char *word = args_text_by_name(args, input_flag + strlen("--"));
+	const char *word =
+	    word_of(request->args, args_option(request->args, input_flag + strlen("--")));
 	char reason[REASON_MAX] = "", *text = NULL;
 	struct json *given;
 	int rc = word ? parameter_load(input_flag, "input", word, &text, err) : 0;
@@ -268,26 +341,24 @@ static int take_document(const struct args *args, struct json *input, struct err
 	if (rc != 0 || !text)
 		return rc;
 	given = json_parse(text, strlen(text), reason, sizeof(reason));
-	rc = given ? take_members(args, given, input, err)
+	rc = given ? take_members(request, given, input, err)
 		   : error_raisef(err, ERR_USAGE,
 			 "Error parsing parameter '%s': Invalid JSON received.\n%s",
 			 input_flag + strlen("--"), reason);
 	json_free(given);
-	free(text);
+	free_text(text);
 	return rc;
 }
 
-int aws_input_read(const struct args *args, const struct api_operation *operation,
-    struct json **input, struct error *err)
+int aws_input_read(const struct aws_request *request, struct json **input, struct error *err)
 {
 	struct json *made = json_new_object();
-	int rc =
-	    made ? take_options(args, &operation->input, made, err) : error_raise(err, ERR_MEMORY);
+	int rc = made ? take_options(request, made, err) : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
-		rc = take_document(args, made, err);
+		rc = take_document(request, made, err);
 	if (rc == 0)
-		rc = aws_input_validate(made, &operation->input, err);
+		rc = aws_input_validate(made, &request->operation->input, err);
 	if (rc == 0)
 		*input = made;
 	else

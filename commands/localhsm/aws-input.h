@@ -25,12 +25,20 @@ struct aws_option aws_negation_of(const struct args *args, const struct api_memb
 /* Only the name; prefix is "" or "no-". */
 void aws_name_option(const char *prefix, const struct api_member *member, char flag[AWS_FLAG_MAX]);
 
+/* A command line, and the operation that it calls. */
+struct aws_request {
+	const struct args *args;
+	const struct api_service *service;
+	const struct api_operation *operation;
+	bool has_raw_blobs; /* blobs are given as they are, not in base64 */
+};
+
 /*
  * What is given, as a JSON object for the caller to free. It holds the members that the operation
  * has, of the right types: otherwise ERR_USAGE, in AWS CLI's words.
  */
-MUST_CHECK int aws_input_read(const struct args *args, const struct api_operation *operation,
-    struct json **input, struct error *err);
+MUST_CHECK int aws_input_read(
+    const struct aws_request *request, struct json **input, struct error *err);
 
 /* aws-validate.c: ERR_USAGE, with everything that is wrong, one a line. */
 MUST_CHECK int aws_input_validate(

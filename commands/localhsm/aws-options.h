@@ -117,13 +117,15 @@
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_STRING, .help = (text),                      \
 	}
-#define PAGING_OPTIONS                                                                             \
+#define AUTOMATIC_PAGING_OPTIONS                                                                   \
 	PAGING_NUMBER_OPTION("max-items",                                                          \
 	    "How many items are shown at most. If there are more, NextToken is shown too"),        \
 	    PAGING_NUMBER_OPTION(                                                                  \
 		"page-size", "How many items the service is asked for at a time. All are shown"),  \
 	    PAGING_TOKEN_OPTION(                                                                   \
-		"starting-token", "The NextToken of an earlier answer: where to go on"),           \
+		"starting-token", "The NextToken of an earlier answer: where to go on")
+#define PAGING_OPTIONS                                                                             \
+	AUTOMATIC_PAGING_OPTIONS,                                                                  \
 	    PAGING_NUMBER_OPTION("max-results",                                                    \
 		"How many items one page of the service has. Only that page is shown"),            \
 	    PAGING_TOKEN_OPTION(                                                                   \

@@ -11,6 +11,7 @@
 static bool wants_one_page(const struct args *args)
 {
 	return args_has_by_name(args, "max-results") || args_has_by_name(args, "next-token") ||
+	       args_has_by_name(args, "limit") || args_has_by_name(args, "marker") ||
 	       args_has_by_name(args, "no-paginate");
 }
 

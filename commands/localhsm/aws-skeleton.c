@@ -59,6 +59,12 @@ static struct json *sample_list(const struct api_shape *shape)
 
 static struct json *sample_of(const struct api_shape *shape)
 {
+	if (shape->flags & API_BLOB)
+		return json_new_null();
+	if (shape->flags & API_TIME)
+		return json_new_string("1970-01-01T00:00:00");
+	if (shape->words && !shape->sample)
+		return json_new_string(shape->words[0]);
 	switch (shape->type) {
 	case JSON_NUMBER:
 		return json_new_number(0);

@@ -18,8 +18,8 @@ static const char *place(const char *where)
 	return where[0] ? where : "input";
 }
 
-static bool has_type(
-    const struct json *value, enum json_type type, const char *where, struct bytes *faults)
+static bool has_type(const struct json *value, const struct api_shape *shape, const char *where,
+    struct bytes *faults)
 {
 	static const char *const valid[] = {
 	    [JSON_BOOL] = "<class 'bool'>",
@@ -28,13 +28,18 @@ static bool has_type(
 	    [JSON_ARRAY] = "<class 'list'>, <class 'tuple'>",
 	    [JSON_OBJECT] = "<class 'dict'>",
 	};
+	enum json_type type = shape->type;
+	bool is_time = (shape->flags & API_TIME) != 0;
+	const char *wanted =
+	    is_time ? "<class 'datetime.datetime'>, timestamp-string" : valid[type];
 
-	if (json_type_of(value) == type && (type != JSON_NUMBER || python_is_int(value)))
+	if (shape->flags & API_BLOB)
+		wanted = "<class 'bytes'>, <class 'bytearray'>, file-like object";
+	if (json_type_of(value) == type && (type != JSON_NUMBER || is_time || python_is_int(value)))
 		return true;
 	bytes_append_format(faults, "\nInvalid type for parameter %s, value: ", place(where));
 	python_append(value, faults);
-	bytes_append_format(
-	    faults, ", type: %s, valid types: %s", python_class(value), valid[type]);
+	bytes_append_format(faults, ", type: %s, valid types: %s", python_class(value), wanted);
 	return false;
 }
 
@@ -99,28 +104,20 @@ static void check_names(const struct json *value, const struct api_shape *struct
 	bytes_done(&names.unknown);
 }
 
-static const struct api_shape *shape_of_member(const struct api_shape *shape, const char *name)
-{
-	for (size_t i = 0; shape->members && i < shape->n_members; i++) {
-		if (strcmp(shape->members[i].name, name) == 0)
-			return shape->members[i].shape;
-	}
-	return shape->elements;
-}
-
 static void check(const struct json *value, const struct api_shape *shape, const char *where,
     struct bytes *faults)
 {
 	size_t i = 0;
 
-	if (!has_type(value, shape->type, where, faults))
+	if (!has_type(value, shape, where, faults))
 		return;
-	check_size(value, shape, where, faults);
+	if (!(shape->flags & (API_TIME | API_BLOB)))
+		check_size(value, shape, where, faults);
 	if (shape->members)
 		check_names(value, shape, where, faults);
 	for (const struct json *at = json_first(value); at; at = json_next(at), i++) {
 		const struct api_shape *part =
-		    json_name(at) ? shape_of_member(shape, json_name(at)) : shape->elements;
+		    json_name(at) ? api_member_shape(shape, json_name(at)) : shape->elements;
 		struct bytes inside = BYTES_INIT;
 
 		if (!part)

@@ -12,7 +12,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"AWS_REGION, AWS_DEFAULT_REGION\tThe region, where --region is not given. Without them, it "
 	"is "
 	"that of the profile, else us-east-1.\n"
-	"AWS_DEFAULT_OUTPUT\tThe format of answers of cloudhsmv2, where --output is not given. "
+	"AWS_DEFAULT_OUTPUT\tThe format of answers of cloudhsmv2 and kms without --output. "
 	"Without "
 	"it, it is that of the profile, else json.\n"
 	"AWS_PROFILE, AWS_DEFAULT_PROFILE\tThe profile, where --profile is not given. Without "
@@ -25,8 +25,8 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"directory, the program refuses to run, and prints the command that keeps it, such as sudo "
 	"-E."},
     {"AWS CLI",
-	"The operations of cloudhsmv2 have the options and the answers of AWS CLI. Options that "
-	"all "
+	"The operations of cloudhsmv2 and kms have the options and the answers of AWS CLI. "
+	"localhsm-kms(1) lists those of kms. Options that all "
 	"operations have can also come first, as in localhsm --region us-east-1 cloudhsmv2 "
 	"describe-clusters. If an option is given more than once, the last one counts.\n\n"
 	"Lists and structures are given in the shorthand of AWS CLI or in JSON. A value that "
@@ -51,7 +51,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"These options only say how a service is reached. They are accepted and not used: --debug, "
 	"--color, "
 	"--no-verify-ssl, --no-sign-request, --ca-bundle, --cli-read-timeout, "
-	"--cli-connect-timeout, --cli-binary-format and --no-cli-auto-prompt."},
+	"--cli-connect-timeout and --no-cli-auto-prompt."},
     {"FILES",
 	"estate.db\tThe estate: clusters, HSMs, backups, users and keys.\n"
 	"estate.key\tThe key that everything in the estate is encrypted with. Without this file, "

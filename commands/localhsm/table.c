@@ -1,8 +1,8 @@
 /* localhsm: its commands, in the order of its help. */
 #include "table.h"
 
-#include "api.h"
 #include "app.h"
+#include "aws-call.h"
 #include "commands.h"
 
 static const struct command *const commands[] = {
@@ -98,7 +98,7 @@ const struct program localhsm = {
     .prepare = app_prepare,
     .finish = app_finish,
     .record = app_record,
-    .exception_name = api_exception_name,
+    .exception_name = aws_exception_name,
     .manual = manual_sections,
     .n_manual = MANUAL_SECTIONS,
 };

@@ -31,6 +31,8 @@ unsigned args_option(const struct args *args, const char *name);
 const char *args_text_by_name(const struct args *args, const char *name);
 /* Whether an option is given, by its name; one of the shell's own too: "no-paginate". */
 bool args_has_by_name(const struct args *args, const char *name);
+/* The path of the command: "key list". */
+const char *args_path(const struct args *args);
 /* The data member of the command's own entry. */
 const void *args_data(const struct args *args);
 

@@ -112,6 +112,8 @@ enum command_flag {
 	COMMAND_HIDDEN = 1U << 0, /* not in help, completion or man pages */
 	COMMAND_LATER = 1U << 1,  /* known, refused with ERR_NOT_SIMULATED */
 	COMMAND_REPL = 1U << 2,   /* starts the REPL: run prepares, then the shell reads lines */
+	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value. */
+	COMMAND_PRIVATE = 1U << 3,
 };
 
 struct command {
@@ -142,6 +144,7 @@ struct command {
 struct command_group {
 	const char *path;
 	const char *summary;
+	const char *description; /* of a group that has one man page for all its commands; or NULL */
 };
 
 /*
@@ -225,7 +228,7 @@ struct program {
 	/* File for the REPL's history, or NULL for none. May be NULL. */
 	const char *(*history_path)(void *app);
 	/* The service's name for an error of CLASS_API. NULL, or a NULL answer: the error's own name. */
-	const char *(*exception_name)(enum error_code code);
+	const char *(*exception_name)(const char *path, enum error_code code);
 	/* What must be done before any command can work, below the help at a terminal; NULL: nothing.
 	 * May be NULL. */
 	const char *(*first_step)(void *app);

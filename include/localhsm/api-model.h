@@ -45,6 +45,8 @@ struct api_member {
 #define API_MEMBERS_MAX 16
 /* The members of a structure for json_read_object, without places. Returns how many there are. */
 size_t api_fields(const struct api_shape *structure, struct json_field fields[API_MEMBERS_MAX]);
+/* The shape of a member of a structure or a map; NULL if there is no such member. */
+const struct api_shape *api_member_shape(const struct api_shape *shape, const char *name);
 
 /* Carries an operation out. input is as the model says; answer is an open object. */
 typedef int api_run_fn(
@@ -56,9 +58,11 @@ struct api_operation {
 	struct api_shape input; /* a structure */
 	api_run_fn *run;
 	const struct reply_node *answer; /* NULL: none. Times are strings, as commands show them */
-	/* Of an operation that lists page by page: */
-	const char *list;  /* the list in the answer: "Clusters" */
-	uint64_t page_max; /* the most elements that a page has */
+	/*
+	 * Of an operation that lists page by page, whose answer begins with the list: the most
+	 * elements that a page has. 0: the shape of the limit says it.
+	 */
+	uint64_t page_max;
 };
 
 /* Operations that are about one kind of thing. */
@@ -67,13 +71,21 @@ struct api_group {
 	size_t count;
 };
 
+/* The members by which a service lists page by page. */
+struct api_paging {
+	const char *limit, *token; /* of the input: "MaxResults", "NextToken" */
+	const char *next_token;    /* of the answer */
+};
+
 struct api_service {
+	const char *name;         /* in AWS CLI and in the endpoint: "cloudhsmv2" */
 	const char *event_source; /* in the record of calls: "cloudhsm.amazonaws.com" */
 	const char *target;       /* before the operation in the header X-Amz-Target */
 	const char *message;      /* the member of an error that has its text */
 	const struct api_group *const *groups;
 	size_t n_groups;
 	const char *(*exception_name)(enum error_code code); /* as api_exception_name */
+	struct api_paging paging;
 };
 extern const struct api_service api_cloudhsmv2, api_kms;
 

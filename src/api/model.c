@@ -30,6 +30,15 @@ size_t api_fields(const struct api_shape *structure, struct json_field fields[AP
 	return count;
 }
 
+const struct api_shape *api_member_shape(const struct api_shape *shape, const char *name)
+{
+	for (size_t i = 0; shape->members && i < shape->n_members; i++) {
+		if (strcmp(shape->members[i].name, name) == 0)
+			return shape->members[i].shape;
+	}
+	return shape->elements;
+}
+
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name)
 {
 	for (size_t i = 0; i < service->n_groups; i++) {

@@ -50,7 +50,9 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (caller->region)
 		rc = estate_in_region(estate, caller->region, &view, err);
 	if (rc != 0)
-		return rc == ERR_LAB ? error_raise(err, ERR_API_ENDPOINT, caller->region) : rc;
+		return rc == ERR_LAB ? error_raise(err, ERR_API_ENDPOINT, record.service->name,
+					   caller->region)
+				     : rc;
 	rc = input ? run(view, operation, input, answer, err) : (int)err->code;
 	record.answer = *answer;
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API)

@@ -90,6 +90,13 @@ int store_login_remove(struct store *store, int64_t login, struct error *err)
 	return db_run(store->db, err, "DELETE FROM login WHERE id = ?", "i", login);
 }
 
+int store_login_remove_all(
+    struct store *store, int64_t partition, const char *username, struct error *err)
+{
+	return db_run(store->db, err, "DELETE FROM login WHERE partition = ? AND username = ?",
+	    "it", partition, username);
+}
+
 int store_login_exists(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role, bool *exists, struct error *err)
 {

@@ -185,6 +185,9 @@ MUST_CHECK int store_login_prepare(struct store *store, struct error *err);
 MUST_CHECK int store_login_add(struct store *store, int64_t partition, const char *username,
     enum user_role role, int64_t *login, struct error *err);
 MUST_CHECK int store_login_remove(struct store *store, int64_t login, struct error *err);
+/* Ends the logins of a user, in all processes. */
+MUST_CHECK int store_login_remove_all(
+    struct store *store, int64_t partition, const char *username, struct error *err);
 struct login_row {
 	int64_t id;
 	char username[USERNAME_MAX + 1];

@@ -1,8 +1,10 @@
 /*
  * One call of the API, for who speaks to the control plane in another program's stead:
- * api-call HOME REGION OPERATION <input >answer. A refusal is the exception's name and its message,
- * each on a line of its own, and status 1.
+ * api-call HOME REGION OPERATION <input >answer. The operation is that of KMS if it begins with
+ * "TrentService.". A refusal is the exception's name and its message, each on a line of its own,
+ * and status 1.
  */
+#include "api-model.h"
 #include "api.h"
 #include "bytes.h"
 #include "error.h"
@@ -11,8 +13,9 @@
 #include "ports.h"
 
 #include <stdio.h>
+#include <string.h>
 
-static const struct api_caller caller = {"127.0.0.1", "api-call"};
+static struct api_caller caller = {"127.0.0.1", "api-call", .service = &api_cloudhsmv2};
 
 static void read_input(struct bytes *input)
 {
@@ -52,11 +55,15 @@ int main(int argc, char **argv)
 		(void)fputs("usage: api-call HOME REGION OPERATION\n", stderr);
 		return 2;
 	}
+	if (strncmp(argv[3], api_kms.target, strlen(api_kms.target)) == 0) {
+		caller.service = &api_kms;
+		argv[3] += strlen(api_kms.target);
+	}
 	rc = call(argv + 1, &output, &err);
 	if (rc == 0)
 		(void)fwrite(output.data, 1, output.len, stdout);
 	else
-		printf("%s\n%s\n", api_exception_name(err.code), err.text);
+		printf("%s\n%s\n", caller.service->exception_name(err.code), err.text);
 	bytes_done(&output);
 	return rc == 0 ? 0 : 1;
 }

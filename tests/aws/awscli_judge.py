@@ -81,7 +81,7 @@ class Judge:
 
     def serve(self, request, **unused):
         target = request.headers[TARGET]
-        operation = (target.decode() if isinstance(target, bytes) else target).split(".")[-1]
+        operation = (target.decode() if isinstance(target, bytes) else target).removeprefix("BaldrApiService.")
         region = request.url.split("//")[1].split(".")[1]
         done = subprocess.run([self.program, self.home, region, operation], input=request.body,
                               capture_output=True, check=False)
@@ -101,6 +101,7 @@ class Judge:
 
         loader.load_service_model = load_completed
         driver.session.register("before-send.cloudhsm-v2", self.serve)
+        driver.session.register("before-send.kms", self.serve)
         return driver
 
     def run(self, words, environment, directory):

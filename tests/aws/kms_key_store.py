@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Key stores in clusters: KMS logs in as kmsuser, and its keys are the cluster's."""
 
+import base64
 import json
 import os
 import signal
@@ -61,6 +62,26 @@ class KeyStoreTest(EndpointTest):
         self.set_password("Another0ne")
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": "kmsuser:Another0ne"}
         return self.estate.cli("key", *words, as_user=user, check=True).data
+
+    def test_commands_next_to_the_server(self):
+        def kms(*words):
+            return self.estate.run("localhsm", "kms", *words, "--output", "text", check=True).stdout.strip()
+
+        store = kms("create-custom-key-store", "--custom-key-store-name", "store", "--key-store-password", PASSWORD,
+                    "--cloud-hsm-cluster-id", self.cluster, "--trust-anchor-certificate", self.anchor)
+        named = "--custom-key-store-id", store
+        kms("connect-custom-key-store", *named)
+        key = kms("create-key", "--origin", "AWS_CLOUDHSM", *named, "--query", "KeyMetadata.KeyId")
+        blob = kms("encrypt", "--key-id", key, "--plaintext", "aGk=", "--query", "CiphertextBlob")
+        for connect in (lambda: kms("connect-custom-key-store", *named), lambda: self.connect(store)):
+            self.assertEqual(b"hi", self.kms.decrypt(CiphertextBlob=base64.b64decode(blob))["Plaintext"])
+            self.assertEqual("aGk=", kms("decrypt", "--ciphertext-blob", blob, "--query", "Plaintext"))
+            # This ends the server's login, too: the password of a user who is logged in cannot be set.
+            kms("disconnect-custom-key-store", *named)
+            self.set_password("Another0ne")
+            kms("update-custom-key-store", *named, "--key-store-password", "Another0ne")
+            connect()
+        self.assertEqual(b"hi", self.kms.decrypt(CiphertextBlob=base64.b64decode(blob))["Plaintext"])
 
     def test_a_key_in_the_cluster(self):
         store = self.make_store()

@@ -541,7 +541,7 @@ static const struct manual_section manual[] = {
     {"CAVEATS", ".It breaks.\n'Always.'"},
 };
 
-static const char *exception_name(enum error_code code)
+static const char *exception_name(const char *path UNUSED, enum error_code code)
 {
 	return code == ERR_API_NOT_FOUND ? "ThingNotFoundException" : NULL;
 }

@@ -168,7 +168,7 @@ static int modify_backup(
 
 static const struct api_operation operations[] = {
     {"DescribeBackups", true, INPUT(describe_backups_members), describe_backups,
-	&cloudhsmv2_describe_backups_answer, .list = "Backups", .page_max = 50},
+	&cloudhsmv2_describe_backups_answer, .page_max = 50},
     {"CopyBackupToRegion", false, INPUT(copy_backup_members), copy_backup,
 	&cloudhsmv2_copy_backup_to_region_answer},
     {"DeleteBackup", false, INPUT(backup_members), delete_backup, &cloudhsmv2_delete_backup_answer},

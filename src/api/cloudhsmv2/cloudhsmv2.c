@@ -29,6 +29,8 @@ static const struct api_group *const groups[] = {
     &cluster_operations, &hsm_operations, &backup_operations, &resource_operations};
 
 const struct api_service api_cloudhsmv2 = {
+    .name = "cloudhsmv2",
+    .paging = {"MaxResults", "NextToken", "NextToken"},
     .event_source = "cloudhsm.amazonaws.com",
     .target = "BaldrApiService.",
     .message = "Message",

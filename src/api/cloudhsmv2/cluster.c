@@ -184,7 +184,7 @@ static const struct api_operation operations[] = {
     {"InitializeCluster", false, INPUT(initialize_cluster_members), initialize_cluster,
 	&cloudhsmv2_initialize_cluster_answer},
     {"DescribeClusters", true, INPUT(describe_clusters_members), describe_clusters,
-	&cloudhsmv2_describe_clusters_answer, .list = "Clusters", .page_max = 25},
+	&cloudhsmv2_describe_clusters_answer, .page_max = 25},
     {"ModifyCluster", false, INPUT(modify_cluster_members), modify_cluster,
 	&cloudhsmv2_modify_cluster_answer},
     {"DeleteCluster", false, INPUT(delete_cluster_members), delete_cluster,

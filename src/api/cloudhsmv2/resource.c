@@ -140,7 +140,7 @@ static int delete_resource_policy(
 
 static const struct api_operation operations[] = {
     {"ListTags", true, INPUT(list_tags_members), list_tags, &cloudhsmv2_list_tags_answer,
-	.list = "TagList", .page_max = 100},
+	.page_max = 100},
     {"TagResource", false, INPUT(tag_resource_members), tag_resource, NULL},
     {"UntagResource", false, INPUT(untag_resource_members), untag_resource, NULL},
     {"PutResourcePolicy", false, INPUT(put_policy_members), put_resource_policy,

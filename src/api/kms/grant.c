@@ -184,6 +184,14 @@ static bool is_wanted(const struct kms_row *row, const struct json *grant, const
 	       has(grant, input, "RetiringPrincipal");
 }
 
+static void put_kept(struct json_writer *answer, const struct json *grant, const char *name)
+{
+	const struct json *value = json_member(grant, name);
+
+	if (value)
+		json_write_value(answer, name, value);
+}
+
 static int put_grant(struct store *store, const struct kms_row *row, const struct json *grant,
     struct json_writer *answer, struct error *err)
 {
@@ -196,10 +204,13 @@ static int put_grant(struct store *store, const struct kms_row *row, const struc
 	json_write_object(answer, NULL);
 	kms_put_arn(answer, "KeyId", &key);
 	json_write_text(answer, "GrantId", row->name);
+	put_kept(answer, grant, "Name");
 	kms_put_time(answer, "CreationDate", store, created(row));
+	put_kept(answer, grant, "GranteePrincipal");
+	put_kept(answer, grant, "RetiringPrincipal");
 	json_write_text(answer, "IssuingAccount", "arn:aws:iam::" ESTATE_ACCOUNT ":root");
-	for (const struct json *at = json_first(grant); at; at = json_next(at))
-		json_write_value(answer, json_name(at), at);
+	put_kept(answer, grant, "Operations");
+	put_kept(answer, grant, "Constraints");
 	json_write_end(answer);
 	kms_key_done(&key);
 	return 0;

@@ -10,6 +10,7 @@
 #include "kms-api.h"
 #include "ports.h"
 #include "store-estate.h"
+#include "store-partition.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +23,8 @@
 struct link {
 	struct link *next;
 	char id[KMS_STORE_ID_LEN + 1];
-	char *anchor; /* the CA's certificate */
+	char *anchor;          /* the CA's certificate */
+	struct bytes password; /* sealed, as the row had it: each connection has another */
 	struct config *config;
 	struct client *client;
 	struct connection *connection;
@@ -38,6 +40,7 @@ static void link_free(struct link *link)
 		error_clear(&ignored);
 	client_free(link->client);
 	config_free(link->config);
+	bytes_done(&link->password);
 	free(link->anchor);
 	free(link);
 }
@@ -78,6 +81,22 @@ void key_store_disconnect(struct estate *estate, const char *id)
 		return;
 	*at = link->next;
 	link_free(link);
+}
+
+int key_store_end_logins(struct estate *estate, const struct key_store *row, struct error *err)
+{
+	struct store *store = estate_store(estate);
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	int rc = store_begin(store, STORE_NO_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_hsm_list(store, row->cluster_id, &hsms, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = store_login_remove_all(store, hsms[i].partition, KMS_USER, err);
+	free(hsms);
+	return kms_end(estate, rc, NULL, err);
 }
 
 /* Where the HSMs of the cluster are, and who vouches for it. */
@@ -152,12 +171,14 @@ static int login(
 	return rc;
 }
 
-static int keep(struct estate *estate, struct link *link, struct error *err)
+static int keep(
+    struct estate *estate, const struct key_store *row, struct link *link, struct error *err)
 {
 	struct link **at = find_link(estate, link->id);
 
 	if (!at)
 		return error_raise(err, ERR_MEMORY);
+	bytes_append(&link->password, row->password.data, row->password.len);
 	link->next = *at;
 	*at = link;
 	return 0;
@@ -212,6 +233,7 @@ int key_store_connect(
 	struct link *link = NULL;
 	int rc = open_link(estate, row, &link, &reason);
 
+	key_store_disconnect(estate, row->id); /* if another process has ended an earlier login */
 	error[0] = '\0';
 	if (rc == 0)
 		rc = check_user(link->connection, error, &reason);
@@ -223,7 +245,7 @@ int key_store_connect(
 			rc = change_password(estate, row, link, &reason);
 	}
 	if (rc == 0 && error[0] == '\0')
-		return keep(estate, link, err);
+		return keep(estate, row, link, err);
 	if (error[0] == '\0')
 		(void)snprintf(error, 48, "%s",
 		    rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR");
@@ -242,6 +264,14 @@ static int refuse(const struct kms_key *key, const struct error *reason, struct 
 	return error_raisef(err, ERR_KMS_STATE, "%s is unavailable: %s", arn, reason->text);
 }
 
+/* Whether another process has connected the store again since the link was made. */
+static bool is_stale(const struct link *link, const struct key_store *row)
+{
+	return link->password.len != row->password.len ||
+	       memcmp(bytes_text(&link->password), bytes_text(&row->password), row->password.len) !=
+		   0;
+}
+
 /* The connection of the store, which another process may have connected. */
 static int get_connection(struct estate *estate, const struct key_store *row,
     struct connection **connection, struct error *err)
@@ -251,7 +281,9 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 
 	if (!at)
 		return error_raise(err, ERR_MEMORY);
-	if (*at) {
+	if (*at && is_stale(*at, row)) {
+		key_store_disconnect(estate, row->id);
+	} else if (*at) {
 		rc = client_connect((*at)->client, NULL, &(*at)->connection, err);
 		*connection = (*at)->connection;
 		if (rc == 0 && connection_role(*connection) != ROLE_NONE)
@@ -264,7 +296,7 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 	if (rc == 0)
 		rc = login(estate, row, link, err);
 	if (rc == 0)
-		rc = keep(estate, link, err);
+		rc = keep(estate, row, link, err);
 	if (rc == 0)
 		*connection = link->connection;
 	else if (link)

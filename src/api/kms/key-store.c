@@ -210,8 +210,11 @@ static int disconnect_store(struct estate *estate, const struct json *input,
 	struct key_store row;
 	int rc = read_store(estate, input, &row, err);
 
-	if (rc == 0) {
+	if (rc == 0)
 		key_store_disconnect(estate, row.id);
+	if (rc == 0 && row.state == KEY_STORE_CONNECTED)
+		rc = key_store_end_logins(estate, &row, err);
+	if (rc == 0) {
 		row.state = KEY_STORE_DISCONNECTED;
 		row.error[0] = '\0';
 		rc = write_store(estate, &row, err);
@@ -356,17 +359,22 @@ static int describe_in_transaction(
 	const char *name = input_text(input, "CustomKeyStoreName");
 	struct key_store *rows = NULL;
 	size_t count = 0, told = 0;
-	int rc = key_store_list(estate, &rows, &count, err);
+	struct kms_page page;
+	int64_t last = 0;
+	int rc = kms_page_read(input, kms_limit.max, &page, err);
 
+	if (rc == 0)
+		rc = key_store_list(estate, &rows, &count, err);
 	json_write_array(answer, "CustomKeyStores");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (!is_wanted(input, &rows[i]))
+		if (!is_wanted(input, &rows[i]) || rows[i].number <= page.after ||
+		    ++told > page.limit)
 			continue;
 		rc = put_store(estate, &rows[i], answer, err);
-		told++;
+		last = rows[i].number;
 	}
 	json_write_end(answer);
-	kms_page_end(answer, 0);
+	kms_page_end(answer, told > page.limit ? last : 0);
 	key_stores_free(rows, count);
 	return rc == 0 && told == 0 && (id || name)
 		   ? error_raisef(err, ERR_KMS_STORE_MISSING, "There is no custom key store %s.",

@@ -72,6 +72,9 @@ MUST_CHECK int key_store_unseal(
 MUST_CHECK int key_store_connect(
     struct estate *estate, struct key_store *row, char error[48], struct error *err);
 void key_store_disconnect(struct estate *estate, const char *id);
+/* Ends the logins that other processes, such as a server, hold for a connected store. */
+MUST_CHECK int key_store_end_logins(
+    struct estate *estate, const struct key_store *row, struct error *err);
 /* An AES key that cannot leave the cluster. KMSInvalidStateException, here and below. */
 MUST_CHECK int key_store_make_key(
     struct estate *estate, const struct key_store *row, struct kms_key *key, struct error *err);

@@ -74,14 +74,24 @@ static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
 	return kms_refuse_missing("This operation is", err);
 }
 
-#define MISSING(name)                                                                              \
-	{                                                                                          \
-		name, false, {.type = JSON_OBJECT}, refuse                                         \
-	}
+/* With their members, the commands of these operations reach the refusal, too. */
+static const struct api_member replicate_members[] = {
+    {"KeyId", &kms_key_name, true},
+    {"ReplicaRegion", &kms_any_text, true},
+    {"Policy", &kms_policy, false},
+    {"BypassPolicyLockoutSafetyCheck", &kms_flag, false},
+    {"Description", &kms_description, false},
+    {"Tags", &kms_tags, false},
+};
+static const struct api_member primary_members[] = {
+    {"KeyId", &kms_key_name, true},
+    {"PrimaryRegion", &kms_any_text, true},
+};
+static const struct api_member usage_members[] = {{"KeyId", &kms_key_name, true}};
 static const struct api_operation missing[] = {
-    MISSING("ReplicateKey"),
-    MISSING("UpdatePrimaryRegion"),
-    MISSING("GetKeyLastUsage"),
+    {"ReplicateKey", false, INPUT(replicate_members), refuse},
+    {"UpdatePrimaryRegion", false, INPUT(primary_members), refuse},
+    {"GetKeyLastUsage", false, INPUT(usage_members), refuse},
 };
 static const struct api_group missing_operations = {missing, ARRAY_LENGTH(missing)};
 
@@ -93,6 +103,8 @@ static const struct api_group *const groups[] = {&kms_encrypt_operations, &kms_s
     &missing_operations};
 
 const struct api_service api_kms = {
+    .name = "kms",
+    .paging = {"Limit", "Marker", "NextMarker"},
     .event_source = "kms.amazonaws.com",
     .target = "TrentService.",
     .message = "message",

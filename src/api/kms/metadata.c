@@ -57,18 +57,22 @@ void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key)
 	json_write_end(answer);
 }
 
+static const char *expiration_model(const struct kms_material *material)
+{
+	return material->expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE";
+}
+
 void kms_put_expiry(
     struct json_writer *answer, struct store *store, const struct kms_material *material)
 {
+	json_write_text(answer, "ExpirationModel", expiration_model(material));
 	if (material->expires != 0)
 		kms_put_time(answer, "ValidTo", store, material->expires);
-	json_write_text(answer, "ExpirationModel",
-	    material->expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE");
 }
 
-/* How long the material that was imported is there. */
-static int put_expiry(
-    struct json_writer *answer, struct store *store, const struct kms_key *key, struct error *err)
+/* Writes when imported material expires. *model stays as it is if the key has no material. */
+static int put_expiry(struct json_writer *answer, struct store *store, const struct kms_key *key,
+    const char **model, struct error *err)
 {
 	struct kms_material material;
 	bool found = false;
@@ -76,7 +80,9 @@ static int put_expiry(
 
 	if (rc != 0 || !found)
 		return rc;
-	kms_put_expiry(answer, store, &material);
+	if (material.expires != 0)
+		kms_put_time(answer, "ValidTo", store, material.expires);
+	*model = expiration_model(&material);
 	kms_material_done(&material);
 	return 0;
 }
@@ -100,6 +106,7 @@ int kms_put_metadata(
 {
 	struct store *store = estate_store(estate);
 	enum kms_state state = kms_state(key);
+	const char *expiration = NULL;
 	int rc = 0;
 
 	json_write_object(answer, "KeyMetadata");
@@ -113,11 +120,13 @@ int kms_put_metadata(
 	json_write_text(answer, "KeyState", kms_state_name(state));
 	if (key->deletion != 0)
 		kms_put_time(answer, "DeletionDate", store, key->deletion);
-	json_write_text(answer, "Origin", kms_origin_names[key->origin]);
-	if (key->key_store[0] != '\0')
-		rc = put_key_store(answer, estate, key, err);
 	if (key->origin == KMS_ORIGIN_EXTERNAL && key->has_material)
-		rc = put_expiry(answer, store, key, err);
+		rc = put_expiry(answer, store, key, &expiration, err);
+	json_write_text(answer, "Origin", kms_origin_names[key->origin]);
+	if (rc == 0 && key->key_store[0] != '\0')
+		rc = put_key_store(answer, estate, key, err);
+	if (expiration)
+		json_write_text(answer, "ExpirationModel", expiration);
 	json_write_text(answer, "KeyManager", "CUSTOMER");
 	json_write_text(answer, "CustomerMasterKeySpec", kms_spec_names[key->spec]);
 	json_write_text(answer, "KeySpec", kms_spec_names[key->spec]);
