@@ -27,7 +27,8 @@ struct json *aws_blob_new(const void *data, size_t len)
 /* Python ignores the bits of the last character that belong to no byte; the service does not. */
 static void pad(struct bytes *text, size_t pads)
 {
-	static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" DIGITS "+/";
+	static const char alphabet[] =
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" DIGITS "+/";
 	unsigned char *last = &text->data[text->len - 1];
 	size_t value = (size_t)(strchr(alphabet, *last) - alphabet);
 

@@ -84,7 +84,7 @@ static bool derive_commands(struct command **commands)
 static int run_with_group(const struct program *program, void *app, int argc, char **argv)
 {
 	size_t count = program->n_commands + count_operations();
-	struct command **commands = calloc(count, sizeof(struct command *));
+	struct command **commands = calloc(count + 1, sizeof(struct command *));
 	struct command_group *groups = calloc(program->n_groups + 1, sizeof(*groups));
 	int status = error_exit_status(ERR_MEMORY);
 
