@@ -52,9 +52,15 @@ quote = {}
 foreach folder : [
     'include/base', 'include/json', 'include/localhsm', 'include/cli', 'include/pkcs11', 'libraries/pkcs11',
     'src/crypto', 'src/json', 'src/store', 'src/store/sqlite', 'src/partition', 'src/topology', 'src/kms', 'src/config',
-    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
-    'commands/cloudhsm-cli', 'commands/configure-cli', 'commands/configure-pkcs11', 'commands/localhsm']
+    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common']
   quote += {folder: ['-iquote', root / folder]}
+endforeach
+
+# Each program has a folder of its name in commands.
+configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-provider', 'configure-pkcs11']
+program_names = ['cloudhsm-cli', 'configure-cli'] + configure_libraries + ['localhsm']
+foreach name : program_names
+  quote += {'commands' / name: ['-iquote', root / 'commands' / name]}
 endforeach
 
 see_base = quote['include/base']

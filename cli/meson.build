@@ -10,16 +10,22 @@ cli = static_library('cli',
   c_args: see_base + quote['include/cli'] + quote['include/json'] + quote['src/json'] + quote['cli'],
   dependencies: libedit)
 
+completions = {}
+foreach file : ['cloudhsm-cli.bash', 'cloudhsm-cli.fish', '_cloudhsm-cli']
+  completions += {file: configure_file(input: 'completions' / file, output: file,
+    configuration: {'PROGRAMS': ' '.join(program_names)})}
+endforeach
+
 # Where the shells look by themselves; bash and fish for the name of the command that is completed.
-foreach name : ['cloudhsm-cli', 'configure-cli', 'configure-pkcs11', 'localhsm']
-  install_data('completions/cloudhsm-cli.bash',
+foreach name : program_names
+  install_data(completions['cloudhsm-cli.bash'],
     rename: name,
     install_dir: get_option('datadir') / 'bash-completion' / 'completions')
-  install_data('completions/cloudhsm-cli.fish',
+  install_data(completions['cloudhsm-cli.fish'],
     rename: name + '.fish',
     install_dir: get_option('datadir') / 'fish' / 'vendor_completions.d')
 endforeach
 # Under /usr, Debian's zsh reads the second; anywhere else the first is read.
 foreach folder : ['site-functions', 'vendor-completions']
-  install_data('completions/_cloudhsm-cli', install_dir: get_option('datadir') / 'zsh' / folder)
+  install_data(completions['_cloudhsm-cli'], install_dir: get_option('datadir') / 'zsh' / folder)
 endforeach

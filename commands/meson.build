@@ -62,16 +62,7 @@ program_sources = {
     'cloudhsm-cli/user-create.c', 'cloudhsm-cli/user-delete.c', 'cloudhsm-cli/user-list.c',
     'cloudhsm-cli/user-password.c', 'cloudhsm-cli/user-replicate.c', 'cloudhsm-cli/user-reply.c',
     'common/journal-entry.c', 'common/offer.c'),
-  'configure-cli': files(
-    'configure-cli/add-cluster.c', 'configure-cli/app.c', 'configure-cli/configure.c',
-    'configure-cli/manual.c', 'configure-cli/remove-cluster.c',
-    'configure-cli/table.c', 'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c',
-    'common/offer.c', 'common/offer-place.c'),
-  'configure-pkcs11': files(
-    'configure-cli/add-cluster.c', 'configure-cli/app.c', 'configure-cli/configure.c',
-    'configure-cli/remove-cluster.c', 'configure-pkcs11/table.c',
-    'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c',
-    'common/offer.c', 'common/offer-place.c'),
+  'configure-cli': files('configure-cli/manual.c', 'configure-cli/table.c'),
   'localhsm': files(
     'localhsm/advice.c', 'localhsm/api-log.c', 'localhsm/app.c', 'localhsm/apply.c',
     'localhsm/audit-log.c', 'localhsm/aws-answer.c', 'localhsm/aws-call.c', 'localhsm/aws-file.c',
@@ -90,18 +81,26 @@ program_sources = {
     'common/offer-place.c') + operation_sources,
 }
 
+foreach name : configure_libraries
+  program_sources += {name: files(name / 'table.c')}
+endforeach
+
+# What all configure programs share.
+configure = static_library('commands-configure',
+  'configure-cli/add-cluster.c', 'configure-cli/app.c', 'configure-cli/configure.c', 'configure-cli/remove-cluster.c',
+  'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c',
+  'common/offer.c', 'common/offer-place.c',
+  c_args: see_command + quote['commands/configure-cli'] + version)
+
 # The tables without the mains, for the man pages and the tests too.
 tables = {}
 programs = []
 program_named = {}
-see_program = {
-  'cloudhsm-cli': quote['commands/cloudhsm-cli'],
-  'configure-cli': quote['commands/configure-cli'],
-  'configure-pkcs11': quote['commands/configure-pkcs11'] + quote['commands/configure-cli'],
-  'localhsm': quote['commands/localhsm'],
-}
-foreach name, sources : program_sources
-  tables += {name: static_library('commands-' + name, sources,
+see_program = {}
+foreach name : program_names
+  see_program += {name: quote['commands' / name] + (name in configure_libraries ? quote['commands/configure-cli'] : [])}
+  tables += {name: static_library('commands-' + name, program_sources[name],
+    link_whole: name.startswith('configure-') ? configure : [],
     c_args: see_command + see_program[name] + version)}
   programs += executable(name, name / 'main.c',
     c_args: see_command + see_program[name] + version,

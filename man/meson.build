@@ -62,9 +62,10 @@ pages = {
 
 man1 = get_option('mandir') / 'man1'
 man_pages = []
-foreach name, names : pages
+foreach name : program_names
   files = []
-  foreach page : names
+  # A program without subcommands has one page.
+  foreach page : pages.get(name, [name])
     files += page + '.1'
   endforeach
   printer = executable('print-pages-' + name, 'print-pages.c',

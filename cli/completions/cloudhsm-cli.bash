@@ -1,4 +1,4 @@
-# Completion of cloudhsm-cli, configure-cli, configure-pkcs11 and localhsm in bash: the programs say themselves what can
+# Completion of localhsm's programs in bash: the programs say themselves what can
 # follow. bash-completion finds this file by itself once it is installed; otherwise it can be sourced.
 
 # Takes a line apart as bash does, and expands nothing in it. Sets words; quote, the one that is still open;
@@ -84,4 +84,4 @@ _localhsm_complete() {
 	fi
 }
 
-complete -F _localhsm_complete cloudhsm-cli configure-cli configure-pkcs11 localhsm
+complete -F _localhsm_complete @PROGRAMS@

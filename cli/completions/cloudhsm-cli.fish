@@ -1,4 +1,4 @@
-# Completion of cloudhsm-cli, configure-cli, configure-pkcs11 and localhsm in fish: the programs say themselves what can follow.
+# Completion of localhsm's programs in fish: the programs say themselves what can follow.
 
 function __localhsm_complete
     # Since fish 4, -o leaves the quotes on.
@@ -17,7 +17,7 @@ function __localhsm_wants_file
     test $status -eq 3
 end
 
-for program in cloudhsm-cli configure-cli configure-pkcs11 localhsm
+for program in @PROGRAMS@
     complete -c $program -n 'not __localhsm_wants_file' -f -a '(__localhsm_complete)'
     complete -c $program -n __localhsm_wants_file -F
 end

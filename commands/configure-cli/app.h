@@ -43,6 +43,8 @@ const char *const *servers_list(const struct servers *servers);
 extern const struct command command_configure, command_add_cluster, command_remove_cluster;
 /* Those of configure-pkcs11. */
 extern const struct command command_configure_pkcs11, command_add_cluster_pkcs11;
+extern const struct command command_configure_jce, command_configure_dyn,
+    command_configure_openssl_provider;
 
 /* Sections of the manual page that the tables cannot tell. */
 #define MANUAL_SECTIONS 2

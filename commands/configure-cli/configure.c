@@ -10,6 +10,7 @@
 #include "pem.h"
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum option {
@@ -40,6 +41,8 @@ enum option {
 	OPT_AES_KEY_WRAP,
 };
 #define N_CLI_OPTIONS OPT_ENABLE_CERTIFICATES
+/* configure-jce has these in their place. Options of a single program are read by name. */
+enum jce_option { OPT_ENABLE_EXTRACTION = N_CLI_OPTIONS, OPT_DISABLE_EXTRACTION };
 
 static const struct option_choice log_types[] = {
     {.value = "term", .help = "Standard error"},
@@ -65,77 +68,7 @@ static const struct option_choice wrap_mappings[] = {
 };
 
 static const struct option_spec options[] = {
-    [OPT_ADDRESSES] = {.short_name = 'a',
-	.complete = offer_addresses,
-	.type = OPTION_LIST,
-	.metavar = "HSM_ENI_IP",
-	.flags = OPTION_ONE_TOKEN,
-	.help = "Addresses of HSMs of the cluster, all after one -a. They replace the addresses "
-		"and the id of the cluster in the file"},
-    [OPT_CLUSTER_ID] = {.name = "cluster-id",
-	.complete = offer_clusters,
-	.type = OPTION_STRING,
-	.help = "The cluster whose HSMs are looked up and written to the file"},
-    [OPT_ENDPOINT] = ENDPOINT_OPTION,
-    [OPT_REGION] = REGION_OPTION,
-    [OPT_CA] = {.name = "hsm-ca-cert",
-	.type = OPTION_PATH,
-	.metavar = "FILE",
-	.help = "Certificate of the CA that signed the certificate of the cluster"},
-    [OPT_MTLS_CERTIFICATE] = MTLS_CERTIFICATE_OPTION,
-    [OPT_MTLS_KEY] = MTLS_KEY_OPTION,
-    [OPT_LOG_TYPE] = {.name = "log-type",
-	.type = OPTION_ENUM,
-	.choices = log_types,
-	.n_choices = ARRAY_LENGTH(log_types),
-	.help = "Where the log of the client goes"},
-    [OPT_LOG_FILE] = {.name = "log-file",
-	.type = OPTION_PATH,
-	.metavar = "FILE",
-	.help = "File of the log. With rotation, the time is added to the name"},
-    [OPT_LOG_LEVEL] = {.name = "log-level",
-	.type = OPTION_ENUM,
-	.choices = log_levels,
-	.n_choices = ARRAY_LENGTH(log_levels),
-	.help = "How much is logged: this level and more severe ones"},
-    [OPT_LOG_ROTATION] = {.name = "log-rotation",
-	.type = OPTION_ENUM,
-	.choices = log_rotations,
-	.n_choices = ARRAY_LENGTH(log_rotations),
-	.help = "When a new log file is begun"},
-    [OPT_RETRY_MODE] = {.name = "default-retry-mode",
-	.type = OPTION_ENUM,
-	.choices = retry_modes,
-	.n_choices = ARRAY_LENGTH(retry_modes),
-	.help = "What the client does when an HSM has too much to do"},
-    [OPT_DISABLE_AVAILABILITY] = {.name = "disable-key-availability-check",
-	.type = OPTION_FLAG,
-	.help = "Keys may be made and used while they are on fewer than 2 HSMs"},
-    [OPT_ENABLE_AVAILABILITY] = {.name = "enable-key-availability-check",
-	.type = OPTION_FLAG,
-	.help = "Keys must be on at least 2 HSMs to be made and used, as on a fresh client host"},
-    [OPT_DISABLE_VALIDATION] = {.name = "disable-validate-key-at-init",
-	.type = OPTION_FLAG,
-	.help = "A key is not checked when an operation with it begins"},
-    [OPT_ENABLE_VALIDATION] = {.name = "enable-validate-key-at-init",
-	.type = OPTION_FLAG,
-	.help = "A key is checked when an operation with it begins"},
-    [OPT_ENABLE_WEAK_HASH] = {.name = "enable-ecdsa-with-weak-hash-function",
-	.type = OPTION_FLAG,
-	.flags = OPTION_HIDDEN,
-	.help = "ECDSA may sign with a hash that is weaker than the key"},
-    [OPT_TUNNEL_CERTIFICATE] = {.name = "server-client-cert-file",
-	.type = OPTION_PATH,
-	.metavar = "FILE",
-	.flags = OPTION_HIDDEN,
-	.together = TUNNEL,
-	.help = "Certificate of the client for the connection to the cluster"},
-    [OPT_TUNNEL_KEY] = {.name = "server-client-key-file",
-	.type = OPTION_PATH,
-	.metavar = "FILE",
-	.flags = OPTION_HIDDEN,
-	.together = TUNNEL,
-	.help = "Private key of that certificate"},
+#include "configure-options.def"
     [OPT_ENABLE_CERTIFICATES] = {.name = "enable-certificate-storage",
 	.type = OPTION_FLAG,
 	.help = "Applications may keep certificates beside their keys"},
@@ -155,6 +88,18 @@ static const struct option_spec options[] = {
 	.help = "What CKM_AES_KEY_WRAP stands for; without it, applications cannot use it"},
 };
 
+static const struct option_spec jce_options[] = {
+#include "configure-options.def"
+    [OPT_ENABLE_EXTRACTION] = {.name = "enable-clear-key-extraction-in-software",
+	.type = OPTION_FLAG,
+	.flags = OPTION_HIDDEN,
+	.help = "Applications may read the bytes of extractable keys"},
+    [OPT_DISABLE_EXTRACTION] = {.name = "disable-clear-key-extraction-in-software",
+	.type = OPTION_FLAG,
+	.flags = OPTION_HIDDEN,
+	.help = "Applications may not read the bytes of keys, as on a fresh client host"},
+};
+
 static const struct example examples[] = {
     {"Connect to one cluster by its id", "--cluster-id <CLUSTER_ID>"},
     {"Connect to one cluster by the addresses of its HSMs", "-a 10.0.0.1 10.0.0.2"},
@@ -163,32 +108,21 @@ static const struct example examples[] = {
 	"--log-type file --log-level debug --log-rotation daily"},
 };
 
-/* Options that say the opposite of one another. */
+/* Members of the cluster's "options", with the flags that set them to true and to false. */
 static const struct {
-	enum option one, other;
-} exclusions[] = {
-    {OPT_ADDRESSES, OPT_CLUSTER_ID},
-    {OPT_DISABLE_AVAILABILITY, OPT_ENABLE_AVAILABILITY},
-    {OPT_DISABLE_VALIDATION, OPT_ENABLE_VALIDATION},
-    {OPT_ENABLE_CERTIFICATES, OPT_DISABLE_CERTIFICATES},
-    {OPT_ENABLE_ECDH_WITHOUT_KDF, OPT_DISABLE_ECDH_WITHOUT_KDF},
-};
-
-/* Flags, with the member of the cluster's "options" that they set, and to what. */
-static const struct {
-	enum option option;
 	const char *name;
-	bool value;
+	const struct option_spec *on, *off; /* off may be NULL */
 } flags[] = {
-    {OPT_DISABLE_AVAILABILITY, "disable_key_availability_check", true},
-    {OPT_ENABLE_AVAILABILITY, "disable_key_availability_check", false},
-    {OPT_DISABLE_VALIDATION, "validate_key_at_init", false},
-    {OPT_ENABLE_VALIDATION, "validate_key_at_init", true},
-    {OPT_ENABLE_WEAK_HASH, "enable_ecdsa_with_weak_hash_function", true},
-    {OPT_ENABLE_CERTIFICATES, "enable_certificate_storage", true},
-    {OPT_DISABLE_CERTIFICATES, "enable_certificate_storage", false},
-    {OPT_ENABLE_ECDH_WITHOUT_KDF, "enable_ecdh_without_kdf", true},
-    {OPT_DISABLE_ECDH_WITHOUT_KDF, "enable_ecdh_without_kdf", false},
+    {"disable_key_availability_check", &options[OPT_DISABLE_AVAILABILITY],
+	&options[OPT_ENABLE_AVAILABILITY]},
+    {"validate_key_at_init", &options[OPT_ENABLE_VALIDATION], &options[OPT_DISABLE_VALIDATION]},
+    {"enable_ecdsa_with_weak_hash_function", &options[OPT_ENABLE_WEAK_HASH], NULL},
+    {"enable_certificate_storage", &options[OPT_ENABLE_CERTIFICATES],
+	&options[OPT_DISABLE_CERTIFICATES]},
+    {"enable_ecdh_without_kdf", &options[OPT_ENABLE_ECDH_WITHOUT_KDF],
+	&options[OPT_DISABLE_ECDH_WITHOUT_KDF]},
+    {"enable_clear_key_extraction_in_software", &jce_options[OPT_ENABLE_EXTRACTION],
+	&jce_options[OPT_DISABLE_EXTRACTION]},
 };
 
 /* Options of the log, with their names in the file. */
@@ -202,12 +136,18 @@ static const struct {
     {OPT_LOG_ROTATION, "log_interval"},
 };
 
-static int exclude(enum option one, enum option other, struct error *err)
+static bool is_given(const struct args *args, const struct option_spec *option)
 {
-	const char *name = options[one].name;
+	return option && args_has_by_name(args, option->name);
+}
+
+/* Names two options of one table in the order of the help. */
+static int exclude(const struct option_spec *a, const struct option_spec *b, struct error *err)
+{
+	const char *name = (a < b ? a : b)->name;
 
 	return error_raisef(err, ERR_USAGE, "the argument '%s%s' cannot be used with '--%s'",
-	    name ? "--" : "-a", name ? name : "", options[other].name);
+	    name ? "--" : "-a", name ? name : "", (a < b ? b : a)->name);
 }
 
 /* An address or a host name: what a URL, a port or a path would add is not wanted here. */
@@ -248,9 +188,11 @@ static int check(const struct args *args, struct error *err)
 		any = any || args_has(args, (unsigned)i);
 	if (!any)
 		return error_raise(err, ERR_USAGE, "at least one option is required");
-	for (size_t i = 0; i < ARRAY_LENGTH(exclusions); i++) {
-		if (args_has(args, exclusions[i].one) && args_has(args, exclusions[i].other))
-			return exclude(exclusions[i].one, exclusions[i].other, err);
+	if (args_has(args, OPT_ADDRESSES) && args_has(args, OPT_CLUSTER_ID))
+		return exclude(&options[OPT_ADDRESSES], &options[OPT_CLUSTER_ID], err);
+	for (size_t i = 0; i < ARRAY_LENGTH(flags); i++) {
+		if (is_given(args, flags[i].on) && is_given(args, flags[i].off))
+			return exclude(flags[i].on, flags[i].off, err);
 	}
 	for (size_t i = OPT_ENDPOINT; i <= OPT_REGION; i++) {
 		if (args_has(args, (unsigned)i) && !args_has(args, OPT_CLUSTER_ID))
@@ -324,13 +266,15 @@ static int set_options(struct config *config, const struct args *args, struct er
 	int rc = 0;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(flags) && rc == 0; i++) {
-		if (args_has(args, flags[i].option))
-			rc = config_set_option_flag(config, 0, flags[i].name, flags[i].value, err);
+		bool is_on = is_given(args, flags[i].on);
+
+		if (is_on || is_given(args, flags[i].off))
+			rc = config_set_option_flag(config, 0, flags[i].name, is_on, err);
 	}
 	if (rc == 0 && args_has(args, OPT_RETRY_MODE))
 		rc = config_set_option_text(
 		    config, 0, "retry_mode", args_text(args, OPT_RETRY_MODE), err);
-	if (rc == 0 && args_has(args, OPT_AES_KEY_WRAP))
+	if (rc == 0 && is_given(args, &options[OPT_AES_KEY_WRAP]))
 		rc = config_set_option_text(
 		    config, 0, "aes_key_wrap_mapping", args_text(args, OPT_AES_KEY_WRAP), err);
 	for (size_t i = 0; i < ARRAY_LENGTH(logging) && rc == 0; i++) {
@@ -359,6 +303,28 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = set_options(app->host.config, args, err);
 	return rc == 0 ? app_save(app, err) : rc;
+}
+
+/* A copy of the file of cloudhsm-cli may have several clusters, and these programs have no
+ * remove-cluster. */
+static int run_for_one(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct app *app = context->app;
+	struct config *config = app->host.config;
+	const char *chosen = args_text(args, OPT_CLUSTER_ID);
+	int rc = 0;
+
+	if (config_cluster_count(config) > 1 && !chosen)
+		return error_raise(err, ERR_MANY_CLUSTERS);
+	while (rc == 0 && chosen && config_cluster_count(config) > 1) {
+		size_t other = strcmp(config_cluster_id(config, 0), chosen) == 0 ? 1 : 0;
+		char *id = strdup(config_cluster_id(config, other));
+
+		rc = id ? config_remove_cluster(config, id, err) : error_raise(err, ERR_MEMORY);
+		free(id);
+	}
+	return rc == 0 ? run(context, args, reply, err) : rc;
 }
 
 const struct command command_configure = {
@@ -405,4 +371,38 @@ const struct command command_configure_pkcs11 = {
     .style = ANSWER_SILENT,
     .check = check,
     .run = run,
+};
+
+/* The command of a library whose configuration has one cluster. */
+#define LIBRARY_COMMAND(library, program)                                                          \
+	.path = "", .summary = "Configure which cluster " library " connects to, and how",         \
+	.description =                                                                             \
+	    "Writes the configuration file of " library " on this client host, "                   \
+	    "etc/cloudhsm-" program ".cfg in its directory. Settings that no option names "        \
+	    "stay as they are. If there is no file yet, it begins as a copy of "                   \
+	    "etc/cloudhsm-cli.cfg, which the library uses until then.\n\n"                         \
+	    "Name the cluster by the addresses of its HSMs (-a) or by its id "                     \
+	    "(--cluster-id). If the copy has several clusters, --cluster-id chooses "              \
+	    "one of them.\n\n"                                                                     \
+	    "On success, nothing is printed. If an option is refused, nothing is "                 \
+	    "changed. Restart applications after a change.",                                       \
+	.examples = examples, .n_examples = ARRAY_LENGTH(examples), .style = ANSWER_SILENT,        \
+	.check = check, .run = run_for_one
+
+const struct command command_configure_jce = {
+    LIBRARY_COMMAND("the JCE provider", CONFIG_JCE),
+    .options = jce_options,
+    .n_options = ARRAY_LENGTH(jce_options),
+};
+
+const struct command command_configure_dyn = {
+    LIBRARY_COMMAND("the OpenSSL engine", CONFIG_DYN),
+    .options = options,
+    .n_options = N_CLI_OPTIONS,
+};
+
+const struct command command_configure_openssl_provider = {
+    LIBRARY_COMMAND("the OpenSSL provider", CONFIG_OPENSSL_PROVIDER),
+    .options = options,
+    .n_options = N_CLI_OPTIONS,
 };

@@ -1,9 +1,11 @@
 """The tree's C files, and which layer each belongs to."""
 
+import glob
 import os
 import re
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
+PROGRAM_FOLDERS = sorted(os.path.dirname(main) for main in glob.glob("commands/*/main.c", root_dir=ROOT))
 
 # What each layer may see, lowest first. A folder sees itself.
 ENGINE = {"include/base", "include/json", "include/localhsm"}
@@ -35,10 +37,8 @@ SEES = {
     "src/host": {"include/base", "include/localhsm", "src/crypto"},
     "cli": {"include/base", "include/cli", "include/json", "src/json"},
     "commands/common": {"include/base", "include/json", "include/localhsm", "include/cli"},
-    "commands/cloudhsm-cli": COMMAND_SEES,
-    "commands/configure-cli": COMMAND_SEES,
-    "commands/configure-pkcs11": COMMAND_SEES | {"commands/configure-cli"},
-    "commands/localhsm": COMMAND_SEES,
+    **{folder: COMMAND_SEES | ({"commands/configure-cli"} if "/configure-" in folder else set())
+       for folder in PROGRAM_FOLDERS},
     "include/pkcs11": set(),
     "libraries/pkcs11": ENGINE | {"include/pkcs11"},
 }

@@ -8,6 +8,7 @@ caller's environment reaches them.
 
 import contextlib
 import functools
+import glob
 import json
 import os
 import re
@@ -19,7 +20,8 @@ import unittest
 
 BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                       os.pardir, os.pardir, "build"))
-PROGRAMS = ("cloudhsm-cli", "configure-cli", "configure-pkcs11", "localhsm")
+COMMANDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "commands")
+PROGRAMS = tuple(sorted(os.path.dirname(main) for main in glob.glob("*/main.c", root_dir=COMMANDS)))
 # Scripts that do what an operator does beside the programs.
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin")
 

@@ -25,7 +25,8 @@ main_job='set -eu
 	/opt/cloudhsm/bin/cloudhsm-cli key list | jq -e ".data.total_key_count == 1" >/dev/null'
 
 step 'programs, man pages, and what examples need'
-for program in cloudhsm-cli configure-cli configure-pkcs11 localhsm; do
+for program in /usr/lib/localhsm/bin/*; do
+	program=${program##*/}
 	[ "$(command -v "$program")" = "/usr/bin/$program" ] || fail "no $program on the PATH"
 	[ -x "/opt/cloudhsm/bin/$program" ] || fail "no $program under /opt/cloudhsm/bin"
 	man --where "$program" >/dev/null || fail "no man page of $program"
@@ -103,7 +104,7 @@ CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!' cloudhsm-cli key list |
 step 'purged'
 apt-get -qq purge -y localhsm >log 2>&1 || fail "$(cat log)"
 for path in /opt/cloudhsm /var/lib/localhsm /usr/lib/localhsm /usr/share/localhsm /usr/bin/cloudhsm-cli \
-	/usr/bin/configure-cli /usr/bin/configure-pkcs11 /usr/bin/localhsm; do
+	/usr/bin/configure-* /usr/bin/localhsm; do
 	if [ -e "$path" ] || [ -L "$path" ]; then
 		fail "$path is left"
 	fi

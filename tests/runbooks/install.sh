@@ -8,12 +8,16 @@ step 'installing'
 meson install -C "$LOCALHSM_TEST_BUILD" --no-rebuild --quiet --destdir "$lab/root"
 bin=$(dirname -- "$(find "$lab/root" -path "*/bin/cloudhsm-cli" -type f)")
 prefix=${bin%/bin}
-for file in bin/cloudhsm-cli bin/configure-cli bin/configure-pkcs11 bin/localhsm share/man/man1/cloudhsm-cli.1 \
-	include/pkcs11/cloudhsm_pkcs11_vendor_defs.h \
+for name in "${programs[@]##*/}"; do
+	for file in "bin/$name" "share/man/man1/$name.1" "share/bash-completion/completions/$name" \
+		"share/fish/vendor_completions.d/$name.fish"; do
+		[ -s "$prefix/$file" ] || fail "no $file under $prefix"
+	done
+	grep -q "^complete .* $name" "$prefix/share/bash-completion/completions/$name" || fail "$name is not completed"
+done
+for file in include/pkcs11/cloudhsm_pkcs11_vendor_defs.h \
 	share/man/man1/cloudhsm-cli-key-wrap-rsa-aes.1 share/man/man7/localhsm-errors.7 \
 	share/localhsm/estate.schema.json share/localhsm/estate.example.json share/localhsm/kms.example.json \
-	share/bash-completion/completions/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm} \
-	share/fish/vendor_completions.d/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm}.fish \
 	share/zsh/{site-functions,vendor-completions}/_cloudhsm-cli; do
 	[ -s "$prefix/$file" ] || fail "no $file under $prefix"
 done

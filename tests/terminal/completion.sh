@@ -4,7 +4,7 @@
 . "$(dirname -- "$0")/../runbooks/runbook.sh"
 cd - >/dev/null
 # shellcheck source=cli/completions/cloudhsm-cli.bash
-. "$(dirname -- "$0")/../../cli/completions/cloudhsm-cli.bash"
+. "$LOCALHSM_TEST_BUILD/cli/cloudhsm-cli.bash"
 
 # offers LINE CANDIDATE...: exactly these, in this order.
 offers() {

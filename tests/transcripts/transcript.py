@@ -45,7 +45,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.p
 
 import lab
 
-PROGRAMS = ("localhsm", "configure-cli", "configure-pkcs11", "cloudhsm-cli")
+PROGRAMS = lab.PROGRAMS
 
 KINDS = {
     "ref": r"0x[0-9a-f]{16}",

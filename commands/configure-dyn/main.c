@@ -1,0 +1,13 @@
+/* configure-dyn: writes the configuration of the OpenSSL engine on a client host. */
+#include "app.h"
+#include "config.h"
+#include "table.h"
+
+int main(int argc, char **argv)
+{
+	struct app app = {.name = "configure-dyn"};
+
+	host_init(&app.host, host_program_prefix);
+	app.host.program = CONFIG_DYN;
+	return program_main(&configure_dyn, &app, argc, argv);
+}

@@ -1,0 +1,13 @@
+/* configure-jce: writes the configuration of the JCE provider on a client host. */
+#include "app.h"
+#include "config.h"
+#include "table.h"
+
+int main(int argc, char **argv)
+{
+	struct app app = {.name = "configure-jce"};
+
+	host_init(&app.host, host_program_prefix);
+	app.host.program = CONFIG_JCE;
+	return program_main(&configure_jce, &app, argc, argv);
+}

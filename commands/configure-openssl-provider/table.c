@@ -1,0 +1,14 @@
+/* configure-openssl-provider: its commands, in the order of its help. */
+#include "table.h"
+
+#include "library.h"
+
+static const struct command *const commands[] = {&command_configure_openssl_provider};
+
+static const struct manual_section sections[] = {
+    {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
+    {"FILES", LIBRARY_FILES(CONFIG_OPENSSL_PROVIDER)},
+};
+
+const struct program configure_openssl_provider = {
+    LIBRARY_PROGRAM("the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, commands, sections)};
