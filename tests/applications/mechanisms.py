@@ -495,7 +495,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual(64, len(self.session.run("Sign", Mechanism(ECDSA["sha256"]), one, MESSAGE)))
         self.refuses(ck.ATTRIBUTE_VALUE_INVALID, self.session.create,
                      {ck.CLASS: ck.PUBLIC_KEY, ck.KEY_TYPE: ck.EC, ck.EC_PARAMS: attributes[ck.EC_PARAMS],
-                      ck.EC_POINT: attributes[ck.EC_POINT][:-1] + b"\0"})
+                      ck.EC_POINT: attributes[ck.EC_POINT][:-32] + bytes(32)})
 
 
 class FipsTest(MechanismTest):

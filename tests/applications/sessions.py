@@ -348,6 +348,8 @@ class SessionTest(unittest.TestCase):
             # On a busy machine the next second may have begun.
             self.refuses(code, lambda: [call() for _ in range(500)])
         self.assertEqual([], session.find({ck.CLASS: 3, ck.LABEL: "keys do not count"}))
+        self.assertIn("Too many requests to the certificate storage",
+                      self.estate.shell('cat "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*').stdout)
 
     # What others do
 
