@@ -14,3 +14,5 @@ if p11_kit.found()
     install: true)
   install_headers('../include/pkcs11/cloudhsm_pkcs11_vendor_defs.h', subdir: 'pkcs11')
 endif
+
+subdir('java')

@@ -89,6 +89,7 @@ endif
 subdir('packaging')
 subdir('aws')
 subdir('applications')
+subdir('java')
 subdir('docs')
 
 subdir('checks')

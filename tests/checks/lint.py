@@ -18,7 +18,7 @@ CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr"
 
 
 def shell_scripts():
-    for folder in ("scripts", ".ci", "tests"):
+    for folder in ("scripts", ".ci", "libraries", "tests"):
         for path, _, names in os.walk(os.path.join(tree.ROOT, folder)):
             for name in names:
                 whole = os.path.join(path, name)

@@ -40,6 +40,7 @@ SEES = {
     **{folder: COMMAND_SEES | ({"commands/configure-cli"} if "/configure-" in folder else set())
        for folder in PROGRAM_FOLDERS},
     "include/pkcs11": set(),
+    "libraries/java/native": ENGINE,
     "libraries/pkcs11": ENGINE | {"include/pkcs11"},
 }
 

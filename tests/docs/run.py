@@ -26,6 +26,7 @@ END = "== end of "
 NAMES = re.compile(r"\b(?:cluster|hsm|backup|subnet|vpc|sg|eni)-[0-9a-z]{8,17}\b|\b0x[0-9a-f]{16}\b")
 TIMES = re.compile(r"\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?")
 COMMENT = re.compile(r"(?m)(?:^|\s)#(?:\s|$)")
+JAR_OF_THE_PAGE = "/opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
 HOME_OF_THE_PAGE = "/home/you"
 # Where a package puts the library.
 LIBRARY_OF_THE_PAGE = "/opt/cloudhsm/lib/libcloudhsm_pkcs11.so"
@@ -55,6 +56,7 @@ def run(shell, text):
             os.mkdir(folder)
         for program in lab.built("LOCALHSM_TEST_PROGRAMS", "commands/{}"):
             shutil.copy2(program, programs)
+        text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
         typed = os.path.join(top, "typed")
         with open(typed, "w", encoding="utf-8") as file:
             file.write(text.replace(LIBRARY_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_PKCS11", LIBRARY_OF_THE_PAGE)))

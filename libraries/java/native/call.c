@@ -1,0 +1,140 @@
+/* The table of operations, and what goes before and after each. */
+#include "call.h"
+
+#include "guest.h"
+
+#include <pthread.h>
+#include <string.h>
+#include <time.h>
+
+/* How long the end of the process waits for calls of other threads. */
+#define END_WAIT_SECONDS 5
+
+enum need {
+	NEEDS_NOTHING,
+	NEEDS_SOLITUDE, /* no other call runs: it changes the list of sessions or of directories */
+	NEEDS_SESSION,
+	NEEDS_CONNECTION, /* the session, entered */
+};
+
+/* Those that are called most come first. */
+static const struct operation {
+	const char *name;
+	enum need need;
+	operation_fn *run;
+} operations[] = {
+    {"signature", NEEDS_SESSION, run_signature},
+    {"cipher", NEEDS_SESSION, run_cipher},
+    {"find", NEEDS_CONNECTION, run_find},
+    {"random", NEEDS_CONNECTION, run_random},
+    {"labels", NEEDS_CONNECTION, run_labels},
+    {"delete", NEEDS_CONNECTION, run_delete},
+    {"persist", NEEDS_CONNECTION, run_persist},
+    {"extract", NEEDS_CONNECTION, run_extract},
+    {"has-size", NEEDS_NOTHING, run_has_size},
+    {"generate", NEEDS_CONNECTION, run_generate},
+    {"generate-pair", NEEDS_CONNECTION, run_generate_pair},
+    {"import", NEEDS_CONNECTION, run_import},
+    {"agree", NEEDS_CONNECTION, run_agree},
+    {"derive", NEEDS_CONNECTION, run_derive},
+    {"wrap", NEEDS_CONNECTION, run_wrap},
+    {"unwrap", NEEDS_CONNECTION, run_unwrap},
+    {"login", NEEDS_CONNECTION, run_login},
+    {"logout", NEEDS_CONNECTION, run_logout},
+    {"log", NEEDS_CONNECTION, run_log},
+    {"is-configured", NEEDS_NOTHING, run_is_configured},
+    {"open", NEEDS_SOLITUDE, run_open},
+    {"close", NEEDS_SOLITUDE, run_close},
+    {"make-scratch", NEEDS_SOLITUDE, run_make_scratch},
+    {"remove-scratch", NEEDS_SOLITUDE, run_remove_scratch},
+    {"make-estate", NEEDS_NOTHING, run_make_estate},
+    {"load-estate", NEEDS_NOTHING, run_load_estate},
+    {"add-user", NEEDS_NOTHING, run_add_user},
+    {"set-fault", NEEDS_NOTHING, run_set_fault},
+    {"clear-faults", NEEDS_NOTHING, run_clear_faults},
+};
+
+static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+
+static int run_in_session(const struct operation *operation, struct call *call)
+{
+	struct application *application = session_find(call->session);
+	int rc;
+
+	if (!application)
+		return error_raise(&call->err, ERR_HSM_DISCONNECTED);
+	call->application = application;
+	if (operation->need == NEEDS_SESSION) {
+		rc = operation->run(call);
+	} else {
+		rc = application_enter(application, &call->err);
+		if (rc == 0)
+			rc = operation->run(call);
+		application_leave(application);
+	}
+	if (rc != 0) {
+		pthread_mutex_lock(&application->lock);
+		ports_log(&application->host.ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s: %s",
+		    operation->name, call->err.text);
+		pthread_mutex_unlock(&application->lock);
+	}
+	return rc;
+}
+
+static int run(const struct operation *operation, struct call *call)
+{
+	void *before;
+	int rc;
+
+	if (operation->need == NEEDS_SOLITUDE)
+		pthread_rwlock_wrlock(&calls);
+	else
+		pthread_rwlock_rdlock(&calls);
+	before = guest_enter();
+	rc = operation->need >= NEEDS_SESSION ? run_in_session(operation, call)
+					      : operation->run(call);
+	guest_leave(before);
+	pthread_rwlock_unlock(&calls);
+	return rc;
+}
+
+static int run_named(const char *name, struct call *call)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(operations); i++) {
+		if (strcmp(operations[i].name, name) == 0)
+			return run(&operations[i], call);
+	}
+	return error_raise(&call->err, ERR_INTERNAL, "the native library is not that of this jar");
+}
+
+void call_run(const void *request, size_t len, struct bytes *answer)
+{
+	struct call call = {.answer = answer, .err = ERROR_INIT};
+	const char *name;
+
+	bytes_reader_init(&call.request, request, len);
+	name = take_text(&call);
+	call.session = take_number(&call);
+	give_text(&call, "");
+	if (run_named(name, &call) == 0)
+		return;
+	bytes_wipe(answer);
+	give_text(&call, error_name(call.err.code));
+	give_text(&call, call.err.text);
+	give_text(&call, call.err.hint);
+}
+
+void call_end_all(void)
+{
+	struct timespec limit = {0};
+
+	clock_gettime(CLOCK_REALTIME, &limit);
+	limit.tv_sec += END_WAIT_SECONDS;
+	if (pthread_rwlock_timedwrlock(&calls, &limit) == 0) {
+		void *before = guest_enter();
+
+		session_close_all();
+		guest_leave(before);
+	}
+	scratch_remove_all();
+}

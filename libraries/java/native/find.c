@@ -1,0 +1,117 @@
+/* Finds keys, and reads, keeps or deletes them. */
+#include "call.h"
+
+#include "config.h"
+#include "secret.h"
+
+#include <stdlib.h>
+
+static const char *parameter_of(const struct key_view *key)
+{
+	if (key->type == KEY_ML_DSA)
+		return mldsa_algorithm_name(key->mldsa_algorithm);
+	return key->type == KEY_EC ? key_curve_name(key->curve) : "";
+}
+
+int give_key(struct call *call, uint64_t handle)
+{
+	struct bytes spki = BYTES_INIT;
+	struct key_view key;
+	int rc = key_get_public(call->application->connection, handle, &key, &spki, &call->err);
+
+	if (rc == 0) {
+		bytes_append_u64(call->answer, handle);
+		give_text(call, key_class_name(key.class));
+		give_text(call, key_type_name(key.type));
+		give_text(call, key.label);
+		give_text(call, parameter_of(&key));
+		bytes_append_u64(call->answer, key.key_length_bytes);
+		bytes_append_blob(call->answer, spki.data, spki.len);
+		key_view_done(&key);
+	}
+	bytes_done(&spki);
+	return rc;
+}
+
+/* Takes a filter in the words of cloudhsm-cli. Gives the keys. */
+int run_find(struct call *call)
+{
+	struct key_filter filter = KEY_FILTER_INIT;
+	uint64_t *handles = NULL;
+	struct list list;
+	size_t count = 0;
+	int rc;
+
+	take_list(call, &list);
+	rc = call_check(call);
+	if (rc == 0)
+		rc = key_filter_parse(list.words, list.count, &filter, &call->err);
+	if (rc == 0)
+		rc = key_find(call->application->connection, &filter, &handles, &count, &call->err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		rc = give_key(call, handles[i]);
+		/* Another process has deleted it meanwhile. */
+		if (rc == ERR_KEY_NOT_SINGLE)
+			rc = 0;
+	}
+	free(handles);
+	key_filter_done(&filter);
+	return rc;
+}
+
+static void give_label(void *call, const struct key_view *key)
+{
+	if (key->label[0] != '\0')
+		give_text(call, key->label);
+}
+
+/* Gives the labels of all keys. */
+int run_labels(struct call *call)
+{
+	const struct key_filter all = KEY_FILTER_INIT;
+	struct key_page page = {.keys = NULL};
+
+	return key_list_each(call->application->connection, &all, 0, UINT32_MAX, give_label, call,
+	    &page, &call->err);
+}
+
+/* This and the next two take a reference. */
+int run_delete(struct call *call)
+{
+	uint64_t handle = take_number(call);
+
+	use_cache_clear(&call->application->keys);
+	return key_delete(call->application->connection, KEY_HANDLE(handle), &call->err);
+}
+
+/* Makes a token key of a session key. */
+int run_persist(struct call *call)
+{
+	static const struct attribute_value token = {
+	    .attribute = ATTR_TOKEN, .text = "true", .flag = true};
+	struct connection *connection = call->application->connection;
+	uint64_t handle = take_number(call);
+	struct key_view key;
+	int rc = key_get(connection, KEY_HANDLE(handle), &key, &call->err);
+
+	if (rc != 0)
+		return rc;
+	if (!key_view_flag(&key, ATTR_TOKEN))
+		rc = key_set_attribute(connection, KEY_HANDLE(handle), &token, NULL, &call->err);
+	key_view_done(&key);
+	return rc;
+}
+
+/* Gives the key in clear. */
+int run_extract(struct call *call)
+{
+	struct secret material = SECRET_INIT;
+	int rc;
+
+	if (!config_clear_key_extraction(call->application->host.config, 0))
+		return error_raise(&call->err, ERR_KEY_NOT_EXTRACTABLE);
+	rc = key_extract(call->application->connection, take_number(call), &material, &call->err);
+	bytes_append_blob(call->answer, material.data, material.len);
+	secret_done(&material);
+	return rc;
+}

@@ -1,0 +1,202 @@
+/* Sessions: one connection and one login for each provider object. */
+#include "call.h"
+
+#include "config.h"
+#include "secret.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct session {
+	uint64_t number;
+	struct application application;
+	struct session *next;
+} * sessions;
+
+/* The library is unpacked from a jar that can be anywhere. AWS's own package has no localhsm. */
+static char *find_prefix(void)
+{
+	return file_exists(JAVA_PREFIX "/bin/localhsm") ? strdup(JAVA_PREFIX) : NULL;
+}
+
+/* Gives whether the client host has a cloudhsm-jce.cfg. */
+int run_is_configured(struct call *call)
+{
+	struct host host;
+
+	host_init(&host, find_prefix);
+	bytes_append_u64(call->answer, host_find(&host, HOME_READ, &call->err) == 0 &&
+					   config_exists_for(CONFIG_JCE, host.home.client));
+	host_close(&host);
+	return 0;
+}
+
+/* What an application configures in code. */
+struct settings {
+	struct list servers; /* none: the rest changes what the client host's file says */
+	const char *ca_file;
+	struct list options, logging; /* a name, its value, and so on */
+};
+
+static int apply(const struct settings *settings, struct config *config, struct error *err)
+{
+	const char *const *options = settings->options.words, *const *logging =
+								  settings->logging.words;
+	int rc = 0;
+
+	if (settings->servers.count > 0)
+		rc = config_set_servers(
+		    config, settings->servers.words, settings->servers.count, err);
+	if (rc == 0 && settings->ca_file[0] != '\0')
+		rc = config_set_ca_file(config, 0, settings->ca_file, err);
+	for (size_t i = 0; rc == 0 && i + 1 < settings->options.count; i += 2)
+		rc = config_set_option_flag(
+		    config, 0, options[i], strcmp(options[i + 1], "true") == 0, err);
+	for (size_t i = 0; rc == 0 && i + 1 < settings->logging.count; i += 2)
+		rc = config_set_logging(config, logging[i], logging[i + 1], err);
+	return rc;
+}
+
+static int configure(struct host *host, const struct settings *settings, struct error *err)
+{
+	struct config *config = NULL;
+	int rc = settings->servers.count > 0
+		     ? config_new_for(CONFIG_JCE, host->home.client, &config, err)
+		     : config_load_for(CONFIG_JCE, host->home.client, &config, err);
+
+	if (rc == 0)
+		rc = apply(settings, config, err);
+	if (rc == 0)
+		host_adopt_config(host, config);
+	else
+		config_free(config);
+	return rc;
+}
+
+static int connect_to(struct application *application, const char *directory,
+    const struct settings *settings, struct error *err)
+{
+	struct host *host = &application->host;
+	bool is_chosen = directory[0] != '\0';
+	int rc = is_chosen ? host_choose(host, directory, err) : host_find(host, HOME_READ, err);
+
+	if (rc == 0 && (is_chosen || settings->servers.count > 0))
+		rc = configure(host, settings, err);
+	if (rc == 0)
+		rc = application_open(application, err);
+	if (rc != 0)
+		ports_log(&host->ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s", err->text);
+	return rc;
+}
+
+static void session_free(struct session *session)
+{
+	application_close(&session->application);
+	free(session);
+}
+
+/*
+ * Takes the directory of the estate ("": that of the environment), and struct settings. Gives
+ * whether keys may be extracted in clear.
+ */
+int run_open(struct call *call)
+{
+	const char *directory = take_text(call);
+	struct settings settings;
+	struct session *session;
+	int rc;
+
+	take_list(call, &settings.servers);
+	settings.ca_file = take_text(call);
+	take_list(call, &settings.options);
+	take_list(call, &settings.logging);
+	rc = call_check(call);
+	if (rc != 0)
+		return rc;
+	session = calloc(1, sizeof(*session));
+	if (!session)
+		return error_raise(&call->err, ERR_MEMORY);
+	application_init(&session->application, find_prefix, CONFIG_JCE);
+	rc = connect_to(&session->application, directory, &settings, &call->err);
+	if (rc != 0) {
+		session_free(session);
+		return rc;
+	}
+	session->number = call->session;
+	session->next = sessions;
+	sessions = session;
+	bytes_append_u64(
+	    call->answer, config_clear_key_extraction(session->application.host.config, 0));
+	return 0;
+}
+
+static struct session **place_of(uint64_t number)
+{
+	struct session **place = &sessions;
+
+	while (*place && (*place)->number != number)
+		place = &(*place)->next;
+	return place;
+}
+
+struct application *session_find(uint64_t number)
+{
+	struct session *session = *place_of(number);
+
+	return session ? &session->application : NULL;
+}
+
+static void close_at(struct session **place)
+{
+	struct session *session = *place;
+
+	if (!session)
+		return;
+	*place = session->next;
+	session_free(session);
+}
+
+int run_close(struct call *call)
+{
+	close_at(place_of(call->session));
+	return 0;
+}
+
+void session_close_all(void)
+{
+	while (sessions)
+		close_at(&sessions);
+}
+
+/* Takes the name of a crypto user, and the password. */
+int run_login(struct call *call)
+{
+	const char *user = take_text(call);
+	struct key_number given = take_blob(call);
+	struct secret password = SECRET_INIT;
+	int rc = call_check(call);
+
+	if (rc == 0 && secret_set(&password, given.data, given.len) != 0)
+		rc = error_raise(&call->err, ERR_MEMORY);
+	if (rc == 0)
+		rc = client_login(
+		    call->application->connection, user, ROLE_CRYPTO_USER, &password, &call->err);
+	secret_done(&password);
+	return rc;
+}
+
+int run_logout(struct call *call)
+{
+	struct connection *connection = call->application->connection;
+
+	use_cache_clear(&call->application->keys);
+	return connection_role(connection) == ROLE_NONE ? 0 : client_logout(connection, &call->err);
+}
+
+/* Takes a line for the client's log. */
+int run_log(struct call *call)
+{
+	ports_log(
+	    &call->application->host.ports, LOG_LEVEL_INFO, LOG_MODULE, "%s", take_text(call));
+	return 0;
+}

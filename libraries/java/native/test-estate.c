@@ -1,0 +1,213 @@
+/* Makes and changes the estate of a unit test. Each operation takes its directory first. */
+#include "call.h"
+
+#include "config.h"
+#include "fault.h"
+#include "lab.h"
+#include "secret.h"
+#include "snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* docs/java.md names it, for users who look at such an estate with cloudhsm-cli. */
+#define ADMIN_PASSWORD "Adm1n-pass!"
+
+/* The caller closes host in any case. */
+static int begin(struct call *call, const char *directory, struct host *host)
+{
+	int rc = call_check(call);
+
+	host_init(host, NULL);
+	return rc == 0 ? host_choose(host, directory, &call->err) : rc;
+}
+
+static int open_lab(struct host *host, struct lab *lab, struct error *err)
+{
+	int rc = host_open_estate(host, true, err);
+
+	if (rc == 0)
+		rc = host_edit_config(host, err);
+	*lab = (struct lab){.estate = host->estate, .config = host->config, .ports = &host->ports};
+	return rc;
+}
+
+static int enter_first(void *taker, const struct cluster_view *cluster, struct error *err)
+{
+	const struct lab *lab = taker;
+	char *ca_file = NULL;
+	int rc = 0;
+
+	if (config_is_template(lab->config) && cluster->cluster_certificate && cluster->n_hsms > 0)
+		rc = lab_enter_cluster(lab, cluster->cluster_id, &ca_file, err);
+	free(ca_file);
+	return rc;
+}
+
+/* Configures a client host that has no configuration for the first cluster, if there is one. */
+static int enter_first_cluster(struct lab *lab, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && estate_region_at(i); i++) {
+		rc = estate_choose_region(lab->estate, estate_region_at(i), err);
+		if (rc == 0)
+			rc = estate_each_cluster(lab->estate, enter_first, lab, err);
+		if (rc == 0 && !config_is_template(lab->config))
+			return config_save(lab->config, NULL, err);
+	}
+	return rc == 0 ? estate_choose_region(lab->estate, estate_region_at(0), err) : rc;
+}
+
+static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, struct error *err)
+{
+	struct secret password = SECRET_INIT;
+	const struct lab_cluster_request request = {
+	    .hsm_type = "hsm2m.medium", .mode = mode, .hsms = hsms, .password = &password};
+	struct cluster_view cluster;
+	int rc = estate_set(lab->estate, "password-cost", "fast", err);
+
+	if (rc == 0 && secret_set_text(&password, ADMIN_PASSWORD) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = lab_make_cluster(lab, &request, &cluster, err);
+	secret_done(&password);
+	if (rc != 0)
+		return rc;
+	cluster_view_done(&cluster);
+	if (hsms > 1)
+		return 0;
+	rc = config_set_option_flag(lab->config, 0, "disable_key_availability_check", true, err);
+	return rc == 0 ? config_save(lab->config, NULL, err) : rc;
+}
+
+/* Takes the mode and the number of HSMs. Makes a cluster unless there is one, and gives whether it
+ * did. */
+int run_make_estate(struct call *call)
+{
+	const char *directory = take_text(call);
+	const char *mode = take_text(call);
+	uint64_t hsms = take_number(call);
+	struct host host;
+	struct lab lab;
+	bool is_new;
+	int rc = begin(call, directory, &host);
+
+	if (rc == 0)
+		rc = open_lab(&host, &lab, &call->err);
+	if (rc == 0 && config_is_template(host.config))
+		rc = enter_first_cluster(&lab, &call->err);
+	is_new = rc == 0 && config_is_template(host.config);
+	bytes_append_u64(call->answer, is_new);
+	if (is_new)
+		rc = make_cluster(&lab, mode, hsms, &call->err);
+	host_close(&host);
+	return rc;
+}
+
+/* Takes the path of a snapshot. Configures the client host for its first cluster. */
+int run_load_estate(struct call *call)
+{
+	const char *directory = take_text(call);
+	const char *path = take_text(call);
+	struct snapshot_contents contents;
+	struct error *err = &call->err;
+	struct host host;
+	struct lab lab;
+	int rc = begin(call, directory, &host);
+
+	if (rc == 0)
+		rc =
+		    snapshot_load(host.home.estate, path, false, NULL, &host.ports, &contents, err);
+	if (rc == 0)
+		rc = open_lab(&host, &lab, err);
+	if (rc == 0)
+		rc = enter_first_cluster(&lab, err);
+	if (rc == 0 && config_is_template(host.config))
+		rc = error_raisef(err, ERR_LAB,
+		    "The snapshot %s has no cluster with an HSM. Run 'localhsm up' before you save "
+		    "it",
+		    path);
+	host_close(&host);
+	return rc;
+}
+
+/* Takes the name and the password of a new crypto user. */
+int run_add_user(struct call *call)
+{
+	const char *directory = take_text(call);
+	const char *user = take_text(call), *warning = NULL;
+	struct key_number given = take_blob(call);
+	struct secret admin = SECRET_INIT, password = SECRET_INIT;
+	struct connection *connection = NULL;
+	struct error *err = &call->err;
+	struct host host;
+	int rc = begin(call, directory, &host);
+
+	if (rc == 0 && (secret_set_text(&admin, ADMIN_PASSWORD) != 0 ||
+			   secret_set(&password, given.data, given.len) != 0))
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = host_open_client(&host, NULL, &warning, err);
+	if (rc == 0)
+		rc = client_connect(host.client, NULL, &connection, err);
+	if (rc == 0)
+		rc = client_login(connection, "admin", ROLE_ADMIN, &admin, err);
+	if (rc == 0)
+		rc = user_create(connection, user, ROLE_CRYPTO_USER, &password, NULL, err);
+	secret_done(&admin);
+	secret_done(&password);
+	host_close(&host);
+	return rc;
+}
+
+struct fault {
+	struct estate *estate;
+	enum fault_kind kind;
+	uint64_t hsms;
+};
+
+static int set_fault(void *taker, const struct cluster_view *cluster, struct error *err)
+{
+	const struct fault *fault = taker;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_hsms && i < fault->hsms; i++)
+		rc = estate_fault_set(fault->estate, cluster->hsms[i].hsm_id, fault->kind, err);
+	return rc;
+}
+
+/* Takes the kind of fault, and how many HSMs get it. */
+int run_set_fault(struct call *call)
+{
+	static const char *const kinds[] = {[FAULT_UNREACHABLE] = "UNREACHABLE",
+	    [FAULT_LOST_WRITE] = "LOST_WRITE",
+	    [FAULT_SLOW] = "SLOW"};
+	const char *directory = take_text(call);
+	enum fault_kind kind = TAKE_WORD(call, kinds);
+	uint64_t hsms = take_number(call);
+	struct host host;
+	int rc = begin(call, directory, &host);
+
+	if (rc == 0)
+		rc = host_open_estate(&host, false, &call->err);
+	if (rc == 0)
+		rc = estate_each_cluster(
+		    host.estate, set_fault, &(struct fault){host.estate, kind, hsms}, &call->err);
+	host_close(&host);
+	return rc;
+}
+
+int run_clear_faults(struct call *call)
+{
+	struct host host;
+	size_t cleared;
+	int rc = begin(call, take_text(call), &host);
+
+	if (rc == 0)
+		rc = host_open_estate(&host, false, &call->err);
+	if (rc == 0)
+		rc = estate_fault_clear(host.estate, NULL, FAULT_KINDS, &cleared, &call->err);
+	host_close(&host);
+	return rc;
+}

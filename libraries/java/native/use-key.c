@@ -1,0 +1,134 @@
+/*
+ * Uses keys on whole messages, without the lock of the session. A request that ends after the key
+ * only asks whether the key may be used so.
+ */
+#include "call.h"
+
+#include "secret.h"
+
+static int open_key(struct call *call, struct key_wanted *wanted, struct key_use **use)
+{
+	static const char *const purposes[] = {[KEY_TO_SIGN] = "sign",
+	    [KEY_TO_VERIFY] = "verify",
+	    [KEY_TO_ENCRYPT] = "encrypt",
+	    [KEY_TO_DECRYPT] = "decrypt"};
+
+	wanted->purpose = TAKE_WORD(call, purposes);
+	wanted->handle = take_number(call);
+	return call->request.failed ? call_check(call)
+				    : application_use(call->application, wanted, use, &call->err);
+}
+
+/* Takes the data. Gives the signature. */
+static int sign(struct call *call, const struct key_use *use)
+{
+	struct key_number data = take_blob(call);
+	struct bytes signature = BYTES_INIT;
+	int rc = key_use_sign(use, data.data, data.len, &signature, &call->err);
+
+	bytes_append_blob(call->answer, signature.data, signature.len);
+	bytes_done(&signature);
+	return rc;
+}
+
+/* Takes the data and the signature. Gives whether it holds. */
+static int verify(struct call *call, const struct key_use *use)
+{
+	struct key_number data = take_blob(call);
+	struct key_number signature = take_blob(call);
+	int rc =
+	    key_use_verify(use, data.data, data.len, signature.data, signature.len, &call->err);
+
+	bytes_append_u64(call->answer, rc == 0);
+	return rc == ERR_SIGNATURE ? 0 : rc;
+}
+
+/* Takes mechanism, kind of data, hash, bytes of salt, purpose and key; then as sign or verify. */
+int run_signature(struct call *call)
+{
+	static const char *const mechanisms[] = {
+	    [SIGN_ECDSA] = "ecdsa",
+	    [SIGN_ED25519] = "ed25519",
+	    [SIGN_ED25519PH] = "ed25519ph",
+	    [SIGN_ML_DSA] = "ml-dsa",
+	    [SIGN_RSA_PKCS] = "rsa-pkcs",
+	    [SIGN_RSA_PKCS_PSS] = "rsa-pkcs-pss",
+	};
+	static const char *const data[] = {[SIGN_DATA_RAW] = "message",
+	    [SIGN_DATA_EXTERNAL_MU] = "mu",
+	    [SIGN_DATA_ANY] = "any",
+	    [SIGN_DATA_HASH] = "hash"};
+	struct key_wanted wanted = {.cipher = CIPHER_MECHANISMS};
+	struct key_use *use = NULL;
+	int rc;
+
+	wanted.sign.mechanism = TAKE_WORD(call, mechanisms);
+	wanted.sign.data_type = TAKE_WORD(call, data);
+	wanted.sign.hash = wanted.sign.mgf = take_hash(call);
+	wanted.sign.salt_length = take_number(call);
+	rc = open_key(call, &wanted, &use);
+	if (rc == 0 && !bytes_reader_at_end(&call->request))
+		rc = wanted.purpose == KEY_TO_SIGN ? sign(call, use) : verify(call, use);
+	key_use_free(use);
+	return rc;
+}
+
+/* Takes the data. Gives the result, and the IV that GCM has made. */
+static int transform(
+    struct call *call, struct key_use *use, const struct cipher_parameters *parameters)
+{
+	struct key_number data = take_blob(call);
+	struct bytes result = BYTES_INIT;
+	struct cipher *cipher = NULL;
+	int rc = cipher_begin(use, parameters, &cipher, &call->err);
+
+	if (rc == 0)
+		rc = cipher_whole(cipher, data.data, data.len, &result, &call->err);
+	if (rc == 0) {
+		bytes_append_blob(call->answer, result.data, result.len);
+		bytes_append_blob(call->answer, cipher_iv(cipher), WRAP_IV_LEN);
+	}
+	bytes_wipe(&result);
+	cipher_free(cipher);
+	return rc;
+}
+
+/* Takes mechanism, its parameters, purpose and key; then as transform. */
+int run_cipher(struct call *call)
+{
+	static const char *const mechanisms[] = {
+	    [CIPHER_AES_ECB] = "aes-ecb",
+	    [CIPHER_AES_CBC] = "aes-cbc",
+	    [CIPHER_AES_CTR] = "aes-ctr",
+	    [CIPHER_AES_GCM] = "aes-gcm",
+	    [CIPHER_DES3_ECB] = "des3-ecb",
+	    [CIPHER_DES3_CBC] = "des3-cbc",
+	    [CIPHER_RSA_RAW] = "rsa-raw",
+	    [CIPHER_RSA_PKCS] = "rsa-pkcs",
+	    [CIPHER_RSA_OAEP] = "rsa-oaep",
+	    [CIPHER_HMAC] = "hmac",
+	    [CIPHER_AES_CMAC] = "aes-cmac",
+	};
+	struct key_wanted wanted = {.cipher = TAKE_WORD(call, mechanisms)};
+	const struct cipher_parameters parameters = take_cipher_parameters(call);
+	struct key_use *use = NULL;
+	int rc = open_key(call, &wanted, &use);
+
+	if (rc == 0 && !bytes_reader_at_end(&call->request))
+		rc = transform(call, use, &parameters);
+	key_use_free(use);
+	return rc;
+}
+
+/* Takes a number of bytes, and gives them. */
+int run_random(struct call *call)
+{
+	struct secret data = SECRET_INIT;
+	int rc = secret_resize(&data, (size_t)take_number(call)) == 0
+		     ? ports_random(&call->application->host.ports, data.data, data.len, &call->err)
+		     : error_raise(&call->err, ERR_MEMORY);
+
+	bytes_append_blob(call->answer, data.data, data.len);
+	secret_done(&data);
+	return rc;
+}

@@ -1,0 +1,17 @@
+package com.amazonaws.cloudhsm.jce.jni.exception;
+
+/** The request needs a user who is logged in. */
+public class AuthenticationException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final AuthenticationExceptionCause reason;
+
+    public AuthenticationException(AuthenticationExceptionCause reason, String message) {
+        super(message);
+        this.reason = reason;
+    }
+
+    public AuthenticationExceptionCause getCloudHsmExceptionCause() {
+        return reason;
+    }
+}

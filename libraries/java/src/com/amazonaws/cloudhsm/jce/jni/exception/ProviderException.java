@@ -1,0 +1,10 @@
+package com.amazonaws.cloudhsm.jce.jni.exception;
+
+/** The connection to the cluster is lost. */
+public class ProviderException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public ProviderException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,39 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.spec.AlgorithmParameterSpec;
+
+/** AES key wrap, with one of its three paddings. */
+final class AesWrapCipher extends CloudHsmCipher {
+    private static final int BLOCK = 8;
+
+    private final String name;
+
+    AesWrapCipher(Session session, String name) {
+        super(session, Kind.AES, WRAPS);
+        this.name = name;
+    }
+
+    @Override
+    Object[] mechanism() {
+        return mechanism(name, null, null, null);
+    }
+
+    @Override
+    void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
+        if (spec != null) {
+            throw new InvalidAlgorithmParameterException("AESWrap takes only a KeyAttributesMap, to unwrap");
+        }
+    }
+
+    @Override
+    protected int engineGetBlockSize() {
+        return BLOCK;
+    }
+
+    @Override
+    protected int engineGetOutputSize(int count) {
+        return encrypts() ? (count / BLOCK + 2) * BLOCK : count;
+    }
+}

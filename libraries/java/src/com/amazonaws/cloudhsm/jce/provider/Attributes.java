@@ -1,0 +1,134 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
+import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import java.math.BigInteger;
+import java.security.spec.ECPoint;
+import java.security.spec.InvalidKeySpecException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+
+/** A copy of an application's attributes, and their translation into the words of the engine. */
+final class Attributes {
+    /** What is true unless the application says otherwise, beyond what the engine makes true. */
+    private static final Map<ObjectClassType, List<KeyAttribute>> DEFAULTS = Map.of(
+            ObjectClassType.PUBLIC_KEY, List.of(KeyAttribute.VERIFY, KeyAttribute.ENCRYPT, KeyAttribute.WRAP),
+            ObjectClassType.PRIVATE_KEY, List.of(KeyAttribute.SIGN, KeyAttribute.DECRYPT, KeyAttribute.UNWRAP),
+            ObjectClassType.SECRET_KEY,
+                    List.of(KeyAttribute.ENCRYPT, KeyAttribute.DECRYPT, KeyAttribute.WRAP, KeyAttribute.UNWRAP));
+
+    private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
+
+    Attributes() {}
+
+    Attributes(KeyAttributesMap map) {
+        for (KeyAttribute attribute : KeyAttribute.values()) {
+            with(attribute, map.get(attribute));
+        }
+    }
+
+    Attributes with(KeyAttribute attribute, Object value) {
+        if (value != null) {
+            values.put(attribute, value instanceof BigInteger number ? number.toByteArray() : value);
+        }
+        return this;
+    }
+
+    Object get(KeyAttribute attribute) {
+        return values.get(attribute);
+    }
+
+    <E extends Exception> Object require(KeyAttribute attribute, Function<String, E> exception) throws E {
+        if (!values.containsKey(attribute)) {
+            throw exception.apply("The attribute " + attribute + " is required");
+        }
+        return values.get(attribute);
+    }
+
+    /** The bytes of a new secret key. */
+    <E extends Exception> int length(Kind kind, Function<String, E> exception) throws E {
+        boolean isImplied = kind == Kind.DESEDE && get(KeyAttribute.SIZE) == null;
+        return kind.size(isImplied ? 192 : (Integer) require(KeyAttribute.SIZE, exception), exception);
+    }
+
+    /** WRAP_WITH_TRUSTED is "wrap-with-trusted". */
+    static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** A value as cloudhsm-cli takes it. */
+    static String text(Object value) {
+        if (value instanceof byte[] bytes) {
+            return "0x" + HexFormat.of().formatHex(bytes);
+        }
+        if (value instanceof KeyType type) {
+            return Kind.find(kind -> kind.type == type).word;
+        }
+        if (value instanceof MldsaAlgorithm algorithm) {
+            return algorithm.name().replace("MlDsa", "ML-DSA-");
+        }
+        return value instanceof ObjectClassType keyClass ? word(keyClass) : value.toString();
+    }
+
+    /** The last arguments of an operation that makes a key. The HSM refuses what a user cannot set. */
+    Object[] template(Kind kind, ObjectClassType keyClass) {
+        Map<KeyAttribute, Object> all = new EnumMap<>(values);
+        boolean onlySigns = kind == Kind.ED25519 || kind == Kind.ML_DSA;
+        for (KeyAttribute attribute : DEFAULTS.get(keyClass)) {
+            boolean isForSignatures = attribute == KeyAttribute.SIGN || attribute == KeyAttribute.VERIFY;
+            all.putIfAbsent(attribute, isForSignatures || !onlySigns);
+        }
+        boolean isToken = Boolean.TRUE.equals(all.remove(KeyAttribute.TOKEN));
+        all.remove(KeyAttribute.TRUSTED, false);
+        all.remove(KeyAttribute.KEY_TYPE, kind.type);
+        all.remove(KeyAttribute.OBJECT_CLASS, keyClass);
+        List<String> words = new ArrayList<>();
+        all.forEach((attribute, value) -> {
+            if (value instanceof Boolean || attribute == KeyAttribute.ID || attribute == KeyAttribute.KEY_TYPE) {
+                words.add(word(attribute) + "=" + text(value));
+            } else if (attribute == KeyAttribute.OBJECT_CLASS) {
+                words.add("class=" + text(value));
+            }
+        });
+        return new Object[] {all.getOrDefault(KeyAttribute.LABEL, ""), isToken ? 1 : 0, words};
+    }
+
+    /** The filter that finds keys with these attributes. */
+    List<String> filter() throws InvalidKeySpecException {
+        List<String> words = new ArrayList<>();
+        for (Map.Entry<KeyAttribute, Object> entry : values.entrySet()) {
+            words.add("attr." + condition(entry.getKey(), entry.getValue()));
+        }
+        return words;
+    }
+
+    private String condition(KeyAttribute attribute, Object value) throws InvalidKeySpecException {
+        return switch (attribute) {
+            case OBJECT_CLASS -> "class=" + text(value);
+            case SIZE -> "key-length-bytes=" + (Integer) value / 8;
+            case MODULUS_BITS -> "modulus-size-bits=" + value;
+            case MODULUS, PUBLIC_EXPONENT -> word(attribute) + "=0x" + new BigInteger(1, (byte[]) value).toString(16);
+            case EC_PARAMS ->
+                "curve=" + (Objects.deepEquals(value, EcParams.EC_CURVE_ED25519) ? "ed25519" : curve().word);
+            case EC_POINT -> "ec-point=" + text(
+                    value instanceof ECPoint point ? Der.element(Der.OCTET_STRING, curve().encode(point)) : value);
+            case VALUE, PRIVATE_EXPONENT, PRIME_P, PRIME_Q, PRIME_EXPONENT_P, PRIME_EXPONENT_Q, CRT_COEFFICIENT ->
+                throw new InvalidKeySpecException("Keys cannot be found by the secret attribute " + attribute);
+            default -> word(attribute) + "=" + text(value);
+        };
+    }
+
+    Curve curve() throws InvalidKeySpecException {
+        return Curve.of(get(KeyAttribute.EC_PARAMS), InvalidKeySpecException::new);
+    }
+}

@@ -1,0 +1,74 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.PublicKey;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.crypto.SecretKey;
+import localhsm.internal.Refusal;
+
+/** A key that is about to be imported: encoded, or as numbers among its attributes. */
+record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encoded, Attributes attributes) {
+
+    /** A key of another provider. */
+    static ClearKey of(Key key, Kind kind) throws InvalidKeyException {
+        if (key == null) {
+            throw new InvalidKeyException("The key is null");
+        }
+        if (kind == null) {
+            throw new InvalidKeyException("HSMs do not take keys of the algorithm " + key.getAlgorithm());
+        }
+        // As with the JDK's providers, any bytes make the key of an HMAC.
+        if (kind.isSecret() != key instanceof SecretKey
+                || kind != Kind.GENERIC_SECRET && kind != Kind.named(key.getAlgorithm())) {
+            throw wrongAlgorithm(key, kind);
+        }
+        byte[] bytes = key.getEncoded();
+        if (bytes == null) {
+            throw new InvalidKeyException("The key belongs to another provider, which does not give it in clear");
+        }
+        if (kind.isSecret()) {
+            return secret(kind, new Attributes().with(KeyAttribute.VALUE, bytes));
+        }
+        ObjectClassType keyClass = key instanceof PublicKey ? ObjectClassType.PUBLIC_KEY : ObjectClassType.PRIVATE_KEY;
+        return new ClearKey(kind, keyClass, "", bytes, new Attributes());
+    }
+
+    static InvalidKeyException wrongAlgorithm(Key key, Kind kind) {
+        return new InvalidKeyException("The key's algorithm must be " + kind.algorithm + ", not " + key.getAlgorithm());
+    }
+
+    static ClearKey secret(Kind kind, Attributes attributes) {
+        return new ClearKey(kind, ObjectClassType.SECRET_KEY, "", null, attributes);
+    }
+
+    /** The key itself if it is one of the session's, or else a session key that is a copy of it. */
+    static CloudHsmKey translate(Session session, Key key, Kind kind) throws InvalidKeyException {
+        UsedKey used = new UsedKey(session, key, kind);
+        return used.own != null ? used.own : used.foreign.importInto(session, InvalidKeyException::new);
+    }
+
+    CloudHsmKey importInto(Session session) {
+        Object[] numbers = Stream.of(KeyAttribute.VALUE, KeyAttribute.EC_POINT, KeyAttribute.MODULUS,
+                        KeyAttribute.PUBLIC_EXPONENT, KeyAttribute.PRIVATE_EXPONENT, KeyAttribute.PRIME_P,
+                        KeyAttribute.PRIME_Q)
+                .map(attribute -> attributes.get(attribute) instanceof byte[] bytes ? bytes : null)
+                .toArray();
+        return CloudHsmKey.read(session, session.call("import", kind.word, Attributes.word(keyClass), curve, encoded,
+                numbers, attributes.template(kind, keyClass)));
+    }
+
+    <E extends Exception> CloudHsmKey importInto(Session session, Function<String, E> exception) throws E {
+        try {
+            return importInto(session);
+        } catch (InternalException e) {
+            Refusal.rethrow(e, Refusal.KEY, exception);
+            throw e;
+        }
+    }
+}

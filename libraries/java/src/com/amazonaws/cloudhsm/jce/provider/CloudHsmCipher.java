@@ -1,0 +1,268 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.security.interfaces.RSAKey;
+import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.InvalidParameterSpecException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import javax.crypto.BadPaddingException;
+import javax.crypto.Cipher;
+import javax.crypto.CipherSpi;
+import javax.crypto.IllegalBlockSizeException;
+import javax.crypto.NoSuchPaddingException;
+import javax.crypto.ShortBufferException;
+import javax.crypto.spec.IvParameterSpec;
+import localhsm.internal.Answer;
+import localhsm.internal.Buffer;
+import localhsm.internal.Refusal;
+
+/** What all ciphers share. The state of a message is in Java, so that a dropped cipher costs the HSM nothing. */
+abstract class CloudHsmCipher extends CipherSpi {
+    static final Set<Integer> CRYPTS = Set.of(Cipher.ENCRYPT_MODE, Cipher.DECRYPT_MODE);
+    static final Set<Integer> WRAPS = Set.of(Cipher.WRAP_MODE, Cipher.UNWRAP_MODE);
+    static final Set<Integer> ALL =
+            Set.of(Cipher.ENCRYPT_MODE, Cipher.DECRYPT_MODE, Cipher.WRAP_MODE, Cipher.UNWRAP_MODE);
+
+    private static final List<String> VERBS = List.of("encrypt", "decrypt", "wrap", "unwrap");
+
+    final Session session;
+    final Kind kind;
+    /** The input that has not gone to the HSM yet. */
+    final Buffer pending = new Buffer();
+    UsedKey key;
+    private final Set<Integer> operations;
+    private int operation;
+    private Attributes unwrapped;
+
+    CloudHsmCipher(Session session, Kind kind, Set<Integer> operations) {
+        this.session = session;
+        this.kind = kind;
+        this.operations = operations;
+    }
+
+    /** The first arguments of the native operations. What a mechanism does not need may be null. */
+    static Object[] mechanism(String name, Hash hash, byte[] iv, byte[] aad) {
+        return new Object[] {name, (hash == null ? Hash.SHA1 : hash).name(), iv, aad};
+    }
+
+    static String tooLong(int length, String algorithm, int limit) {
+        return "Invalid data length: the data has " + length + " bytes, and " + algorithm + " takes at most " + limit;
+    }
+
+    /** Those arguments for the next request. */
+    abstract Object[] mechanism();
+
+    /** Takes the application's parameters, or null. */
+    abstract void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException;
+
+    Class<? extends AlgorithmParameterSpec> parameterClass() {
+        return IvParameterSpec.class;
+    }
+
+    /** Reads the answer of a request that encrypts, decrypts or wraps. */
+    byte[] result(Answer answer) {
+        return answer.blob();
+    }
+
+    /** Prepares for the next message. */
+    void reset() {
+        pending.clear();
+    }
+
+    final boolean encrypts() {
+        return operation == Cipher.ENCRYPT_MODE || operation == Cipher.WRAP_MODE;
+    }
+
+    private String verb() {
+        return VERBS.get(operation - Cipher.ENCRYPT_MODE);
+    }
+
+    final byte[] send(byte[] data) {
+        return result(key.use(reference -> session.call("cipher", mechanism(), verb(), reference, data)));
+    }
+
+    /** Takes the rest of a message. It changes no state, because the application's buffer may be too short. */
+    byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
+        try {
+            return send(data);
+        } catch (InternalException e) {
+            Refusal.rethrow(e, Refusal.LENGTH, IllegalBlockSizeException::new);
+            Refusal.rethrow(e, Set.of("DECRYPTION", "CRYPTO"), this::badData);
+            throw e;
+        }
+    }
+
+    BadPaddingException badData(String text) {
+        return new BadPaddingException(text);
+    }
+
+    @Override
+    protected void engineInit(int mode, Key given, SecureRandom unused) throws InvalidKeyException {
+        try {
+            engineInit(mode, given, (AlgorithmParameterSpec) null, unused);
+        } catch (InvalidAlgorithmParameterException e) {
+            throw new InvalidKeyException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    protected void engineInit(int mode, Key given, AlgorithmParameters parameters, SecureRandom unused)
+            throws InvalidKeyException, InvalidAlgorithmParameterException {
+        try {
+            engineInit(mode, given, parameters == null ? null : parameters.getParameterSpec(parameterClass()), unused);
+        } catch (InvalidParameterSpecException e) {
+            throw new InvalidAlgorithmParameterException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    protected void engineInit(int mode, Key given, AlgorithmParameterSpec spec, SecureRandom unused)
+            throws InvalidKeyException, InvalidAlgorithmParameterException {
+        operation = mode;
+        if (!operations.contains(mode)) {
+            throw new UnsupportedOperationException("This transformation cannot " + verb());
+        }
+        key = new UsedKey(session, given, kind);
+        if (mode == Cipher.UNWRAP_MODE && spec instanceof KeyAttributesMap map) {
+            unwrapped = new Attributes(map);
+            setParameters(null);
+        } else {
+            unwrapped = new Attributes();
+            setParameters(spec);
+        }
+        reset();
+        if (CRYPTS.contains(mode)) {
+            key.useChecked(reference -> session.call("cipher", mechanism(), verb(), reference));
+        }
+    }
+
+    /** How many bytes an update with so many gives. */
+    int updateLength(int count) {
+        return 0;
+    }
+
+    @Override
+    protected byte[] engineUpdate(byte[] input, int offset, int count) {
+        pending.add(input, offset, count);
+        return null;
+    }
+
+    @Override
+    protected int engineUpdate(byte[] input, int offset, int count, byte[] output, int at) throws ShortBufferException {
+        checkRoom(updateLength(count), output, at);
+        return move(engineUpdate(input, offset, count), output, at);
+    }
+
+    private byte[] finishOrReset(byte[] input, int offset, int count)
+            throws IllegalBlockSizeException, BadPaddingException {
+        byte[] data = pending.with(input, offset, count);
+        try {
+            return finish(data);
+        } catch (GeneralSecurityException | RuntimeException e) {
+            reset();
+            throw e;
+        } finally {
+            Arrays.fill(data, (byte) 0);
+        }
+    }
+
+    @Override
+    protected byte[] engineDoFinal(byte[] input, int offset, int count)
+            throws IllegalBlockSizeException, BadPaddingException {
+        byte[] result = finishOrReset(input, offset, count);
+        reset();
+        return result;
+    }
+
+    @Override
+    protected int engineDoFinal(byte[] input, int offset, int count, byte[] output, int at)
+            throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
+        byte[] result = finishOrReset(input, offset, count);
+        checkRoom(result.length, output, at);
+        reset();
+        return move(result, output, at);
+    }
+
+    private static void checkRoom(int needed, byte[] output, int at) throws ShortBufferException {
+        if (needed > 0 && (output == null || needed > output.length - at)) {
+            throw new ShortBufferException("The output needs room for " + needed + " bytes");
+        }
+    }
+
+    private static int move(byte[] result, byte[] output, int at) {
+        if (result == null || result.length == 0) {
+            return 0;
+        }
+        System.arraycopy(result, 0, output, at, result.length);
+        Arrays.fill(result, (byte) 0);
+        return result.length;
+    }
+
+    @Override
+    protected byte[] engineWrap(Key given) throws IllegalBlockSizeException, InvalidKeyException {
+        UsedKey payload = new UsedKey(session, given);
+        try {
+            return result(key.useChecked(
+                    wrapping -> payload.use(wrapped -> session.call("wrap", mechanism(), wrapping, wrapped))));
+        } catch (InternalException e) {
+            Refusal.rethrow(e, Refusal.LENGTH, IllegalBlockSizeException::new);
+            throw e;
+        }
+    }
+
+    @Override
+    protected Key engineUnwrap(byte[] wrapped, String algorithm, int type)
+            throws InvalidKeyException, NoSuchAlgorithmException {
+        Kind inside = Kind.named(algorithm);
+        if (inside == null) {
+            throw new NoSuchAlgorithmException("HSMs have no keys of the algorithm " + algorithm);
+        }
+        ObjectClassType keyClass = inside.isSecret() ? ObjectClassType.SECRET_KEY : ObjectClassType.PRIVATE_KEY;
+        if (type != (inside.isSecret() ? Cipher.SECRET_KEY : Cipher.PRIVATE_KEY)) {
+            throw new InvalidKeyException("Unwrap " + algorithm + " keys as Cipher." + keyClass);
+        }
+        return CloudHsmKey.read(session, key.useChecked(reference -> session.call("unwrap", mechanism(), reference,
+                wrapped, inside.word, Attributes.word(keyClass), unwrapped.template(inside, keyClass))));
+    }
+
+    @Override
+    protected int engineGetKeySize(Key given) throws InvalidKeyException {
+        if (given instanceof RSAKey rsa) {
+            return rsa.getModulus().bitLength();
+        }
+        UsedKey used = new UsedKey(session, given, kind);
+        return 8 * (used.own != null ? used.own.facts.length() : given.getEncoded().length);
+    }
+
+    @Override
+    protected byte[] engineGetIV() {
+        return null;
+    }
+
+    @Override
+    protected AlgorithmParameters engineGetParameters() {
+        return null;
+    }
+
+    @Override
+    protected void engineSetMode(String mode) throws NoSuchAlgorithmException {
+        throw new NoSuchAlgorithmException("The mode is part of the transformation");
+    }
+
+    @Override
+    protected void engineSetPadding(String padding) throws NoSuchPaddingException {
+        throw new NoSuchPaddingException("The padding is part of the transformation");
+    }
+}

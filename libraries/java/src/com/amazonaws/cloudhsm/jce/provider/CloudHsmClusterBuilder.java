@@ -1,0 +1,52 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/** Builds a {@link CloudHsmCluster}. */
+public class CloudHsmClusterBuilder {
+    private final List<CloudHsmServer> servers = new ArrayList<>();
+    private final Map<String, Boolean> options = new HashMap<>();
+    private String name;
+    private String caFile = "";
+
+    /** The name of the provider. Without one it gets a random name. */
+    public CloudHsmClusterBuilder withClusterUniqueIdentifier(String name) {
+        this.name = name;
+        return this;
+    }
+
+    public CloudHsmClusterBuilder withHsmCAFilePath(String path) {
+        caFile = Objects.requireNonNull(path, "The path of the CA file is null");
+        return this;
+    }
+
+    public CloudHsmClusterBuilder withOptions(OptionalParameters option, boolean value) {
+        switch (option) {
+            case VALIDATE_KEY_AT_INIT -> options.put("validate_key_at_init", value);
+            case KEY_AVAILABILITY_CHECK -> options.put("disable_key_availability_check", !value);
+        }
+        return this;
+    }
+
+    /** It is not known which of the two forms compiled applications call. */
+    public CloudHsmClusterBuilder withOptions(OptionalParameters option, Object value) {
+        if (value instanceof Boolean flag) {
+            return withOptions(option, flag.booleanValue());
+        }
+        throw new IllegalArgumentException("The option " + option + " takes true or false");
+    }
+
+    public CloudHsmClusterBuilder withServer(CloudHsmServer server) {
+        servers.add(server);
+        return this;
+    }
+
+    public CloudHsmCluster build() {
+        return new CloudHsmCluster(name == null ? UUID.randomUUID().toString() : name, caFile, servers, options);
+    }
+}

@@ -1,0 +1,128 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import java.io.NotSerializableException;
+import java.io.ObjectStreamException;
+import java.security.Key;
+import java.security.KeyRep;
+import java.security.PublicKey;
+import java.util.Arrays;
+import javax.security.auth.DestroyFailedException;
+import javax.security.auth.Destroyable;
+import localhsm.internal.Answer;
+import localhsm.internal.Refusal;
+
+/** A key in an HSM. Collecting this object does not delete the key; {@link #destroy} does. */
+public abstract class CloudHsmKey implements Key, Destroyable {
+    private static final long serialVersionUID = 1L;
+
+    final transient Session session;
+    final transient KeyFacts facts;
+    private transient volatile boolean destroyed;
+
+    CloudHsmKey(Session session, KeyFacts facts) {
+        this.session = session;
+        this.facts = facts;
+    }
+
+    /** The next key of an answer. */
+    static CloudHsmKey read(Session session, Answer answer) {
+        KeyFacts facts = KeyFacts.read(answer);
+        boolean isPublic = facts.keyClass() == ObjectClassType.PUBLIC_KEY;
+        return switch (facts.kind()) {
+            case AES, DESEDE, GENERIC_SECRET -> new CloudHsmSecretKey(session, facts);
+            case RSA ->
+                isPublic ? new CloudHsmRsaPublicKey(session, facts) : new CloudHsmRsaPrivateCrtKey(session, facts);
+            case EC -> isPublic ? new CloudHsmEcPublicKey(session, facts) : new CloudHsmEcPrivateKey(session, facts);
+            case ED25519 ->
+                isPublic ? new CloudHsmEdDSAPublicKey(session, facts) : new CloudHsmPrivateKey(session, facts);
+            case ML_DSA ->
+                isPublic ? new CloudHsmMldsaPublicKey(session, facts) : new CloudHsmPrivateKey(session, facts);
+        };
+    }
+
+    /** Most reports of lost keys are about this default. */
+    static void noteDefault(Session session, Attributes attributes) {
+        if (attributes.get(KeyAttribute.TOKEN) == null) {
+            session.note("New keys are session keys, and end with the login. Set KeyAttribute.TOKEN to keep them");
+        }
+    }
+
+    @Override
+    public String getAlgorithm() {
+        return facts.kind().algorithm;
+    }
+
+    /** Null for a secret or private key, unless the configuration and its attributes let it be extracted. */
+    @Override
+    public byte[] getEncoded() {
+        if (this instanceof PublicKey) {
+            return facts.spki().clone();
+        }
+        try {
+            return session.extractsKeys() ? session.call("extract", facts.reference()).blob() : null;
+        } catch (InternalException e) {
+            if (Refusal.of(e).isOneOf(Refusal.KEY)) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public String getFormat() {
+        byte[] encoded = getEncoded();
+        if (encoded == null) {
+            return null;
+        }
+        Arrays.fill(encoded, (byte) 0);
+        return switch (facts.keyClass()) {
+            case PUBLIC_KEY -> "X.509";
+            case PRIVATE_KEY -> "PKCS#8";
+            case SECRET_KEY -> "RAW";
+        };
+    }
+
+    /** Deletes the key in the HSMs, also a token key. */
+    @Override
+    public synchronized void destroy() throws DestroyFailedException {
+        try {
+            if (!destroyed) {
+                session.call("delete", facts.reference());
+                destroyed = true;
+            }
+        } catch (InternalException e) {
+            throw Refusal.of(e).asCauseOf(new DestroyFailedException(e.getMessage()));
+        }
+    }
+
+    @Override
+    public boolean isDestroyed() {
+        return destroyed;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof CloudHsmKey key && key.session == session && key.facts.reference() == facts.reference();
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(facts.reference());
+    }
+
+    @Override
+    public String toString() {
+        return String.format("%s %s 0x%016x", getAlgorithm(), Attributes.word(facts.keyClass()), facts.reference());
+    }
+
+    final Object writeReplace() throws ObjectStreamException {
+        if (this instanceof PublicKey) {
+            return new KeyRep(KeyRep.Type.PUBLIC, getAlgorithm(), getFormat(), getEncoded());
+        }
+        throw new NotSerializableException("A key in an HSM cannot be serialized. Keep its label instead");
+    }
+}

@@ -1,0 +1,286 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.KeyStoreSpi;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Date;
+import java.util.Enumeration;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import javax.crypto.SecretKey;
+import localhsm.internal.Answer;
+import localhsm.internal.Refusal;
+
+/** Joins the keys of the HSM, by their labels, with the certificates of a PKCS #12 file. */
+public class CloudHsmKeyStore extends KeyStoreSpi {
+    /** Keys that were set since the last store, which makes token keys of them. */
+    private final Set<CloudHsmKey> unsaved = new LinkedHashSet<>();
+    private final Session session;
+    private volatile KeyStore file;
+
+    CloudHsmKeyStore(Session session) {
+        this.session = session;
+    }
+
+    /** PKCS #12 ignores the case of aliases, and labels have one. */
+    private static String encode(String alias) {
+        return HexFormat.of().formatHex(alias.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String decode(String alias) {
+        return new String(HexFormat.of().parseHex(alias), StandardCharsets.UTF_8);
+    }
+
+    private Answer ask(String operation, Object... arguments) {
+        try {
+            return session.call(operation, arguments);
+        } catch (AuthenticationException e) {
+            throw Refusal.of(e).asLostConnection();
+        }
+    }
+
+    boolean isLoaded() {
+        return file != null;
+    }
+
+    List<Key> find(List<String> filter) {
+        List<Key> keys = new ArrayList<>();
+        for (Answer answer = ask("find", filter); answer.hasMore(); ) {
+            keys.add(CloudHsmKey.read(session, answer));
+        }
+        return keys;
+    }
+
+    private List<Key> labelled(String alias) {
+        boolean isLabel = alias != null && !alias.isEmpty() && alias.indexOf('\0') < 0;
+        return isLabel ? find(List.of("attr.label=" + alias)) : List.of();
+    }
+
+    static Key only(List<Key> keys, String asked) throws KeyStoreException {
+        if (keys.size() > 1) {
+            throw new KeyStoreException("KeyStore should return only one key for the provided " + asked,
+                    new KeyStoreException(keys.size() + " keys match: " + keys.subList(0, Math.min(keys.size(), 10))));
+        }
+        return keys.isEmpty() ? null : keys.get(0);
+    }
+
+    /** KeyStore.getKey declares a KeyStoreException, but the method that it calls cannot. */
+    @SuppressWarnings("unchecked")
+    private <E extends Exception> Key onlyLabelled(String alias) throws E {
+        try {
+            return only(labelled(alias), "alias " + alias);
+        } catch (KeyStoreException e) {
+            throw (E) e;
+        }
+    }
+
+    @Override
+    public Key engineGetKey(String alias, char[] unused) {
+        return this.<RuntimeException>onlyLabelled(alias);
+    }
+
+    @Override
+    public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter unused) throws KeyStoreException {
+        if (engineIsCertificateEntry(alias)) {
+            return new KeyStore.TrustedCertificateEntry(engineGetCertificate(alias));
+        }
+        Key key = engineGetKey(alias, null);
+        Certificate[] chain = engineGetCertificateChain(alias);
+        if (key instanceof PrivateKey privateKey && chain != null) {
+            return new KeyStore.PrivateKeyEntry(privateKey, chain);
+        }
+        if (key instanceof SecretKey secretKey) {
+            return new KeyStore.SecretKeyEntry(secretKey);
+        }
+        if (key != null) {
+            throw new KeyStoreException("The key store has no certificate for " + alias + ". Use getKey");
+        }
+        return null;
+    }
+
+    @Override
+    public boolean engineEntryInstanceOf(String alias, Class<? extends KeyStore.Entry> type) {
+        if (type == KeyStore.TrustedCertificateEntry.class) {
+            return engineIsCertificateEntry(alias);
+        }
+        Class<?> wanted = type == KeyStore.PrivateKeyEntry.class ? PrivateKey.class : SecretKey.class;
+        return labelled(alias).stream().anyMatch(wanted::isInstance);
+    }
+
+    @Override
+    public Certificate[] engineGetCertificateChain(String alias) {
+        return Jdk.get(() -> file.getCertificateChain(encode(alias)));
+    }
+
+    @Override
+    public Certificate engineGetCertificate(String alias) {
+        return Jdk.get(() -> file.getCertificate(encode(alias)));
+    }
+
+    @Override
+    public String engineGetCertificateAlias(Certificate certificate) {
+        String alias = Jdk.get(() -> file.getCertificateAlias(certificate));
+        return alias == null ? null : decode(alias);
+    }
+
+    @Override
+    public Date engineGetCreationDate(String alias) {
+        return Jdk.get(() -> file.getCreationDate(encode(alias)));
+    }
+
+    @Override
+    public boolean engineIsCertificateEntry(String alias) {
+        return Jdk.get(() -> file.isCertificateEntry(encode(alias)));
+    }
+
+    @Override
+    public boolean engineIsKeyEntry(String alias) {
+        return Jdk.get(() -> file.isKeyEntry(encode(alias))) || !labelled(alias).isEmpty();
+    }
+
+    @Override
+    public boolean engineContainsAlias(String alias) {
+        return engineIsCertificateEntry(alias) || engineIsKeyEntry(alias);
+    }
+
+    private Set<String> aliases() {
+        Set<String> aliases = new TreeSet<>();
+        Collections.list(Jdk.get(file::aliases)).forEach(alias -> aliases.add(decode(alias)));
+        for (Answer labels = ask("labels"); labels.hasMore(); ) {
+            aliases.add(labels.text());
+        }
+        return aliases;
+    }
+
+    @Override
+    public Enumeration<String> engineAliases() {
+        return Collections.enumeration(aliases());
+    }
+
+    @Override
+    public int engineSize() {
+        return aliases().size();
+    }
+
+    private static KeyStoreException inUse(String alias) {
+        return new KeyStoreException("The alias " + alias + " is in use. Choose another one");
+    }
+
+    /** A key of the HSM can get a new chain under its own label, as keytool -importcert asks. */
+    @Override
+    public synchronized void engineSetKeyEntry(String alias, Key given, char[] password, Certificate[] chain)
+            throws KeyStoreException {
+        if (alias == null || alias.isEmpty() || given instanceof PublicKey) {
+            throw new KeyStoreException("An entry needs an alias, and a private or secret key");
+        }
+        UsedKey used;
+        try {
+            used = new UsedKey(session, given);
+        } catch (InvalidKeyException e) {
+            throw new KeyStoreException(e.getMessage(), e);
+        }
+        CloudHsmKey key = used.own != null ? checkLabel(alias, used.own) : importAs(alias, used.foreign);
+        try {
+            if (key instanceof PrivateKey) {
+                char[] protection = password == null ? new char[0] : password;
+                file.setKeyEntry(encode(alias), new ReferenceKey(key.facts), protection, chain);
+            }
+        } catch (KeyStoreException | RuntimeException e) {
+            if (used.own == null) {
+                session.call("delete", key.facts.reference());
+            }
+            throw e;
+        }
+        unsaved.add(key);
+    }
+
+    private CloudHsmKey checkLabel(String alias, CloudHsmKey key) throws KeyStoreException {
+        if (!alias.equals(key.facts.label())) {
+            throw new KeyStoreException("The alias " + alias + " must be the key's label, '" + key.facts.label() + "'");
+        }
+        if (engineIsCertificateEntry(alias) || !labelled(alias).stream().allMatch(key::equals)) {
+            throw inUse(alias);
+        }
+        return key;
+    }
+
+    private CloudHsmKey importAs(String alias, ClearKey key) throws KeyStoreException {
+        if (engineContainsAlias(alias)) {
+            throw inUse(alias);
+        }
+        key.attributes().with(KeyAttribute.LABEL, alias);
+        return key.importInto(session, KeyStoreException::new);
+    }
+
+    @Override
+    public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) throws KeyStoreException {
+        throw new KeyStoreException("A key that is protected already cannot be set. Pass a Key");
+    }
+
+    @Override
+    public synchronized void engineSetCertificateEntry(String alias, Certificate certificate) throws KeyStoreException {
+        if (engineContainsAlias(alias)) {
+            throw inUse(alias);
+        }
+        file.setCertificateEntry(encode(alias), certificate);
+    }
+
+    @Override
+    public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
+        if (!engineIsCertificateEntry(alias) && engineIsKeyEntry(alias)) {
+            throw new KeyStoreException("The key store deletes only certificates. Call destroy() of the key " + alias);
+        }
+        file.deleteEntry(encode(alias));
+    }
+
+    @Override
+    public synchronized void engineStore(OutputStream out, char[] password)
+            throws IOException, NoSuchAlgorithmException, CertificateException {
+        for (CloudHsmKey key : unsaved) {
+            if (!key.isDestroyed()) {
+                session.call("persist", key.facts.reference());
+            }
+        }
+        unsaved.clear();
+        try {
+            if (out != null) {
+                file.store(out, password);
+            }
+        } catch (KeyStoreException e) {
+            throw new IOException(e);
+        }
+    }
+
+    @Override
+    public synchronized void engineLoad(InputStream in, char[] password)
+            throws IOException, NoSuchAlgorithmException, CertificateException {
+        KeyStore loaded = Jdk.get(() -> KeyStore.getInstance("PKCS12", "SUN"));
+        loaded.load(in, password);
+        for (String alias : Collections.list(Jdk.get(loaded::aliases))) {
+            if (!alias.matches("[0-9a-f]*") || alias.length() % 2 != 0) {
+                throw new IOException("The file is no CloudHSM key store. Convert it with keytool -importkeystore");
+            }
+        }
+        file = loaded;
+        unsaved.clear();
+    }
+}

@@ -1,0 +1,66 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.spec.AlgorithmParameterSpec;
+import javax.crypto.MacSpi;
+import localhsm.internal.Buffer;
+
+/** HMAC and AES-CMAC. The message goes to the HSM in one piece. */
+final class CloudHsmMac extends MacSpi {
+    private final Buffer message = new Buffer();
+    private final Session session;
+    /** Null for CMAC. */
+    private final Hash hash;
+    private final Object[] mechanism;
+    private UsedKey key;
+
+    CloudHsmMac(Session session, Hash hash) {
+        this.session = session;
+        this.hash = hash;
+        mechanism = CloudHsmCipher.mechanism(hash == null ? "aes-cmac" : "hmac", hash, null, null);
+    }
+
+    @Override
+    protected int engineGetMacLength() {
+        return hash == null ? 16 : hash.length;
+    }
+
+    @Override
+    protected void engineInit(Key given, AlgorithmParameterSpec spec)
+            throws InvalidKeyException, InvalidAlgorithmParameterException {
+        if (spec != null) {
+            throw new InvalidAlgorithmParameterException("The algorithm takes no parameters");
+        }
+        message.clear();
+        key = new UsedKey(session, given, hash == null ? Kind.AES : Kind.GENERIC_SECRET);
+        key.useChecked(reference -> session.call("cipher", mechanism, "sign", reference));
+    }
+
+    @Override
+    protected void engineUpdate(byte input) {
+        message.addNumber(input, 1);
+    }
+
+    @Override
+    protected void engineUpdate(byte[] input, int offset, int count) {
+        message.add(input, offset, count);
+    }
+
+    @Override
+    protected byte[] engineDoFinal() {
+        byte[] data = message.take();
+        if (hash != null && data.length > hash.hmacLimit) {
+            throw new InternalException(CloudHsmCipher.tooLong(data.length, "Hmac" + hash, hash.hmacLimit));
+        }
+        return key.use(reference -> session.call("cipher", mechanism, "sign", reference, data)).blob();
+    }
+
+    @Override
+    protected void engineReset() {
+        message.clear();
+    }
+}

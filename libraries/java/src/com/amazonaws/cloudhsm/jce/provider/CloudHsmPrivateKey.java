@@ -1,0 +1,26 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.math.BigInteger;
+import java.security.PrivateKey;
+import java.util.Arrays;
+
+/** A private key in an HSM. */
+public class CloudHsmPrivateKey extends CloudHsmKey implements PrivateKey {
+    private static final long serialVersionUID = 1L;
+
+    CloudHsmPrivateKey(Session session, KeyFacts facts) {
+        super(session, facts);
+    }
+
+    /** A member of the sequence within the key's PKCS #8; null if the key cannot be extracted. */
+    BigInteger secretNumber(int index) {
+        byte[] encoded = getEncoded();
+        if (encoded == null) {
+            return null;
+        }
+        BigInteger number = Der.number(encoded, 0, 2, 0, index);
+        Arrays.fill(encoded, (byte) 0);
+        return number;
+    }
+}

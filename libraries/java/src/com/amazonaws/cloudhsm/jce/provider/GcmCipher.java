@@ -1,0 +1,117 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.nio.ByteBuffer;
+import java.security.AlgorithmParameters;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.spec.AlgorithmParameterSpec;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.BadPaddingException;
+import javax.crypto.IllegalBlockSizeException;
+import javax.crypto.spec.GCMParameterSpec;
+import localhsm.internal.Answer;
+import localhsm.internal.Buffer;
+
+/** AES-GCM. The HSM makes the IV, whatever the application gives; getIV() has it after the operation. */
+final class GcmCipher extends CloudHsmCipher {
+    private static final int IV_LENGTH = 12;
+    private static final int TAG_LENGTH = 16;
+    private static final int MESSAGE_MAX = 16000;
+
+    private final Buffer aad = new Buffer();
+    private byte[] iv;
+
+    GcmCipher(Session session) {
+        super(session, Kind.AES, ALL);
+    }
+
+    @Override
+    Object[] mechanism() {
+        return mechanism("aes-gcm", null, iv, aad.copy());
+    }
+
+    @Override
+    Class<GCMParameterSpec> parameterClass() {
+        return GCMParameterSpec.class;
+    }
+
+    @Override
+    void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
+        iv = null;
+        if (spec == null && encrypts()) {
+            return;
+        }
+        if (!(spec instanceof GCMParameterSpec gcm) || gcm.getTLen() != 8 * TAG_LENGTH) {
+            throw new InvalidAlgorithmParameterException("GCM needs a GCMParameterSpec with a tag of 128 bits");
+        }
+        if (!encrypts() && gcm.getIV().length != IV_LENGTH) {
+            throw new InvalidAlgorithmParameterException("The IV must be the 12 bytes of getIV() after the encryption");
+        }
+        iv = encrypts() ? null : gcm.getIV();
+    }
+
+    @Override
+    byte[] result(Answer answer) {
+        byte[] result = answer.blob();
+        iv = answer.blob();
+        return result;
+    }
+
+    @Override
+    void reset() {
+        super.reset();
+        aad.clear();
+    }
+
+    @Override
+    byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
+        int length = data.length - (encrypts() ? 0 : TAG_LENGTH);
+        if (length < 0) {
+            throw badData("Decryption failed: the data is shorter than its tag");
+        }
+        if (length > MESSAGE_MAX) {
+            throw new IllegalBlockSizeException(tooLong(length, "AES-GCM", MESSAGE_MAX));
+        }
+        return super.finish(data);
+    }
+
+    @Override
+    BadPaddingException badData(String text) {
+        return new AEADBadTagException(text);
+    }
+
+    @Override
+    protected void engineUpdateAAD(byte[] input, int offset, int count) {
+        if (pending.length() > 0) {
+            throw new IllegalStateException("Call updateAAD before the first update");
+        }
+        aad.add(input, offset, count);
+    }
+
+    @Override
+    protected void engineUpdateAAD(ByteBuffer input) {
+        byte[] bytes = new byte[input.remaining()];
+        input.get(bytes);
+        engineUpdateAAD(bytes, 0, bytes.length);
+    }
+
+    @Override
+    protected int engineGetBlockSize() {
+        return 16;
+    }
+
+    @Override
+    protected int engineGetOutputSize(int count) {
+        return Math.max(pending.length() + count + (encrypts() ? TAG_LENGTH : -TAG_LENGTH), 0);
+    }
+
+    @Override
+    protected byte[] engineGetIV() {
+        return iv == null ? null : iv.clone();
+    }
+
+    @Override
+    protected AlgorithmParameters engineGetParameters() {
+        return iv == null ? null : Jdk.parameters("GCM", "SunJCE", new GCMParameterSpec(8 * TAG_LENGTH, iv));
+    }
+}

@@ -1,0 +1,47 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import java.security.InvalidAlgorithmParameterException;
+import java.security.MessageDigest;
+import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.MGF1ParameterSpec;
+
+/** The hash functions. Messages are hashed in the client. */
+enum Hash {
+    SHA1("SHA-1", 20, 16288),
+    SHA224("SHA-224", 28, 16256),
+    SHA256("SHA-256", 32, 16288),
+    SHA384("SHA-384", 48, 16224),
+    SHA512("SHA-512", 64, 16224);
+
+    final String algorithm;
+    final int length;
+    /** The longest message of an HMAC, in bytes. */
+    final int hmacLimit;
+
+    Hash(String algorithm, int length, int hmacLimit) {
+        this.algorithm = algorithm;
+        this.length = length;
+        this.hmacLimit = hmacLimit;
+    }
+
+    MessageDigest digest() {
+        return Jdk.get(() -> MessageDigest.getInstance(algorithm, "SUN"));
+    }
+
+    private boolean hasName(String name) {
+        return algorithm.equalsIgnoreCase(name) || name().equalsIgnoreCase(name);
+    }
+
+    /** The hash in parameters of OAEP or PSS. named is the one in the name of the algorithm, or null. */
+    static Hash of(String digest, String mgf, AlgorithmParameterSpec mgfSpec, Hash named)
+            throws InvalidAlgorithmParameterException {
+        for (Hash hash : named == null ? values() : new Hash[] {named}) {
+            if (hash.hasName(digest) && "MGF1".equalsIgnoreCase(mgf)
+                    && mgfSpec instanceof MGF1ParameterSpec mgf1 && hash.hasName(mgf1.getDigestAlgorithm())) {
+                return hash;
+            }
+        }
+        throw new InvalidAlgorithmParameterException("The parameters must have "
+                + (named == null ? "a hash from SHA-1 to SHA-512" : named.algorithm) + ", and MGF1 with the same hash");
+    }
+}

@@ -1,0 +1,104 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
+import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.CallbackHandler;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.auth.login.LoginException;
+
+/** Finds credentials: in system properties, in the environment, or from a callback handler. */
+final class LoginManager {
+    private final Session session;
+    /** Where the credentials of the present login were found; null if a handler gave them. */
+    private volatile String source;
+    private volatile CallbackHandler defaultHandler;
+
+    LoginManager(Session session) throws LoginException {
+        this.session = session;
+        if (!loginFrom("the system properties", System::getProperty)) {
+            loginFrom("the environment", System::getenv);
+        }
+    }
+
+    private boolean loginFrom(String place, Function<String, String> values) throws LoginException {
+        String user = values.apply("HSM_USER");
+        String password = values.apply("HSM_PASSWORD");
+        if (user == null || password == null || user.isEmpty()) {
+            return false;
+        }
+        session.loginImplicitly(user, password.toCharArray());
+        source = place;
+        return true;
+    }
+
+    void setHandler(CallbackHandler handler) {
+        defaultHandler = handler;
+    }
+
+    void login(CallbackHandler given) throws LoginException {
+        if (source != null) {
+            // The service spells it so.
+            throw new IllegalStateException("Explict login unavailable using system credentials.",
+                    new LoginException("HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to log in"));
+        }
+        CallbackHandler handler = given != null ? given : defaultHandler;
+        if (handler == null) {
+            throw new LoginException("There is no CallbackHandler. Pass one to login or setCallbackHandler");
+        }
+        PasswordCallback pin = new PasswordCallback("user:password", false);
+        AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
+        try {
+            // A handler may refuse the kind that it does not know, and stop there.
+            if (!ask(handler, pin, strategy) && strategy.getAuthenticationStrategy() == null) {
+                ask(handler, strategy);
+            }
+            if (strategy.getAuthenticationStrategy() != null) {
+                session.login(strategy.getAuthenticationStrategy());
+            } else {
+                loginWithPin(Objects.requireNonNullElse(pin.getPassword(), new char[0]));
+            }
+        } finally {
+            pin.clearPassword();
+        }
+    }
+
+    private static boolean ask(CallbackHandler handler, Callback... callbacks) throws LoginException {
+        try {
+            handler.handle(callbacks);
+            return true;
+        } catch (UnsupportedCallbackException e) {
+            return false;
+        } catch (IOException e) {
+            throw (LoginException) new LoginException("The CallbackHandler has failed: " + e).initCause(e);
+        }
+    }
+
+    private void loginWithPin(char[] pin) throws LoginException {
+        int colon = 0;
+        while (colon < pin.length && pin[colon] != ':') {
+            colon++;
+        }
+        char[] password = Arrays.copyOfRange(pin, Math.min(colon + 1, pin.length), pin.length);
+        try {
+            if (colon == pin.length) {
+                throw new FailedLoginException("The CallbackHandler must set a password of the form user:password");
+            }
+            session.login(new String(pin, 0, colon), password);
+        } finally {
+            Arrays.fill(pin, '\0');
+            Arrays.fill(password, '\0');
+        }
+    }
+
+    void logout() {
+        session.logout();
+        source = null;
+    }
+}

@@ -1,0 +1,23 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.security.InvalidKeyException;
+import java.security.Key;
+
+/** ML-DSA, for keys of any parameter set or of the one in the algorithm's name. */
+final class MldsaSignature extends CloudHsmSignature {
+    private final String algorithm;
+
+    MldsaSignature(Session session, String algorithm) {
+        super(session, Kind.ML_DSA, "ml-dsa", "message");
+        this.algorithm = algorithm;
+    }
+
+    @Override
+    void begin(Key given, String purpose) throws InvalidKeyException {
+        if (!(given instanceof CloudHsmKey key) || !key.facts.parameter().startsWith(algorithm)) {
+            throw new InvalidKeyException("The key must be an " + algorithm + " key in the HSM");
+        }
+        super.begin(given, purpose);
+    }
+}

@@ -1,0 +1,7 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+/** The options of a cluster that is configured in code. */
+public enum OptionalParameters {
+    VALIDATE_KEY_AT_INIT,
+    KEY_AVAILABILITY_CHECK
+}

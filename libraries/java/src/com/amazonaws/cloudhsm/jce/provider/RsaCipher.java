@@ -1,0 +1,81 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.security.AlgorithmParameters;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.interfaces.RSAKey;
+import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.MGF1ParameterSpec;
+import java.util.Set;
+import javax.crypto.spec.OAEPParameterSpec;
+import javax.crypto.spec.PSource;
+
+/** RSA with its paddings, and RSA-AES key wrap. */
+final class RsaCipher extends CloudHsmCipher {
+    enum Padding {
+        RAW(CRYPTS),
+        PKCS(ALL),
+        OAEP(ALL),
+        AES(WRAPS);
+
+        private final Set<Integer> operations;
+
+        Padding(Set<Integer> operations) {
+            this.operations = operations;
+        }
+    }
+
+    private final Padding padding;
+    /** The hash in the name of the transformation, or null. */
+    private final Hash named;
+    private Hash hash;
+
+    RsaCipher(Session session, Padding padding, Hash named) {
+        super(session, Kind.RSA, padding.operations);
+        this.padding = padding;
+        this.named = named;
+    }
+
+    @Override
+    Object[] mechanism() {
+        return mechanism("rsa-" + Attributes.word(padding), hash, null, null);
+    }
+
+    @Override
+    Class<OAEPParameterSpec> parameterClass() {
+        return OAEPParameterSpec.class;
+    }
+
+    @Override
+    void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
+        if (padding == Padding.RAW || padding == Padding.PKCS) {
+            if (spec != null) {
+                throw new InvalidAlgorithmParameterException("This padding takes no parameters");
+            }
+        } else if (spec == null) {
+            hash = named == null ? Hash.SHA1 : named;
+        } else if (spec instanceof OAEPParameterSpec oaep
+                && oaep.getPSource() instanceof PSource.PSpecified label && label.getValue().length == 0) {
+            hash = Hash.of(oaep.getDigestAlgorithm(), oaep.getMGFAlgorithm(), oaep.getMGFParameters(), named);
+        } else {
+            throw new InvalidAlgorithmParameterException("The parameters must be an OAEPParameterSpec without a label");
+        }
+    }
+
+    @Override
+    protected int engineGetBlockSize() {
+        return 0;
+    }
+
+    @Override
+    protected int engineGetOutputSize(int count) {
+        int modulus = (((RSAKey) key.given).getModulus().bitLength() + 7) / 8;
+        return padding == Padding.AES ? modulus + count + 16 : modulus;
+    }
+
+    @Override
+    protected AlgorithmParameters engineGetParameters() {
+        return hash == null ? null : Jdk.parameters("OAEP", "SunJCE", new OAEPParameterSpec(
+                hash.algorithm, "MGF1", new MGF1ParameterSpec(hash.algorithm), PSource.PSpecified.DEFAULT));
+    }
+}

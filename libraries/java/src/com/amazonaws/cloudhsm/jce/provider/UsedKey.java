@@ -1,0 +1,59 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.util.function.LongFunction;
+import localhsm.internal.Answer;
+import localhsm.internal.Refusal;
+
+/**
+ * The key of an operation. A key of another provider is a session key only while a request lasts, so that operations
+ * that are dropped cannot fill the HSM.
+ */
+final class UsedKey {
+    final Key given;
+    /** One of these two is null. */
+    final CloudHsmKey own;
+    final ClearKey foreign;
+    private final Session session;
+
+    UsedKey(Session session, Key key, Kind kind) throws InvalidKeyException {
+        this.session = session;
+        given = key;
+        own = key instanceof CloudHsmKey ours && ours.session == session ? ours : null;
+        foreign = own == null ? ClearKey.of(key, kind) : null;
+        if (own != null && own.facts.kind() != kind) {
+            throw ClearKey.wrongAlgorithm(key, kind);
+        }
+    }
+
+    /** Of whatever kind it is. */
+    UsedKey(Session session, Key key) throws InvalidKeyException {
+        this(session, key, key == null ? null : Kind.named(key.getAlgorithm()));
+    }
+
+    /** Runs a request with the key's reference. */
+    Answer use(LongFunction<Answer> request) {
+        if (own != null) {
+            return request.apply(own.facts.reference());
+        }
+        long reference = foreign.importInto(session).facts.reference();
+        try {
+            return request.apply(reference);
+        } finally {
+            session.call("delete", reference);
+        }
+    }
+
+    /** The same, where the JCA has a checked exception for a key that does not fit. */
+    Answer useChecked(LongFunction<Answer> request) throws InvalidKeyException {
+        try {
+            return use(request);
+        } catch (InternalException e) {
+            Refusal.rethrow(e, Refusal.KEY, InvalidKeyException::new);
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,15 @@
+package com.amazonaws.cloudhsm.jce.provider.attributes;
+
+import java.util.HexFormat;
+
+/** The values of {@link KeyAttribute#EC_PARAMS}: the object identifiers of curves, in DER. */
+public final class EcParams {
+    public static final byte[] EC_CURVE_PRIME224 = HexFormat.of().parseHex("06052b81040021");
+    public static final byte[] EC_CURVE_PRIME256 = HexFormat.of().parseHex("06082a8648ce3d030107");
+    public static final byte[] EC_CURVE_PRIME384 = HexFormat.of().parseHex("06052b81040022");
+    public static final byte[] EC_CURVE_PRIME521 = HexFormat.of().parseHex("06052b81040023");
+    public static final byte[] EC_CURVE_SECP256 = HexFormat.of().parseHex("06052b8104000a");
+    public static final byte[] EC_CURVE_ED25519 = HexFormat.of().parseHex("06032b6570");
+
+    private EcParams() {}
+}

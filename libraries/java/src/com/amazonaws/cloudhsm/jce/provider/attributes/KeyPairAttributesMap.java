@@ -1,0 +1,28 @@
+package com.amazonaws.cloudhsm.jce.provider.attributes;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
+import java.security.spec.AlgorithmParameterSpec;
+
+/** The attributes of both halves of a pair that is to be generated. */
+public class KeyPairAttributesMap implements AlgorithmParameterSpec {
+    private final KeyAttributesMap publicKey;
+    private final KeyAttributesMap privateKey;
+
+    public KeyPairAttributesMap(KeyAttributesMap publicKey, KeyAttributesMap privateKey) {
+        this.publicKey = publicKey.copy();
+        this.privateKey = privateKey.copy();
+    }
+
+    public KeyAttributesMap getPublic() {
+        return publicKey;
+    }
+
+    public KeyAttributesMap getPrivate() {
+        return privateKey;
+    }
+
+    public void putAll(KeyPairAttributesMap other) throws AddAttributeException {
+        publicKey.putAll(other.publicKey);
+        privateKey.putAll(other.privateKey);
+    }
+}

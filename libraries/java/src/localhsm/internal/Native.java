@@ -1,0 +1,66 @@
+package localhsm.internal;
+
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+
+/** Calls the native library. Its file call.h describes requests and answers. */
+public final class Native {
+    static {
+        NativeLibrary.load();
+    }
+
+    private Native() {}
+
+    private static native byte[] run(byte[] request);
+
+    /** Runs an operation that needs no session. */
+    public static Answer callAlone(String operation, Object... arguments) {
+        return call(operation, 0, arguments);
+    }
+
+    /** Runs an operation. A refusal is thrown as an unchecked exception whose cause is a {@link Refusal}. */
+    public static Answer call(String operation, long session, Object... arguments) {
+        Buffer buffer = new Buffer();
+        write(buffer, new Object[] {operation, session, arguments});
+        byte[] request = buffer.take();
+        byte[] result = run(request);
+        Arrays.fill(request, (byte) 0);
+        if (result == null) {
+            throw new OutOfMemoryError("The native library of the provider has run out of memory");
+        }
+        Answer answer = new Answer(result);
+        String error = answer.text();
+        if (!error.isEmpty()) {
+            throw new Refusal(error, answer.text(), answer.text()).unchecked();
+        }
+        return answer;
+    }
+
+    /** An array of objects stands for its elements, and null for an empty blob. */
+    private static void write(Buffer buffer, Object value) {
+        if (value == null) {
+            buffer.addNumber(0, Integer.BYTES);
+        } else if (value instanceof String text) {
+            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+            buffer.addNumber(bytes.length + 1, Integer.BYTES).add(bytes).addNumber(0, 1);
+        } else if (value instanceof byte[] bytes) {
+            buffer.addNumber(bytes.length, Integer.BYTES).add(bytes);
+        } else if (value instanceof Number number) {
+            buffer.addNumber(number.longValue(), Long.BYTES);
+        } else if (value instanceof char[] password) {
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(CharBuffer.wrap(password));
+            buffer.addNumber(bytes.limit(), Integer.BYTES).add(bytes.array(), 0, bytes.limit());
+            Arrays.fill(bytes.array(), (byte) 0);
+        } else if (value instanceof Object[] elements) {
+            for (Object element : elements) {
+                write(buffer, element);
+            }
+        } else {
+            List<?> list = (List<?>) value;
+            write(buffer.addNumber(list.size(), Long.BYTES), list.toArray());
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package localhsm.internal;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.AccountAlreadyLoggedInException;
+import com.amazonaws.cloudhsm.jce.jni.exception.AccountLockedException;
+import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
+import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationExceptionCause;
+import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import java.util.Set;
+import java.util.function.Function;
+import javax.security.auth.login.LoginException;
+
+/**
+ * An error of the engine, and which exception and text the service's provider has for it. The exception keeps the
+ * service's text; this, its cause, adds what to do.
+ */
+public final class Refusal extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    /** Errors that say that a key does not fit its use. */
+    public static final Set<String> KEY = Set.of("KEY_NOT_SINGLE", "KEY_NOT_PERMITTED", "KEY_TYPE_MISMATCH",
+            "KEY_NOT_EXTRACTABLE", "KEY_NOT_OWNER", "WRAP_TRUSTED", "WRAP_TEMPLATE", "UNWRAP_TEMPLATE",
+            "UNWRAP_FAILED", "KEY_NUMBERS", "KEY_SIZE", "KEY_LABEL", "PUBLIC_EXPONENT", "ATTRIBUTE_VALUE", "DERIVE",
+            "MECHANISM", "USAGE");
+    /** Errors that say that data is too long or too short. */
+    public static final Set<String> LENGTH =
+            Set.of("DATA_LENGTH", "SALT_LENGTH", "WRAP_TOO_LARGE", "WRAP_LENGTH", "WRAP_SHORT");
+
+    private static final String LOST = "The underlying Provider connection was lost: "
+            + "Communication with the device was lost during the execution of the function.";
+
+    private final String code;
+    private final String text;
+
+    Refusal(String code, String text, String hint) {
+        super((text + ". " + advice(code, hint)).strip(), null, false, false);
+        this.code = code;
+        this.text = text;
+    }
+
+    /** The engine's standing hints are for users of cloudhsm-cli. */
+    private static String advice(String code, String hint) {
+        return switch (code) {
+            case "USER_REQUIRED", "CRYPTO_USER_REQUIRED" -> "Sign in first: HSM_USER and HSM_PASSWORD, or login()";
+            case "USER_LOCKED" -> "An admin unlocks the user with cloudhsm-cli user change-password.";
+            case "CONFIG_HOSTNAME", "MANY_CLUSTERS" ->
+                "Run configure-jce --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig.";
+            case "CERTIFICATE" -> "The configured CA has not signed the certificate of the cluster.";
+            case "POLICY" -> "See localhsm-policy(7). For a throw-away estate, set -Dlocalhsm.jce.mode=NON_FIPS.";
+            case "MECHANISM" -> "In FIPS mode, the hash must be at least as strong as the curve.";
+            default -> hint;
+        };
+    }
+
+    public static Refusal of(RuntimeException thrown) {
+        if (thrown.getCause() instanceof Refusal refusal) {
+            return refusal;
+        }
+        throw thrown;
+    }
+
+    /** Throws the checked exception that the JCA has for these errors, if it is one of them. */
+    public static <E extends Exception> void rethrow(
+            RuntimeException thrown, Set<String> codes, Function<String, E> exception) throws E {
+        if (of(thrown).isOneOf(codes)) {
+            throw of(thrown).asCauseOf(exception.apply(thrown.getMessage()));
+        }
+    }
+
+    public boolean isOneOf(Set<String> codes) {
+        return codes.contains(code);
+    }
+
+    public <E extends Exception> E asCauseOf(E exception) {
+        exception.initCause(this);
+        return exception;
+    }
+
+    RuntimeException unchecked() {
+        return asCauseOf(switch (code) {
+            case "USER_REQUIRED", "CRYPTO_USER_REQUIRED" -> new AuthenticationException(
+                    AuthenticationExceptionCause.UNAUTHENTICATED, "The user must be logged in for this operation.");
+            case "HSM_DISCONNECTED", "CERTIFICATE", "ESTATE_REPLACED" -> new ProviderException(LOST);
+            case "KEY_AVAILABILITY" -> new InternalException(
+                    "Cannot perform the requested key operation as the key must be available on at least 2 HSMs");
+            case "KEY_NOT_SINGLE" -> new InternalException(
+                    "The key was not found. It was deleted or unshared, or it was a session key of an earlier login.");
+            default -> new InternalException(text);
+        });
+    }
+
+    /** What a key store throws when nobody is logged in. */
+    public ProviderException asLostConnection() {
+        return asCauseOf(new ProviderException(LOST));
+    }
+
+    public ProviderInitializationException forConstructor() {
+        return asCauseOf(new ProviderInitializationException(text));
+    }
+
+    public LoginException forLogin() {
+        return asCauseOf(switch (code) {
+            case "ALREADY_LOGGED_IN" -> new AccountAlreadyLoggedInException(text);
+            case "USER_LOCKED" -> new AccountLockedException("The user is locked after too many failed logins.");
+            case "CREDENTIALS", "NOT_ACTIVATED" ->
+                new FailedLoginException("Incorrect credentials are passed for this operation: " + text + ".");
+            default -> new FailedLoginException(text);
+        });
+    }
+}

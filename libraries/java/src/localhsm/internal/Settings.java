@@ -1,0 +1,28 @@
+package localhsm.internal;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What an application configures in code. Options and logging have the names of the configuration file. */
+public record Settings(List<String> servers, String caFile, Map<String, Boolean> options, Map<String, String> logging) {
+    public static final Settings NONE = new Settings(List.of(), "", Map.of(), Map.of());
+
+    /** For the operation "open". A throw-away estate has its own addresses and its own CA. */
+    public Object[] arguments(boolean isThrowAway) {
+        if (!isThrowAway) {
+            return new Object[] {servers, caFile, words(options), words(logging)};
+        }
+        Map<String, Boolean> all = new HashMap<>(options);
+        all.put("enable_clear_key_extraction_in_software", Boolean.getBoolean("localhsm.jce.clear-key-extraction"));
+        return new Object[] {List.of(), "", words(all), words(logging)};
+    }
+
+    private static List<String> words(Map<String, ?> pairs) {
+        List<String> words = new ArrayList<>();
+        pairs.forEach((name, value) -> Collections.addAll(words, name, value.toString()));
+        return words;
+    }
+}

@@ -1,0 +1,116 @@
+package localhsm.internal;
+
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+
+/** An estate in a temporary directory. The native library removes it when the JVM ends. */
+public final class ThrowAwayEstate extends Estate {
+    /** By snapshot and by the addresses that are configured in code: each cluster gets one. */
+    private static final Map<List<Object>, ThrowAwayEstate> SHARED = new HashMap<>();
+    private static ThrowAwayEstate started;
+
+    private final Set<Session> sessions = Collections.newSetFromMap(new WeakHashMap<>());
+    private final Map<String, char[]> users = new LinkedHashMap<>();
+    private final String snapshot;
+
+    private ThrowAwayEstate(String snapshot) {
+        super("");
+        this.snapshot = snapshot;
+        fill();
+    }
+
+    static synchronized Estate shared(List<String> servers, String snapshot) {
+        return SHARED.computeIfAbsent(Arrays.asList(snapshot, Set.copyOf(servers)), key -> {
+            ThrowAwayEstate estate = new ThrowAwayEstate(snapshot);
+            // The client's log goes with the estate, and the user should know where the keys went.
+            System.getLogger("localhsm").log(System.Logger.Level.INFO, estate.notice());
+            return estate;
+        });
+    }
+
+    /** Makes the estate that all new providers use, until it is stopped. */
+    public static synchronized ThrowAwayEstate start() {
+        if (started != null) {
+            throw new IllegalStateException("A LocalHsm is running already. Close it, or call its reset()");
+        }
+        started = new ThrowAwayEstate(null);
+        return started;
+    }
+
+    static synchronized Estate started() {
+        return started;
+    }
+
+    public void stop() {
+        synchronized (ThrowAwayEstate.class) {
+            if (started == this) {
+                started = null;
+            }
+        }
+        remove();
+    }
+
+    private String notice() {
+        return "localhsm uses a throw-away estate in " + directory + ". Its keys end with this JVM. To keep them, set"
+                + " LOCALHSM_HOME, or the property " + PROPERTY + ", to a directory";
+    }
+
+    private void fill() {
+        String parent = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath().toString();
+        directory = Native.callAlone("make-scratch", parent).text() + "/estate";
+        try {
+            if (snapshot == null) {
+                make();
+            } else {
+                Native.callAlone("load-estate", directory, snapshot);
+            }
+        } catch (RuntimeException e) {
+            remove();
+            throw e;
+        }
+    }
+
+    private synchronized void remove() {
+        sessions.forEach(session -> session.call("close"));
+        Native.callAlone("remove-scratch", Path.of(directory).getParent().toString());
+    }
+
+    public synchronized String directory() {
+        return directory;
+    }
+
+    @Override
+    public synchronized void connect(Session session) {
+        session.open(directory, true);
+        session.note(notice());
+        sessions.add(session);
+    }
+
+    @Override
+    public synchronized void addUser(String name, char[] password) {
+        super.addUser(name, password);
+        users.put(name.toLowerCase(Locale.ROOT), password.clone());
+    }
+
+    /** Begins again with the same users, and logs providers in as they were. */
+    public synchronized void reset() {
+        remove();
+        fill();
+        users.forEach(super::addUser);
+        for (Session session : sessions) {
+            session.open(directory, true);
+            if (session.user() != null) {
+                session.call("login", session.user(), users.get(session.user().toLowerCase(Locale.ROOT)));
+            }
+        }
+    }
+}

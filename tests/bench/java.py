@@ -1,0 +1,39 @@
+#!/usr/bin/env python3
+"""Prints how long operations take through the JCE provider, beside the PKCS #11 library: see docs/performance.md."""
+
+import os
+import statistics
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+from lab import PASSWORD, Lab
+
+JDK, CLASSES, BESIDE, PKCS11 = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "CLASSES", "BESIDE", "PKCS11"))
+OPERATIONS = {"ecdsa": "Sign, P-256", "rsa": "Sign, RSA with 2048 bits", "gcm": "Encrypt 1 KiB, AES-GCM"}
+USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD, "BESIDE_PIN": f"alice:{PASSWORD}"}
+ROUNDS = 3
+
+
+def main():
+    with Lab() as lab:
+        estate = lab.estate("hsm2m")
+
+        def times(*words):
+            return [float(word) for word in estate.run(*words, env=USER, check=True).stdout.split()]
+
+        starts = []
+        print("| Operation | Java | PKCS #11 |\n| --- | --- | --- |")
+        for name, title in OPERATIONS.items():
+            java, c = [], []
+            for _ in range(ROUNDS):
+                start, took = times(f"{JDK}/bin/java", "-Dlocalhsm.jce.estate=memory", "-cp", CLASSES, "Timing", name)
+                starts.append(start / 1000)
+                java.append(took)
+                c += times(BESIDE, PKCS11, name, "5000", "0")
+            print(f"| {title} | {statistics.median(java):.0f} µs | {statistics.median(c):.0f} µs |", flush=True)
+        print(f"The first provider, with its estate: {statistics.median(starts):.0f} ms, at most {max(starts):.0f} ms")
+
+
+if __name__ == "__main__":
+    main()

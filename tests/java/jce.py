@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""Runs the Java programs of src/, and the JDK's tools, with the JCE provider."""
+
+import glob
+import os
+import re
+import subprocess
+import sys
+import unittest
+import zipfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+from lab import ALICE, PASSWORD, Lab
+
+JDK, JAR, CLASSES = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "JAR", "CLASSES"))
+USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD}
+# Tls comes before KeyStores, which leaves two keys with one label.
+SERVICES = ("Tls", "Generation", "Gcm", "Blocks", "Codes", "Ecdsa", "Rsa", "AesWrapping", "RsaWrapping", "Derivation",
+            "Edwards", "Mldsa", "KeyStores")
+JVM = ("-ea", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "--enable-native-access=ALL-UNNAMED")
+
+
+class JavaTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.lab = Lab()
+        cls.addClassCleanup(cls.lab.close)
+
+    def start(self, recipe=None):
+        """Without a recipe nothing is configured, and the home is empty."""
+        self.estate = self.lab.estate(recipe or "none")
+        self.temporary, self.home = self.estate.path("tmp"), self.estate.path("home")
+        os.mkdir(self.temporary)
+        os.mkdir(self.home)
+        self.unconfigured = {"LOCALHSM_HOME": None, "LOCALHSM_CLIENT": None, "HOME": self.home}
+        self.place = {} if recipe else self.unconfigured
+
+    def words(self, *words):
+        """Options for the JVM, and names of programs, in any order."""
+        options = [word for word in words if word.startswith("-")]
+        return [f"{JDK}/bin/java", *JVM, f"-Djava.io.tmpdir={self.temporary}", "-cp", CLASSES, *options, "Program",
+                *(word for word in words if word not in options)]
+
+    def java(self, *words, env=USER, check=True):
+        return self.estate.run(*self.words(*words), env={**self.place, **env}, check=check, timeout=500)
+
+
+class Services(JavaTest):
+    def setUp(self):
+        self.start()
+
+    def test_in_both_modes(self):
+        major, minor = re.search(r"(\d+)\.(\d+)", self.estate.run("openssl", "version").stdout).groups()
+        for mode in ("FIPS", "NON_FIPS"):
+            with self.subTest(mode):
+                done = self.java(f"-Dlocalhsm.jce.mode={mode}", f"-Dopenssl={major}.{minor}.1", "-Xcheck:jni",
+                                 *SERVICES)
+                self.assertEqual("", done.stdout)
+
+    def test_logins_and_faults(self):
+        self.java("Controlled", "Logins", env={})
+
+    def test_extraction(self):
+        self.java("-Dlocalhsm.jce.clear-key-extraction=true", "-Dlocalhsm.jce.mode=NON_FIPS", "Extraction")
+
+    def test_first_in_the_list(self):
+        self.java("FirstInList")
+
+    def test_load(self):
+        self.java("-Xms48m", "-Xmx48m", "-XX:+AlwaysPreTouch", "Load")
+
+
+class Estates(JavaTest):
+    def keys_after(self, *words, **more):
+        return int(self.java("Life", *words, **more).stdout)
+
+    def test_nothing_is_left(self):
+        self.start()
+        for end, printed in (("return", "1\n"), ("hook", "1\nhook\n"), ("halt", "1\n")):
+            with self.subTest(end):
+                done = self.java(f"-Dend={end}", "Life")
+                self.assertEqual(printed, done.stdout)
+                self.assertIn(f"localhsm uses a throw-away estate in {self.temporary}/", done.stderr)
+                self.assertEqual([], os.listdir(self.temporary) + os.listdir(self.home))
+
+    def waiting(self):
+        process = subprocess.Popen(self.words("-Dend=wait", "Life"), env=self.estate.environment(self.place, USER),
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.addCleanup(process.communicate)
+        self.assertEqual(b"1\n", process.stdout.readline())
+        return process
+
+    def test_the_next_removes_what_a_killed_one_left(self):
+        self.start()
+        living = self.waiting()
+        own = os.listdir(self.temporary)
+        log, = glob.glob(f"{self.temporary}/*/estate/client/run/cloudhsm-jce.log*")
+        self.assertIn(b"throw-away estate", self.estate.read(log))
+        killed = self.waiting()
+        killed.kill()
+        killed.wait()
+        self.assertEqual(2, len(os.listdir(self.temporary)))
+        self.java("Life")
+        self.assertEqual(own, os.listdir(self.temporary))
+        living.terminate()
+        living.wait()
+        self.assertEqual([], os.listdir(self.temporary))
+
+    def test_what_selects_a_lasting_estate(self):
+        self.start("hsm2m")
+        self.assertEqual(1, self.keys_after("Shared", env={**USER, **ALICE}))
+        self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=memory"))
+        # The user's own estate counts only with a configuration for Java.
+        os.symlink(self.estate.home, os.path.join(self.home, "localhsm"))
+        self.place = {"LOCALHSM_HOME": None, "XDG_STATE_HOME": self.home}
+        self.assertEqual(1, self.keys_after())
+        self.estate.run("configure-jce", "--enable-clear-key-extraction-in-software", check=True)
+        self.assertEqual(2, self.keys_after("Extraction"))
+
+        self.estate.lab_command("snapshot", "save", "saved")
+        self.place = self.unconfigured
+        self.assertEqual([3, 3], [self.keys_after("-Dlocalhsm.jce.estate=saved") for _ in range(2)])
+        self.assertEqual([1, 2], [self.keys_after("-Dlocalhsm.jce.estate=kept", "-Dlocalhsm.jce.hsms=1")
+                                  for _ in range(2)])
+        # Properties come before the environment.
+        self.assertEqual(3, self.keys_after("-Dlocalhsm.jce.estate=kept", "-DHSM_USER=alice",
+                                            f"-DHSM_PASSWORD={PASSWORD}", env={**USER, "HSM_USER": "nobody"}))
+
+    def test_what_cannot_start(self):
+        self.start()
+        self.estate.write("no-snapshot", "text")
+        for option, text in (("-Dlocalhsm.jce.mode=fips", "Set it to FIPS or NON_FIPS"),
+                             ("-Dlocalhsm.jce.estate=no-snapshot", "ProviderInitializationException"),
+                             ("-Djava.io.tmpdir=/dev/null", "java.io.tmpdir")):
+            self.assertIn(text, self.java(option, "Life", check=False).stderr)
+        self.assertEqual([], os.listdir(self.temporary))
+        self.estate.run("configure-jce", "--log-level", "warn", env=self.place, check=True)
+        self.assertIn("ProviderInitializationException: Config key hostname has invalid value",
+                      self.java("Life", check=False).stderr)
+
+    def test_two_clusters(self):
+        self.start("clones")
+        lasting, throw_away = [], []
+        for number, entry in enumerate(self.estate.config()["clusters"]):
+            cluster = entry["cluster"]
+            self.estate.ask("user", "create", "--username", f"user{number}", "--role", "crypto-user", "--password",
+                            PASSWORD, "--cluster-id", cluster["cluster_id"],
+                            as_user={"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORD}"})
+            address = f"-Dip.{number}={cluster['servers'][0]['hostname']}"
+            lasting += [address, f"-Dca.{number}={cluster['hsm_ca_file']}"]
+            throw_away += [address, f"-Dca.{number}=missing.crt"]
+        self.assertEqual("", self.java(*lasting, "Clusters", env={}).stderr)
+        self.assertIn("configure-jce --cluster-id", self.java("Life", check=False).stderr)
+        self.estate.run("configure-jce", "--cluster-id", cluster["cluster_id"], check=True)
+        self.assertEqual(1, self.keys_after())
+        self.java(*throw_away, "Clusters", env=self.unconfigured)
+
+
+class Tools(JavaTest):
+    def tool(self, name, *words):
+        options = (*JVM, "-classpath", JAR)
+        return self.estate.run(
+            f"{JDK}/bin/{name}", *("-J" + option for option in options), *words, "-providerClass",
+            "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider", "-keystore", "k.store", "-storetype", "CLOUDHSM",
+            "-storepass", "changeit", "-keypass", "changeit", env=USER, check=True).stdout
+
+    def test_keytool_and_jarsigner(self):
+        self.start("hsm2m")
+        self.tool("keytool", "-genkeypair", "-alias", "code", "-keyalg", "rsa", "-keysize", "2048", "-dname", "CN=code")
+        self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
+        self.assertRegex(self.tool("keytool", "-list"), r"(?s)code, .*PrivateKeyEntry.*data, .*SecretKeyEntry")
+        listed = self.estate.ask("key", "list", "--filter", "attr.extractable=true", "attr.token=true", as_user=ALICE)
+        self.assertEqual({"code", "data"}, {key["attributes"]["label"] for key in listed["matched_keys"]})
+
+        self.tool("keytool", "-certreq", "-alias", "code", "-file", "code.csr")
+        self.estate.shell("""set -e
+            openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt
+            openssl x509 -req -in code.csr -CA ca.crt -CAkey ca.key | cat - ca.crt >reply.crt
+            zip app.jar ca.crt""")
+        self.tool("keytool", "-importcert", "-noprompt", "-alias", "code", "-file", "reply.crt")
+        self.tool("jarsigner", "-sigalg", "SHA512withRSA", "app.jar", "code")
+        verified = self.estate.run(f"{JDK}/bin/jarsigner", "-verify", "-verbose", "-certs", "app.jar").stdout
+        self.assertRegex(verified, r"(?s)CN=issuer.*jar verified")
+
+    def test_the_jar_unpacked(self):
+        self.start()
+        with zipfile.ZipFile(JAR) as jar:
+            jar.extractall(self.estate.path("fat"))
+        self.java("--class-path=" + CLASSES.replace(JAR, "fat"), "Life")
+        symbols = self.estate.run("nm", "--dynamic", "--defined-only", "-j", "fat/native/libcloudhsm_jce.so").stdout
+        self.assertEqual({"JNI_OnLoad", "Java_localhsm_internal_Native_run"}, set(symbols.split()))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

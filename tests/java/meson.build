@@ -1,0 +1,33 @@
+# The JCE provider, with BouncyCastle and the JDK's providers as judges. A JVM cannot load a sanitized library.
+
+bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
+tests_java = has_java and get_option('b_sanitize') == 'none' and import('fs').exists(bouncy_castle[1])
+if not tests_java
+  subdir_done()
+endif
+
+sources = []
+foreach name : ['AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Controlled', 'Derivation', 'Ecdsa', 'Edwards',
+    'Extraction', 'FirstInList', 'Gcm', 'Generation', 'KeyStores', 'Life', 'Load', 'Logins', 'Mldsa', 'Program', 'Rsa',
+    'RsaWrapping', 'Shared', 'Tls']
+  sources += files('src' / name + '.java')
+endforeach
+class_path = ':'.join([jce[0].full_path()] + bouncy_castle)
+java_programs = custom_target('java-programs', input: sources + files('../bench/Timing.java'), output: 'Program.class',
+  depends: jce,
+  command: [jdk / 'bin' / 'javac', javac_args, '-cp', class_path, '-d', '@OUTDIR@', '@INPUT@'],
+  build_by_default: true)
+
+java_env = {
+  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+  'LOCALHSM_TEST_JDK': jdk,
+  'LOCALHSM_TEST_JAR': jce[0].full_path(),
+  'LOCALHSM_TEST_CLASSES': class_path + ':' + meson.current_build_dir(),
+  'PYTHONDONTWRITEBYTECODE': '1',
+}
+foreach name : ['Services', 'Estates', 'Tools']
+  test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
+    env: java_env, suite: 'applications', timeout: 120)
+endforeach
+test('page-java', python, args: [files('../docs/run.py'), 'docs/java' + '.md', '4', 'bash'],
+  depends: [programs, jce], env: java_env, suite: 'runbooks', timeout: 120)

@@ -1,0 +1,64 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import java.math.BigInteger;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.InvalidParameterException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.spec.RSAPublicKeySpec;
+import javax.crypto.KeyAgreement;
+import javax.crypto.KeyGenerator;
+import javax.crypto.SecretKey;
+
+/** Keys from attribute maps and from the JCA's own parameters, and their attributes. */
+class Generation extends Program {
+    @Override
+    void run() throws Exception {
+        SecretKey key = generate(hsm(), "AES", "SIZE", 192, "LABEL", "défaut =🔑", "ID", new byte[] {0, 7});
+        same(key, keyStore().getKey(map("LABEL", "défaut =🔑", "ID", new byte[] {0, 7}, "SIZE", 192, "TOKEN", false,
+                "ENCRYPT", true, "DECRYPT", true, "WRAP", true, "UNWRAP", true, "SIGN", true, "VERIFY", true,
+                "EXTRACTABLE", true, "PRIVATE", true, "LOCAL", true, "DERIVE", false, "WRAP_WITH_TRUSTED", false,
+                "KEY_TYPE", KeyType.AES, "OBJECT_CLASS", ObjectClassType.SECRET_KEY)));
+        same(null, key.getEncoded());
+        same(null, key.getFormat());
+        unlessFips(() -> same("DESede", generate(hsm(), "DESede", "LABEL", "no size").getAlgorithm()));
+        same(generate(hsm(), "HmacSHA1", "SIZE", 192, "LABEL", "hmac"),
+                keyStore().getKey(map("LABEL", "hmac", "KEY_TYPE", KeyType.GENERIC_SECRET, "SIZE", 192)));
+
+        KeyPair pair = rsa("generated", false);
+        RSAPrivateCrtKey privateKey = (RSAPrivateCrtKey) pair.getPrivate();
+        same("CloudHsmRsaPrivateCrtKey", privateKey.getClass().getSimpleName());
+        same(BigInteger.valueOf(65537), privateKey.getPublicExponent());
+        same(null, privateKey.getPrivateExponent());
+        same(2, keyStore().getKeys(map("MODULUS", privateKey.getModulus().toByteArray())).size());
+        same(privateKey.getModulus(),
+                KeyFactory.getInstance("RSA", HSM).getKeySpec(pair.getPublic(), RSAPublicKeySpec.class).getModulus());
+
+        ECPublicKey point = (ECPublicKey) p256().getPublic();
+        same(point, keyStore().getKey(map("EC_PARAMS", point.getParams(), "EC_POINT", point.getW(), "VERIFY", true)));
+        // Only one half is a token key. It must be on both HSMs to sign.
+        KeyPair mixed = p256("TOKEN", true);
+        signBothWays(hsm(), "SHA256withECDSA", mixed, mixed);
+        refusals();
+    }
+
+    private void refusals() throws Exception {
+        refused(AddAttributeException.class, "SIZE takes a value of type Integer", () -> map("SIZE", "256"));
+        refused(InvalidParameterException.class, "32 bits", () -> KeyGenerator.getInstance("AES", HSM).init(32));
+        refused(InvalidAlgorithmParameterException.class, "SIZE is required", () -> generate(hsm(), "AES"));
+        refused(InvalidParameterException.class, "1024",
+                () -> KeyPairGenerator.getInstance("RSA", HSM).initialize(1024));
+        refused(InvalidAlgorithmParameterException.class, "EC_PARAMS", () -> generatePair("EC", map(), map()));
+        refused(InternalException.class, "local cannot be set", () -> p256("LOCAL", true));
+        refused(InternalException.class, "key-type cannot be set", () -> p256("KEY_TYPE", KeyType.AES));
+        refused(InternalException.class, "Label must be", () -> aes("x".repeat(128), false));
+        refused(InternalException.class, "U+0000", () -> aes("a\0b", false));
+        refused(NoSuchAlgorithmException.class, "ECDH", () -> KeyAgreement.getInstance("ECDH", HSM));
+    }
+}

@@ -1,0 +1,66 @@
+import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.Key;
+import java.security.KeyPair;
+import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.cert.Certificate;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import javax.crypto.spec.SecretKeySpec;
+
+/** The key store: keys of the HSM by label, certificates in a PKCS #12 file. */
+class KeyStores extends Program {
+    private final KeyStore.PasswordProtection protection = new KeyStore.PasswordProtection(PASSWORD.toCharArray());
+
+    @Override
+    void run() throws Exception {
+        keep("Kept:Private", rsa("Kept", false), "SHA512withRSA");
+        keep("kept ec", p256("LABEL", "kept ec"), "SHA256withECDSA");
+
+        KeyStoreWithAttributes store = keyStore();
+        for (String alias : new String[] {null, "", "kept:private", "x".repeat(600), "kept ec\0"}) {
+            same(null, store.getKey(alias, null));
+        }
+        same(null, store.getKey(KeyReferenceSpec.getInstance(-1)));
+        List<Key> twins = List.of(aes("twin", false), aes("twin", true));
+        Exception several = refused(KeyStoreException.class,
+                "KeyStore should return only one key for the provided alias twin", () -> store.getKey("twin", null));
+        check(twins.stream().allMatch(key -> several.getCause().getMessage().contains(key.toString())), "references");
+        check(store.getKeys(map()).containsAll(twins), "an empty map finds all keys");
+
+        SecretKeySpec clear = new SecretKeySpec(random(16), "AES");
+        store.setKeyEntry("brought", clear, null, null);
+        sameKey(clear, store.getKey(map("LABEL", "brought", "TOKEN", false, "EXTRACTABLE", true)));
+        refused(KeyStoreException.class, "in use", () -> store.setKeyEntry("brought", clear, null, null));
+        refused(KeyStoreException.class, "only certificates", () -> store.deleteEntry("brought"));
+        refused(KeyStoreException.class, "label", () -> store.setKeyEntry("other", twins.get(0), null, null));
+    }
+
+    private void keep(String label, KeyPair pair, String algorithm) throws Exception {
+        Certificate[] chain = certify(pair.getPublic(), pair.getPrivate(), algorithm);
+        KeyStoreWithAttributes store = keyStore();
+        store.setEntry(label, new KeyStore.PrivateKeyEntry(pair.getPrivate(), chain), protection);
+        store.setCertificateEntry("trusted", chain[0]);
+        refused(KeyStoreException.class, "in use", () -> store.setCertificateEntry(label, chain[0]));
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        store.store(file, protection.getPassword());
+        same(pair.getPrivate(), store.getKey(map("LABEL", label, "TOKEN", true)));
+
+        KeyStore plain = KeyStore.getInstance("pkcs12");
+        plain.load(new ByteArrayInputStream(file.toByteArray()), protection.getPassword());
+        String hex = HexFormat.of().formatHex(label.getBytes(StandardCharsets.UTF_8));
+        same(chain, ((KeyStore.PrivateKeyEntry) plain.getEntry(hex, protection)).getCertificateChain());
+
+        KeyStore again = KeyStore.getInstance("CLOUDHSM");
+        again.load(new ByteArrayInputStream(file.toByteArray()), protection.getPassword());
+        same(pair.getPrivate(), ((KeyStore.PrivateKeyEntry) again.getEntry(label, protection)).getPrivateKey());
+        check(Collections.list(again.aliases()).containsAll(List.of(label, "trusted", "Kept:Public")), "aliases");
+        again.deleteEntry("trusted");
+        same(label, again.getCertificateAlias(chain[0]));
+    }
+}

@@ -1,0 +1,20 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import javax.crypto.Mac;
+import javax.crypto.SecretKey;
+
+/** Java and cloudhsm-cli see each other's changes at once. */
+class Shared extends Program {
+    @Override
+    void run() throws Exception {
+        SecretKey key = aes("shared", true);
+        Mac begun = Mac.getInstance("AESCMAC", HSM);
+        begun.init(key);
+        String listed = command("cloudhsm-cli", "key", "list", "--filter", "attr.label=shared");
+        long reference = Long.decode(listed.replaceAll("(?s).*\"key-reference\": \"(\\w+).*", "$1"));
+        same(key, keyStore().getKey(KeyReferenceSpec.getInstance(reference)));
+        same(16, begun.doFinal().length);
+        command("cloudhsm-cli", "key", "delete", "--filter", "attr.label=shared");
+        refused(InternalException.class, "not found", begun::doFinal);
+    }
+}
