@@ -40,6 +40,11 @@ struct absent_hsm {
 struct connection {
 	struct client *client;
 	size_t index; /* in the configuration */
+	/* See hsm_connect. address is NULL in a connection to a whole cluster. */
+	struct {
+		const char *address, *ca_file;
+		unsigned node;
+	} single;
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
@@ -83,6 +88,19 @@ MUST_CHECK int connection_find_cluster(struct connection *connection,
 /* Whether an HSM that can be reached has one of the configured addresses. */
 bool connection_address_answers(
     const struct connection *connection, const struct topology_cluster *cluster);
+
+/* Frees what the connection holds. */
+void connection_done(struct connection *connection);
+
+/* client-hsm.c */
+
+/* connection_find_cluster for a connection to a single HSM: the cluster has no other. */
+MUST_CHECK int connection_find_hsm(struct connection *connection, struct topology_cluster *cluster,
+    bool *found, struct error *err);
+/* Whether both lead to the same HSMs. */
+bool connection_is_same(const struct connection *a, const struct connection *b);
+/* The first HSM that is logged in to, or else the first. Inside a transaction. */
+struct hsm_link *connection_first_link(struct connection *connection);
 
 /* client-situation.c: none of them inside a transaction */
 

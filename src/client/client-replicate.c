@@ -126,7 +126,7 @@ int key_replicate(struct connection *source, struct connection *destination,
 	int rc;
 
 	key_object_init(&key);
-	if (strcmp(source->cluster_id, destination->cluster_id) == 0)
+	if (connection_is_same(source, destination))
 		return error_raise(err, ERR_CLUSTERS_SAME);
 	rc = extract(source, filter, &key, err);
 	if (!rc) {

@@ -11,7 +11,8 @@
 
 bool connection_checks_availability(const struct connection *connection)
 {
-	return config_key_availability_check(connection->client->config, connection->index);
+	return !connection->single.address &&
+	       config_key_availability_check(connection->client->config, connection->index);
 }
 
 /* An HSM that is away is the cause, and no other has to be made for it. */

@@ -138,7 +138,7 @@ int user_replicate(struct connection *source, struct connection *destination, co
 	struct extraction extraction = {.name = name, .role = role};
 	int rc = user_name_normalise(username, name, err);
 
-	if (!rc && strcmp(source->cluster_id, destination->cluster_id) == 0)
+	if (!rc && connection_is_same(source, destination))
 		rc = error_raise(err, ERR_CLUSTERS_SAME);
 	if (!rc)
 		rc = extract(source, &extraction, err);

@@ -38,23 +38,25 @@ int client_new(struct store *store, const struct config *config, const struct po
 	return 0;
 }
 
+void connection_done(struct connection *connection)
+{
+	/* The rows die with the process: ending them by hand would cost a transaction. */
+	connection_forget_login(connection);
+	connection_links_free(connection->links, connection->n_links);
+	free(connection->verified_certificate);
+	free(connection->client_certificate);
+	free(connection->absent);
+	free(connection->warning);
+	free(connection->told);
+	secret_done(&connection->password);
+}
+
 void client_free(struct client *client)
 {
 	if (!client)
 		return;
-	for (size_t i = 0; i < client->n_connections; i++) {
-		struct connection *connection = &client->connections[i];
-
-		/* The rows die with the process: ending them by hand would cost a transaction. */
-		connection_forget_login(connection);
-		connection_links_free(connection->links, connection->n_links);
-		free(connection->verified_certificate);
-		free(connection->client_certificate);
-		free(connection->absent);
-		free(connection->warning);
-		free(connection->told);
-		secret_done(&connection->password);
-	}
+	for (size_t i = 0; i < client->n_connections; i++)
+		connection_done(&client->connections[i]);
 	free(client->connections);
 	free(client);
 }
@@ -203,7 +205,9 @@ static int check_certificate(
     struct connection *connection, const char *certificate, struct error *err)
 {
 	const struct client *client = connection->client;
-	const char *path = config_ca_file(client->config, connection->index);
+	const char *path = connection->single.address
+			       ? connection->single.ca_file
+			       : config_ca_file(client->config, connection->index);
 	struct bytes contents = BYTES_INIT, anchor = BYTES_INIT;
 	struct error reason = ERROR_INIT;
 	int rc;
@@ -295,13 +299,15 @@ static int is_current(struct connection *connection, bool *current, struct error
 static int look_up(struct connection *connection, struct error *err)
 {
 	struct topology_cluster cluster;
-	bool is_open = connection->verified_certificate != NULL, found = false;
-	int rc = connection_find_cluster(connection, &cluster, &found, err);
+	bool is_single = connection->single.address != NULL, found = false;
+	bool is_open = connection->verified_certificate != NULL;
+	int rc = is_single ? connection_find_hsm(connection, &cluster, &found, err)
+			   : connection_find_cluster(connection, &cluster, &found, err);
 
 	if (rc)
 		return rc;
 	if (!found || !cluster.certificate ||
-	    (!is_open && !connection_address_answers(connection, &cluster)))
+	    (!is_open && !is_single && !connection_address_answers(connection, &cluster)))
 		rc = error_raise(err, ERR_HSM_DISCONNECTED);
 	if (!rc)
 		rc = check_certificate(connection, cluster.certificate, err);

@@ -42,7 +42,7 @@ static int read_part(struct part part, const struct json_field *fields, size_t c
 	return json_read_object(&reader, part.object, fields, count, into);
 }
 
-static bool take_base64(const struct json *value, void *place)
+bool token_take_base64(const struct json *value, void *place)
 {
 	const char *text = json_string(value);
 
@@ -50,10 +50,10 @@ static bool take_base64(const struct json *value, void *place)
 	       !bytes_failed((const struct bytes *)place);
 }
 
-static bool take_digest(const struct json *value, void *place)
+bool token_take_digest(const struct json *value, void *place)
 {
 	struct bytes data = BYTES_INIT;
-	bool good = take_base64(value, &data) && data.len == CRYPTO_SHA256_LEN;
+	bool good = token_take_base64(value, &data) && data.len == CRYPTO_SHA256_LEN;
 
 	if (good)
 		memcpy(place, data.data, CRYPTO_SHA256_LEN);
@@ -139,7 +139,7 @@ static int read_signature(const char *path, const struct json *object,
 		if (signature->role == ROLE_NONE)
 			signature->role = ROLE_INCONSISTENT;
 	}
-	if (!take_base64(signer.signature, &signature->signature))
+	if (!token_take_base64(signer.signature, &signature->signature))
 		bytes_clear(&signature->signature);
 	return 0;
 }
@@ -169,7 +169,7 @@ struct clear {
 };
 #define OTHER_TOKEN "its token is not the SHA-256 of its approval_data"
 static const struct json_field clear_fields[] = {
-    {"token", JSON_STRING, JSON_REQUIRED, offsetof(struct clear, token), .take = take_digest,
+    {"token", JSON_STRING, JSON_REQUIRED, offsetof(struct clear, token), .take = token_take_digest,
 	.reason = OTHER_TOKEN},
     {"service", JSON_STRING, JSON_ANY_TYPE, offsetof(struct clear, service)},
     {"key_reference", JSON_STRING, JSON_ANY_TYPE, offsetof(struct clear, key_reference)},
@@ -194,7 +194,7 @@ static bool take_records(const struct json *value, void *place)
 {
 	const struct bytes *data = place;
 
-	return take_base64(value, place) && data->len && data->len % TOKEN_RECORD_LEN == 0 &&
+	return token_take_base64(value, place) && data->len && data->len % TOKEN_RECORD_LEN == 0 &&
 	       data->len <= (size_t)CLUSTER_HSMS_MAX * TOKEN_RECORD_LEN;
 }
 
@@ -260,10 +260,10 @@ void quorum_approval_free(struct quorum_approval *approval)
 #define NO_DIGEST "a token in it has no unsigned value of 32 bytes"
 static const struct json_field proof_fields[] = {
     {"unsigned", JSON_STRING, JSON_REQUIRED, offsetof(struct token_proof, digest),
-	.take = take_digest, .reason = NO_DIGEST},
+	.take = token_take_digest, .reason = NO_DIGEST},
     {"signed", JSON_STRING, JSON_REQUIRED, offsetof(struct token_proof, signature),
-	.take = take_base64, .reason = "a token in it has no signed value in base64"},
-    {"approval_data", JSON_STRING, 0, offsetof(struct token_proof, data), .take = take_base64,
+	.take = token_take_base64, .reason = "a token in it has no signed value in base64"},
+    {"approval_data", JSON_STRING, 0, offsetof(struct token_proof, data), .take = token_take_base64,
 	.reason = "a token in it has no approval_data in base64"},
 };
 

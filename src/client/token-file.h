@@ -50,4 +50,9 @@ const struct bytes *token_proof_for(
 /* The SubjectPublicKeyInfo of a PEM file. ERR_PEM_INVALID, ERR_PUBLIC_KEY_KIND unless RSA-2048. */
 MUST_CHECK int token_key_read(const char *path, struct bytes *spki, struct error *err);
 
+/* For tables of JSON members: base64 into a struct bytes, and into CRYPTO_SHA256_LEN bytes. */
+struct json;
+bool token_take_base64(const struct json *value, void *place);
+bool token_take_digest(const struct json *value, void *place);
+
 #endif

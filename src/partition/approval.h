@@ -19,6 +19,7 @@ struct quorum_approval {
 	struct bytes data; /* a record of each HSM's token, one behind the other: what is signed */
 	struct approval_signature *signatures;
 	size_t n_signatures;
+	bool is_held; /* the HSMs have checked the signatures before: see held-token.h */
 };
 
 #endif

@@ -2,13 +2,14 @@
  */
 #include "crypto.h"
 #include "error.h"
+#include "partition-held-token.h"
 #include "partition-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static bool holds_record(const struct quorum_approval *approval, const struct token_row *token)
+bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token)
 {
 	for (size_t at = 0; at + TOKEN_RECORD_LEN <= approval->data.len; at += TOKEN_RECORD_LEN) {
 		if (memcmp(approval->data.data + at, token->record, TOKEN_RECORD_LEN) == 0)
@@ -30,7 +31,7 @@ static int find_token(const struct partition *partition, const struct partition_
 	int rc = store_token_list(partition->store, partition->row.id, &tokens, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (!holds_record(approval, &tokens[i]))
+		if (!approval_holds_record(approval, &tokens[i]))
 			continue;
 		held++;
 		*token = tokens[i];
@@ -158,29 +159,40 @@ static int check_given(const struct partition *partition, const struct partition
 	return error_raise(err, ERR_QUORUM_TOO_FEW, has, wants);
 }
 
-int partition_check_approval(const struct partition *partition,
+static void write_refusal(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service,
-    const struct key_object *key, unsigned required, const struct quorum_approval *approval,
-    struct error *err)
+    const struct key_object *key, const struct approval_signature *refused)
 {
 	struct audit_entry refusal = {.opcode = AUDIT_APPROVE_TOKEN,
 	    .response = AUDIT_QUORUM_REFUSED,
 	    .secret_handle = key ? key->view.reference : 0,
 	    .quorum = {.is_known = true, .service = service}};
-	const struct approval_signature *refused = NULL;
-	int rc;
 
-	if (!approval)
-		return error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
-	rc = check_given(partition, session, service, key, required, approval, &refused, err);
-	if (rc == 0 || error_is_fault((enum error_code)rc))
-		return rc;
 	/* Without a name that can be anybody's, it is told of who asked. */
 	if (refused && refused->username[0] != '\0') {
 		refusal.username = refused->username;
 		refusal.role = key ? ROLE_CRYPTO_USER : ROLE_ADMIN;
 	}
 	partition_audit_refusal(partition, session, &refusal);
+}
+
+int partition_check_approval(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service,
+    const struct key_object *key, unsigned required, const struct quorum_approval *approval,
+    struct error *err)
+{
+	const struct approval_signature *refused = NULL;
+	int rc;
+
+	if (!approval)
+		return error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
+	if (approval->is_held)
+		return partition_held_check(
+		    partition, session, service, key ? key->view.reference : 0, approval, err);
+	rc = check_given(partition, session, service, key, required, approval, &refused, err);
+	if (rc == 0 || error_is_fault((enum error_code)rc))
+		return rc;
+	write_refusal(partition, session, service, key, refused);
 	return rc;
 }
 
@@ -234,6 +246,18 @@ static int write_approvers(const struct partition *partition,
 	return rc != 0 || is_approved ? rc : partition_audit(partition, session, &unused, err);
 }
 
+int partition_accept_signatures(const struct partition *partition,
+    const struct partition_session *session, const struct token_row *token,
+    const struct key_object *key, const struct quorum_approval *approval, struct error *err)
+{
+	const struct approval_signature *refused = NULL;
+	int rc = check_signatures(partition, key, approval, &refused, err);
+
+	if (rc == ERR_QUORUM_SIGNATURE)
+		write_refusal(partition, session, token->service, key, refused);
+	return rc != 0 ? rc : write_approvers(partition, session, token, approval, err);
+}
+
 int partition_spend(struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct error *err)
 {
@@ -243,6 +267,8 @@ int partition_spend(struct partition *partition, const struct partition_session 
 
 	if (!approval || session->role == ROLE_NONE)
 		return 0;
+	if (approval->is_held)
+		return partition_held_spend(partition, session, approval, err);
 	rc = find_token(partition, session, approval, &token, &found, err);
 	if (rc != 0 || !found)
 		return rc;

@@ -1,7 +1,7 @@
 /* Whether all that a partition holds is what was written there. */
 #include "error.h"
 #include "partition-private.h"
-#include "store-quorum.h"
+#include "store-held-token.h"
 
 #include <stdlib.h>
 
@@ -43,6 +43,7 @@ static int check_quorum(const struct partition *partition, struct error *err)
 {
 	struct anchor_row *anchors = NULL;
 	struct token_row *tokens = NULL;
+	struct held_token_row *held = NULL;
 	size_t n_anchors = 0, n_tokens = 0;
 	int rc = store_anchor_list(partition->store, partition->row.id, &anchors, &n_anchors, err);
 
@@ -51,6 +52,10 @@ static int check_quorum(const struct partition *partition, struct error *err)
 	anchor_rows_free(anchors, n_anchors);
 	rc = store_token_list(partition->store, partition->row.id, &tokens, &n_tokens, err);
 	free(tokens);
+	if (rc == 0)
+		rc = store_held_token_list(
+		    partition->store, partition->row.id, &held, &n_tokens, err);
+	free(held);
 	return rc;
 }
 

@@ -112,6 +112,22 @@ static int check_factors(struct partition *partition, struct user_row *user,
 	return store_user_update(partition->store, partition->row.id, user, err);
 }
 
+/* The password of an HSM that is not activated is public, so failures are not counted. */
+static int check_factory_password(const struct password_verifier *offered, struct error *err)
+{
+	struct secret password = SECRET_INIT;
+	unsigned char hash[sizeof(offered->hash)];
+	int rc;
+
+	if (secret_set_text(&password, "password") != 0)
+		return error_raise(err, ERR_MEMORY);
+	rc = crypto_password_verifier(&password, offered->salt, offered->cost, hash, err);
+	secret_done(&password);
+	if (rc == 0 && !secret_bytes_equal(hash, offered->hash, sizeof(hash)))
+		rc = error_raise(err, ERR_CREDENTIALS);
+	return rc;
+}
+
 static int verify(struct partition *partition, const char *name, enum user_role role,
     const struct password_verifier *offered, const struct bytes *signature,
     const struct partition_session *session, bool *found, struct error *err)
@@ -123,6 +139,8 @@ static int verify(struct partition *partition, const char *name, enum user_role 
 		return rc;
 	if (*found && user.role == ROLE_UNACTIVATED_ADMIN && role == ROLE_ADMIN)
 		return error_raise(err, ERR_NOT_ACTIVATED);
+	if (*found && user.role == ROLE_UNACTIVATED_ADMIN && role == user.role)
+		return check_factory_password(offered, err);
 	*found = *found && user.role == role && user.verifier.cost;
 	if (!*found)
 		return error_raise(err, ERR_CREDENTIALS);

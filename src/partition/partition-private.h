@@ -28,6 +28,9 @@ MUST_CHECK int partition_user_give_password(struct partition *partition,
     const struct partition_session *session, struct user_row *row,
     const struct password_verifier *verifier, const struct quorum_approval *approval,
     struct error *err);
+/* Checks the answer to the session's challenge, and puts the second factor into user. */
+MUST_CHECK int partition_register_mfa(struct partition_session *session, struct user_row *user,
+    const struct mfa_request *request, struct error *err);
 /* Writes down that the user has got a second factor, or has none any more. */
 MUST_CHECK int partition_audit_mfa(const struct partition *partition,
     const struct partition_session *session, const struct user_row *row, struct error *err);
@@ -93,6 +96,11 @@ MUST_CHECK int partition_check_approval(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service,
     const struct key_object *key, unsigned required, const struct quorum_approval *approval,
     struct error *err);
+bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token);
+/* Checks each signature of a token, however few there are, and logs the result. */
+MUST_CHECK int partition_accept_signatures(const struct partition *partition,
+    const struct partition_session *session, const struct token_row *token,
+    const struct key_object *key, const struct quorum_approval *approval, struct error *err);
 
 /* partition-audit.c. Members that an opcode has no use for are left out. */
 struct audit_entry {
@@ -129,6 +137,14 @@ MUST_CHECK int partition_is_logged_in(
     const struct partition *partition, const char *username, bool *is_logged_in, struct error *err);
 
 /* partition-quorum.c */
+#define TOKENS_MAX 1024
+/* Whether the session may have a token for the service, and for that key if it is about one. */
+MUST_CHECK int partition_token_permit(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service, uint64_t handle,
+    struct error *err);
+/* Completes, counts and logs a token whose service and handle are set. The caller stores it. */
+MUST_CHECK int partition_token_make(struct partition *partition,
+    const struct partition_session *session, struct token_row *token, struct error *err);
 bool partition_token_expired(const struct partition *partition, const struct token_row *row);
 
 /* Whether the session may see, and use, the key: its owner, a sharee, and anybody for public keys.

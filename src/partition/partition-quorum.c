@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TOKENS_MAX 1024
-
 static const char *const service_names[QUORUM_SERVICES] = {
     [QUORUM_USER] = "user",
     [QUORUM_QUORUM] = "quorum",
@@ -195,8 +193,9 @@ int partition_may_register(
 	return partition_permit(partition, session, PERMIT_TOKEN_REGISTRATION, err);
 }
 
-static int check_who(const struct partition *partition, const struct partition_session *session,
-    enum quorum_service service, uint64_t handle, struct error *err)
+int partition_token_permit(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service, uint64_t handle,
+    struct error *err)
 {
 	struct key_object key;
 	int rc;
@@ -215,32 +214,36 @@ static int check_who(const struct partition *partition, const struct partition_s
 	return rc;
 }
 
+int partition_token_make(struct partition *partition, const struct partition_session *session,
+    struct token_row *token, struct error *err)
+{
+	const struct audit_entry entry = {.opcode = AUDIT_GET_TOKEN,
+	    .secret_handle = token->handle,
+	    .quorum = {.is_known = true, .service = token->service}};
+	int rc;
+
+	token->created = store_lived(partition->store);
+	memcpy(token->username, session->username, sizeof(token->username));
+	partition->row.tokens_made++;
+	rc = store_partition_update(partition->store, &partition->row, err);
+	if (rc == 0)
+		rc = write_record(partition, token, err);
+	return rc != 0 ? rc : partition_audit(partition, session, &entry, err);
+}
+
 int partition_token_generate(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, uint64_t handle, unsigned char record[TOKEN_RECORD_LEN],
     struct error *err)
 {
-	const struct audit_entry entry = {.opcode = AUDIT_GET_TOKEN,
-	    .secret_handle = handle,
-	    .quorum = {.is_known = true, .service = service}};
-	struct token_row token = {.login = session->login,
-	    .service = service,
-	    .handle = handle,
-	    .created = store_lived(partition->store)};
-	int rc = check_who(partition, session, service, handle, err);
+	struct token_row token = {.login = session->login, .service = service, .handle = handle};
+	int rc = partition_token_permit(partition, session, service, handle, err);
 
 	if (rc == 0)
 		rc = make_room(partition, session, service, err);
-	if (rc != 0)
-		return rc;
-	memcpy(token.username, session->username, sizeof(token.username));
-	partition->row.tokens_made++;
-	rc = store_partition_update(partition->store, &partition->row, err);
 	if (rc == 0)
-		rc = write_record(partition, &token, err);
+		rc = partition_token_make(partition, session, &token, err);
 	if (rc == 0)
 		rc = store_token_add(partition->store, partition->row.id, &token, err);
-	if (rc == 0)
-		rc = partition_audit(partition, session, &entry, err);
 	if (rc == 0)
 		memcpy(record, token.record, TOKEN_RECORD_LEN);
 	return rc;

@@ -71,7 +71,7 @@ static int check_answer(
 	    request->signature, err);
 }
 
-static int register_mfa(struct partition_session *session, struct user_row *user,
+int partition_register_mfa(struct partition_session *session, struct user_row *user,
     const struct mfa_request *request, struct error *err)
 {
 	int rc = check_answer(session, request, err);
@@ -108,7 +108,7 @@ int partition_user_change_mfa(struct partition *partition, struct partition_sess
 	if (rc == 0)
 		rc = partition_user_find_changeable(partition, session, name, role, &row, err);
 	if (rc == 0 && request->public_key)
-		rc = register_mfa(session, &row, request, err);
+		rc = partition_register_mfa(session, &row, request, err);
 	else if (rc == 0)
 		deregister_mfa(&row, request);
 	if (rc == 0)

@@ -161,6 +161,16 @@ MUST_CHECK int partition_user_register(struct partition *partition,
     const struct partition_session *session, const void *public_key, size_t public_key_len,
     const unsigned char digest[32], const struct bytes *signature, struct error *err);
 
+/* partition-account.c: see hsm_user_create, hsm_user_change_password and hsm_user_register. */
+
+typedef int partition_account_fn(struct partition *partition, struct partition_session *session,
+    const char *name, enum user_role role, const struct mfa_request *request,
+    const struct quorum_approval *approval, struct error *err);
+MUST_CHECK partition_account_fn partition_account_create, partition_account_change;
+MUST_CHECK int partition_account_may_register(const struct partition *partition,
+    const struct partition_session *session, const char *name, enum user_role role,
+    struct error *err);
+
 /* partition-user-copy.c: users move between clones of one HSM */
 
 struct user_copy {

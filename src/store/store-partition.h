@@ -64,6 +64,8 @@ struct user_row {
 	bool mfa, quorum;                  /* what the public key is registered for */
 	unsigned char public_key[USER_PUBLIC_KEY_MAX]; /* SubjectPublicKeyInfo */
 	size_t public_key_len;                         /* 0: none */
+	/* From 1. A new user keeps it if it is free, or else gets the lowest. It never changes. */
+	unsigned id;
 };
 /* In order of creation. *rows is for the caller to free(). */
 MUST_CHECK int store_user_list(struct store *store, int64_t partition, struct user_row **rows,

@@ -152,4 +152,8 @@ MUST_CHECK int sql_collect(struct store *store, struct db_rows *rows,
  */
 const char *sql_keep_text(struct store *store, const char *text);
 
+/* store-quorum.c: what the MAC of a token covers. */
+struct token_row;
+void token_row_fields(struct bytes *data, int64_t partition, const struct token_row *row);
+
 #endif

@@ -10,7 +10,7 @@
 
 /* Tokens */
 
-static void token_fields(struct bytes *data, int64_t partition, const struct token_row *row)
+void token_row_fields(struct bytes *data, int64_t partition, const struct token_row *row)
 {
 	bytes_append_text(data, "token");
 	bytes_append_u64(data, (uint64_t)partition);
@@ -29,7 +29,7 @@ int store_token_add(
 	unsigned char mac[32];
 	int rc;
 
-	token_fields(&data, partition, row);
+	token_row_fields(&data, partition, row);
 	rc = row_mac(store, &data, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
@@ -61,7 +61,7 @@ static int read_token(
 		rc = db_slot_alive(store->db, db_int64(s, 8), &row->is_alive, err);
 	if (rc)
 		return rc;
-	token_fields(&data, *(const int64_t *)partition, row);
+	token_row_fields(&data, *(const int64_t *)partition, row);
 	return row_mac_check(store, "token", &data, s, 7, err);
 }
 

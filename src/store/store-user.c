@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define USER_COLUMNS "name, role, cost, salt, hash, failures, mac, mfa, quorum, public_key"
+#define USER_COLUMNS                                                                               \
+	"name, role, cost, salt, hash, failures, mac, mfa, quorum, public_key, id, id_in_mac"
 
 static void user_fields(struct bytes *data, int64_t partition, const struct user_row *row)
 {
@@ -26,12 +27,19 @@ static void user_fields(struct bytes *data, int64_t partition, const struct user
 	bytes_append_blob(data, row->public_key, row->public_key_len);
 }
 
-static int user_mac(struct store *store, int64_t partition, const struct user_row *row,
+static void append_id(struct bytes *data, int64_t id)
+{
+	row_mac_text(data, "id");
+	bytes_append_u64(data, (uint64_t)id);
+}
+
+static int user_mac(struct store *store, int64_t partition, const struct user_row *row, int64_t id,
     unsigned char mac[32], struct error *err)
 {
 	struct bytes data = BYTES_INIT;
 
 	user_fields(&data, partition, row);
+	append_id(&data, id);
 	return row_mac(store, &data, mac, err);
 }
 
@@ -57,6 +65,9 @@ static int read_user(
 	if (rc)
 		return rc;
 	user_fields(&data, *(const int64_t *)partition, row);
+	row->id = (unsigned)db_int64(s, 10);
+	if (db_int64(s, 11) != 0)
+		append_id(&data, db_int64(s, 10));
 	return row_mac_check(store, "user", &data, s, 6, err);
 }
 
@@ -97,33 +108,60 @@ int store_user_get(struct store *store, int64_t partition, const char *name, str
 	return rc;
 }
 
+/* The id that the user has; else that of the row, if it is free; else the lowest free one. */
+static int choose_id(struct store *store, int64_t partition, const struct user_row *row,
+    int64_t *id, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s,
+	    "WITH here AS NOT MATERIALIZED (SELECT id, name FROM \"user\" WHERE partition = ?)"
+	    " SELECT coalesce((SELECT id FROM here WHERE name = ?),"
+	    " (SELECT n FROM (SELECT ? AS n) WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)),"
+	    " (SELECT min(n) FROM (SELECT 1 AS n UNION ALL SELECT id + 1 FROM here)"
+	    " WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)))",
+	    "iti", partition, row->name, (int64_t)(row->id > 0 ? row->id : 1));
+
+	if (rc == 0)
+		rc = db_next(s, &found, err);
+	*id = rc == 0 && found ? db_int64(s, 0) : 0;
+	db_done(s);
+	return rc;
+}
+
 int store_user_add(
     struct store *store, int64_t partition, const struct user_row *row, struct error *err)
 {
 	unsigned char mac[32];
-	int rc = user_mac(store, partition, row, mac, err);
+	int64_t id = 0;
+	int rc = choose_id(store, partition, row, &id, err);
 
+	if (rc == 0)
+		rc = user_mac(store, partition, row, id, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
 			"INSERT INTO \"user\" (partition, " USER_COLUMNS
-			") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-			"itiibbibiib", partition, row->name, (int64_t)row->role,
+			") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1)",
+			"itiibbibiibi", partition, row->name, (int64_t)row->role,
 			(int64_t)row->verifier.cost, row->verifier.salt, sizeof(row->verifier.salt),
 			row->verifier.hash, sizeof(row->verifier.hash), (int64_t)row->failures, mac,
 			sizeof(mac), (int64_t)row->mfa, (int64_t)row->quorum, row->public_key,
-			row->public_key_len);
+			row->public_key_len, id);
 }
 
 int store_user_update(
     struct store *store, int64_t partition, const struct user_row *row, struct error *err)
 {
 	unsigned char mac[32];
-	int rc = user_mac(store, partition, row, mac, err);
+	int64_t id = 0;
+	int rc = choose_id(store, partition, row, &id, err);
 
+	if (rc == 0)
+		rc = user_mac(store, partition, row, id, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
 			"UPDATE \"user\" SET role = ?, cost = ?, salt = ?, hash = ?, failures = ?,"
-			" mac = ?, mfa = ?, quorum = ?, public_key = ?"
+			" mac = ?, mfa = ?, quorum = ?, public_key = ?, id_in_mac = 1"
 			" WHERE partition = ? AND name = ?",
 			"iibbibiibit", (int64_t)row->role, (int64_t)row->verifier.cost,
 			row->verifier.salt, sizeof(row->verifier.salt), row->verifier.hash,

@@ -156,7 +156,8 @@ END_TEST
 
 static const char back_to_version_1[] =
     "CREATE INDEX key_owner ON key (partition, owner); DROP TABLE journal; DROP TABLE journal_note;"
-    "DROP TABLE certificate; DROP TABLE kms;"
+    "DROP TABLE certificate; DROP TABLE kms; DROP TABLE held_token; DROP INDEX user_id;"
+    "ALTER TABLE user DROP COLUMN id; ALTER TABLE user DROP COLUMN id_in_mac;"
     "DROP INDEX backup_cluster;"
     "DROP TABLE task; DROP TABLE resource_policy; DROP TABLE api_call;"
     "ALTER TABLE partition DROP COLUMN limited_write;"
@@ -178,6 +179,27 @@ static const char back_to_version_1[] =
     "INSERT INTO login (partition, username, role, slot) VALUES (1, 'alice', 1, 7);"
     "PRAGMA user_version = 1";
 
+/* The statement that gives alice the MAC of that version, which covered no id. */
+static void write_first_mac(int64_t partition, struct bytes *sql)
+{
+	static const unsigned char salt_hash_and_failures[16 + 32 + 4];
+	struct bytes data = BYTES_INIT;
+	unsigned char mac[32];
+
+	bytes_append_text(&data, "user");
+	bytes_append_u64(&data, (uint64_t)partition);
+	bytes_append_u8(&data, 1);
+	bytes_append_blob(&data, "alice", 5);
+	bytes_append_u32(&data, ROLE_CRYPTO_USER);
+	bytes_append_u64(&data, 1024);
+	bytes_append(&data, salt_hash_and_failures, sizeof(salt_hash_and_failures));
+	ck_assert_int_eq(store_mac(store, data.data, data.len, mac, &err), 0);
+	bytes_done(&data);
+	bytes_append_text(sql, "UPDATE user SET mac = x'");
+	bytes_append_hex(sql, mac, sizeof(mac));
+	bytes_append_text(sql, "';");
+}
+
 /* The first release did not count session keys, and knew no second factor and no quorum. */
 START_TEST(an_estate_of_the_first_version_is_taken_over)
 {
@@ -185,6 +207,7 @@ START_TEST(an_estate_of_the_first_version_is_taken_over)
 	struct key_counts counts = {0};
 	struct partition_row p, taken;
 	struct user_row alice;
+	struct bytes sql = BYTES_INIT;
 	int64_t login;
 	bool found = false;
 
@@ -192,8 +215,11 @@ START_TEST(an_estate_of_the_first_version_is_taken_over)
 	p = make_partition();
 	add_user(p.id, "alice");
 	commit();
+	write_first_mac(p.id, &sql);
+	bytes_append_text(&sql, back_to_version_1);
 	store_close(store);
-	edit(back_to_version_1);
+	edit(bytes_text(&sql));
+	bytes_done(&sql);
 	open_store(false);
 	begin();
 	ck_assert_int_eq(store_login_add(store, p.id, "alice", ROLE_CRYPTO_USER, &login, &err), 0);
@@ -210,6 +236,7 @@ START_TEST(an_estate_of_the_first_version_is_taken_over)
 	ck_assert_int_eq(taken.mtls_level, MTLS_NONE);
 	ck_assert_int_eq(store_user_get(store, p.id, "alice", &alice, &found, &err), 0);
 	ck_assert(found && !alice.mfa && !alice.quorum && !alice.public_key_len);
+	ck_assert_uint_eq(alice.id, 3); /* after those of admin and app_user */
 }
 END_TEST
 

@@ -161,12 +161,32 @@ static const char version_7[] =
     "CREATE INDEX kms_region ON kms (kind, region);"
     "CREATE INDEX kms_owner ON kms (owner, kind);";
 
+/*
+ * User ids, and tokens that outlive a login. Existing users are numbered in order of creation, with
+ * one id for a name in all clones and backups. Their MACs cover the id after their next change.
+ */
+static const char version_8[] =
+    "ALTER TABLE user ADD COLUMN id INTEGER NOT NULL DEFAULT 0;"
+    "ALTER TABLE user ADD COLUMN id_in_mac INTEGER NOT NULL DEFAULT 0;"
+    "UPDATE user SET id = ids.id FROM partition AS own, (SELECT lineage, name,"
+    " CASE name WHEN 'admin' THEN 1 WHEN 'app_user' THEN 2 ELSE 2 + row_number() OVER"
+    " (PARTITION BY lineage ORDER BY name IN ('admin', 'app_user'), min(number)) END AS id"
+    " FROM user AS u JOIN partition AS p ON p.id = u.partition GROUP BY lineage, name) AS ids"
+    " WHERE own.id = user.partition AND ids.lineage = own.lineage AND ids.name = user.name;"
+    "CREATE INDEX user_id ON user (partition, id);"
+    "CREATE TABLE held_token (number INTEGER PRIMARY KEY, partition INTEGER NOT NULL,"
+    " id INTEGER NOT NULL, service INTEGER NOT NULL, handle INTEGER NOT NULL,"
+    " username TEXT NOT NULL, created INTEGER NOT NULL, record BLOB NOT NULL,"
+    " approvers BLOB NOT NULL, mac BLOB NOT NULL, UNIQUE (partition, id),"
+    " FOREIGN KEY (partition, username) REFERENCES user (partition, name) ON DELETE CASCADE)"
+    " STRICT;";
+
 _Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
     "version 4 has these as numbers");
 
 /* migrations[n] turns version n into version n + 1. */
 static const char *const migrations[SCHEMA_VERSION] = {
-    version_1, version_2, version_3, version_4, version_5, version_6, version_7};
+    version_1, version_2, version_3, version_4, version_5, version_6, version_7, version_8};
 
 /* Inside a transaction. */
 static int apply(struct db *db, int64_t from, struct error *err)
