@@ -52,13 +52,15 @@ quote = {}
 foreach folder : [
     'include/base', 'include/json', 'include/localhsm', 'include/cli', 'include/pkcs11', 'libraries/pkcs11',
     'src/crypto', 'src/json', 'src/store', 'src/store/sqlite', 'src/partition', 'src/topology', 'src/kms', 'src/config',
-    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common']
+    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
+    'commands/sdk3']
   quote += {folder: ['-iquote', root / folder]}
 endforeach
 
 # Each program has a folder of its name in commands.
 configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-provider', 'configure-pkcs11']
-program_names = ['cloudhsm-cli', 'configure-cli'] + configure_libraries + ['localhsm']
+sdk3_tools = ['cloudhsm_mgmt_util', 'key_mgmt_util']
+program_names = ['cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
 foreach name : program_names
   quote += {'commands' / name: ['-iquote', root / 'commands' / name]}
 endforeach

@@ -44,6 +44,7 @@ struct reply {
 	size_t n_pages;
 	bool is_other;          /* see reply_instead */
 	bool is_document;       /* see reply_document */
+	bool is_refused;        /* see reply_refused */
 	bool flows;             /* a long array has begun: see reply_long_array */
 	/* Writes what is in body, and empties it; NULL: an answer is written as a whole. */
 	void (*pour)(struct reply *reply);

@@ -3,6 +3,7 @@
 
 #include "array.h"
 #include "bytes.h"
+#include "look-private.h"
 #include "quoted.h"
 #include "resolve.h"
 #include "table.h"
@@ -122,7 +123,12 @@ static bool word_gives(const char *word, const struct option_spec *option)
 static bool is_given(const struct completion *completion, const struct option_spec *option)
 {
 	for (size_t i = 0; i < completion->before.count; i++) {
-		if (word_gives(completion->before.at[i], option))
+		const struct command *command = completion->resolution.command;
+		const struct look *look = completion->program->look;
+		const char *word = completion->before.at[i];
+
+		if (look ? look_option(look, command, word) == option - command->options
+			 : word_gives(word, option))
 			return true;
 	}
 	return false;
@@ -154,12 +160,15 @@ static void add_options(struct completion *completion)
 		const struct option_spec *option = table_option(command, i);
 		struct bytes flag = BYTES_INIT;
 
-		option_append_flag(option, &flag);
+		if (completion->program->look && option->name)
+			bytes_append_format(&flag, "-%s", option->name);
+		else
+			option_append_flag(option, &flag);
 		if (is_open(completion, option))
 			add_fitting(completion, bytes_text(&flag));
 		bytes_done(&flag);
 	}
-	add_fitting(completion, "--help");
+	add_fitting(completion, completion->program->look ? "-h" : "--help");
 }
 
 static bool add_children(struct completion *completion, const char *path)
@@ -203,11 +212,15 @@ static bool complete_help(struct completion *completion)
 {
 	const struct words *before = &completion->before;
 	char path[TABLE_PATH_MAX], joined[TABLE_PATH_MAX];
-	size_t i = completion->resolution.depth;
+	const struct command *command = completion->resolution.command;
+	bool in_table = command && (command->flags & COMMAND_HELP) != 0;
+	size_t i = in_table ? 0 : completion->resolution.depth;
 
 	if (i >= before->count || strcmp(before->at[i], "help") != 0)
 		return false;
 	memcpy(path, completion->resolution.path, sizeof(path));
+	if (in_table)
+		path[0] = '\0';
 	for (i++; i < before->count; i++) {
 		if (!table_descend(completion->program, path, before->at[i], joined))
 			return true;
@@ -219,7 +232,7 @@ static bool complete_help(struct completion *completion)
 
 static void add_session_words(struct completion *completion)
 {
-	if (completion->before.count == 0) {
+	if (completion->before.count == 0 && !completion->program->look) {
 		add_fitting(completion, "quit");
 		add_fitting(completion, "exit");
 	}
@@ -276,17 +289,44 @@ static void collect(struct completion *completion)
 		add_options(completion);
 }
 
+/* Finds the command that the last of a program's arguments belongs to, if it has a look. */
+static void enter_arguments(struct completion *completion, struct program *starter)
+{
+	const struct program *program = completion->program;
+	const char *single = program->look->single;
+	struct words *before = &completion->before;
+	struct resolution first;
+	size_t n_first;
+
+	if ((!single || *single != '\0') && !look_take_single(program->look, before)) {
+		if (single && before->count == 0)
+			add_fitting(completion, single);
+		*starter = look_starter(program);
+		completion->program = starter;
+		return;
+	}
+	resolve(program, before, &first);
+	if (!first.command || (first.command->flags & COMMAND_LEADS) == 0)
+		return;
+	n_first = look_first_length(program, before);
+	if (n_first < before->count || (!first.awaits && completion->typed[0] != '-'))
+		words_skip(before, n_first);
+}
+
 void complete(const struct program *program, void *app, const struct words *words, bool session,
     struct candidates *candidates)
 {
 	struct completion completion = {
 	    .program = program, .app = app, .session = session, .candidates = candidates};
+	struct program starter;
 
 	if (words->count == 0)
 		return;
 	words_borrow(&completion.before, words->at, words->count - 1);
 	completion.typed = words->at[words->count - 1];
-	resolve(program, &completion.before, &completion.resolution);
+	if (program->look && !session)
+		enter_arguments(&completion, &starter);
+	resolve(completion.program, &completion.before, &completion.resolution);
 	collect(&completion);
 	sort(candidates);
 }

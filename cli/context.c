@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int ask_secret(
+int shell_ask_secret(
     const char *text, const char *option, struct secret *answer, struct error *err)
 {
 	enum prompt_result result;
@@ -43,9 +43,9 @@ int context_ask_password(struct command_context *context, bool confirm, const ch
 	int rc;
 
 	(void)context;
-	rc = ask_secret("Enter password:", option, &first, err);
+	rc = shell_ask_secret("Enter password:", option, &first, err);
 	if (rc == 0 && confirm) {
-		rc = ask_secret("Confirm password:", option, &second, err);
+		rc = shell_ask_secret("Confirm password:", option, &second, err);
 		if (rc == 0 && !secret_equal(&first, &second))
 			rc = error_raise(err, ERR_PASSWORD_MISMATCH);
 	}

@@ -4,6 +4,7 @@
 
 #include "answer.h"
 #include "help.h"
+#include "look-private.h"
 #include "output.h"
 #include "parse.h"
 #include "progress.h"
@@ -26,6 +27,8 @@ void shell_init(struct shell *shell, const struct program *program, void *app)
 
 void shell_done(struct shell *shell)
 {
+	if (shell->input)
+		shell->input->free(shell->input);
 	bytes_done(&shell->answered);
 	bytes_done(&shell->refused);
 }
@@ -205,6 +208,8 @@ static int carry_out(struct shell *shell, enum form form, const struct args *arg
 		rc = program->prepare(&shell->context, command, args, err);
 	if (rc == 0)
 		rc = command->run(&shell->context, args, reply, err);
+	if (program->look && program->look->trailer)
+		program->look->trailer(&shell->context, command, reply, rc == 0 ? NULL : err);
 	if (program->finish)
 		program->finish(&shell->context, command);
 	progress_end();
@@ -233,6 +238,15 @@ static int write_with_notes(struct shell *shell, struct bytes *answer, int lost)
 	return status;
 }
 
+/* The answer has the tool's return code. A person also gets the cause. */
+static int explain_refusal(struct shell *shell, int lost, const struct error *err)
+{
+	context_hint(&shell->context, err->text);
+	context_hint(&shell->context, error_advice(err));
+	context_hint(&shell->context, shell->context.hint);
+	return finish_write(shell, lost, error_exit_status(err->code));
+}
+
 static int run_command(
     struct shell *shell, const struct words *words, const struct parsed *parsed, struct error *err)
 {
@@ -249,11 +263,15 @@ static int run_command(
 	rc = carry_out(shell, form, args, &reply, err);
 	if (rc == 0)
 		rc = render_answer(form, args, &reply, &answer, err);
+	else if (form == FORM_LINES)
+		pour(&reply);
 	answer_done(&reply);
 	if (rc != 0 && err->code == ERR_OK)
 		error_raise(err, ERR_INTERNAL, "an error without a text");
 	if (rc == 0)
 		status = write_with_notes(shell, &answer, reply.lost);
+	else if (reply.is_refused)
+		status = explain_refusal(shell, reply.lost, err);
 	else if (error_class_of(err->code) == CLASS_USAGE)
 		status = refuse_text(shell, words, parsed, err->text);
 	else

@@ -358,6 +358,7 @@ struct input *input_edit(struct shell *shell)
 	sigaction(SIGINT, &ignore, &edit->interrupted_before);
 	edit->input = (struct input){
 	    .read = edit_read, .remember = edit_remember, .forget = edit_forget, .free = edit_free};
+	edit->input.shows_prompt = true;
 	edit->shell = shell;
 	edit->out = open_screen(edit->written, sizeof(edit->written));
 	edit->history = history_init();

@@ -215,7 +215,7 @@ static void inspect_flags(struct inspection *in, const struct option_spec *optio
 static void inspect_positional(struct inspection *in, const struct option_spec *option)
 {
 	bool one_word = option->type != OPTION_FLAG && option->type != OPTION_LIST &&
-			option->type != OPTION_SECRET;
+			(option->type != OPTION_SECRET || in->program->look);
 	const char *title = option->metavar ? option->metavar : "";
 
 	if (!option_is_positional(option))
@@ -224,7 +224,7 @@ static void inspect_positional(struct inspection *in, const struct option_spec *
 		fault(in, "the word <%s> by itself has a name", title);
 	if (!one_word)
 		fault(in, "the word <%s> by itself is a flag, a list or a secret", title);
-	if ((option->flags & OPTION_REQUIRED) == 0)
+	if ((option->flags & OPTION_REQUIRED) == 0 && !in->program->look)
 		fault(in, "the word <%s> by itself is not required", title);
 	if (table_has_children(in->program, in->command->path))
 		fault(in, "the word <%s> by itself could be a command below it", title);
@@ -260,7 +260,7 @@ static void inspect_option(struct inspection *in, const struct option_spec *opti
 
 	if (!option->name && option->short_name == '\0' && !option_is_positional(option))
 		fault(in, "an option has no name");
-	if (option->name && !name_is_well_formed(option->name))
+	if (option->name && !in->program->look && !name_is_well_formed(option->name))
 		fault(in, "option '%s' is not lower case letters, digits and hyphens", title);
 	if (!option->name && !option->metavar && option_takes_value(option))
 		fault(in, "option '%s' has no name to show for its value", title);
@@ -379,6 +379,7 @@ static void inspect_command(struct inspection *in, size_t index)
 {
 	const struct command *command = in->program->commands[index];
 	bool later = (command->flags & COMMAND_LATER) != 0;
+	bool helps = (command->flags & COMMAND_HELP) != 0;
 	bool hidden = (command->flags & COMMAND_HIDDEN) != 0;
 
 	in->command = command;
@@ -389,11 +390,11 @@ static void inspect_command(struct inspection *in, size_t index)
 		fault(in, "its summary ends in a full stop");
 	if (is_blank(command->description))
 		fault(in, "it has no description");
-	if (!command->run && !later)
+	if (!command->run && !later && !helps)
 		fault(in, "it has no run");
 	if (command->n_examples == 0 && !later && !hidden)
 		fault(in, "it has no example");
-	for (size_t i = 0; i < command->n_examples; i++)
+	for (size_t i = 0; !helps && i < command->n_examples; i++)
 		inspect_example(in, &command->examples[i]);
 	for (size_t i = 0; i < command->n_options; i++)
 		inspect_option(in, &command->options[i]);
@@ -404,8 +405,10 @@ static void inspect_command(struct inspection *in, size_t index)
 	if (command->reply && command->style == ANSWER_SILENT)
 		fault(in, "it declares an answer and is silent");
 	if (!command->reply && !later && command->style != ANSWER_SILENT &&
-	    command->style != ANSWER_AWS)
+	    command->style != ANSWER_AWS && command->style != ANSWER_LINES)
 		fault(in, "it declares no answer");
+	if (in->program->look && command->style != ANSWER_LINES)
+		fault(in, "the program has a look, and it does not answer in lines");
 	if ((command->flags & COMMAND_REPL) != 0 && !in->program->repl_prompt)
 		fault(in, "it starts a session and the program has no prompt");
 	in->command = NULL;

@@ -2,6 +2,7 @@
 #include "help.h"
 
 #include "bytes.h"
+#include "look-private.h"
 #include "text.h"
 
 #include <string.h>
@@ -440,6 +441,10 @@ void help_print(
 	const struct command *command = table_command(program, path);
 	bool root = *path == '\0';
 
+	if (program->look) {
+		look_help(program, path, is_interactive(mode), out);
+		return;
+	}
 	text_wrap(out, root ? program->about : table_summary(program, path), 0, 0);
 	bytes_append_text(out, "\n\n");
 	if (root && !is_interactive(mode))

@@ -16,15 +16,6 @@
 
 #define FILE_MAX (4U * 1024 * 1024)
 
-static bool takes_secret(const struct command *command)
-{
-	for (size_t i = 0; i < table_option_count(command); i++) {
-		if (table_option(command, i)->type == OPTION_SECRET)
-			return true;
-	}
-	return false;
-}
-
 /* Whether words[index] gives a secret: its option, or the word behind that. */
 static bool is_secret_word(const struct args *args, const struct words *words, size_t index)
 {
@@ -46,7 +37,10 @@ static bool may_show_words(const struct parsed *parsed)
 {
 	const struct command *command = parsed->args.command;
 
-	return parsed->outcome != PARSE_USAGE || (command && !takes_secret(command));
+	if (!command)
+		return parsed->outcome != PARSE_USAGE;
+	/* The parser does not read the words after a request for help. */
+	return parsed->outcome == PARSE_RUN || !table_takes_secret(command);
 }
 
 static void append_words(const struct words *words, const struct args *args,

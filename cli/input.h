@@ -31,6 +31,7 @@ struct input {
 	 * when memory ran out, and nothing more can be read. */
 	bool (*forget)(struct input *input);
 	void (*free)(struct input *input);
+	bool shows_prompt;
 	int failure; /* the errno of INPUT_FAILED */
 };
 

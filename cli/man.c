@@ -2,6 +2,7 @@
 #include "man.h"
 
 #include "bytes.h"
+#include "look-private.h"
 #include "man-command.h"
 #include "man-text.h"
 #include "table.h"
@@ -258,7 +259,9 @@ static void append_program_synopsis(
 		append_typed_name(program, "", out);
 		man_synopsis(own, out);
 	}
-	if (table_has_children(program, "")) {
+	if (program->look) {
+		look_man_synopsis(program, out);
+	} else if (table_has_children(program, "")) {
 		append_typed_name(program, "", out);
 		bytes_append_text(out, ".Ar command\n.Op Ar options\n");
 	}
@@ -287,7 +290,7 @@ static void print_program(const struct program *program, struct bytes *out)
 {
 	const struct manual_section *description = find_section(program, "DESCRIPTION");
 	const struct command *own = table_command(program, "");
-	struct statuses statuses = {false, false, false};
+	struct statuses statuses = {program->look && program->look->start, false, false};
 
 	for (size_t i = 0; i < program->n_commands; i++)
 		add_statuses(program->commands[i], &statuses);
@@ -305,7 +308,10 @@ static void print_program(const struct program *program, struct bytes *out)
 		man_options(own, out);
 		man_answer(own, out);
 	}
-	append_commands(program, out);
+	if (program->look)
+		look_man_commands(program, out);
+	else
+		append_commands(program, out);
 	append_sections(program, false, out);
 	append_exit_status(&statuses, out);
 	if (own)

@@ -4,20 +4,26 @@ cli = static_library('cli',
   'args.c', 'complete.c', 'context.c', 'dispatch.c', 'edit.c', 'faults.c', 'help.c',
   'history.c', 'interrupt.c', 'man.c', 'man-command.c', 'man-text.c', 'nearest.c', 'output.c', 'parse.c', 'parse-aws.c',
   'parse-check.c', 'parse-value.c', 'plain.c', 'program.c', 'progress.c', 'prompt.c', 'render.c',
-  'record.c',
+  'record.c', 'help-look.c', 'man-look.c', 'parse-look.c', 'reply-look.c', 'usage-look.c',
   'render-aws.c', 'render-aws-boxes.c', 'render-aws-table.c', 'render-aws-yaml.c', 'repl.c', 'reply.c',
   'resolve.c', 'rows.c', 'table.c', 'text.c', 'tokenise.c', 'usage.c', 'usage-aws.c',
   c_args: see_base + quote['include/cli'] + quote['include/json'] + quote['src/json'] + quote['cli'],
   dependencies: libedit)
 
+# Shells would use a completion of 'configure' for every ./configure.
+completed = []
+foreach name : program_names
+  completed += name == 'configure' ? [] : [name]
+endforeach
+
 completions = {}
 foreach file : ['cloudhsm-cli.bash', 'cloudhsm-cli.fish', '_cloudhsm-cli']
   completions += {file: configure_file(input: 'completions' / file, output: file,
-    configuration: {'PROGRAMS': ' '.join(program_names)})}
+    configuration: {'PROGRAMS': ' '.join(completed)})}
 endforeach
 
 # Where the shells look by themselves; bash and fish for the name of the command that is completed.
-foreach name : program_names
+foreach name : completed
   install_data(completions['cloudhsm-cli.bash'],
     rename: name,
     install_dir: get_option('datadir') / 'bash-completion' / 'completions')

@@ -1,6 +1,7 @@
 /* The parser of words: which options there are, and which words are their values. */
 #include "parse.h"
 
+#include "look-private.h"
 #include "parser.h"
 #include "utf8.h"
 
@@ -41,13 +42,25 @@ int parser_take_none(
 	return parser_refuse(parser, USAGE_VALUE_MISSING, option, NULL, at);
 }
 
+/* With a look, a value may begin with a dash unless it names an option, and a secret even then. */
+static bool value_follows(const struct parser *parser, const struct option_spec *option)
+{
+	const struct look *look = parser->program->look;
+	const char *word = parser->words->at[parser->i];
+
+	if (!look)
+		return !word_is_option(word);
+	return option->type == OPTION_SECRET ||
+	       look_option(look, parser->parsed->args.command, word) < 0;
+}
+
 /* The values behind an option whose word is words[at]. */
 static int take_following(
     struct parser *parser, const struct option_spec *option, struct value *value, size_t at)
 {
 	size_t before = value->n_list;
 
-	while (parser->i < parser->words->count && !word_is_option(parser->words->at[parser->i])) {
+	while (parser->i < parser->words->count && value_follows(parser, option)) {
 		size_t index = parser->i++;
 		int rc = parser_set_value(parser, option, value, parser->words->at[index], index);
 
@@ -77,8 +90,7 @@ void parser_clear_value(struct value *value)
 	*value = (struct value){.choice = -1};
 }
 
-/* The option at index, whose word is words[at]; attached is what stands behind its "=", or NULL. */
-static int take_option(struct parser *parser, size_t index, char *attached, size_t at)
+int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at)
 {
 	const struct option_spec *option = table_option(parser->parsed->args.command, index);
 	struct value *value = &parser->parsed->args.values[index];
@@ -120,7 +132,7 @@ static int take_long(struct parser *parser, char *word, size_t at)
 	int index = command ? table_option_by_name(command, word + 2, len - 2) : -1;
 
 	if (index >= 0)
-		return take_option(parser, (size_t)index, attached, at);
+		return parser_take_option(parser, (size_t)index, attached, at);
 	if (strcmp(word, "--help") == 0)
 		return parser_settle(parser, PARSE_HELP);
 	if (strcmp(word, "--version") == 0 && parser->parsed->path[0] == '\0')
@@ -146,7 +158,7 @@ static int take_short(struct parser *parser, char *word, size_t at)
 			return refuse_option(parser, i == 1 ? 2 : strlen(word), at);
 		if (option_takes_value(table_option(command, (size_t)index)) && word[i + 1] != '\0')
 			attached = word + i + (word[i + 1] == '=' ? 2 : 1);
-		rc = take_option(parser, (size_t)index, attached, at);
+		rc = parser_take_option(parser, (size_t)index, attached, at);
 		if (rc != 0 || attached)
 			return rc;
 	}
@@ -159,11 +171,13 @@ static int take_help(struct parser *parser)
 	for (; parser->i < parser->words->count; parser->i++) {
 		const char *word = parser->words->at[parser->i];
 		char joined[TABLE_PATH_MAX];
+		struct table_child child;
 
 		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
 			continue;
 		if (word_is_option(word))
 			return refuse_option(parser, strcspn(word, "="), parser->i);
+		word = look_command_word(parser->program, parser->parsed->path, word, &child);
 		if (!table_descend(parser->program, parser->parsed->path, word, joined))
 			return parser_refuse(parser, USAGE_UNKNOWN_COMMAND, NULL, word, parser->i);
 		memcpy(parser->parsed->path, joined, sizeof(joined));
@@ -183,8 +197,7 @@ static int take_positional(struct parser *parser, int index, char *word, size_t 
 	    parser, table_option(parser->parsed->args.command, (size_t)index), value, word, at);
 }
 
-/* A word that is neither an option nor an option's value nor a part of the path. */
-static int take_stray(struct parser *parser, char *word, size_t at)
+int parser_take_stray(struct parser *parser, char *word, size_t at)
 {
 	const struct command *command = parser->parsed->args.command;
 	int positional = command ? table_option_by_position(command, parser->n_positional) : -1;
@@ -211,6 +224,8 @@ static int take_word(struct parser *parser)
 
 	if (resolution_has_word(&parser->resolution, at))
 		return 0;
+	if (parser->program->look)
+		return parser_take_look_word(parser, word, at);
 	/* In front of a path that goes no further there are options of the commands below it. */
 	if (!parser->parsed->args.command && at < parser->resolution.end)
 		return 0;
@@ -222,7 +237,7 @@ static int take_word(struct parser *parser)
 		return 0;
 	}
 	if (parser->only_words || !word_is_option(word))
-		return take_stray(parser, word, at);
+		return parser_take_stray(parser, word, at);
 	parser->after_secret = NULL;
 	if (word[1] == '-')
 		return take_long(parser, word, at);
@@ -239,6 +254,14 @@ static int parse_later(struct parser *parser)
 			return parser_settle(parser, PARSE_HELP_SHORT);
 	}
 	return error_raise(parser->err, ERR_NOT_SIMULATED, parser->parsed->path);
+}
+
+static int parse_help(struct parser *parser)
+{
+	parser->i = parser->resolution.depth;
+	parser->parsed->path[0] = '\0';
+	parser->parsed->args.command = NULL;
+	return take_help(parser);
 }
 
 static int parse_words(struct parser *parser)
@@ -294,6 +317,8 @@ int parse(const struct program *program, const struct words *words, struct parse
 		return rc;
 	if (command && (command->flags & COMMAND_LATER) != 0)
 		rc = parse_later(&parser);
+	else if (command && (command->flags & COMMAND_HELP) != 0)
+		rc = parse_help(&parser);
 	else
 		rc = parse_words(&parser);
 	return rc == SETTLED ? 0 : rc;

@@ -40,6 +40,13 @@ MUST_CHECK int parser_refuse(struct parser *parser, enum usage_fault fault,
 MUST_CHECK int parser_take_none(
     struct parser *parser, const struct option_spec *option, struct value *value, size_t at);
 
+/* The option at index, whose word is words[at]; attached is what stands behind its "=", or NULL. */
+MUST_CHECK int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at);
+/* A word that is neither an option nor an option's value nor a part of the path. */
+MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
+/* parse-look.c: any word after the path, in a program that has a look. */
+MUST_CHECK int parser_take_look_word(struct parser *parser, char *word, size_t at);
+
 /* Whether the empty word is a value of the option. */
 bool parser_may_be_empty(const struct option_spec *option);
 /* One value of an option; word stands in words[at]. SETTLED, or ERR_MEMORY, ERR_INTERNAL. */

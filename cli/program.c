@@ -4,6 +4,7 @@
 #include "bytes.h"
 #include "complete.h"
 #include "help.h"
+#include "look-private.h"
 #include "man.h"
 #include "output.h"
 #include "parse.h"
@@ -66,17 +67,54 @@ static int run_man(struct shell *shell, const struct words *words)
 	return status;
 }
 
-static int run_words(struct shell *shell, const struct words *words)
+static int run_words(struct shell *shell, const struct program *program, const struct words *words)
 {
 	struct error error = ERROR_INIT;
 	struct parsed parsed;
 	int rc, status;
 
-	rc = parse(shell->program, words, &parsed, &error);
+	rc = parse(program, words, &parsed, &error);
 	parsed_wipe_words(&parsed);
 	status = shell_run(shell, words, &parsed, rc, &error);
 	parsed_done(&parsed);
 	return status;
+}
+
+/* Both commands are parsed before the first runs, so that a mistake costs no login. */
+static int run_two(struct shell *shell, const struct words *all, size_t n_first)
+{
+	struct error errors[2] = {ERROR_INIT, ERROR_INIT};
+	struct parsed parsed[2];
+	struct words words[2];
+	int rc[2], status = 0;
+
+	words_borrow(&words[0], all->at, n_first);
+	words_borrow(&words[1], all->at + n_first, all->count - n_first);
+	for (size_t i = 0; i < 2; i++) {
+		rc[i] = parse(shell->program, &words[i], &parsed[i], &errors[i]);
+		parsed_wipe_words(&parsed[i]);
+	}
+	if (parsed[0].outcome != PARSE_RUN || parsed[1].outcome == PARSE_RUN)
+		status = shell_run(shell, &words[0], &parsed[0], rc[0], &errors[0]);
+	if (status == 0)
+		status = shell_run(shell, &words[1], &parsed[1], rc[1], &errors[1]);
+	parsed_done(&parsed[0]);
+	parsed_done(&parsed[1]);
+	return status;
+}
+
+static int run_look(struct shell *shell, struct words *words)
+{
+	const struct program *program = shell->program;
+	const struct program starter = look_starter(program);
+	size_t n_first;
+
+	if (!look_take_single(program->look, words))
+		return run_words(shell, &starter, words);
+	n_first = look_first_length(program, words);
+	if (n_first < words->count)
+		return run_two(shell, words, n_first);
+	return run_words(shell, program, words);
 }
 
 /* A dump of a process that dies would hold what it held: passwords, opened keys. */
@@ -89,7 +127,7 @@ static void no_core(void)
 
 static int run(struct shell *shell, struct words *words)
 {
-	if (words->count == 0 && !table_command(shell->program, ""))
+	if (words->count == 0 && !shell->program->look && !table_command(shell->program, ""))
 		return show_help_unasked(shell);
 	if (words->count > 0 && strcmp(words->at[0], "__complete") == 0) {
 		words_skip(words, 1);
@@ -99,7 +137,9 @@ static int run(struct shell *shell, struct words *words)
 		words_skip(words, 1);
 		return run_man(shell, words);
 	}
-	return run_words(shell, words);
+	if (shell->program->look)
+		return run_look(shell, words);
+	return run_words(shell, shell->program, words);
 }
 
 int program_main(const struct program *program, void *app, int argc, char **argv)

@@ -10,6 +10,7 @@
 #include "shell.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define ANSWER_MAX 65536
 
@@ -33,7 +34,7 @@ void record_refusal(struct shell *shell, const struct bytes *message)
 {
 	const char *text = bytes_text(message), *end = strstr(text, "\n\n");
 
-	if (strncmp(text, "error: ", strlen("error: ")) == 0)
+	if (strncasecmp(text, "error: ", strlen("error: ")) == 0)
 		text += strlen("error: ");
 	bytes_append(
 	    &shell->refused, text, end && end > text ? (size_t)(end - text) : strlen(text));

@@ -31,6 +31,8 @@ enum form form_of_style(enum answer_style style, bool terminal)
 		return terminal ? FORM_ROWS : FORM_ENVELOPE;
 	case ANSWER_SILENT:
 		return FORM_SILENT;
+	case ANSWER_LINES:
+		return FORM_LINES;
 	case ANSWER_CLOUDHSM:
 		break;
 	}
@@ -95,6 +97,7 @@ int render_answer(enum form form, const struct args *args, struct reply *reply, 
 	int rc = 0;
 
 	switch (form) {
+	case FORM_LINES:
 	case FORM_ENVELOPE:
 		bytes_append(out, bytes_text(&reply->body), reply->body.len);
 		break;
@@ -170,6 +173,12 @@ int render_error(const struct program *program, enum form form, const char *path
 {
 	enum error_class class = error_class_of(error->code);
 
+	if (form == FORM_LINES || program->look) {
+		bytes_append_text(message, "Error: ");
+		visible_append_line(message, error->text);
+		bytes_append_char(message, '\n');
+		return error_exit_status(error->code);
+	}
 	if (class == CLASS_API) {
 		append_exception(program, path, error, message);
 		return AWS_EXIT_SERVICE;

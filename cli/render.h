@@ -17,6 +17,7 @@ enum form {
 	FORM_AWS,      /* bare JSON; errors on standard error */
 	FORM_ROWS,     /* a table for people; errors on standard error */
 	FORM_SILENT,   /* nothing; errors on standard error */
+	FORM_LINES,    /* lines of text; errors that they do not tell on standard error */
 };
 
 /* What a command whose words were not understood, or an error before one, would answer in. */

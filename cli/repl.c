@@ -4,6 +4,7 @@
 #include "bytes.h"
 #include "history.h"
 #include "input.h"
+#include "look-private.h"
 #include "output.h"
 #include "parse.h"
 #include "secret.h"
@@ -45,8 +46,7 @@ static enum input_result read_command(struct shell *shell, struct secret *comman
 	current_prompt(shell, prompt, sizeof(prompt));
 	for (;;) {
 		struct secret line = SECRET_INIT;
-		enum input_result result =
-		    shell->input->read(shell->input, prompt, secret_text(command), &line);
+		enum input_result result = look_read(shell, prompt, secret_text(command), &line);
 		bool goes_on =
 		    result == INPUT_LINE && line_continues(secret_text(&line), line.len, &quote);
 
@@ -212,7 +212,9 @@ static bool run_line(struct shell *shell, const struct secret *command)
 		return forget(shell);
 	}
 	skip_program_name(shell->program, &words);
-	if (ends_session(&words))
+	if (shell->program->look && words.count > 0)
+		goes_on = run_words(shell, command, &words) && !shell->has_ended;
+	else if (ends_session(&words))
 		goes_on = false;
 	else if (asks_about_end(&words))
 		tell_about_end(shell);
@@ -237,7 +239,8 @@ int repl_run(struct shell *shell)
 	bool goes_on = true;
 	int status = 0;
 
-	shell->input = open_input(shell);
+	if (!shell->input)
+		shell->input = open_input(shell);
 	if (!shell->input)
 		return out_of_memory(shell);
 	while (goes_on) {

@@ -1,6 +1,7 @@
 /* From words to a command. */
 #include "resolve.h"
 
+#include "look-private.h"
 #include "tokenise.h"
 
 #include <ctype.h>
@@ -26,7 +27,9 @@ static const struct option_spec *option_of_word(const struct program *program,
 		return word[1] == '-'
 			   ? table_option_below(program, resolution->path, word + 2, len - 2)
 			   : NULL;
-	if (word[1] == '-') {
+	if (program->look) {
+		index = look_option(program->look, command, word);
+	} else if (word[1] == '-') {
 		index = table_option_by_name(command, word + 2, len - 2);
 	} else {
 		*attached = word[2] != '\0';
@@ -67,9 +70,11 @@ static bool descend(const struct program *program, const struct words *words, si
     struct resolution *resolution)
 {
 	char joined[TABLE_PATH_MAX];
+	struct table_child child;
+	const char *word = look_command_word(program, resolution->path, words->at[i], &child);
 
 	if (resolution->depth == RESOLVE_DEPTH ||
-	    !table_descend(program, resolution->path, words->at[i], joined))
+	    !table_descend(program, resolution->path, word, joined))
 		return false;
 	memcpy(resolution->path, joined, sizeof(joined));
 	resolution->command = table_command(program, joined);

@@ -22,6 +22,7 @@ struct shell {
 	    context;         /* its app is the program's; interactive once in a session */
 	struct input *input; /* the session's lines, or NULL */
 	bool answer_lost;    /* an answer could not be written */
+	bool has_ended;      /* see context_end_session */
 	struct bytes after;  /* what the running command wants to be said behind its answer */
 	/* For record.h: what the running command has answered, and what was said of its words. */
 	struct bytes answered, refused;
@@ -45,6 +46,10 @@ int shell_show_error(struct shell *shell, const struct error *error);
 
 /* Below the help of the program: what a newcomer must do first, on a terminal. */
 void shell_show_first_step(struct shell *shell);
+
+/* Asks on the terminal, without echo. Errors as context_ask_password. */
+MUST_CHECK int shell_ask_secret(
+    const char *text, const char *option, struct secret *answer, struct error *err);
 
 /* Reads lines and runs them until the session ends; returns the exit status. */
 int repl_run(struct shell *shell);

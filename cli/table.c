@@ -197,6 +197,7 @@ static const struct option_spec *added_options(const struct command *command, si
 		return table_options;
 	case ANSWER_CLOUDHSM:
 	case ANSWER_SILENT:
+	case ANSWER_LINES:
 		break;
 	}
 	*count = 0;
@@ -281,6 +282,15 @@ const struct option_spec *table_option_below(
 			beginning = find_anywhere(command, name, len, false);
 	}
 	return beginning;
+}
+
+bool table_takes_secret(const struct command *command)
+{
+	for (size_t i = 0; i < table_option_count(command); i++) {
+		if (table_option(command, i)->type == OPTION_SECRET)
+			return true;
+	}
+	return false;
 }
 
 bool option_takes_value(const struct option_spec *option)

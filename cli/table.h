@@ -67,6 +67,8 @@ int table_option_by_position(const struct command *command, size_t count);
 const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);
 
+bool table_takes_secret(const struct command *command);
+
 bool option_takes_value(const struct option_spec *option);
 /* Whether a word by itself is its value. */
 bool option_is_positional(const struct option_spec *option);

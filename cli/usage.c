@@ -3,6 +3,7 @@
 
 #include "bytes.h"
 #include "help.h"
+#include "look-private.h"
 #include "text.h"
 #include "tokenise.h"
 #include "visible.h"
@@ -232,6 +233,10 @@ int usage_print(const struct program *program, const struct words *words,
 	    .missing = append_missing,
 	};
 
+	if (program->look) {
+		look_usage(program, words, parsed, out);
+		return USAGE_EXIT;
+	}
 	if (table_style(program, parsed->path) == ANSWER_AWS) {
 		usage_print_aws(program, words, parsed, out);
 		return USAGE_EXIT_AWS;

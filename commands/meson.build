@@ -62,6 +62,7 @@ program_sources = {
     'cloudhsm-cli/user-create.c', 'cloudhsm-cli/user-delete.c', 'cloudhsm-cli/user-list.c',
     'cloudhsm-cli/user-password.c', 'cloudhsm-cli/user-replicate.c', 'cloudhsm-cli/user-reply.c',
     'common/journal-entry.c', 'common/offer.c'),
+  'configure': files('configure/configure.c', 'configure/table.c', 'common/journal-entry.c'),
   'configure-cli': files('configure-cli/manual.c', 'configure-cli/table.c'),
   'localhsm': files(
     'localhsm/advice.c', 'localhsm/api-log.c', 'localhsm/app.c', 'localhsm/apply.c',
@@ -85,8 +86,23 @@ foreach name : configure_libraries
   program_sources += {name: files(name / 'table.c')}
 endforeach
 
+# What the tools of Client SDK 3 share.
+sdk3 = static_library('commands-sdk3',
+  'sdk3/code.c',
+  'sdk3/sdk3.c',
+  'common/journal-entry.c',
+  c_args: see_command + quote['commands/sdk3'] + version)
+
+program_sources += {'key_mgmt_util': files(
+  'key_mgmt_util/table.c',
+)}
+
+program_sources += {'cloudhsm_mgmt_util': files(
+  'cloudhsm_mgmt_util/table.c',
+)}
+
 # What all configure programs share.
-configure = static_library('commands-configure',
+configure = static_library('commands-configure-shared',
   'configure-cli/add-cluster.c', 'configure-cli/app.c', 'configure-cli/configure.c', 'configure-cli/remove-cluster.c',
   'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c',
   'common/offer.c', 'common/offer-place.c',
@@ -98,8 +114,10 @@ programs = []
 program_named = {}
 see_program = {}
 foreach name : program_names
-  see_program += {name: quote['commands' / name] + (name in configure_libraries ? quote['commands/configure-cli'] : [])}
+  see_program += {name: quote['commands' / name] + (name in configure_libraries ? quote['commands/configure-cli'] : [])
+    + (name in sdk3_tools + ['configure'] ? quote['commands/sdk3'] : [])}
   tables += {name: static_library('commands-' + name, program_sources[name],
+    link_with: name in sdk3_tools ? sdk3 : [],
     link_whole: name.startswith('configure-') ? configure : [],
     c_args: see_command + see_program[name] + version)}
   programs += executable(name, name / 'main.c',

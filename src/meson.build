@@ -70,7 +70,7 @@ topology = static_library('topology',
 
 config = static_library('config',
   'config/client-log.c', 'config/config.c', 'config/config-check.c', 'config/config-edit.c',
-  'config/config-file.c', 'config/config-place.c',
+  'config/config-file.c', 'config/config-place.c', 'config/config-sdk3.c', 'config/config-sdk3-write.c',
   c_args: see_engine + quote['src/config'])
 
 client = static_library('client',

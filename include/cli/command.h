@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 struct args;
+struct look;
 struct reply;
 struct secret;
 struct shell;
@@ -97,6 +98,7 @@ enum answer_style {
 	ANSWER_AWS,
 	ANSWER_TABLE,    /* rows of an array of objects on a terminal, else as ANSWER_CLOUDHSM */
 	ANSWER_SILENT,   /* nothing on success */
+	ANSWER_LINES,    /* lines of text: see reply_print in look.h */
 };
 
 #define CONTEXT_HINT_MAX 200
@@ -114,6 +116,9 @@ enum command_flag {
 	COMMAND_REPL = 1U << 2,   /* starts the REPL: run prepares, then the shell reads lines */
 	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value. */
 	COMMAND_PRIVATE = 1U << 3,
+	/* For programs that have a look: */
+	COMMAND_LEADS = 1U << 4, /* among the program's arguments, another command may follow it */
+	COMMAND_HELP = 1U << 5,  /* shows the help of the words that follow it; has no run */
 };
 
 struct command {
@@ -206,6 +211,7 @@ struct program {
 	const struct mistake *mistakes;
 	size_t n_mistakes;
 	const char *repl_prompt; /* "aws-cloudhsm > "; NULL: no REPL */
+	const struct look *look; /* NULL: that of cloudhsm-cli */
 
 	/*
 	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers where no

@@ -70,6 +70,9 @@ MUST_CHECK int client_logout(struct connection *connection, struct error *err);
  */
 char *connection_take_warning(struct connection *connection, bool *passes);
 
+/* ERR_SDK3_HSM_TYPE if any HSM of the connection is too new for Client SDK 3. */
+MUST_CHECK int connection_check_sdk3(const struct connection *connection, struct error *err);
+
 /* Who is logged in to this cluster: ROLE_NONE and "" when nobody is. */
 enum user_role connection_role(const struct connection *connection);
 const char *connection_username(const struct connection *connection);

@@ -116,6 +116,8 @@ MUST_CHECK int host_open_estate(struct host *host, bool create, struct error *er
  */
 MUST_CHECK int host_open_client(
     struct host *host, const char *config_file, const char **warning, struct error *err);
+/* The same for a tool of Client SDK 3. file and its errors are those of config_load_sdk3. */
+MUST_CHECK int host_open_sdk3(struct host *host, const char *file, struct error *err);
 
 /*
  * Opens the configuration to change it, as config_edit does. host_find comes first: how the

@@ -51,6 +51,15 @@ static void describe(
 		 : "0 [non-FIPS mode with single factor authentication]");
 }
 
+int connection_check_sdk3(const struct connection *connection, struct error *err)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		if (connection->links[i].partition.row.type != HSM_TYPE_HSM1_MEDIUM)
+			return error_raise(err, ERR_SDK3_HSM_TYPE);
+	}
+	return 0;
+}
+
 int client_hsm_info(
     struct connection *connection, struct hsm_info **infos, size_t *count, struct error *err)
 {

@@ -385,6 +385,26 @@ static int lock_directory(const char *client_dir, int *lock, struct error *err)
 	    number == EWOULDBLOCK ? "another process is changing it" : strerror(number));
 }
 
+int config_lock(
+    const char *client_dir, const struct file_owner *owner, struct config **lock, struct error *err)
+{
+	struct config *made = NULL;
+	int fd = -1, rc = config_at(CONFIG_CLI, client_dir, NULL, &made, err);
+
+	if (rc != 0 || !made)
+		return rc;
+	rc = make_directories(made, owner, err);
+	if (rc == 0)
+		rc = lock_directory(made->client_dir, &fd, err);
+	if (rc != 0) {
+		config_free(made);
+		return rc;
+	}
+	made->lock = fd;
+	*lock = made;
+	return 0;
+}
+
 /* Whether there is something to begin with: the program's own file, or cloudhsm-cli's. */
 static bool has_settings(const struct config *config)
 {

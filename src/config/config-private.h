@@ -9,6 +9,7 @@
 
 struct bytes;
 struct error;
+struct file_owner;
 struct json;
 
 struct config {
@@ -20,7 +21,18 @@ struct config {
 	/* Of config_set_fallbacks: whole paths, or NULL. */
 	char *default_ca, *other_ca; /* both or neither */
 	char *other_log;
+	unsigned minimum_nodes; /* of Client SDK 3; 0: not set */
 };
+
+/* Makes the directories of a client host, and keeps other editors out until config_free(*lock). */
+MUST_CHECK int config_lock(const char *client_dir, const struct file_owner *owner,
+    struct config **lock, struct error *err);
+/*
+ * Reads and checks a file of Client SDK 3, and adds its servers to into, which may be NULL. The
+ * caller frees *root, after a failure too.
+ */
+MUST_CHECK int config_read_sdk3(
+    const char *path, bool is_client, struct config *into, struct json **root, struct error *err);
 
 /* config-check.c: ERR_CONFIG_INVALID, which names the key and what it must be. */
 MUST_CHECK int config_check(const struct json *root, const char *path, struct error *err);

@@ -2,6 +2,7 @@
 #include "home-private.h"
 
 #include "client.h"
+#include "config-sdk3.h"
 #include "config.h"
 #include "error.h"
 #include "estate.h"
@@ -168,4 +169,20 @@ int host_open_client(
 		rc = client_new(
 		    estate_store(host->estate), host->config, &host->ports, &host->client, err);
 	return rc;
+}
+
+int host_open_sdk3(struct host *host, const char *file, struct error *err)
+{
+	const char *ignored = NULL;
+	/* The client host that configure writes to. */
+	int rc = host_find(host, HOME_EDIT, err);
+
+	if (rc == 0 && !host->config) {
+		rc = config_load_sdk3(host->home.client, file, &host->config, err);
+		if (rc == 0)
+			rc = home_complete(&host->home, host->config, err);
+		if (rc == 0)
+			open_log(host, &ignored);
+	}
+	return rc == 0 ? host_open_client(host, NULL, &ignored, err) : rc;
 }

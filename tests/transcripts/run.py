@@ -73,7 +73,8 @@ class Runner:
             return None
         else:
             program = "cloudhsm-cli"
-        return self.estate.run(program, *words, env=self.environment(), stdin=self.case.stdin)
+        stdin = "".join(line + "\n" for line in transcript.input_of(command)) or self.case.stdin
+        return self.estate.run(program, *words, env=self.environment(), stdin=stdin)
 
     def environment(self):
         return {**self.case.env, **self.credentials}
@@ -244,6 +245,7 @@ class Namer:
         ("stamp", transcript.KINDS["stamp"]),
         ("handle", r"(?<=Session Handle : )0x[0-9a-f]+"),
         ("num", r"(?<=Key Handle : )[1-9][0-9]+"),
+        ("key", r"(?<=[Kk]ey [Hh]andle: )[1-9][0-9]+"),
     ]
     # Values that are equal by chance.
     TIMES = {"seconds", "millis", "stamp", "utc", "ahead"}
@@ -257,6 +259,8 @@ class Namer:
         for value, name in sorted(self.names.items(), key=lambda item: -len(item[0])):
             if value.startswith("/"):
                 text = text.replace(value, "{{path:" + name + "}}")
+            elif name.startswith("key-"):
+                text = re.sub(rf"\b{value}\b", "{{key:" + name + "}}", text)
         for kind, pattern in finders or self.IDS + self.VALUES:
             text = re.sub(pattern, lambda match, kind=kind: self.token(kind, match[0]), text)
         return text

@@ -26,6 +26,8 @@ for a shell, while the command waits, and "<" with what the command is then answ
     <$ sign-token login.token alice
     <
 
+After a command of another program, the lines with "<" are its standard input: a whole session of key_mgmt_util.
+
 The programs of tests/lib/bin, which sign such files, are on the path of a shell.
 
 <case>.out has the answer behind each command, which is repeated after "> ": what came on stdout as it is,
@@ -52,6 +54,7 @@ KINDS = {
     "kcv": r"0x[0-9a-f]{6}",
     "hex": r"0x(?:[0-9a-f]{2})+",
     "b64": r"[A-Za-z0-9+/]+={0,2}",
+    "key": r"[0-9]+",
     "num": r"[0-9]+",
     "version": r"[0-9]+(?:\.[0-9]+)+",
     "time": r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+\+00:00",
@@ -157,6 +160,11 @@ def divided(command):
     """A command as it is typed, and the lines that say what comes of it."""
     typed, *more = re.split(r"\n(?=<)", command)
     return typed, more
+
+
+def input_of(command):
+    """The lines that another program than cloudhsm-cli finds on its standard input."""
+    return [] if is_for_cli(command) else [line[len("< "):] for line in divided(command)[1]]
 
 
 def is_for_cli(command):

@@ -1,0 +1,15 @@
+/* configure: writes the configuration of the tools of Client SDK 3 on a client host. */
+#include "command.h"
+#include "host.h"
+#include "table.h"
+
+int main(int argc, char **argv)
+{
+	struct host host;
+	int status;
+
+	host_init(&host, host_program_prefix);
+	status = program_main(&configure, &host, argc, argv);
+	host_close(&host);
+	return status;
+}

@@ -1,0 +1,14 @@
+/* key_mgmt_util: the tool of Client SDK 3 for keys. */
+#include "sdk3.h"
+#include "table.h"
+
+int main(int argc, char **argv)
+{
+	struct sdk3_app app;
+	int status;
+
+	sdk3_init(&app, key_mgmt_util.name);
+	status = program_main(&key_mgmt_util, &app, argc, argv);
+	sdk3_done(&app);
+	return status;
+}

@@ -1,0 +1,34 @@
+/*
+ * The configuration files of Client SDK 3: cloudhsm_client.cfg for key_mgmt_util, and
+ * cloudhsm_mgmt_util.cfg. A path under /opt/cloudhsm means the file of the client host, if it has
+ * one of that name.
+ */
+#ifndef LOCALHSM_CONFIG_SDK3_H
+#define LOCALHSM_CONFIG_SDK3_H
+
+#include "config.h"
+
+#define CONFIG_SDK3_CLIENT "etc/cloudhsm_client.cfg"
+#define CONFIG_SDK3_SERVERS "etc/cloudhsm_mgmt_util.cfg"
+
+/*
+ * file NULL: reads cloudhsm_client.cfg as one cluster. Without that file, takes the only cluster of
+ * cloudhsm-cli. Otherwise reads each enabled server of the file as a cluster of its own. The result
+ * must not be saved. ERR_SDK3_CONFIG, ERR_CONFIG_INVALID.
+ */
+MUST_CHECK int config_load_sdk3(
+    const char *client_dir, const char *file, struct config **config, struct error *err);
+
+/* What is NULL stays as it is. */
+struct sdk3_settings {
+	const char *address;        /* for key_mgmt_util */
+	const char *const *servers; /* for cloudhsm_mgmt_util */
+	size_t n_servers;
+	const char *ca_file; /* replaces a default of the client host, not a user's choice */
+	const char *certificate, *key; /* of the client, in both files */
+};
+/* Changes the files that the settings belong to, or none. ERR_CONFIG_INVALID, ERR_CONFIG_WRITE. */
+MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err);
+
+#endif
