@@ -14,7 +14,7 @@
 /*
  * file NULL: reads cloudhsm_client.cfg as one cluster. Without that file, takes the only cluster of
  * cloudhsm-cli. Otherwise reads each enabled server of the file as a cluster of its own. The result
- * must not be saved. ERR_SDK3_CONFIG, ERR_CONFIG_INVALID.
+ * must not be saved. ERR_SDK3_CONFIG.
  */
 MUST_CHECK int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err);
@@ -27,7 +27,7 @@ struct sdk3_settings {
 	const char *ca_file; /* replaces a default of the client host, not a user's choice */
 	const char *certificate, *key; /* of the client, in both files */
 };
-/* Changes the files that the settings belong to, or none. ERR_CONFIG_INVALID, ERR_CONFIG_WRITE. */
+/* Changes the files that the settings belong to, or none. ERR_SDK3_CONFIG, ERR_CONFIG_WRITE. */
 MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err);
 

@@ -15,6 +15,8 @@
 #define SERVICE_PREFIX "/opt/cloudhsm/"
 #define FILE_MAX ((size_t)1024 * 1024)
 #define NODES_MAX 32
+#define CONFIGURE(option) "'" SERVICE_PREFIX "bin/configure " option " <HSM IP>'"
+#define FIX "Fix it, or move it away and run " CONFIGURE("-a")
 
 struct reading {
 	const char *path;
@@ -60,7 +62,7 @@ static int refuse(void *context, const struct json_fault *fault)
 	if (field)
 		(void)snprintf(reason, sizeof(reason), "%s must be %s", field->name,
 		    field->reason ? field->reason : json_type_name(field->type));
-	return error_raise(reading->err, ERR_CONFIG_INVALID, reading->path, reason);
+	return error_raise(reading->err, ERR_SDK3_CONFIG, reading->path, reason, FIX);
 }
 
 static int take(struct reading *reading, const struct json *object, const struct json_field *fields,
@@ -133,7 +135,8 @@ static int take_servers(struct reading *reading, const struct json *root)
 
 static int refuse_file(const char *path, bool is_client, const char *reason, struct error *err)
 {
-	return error_raise(err, ERR_SDK3_CONFIG, path, reason, is_client ? "-a" : "--cmu");
+	return error_raise(err, ERR_SDK3_CONFIG, path, reason,
+	    is_client ? "Run " CONFIGURE("-a") : "Run " CONFIGURE("--cmu"));
 }
 
 int config_read_sdk3(
@@ -150,7 +153,7 @@ int config_read_sdk3(
 	if (rc != 0)
 		return refuse_file(path, is_client, error_reason(&cause, path), err);
 	if (!*root)
-		return error_raise(err, ERR_CONFIG_INVALID, path, reason);
+		return error_raise(err, ERR_SDK3_CONFIG, path, reason, FIX);
 	return is_client ? take_client(&reading, *root) : take_servers(&reading, *root);
 }
 
@@ -185,11 +188,15 @@ static int fill(struct config *config, bool is_client, struct error *err)
 /* These checks came with Client SDK 5. */
 static int drop_checks(struct config *config, size_t cluster, struct error *err)
 {
-	int rc = config_set_option_flag(config, cluster, "disable_key_availability_check", true, err);
+	struct json *entry =
+	    json_at_mutable(json_member_mutable(config->root, "clusters"), cluster);
+	struct json *options = json_new_object();
 
-	if (rc != 0)
-		return rc;
-	return config_set_option_flag(config, cluster, "enable_ecdsa_with_weak_hash_function", true, err);
+	if (json_set(json_member_mutable(entry, "cluster"), "options", options) &&
+	    json_set(options, "disable_key_availability_check", json_new_bool(true)) &&
+	    json_set(options, "enable_ecdsa_with_weak_hash_function", json_new_bool(true)))
+		return 0;
+	return error_raise(err, ERR_MEMORY);
 }
 
 int config_load_sdk3(
