@@ -41,7 +41,9 @@ class AesWrapping extends Program {
         }
 
         Cipher gcm = cipher(hsm(), "AES/GCM/NoPadding", Cipher.WRAP_MODE, key, new GCMParameterSpec(128, new byte[0]));
-        byte[] wrapped = gcm.wrap(payload);
+        refused(InvalidKeyException.class, "Non CloudHsm key is not supported for this cipher operation",
+                () -> gcm.wrap(payload));
+        byte[] wrapped = gcm.wrap(imported(payload));
         GCMParameterSpec spec = new GCMParameterSpec(128, gcm.getIV());
         same(payload.getEncoded(), cipher(jdk, "AES/GCM/NoPadding", Cipher.DECRYPT_MODE, clear, spec).doFinal(wrapped));
         gcm.init(Cipher.UNWRAP_MODE, key, spec);

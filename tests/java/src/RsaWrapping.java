@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.provider.spec.OAEPUnwrapKeySpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Key;
@@ -18,7 +19,7 @@ class RsaWrapping extends Program {
         String rsaAes = "RSAAESWrap/ECB/OAEPWithSHA-1ANDMGF1Padding";
         sameKey(payload, carry(oaep, pair, imported(payload)));
         sameKey(payload, carry(rsaAes, pair, imported(payload)));
-        unlessFips(() -> sameKey(payload, carry("RSA/ECB/PKCS1Padding", pair, payload)));
+        unlessFips(() -> sameKey(payload, carry("RSA/ECB/PKCS1Padding", pair, imported(payload))));
         KeyPair ec = p256();
         byte[] signed = sign(hsm(), "SHA256withECDSA", carry(rsaAes, pair, ec.getPrivate()), DATA);
         check(verifies(bc(), "SHA256withECDSA", ec.getPublic(), DATA, signed), "the same private key");
@@ -31,6 +32,10 @@ class RsaWrapping extends Program {
         PrivateKey key = imported("RSA", software("RSA")).getPrivate();
         sameKey(payload, cipher(hsm(), "RSA/ECB/OAEPPadding", Cipher.UNWRAP_MODE, key, oaep("SHA-256"))
                 .unwrap(Files.readAllBytes(Path.of("wrapped")), "AES", Cipher.SECRET_KEY));
+        OAEPUnwrapKeySpec spec = new OAEPUnwrapKeySpec(oaep("SHA-256"), map("LABEL", "by oaep", "TOKEN", true));
+        cipher(hsm(), "RSA/ECB/OAEPPadding", Cipher.UNWRAP_MODE, key, spec)
+                .unwrap(Files.readAllBytes(Path.of("wrapped")), "AES", Cipher.SECRET_KEY);
+        sameKey(payload, keyStore().getKey(map("LABEL", "by oaep", "TOKEN", true)));
     }
 
     private Key carry(String name, KeyPair pair, Key key) throws Exception {

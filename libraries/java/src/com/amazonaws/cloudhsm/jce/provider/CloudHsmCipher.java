@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import com.amazonaws.cloudhsm.jce.provider.spec.OAEPUnwrapKeySpec;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
@@ -138,6 +139,9 @@ abstract class CloudHsmCipher extends CipherSpi {
         if (mode == Cipher.UNWRAP_MODE && spec instanceof KeyAttributesMap map) {
             unwrapped = new Attributes(map);
             setParameters(null);
+        } else if (mode == Cipher.UNWRAP_MODE && spec instanceof OAEPUnwrapKeySpec oaep) {
+            unwrapped = new Attributes(oaep.getKeyAttributesMap());
+            setParameters(oaep.getOAEPParameterSpec());
         } else {
             unwrapped = new Attributes();
             setParameters(spec);
@@ -212,10 +216,13 @@ abstract class CloudHsmCipher extends CipherSpi {
 
     @Override
     protected byte[] engineWrap(Key given) throws IllegalBlockSizeException, InvalidKeyException {
-        UsedKey payload = new UsedKey(session, given);
+        if (!(given instanceof CloudHsmKey payload) || payload.session != session) {
+            throw new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.",
+                    new InvalidKeyException("Import the key with translateKey of this provider, and wrap the result"));
+        }
         try {
             return result(key.useChecked(
-                    wrapping -> payload.use(wrapped -> session.call("wrap", mechanism(), wrapping, wrapped))));
+                    wrapping -> session.call("wrap", mechanism(), wrapping, payload.facts.reference())));
         } catch (InternalException e) {
             Refusal.rethrow(e, Refusal.LENGTH, IllegalBlockSizeException::new);
             throw e;
