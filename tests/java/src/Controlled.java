@@ -5,8 +5,11 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.crypto.SecretKey;
 import localhsm.junit.LocalHsm;
 
@@ -36,11 +39,40 @@ class Controlled extends Program {
             refused(AuthenticationException.class, "", () -> mac(hsm(), "AESCMAC", key, DATA));
             hsm().login(null, pin("bob:" + PASSWORD));
             same(code, mac(hsm(), "AESCMAC", key, DATA));
+            resetWhileUsed(estate, implicit);
             home = estate.reset().home();
             same(0, keyStore().size());
             check(Files.exists(home), "the estate is there");
         }
         check(!Files.exists(home), "the estate is gone");
         same(null, Security.getProvider(HSM));
+    }
+
+    /** Threads of the application may outlive a test. */
+    private void resetWhileUsed(LocalHsm estate, Provider provider) throws Exception {
+        AtomicBoolean isOver = new AtomicBoolean();
+        KeyStore store = KeyStore.getInstance(HSM, provider);
+        store.load(null, null);
+        FutureTask<Void> reader = new FutureTask<>(() -> {
+            while (!isOver.get()) {
+                try {
+                    store.size();
+                } catch (ProviderException e) {
+                    same(LOST, e.getMessage());
+                }
+            }
+            return null;
+        });
+        new Thread(reader).start();
+        try {
+            for (int i = 0; i < 8; i++) {
+                estate.reset();
+            }
+        } finally {
+            isOver.set(true);
+        }
+        reader.get();
+        same(0, store.size());
+        aes("before the next reset", true);
     }
 }

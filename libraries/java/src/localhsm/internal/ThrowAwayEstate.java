@@ -107,10 +107,7 @@ public final class ThrowAwayEstate extends Estate {
         fill();
         users.forEach(super::addUser);
         for (Session session : sessions) {
-            session.open(directory, true);
-            if (session.user() != null) {
-                session.call("login", session.user(), users.get(session.user().toLowerCase(Locale.ROOT)));
-            }
+            session.reopen(directory, name -> users.get(name.toLowerCase(Locale.ROOT)));
         }
     }
 }

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import javax.security.auth.login.LoginException;
 import localhsm.internal.Answer;
 import localhsm.internal.Estate;
@@ -56,14 +57,21 @@ public final class Session {
         extractsKeys = call("open", directory, settings.arguments(isThrowAway)).flag();
     }
 
+    /**
+     * Connects to a throw-away estate that was made anew, and logs in as before if the user has a password there.
+     * The lock keeps other threads from logging in first.
+     */
+    public synchronized void reopen(String directory, Function<String, char[]> passwords) {
+        open(directory, true);
+        char[] password = user == null ? null : passwords.apply(user);
+        if (password != null) {
+            call("login", user, password);
+        }
+    }
+
     /** Whether the configuration lets keys be read in clear. */
     public boolean extractsKeys() {
         return extractsKeys;
-    }
-
-    /** Who is logged in, or null. */
-    public String user() {
-        return user;
     }
 
     public void login(AuthenticationStrategy credentials) throws LoginException {
