@@ -8,6 +8,7 @@ import subprocess
 import sys
 import unittest
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -126,6 +127,20 @@ class Estates(JavaTest):
         # Properties come before the environment.
         self.assertEqual(3, self.keys_after("-Dlocalhsm.jce.estate=kept", "-DHSM_USER=alice",
                                             f"-DHSM_PASSWORD={PASSWORD}", env={**USER, "HSM_USER": "nobody"}))
+
+    def test_several_make_one_directory(self):
+        self.start()
+        with ThreadPoolExecutor() as pool:
+            self.assertEqual(3, max(pool.map(self.keys_after, ["-Dlocalhsm.jce.estate=kept"] * 3)))
+
+    def test_the_first_login_comes_in_a_later_jvm(self):
+        self.start()
+        kept = "-Dlocalhsm.jce.estate=kept"
+        self.assertIn("between 8 and 32",
+                      self.java(kept, "Life", env={**USER, "HSM_PASSWORD": "short"}, check=False).stderr)
+        self.assertEqual(1, self.keys_after(kept))
+        self.assertIn("Incorrect credentials",
+                      self.java(kept, "Life", env={**USER, "HSM_USER": "bob"}, check=False).stderr)
 
     def test_what_cannot_start(self):
         self.start()

@@ -49,6 +49,8 @@ static const struct operation {
     {"remove-scratch", NEEDS_SOLITUDE, run_remove_scratch},
     {"make-estate", NEEDS_NOTHING, run_make_estate},
     {"load-estate", NEEDS_NOTHING, run_load_estate},
+    {"lacks-user", NEEDS_NOTHING, run_lacks_user},
+    {"add-first-user", NEEDS_NOTHING, run_add_first_user},
     {"add-user", NEEDS_NOTHING, run_add_user},
     {"set-fault", NEEDS_NOTHING, run_set_fault},
     {"clear-faults", NEEDS_NOTHING, run_clear_faults},

@@ -71,7 +71,8 @@ struct application *session_find(uint64_t number); /* NULL: it is closed */
 void session_close_all(void);
 
 /* test-estate.c */
-operation_fn run_make_estate, run_load_estate, run_add_user, run_set_fault, run_clear_faults;
+operation_fn run_make_estate, run_load_estate, run_lacks_user, run_add_user, run_add_first_user,
+    run_set_fault, run_clear_faults;
 
 /* scratch.c */
 operation_fn run_make_scratch, run_remove_scratch;

@@ -7,11 +7,30 @@
 #include "secret.h"
 #include "snapshot.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* docs/java.md names it, for users who look at such an estate with cloudhsm-cli. */
 #define ADMIN_PASSWORD "Adm1n-pass!"
+
+/* An empty directory that tells every JVM that the next login makes its user. */
+struct mark {
+	char path[PATH_MAX];
+};
+
+static struct mark mark_of(const char *directory)
+{
+	struct mark mark;
+
+	if (snprintf(mark.path, sizeof(mark.path), "%s/client/lacks-user", directory) >= PATH_MAX)
+		mark.path[0] = '\0';
+	return mark;
+}
 
 /* The caller closes host in any case. */
 static int begin(struct call *call, const char *directory, struct host *host)
@@ -81,8 +100,7 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
 	return rc == 0 ? config_save(lab->config, NULL, err) : rc;
 }
 
-/* Takes the mode and the number of HSMs. Makes a cluster unless there is one, and gives whether it
- * did. */
+/* Takes the mode and the number of HSMs. Makes a cluster unless there is one. */
 int run_make_estate(struct call *call)
 {
 	const char *directory = take_text(call);
@@ -90,17 +108,20 @@ int run_make_estate(struct call *call)
 	uint64_t hsms = take_number(call);
 	struct host host;
 	struct lab lab;
-	bool is_new;
+	const struct mark mark = mark_of(directory);
 	int rc = begin(call, directory, &host);
 
 	if (rc == 0)
 		rc = open_lab(&host, &lab, &call->err);
 	if (rc == 0 && config_is_template(host.config))
 		rc = enter_first_cluster(&lab, &call->err);
-	is_new = rc == 0 && config_is_template(host.config);
-	bytes_append_u64(call->answer, is_new);
-	if (is_new)
-		rc = make_cluster(&lab, mode, hsms, &call->err);
+	if (rc == 0 && config_is_template(host.config)) {
+		rc = mkdir(mark.path, S_IRWXU) == 0 || errno == EEXIST
+			 ? make_cluster(&lab, mode, hsms, &call->err)
+			 : error_raise(&call->err, ERR_HOME_UNUSABLE, directory, strerror(errno));
+		if (rc != 0)
+			(void)rmdir(mark.path);
+	}
 	host_close(&host);
 	return rc;
 }
@@ -132,10 +153,18 @@ int run_load_estate(struct call *call)
 	return rc;
 }
 
-/* Takes the name and the password of a new crypto user. */
-int run_add_user(struct call *call)
+/* Gives whether the next login makes its user. */
+int run_lacks_user(struct call *call)
 {
-	const char *directory = take_text(call);
+	const struct mark mark = mark_of(take_text(call));
+
+	bytes_append_u64(call->answer, access(mark.path, F_OK) == 0);
+	return call_check(call);
+}
+
+static int add_user(struct call *call, const char *directory)
+{
+	const struct mark mark = mark_of(directory);
 	const char *user = take_text(call), *warning = NULL;
 	struct key_number given = take_blob(call);
 	struct secret admin = SECRET_INIT, password = SECRET_INIT;
@@ -155,8 +184,41 @@ int run_add_user(struct call *call)
 		rc = client_login(connection, "admin", ROLE_ADMIN, &admin, err);
 	if (rc == 0)
 		rc = user_create(connection, user, ROLE_CRYPTO_USER, &password, NULL, err);
+	if (rc == 0)
+		(void)rmdir(mark.path);
 	secret_done(&admin);
 	secret_done(&password);
+	host_close(&host);
+	return rc;
+}
+
+/* Takes the name and the password of a new crypto user. */
+int run_add_user(struct call *call)
+{
+	return add_user(call, take_text(call));
+}
+
+/* The same, unless another JVM was first. They take turns by the lock of the configuration. */
+int run_add_first_user(struct call *call)
+{
+	const char *directory = take_text(call);
+	const struct mark mark = mark_of(directory);
+	struct host host;
+	int rc;
+
+	host_init(&host, NULL);
+	rc = host_choose(&host, directory, &call->err);
+	if (rc == 0)
+		rc = host_edit_config(&host, &call->err);
+	if (rc == 0 && access(mark.path, F_OK) == 0) {
+		rc = add_user(call, directory);
+		/* If the user has set the estate up with cloudhsm-cli meanwhile, the login decides.
+		 */
+		if (rc == ERR_USER_EXISTS || rc == ERR_CREDENTIALS) {
+			(void)rmdir(mark.path);
+			rc = 0;
+		}
+	}
 	host_close(&host);
 	return rc;
 }

@@ -10,8 +10,6 @@ public class Estate {
 
     /** "": the one that the environment names. */
     String directory;
-    /** Whether the next login makes its user. */
-    boolean lacksUser;
 
     Estate(String directory) {
         this.directory = directory;
@@ -34,7 +32,9 @@ public class Estate {
             return ThrowAwayEstate.shared(settings.servers(), named);
         }
         Estate kept = new Estate(named);
-        if (!Files.exists(Path.of(named, "client", "etc", "cloudhsm-cli.cfg")) && settings.servers().isEmpty()) {
+        // Another JVM may be making it: make() waits for that.
+        boolean isReady = Files.exists(Path.of(named, "client", "etc", "cloudhsm-cli.cfg")) && !kept.lacksUser();
+        if (!isReady && settings.servers().isEmpty()) {
             kept.make();
         }
         return kept;
@@ -63,22 +63,22 @@ public class Estate {
     final void make() {
         String mode = property("localhsm.jce.mode", "FIPS", "(NON_)?FIPS", "FIPS or NON_FIPS");
         String hsms = property("localhsm.jce.hsms", "2", "[1-9][0-9]?", "a number of HSMs, such as 2");
-        lacksUser = Native.callAlone("make-estate", directory, mode, Integer.parseInt(hsms)).flag();
+        Native.callAlone("make-estate", directory, mode, Integer.parseInt(hsms));
+    }
+
+    /** Whether a provider has made the estate, in any JVM, and the next login makes its user. */
+    final boolean lacksUser() {
+        return !directory.isEmpty() && Native.callAlone("lacks-user", directory).flag();
     }
 
     public void connect(Session session) {
         session.open(directory, false);
     }
 
-    public synchronized void addUser(String name, char[] password) {
-        Native.callAlone("add-user", directory, name, password);
-        lacksUser = false;
-    }
-
     /** Before each login. */
-    public synchronized void welcome(String name, char[] password) {
-        if (lacksUser) {
-            addUser(name, password);
+    public void welcome(String name, char[] password) {
+        if (lacksUser()) {
+            Native.callAlone("add-first-user", directory, name, password);
         }
     }
 }

@@ -96,8 +96,14 @@ public final class ThrowAwayEstate extends Estate {
     }
 
     @Override
+    public synchronized void welcome(String name, char[] password) {
+        if (lacksUser()) {
+            addUser(name, password);
+        }
+    }
+
     public synchronized void addUser(String name, char[] password) {
-        super.addUser(name, password);
+        Native.callAlone("add-user", directory, name, password);
         users.put(name.toLowerCase(Locale.ROOT), password.clone());
     }
 
@@ -105,7 +111,7 @@ public final class ThrowAwayEstate extends Estate {
     public synchronized void reset() {
         remove();
         fill();
-        users.forEach(super::addUser);
+        new LinkedHashMap<>(users).forEach(this::addUser);
         for (Session session : sessions) {
             session.reopen(directory, name -> users.get(name.toLowerCase(Locale.ROOT)));
         }
