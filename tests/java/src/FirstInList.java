@@ -1,5 +1,6 @@
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import java.security.KeyPair;
+import java.security.Provider;
 import java.security.Security;
 import java.security.Signature;
 import java.util.List;
@@ -15,5 +16,10 @@ class FirstInList extends Program {
             same(pair == software("EC") ? "SunEC" : HSM, signature.getProvider().getName());
             check(verifies(hsm(), "SHA256withECDSA", pair.getPublic(), new byte[0], signature.sign()), "signature");
         }
+        // JSSE names no provider, so an EC key serves only if this one comes before SunEC.
+        Provider provider = hsm();
+        Security.removeProvider(HSM);
+        Security.insertProviderAt(provider, 3);
+        Tls.serve(p256("LABEL", "tls:Private"), "SHA256withECDSA");
     }
 }

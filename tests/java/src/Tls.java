@@ -12,10 +12,12 @@ import javax.net.ssl.TrustManagerFactory;
 class Tls extends Program {
     @Override
     void run() throws Exception {
-        KeyPair pair = rsa("tls", false);
+        serve(rsa("tls", false), "SHA256withRSA");
+    }
+
+    static void serve(KeyPair pair, String algorithm) throws Exception {
         KeyStore store = keyStore();
-        store.setKeyEntry("tls:Private", pair.getPrivate(), null,
-                certify(pair.getPublic(), pair.getPrivate(), "SHA256withRSA"));
+        store.setKeyEntry("tls:Private", pair.getPrivate(), null, certify(pair.getPublic(), pair.getPrivate(), algorithm));
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(store, null);
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
