@@ -350,8 +350,10 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 	     BN_mul(x[N], x[P], x[Q], context) && BN_sub(x[PHI], x[N], x[P]) &&
 	     BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
 	     BN_mod_inverse(x[D], x[E], x[PHI], context);
-	for (size_t i = 0; ok && i < PHI; i++)
-		*places[i] = (struct key_number){data[i], (size_t)BN_bn2bin(x[i], data[i])};
+	for (size_t i = 0; ok && i < PHI; i++) {
+		places[i]->len = (size_t)BN_bn2bin(x[i], data[i]);
+		places[i]->data = data[i];
+	}
 	rc = ok ? make_private(KEY_RSA, &numbers, material, err) : crypto_fail(err, "an RSA key");
 	secret_wipe(data, sizeof(data));
 	BN_CTX_end(context);
