@@ -17,7 +17,7 @@ endif
 sdk_version = '5.18.1'
 java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : get_option('prefix')
 jce_native = shared_module('cloudhsm_jce',
-  'native/argument.c', 'native/call.c', 'native/find.c', 'native/jni.c', 'native/make.c', 'native/scratch.c',
+  'native/argument.c', 'native/call.c', 'native/entry.c', 'native/find.c', 'native/make.c', 'native/scratch.c',
   'native/session.c', 'native/test-estate.c', 'native/use-key.c',
   c_args: see_engine + see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: dependency('threads'),

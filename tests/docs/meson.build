@@ -27,6 +27,11 @@ if get_option('b_sanitize') == 'none'
     depends: [tested, pkcs11_module], env: applications_env, suite: 'runbooks', timeout: 120)
 endif
 
+if tests_java
+  test('page-java', python, args: [files('run.py'), 'docs/java' + '.md', '4', 'bash'],
+    depends: [programs, jce], env: java_env, suite: 'runbooks', timeout: 120)
+endif
+
 # AWS CLI must not find a way out.
 test('page-aws', find_program('sh'),
   args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('run.py'), 'docs/aws' + '.md', '0', 'bash'],

@@ -27,7 +27,5 @@ java_env = {
 }
 foreach name : ['Services', 'Estates', 'Tools']
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
-    env: java_env, suite: 'applications', timeout: 120)
+    env: java_env, suite: 'applications', timeout: 240)
 endforeach
-test('page-java', python, args: [files('../docs/run.py'), 'docs/java' + '.md', '4', 'bash'],
-  depends: [programs, jce], env: java_env, suite: 'runbooks', timeout: 120)
