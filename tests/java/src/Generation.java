@@ -25,6 +25,7 @@ class Generation extends Program {
                 "ENCRYPT", true, "DECRYPT", true, "WRAP", true, "UNWRAP", true, "SIGN", true, "VERIFY", true,
                 "EXTRACTABLE", true, "PRIVATE", true, "LOCAL", true, "DERIVE", false, "WRAP_WITH_TRUSTED", false,
                 "KEY_TYPE", KeyType.AES, "OBJECT_CLASS", ObjectClassType.SECRET_KEY)));
+        same(null, keyStore().getKey(map("SIZE", 193)));
         same(null, key.getEncoded());
         same(null, key.getFormat());
         unlessFips(() -> same("DESede", generate(hsm(), "DESede", "LABEL", "no size").getAlgorithm()));

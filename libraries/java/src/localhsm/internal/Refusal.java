@@ -35,7 +35,7 @@ public final class Refusal extends Exception {
     private final String text;
 
     Refusal(String code, String text, String hint) {
-        super((text + ". " + advice(code, hint)).strip(), null, false, false);
+        super((text + (text.endsWith(".") ? " " : ". ") + advice(code, hint)).strip(), null, false, false);
         this.code = code;
         this.text = text;
     }

@@ -115,7 +115,7 @@ final class Attributes {
     private String condition(KeyAttribute attribute, Object value) throws InvalidKeySpecException {
         return switch (attribute) {
             case OBJECT_CLASS -> "class=" + text(value);
-            case SIZE -> "key-length-bytes=" + (Integer) value / 8;
+            case SIZE -> "key-length-bytes=" + ((Integer) value % 8 == 0 ? (Integer) value / 8 : 0);
             case MODULUS_BITS -> "modulus-size-bits=" + value;
             case MODULUS, PUBLIC_EXPONENT -> word(attribute) + "=0x" + new BigInteger(1, (byte[]) value).toString(16);
             case EC_PARAMS ->
