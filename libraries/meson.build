@@ -1,5 +1,7 @@
 # What applications load. Libraries see include/ and nothing of src/, as commands do.
 
+subdir('openssl')
+
 if p11_kit.found()
   pkcs11_module = shared_module('cloudhsm_pkcs11',
     'pkcs11/attribute.c', 'pkcs11/call.c', 'pkcs11/certificate-store.c', 'pkcs11/crypt.c', 'pkcs11/derive-key.c',

@@ -81,6 +81,9 @@ const char *connection_username(const struct connection *connection);
 MUST_CHECK int client_activate(struct connection *connection, const struct secret *password,
     struct error *err);
 
+/* Whether any HSM of the connection is an hsm1.medium. */
+bool connection_has_hsm1(const struct connection *connection);
+
 /* What one HSM says of itself; all strings, in the order of `cluster hsm-info`. */
 struct hsm_info {
 	char vendor[64], model[64], serial_number[32];

@@ -19,6 +19,9 @@ MUST_CHECK int digest_add(struct digest *digest, const void *data, size_t len, s
 MUST_CHECK int digest_end(
     struct digest *digest, unsigned char value[DIGEST_MAX], struct error *err);
 void digest_free(struct digest *digest); /* takes NULL */
+/* All steps at once. */
+MUST_CHECK int digest_whole(enum hash_function hash, const void *data, size_t len,
+    unsigned char value[DIGEST_MAX], struct error *err);
 size_t digest_length(enum hash_function hash);
 
 #endif

@@ -372,6 +372,10 @@ MUST_CHECK int key_import_pem(struct connection *connection, const struct key_te
 MUST_CHECK int key_export_public_pem(struct connection *connection, const struct key_filter *filter,
     struct bytes *pem, struct error *err);
 
+/* Of KEY_CLOUDHSM_REFERENCE_PEM. */
+#define KEY_REFERENCE_LABEL "CLOUDHSM KEY REFERENCE"
+#define KEY_REFERENCE_VERSION 1
+
 enum key_reference_form {
 	KEY_REFERENCE_PEM,          /* "fake PEM": RSA and EC on the curves of SEC 2 */
 	KEY_CLOUDHSM_REFERENCE_PEM, /* any private key */

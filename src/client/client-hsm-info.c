@@ -74,3 +74,12 @@ int client_hsm_info(
 	*count = connection->n_links;
 	return 0;
 }
+
+bool connection_has_hsm1(const struct connection *connection)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		if (connection->links[i].partition.row.type == HSM_TYPE_HSM1_MEDIUM)
+			return true;
+	}
+	return false;
+}

@@ -49,3 +49,12 @@ size_t digest_length(enum hash_function hash)
 {
 	return (size_t)EVP_MD_get_size(crypto_digest_of(hash));
 }
+
+int digest_whole(enum hash_function hash, const void *data, size_t len,
+    unsigned char value[DIGEST_MAX], struct error *err)
+{
+	crypto_start();
+	return EVP_Digest(data, len, value, NULL, crypto_digest_of(hash), NULL) == 1
+		   ? 0
+		   : crypto_fail(err, "a hash");
+}

@@ -27,8 +27,6 @@
 #include <openssl/pem.h>
 #include <string.h>
 
-#define KEY_REFERENCE_LABEL "CLOUDHSM KEY REFERENCE"
-#define KEY_REFERENCE_VERSION 1
 #define EC_PRIVATE_KEY_VERSION 1
 #define NUMBER_MAX (RSA_BITS_MAX / 8)
 #define POINT_MAX 133 /* P-521, uncompressed */

@@ -34,3 +34,32 @@ if get_option('b_sanitize') == 'none'
       env: applications_env, suite: 'applications', timeout: 120)
   endforeach
 endif
+
+# The engine and the provider of OpenSSL.
+openssl_env = environment({
+  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+  'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
+  'PYTHONDONTWRITEBYTECODE': '1',
+})
+openssl_tested = [programs, pkcs11_module]
+foreach kind, module : openssl_modules
+  openssl_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
+  openssl_tested += module
+endforeach
+signers = executable('signers', 'signers.c', dependencies: [openssl, dependency('threads')])
+foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'haproxy'], 'provider-first': ['nginx']}
+  if way.split('-')[0] not in openssl_modules
+    continue
+  endif
+  cases = {'threads': [files('openssl-threads.sh'), way, signers]}
+  if get_option('b_sanitize') == 'none'
+    cases += {'commands': [files('openssl-commands.sh'), way]}
+    foreach name : servers
+      cases += {name: [files('openssl-server.sh'), way, name]}
+    endforeach
+  endif
+  foreach name, arguments : cases
+    test(way + '-' + name, bash, args: arguments, depends: openssl_tested, env: openssl_env,
+      suite: ['applications', 'openssl'], timeout: 180)
+  endforeach
+endforeach

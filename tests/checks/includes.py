@@ -14,6 +14,8 @@ RESERVED = {
     "histedit.h": "cli",
     "editline/": "cli",
 }
+# They implement interfaces of OpenSSL.
+OPENSSL_PLUG_INS = ("libraries/openssl", "openssl/")
 
 
 def folder_of_header(name, near):
@@ -39,7 +41,7 @@ def faults_of(path):
                 yield f'{path}: {layer} may not see "{name}" of {home}'
             continue
         for start, owner in RESERVED.items():
-            if name.startswith(start) and layer != owner:
+            if name.startswith(start) and layer != owner and (layer, start) != OPENSSL_PLUG_INS:
                 yield f"{path}: <{name}> belongs to {owner}"
     own = os.path.basename(path)[:-2] + ".h"
     names = [name for _, name in included]

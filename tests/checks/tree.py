@@ -42,6 +42,7 @@ SEES = {
     "commands/sdk3": COMMAND_SEES,
     **{f"commands/{name}": COMMAND_SEES | {"commands/sdk3"}
        for name in ("cloudhsm_mgmt_util", "configure", "key_mgmt_util")},
+    "libraries/openssl": ENGINE,
     "include/pkcs11": set(),
     "libraries/java/native": ENGINE,
     "libraries/pkcs11": ENGINE | {"include/pkcs11"},

@@ -37,7 +37,7 @@ package() {
 
 make_ours() {
 	local ours=$lab/ours name
-	mkdir -p "$ours"/{DEBIAN,usr/bin,usr/lib/localhsm/{bin,lib},usr/share/localhsm}
+	mkdir -p "$ours"/{DEBIAN,usr/bin,usr/lib/localhsm/{bin,java},usr/lib/{localhsm/lib,arch}/{engines-3,ossl-modules},usr/share/localhsm}
 	printf '%s\n' 'Package: localhsm' "Version: $1" 'Architecture: all' 'Maintainer: x <x@localhost>' \
 		'Description: x' >"$ours/DEBIAN/control"
 	for name in postinst prerm postrm; do
@@ -46,7 +46,8 @@ make_ours() {
 	install -m 0644 "$tree/debian/localhsm.triggers" "$ours/DEBIAN/triggers"
 	install -m 0755 "$tree/debian/client-host" "$ours/usr/lib/localhsm/"
 	install -m 0644 "$template" "$ours/usr/share/localhsm/"
-	for name in bin/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm} lib/libcloudhsm_pkcs11.so; do
+	for name in bin/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm} lib/libcloudhsm_{pkcs11,openssl_engine}.so \
+		lib/{engines-3,ossl-modules}/cloudhsm.so java/cloudhsm-jce-5.jar; do
 		echo "$name of localhsm" >"$ours/usr/lib/localhsm/$name"
 	done
 	ln -sf ../lib/localhsm/bin/localhsm "$ours/usr/bin/localhsm"
@@ -64,7 +65,10 @@ simulated() {
 		opt/cloudhsm/bin/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm}; do
 		[ "$(readlink "$root/$link")" = "/usr/lib/localhsm/bin/${link##*/}" ] || fail "$link is not ours"
 	done
-	grep -q 'of localhsm' "$root$(readlink "$root/opt/cloudhsm/lib/libcloudhsm_pkcs11.so")" || fail 'no library of ours'
+	for link in opt/cloudhsm/{lib/libcloudhsm_{pkcs11,openssl_engine}.so,java/cloudhsm-jce-5.jar} \
+		usr/lib/arch/{engines-3,ossl-modules}/cloudhsm.so; do
+		grep -q "${link#*/*/*/} of localhsm" "$root$(readlink "$root/$link")" || fail "$link is not ours"
+	done
 	[ -d "$root/opt/cloudhsm/run" ] || fail 'no run'
 }
 

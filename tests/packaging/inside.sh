@@ -32,6 +32,8 @@ for program in /usr/lib/localhsm/bin/*; do
 	man --where "$program" >/dev/null || fail "no man page of $program"
 done
 command -v jq openssl >/dev/null
+openssl list -providers -provider cloudhsm >/dev/null
+openssl engine cloudhsm >/dev/null
 ! dpkg-query --listfiles localhsm | grep '^/opt' || fail 'the package owns files under /opt'
 grep -q HSM_IP_ADDRESS /opt/cloudhsm/etc/cloudhsm-cli.cfg
 
@@ -104,7 +106,7 @@ CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!' cloudhsm-cli key list |
 step 'purged'
 apt-get -qq purge -y localhsm >log 2>&1 || fail "$(cat log)"
 for path in /opt/cloudhsm /var/lib/localhsm /usr/lib/localhsm /usr/share/localhsm /usr/bin/cloudhsm-cli \
-	/usr/bin/configure-* /usr/bin/localhsm; do
+	/usr/lib/*/*/cloudhsm.so /usr/bin/configure-* /usr/bin/localhsm; do
 	if [ -e "$path" ] || [ -L "$path" ]; then
 		fail "$path is left"
 	fi

@@ -22,6 +22,8 @@ for file in include/pkcs11/cloudhsm_pkcs11_vendor_defs.h \
 	[ -s "$prefix/$file" ] || fail "no $file under $prefix"
 done
 
+[ -s "$(find "$prefix" -path '*/ossl-modules/cloudhsm.so')" ] || fail 'no link to the provider'
+
 step 'moved to a prefix of its own'
 mkdir "$lab/opt"
 mv "$prefix" "$lab/opt/cloudhsm"

@@ -1,0 +1,126 @@
+/* The engine's method for RSA keys. OpenSSL pads for PSS and for TLS itself, and asks for raw RSA.
+ */
+#include "engine.h"
+
+#include "hsm.h"
+
+static bool is_reference(const RSA *key, uint64_t *number)
+{
+	const BIGNUM *prime = RSA_get0_p(key);
+
+	return (!prime || BN_is_zero(prime)) && reference_read(RSA_get0_d(key), number);
+}
+
+static int choose_mechanism(int padding, struct key_wanted *wanted, struct error *err)
+{
+	if (padding == RSA_NO_PADDING) {
+		wanted->cipher = CIPHER_RSA_RAW;
+	} else if (padding != RSA_PKCS1_PADDING) {
+		return hsm_unsupported(err, "this padding", "PKCS #1 v1.5 or PSS");
+	} else if (wanted->purpose == KEY_TO_DECRYPT) {
+		wanted->cipher = CIPHER_RSA_PKCS;
+	} else {
+		wanted->cipher = CIPHER_MECHANISMS;
+		wanted->sign = (struct sign_parameters){SIGN_RSA_PKCS, SIGN_DATA_ANY};
+	}
+	return 0;
+}
+
+/* The length of the result, or -1. */
+static int ask(
+    uint64_t number, const RSA *key, int padding, struct request *request, unsigned char *out)
+{
+	struct reference reference = {.number = number};
+	struct error err = ERROR_INIT;
+	size_t len = 0;
+	int rc = reference_set_modulus(&reference, RSA_get0_n(key), &err);
+
+	if (rc == 0)
+		rc = choose_mechanism(padding, &request->wanted, &err);
+	if (rc == 0) {
+		len = reference.public_len;
+		rc = hsm_request(&reference, request, out, &len, &err);
+	}
+	return hsm_result(rc, &err) ? (int)len : -1;
+}
+
+static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key, int padding)
+{
+	struct request request = {.wanted.purpose = KEY_TO_SIGN, .data = data, .len = (size_t)len};
+	uint64_t number;
+
+	if (is_reference(key, &number))
+		return ask(number, key, padding, &request, out);
+	return RSA_meth_get_priv_enc(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
+}
+
+static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *key, int padding)
+{
+	struct request request = {
+	    .wanted.purpose = KEY_TO_DECRYPT, .data = data, .len = (size_t)len};
+	uint64_t number;
+
+	if (is_reference(key, &number))
+		return ask(number, key, padding, &request, out);
+	return RSA_meth_get_priv_dec(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
+}
+
+/* Gives key the numbers of a reference PEM. */
+static int refer_to(
+    const struct key_view *made, const BIGNUM *exponent, RSA *key, struct error *err)
+{
+	BIGNUM *numbers[] = {BN_bin2bn(made->modulus.data, (int)made->modulus.len, NULL),
+	    BN_dup(exponent),
+	    BN_native2bn((const unsigned char *)&made->reference, sizeof(made->reference), NULL),
+	    BN_new(), BN_new(), BN_new(), BN_new(), BN_new()};
+	bool has_all = true;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++)
+		has_all = has_all && numbers[i];
+	if (!has_all) {
+		for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++)
+			BN_free(numbers[i]);
+		return error_raise(err, ERR_MEMORY);
+	}
+	RSA_set0_key(key, numbers[0], numbers[1], numbers[2]);
+	RSA_set0_factors(key, numbers[3], numbers[4]);
+	RSA_set0_crt_params(key, numbers[5], numbers[6], numbers[7]);
+	return 0;
+}
+
+/* Whether a simulated HSM is at work in this thread, for any library of ours: see guest.h. */
+static bool is_inside_hsm(void)
+{
+	return OSSL_LIB_CTX_set0_default(NULL) != OSSL_LIB_CTX_get0_global_default();
+}
+
+/* Like AWS's engine, it silently makes other kinds of keys in software. */
+static int generate(RSA *key, int bits, int primes, BIGNUM *exponent, BN_GENCB *progress)
+{
+	struct error err = ERROR_INIT;
+	struct key_view made;
+	int rc;
+
+	if (is_inside_hsm() || primes != 2 || (bits != 2048 && bits != 3072 && bits != 4096) ||
+	    !exponent || BN_num_bits(exponent) > BN_BITS2)
+		return RSA_set_method(key, RSA_PKCS1_OpenSSL()) &&
+		       RSA_generate_multi_prime_key(key, bits, primes, exponent, progress);
+	rc = hsm_generate_rsa((uint64_t)bits, BN_get_word(exponent), &made, &err);
+	if (rc == 0) {
+		rc = refer_to(&made, exponent, key, &err);
+		key_view_done(&made);
+	}
+	return hsm_result(rc, &err);
+}
+
+RSA_METHOD *engine_rsa_method(void)
+{
+	RSA_METHOD *method = RSA_meth_dup(RSA_PKCS1_OpenSSL());
+
+	if (!method)
+		return NULL;
+	RSA_meth_set_priv_enc(method, sign);
+	RSA_meth_set_priv_dec(method, decrypt);
+	RSA_meth_set_multi_prime_keygen(method, generate);
+	return method;
+}

@@ -1,0 +1,75 @@
+/* The dynamic engine "cloudhsm". Like AWS's, it loads no keys by name. */
+#include "engine.h"
+
+#include "config.h"
+#include "hsm.h"
+
+#include <openssl/engine.h>
+#include <pthread.h>
+#include <string.h>
+
+#define ENGINE_ID "cloudhsm"
+
+const struct front_end front_end = {
+    .name = "CloudHSM OpenSSL Engine",
+    .program = CONFIG_DYN,
+    .log_name = "cloudhsm_openssl_engine",
+    .curves = {CURVE_SECP256R1, CURVE_SECP384R1, CURVE_SECP256K1},
+};
+
+static RSA_METHOD *rsa_method;
+static EC_KEY_METHOD *ec_method;
+/* Where an ENGINE has the error that its initialisation reports, if any. */
+static int failure_index;
+
+static void prepare(void)
+{
+	rsa_method = engine_rsa_method();
+	ec_method = engine_ec_method();
+	failure_index = ENGINE_get_ex_new_index(0, NULL, NULL, NULL, NULL);
+}
+
+static int initialise(ENGINE *engine)
+{
+	struct error *failure = ENGINE_get_ex_data(engine, failure_index);
+
+	return failure ? hsm_result((int)failure->code, failure) : 1;
+}
+
+static int destroy(ENGINE *engine)
+{
+	OPENSSL_free(ENGINE_get_ex_data(engine, failure_index));
+	return 1;
+}
+
+/* initialise cannot do this: it runs under a lock of OpenSSL that checking a certificate needs. */
+static bool probe(ENGINE *engine)
+{
+	struct error err = ERROR_INIT, *failure;
+
+	if (hsm_probe(&err) == 0)
+		return true;
+	failure = OPENSSL_memdup(&err, sizeof(err));
+	if (failure && ENGINE_set_ex_data(engine, failure_index, failure))
+		return true;
+	OPENSSL_free(failure);
+	return false;
+}
+
+static int fill_engine(ENGINE *engine, const char *id)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if ((id && strcmp(id, ENGINE_ID) != 0) || !hsm_start())
+		return 0;
+	pthread_once(&once, prepare);
+	return rsa_method && ec_method && failure_index >= 0 && ENGINE_set_id(engine, ENGINE_ID) &&
+	       ENGINE_set_name(engine, front_end.name) && ENGINE_set_RSA(engine, rsa_method) &&
+	       ENGINE_set_EC(engine, ec_method) && ENGINE_set_init_function(engine, initialise) &&
+	       ENGINE_set_destroy_function(engine, destroy) && probe(engine);
+}
+
+#pragma GCC visibility push(default)
+IMPLEMENT_DYNAMIC_CHECK_FN()
+IMPLEMENT_DYNAMIC_BIND_FN(fill_engine)
+#pragma GCC visibility pop

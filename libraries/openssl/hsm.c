@@ -1,0 +1,369 @@
+/* The connection of this process, and the requests that go through it. */
+#include "hsm.h"
+
+#include "application.h"
+#include "guest.h"
+#include "login.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ORDER_MAX 66 /* bytes of the order of P-521 */
+#define REASON_FAILED 100
+
+static struct application application;
+/* Requests share it. Opening, closing and fork() wait until none is under way. */
+static pthread_rwlock_t gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+/* False also while what is open is the parent's, or an estate that was replaced. */
+static _Atomic bool is_open;
+static bool is_started;
+static int error_library;
+
+static char *find_prefix(void)
+{
+	return host_library_prefix(&application);
+}
+
+static void close_gate(void)
+{
+	pthread_rwlock_wrlock(&gate);
+}
+
+static void leave_gate(void)
+{
+	pthread_rwlock_unlock(&gate);
+}
+
+/* The lock knows its writer by a thread id, and the child has another. */
+static void begin_child(void)
+{
+	gate = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+	is_open = false;
+}
+
+static void register_errors(void)
+{
+	static ERR_STRING_DATA strings[3];
+
+	error_library = ERR_get_next_error_library();
+	strings[0] = (ERR_STRING_DATA){ERR_PACK(error_library, 0, 0), front_end.name};
+	strings[1] = (ERR_STRING_DATA){ERR_PACK(error_library, 0, REASON_FAILED), "request failed"};
+	ERR_load_strings_const(strings);
+}
+
+static void start(void)
+{
+	struct error err = ERROR_INIT;
+
+	register_errors();
+	application_init(&application, find_prefix, front_end.program);
+	/* For disconnect to keep. The first request reports a failure. */
+	if (host_find(&application.host, HOME_READ, &err) != 0)
+		host_close(&application.host);
+	is_started = hsm_result(guest_start(&err), &err) && hsm_result(login_start(&err), &err) &&
+		     pthread_atfork(close_gate, leave_gate, begin_child) == 0;
+}
+
+bool hsm_start(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	/* Not inside pthread_once: the configuration may load this library, too. */
+	OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
+	pthread_once(&once, start);
+	return is_started;
+}
+
+/* Keeps the directories unless the environment names an estate: nginx clears that of its workers.
+ */
+static void disconnect(void)
+{
+	struct home kept = {0};
+
+	if (!getenv("LOCALHSM_HOME")) {
+		kept = application.host.home;
+		kept.has_owner = kept.has_owner && geteuid() == 0;
+		application.host.home = (struct home){0};
+	}
+	application_close(&application);
+	application.host.home = kept;
+	reference_forget();
+}
+
+static int reconnect(struct error *err)
+{
+	const char *estate;
+	int rc;
+
+	disconnect();
+	rc = application_open(&application, err);
+	estate = application.host.home.estate;
+	if (rc != 0 && estate && faccessat(AT_FDCWD, estate, R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
+	    errno == EACCES)
+		return error_raisef(err, ERR_LAB,
+		    "User %lu may not use the estate at %s. Run 'localhsm set access --group "
+		    "<GROUP>' with a group of that user, and let the group search the directories "
+		    "above it",
+		    (unsigned long)geteuid(), estate);
+	return rc;
+}
+
+int hsm_probe(struct error *err)
+{
+	void *before = guest_enter();
+	int rc = 0;
+
+	close_gate();
+	if (!is_open) {
+		rc = reconnect(err);
+		/* Workers should inherit no open estate. After a failure the log is still needed.
+		 */
+		if (rc == 0)
+			disconnect();
+	}
+	leave_gate();
+	guest_leave(before);
+	return rc;
+}
+
+/* Shares the gate, also when it fails. */
+static int enter_gate(struct error *err)
+{
+	int rc = 0;
+
+	pthread_rwlock_rdlock(&gate);
+	while (rc == 0 && !is_open) {
+		leave_gate();
+		close_gate();
+		if (!is_open)
+			rc = reconnect(err);
+		is_open = rc == 0;
+		leave_gate();
+		pthread_rwlock_rdlock(&gate);
+	}
+	return rc;
+}
+
+/* As application_enter, with a login. */
+static int enter_as_user(struct error *err)
+{
+	int rc = application_enter(&application, err);
+
+	if (rc != 0 || connection_role(application.connection) != ROLE_NONE)
+		return rc;
+	if (front_end.refuses_hsm1 && connection_has_hsm1(application.connection))
+		return hsm_unsupported(
+		    err, "hsm1.medium", "the engine, or a cluster of hsm2m.medium");
+	return login_from_environment(application.connection, err);
+}
+
+typedef int job_fn(void *job, struct error *err);
+
+/* A job that finds the estate replaced, as by a snapshot, runs again on the new one. */
+static int run(job_fn *work, void *job, struct error *err)
+{
+	void *before = guest_enter();
+	int rc = ERR_ESTATE_REPLACED;
+
+	for (int attempt = 0; attempt < 2 && rc == ERR_ESTATE_REPLACED; attempt++) {
+		rc = enter_gate(err);
+		if (rc == 0)
+			rc = work(job, err);
+		if (rc == ERR_ESTATE_REPLACED)
+			is_open = false;
+		leave_gate();
+	}
+	guest_leave(before);
+	return rc;
+}
+
+static int check_curve(enum key_curve curve, struct error *err)
+{
+	const enum key_curve *known = front_end.curves;
+	char instead[64];
+
+	if (curve == known[0] || curve == known[1] || curve == known[2])
+		return 0;
+	snprintf(instead, sizeof(instead), "a key on %s, %s or %s", key_curve_name(known[0]),
+	    key_curve_name(known[1]), key_curve_name(known[2]));
+	return hsm_unsupported(err, key_curve_name(curve), instead);
+}
+
+static int open_key(const struct reference *reference, struct key_wanted wanted,
+    struct key_use **use, struct error *err)
+{
+	struct referred_key key = {0};
+	int rc = enter_as_user(err);
+
+	if (rc == 0)
+		rc = reference_find(&application, reference, &key, err);
+	if (rc == 0 && key.curve != CURVE_NONE && key.curve != CURVE_ED25519)
+		rc = check_curve(key.curve, err);
+	wanted.handle = key.handle;
+	if (rc == 0)
+		rc = use_cache_open(&application.keys, application.connection, &wanted, use, err);
+	application_leave(&application);
+	return rc;
+}
+
+struct use_job {
+	const struct reference *key;
+	const struct request *request;
+	struct bytes result;
+};
+
+static int use_key(void *data, struct error *err)
+{
+	struct use_job *job = data;
+	const struct request *request = job->request;
+	struct cipher *cipher = NULL;
+	struct key_use *use = NULL;
+	int rc = open_key(job->key, request->wanted, &use, err);
+
+	if (rc != 0)
+		return rc;
+	if (request->wanted.cipher == CIPHER_MECHANISMS) {
+		rc = key_use_sign(use, request->data, request->len, &job->result, err);
+	} else {
+		rc = cipher_begin(use, &request->cipher, &cipher, err);
+		if (rc == 0)
+			rc = cipher_whole(cipher, request->data, request->len, &job->result, err);
+		cipher_free(cipher);
+	}
+	key_use_free(use);
+	return rc;
+}
+
+int hsm_request(const struct reference *key, const struct request *request, unsigned char *out,
+    size_t *len, struct error *err)
+{
+	struct use_job job = {key, request, BYTES_INIT};
+	int rc = run(use_key, &job, err);
+
+	if (rc == 0 && job.result.len > *len)
+		rc = error_raise(err, ERR_DATA_LENGTH, "the buffer is too small for the result");
+	if (rc == 0) {
+		memcpy(out, bytes_text(&job.result), job.result.len);
+		*len = job.result.len;
+	}
+	bytes_wipe(&job.result);
+	return rc;
+}
+
+static int join_halves(
+    const unsigned char *halves, size_t width, ECDSA_SIG **signature, struct error *err)
+{
+	BIGNUM *r = BN_bin2bn(halves, (int)width, NULL);
+	BIGNUM *s = BN_bin2bn(halves + width, (int)width, NULL);
+
+	*signature = r && s ? ECDSA_SIG_new() : NULL;
+	if (*signature) {
+		ECDSA_SIG_set0(*signature, r, s);
+		return 0;
+	}
+	BN_free(r);
+	BN_free(s);
+	return error_raise(err, ERR_MEMORY);
+}
+
+int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_t len,
+    ECDSA_SIG **signature, struct error *err)
+{
+	struct request request = {.wanted = {.purpose = KEY_TO_SIGN,
+				      .cipher = CIPHER_MECHANISMS,
+				      .sign = {SIGN_ECDSA, SIGN_DATA_HASH, HASH_SHA1}},
+	    .data = hash,
+	    .len = len};
+	enum hash_function *function = &request.wanted.sign.hash;
+	unsigned char halves[2 * ORDER_MAX];
+	size_t halves_len = sizeof(halves);
+	int rc;
+
+	/* An engine is not told the hash function, and the rule against weak ones needs it. */
+	while (*function < HASH_SHA512 && digest_length(*function) != len)
+		++*function;
+	if (digest_length(*function) != len)
+		return hsm_unsupported(err, "a hash of this length", "SHA-1 or SHA-2");
+	rc = hsm_request(key, &request, halves, &halves_len, err);
+	return rc == 0 ? join_halves(halves, halves_len / 2, signature, err) : rc;
+}
+
+struct generate_job {
+	uint64_t bits, exponent;
+	struct key_view *key;
+};
+
+static int generate(void *data, struct error *err)
+{
+	const struct generate_job *job = data;
+	struct attribute_value public_uses[] = {
+	    {ATTR_VERIFY, "true", .flag = true}, {ATTR_ENCRYPT, "true", .flag = true}};
+	struct attribute_value private_uses[] = {
+	    {ATTR_SIGN, "true", .flag = true}, {ATTR_DECRYPT, "true", .flag = true}};
+	const struct attribute_list lists[] = {
+	    {public_uses, ARRAY_LENGTH(public_uses)}, {private_uses, ARRAY_LENGTH(private_uses)}};
+	const struct key_template templates[] = {
+	    {.attributes = &lists[0]}, {.attributes = &lists[1]}};
+	struct key_view public_key;
+	int rc = enter_as_user(err);
+
+	if (rc == 0)
+		rc = key_generate_rsa(application.connection, &templates[0], &templates[1],
+		    job->bits, job->exponent, &public_key, job->key, err);
+	application_leave(&application);
+	if (rc == 0)
+		key_view_done(&public_key);
+	return rc;
+}
+
+int hsm_generate_rsa(uint64_t bits, uint64_t exponent, struct key_view *key, struct error *err)
+{
+	return run(generate, &(struct generate_job){bits, exponent, key}, err);
+}
+
+int hsm_unsupported(struct error *err, const char *what, const char *instead)
+{
+	return error_never_ok(error_raisef(
+	    err, ERR_LAB, "The %s does not support %s. Use %s", front_end.name, what, instead));
+}
+
+/* The usual hints are for users of cloudhsm-cli. */
+static void advise(struct error *err)
+{
+	const char *program = front_end.program;
+
+	if (err->code == ERR_MECHANISM)
+		error_advise(err,
+		    "The hash is weaker than the key. Use a stronger one, or run 'configure-%s "
+		    "--enable-ecdsa-with-weak-hash-function'.",
+		    program);
+	else if (err->code == ERR_KEY_AVAILABILITY)
+		error_advise(err, "Run 'configure-%s --disable-key-availability-check'.", program);
+	else if (err->code == ERR_MANY_CLUSTERS)
+		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", program);
+	else if (err->code == ERR_KEY_NOT_PERMITTED)
+		error_advise(err, "Set it with 'cloudhsm-cli key set-attribute'.");
+}
+
+int hsm_result(int rc, struct error *err)
+{
+	const char *advice, *joint = "";
+
+	if (rc == 0)
+		return 1;
+	advise(err);
+	advice = error_advice(err);
+	if (advice[0] != '\0' && err->text[0] != '\0')
+		joint = err->text[strlen(err->text) - 1] == '.' ? " " : ". ";
+	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, advice);
+	close_gate();
+	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
+	    joint, advice);
+	leave_gate();
+	return 0;
+}

@@ -1,0 +1,50 @@
+/*
+ * What the engine and the provider ask of the cluster. Each process connects and logs in when it
+ * first needs to. Any thread may call these functions.
+ */
+#ifndef LOCALHSM_HSM_H
+#define LOCALHSM_HSM_H
+
+#include "attributes.h"
+#include "error.h"
+#include "reference.h"
+#include "use-cache.h"
+
+#include <openssl/ec.h>
+
+/* Each of the two libraries defines it. */
+struct front_end {
+	const char *name;    /* in OpenSSL's lists and errors */
+	const char *program; /* see config.h */
+	const char *log_name;
+	enum key_curve curves[3]; /* of ECDSA */
+	bool refuses_hsm1;
+};
+extern const struct front_end front_end;
+
+/* Whenever OpenSSL loads the library. */
+MUST_CHECK bool hsm_start(void);
+/* Whether an HSM answers. It needs no login. */
+MUST_CHECK int hsm_probe(struct error *err);
+
+struct request {
+	struct key_wanted wanted; /* without its handle */
+	struct cipher_parameters cipher;
+	const unsigned char *data;
+	size_t len;
+};
+/* Signs or decrypts. out has room for *len bytes, and *len becomes the length of the result. */
+MUST_CHECK int hsm_request(const struct reference *key, const struct request *request,
+    unsigned char *out, size_t *len, struct error *err);
+MUST_CHECK int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_t len,
+    ECDSA_SIG **signature, struct error *err);
+/* Makes a pair of token keys. *key is the private one, for key_view_done. */
+MUST_CHECK int hsm_generate_rsa(
+    uint64_t bits, uint64_t exponent, struct key_view *key, struct error *err);
+
+/* OpenSSL's result for rc: 1; or 0, with cause and next step in its error queue and in the log. */
+int hsm_result(int rc, struct error *err);
+/* Raises the error for something that the library cannot do with a key of the HSM. */
+int hsm_unsupported(struct error *err, const char *what, const char *instead);
+
+#endif

@@ -1,0 +1,91 @@
+/*
+ * Logs in with CLOUDHSM_PIN. A few wrong passwords lock a user, and a server has many workers and
+ * handshakes. So a process and its children log in one at a time, and remember a refusal together.
+ */
+#include "login.h"
+
+#include "client.h"
+#include "digest.h"
+#include "error.h"
+#include "secret.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+static struct family {
+	pthread_mutex_t lock;
+	unsigned char refused[DIGEST_MAX]; /* the digest of a PIN */
+} * family;
+
+int login_start(struct error *err)
+{
+	pthread_mutexattr_t shared;
+	int failure;
+
+	family =
+	    mmap(NULL, sizeof(*family), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (family == MAP_FAILED || pthread_mutexattr_init(&shared) != 0)
+		return error_raise(err, ERR_MEMORY);
+	pthread_mutexattr_setpshared(&shared, PTHREAD_PROCESS_SHARED);
+	pthread_mutexattr_setrobust(&shared, PTHREAD_MUTEX_ROBUST);
+	failure = pthread_mutex_init(&family->lock, &shared);
+	pthread_mutexattr_destroy(&shared);
+	return failure == 0 ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+static int log_in(struct connection *connection, const char *pin, struct error *err)
+{
+	size_t colon = strcspn(pin, ":");
+	char *username = strndup(pin, colon);
+	struct secret password = SECRET_INIT;
+	int rc = username && secret_set_text(&password, pin + colon + 1) == 0
+		     ? client_login(connection, username, ROLE_CRYPTO_USER, &password, err)
+		     : error_raise(err, ERR_MEMORY);
+
+	secret_done(&password);
+	free(username);
+	return rc;
+}
+
+static int log_in_unless_refused(struct connection *connection, const char *pin, struct error *err)
+{
+	unsigned char digest[DIGEST_MAX];
+	int rc = digest_whole(HASH_SHA512, pin, strlen(pin), digest, err);
+
+	if (rc != 0)
+		return rc;
+	if (pthread_mutex_lock(&family->lock) == EOWNERDEAD)
+		pthread_mutex_consistent(&family->lock);
+	rc = secret_bytes_equal(digest, family->refused, sizeof(digest))
+		 ? error_raise(err, ERR_CREDENTIALS)
+		 : log_in(connection, pin, err);
+	if (rc == ERR_CREDENTIALS) {
+		memcpy(family->refused, digest, sizeof(digest));
+		error_advise(
+		    err, "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> of a crypto user who is not "
+			 "locked, and restart the application: it does not try this PIN again.");
+	}
+	pthread_mutex_unlock(&family->lock);
+	secret_wipe(digest, sizeof(digest));
+	return rc;
+}
+
+int login_from_environment(struct connection *connection, struct error *err)
+{
+	const char *pin = getenv("CLOUDHSM_PIN");
+
+	/* Its name in Client SDK 3. */
+	if (!pin)
+		pin = getenv("n3fips_password");
+	if (!pin)
+		return error_raise(err, ERR_LAB,
+		    "CLOUDHSM_PIN is not set. Set it to <USERNAME>:<PASSWORD> of a crypto user. "
+		    "nginx also needs the line 'env CLOUDHSM_PIN;'");
+	if (!strchr(pin, ':'))
+		return error_raise(err, ERR_LAB,
+		    "CLOUDHSM_PIN has no colon. Set it to <USERNAME>:<PASSWORD> of a crypto user");
+	return log_in_unless_refused(connection, pin, err);
+}

@@ -1,0 +1,27 @@
+# The engine and the provider for OpenSSL. It finds each as cloudhsm.so, in a directory for its kind.
+
+see_openssl = see_engine + ['-iquote', meson.current_source_dir()]
+openssl_shared = static_library('openssl-shared', 'hsm.c', 'login.c', 'reference.c',
+  c_args: see_openssl, dependencies: openssl)
+
+openssl_kinds = {
+  'provider': ['ossl-modules', files('provider.c', 'provider-cipher.c', 'provider-decoder.c', 'provider-key.c',
+    'provider-operation.c', 'provider-request.c', 'provider-signature.c')],
+}
+if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', dependencies: openssl) and cc.has_function(
+    'ENGINE_set_RSA', dependencies: openssl)
+  openssl_kinds += {'engine': ['engines-3', files('engine.c', 'engine-ec.c', 'engine-rsa.c')]}
+endif
+
+openssl_modules = {}
+foreach kind, parts : openssl_kinds
+  name = 'cloudhsm_openssl_' + kind
+  # Servers unload and load it when they read their configuration: its login and its fork handlers stay.
+  openssl_modules += {kind: shared_module(name, parts[1],
+    c_args: see_openssl + version,
+    link_args: '-Wl,-z,nodelete',
+    dependencies: [openssl, cc.find_library('dl', required: false), dependency('threads')],
+    link_with: [openssl_shared] + engine,
+    install: true)}
+  install_symlink('cloudhsm.so', pointing_to: '../lib' + name + '.so', install_dir: get_option('libdir') / parts[0])
+endforeach

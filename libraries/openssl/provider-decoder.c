@@ -1,0 +1,168 @@
+/*
+ * Reads the files of `key generate-file`, which crypto-reference.c describes: see
+ * provider-decoder(7). A decoder that finds something else succeeds without a result, and OpenSSL
+ * asks the next one.
+ */
+#include "provider.h"
+
+#include "guest.h"
+
+#include <openssl/core_object.h>
+#include <openssl/pem.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct decoder {
+	OSSL_LIB_CTX *streams;
+	enum kind kind; /* KINDS: the decoder of PEM */
+};
+
+static void *new_decoder(void *provider, enum kind kind)
+{
+	struct decoder *decoder = malloc(sizeof(*decoder));
+
+	if (decoder)
+		*decoder = (struct decoder){provider, kind};
+	return decoder;
+}
+
+static void *new_pem_decoder(void *provider)
+{
+	return new_decoder(provider, KINDS);
+}
+
+/* Reads one block, as OpenSSL's decoder does: the file may have certificates, too. */
+static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_CALLBACK *take,
+    void *context, OSSL_PASSPHRASE_CALLBACK *ask UNUSED, void *asker UNUSED)
+{
+	const struct decoder *decoder = data;
+	BIO *stream = BIO_new_from_core_bio(decoder->streams, in);
+	char *label = NULL, *header = NULL;
+	unsigned char *der = NULL;
+	long len = 0;
+	void *before = guest_enter();
+	bool is_ours = stream && PEM_read_bio(stream, &label, &header, &der, &len) &&
+		       strcmp(label, KEY_REFERENCE_LABEL) == 0;
+	int type = OSSL_OBJECT_PKEY, ok;
+	const OSSL_PARAM params[] = {
+	    OSSL_PARAM_int(OSSL_OBJECT_PARAM_TYPE, &type),
+	    OSSL_PARAM_octet_string(OSSL_OBJECT_PARAM_DATA, der, (size_t)len),
+	    OSSL_PARAM_END,
+	};
+
+	guest_leave(before);
+	BIO_free(stream);
+	ok = !is_ours || take(params, context);
+	OPENSSL_free(label);
+	OPENSSL_free(header);
+	OPENSSL_clear_free(der, (size_t)len);
+	return ok;
+}
+
+const OSSL_DISPATCH pem_decoder[] = {
+    FUNCTION(DECODER_NEWCTX, new_pem_decoder),
+    FUNCTION(DECODER_FREECTX, free),
+    FUNCTION(DECODER_DECODE, decode_pem),
+    {0},
+};
+
+static bool read_number(const unsigned char **at, const unsigned char *end, uint64_t *number)
+{
+	ASN1_INTEGER *integer = d2i_ASN1_INTEGER(NULL, at, end - *at);
+	bool ok = integer && ASN1_INTEGER_get_uint64(number, integer);
+
+	ASN1_INTEGER_free(integer);
+	return ok;
+}
+
+/* der is a SEQUENCE. All forms of private keys begin with a version; certificates do not. */
+static struct provided_key *read_key(enum kind kind, const unsigned char *der, long len)
+{
+	const unsigned char *at = der, *end = der + len;
+	struct provided_key *key = NULL;
+	uint64_t version = 0, number = 0;
+	EVP_PKEY *source = NULL;
+	bool has_number;
+	long content_len;
+	int tag, class;
+
+	if (ASN1_get_object(&at, &content_len, &tag, &class, len) != V_ASN1_CONSTRUCTED ||
+	    !read_number(&at, end, &version))
+		return NULL;
+	has_number = version == KEY_REFERENCE_VERSION && read_number(&at, end, &number);
+	if (has_number)
+		source = d2i_PUBKEY_ex(NULL, &at, end - at, software.library, NULL);
+	else if (kind == KIND_RSA || kind == KIND_EC)
+		source = d2i_PrivateKey_ex(kind == KIND_RSA ? EVP_PKEY_RSA : EVP_PKEY_EC, NULL,
+		    &der, len, software.library, NULL);
+	if (source && EVP_PKEY_is_a(source, kind_names[kind]))
+		key = provided_key_from(kind, source, has_number ? &number : NULL);
+	EVP_PKEY_free(source);
+	return key;
+}
+
+static struct provided_key *read_stream(const struct decoder *decoder, OSSL_CORE_BIO *in)
+{
+	void *before = guest_enter();
+	BIO *stream = BIO_new_from_core_bio(decoder->streams, in);
+	ASN1_STRING *der =
+	    stream ? ASN1_item_d2i_bio(ASN1_ITEM_rptr(ASN1_SEQUENCE), stream, NULL) : NULL;
+	struct provided_key *key =
+	    der ? read_key(decoder->kind, ASN1_STRING_get0_data(der), ASN1_STRING_length(der))
+		: NULL;
+
+	ASN1_STRING_clear_free(der);
+	BIO_free(stream);
+	guest_leave(before);
+	return key;
+}
+
+static int does_selection(void *provider UNUSED, int selection)
+{
+	return selection == 0 || (selection & OSSL_KEYMGMT_SELECT_PRIVATE_KEY);
+}
+
+static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBACK *take,
+    void *context, OSSL_PASSPHRASE_CALLBACK *ask UNUSED, void *asker UNUSED)
+{
+	const struct decoder *decoder = data;
+	struct provided_key *key =
+	    does_selection(NULL, selection) ? read_stream(decoder, in) : NULL;
+	char name[16];
+	size_t name_len = OPENSSL_strlcpy(name, kind_names[decoder->kind], sizeof(name));
+	int type = OSSL_OBJECT_PKEY;
+	const OSSL_PARAM params[] = {
+	    OSSL_PARAM_int(OSSL_OBJECT_PARAM_TYPE, &type),
+	    OSSL_PARAM_utf8_string(OSSL_OBJECT_PARAM_DATA_TYPE, name, name_len),
+	    OSSL_PARAM_octet_string(OSSL_OBJECT_PARAM_REFERENCE, key, sizeof(*key)),
+	    OSSL_PARAM_END,
+	};
+	int ok = !key || take(params, context);
+
+	provided_key_free(key);
+	return ok;
+}
+
+/* OpenSSL calls it without looking whether there is one. No other provider can hold such a key. */
+static int refuse_export(void *decoder UNUSED, const void *key UNUSED, size_t size UNUSED,
+    OSSL_CALLBACK *take UNUSED, void *context UNUSED)
+{
+	return 0;
+}
+
+#define FUNCTIONS_OF(kind, ...)                                                                    \
+	static void *new_##kind(void *provider)                                                    \
+	{                                                                                          \
+		return new_decoder(provider, kind);                                                \
+	}                                                                                          \
+	static const OSSL_DISPATCH functions_##kind[] = {                                          \
+	    FUNCTION(DECODER_NEWCTX, new_##kind),                                                  \
+	    FUNCTION(DECODER_FREECTX, free),                                                       \
+	    FUNCTION(DECODER_DOES_SELECTION, does_selection),                                      \
+	    FUNCTION(DECODER_DECODE, decode_der),                                                  \
+	    FUNCTION(DECODER_EXPORT_OBJECT, refuse_export),                                        \
+	    {0},                                                                                   \
+	};
+EACH_KIND(FUNCTIONS_OF)
+
+const OSSL_DISPATCH *const der_decoders[KINDS] = {EACH_KIND(TABLE_OF)};

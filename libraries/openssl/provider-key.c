@@ -1,0 +1,278 @@
+/* The provider's keys: see provider-keymgmt(7). */
+#include "provider.h"
+
+#include <stdlib.h>
+
+#define PRIVATE OSSL_KEYMGMT_SELECT_PRIVATE_KEY
+
+/* Takes wrapped over, which may be NULL after a failure. */
+static struct provided_key *wrap(enum kind kind, void *wrapped)
+{
+	struct provided_key *key = wrapped ? malloc(sizeof(*key)) : NULL;
+
+	if (key)
+		*key = (struct provided_key){kind, wrapped};
+	else if (wrapped)
+		KEYMGMT(kind, free, FREE)(wrapped);
+	return key;
+}
+
+static struct provided_key *new_key(enum kind kind)
+{
+	return wrap(kind, KEYMGMT(kind, new, NEW)(software.provider));
+}
+
+void provided_key_free(void *data)
+{
+	struct provided_key *key = data;
+
+	if (key)
+		KEYMGMT(key->kind, free, FREE)(key->software);
+	free(key);
+}
+
+/* For the software, the public half stands in for a private one that is in the HSM. */
+static int in_software(const struct provided_key *key, int selection)
+{
+	if (!key->is_in_hsm || !(selection & PRIVATE))
+		return selection;
+	return (selection & ~PRIVATE) | OSSL_KEYMGMT_SELECT_PUBLIC_KEY;
+}
+
+static int get_params(void *data, OSSL_PARAM *params)
+{
+	const struct provided_key *key = data;
+
+	return KEYMGMT(key->kind, get_params, GET_PARAMS)(key->software, params);
+}
+
+static int set_params(void *data, const OSSL_PARAM *params)
+{
+	const struct provided_key *key = data;
+
+	return KEYMGMT(key->kind, set_params, SET_PARAMS)(key->software, params);
+}
+
+/* NULL if there is none. */
+static BIGNUM *number_of(const OSSL_PARAM *params, const char *name)
+{
+	const OSSL_PARAM *param = OSSL_PARAM_locate_const(params, name);
+	BIGNUM *number = NULL;
+
+	return param && OSSL_PARAM_get_BN(param, &number) ? number : NULL;
+}
+
+static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *number)
+{
+	BIGNUM *secret, *prime;
+	bool is_one;
+
+	if (kind != KIND_RSA &&
+	    (kind != KIND_EC || !OSSL_PARAM_locate_const(params, OSSL_PKEY_PARAM_PUB_KEY)))
+		return false;
+	secret =
+	    number_of(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
+	prime = number_of(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
+	is_one = (!prime || BN_is_zero(prime)) && reference_read(secret, number);
+	BN_clear_free(secret);
+	BN_clear_free(prime);
+	return is_one;
+}
+
+static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
+{
+	/* The first is uncompressed, whatever form the file has. */
+	const char *name =
+	    key->kind == KIND_EC ? OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY : OSSL_PKEY_PARAM_PUB_KEY;
+	unsigned char half[PUBLIC_HALF_MAX];
+	OSSL_PARAM asked[] = {OSSL_PARAM_octet_string(name, half, sizeof(half)), OSSL_PARAM_END};
+	struct error err = ERROR_INIT;
+	int rc;
+
+	if (key->kind == KIND_RSA) {
+		BIGNUM *modulus = number_of(params, OSSL_PKEY_PARAM_RSA_N);
+
+		rc = reference_set_modulus(&key->reference, modulus, &err);
+		BN_free(modulus);
+	} else if (get_params(key, asked) && OSSL_PARAM_modified(asked)) {
+		rc = reference_set_public(&key->reference, half, asked->return_size, &err);
+	} else {
+		rc = error_raise(&err, ERR_KEY_NUMBERS, "the public key is missing");
+	}
+	return hsm_result(rc, &err);
+}
+
+/* A reference PEM arrives here if another provider has decoded it. */
+static int import_key(void *data, int selection, const OSSL_PARAM *params)
+{
+	struct provided_key *key = data;
+
+	if ((selection & PRIVATE) && is_reference(key->kind, params, &key->reference.number))
+		key->is_in_hsm = true;
+	return KEYMGMT(key->kind, import, IMPORT)(
+		   key->software, in_software(key, selection), params) &&
+	       (!key->is_in_hsm || note_public_half(key, params));
+}
+
+static int import_all(const OSSL_PARAM *params, void *key)
+{
+	return import_key(key, OSSL_KEYMGMT_SELECT_ALL, params);
+}
+
+struct provided_key *provided_key_from(
+    enum kind kind, const EVP_PKEY *source, const uint64_t *number)
+{
+	struct provided_key *key = new_key(kind);
+
+	if (key && number) {
+		key->is_in_hsm = true;
+		key->reference.number = *number;
+	}
+	if (key &&
+	    EVP_PKEY_export(
+		source, number ? EVP_PKEY_PUBLIC_KEY : EVP_PKEY_KEYPAIR, import_all, key) &&
+	    key->is_in_hsm)
+		return key;
+	provided_key_free(key);
+	return NULL;
+}
+
+/* The refusal is no error: it makes OpenSSL sign with this provider instead of another. */
+static int export_key(void *data, int selection, OSSL_CALLBACK *take, void *context)
+{
+	const struct provided_key *key = data;
+
+	if (key->is_in_hsm && (selection & PRIVATE))
+		return 0;
+	return KEYMGMT(key->kind, export, EXPORT)(key->software, selection, take, context);
+}
+
+static void *copy(const void *data, int selection)
+{
+	const struct provided_key *key = data;
+	struct provided_key *made = wrap(
+	    key->kind, KEYMGMT(key->kind, dup, DUP)(key->software, in_software(key, selection)));
+
+	if (made && (selection & PRIVATE)) {
+		made->is_in_hsm = key->is_in_hsm;
+		made->reference = key->reference;
+	}
+	return made;
+}
+
+/* What a decoder has made. */
+static void *load(const void *key, size_t size)
+{
+	return size == sizeof(struct provided_key) ? copy(key, OSSL_KEYMGMT_SELECT_ALL) : NULL;
+}
+
+static int has(const void *data, int selection)
+{
+	const struct provided_key *key = data;
+
+	return key && KEYMGMT(key->kind, has, HAS)(key->software, in_software(key, selection));
+}
+
+static int validate(const void *data, int selection, int depth)
+{
+	const struct provided_key *key = data;
+
+	return KEYMGMT(key->kind, validate, VALIDATE)(
+	    key->software, in_software(key, selection), depth);
+}
+
+static int match(const void *one, const void *other, int selection)
+{
+	const struct provided_key *a = one, *b = other;
+
+	return KEYMGMT(a->kind, match, MATCH)(
+	    a->software, b->software, in_software(a, in_software(b, selection)));
+}
+
+/* Keys are generated in software, such as those of ECDHE. */
+static void *begin_generation(enum kind kind, int selection, const OSSL_PARAM *params)
+{
+	return operation_new(kind,
+	    KEYMGMT(kind, gen_init, GEN_INIT)(software.provider, selection, params),
+	    KEYMGMT(kind, gen_cleanup, GEN_CLEANUP));
+}
+
+static int set_template(void *data, void *model)
+{
+	const struct operation *operation = data;
+	const struct provided_key *key = model;
+
+	return KEYMGMT(operation->kind, gen_set_template, GEN_SET_TEMPLATE)(
+	    operation->software, key ? key->software : NULL);
+}
+
+static int set_generation(void *data, const OSSL_PARAM *params)
+{
+	const struct operation *operation = data;
+
+	return KEYMGMT(operation->kind, gen_set_params, GEN_SET_PARAMS)(
+	    operation->software, params);
+}
+
+static void *generate(void *data, OSSL_CALLBACK *progress, void *context)
+{
+	const struct operation *operation = data;
+
+	return wrap(operation->kind,
+	    KEYMGMT(operation->kind, gen, GEN)(operation->software, progress, context));
+}
+
+static const OSSL_DISPATCH shared[] = {
+    FUNCTION(KEYMGMT_FREE, provided_key_free),
+    FUNCTION(KEYMGMT_GET_PARAMS, get_params),
+    FUNCTION(KEYMGMT_SET_PARAMS, set_params),
+    FUNCTION(KEYMGMT_IMPORT, import_key),
+    FUNCTION(KEYMGMT_EXPORT, export_key),
+    FUNCTION(KEYMGMT_DUP, copy),
+    FUNCTION(KEYMGMT_LOAD, load),
+    FUNCTION(KEYMGMT_HAS, has),
+    FUNCTION(KEYMGMT_VALIDATE, validate),
+    FUNCTION(KEYMGMT_MATCH, match),
+    FUNCTION(KEYMGMT_GEN_SET_TEMPLATE, set_template),
+    FUNCTION(KEYMGMT_GEN_SET_PARAMS, set_generation),
+    FUNCTION(KEYMGMT_GEN, generate),
+    FUNCTION(KEYMGMT_GEN_CLEANUP, operation_free),
+    UNWRAPPED(KEYMGMT_IMPORT_TYPES),
+    UNWRAPPED(KEYMGMT_EXPORT_TYPES),
+    UNWRAPPED(KEYMGMT_QUERY_OPERATION_NAME),
+    {0},
+};
+
+#define FUNCTIONS_OF(kind, ...)                                                                    \
+	static void *new_##kind(void *provider UNUSED)                                             \
+	{                                                                                          \
+		return new_key(kind);                                                              \
+	}                                                                                          \
+	static void *begin_##kind(void *provider UNUSED, int selection, const OSSL_PARAM *params)  \
+	{                                                                                          \
+		return begin_generation(kind, selection, params);                                  \
+	}                                                                                          \
+	static const OSSL_PARAM *gettable_##kind(void *provider UNUSED)                            \
+	{                                                                                          \
+		return KEYMGMT(kind, gettable_params, GETTABLE_PARAMS)(software.provider);         \
+	}                                                                                          \
+	static const OSSL_PARAM *settable_##kind(void *provider UNUSED)                            \
+	{                                                                                          \
+		return KEYMGMT(kind, settable_params, SETTABLE_PARAMS)(software.provider);         \
+	}                                                                                          \
+	static const OSSL_PARAM *options_##kind(void *data, void *provider UNUSED)                 \
+	{                                                                                          \
+		return KEYMGMT(kind, gen_settable_params, GEN_SETTABLE_PARAMS)(                    \
+		    operation_software(data), software.provider);                                  \
+	}                                                                                          \
+	static const OSSL_DISPATCH functions_##kind[] = {                                          \
+	    FUNCTION(KEYMGMT_NEW, new_##kind),                                                     \
+	    FUNCTION(KEYMGMT_GEN_INIT, begin_##kind),                                              \
+	    FUNCTION(KEYMGMT_GETTABLE_PARAMS, gettable_##kind),                                    \
+	    FUNCTION(KEYMGMT_SETTABLE_PARAMS, settable_##kind),                                    \
+	    FUNCTION(KEYMGMT_GEN_SETTABLE_PARAMS, options_##kind),                                 \
+	    {0},                                                                                   \
+	};
+EACH_KIND(FUNCTIONS_OF)
+
+const struct wrappers key_wrappers = {shared, {EACH_KIND(TABLE_OF)}};

@@ -1,0 +1,186 @@
+/* The provider "cloudhsm": its entry point, and the algorithms that it offers. */
+#include "provider.h"
+
+#include "config.h"
+#include "guest.h"
+
+#include <openssl/provider.h>
+#include <pthread.h>
+#include <string.h>
+
+#define PROPERTIES "provider=cloudhsm"
+
+const struct front_end front_end = {
+    .name = "AWS CloudHSM OpenSSL Provider",
+    .program = CONFIG_OPENSSL_PROVIDER,
+    .log_name = "cloudhsm_openssl_provider",
+    .curves = {CURVE_SECP256R1, CURVE_SECP384R1, CURVE_SECP521R1},
+    .refuses_hsm1 = true,
+};
+
+#define KEY_NAME(kind, key, signature) key,
+#define SIGNATURE_NAME(kind, key, signature) signature,
+const char *const kind_names[KINDS] = {EACH_KIND(KEY_NAME)};
+static const char *const signature_names[KINDS] = {EACH_KIND(SIGNATURE_NAME)};
+
+struct software software;
+static OSSL_PROVIDER *default_provider;
+
+/* Filled at run time: the OpenSSL of the process may know more than that of the build. */
+static struct offer {
+	int operation;
+	const char *const *names;
+	const struct wrappers *wrappers;
+	OSSL_DISPATCH (*wrapped)[FUNCTIONS_MAX];
+	size_t count;
+	OSSL_ALGORITHM algorithms[KINDS + 1];
+	OSSL_DISPATCH functions[KINDS][FUNCTIONS_MAX];
+} offers[] = {
+    {OSSL_OP_KEYMGMT, kind_names, &key_wrappers, software.keymgmt},
+    {OSSL_OP_SIGNATURE, signature_names, &signature_wrappers, software.signature},
+    {OSSL_OP_ASYM_CIPHER, kind_names, &cipher_wrappers, software.asym_cipher},
+};
+static OSSL_ALGORITHM decoders[1 + 2 * KINDS + 1] = {{"DER", PROPERTIES ",input=pem", pem_decoder}};
+
+static const OSSL_ALGORITHM *find_in_software(int operation, const char *name)
+{
+	int no_cache = 0;
+	const OSSL_ALGORITHM *each =
+	    OSSL_PROVIDER_query_operation(default_provider, operation, &no_cache);
+	size_t len = strlen(name);
+
+	for (; each && each->algorithm_names; each++) {
+		if (strcspn(each->algorithm_names, ":") == len &&
+		    strncmp(each->algorithm_names, name, len) == 0)
+			return each;
+	}
+	return NULL;
+}
+
+/* Returns the new end of the table. */
+static OSSL_DISPATCH *append_functions(
+    OSSL_DISPATCH *end, const OSSL_DISPATCH *ours, const OSSL_DISPATCH *wrapped)
+{
+	for (; ours && ours->function_id != 0; ours++) {
+		if (wrapped[ours->function_id].function)
+			*end++ = ours->function ? *ours : wrapped[ours->function_id];
+	}
+	return end;
+}
+
+static void offer_kind(struct offer *offer, size_t kind)
+{
+	const OSSL_ALGORITHM *theirs = find_in_software(offer->operation, offer->names[kind]);
+	OSSL_DISPATCH *wrapped = offer->wrapped[kind], *end;
+
+	if (!theirs || !offer->wrappers->of_kind[kind])
+		return;
+	for (const OSSL_DISPATCH *each = theirs->implementation; each->function_id != 0; each++) {
+		if (each->function_id < FUNCTIONS_MAX)
+			wrapped[each->function_id] = *each;
+	}
+	end = append_functions(offer->functions[kind], offer->wrappers->shared, wrapped);
+	append_functions(end, offer->wrappers->of_kind[kind], wrapped);
+	offer->algorithms[offer->count++] =
+	    (OSSL_ALGORITHM){theirs->algorithm_names, PROPERTIES, offer->functions[kind]};
+}
+
+static void prepare(void)
+{
+	void *before = guest_enter();
+	OSSL_ALGORITHM *decoder = &decoders[1];
+
+	software.library = OSSL_LIB_CTX_set0_default(NULL);
+	guest_leave(before);
+	default_provider = OSSL_PROVIDER_load(software.library, "default");
+	if (!default_provider)
+		return;
+	software.provider = OSSL_PROVIDER_get0_provider_ctx(default_provider);
+	for (size_t kind = 0; kind < KINDS; kind++) {
+		const OSSL_ALGORITHM *keys = find_in_software(OSSL_OP_KEYMGMT, kind_names[kind]);
+
+		if (!keys)
+			continue;
+		for (size_t i = 0; i < ARRAY_LENGTH(offers); i++)
+			offer_kind(&offers[i], kind);
+		*decoder++ = (OSSL_ALGORITHM){keys->algorithm_names,
+		    PROPERTIES ",input=der,structure=type-specific", der_decoders[kind]};
+		if (kind == KIND_RSA || kind == KIND_EC)
+			*decoder++ = (OSSL_ALGORITHM){keys->algorithm_names,
+			    PROPERTIES ",input=der,structure=PrivateKeyInfo", der_decoders[kind]};
+	}
+}
+
+static const OSSL_ALGORITHM *query(void *provider UNUSED, int operation, int *no_cache)
+{
+	*no_cache = 0;
+	for (size_t i = 0; i < ARRAY_LENGTH(offers); i++) {
+		if (offers[i].operation == operation)
+			return offers[i].algorithms;
+	}
+	return operation == OSSL_OP_DECODER ? decoders : NULL;
+}
+
+static const OSSL_PARAM *gettable(void *provider UNUSED)
+{
+	static const OSSL_PARAM params[] = {
+	    OSSL_PARAM_utf8_ptr(OSSL_PROV_PARAM_NAME, NULL, 0),
+	    OSSL_PARAM_utf8_ptr(OSSL_PROV_PARAM_VERSION, NULL, 0),
+	    OSSL_PARAM_utf8_ptr(OSSL_PROV_PARAM_BUILDINFO, NULL, 0),
+	    OSSL_PARAM_int(OSSL_PROV_PARAM_STATUS, NULL),
+	    OSSL_PARAM_END,
+	};
+
+	return params;
+}
+
+static bool tell(OSSL_PARAM *params, const char *name, const char *text)
+{
+	OSSL_PARAM *asked = OSSL_PARAM_locate(params, name);
+
+	return !asked || OSSL_PARAM_set_utf8_ptr(asked, text);
+}
+
+static int get_params(void *provider UNUSED, OSSL_PARAM *params)
+{
+	OSSL_PARAM *status = OSSL_PARAM_locate(params, OSSL_PROV_PARAM_STATUS);
+
+	return tell(params, OSSL_PROV_PARAM_NAME, front_end.name) &&
+	       tell(params, OSSL_PROV_PARAM_VERSION, "5.18.1") &&
+	       tell(params, OSSL_PROV_PARAM_BUILDINFO, "localhsm " LOCALHSM_VERSION) &&
+	       (!status || OSSL_PARAM_set_int(status, 1));
+}
+
+/* libssl drops a group or a signature scheme unless the provider of its keys announces it. */
+static int get_capabilities(
+    void *provider UNUSED, const char *capability, OSSL_CALLBACK *take, void *context)
+{
+	return OSSL_PROVIDER_get_capabilities(default_provider, capability, take, context);
+}
+
+static void tear_down(void *provider)
+{
+	OSSL_LIB_CTX_free(provider);
+}
+
+/* The provider's context is a library context through which the decoders read OpenSSL's streams. */
+EXPORTED int OSSL_provider_init(const OSSL_CORE_HANDLE *handle, const OSSL_DISPATCH *in,
+    const OSSL_DISPATCH **out, void **provctx)
+{
+	static const OSSL_DISPATCH functions[] = {
+	    FUNCTION(PROVIDER_QUERY_OPERATION, query),
+	    FUNCTION(PROVIDER_GETTABLE_PARAMS, gettable),
+	    FUNCTION(PROVIDER_GET_PARAMS, get_params),
+	    FUNCTION(PROVIDER_GET_CAPABILITIES, get_capabilities),
+	    FUNCTION(PROVIDER_TEARDOWN, tear_down),
+	    {0},
+	};
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (!hsm_start())
+		return 0;
+	pthread_once(&once, prepare);
+	*out = functions;
+	*provctx = default_provider ? OSSL_LIB_CTX_new_from_dispatch(handle, in) : NULL;
+	return *provctx != NULL;
+}

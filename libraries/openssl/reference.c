@@ -1,0 +1,186 @@
+/*
+ * Finds the key that a file stands for. The public half decides: in another cluster the same number
+ * may belong to another key, and a key that was unwrapped has a new number.
+ */
+#include "reference.h"
+
+#include "application.h"
+#include "error.h"
+#include "guest.h"
+#include "hsm.h"
+#include "key-numbers.h"
+
+#include <inttypes.h>
+#include <openssl/bn.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The latest results. Each holds until the estate changes. The application's lock guards them. */
+static struct finding {
+	struct reference reference;
+	struct client_sight sight;
+	struct referred_key key;
+	bool is_found;
+} findings[USE_CACHE_MAX];
+static size_t next_finding;
+
+bool reference_read(const BIGNUM *private_number, uint64_t *number)
+{
+	return private_number && BN_num_bytes(private_number) <= (int)sizeof(*number) &&
+	       BN_bn2nativepad(private_number, (unsigned char *)number, sizeof(*number)) > 0;
+}
+
+int reference_set_public(
+    struct reference *reference, const void *half, size_t len, struct error *err)
+{
+	void *before = guest_enter();
+	int rc = digest_whole(HASH_SHA512, half, len, reference->public_digest, err);
+
+	guest_leave(before);
+	reference->public_len = len;
+	return rc;
+}
+
+int reference_set_modulus(struct reference *reference, const BIGNUM *modulus, struct error *err)
+{
+	unsigned char half[PUBLIC_HALF_MAX];
+
+	if (!modulus || BN_num_bytes(modulus) > PUBLIC_HALF_MAX)
+		return error_raise(err, ERR_KEY_NUMBERS, "no key of an HSM has such a modulus");
+	return reference_set_public(reference, half, (size_t)BN_bn2bin(modulus, half), err);
+}
+
+static int read_spki(
+    struct connection *connection, uint64_t handle, struct bytes *spki, struct error *err)
+{
+	struct bytes pem = BYTES_INIT;
+	int rc = key_export_public_pem(connection, KEY_HANDLE(handle), &pem, err);
+	const char *body = bytes_text(&pem) + strcspn(bytes_text(&pem), "\n");
+
+	if (rc == 0 && (!bytes_from_base64(spki, body, strcspn(body, "-")) || bytes_failed(spki)))
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_done(&pem);
+	return rc;
+}
+
+static int compare(struct connection *connection, const struct key_view *key,
+    struct finding *finding, struct error *err)
+{
+	size_t len = finding->reference.public_len;
+	struct key_number half = {key->modulus.data, key->modulus.len};
+	unsigned char digest[DIGEST_MAX];
+	struct bytes spki = BYTES_INIT;
+	int rc = 0;
+
+	if (key->type == KEY_EC && key->curve != CURVE_ED25519) {
+		half = key_bare_point(
+		    key->curve, (struct key_number){key->ec_point.data, key->ec_point.len});
+	} else if (key->type != KEY_RSA) {
+		/* A SubjectPublicKeyInfo ends with the raw key. */
+		rc = read_spki(connection, key->reference, &spki, err);
+		if (spki.len > len)
+			half = (struct key_number){spki.data + spki.len - len, len};
+	}
+	if (rc == 0 && half.len == len) {
+		rc = digest_whole(HASH_SHA512, half.data, len, digest, err);
+		finding->is_found = rc == 0 && memcmp(digest, finding->reference.public_digest,
+						   sizeof(digest)) == 0;
+	}
+	if (finding->is_found)
+		finding->key = (struct referred_key){key->reference, key->curve};
+	bytes_done(&spki);
+	return rc;
+}
+
+static int try_key(
+    struct connection *connection, uint64_t handle, struct finding *finding, struct error *err)
+{
+	struct key_view key;
+	int rc = key_get(connection, KEY_HANDLE(handle), &key, err);
+
+	if (rc != 0)
+		return rc == ERR_KEY_NOT_SINGLE ? 0 : rc;
+	if (key.class == KEY_CLASS_PRIVATE)
+		rc = compare(connection, &key, finding, err);
+	key_view_done(&key);
+	return rc;
+}
+
+static int try_all(struct application *application, struct finding *finding, struct error *err)
+{
+	struct key_condition is_private = {.attribute = ATTR_CLASS,
+	    .text = key_class_name(KEY_CLASS_PRIVATE),
+	    .number = KEY_CLASS_PRIVATE};
+	const struct key_filter filter = {&is_private, 1};
+	uint64_t *handles = NULL;
+	size_t count = 0;
+	int rc = key_find(application->connection, &filter, &handles, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count && !finding->is_found; i++)
+		rc = try_key(application->connection, handles[i], finding, err);
+	free(handles);
+	if (finding->is_found)
+		ports_log(&application->host.ports, LOG_LEVEL_WARN, front_end.log_name,
+		    "The key file names key 0x%016" PRIx64
+		    ", but its public key is that of 0x%016" PRIx64 ", which is used instead",
+		    finding->reference.number, finding->key.handle);
+	return rc;
+}
+
+static struct finding *finding_of(const struct reference *reference)
+{
+	struct finding *finding;
+
+	for (finding = findings; finding < findings + USE_CACHE_MAX; finding++) {
+		if (finding->reference.number == reference->number &&
+		    memcmp(finding->reference.public_digest, reference->public_digest,
+			DIGEST_MAX) == 0)
+			return finding;
+	}
+	finding = &findings[next_finding++ % USE_CACHE_MAX];
+	*finding = (struct finding){.reference = *reference, .key.handle = reference->number};
+	return finding;
+}
+
+static int refresh(struct application *application, struct finding *finding, struct error *err)
+{
+	const struct client_sight *now = &application->sight;
+	int rc;
+
+	if (now->is_known && finding->sight.is_known &&
+	    memcmp(now->seen, finding->sight.seen, sizeof(now->seen)) == 0)
+		return 0;
+	finding->is_found = false;
+	finding->sight.is_known = false;
+	rc = try_key(application->connection, finding->key.handle, finding, err);
+	if (rc == 0 && !finding->is_found)
+		rc = try_all(application, finding, err);
+	if (rc == 0)
+		finding->sight = *now;
+	return rc;
+}
+
+int reference_find(struct application *application, const struct reference *reference,
+    struct referred_key *key, struct error *err)
+{
+	struct finding *finding = finding_of(reference);
+	int rc = refresh(application, finding, err);
+
+	if (rc != 0)
+		return rc;
+	if (!finding->is_found)
+		return error_raisef(err, ERR_LAB,
+		    "Key 0x%016" PRIx64
+		    " not found: user %s sees no private key with the public key of this file. It "
+		    "was deleted, is not shared, or is in another cluster (the estate is %s). "
+		    "Write the file again with 'cloudhsm-cli key generate-file'",
+		    reference->number, connection_username(application->connection),
+		    application->host.home.estate);
+	*key = finding->key;
+	return 0;
+}
+
+void reference_forget(void)
+{
+	memset(findings, 0, sizeof(findings));
+}

@@ -1,0 +1,183 @@
+#!/usr/bin/env bash
+# The openssl program with keys of the HSM, through the engine or the provider.
+# shellcheck source=tests/applications/references.sh
+. "$(dirname -- "$0")/references.sh"
+
+# signs LABEL [OPTION...]: OpenSSL alone verifies the signature.
+signs() {
+	hsm dgst -sign "$1.key" "${@:2}" -out sig data && openssl dgst -verify "$1.pub" "${@:2}" -signature sig data
+}
+
+# decrypts LABEL [OPTION...]
+decrypts() {
+	openssl pkeyutl -encrypt -pubin -inkey "$1.pub" "${@:2}" -in data -out secret &&
+		hsm pkeyutl -decrypt -inkey "$1.key" "${@:2}" -in secret -out plain && cmp data plain
+}
+
+# signs_messages LABEL: for Ed25519 and ML-DSA.
+signs_messages() {
+	hsm pkeyutl -sign -rawin -inkey "$1.key" -in data -out sig
+	openssl pkeyutl -verify -rawin -pubin -inkey "$1.pub" -in data -sigfile sig
+	certify "$1"
+	openssl verify -check_ss_sig -CAfile "$1.crt" "$1.crt"
+	hsm verify -check_ss_sig -CAfile "$1.crt" "$1.crt"
+}
+
+# pair LABEL ENCODING ARGUMENT...
+pair() {
+	key generate-asymmetric-pair "${@:3}" --public-label "$1" --private-label "$1" --private-attributes sign=true
+	key_files "$1" "$2"
+}
+
+# real_key LABEL OPTION...: made with the library loaded.
+real_key() {
+	hsm genpkey -quiet "${@:2}" -out "$1.key"
+	openssl pkey -in "$1.key" -check -noout
+	openssl pkey -in "$1.key" -pubout -out "$1.pub"
+}
+
+# other_estate NAME OPTION...: is used from now on.
+other_estate() {
+	export LOCALHSM_HOME=$lab/$1
+	localhsm set password-cost fast >/dev/null
+	localhsm up --admin-password 'Passw0rd!' "${@:2}" >/dev/null
+	as admin admin cloudhsm-cli user create --username cu1 --role crypto-user --password Password123 >/dev/null
+}
+
+step 'it is there, and exports its entry points alone'
+exported=$(nm -D --defined-only "$lab/modules/cloudhsm.so" | awk '{print $3}' | xargs)
+if [ "$way" = engine ]; then
+	program=dyn good_curve=secp256k1 bad_curve=secp521r1
+	same symbols 'bind_engine v_check' "$exported"
+	says '(cloudhsm) CloudHSM OpenSSL Engine' openssl engine cloudhsm
+	says '[ available ]' env -u CLOUDHSM_PIN openssl engine -t -c cloudhsm
+	LOCALHSM_HOME=$lab/none says 'localhsm up' openssl engine -tt cloudhsm
+	grep -qF '[ unavailable ]' said
+	fails_with 'no load function' hsm dgst -keyform engine -sign rsa data
+else
+	program=openssl-provider good_curve=secp521r1 bad_curve=secp256k1
+	same symbols OSSL_provider_init "$exported"
+	says 'name: AWS CloudHSM OpenSSL Provider' hsm list -providers
+	same 'active providers' 2 "$(grep -c 'status: active' said)"
+	LOCALHSM_HOME=$lab/none fails_with 'localhsm up' signs rsa
+fi
+fails_with 'Error signing' openssl dgst -sign rsa.key -out sig data
+
+step 'signatures, requests, certificates and messages'
+for hash in sha1 sha224 sha256 sha384 sha512; do
+	signs rsa "-$hash"
+	signs rsa "-$hash" -sigopt rsa_padding_mode:pss
+done
+for salt in 0 20 digest max; do
+	signs rsa -sigopt rsa_padding_mode:pss -sigopt "rsa_pss_saltlen:$salt"
+done
+for name in rsa ec; do
+	hsm req -new -key $name.key -subj /CN=localhost -out request
+	says 'verify OK' openssl req -in request -verify -noout
+	hsm x509 -req -days 30 -in request -signkey $name.key -out $name.crt
+	openssl verify -check_ss_sig -CAfile $name.crt $name.crt
+	hsm cms -sign -signer $name.crt -inkey $name.key -in data -out message
+	says 'what is signed' openssl cms -verify -CAfile $name.crt -in message
+	hsm pkey -in $name.key -pubout | cmp - $name.pub
+	openssl pkcs8 -topk8 -nocrypt -in $name.key -out pkcs8.key
+	cp $name.pub pkcs8.pub
+	signs pkcs8
+done
+
+step 'curves'
+for curve in secp384r1 $good_curve $bad_curve; do
+	pair "$curve" reference-pem ec --curve "$curve"
+done
+signs secp384r1 -sha384
+signs $good_curve -sha512
+fails_with "does not support $bad_curve" signs $bad_curve -sha512
+
+step 'the rules of FIPS mode'
+fails_with "configure-$program --enable-ecdsa-with-weak-hash-function" signs ec -sha1
+"configure-$program" --enable-ecdsa-with-weak-hash-function
+signs ec -sha1
+fails_with FIPS decrypts rsa
+decrypts rsa -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256
+
+step 'real keys need no login'
+(
+	unset CLOUDHSM_PIN
+	real_key soft-rsa -algorithm RSA -pkeyopt rsa_keygen_bits:1024
+	real_key soft-ec -algorithm EC -pkeyopt ec_paramgen_curve:P-256
+	real_key soft-ed -algorithm ED25519
+	signs soft-rsa -sha3-256
+	signs soft-ec
+	hsm dgst -verify soft-ec.pub -signature sig data
+	decrypts soft-rsa
+	signs_messages soft-ed
+	same ECDH "$(openssl pkeyutl -derive -inkey soft-ec.key -peerkey ec.pub | hex)" \
+		"$(hsm pkeyutl -derive -inkey soft-ec.key -peerkey ec.pub | hex)"
+	fails_with 'CLOUDHSM_PIN is not set' signs ec
+	n3fips_password=$PIN signs ec
+)
+
+step 'the public key decides which key a file means'
+openssl ec -in ec.key -outform DER -out ec.der
+openssl ec -in secp384r1.key -outform DER -out other.der
+# The last 8 bytes of the private number are the reference: this file gets that of another key.
+dd if=other.der of=ec.der bs=1 skip=48 seek=31 count=8 conv=notrunc status=none
+openssl ec -inform DER -in ec.der -out moved.key
+cp ec.pub moved.pub
+signs moved
+grep -q 'which is used instead' "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+reference=$(CLOUDHSM_ROLE=crypto-user cloudhsm-cli key list --filter attr.label=rsa attr.class=private-key |
+	jq -r '.data.matched_keys[0]."key-reference"')
+
+step 'wrong credentials count towards a lock-out'
+CLOUDHSM_PIN=Password123 fails_with 'has no colon' signs ec
+for _ in 1 2 3 4 5 6; do
+	CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials. Set CLOUDHSM_PIN' signs ec
+done
+same locked true "$(is_locked)"
+
+step 'another estate'
+other_estate non-fips --mode NON_FIPS
+fails_with "Key $reference not found" signs rsa
+grep -q "Key $reference not found.*key generate-file" "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+rsa_pair second 0x01
+key_files second
+decrypts second
+key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value false
+fails_with 'attribute decrypt is not true' decrypts second
+
+if [ "$way" = engine ]; then
+	step 'a new RSA key is in the HSM'
+	hsm genrsa -out made.key 2048
+	openssl pkey -in made.key -pubout -out made.pub
+	signs made
+	decrypts made
+	fails_with 'Error signing' openssl dgst -sign made.key -out sig data
+	fails_with 'does not support ECDH' hsm pkeyutl -derive -inkey ec.key -peerkey soft-ec.pub
+	exit
+fi
+
+step 'cloudhsm-reference-pem'
+key_files second cloudhsm-reference-pem
+signs second
+fails_with 'does not support SHA3-256' signs second -sha3-256
+pair p256 cloudhsm-reference-pem ec --curve secp256r1
+signs p256
+pair ed cloudhsm-reference-pem ec --curve ed25519
+signs_messages ed
+sed 2d ed.key >cut.key
+fails_with 'private key' hsm pkeyutl -sign -rawin -inkey cut.key -in data
+if [[ $(openssl list -signature-algorithms) == *ML-DSA-44* ]]; then
+	for size in 44 65 87; do
+		pair ml$size cloudhsm-reference-pem ml-dsa --mldsa-algorithm ML-DSA-$size
+		signs_messages ml$size
+	done
+	fails_with context-string hsm pkeyutl -sign -rawin -inkey ml44.key -pkeyopt context-string:x -in data
+	real_key soft-ml -algorithm ML-DSA-44
+	signs_messages soft-ml
+else
+	[[ $(hsm list -signature-algorithms) != *ML-DSA* ]] || fail 'ML-DSA is offered to an OpenSSL without it'
+fi
+
+step 'hsm1.medium'
+other_estate old --hsm-type hsm1.medium
+fails_with 'does not support hsm1.medium' signs rsa

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Threads and forked children sign at the same time. It also runs under the sanitizers.
+# usage: openssl-threads.sh WAY SIGNERS
+signers=$(realpath -- "$2")
+# shellcheck source=tests/applications/references.sh
+. "$(dirname -- "$0")/references.sh"
+
+[ "$way" != engine ] || printf '%s\n' '[init]' 'engines = engines' '[engines]' 'cloudhsm = hsm' '[hsm]' \
+	'default_algorithms = ALL' >>hsm.cnf
+
+sign() {
+	OPENSSL_CONF=$PWD/hsm.cnf "$signers" "$1.key" "$1.pub"
+}
+
+sign rsa
+sign ec
+if [ "$way" != engine ]; then
+	key_files ec cloudhsm-reference-pem
+	sign ec
+fi
+
+step 'all of them together try a wrong PIN once'
+CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials' sign ec
+same locked false "$(is_locked)"

@@ -1,0 +1,136 @@
+/*
+ * usage: signers KEY PUBLIC_KEY
+ *
+ * Uses a key in children that are forked before the first login, in threads, and in children that
+ * are forked after it. The configuration of OpenSSL loads the engine or the provider.
+ */
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define WORKERS 8
+#define ROUNDS 10
+#define BLOCK_MAX 512
+#define TLS_1_2 0x0303
+
+static EVP_PKEY *private_key, *public_key;
+static _Atomic bool has_failed;
+static const unsigned char premaster[48] = {3, 3, 1, 2, 3};
+
+static bool signs(void)
+{
+	EVP_MD_CTX *context = EVP_MD_CTX_new();
+	unsigned char signature[BLOCK_MAX];
+	size_t len = sizeof(signature);
+	bool ok = context &&
+		  EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, private_key) == 1 &&
+		  EVP_DigestSign(context, signature, &len, premaster, sizeof(premaster)) == 1 &&
+		  EVP_MD_CTX_reset(context) &&
+		  EVP_DigestVerifyInit(context, NULL, EVP_sha256(), NULL, public_key) == 1 &&
+		  EVP_DigestVerify(context, signature, len, premaster, sizeof(premaster)) == 1;
+
+	EVP_MD_CTX_free(context);
+	return ok;
+}
+
+/* As a TLS server does: with a wrong version it succeeds, but gets another secret. */
+static bool exchanges(unsigned version)
+{
+	EVP_PKEY_CTX *client = EVP_PKEY_CTX_new(public_key, NULL),
+		     *server = EVP_PKEY_CTX_new(private_key, NULL);
+	const OSSL_PARAM params[] = {
+	    OSSL_PARAM_uint("tls-client-version", &version), OSSL_PARAM_END};
+	unsigned char block[BLOCK_MAX], secret[sizeof(premaster)];
+	size_t len = sizeof(block), secret_len = sizeof(secret);
+	bool ok = client && server && EVP_PKEY_encrypt_init(client) == 1 &&
+		  EVP_PKEY_encrypt(client, block, &len, premaster, sizeof(premaster)) == 1 &&
+		  EVP_PKEY_decrypt_init_ex(server, params) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_padding(server, RSA_PKCS1_WITH_TLS_PADDING) == 1 &&
+		  EVP_PKEY_decrypt(server, secret, &secret_len, block, len) == 1;
+
+	EVP_PKEY_CTX_free(client);
+	EVP_PKEY_CTX_free(server);
+	return ok && (memcmp(secret, premaster, sizeof(secret)) == 0) == (version == TLS_1_2);
+}
+
+static void *work(void *nothing)
+{
+	bool ok = true;
+
+	for (int i = 0; ok && i < ROUNDS; i++)
+		ok = signs();
+	if (ok && EVP_PKEY_is_a(private_key, "RSA"))
+		ok = exchanges(TLS_1_2) && exchanges(TLS_1_2 - 1);
+	if (!ok || ERR_peek_error() != 0) {
+		ERR_print_errors_fp(stderr);
+		has_failed = true;
+	}
+	return nothing;
+}
+
+static void fork_children(void)
+{
+	for (int i = 0; i < WORKERS; i++) {
+		pid_t child = fork();
+
+		if (child < 0)
+			abort();
+		if (child == 0) {
+			work(NULL);
+			_exit(has_failed);
+		}
+	}
+}
+
+static void run_threads(void)
+{
+	pthread_t threads[WORKERS];
+
+	for (int i = 0; i < WORKERS; i++) {
+		if (pthread_create(&threads[i], NULL, work, NULL) != 0)
+			abort();
+	}
+	for (int i = 0; i < WORKERS; i++)
+		pthread_join(threads[i], NULL);
+}
+
+static EVP_PKEY *load(
+    const char *path, EVP_PKEY *(*parse)(BIO *, EVP_PKEY **, pem_password_cb *, void *))
+{
+	BIO *file = BIO_new_file(path, "r");
+	EVP_PKEY *key = file ? parse(file, NULL, NULL, NULL) : NULL;
+
+	BIO_free(file);
+	if (!key) {
+		ERR_print_errors_fp(stderr);
+		exit(1);
+	}
+	return key;
+}
+
+int main(int argc, char **argv)
+{
+	int status;
+
+	if (argc != 3) {
+		fputs("usage: signers KEY PUBLIC_KEY\n", stderr);
+		return 2;
+	}
+	private_key = load(argv[1], PEM_read_bio_PrivateKey);
+	public_key = load(argv[2], PEM_read_bio_PUBKEY);
+	for (int i = 0; i < 2; i++) {
+		fork_children();
+		run_threads();
+	}
+	while (wait(&status) > 0)
+		has_failed = has_failed || status != 0;
+	work(NULL);
+	EVP_PKEY_free(private_key);
+	EVP_PKEY_free(public_key);
+	return has_failed;
+}
