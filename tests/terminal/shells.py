@@ -16,7 +16,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
 
 from terminal import Terminal  # noqa: E402
 
-COMPLETIONS = os.path.join(ROOT, "cli", "completions")
+COMPLETIONS = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", os.path.join(ROOT, "build")), "cli")
 
 STAND_IN = r"""#!/bin/bash
 if [[ $1 != __complete ]]; then
