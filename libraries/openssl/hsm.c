@@ -79,13 +79,11 @@ bool hsm_start(void)
 	return is_started;
 }
 
-/* Keeps the directories unless the environment names an estate: nginx clears that of its workers.
- */
-static void disconnect(void)
+static void disconnect(bool keeps_directories)
 {
 	struct home kept = {0};
 
-	if (!getenv("LOCALHSM_HOME")) {
+	if (keeps_directories) {
 		kept = application.host.home;
 		kept.has_owner = kept.has_owner && geteuid() == 0;
 		application.host.home = (struct home){0};
@@ -100,7 +98,8 @@ static int reconnect(struct error *err)
 	const char *estate;
 	int rc;
 
-	disconnect();
+	/* nginx clears the environment of its workers: they use what the master has found. */
+	disconnect(!getenv("LOCALHSM_HOME"));
 	rc = application_open(&application, err);
 	estate = application.host.home.estate;
 	if (rc != 0 && estate && faccessat(AT_FDCWD, estate, R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
@@ -124,7 +123,7 @@ int hsm_probe(struct error *err)
 		/* Workers should inherit no open estate. After a failure the log is still needed.
 		 */
 		if (rc == 0)
-			disconnect();
+			disconnect(true);
 	}
 	leave_gate();
 	guest_leave(before);

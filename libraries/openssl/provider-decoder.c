@@ -7,6 +7,7 @@
 
 #include "guest.h"
 
+#include <openssl/asn1t.h>
 #include <openssl/core_object.h>
 #include <openssl/pem.h>
 #include <stdlib.h>

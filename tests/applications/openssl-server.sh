@@ -39,7 +39,8 @@ if [ "${address[0]}" = -unix ]; then
 else
 	target=(--connect-to "::${address[1]}" 'https://localhost/data?[1-200]')
 fi
-same answers 200 "$(curl -si --noproxy '*' --http1.0 --no-sessionid --cacert trusted.crt --capath . "${target[@]}" | grep -c '200 OK')"
+same answers 200 "$(curl -sSi --noproxy '*' -H 'Connection: close' --no-sessionid --cacert trusted.crt \
+	"${target[@]}" | grep -c '200 OK')"
 
 step 'another process deletes a key, and a snapshot brings it back'
 localhsm snapshot save before >/dev/null

@@ -27,3 +27,6 @@ endif
 benchmark('migrate', python, args: files('migrate.py'), depends: tested, env: test_env, timeout: 900)
 benchmark('refusals', python, args: files('refusals.py'), depends: [programs, evp, softhsm], env: interop_env,
   timeout: 900)
+if 'engine' in openssl_modules
+  benchmark('tls', bash, args: files('tls.sh'), depends: openssl_tested, env: openssl_env, timeout: 300)
+endif

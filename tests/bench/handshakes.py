@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""Makes full TLS handshakes with several nginx in turn, and prints how many each can serve in a second of processor
+time. Unlike the time of the clock, that leaves out the client and other work of the machine.
+
+usage: handshakes.py DIRECTORY...    each with nginx.pid and s.sock; the others are compared with the first
+"""
+
+import pathlib
+import socket
+import ssl
+import statistics
+import sys
+
+ROUNDS, HANDSHAKES = 15, 100
+# With TLS 1.3 nginx prefers its EC key.
+CASES = {
+    "TLS 1.2, RSA with 2048 bits": (ssl.TLSVersion.TLSv1_2, "ECDHE-RSA-AES128-GCM-SHA256"),
+    "TLS 1.2, P-256": (ssl.TLSVersion.TLSv1_2, "ECDHE-ECDSA-AES128-GCM-SHA256"),
+    "TLS 1.3, P-256": (ssl.TLSVersion.TLSv1_3, "DEFAULT"),
+}
+
+
+def seconds_worked(server):
+    master = (server / "nginx.pid").read_text().strip()
+    workers = pathlib.Path(f"/proc/{master}/task/{master}/children").read_text().split()
+    return sum(int(pathlib.Path(f"/proc/{worker}/schedstat").read_text().split()[0]) for worker in workers) / 1e9
+
+
+def rate(server, context):
+    before = seconds_worked(server)
+    for _ in range(HANDSHAKES):
+        with context.wrap_socket(socket.socket(socket.AF_UNIX), server_hostname="localhost") as connection:
+            connection.connect(str(server / "s.sock"))
+            connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            if b"200 OK" not in connection.recv(1024):
+                sys.exit(f"{server.name} does not answer")
+    return HANDSHAKES / (seconds_worked(server) - before)
+
+
+def main(servers):
+    for name, (version, ciphers) in CASES.items():
+        context = ssl.create_default_context(cafile=servers[0] / "trusted.crt")
+        context.maximum_version = version
+        context.set_ciphers(ciphers)
+        rounds = [[rate(server, context) for server in servers] for _ in range(ROUNDS)]
+        rates = [statistics.median(column) for column in zip(*rounds)]
+        print(f"{name}:", ", ".join(f"{server.name} {each:.0f}/s ({rates[0] / each:.2f} x)"
+                                    for server, each in zip(servers, rates)))
+
+
+if __name__ == "__main__":
+    main([pathlib.Path(word) for word in sys.argv[1:]])
