@@ -44,7 +44,7 @@ subdir('transcripts')
 subdir('robust')
 
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']
-  test(name, bash, args: tests / 'runbooks' / name + '.sh', depends: [tested, man_pages],
+  test(name, bash, args: tests / 'runbooks' / name + '.sh', depends: [tested, man_pages, openssl_libraries],
     env: test_env, suite: 'runbooks', timeout: 120)
 endforeach
 

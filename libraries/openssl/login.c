@@ -64,9 +64,9 @@ static int log_in_unless_refused(struct connection *connection, const char *pin,
 		 : log_in(connection, pin, err);
 	if (rc == ERR_CREDENTIALS) {
 		memcpy(family->refused, digest, sizeof(digest));
-		error_advise(
-		    err, "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> of a crypto user who is not "
-			 "locked, and restart the application: it does not try this PIN again.");
+		error_advise(err,
+		    "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> of a crypto user who is not "
+		    "locked, and restart the application: it does not try this PIN again.");
 	}
 	pthread_mutex_unlock(&family->lock);
 	secret_wipe(digest, sizeof(digest));

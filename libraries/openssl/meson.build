@@ -5,8 +5,8 @@ openssl_shared = static_library('openssl-shared', 'hsm.c', 'login.c', 'reference
   c_args: see_openssl, dependencies: openssl)
 
 openssl_kinds = {
-  'provider': ['ossl-modules', files('provider.c', 'provider-cipher.c', 'provider-decoder.c', 'provider-key.c',
-    'provider-operation.c', 'provider-request.c', 'provider-signature.c')],
+  'provider': ['ossl-modules', files('provider.c', 'provider-cipher.c', 'provider-decoder.c', 'provider-exchange.c',
+    'provider-key.c', 'provider-operation.c', 'provider-request.c', 'provider-signature.c')],
 }
 if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', dependencies: openssl) and cc.has_function(
     'ENGINE_set_RSA', dependencies: openssl)
@@ -14,6 +14,7 @@ if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', depende
 endif
 
 openssl_modules = {}
+openssl_libraries = []
 foreach kind, parts : openssl_kinds
   name = 'cloudhsm_openssl_' + kind
   # Servers unload and load it when they read their configuration: its login and its fork handlers stay.
@@ -23,5 +24,6 @@ foreach kind, parts : openssl_kinds
     dependencies: [openssl, cc.find_library('dl', required: false), dependency('threads')],
     link_with: [openssl_shared] + engine,
     install: true)}
+  openssl_libraries += openssl_modules[kind]
   install_symlink('cloudhsm.so', pointing_to: '../lib' + name + '.so', install_dir: get_option('libdir') / parts[0])
 endforeach

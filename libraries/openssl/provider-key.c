@@ -106,12 +106,14 @@ static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
 static int import_key(void *data, int selection, const OSSL_PARAM *params)
 {
 	struct provided_key *key = data;
+	OSSL_PARAM size[] = {
+	    OSSL_PARAM_size_t(OSSL_PKEY_PARAM_MAX_SIZE, &key->signature_max), OSSL_PARAM_END};
 
 	if ((selection & PRIVATE) && is_reference(key->kind, params, &key->reference.number))
 		key->is_in_hsm = true;
 	return KEYMGMT(key->kind, import, IMPORT)(
 		   key->software, in_software(key, selection), params) &&
-	       (!key->is_in_hsm || note_public_half(key, params));
+	       (!key->is_in_hsm || (note_public_half(key, params) && get_params(key, size)));
 }
 
 static int import_all(const OSSL_PARAM *params, void *key)
@@ -156,6 +158,7 @@ static void *copy(const void *data, int selection)
 	if (made && (selection & PRIVATE)) {
 		made->is_in_hsm = key->is_in_hsm;
 		made->reference = key->reference;
+		made->signature_max = key->signature_max;
 	}
 	return made;
 }

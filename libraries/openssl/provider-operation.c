@@ -34,6 +34,7 @@ struct operation *operation_copy(const struct operation *operation, void *wrappe
 	}
 	copy->is_in_hsm = operation->is_in_hsm;
 	copy->reference = operation->reference;
+	copy->signature_max = operation->signature_max;
 	return copy;
 }
 
@@ -67,5 +68,6 @@ void *operation_begin(struct operation *operation, const struct provided_key *ke
 		return NULL;
 	operation->is_in_hsm = key->is_in_hsm;
 	operation->reference = key->reference;
+	operation->signature_max = key->signature_max;
 	return key->software;
 }

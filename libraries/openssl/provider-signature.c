@@ -1,4 +1,4 @@
-/* The provider's signatures: see provider-signature(7). The software verifies, and tells sizes. */
+/* The provider's signatures: see provider-signature(7). The software verifies. */
 #include "provider.h"
 
 /* From OpenSSL 3.4. They are called through the types of older functions with the same arguments.
@@ -79,8 +79,9 @@ static int sign_in_hsm(const struct operation *operation, unsigned char *out, si
 {
 	struct error err = ERROR_INIT;
 
-	*out_len = room;
-	return hsm_result(request_signature(operation, in, len, out, out_len, &err), &err);
+	/* Without out, the caller asks for the size. */
+	*out_len = out ? room : operation->signature_max;
+	return !out || hsm_result(request_signature(operation, in, len, out, out_len, &err), &err);
 }
 
 static int sign_pieces(
@@ -89,7 +90,7 @@ static int sign_pieces(
 	unsigned char hash[EVP_MAX_MD_SIZE];
 	unsigned len = 0;
 
-	if (!operation->hash)
+	if (!operation->hash || !out)
 		return sign_in_hsm(
 		    operation, out, out_len, room, operation->message.data, operation->message.len);
 	return EVP_DigestFinal_ex(operation->hash, hash, &len) &&
@@ -111,7 +112,7 @@ static int sign_init(void *operation, void *key, const OSSL_PARAM *params)
 static int sign(void *operation, unsigned char *out, size_t *out_len, size_t room,
     const unsigned char *in, size_t len)
 {
-	if (is_in_hsm(operation) && out)
+	if (is_in_hsm(operation))
 		return sign_in_hsm(operation, out, out_len, room, in, len);
 	return FORWARD(operation, sign, SIGN, out, out_len, room, in, len);
 }
@@ -134,7 +135,7 @@ static int digest_sign_update(void *operation, const unsigned char *in, size_t l
 
 static int digest_sign_final(void *operation, unsigned char *out, size_t *out_len, size_t room)
 {
-	if (is_in_hsm(operation) && out)
+	if (is_in_hsm(operation))
 		return sign_pieces(operation, out, out_len, room);
 	return FORWARD(operation, digest_sign_final, DIGEST_SIGN_FINAL, out, out_len, room);
 }
@@ -142,9 +143,9 @@ static int digest_sign_final(void *operation, unsigned char *out, size_t *out_le
 static int digest_sign(void *operation, unsigned char *out, size_t *out_len, size_t room,
     const unsigned char *in, size_t len)
 {
-	if (!is_in_hsm(operation) || !out)
+	if (!is_in_hsm(operation))
 		return FORWARD(operation, digest_sign, DIGEST_SIGN, out, out_len, room, in, len);
-	if (signs_hashes(operation))
+	if (signs_hashes(operation) && out)
 		return add_piece(operation, in, len) && sign_pieces(operation, out, out_len, room);
 	return sign_in_hsm(operation, out, out_len, room, in, len);
 }
@@ -166,7 +167,7 @@ static int sign_message_update(void *operation, const unsigned char *in, size_t 
 
 static int sign_message_final(void *operation, unsigned char *out, size_t *out_len, size_t room)
 {
-	if (is_in_hsm(operation) && out)
+	if (is_in_hsm(operation))
 		return sign_pieces(operation, out, out_len, room);
 	return FORWARD(operation, digest_sign_final, SIGN_MESSAGE_FINAL, out, out_len, room);
 }

@@ -22,6 +22,7 @@ const struct front_end front_end = {
 #define SIGNATURE_NAME(kind, key, signature) signature,
 const char *const kind_names[KINDS] = {EACH_KIND(KEY_NAME)};
 static const char *const signature_names[KINDS] = {EACH_KIND(SIGNATURE_NAME)};
+static const char *const exchange_names[KINDS] = {[KIND_EC] = "ECDH"};
 
 struct software software;
 static OSSL_PROVIDER *default_provider;
@@ -38,6 +39,7 @@ static struct offer {
 } offers[] = {
     {OSSL_OP_KEYMGMT, kind_names, &key_wrappers, software.keymgmt},
     {OSSL_OP_SIGNATURE, signature_names, &signature_wrappers, software.signature},
+    {OSSL_OP_KEYEXCH, exchange_names, &exchange_wrappers, software.keyexch},
     {OSSL_OP_ASYM_CIPHER, kind_names, &cipher_wrappers, software.asym_cipher},
 };
 static OSSL_ALGORITHM decoders[1 + 2 * KINDS + 1] = {{"DER", PROPERTIES ",input=pem", pem_decoder}};
@@ -73,7 +75,7 @@ static void offer_kind(struct offer *offer, size_t kind)
 	const OSSL_ALGORITHM *theirs = find_in_software(offer->operation, offer->names[kind]);
 	OSSL_DISPATCH *wrapped = offer->wrapped[kind], *end;
 
-	if (!theirs || !offer->wrappers->of_kind[kind])
+	if (!theirs)
 		return;
 	for (const OSSL_DISPATCH *each = theirs->implementation; each->function_id != 0; each++) {
 		if (each->function_id < FUNCTIONS_MAX)
@@ -101,8 +103,10 @@ static void prepare(void)
 
 		if (!keys)
 			continue;
-		for (size_t i = 0; i < ARRAY_LENGTH(offers); i++)
-			offer_kind(&offers[i], kind);
+		for (size_t i = 0; i < ARRAY_LENGTH(offers); i++) {
+			if (offers[i].wrappers->of_kind[kind])
+				offer_kind(&offers[i], kind);
+		}
 		*decoder++ = (OSSL_ALGORITHM){keys->algorithm_names,
 		    PROPERTIES ",input=der,structure=type-specific", der_decoders[kind]};
 		if (kind == KIND_RSA || kind == KIND_EC)

@@ -36,6 +36,7 @@ struct software {
 	void *provider;
 	OSSL_DISPATCH keymgmt[KINDS][FUNCTIONS_MAX];
 	OSSL_DISPATCH signature[KINDS][FUNCTIONS_MAX];
+	OSSL_DISPATCH keyexch[KINDS][FUNCTIONS_MAX];
 	OSSL_DISPATCH asym_cipher[KINDS][FUNCTIONS_MAX];
 };
 extern struct software software;
@@ -66,7 +67,7 @@ struct wrappers {
 	const OSSL_DISPATCH *shared;
 	const OSSL_DISPATCH *of_kind[KINDS]; /* those that no argument tells the kind */
 };
-extern const struct wrappers key_wrappers, signature_wrappers, cipher_wrappers;
+extern const struct wrappers key_wrappers, signature_wrappers, cipher_wrappers, exchange_wrappers;
 extern const OSSL_DISPATCH pem_decoder[], *const der_decoders[KINDS];
 
 /* provider-key.c */
@@ -75,6 +76,7 @@ struct provided_key {
 	void *software; /* of a key in the HSM, the public half alone */
 	bool is_in_hsm;
 	struct reference reference;
+	size_t signature_max;
 };
 /*
  * A key in the HSM with the public half of source. number NULL: source is a reference PEM. Returns
@@ -92,7 +94,8 @@ struct operation {
 	void (*free_software)(void *);
 	bool is_in_hsm;
 	struct reference reference;
-	EVP_MD_CTX *hash; /* of the message so far; without one: */
+	size_t signature_max; /* of a key in the HSM */
+	EVP_MD_CTX *hash;     /* of the message so far; without one: */
 	struct bytes message;
 };
 /* Both take wrapped over, which may be NULL after a failure. */

@@ -41,10 +41,9 @@ openssl_env = environment({
   'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
   'PYTHONDONTWRITEBYTECODE': '1',
 })
-openssl_tested = [programs, pkcs11_module]
+openssl_tested = [programs, pkcs11_module, openssl_libraries]
 foreach kind, module : openssl_modules
   openssl_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
-  openssl_tested += module
 endforeach
 signers = executable('signers', 'signers.c', dependencies: [openssl, dependency('threads')])
 foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'haproxy'], 'provider-first': ['nginx']}

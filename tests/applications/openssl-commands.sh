@@ -91,6 +91,7 @@ done
 signs secp384r1 -sha384
 signs $good_curve -sha512
 fails_with "does not support $bad_curve" signs $bad_curve -sha512
+fails_with 'does not support ECDH' hsm pkeyutl -derive -inkey ec.key -peerkey ec.pub
 
 step 'the rules of FIPS mode'
 fails_with "configure-$program --enable-ecdsa-with-weak-hash-function" signs ec -sha1
@@ -130,10 +131,11 @@ reference=$(CLOUDHSM_ROLE=crypto-user cloudhsm-cli key list --filter attr.label=
 
 step 'wrong credentials count towards a lock-out'
 CLOUDHSM_PIN=Password123 fails_with 'has no colon' signs ec
-for _ in 1 2 3 4 5 6; do
-	CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials. Set CLOUDHSM_PIN' signs ec
+# Each of the two HSMs allows five.
+for _ in {1..11}; do
+	CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials' signs ec
 done
-same locked true "$(is_locked)"
+fails_with 'The user is locked' signs ec
 
 step 'another estate'
 other_estate non-fips --mode NON_FIPS
@@ -152,14 +154,13 @@ if [ "$way" = engine ]; then
 	signs made
 	decrypts made
 	fails_with 'Error signing' openssl dgst -sign made.key -out sig data
-	fails_with 'does not support ECDH' hsm pkeyutl -derive -inkey ec.key -peerkey soft-ec.pub
 	exit
 fi
 
 step 'cloudhsm-reference-pem'
 key_files second cloudhsm-reference-pem
 signs second
-fails_with 'does not support SHA3-256' signs second -sha3-256
+fails_with 'does not support sha3-256' signs second -sha3-256
 pair p256 cloudhsm-reference-pem ec --curve secp256r1
 signs p256
 pair ed cloudhsm-reference-pem ec --curve ed25519

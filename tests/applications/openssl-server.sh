@@ -57,4 +57,4 @@ CLOUDHSM_PIN=cu1:wrong-password "start_$2"
 for _ in 1 2 3 4 5 6; do
 	fails_with alert request
 done
-same locked false "$(is_locked)"
+same attempts 1 "$(refused_logins)"

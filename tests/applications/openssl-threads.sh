@@ -20,5 +20,5 @@ if [ "$way" != engine ]; then
 fi
 
 step 'all of them together try a wrong PIN once'
-CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials' sign ec
-same locked false "$(is_locked)"
+CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials. Set CLOUDHSM_PIN' sign ec
+same attempts 1 "$(refused_logins)"

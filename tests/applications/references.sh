@@ -57,9 +57,9 @@ fails_with() {
 	grep -qF -- "$1" said || fail "${*:2}: no '$1' in $(cat said)"
 }
 
-# is_locked: prints whether cu1 is.
-is_locked() {
-	env -u CLOUDHSM_PIN cloudhsm-cli user list | jq -r '.data.users[] | select(.username == "cu1") | .locked'
+# refused_logins: how many the HSMs have refused.
+refused_logins() {
+	cat "$LOCALHSM_HOME"/client/run/*.log* | grep -c 'Login of cu1 refused'
 }
 
 rsa_pair rsa 0x01

@@ -11,7 +11,7 @@ import ssl
 import statistics
 import sys
 
-ROUNDS, HANDSHAKES = 15, 100
+ROUNDS, HANDSHAKES = 15, 40
 # With TLS 1.3 nginx prefers its EC key.
 CASES = {
     "TLS 1.2, RSA with 2048 bits": (ssl.TLSVersion.TLSv1_2, "ECDHE-RSA-AES128-GCM-SHA256"),
@@ -42,6 +42,8 @@ def main(servers):
         context = ssl.create_default_context(cafile=servers[0] / "trusted.crt")
         context.maximum_version = version
         context.set_ciphers(ciphers)
+        # A slow key exchange would hide the cost of the signature.
+        context.set_ecdh_curve("prime256v1")
         rounds = [[rate(server, context) for server in servers] for _ in range(ROUNDS)]
         rates = [statistics.median(column) for column in zip(*rounds)]
         print(f"{name}:", ", ".join(f"{server.name} {each:.0f}/s ({rates[0] / each:.2f} x)"

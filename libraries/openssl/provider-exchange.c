@@ -1,0 +1,57 @@
+/*
+ * The provider's ECDH: see provider-keyexch(7). It is here to refuse keys of the HSM. The default
+ * provider would take a reference for the private number, and compute a wrong secret.
+ */
+#include "provider.h"
+
+#define KEYEXCH(name, NAME)                                                                        \
+	OSSL_FUNC_keyexch_##name(&software.keyexch[KIND_EC][OSSL_FUNC_KEYEXCH_##NAME])
+
+/* The context is the software's own. */
+static void *new_exchange(void *provider UNUSED)
+{
+	return KEYEXCH(newctx, NEWCTX)(software.provider);
+}
+
+static int begin(void *exchange, void *data, const OSSL_PARAM *params)
+{
+	const struct provided_key *key = data;
+	struct error err = ERROR_INIT;
+
+	if (key->is_in_hsm)
+		return hsm_result(hsm_unsupported(&err, "ECDH", "the PKCS #11 library"), &err);
+	return KEYEXCH(init, INIT)(exchange, key->software, params);
+}
+
+static int set_peer(void *exchange, void *data)
+{
+	const struct provided_key *key = data;
+
+	return KEYEXCH(set_peer, SET_PEER)(exchange, key->software);
+}
+
+static const OSSL_PARAM *gettable(void *exchange, void *provider UNUSED)
+{
+	return KEYEXCH(gettable_ctx_params, GETTABLE_CTX_PARAMS)(exchange, software.provider);
+}
+
+static const OSSL_PARAM *settable(void *exchange, void *provider UNUSED)
+{
+	return KEYEXCH(settable_ctx_params, SETTABLE_CTX_PARAMS)(exchange, software.provider);
+}
+
+static const OSSL_DISPATCH functions[] = {
+    FUNCTION(KEYEXCH_NEWCTX, new_exchange),
+    FUNCTION(KEYEXCH_INIT, begin),
+    FUNCTION(KEYEXCH_SET_PEER, set_peer),
+    FUNCTION(KEYEXCH_GETTABLE_CTX_PARAMS, gettable),
+    FUNCTION(KEYEXCH_SETTABLE_CTX_PARAMS, settable),
+    UNWRAPPED(KEYEXCH_DERIVE),
+    UNWRAPPED(KEYEXCH_DUPCTX),
+    UNWRAPPED(KEYEXCH_FREECTX),
+    UNWRAPPED(KEYEXCH_GET_CTX_PARAMS),
+    UNWRAPPED(KEYEXCH_SET_CTX_PARAMS),
+    {0},
+};
+
+const struct wrappers exchange_wrappers = {.of_kind = {[KIND_EC] = functions}};
