@@ -24,7 +24,7 @@ endforeach
 # The same of the page that needs the library, which other programs load.
 if get_option('b_sanitize') == 'none'
   test('page-applications', python, args: [files('run.py'), 'docs/applications' + '.md', '5', 'bash'],
-    depends: [tested, pkcs11_module], env: applications_env, suite: 'runbooks', timeout: 120)
+    depends: [tested, openssl_tested], env: openssl_env, suite: 'runbooks', timeout: 120)
 endif
 
 if tests_java

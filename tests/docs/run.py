@@ -47,6 +47,18 @@ def script(blocks):
     return "\n".join(lines) + "\n"
 
 
+def openssl_directories(top):
+    """Variables that lead OpenSSL to its own modules and to ours, as the package's links do."""
+    variables = {}
+    for ours, variable, option in (("LOCALHSM_TEST_ENGINE", "OPENSSL_ENGINES", "-enginesdir"),
+                                   ("LOCALHSM_TEST_PROVIDER", "OPENSSL_MODULES", "-modulesdir")):
+        if ours in os.environ:
+            system = subprocess.check_output(["openssl", "info", option], text=True).strip()
+            variables[variable] = shutil.copytree(system, os.path.join(top, variable))
+            shutil.copy(os.environ[ours], os.path.join(variables[variable], "cloudhsm.so"))
+    return variables
+
+
 def run(shell, text):
     """(status, what it printed) of each command, by its number; and what was printed after the last of them."""
     with tempfile.TemporaryDirectory(prefix="localhsm-page-") as top:
@@ -62,6 +74,7 @@ def run(shell, text):
             file.write(text.replace(LIBRARY_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_PKCS11", LIBRARY_OF_THE_PAGE)))
         environment = {name: os.environ[name] for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": home, "LC_ALL": "C.UTF-8"}
+        environment |= openssl_directories(top)
         done = subprocess.run([shell, typed], cwd=work, env=environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         printed = done.stdout.decode().replace(home, HOME_OF_THE_PAGE)
