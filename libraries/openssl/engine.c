@@ -10,6 +10,10 @@
 
 #define ENGINE_ID "cloudhsm"
 
+/* The entry points. */
+unsigned long v_check(unsigned long version);
+int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
+
 const struct front_end front_end = {
     .name = "CloudHSM OpenSSL Engine",
     .program = CONFIG_DYN,
@@ -56,7 +60,13 @@ static bool probe(ENGINE *engine)
 	return false;
 }
 
-static int fill_engine(ENGINE *engine, const char *id)
+EXPORTED unsigned long v_check(unsigned long version)
+{
+	return version >= OSSL_DYNAMIC_OLDEST ? OSSL_DYNAMIC_VERSION : 0;
+}
+
+/* functions is for engines that have their own copy of OpenSSL. */
+EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions UNUSED)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
@@ -68,8 +78,3 @@ static int fill_engine(ENGINE *engine, const char *id)
 	       ENGINE_set_EC(engine, ec_method) && ENGINE_set_init_function(engine, initialise) &&
 	       ENGINE_set_destroy_function(engine, destroy) && probe(engine);
 }
-
-#pragma GCC visibility push(default)
-IMPLEMENT_DYNAMIC_CHECK_FN()
-IMPLEMENT_DYNAMIC_BIND_FN(fill_engine)
-#pragma GCC visibility pop

@@ -188,7 +188,7 @@ static int check_curve(enum key_curve curve, struct error *err)
 
 	if (curve == known[0] || curve == known[1] || curve == known[2])
 		return 0;
-	snprintf(instead, sizeof(instead), "a key on %s, %s or %s", key_curve_name(known[0]),
+	(void)snprintf(instead, sizeof(instead), "a key on %s, %s or %s", key_curve_name(known[0]),
 	    key_curve_name(known[1]), key_curve_name(known[2]));
 	return hsm_unsupported(err, key_curve_name(curve), instead);
 }

@@ -18,8 +18,8 @@
 /* The latest results. Each holds until the estate changes. The application's lock guards them. */
 static struct finding {
 	struct reference reference;
-	struct client_sight sight;
 	struct referred_key key;
+	struct client_sight sight;
 	bool is_found;
 } findings[USE_CACHE_MAX];
 static size_t next_finding;

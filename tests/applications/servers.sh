@@ -32,7 +32,7 @@ request() {
 }
 
 is_listening() {
-	[[ $(request 2>&1) == *CONNECTED* ]]
+	[[ $(request -tls1_3 2>&1) == *CONNECTED* ]]
 }
 
 launch() {

@@ -118,7 +118,7 @@ int main(int argc, char **argv)
 	int status;
 
 	if (argc != 3) {
-		fputs("usage: signers KEY PUBLIC_KEY\n", stderr);
+		(void)fputs("usage: signers KEY PUBLIC_KEY\n", stderr);
 		return 2;
 	}
 	private_key = load(argv[1], PEM_read_bio_PrivateKey);
