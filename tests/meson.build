@@ -44,7 +44,8 @@ subdir('transcripts')
 subdir('robust')
 
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']
-  test(name, bash, args: tests / 'runbooks' / name + '.sh', depends: [tested, man_pages, openssl_libraries],
+  test(name, bash, args: tests / 'runbooks' / name + '.sh',
+    depends: [tested, man_pages, pkcs11_module, openssl_libraries, has_java ? jce : []],
     env: test_env, suite: 'runbooks', timeout: 120)
 endforeach
 

@@ -63,6 +63,7 @@ static const struct json_field option_fields[] = {
     {"disable_key_availability_check", JSON_BOOL, 0, JSON_NOWHERE},
     {"validate_key_at_init", JSON_BOOL, 0, JSON_NOWHERE},
     {"enable_certificate_storage", JSON_BOOL, 0, JSON_NOWHERE},
+    {"enable_clear_key_extraction_in_software", JSON_BOOL, 0, JSON_NOWHERE},
     {"enable_ecdh_without_kdf", JSON_BOOL, 0, JSON_NOWHERE},
     {"aes_key_wrap_mapping", JSON_STRING, 0, JSON_NOWHERE, .words = config_aes_key_wraps},
     {"enable_ecdsa_with_weak_hash_function", JSON_BOOL, 0, JSON_NOWHERE},
