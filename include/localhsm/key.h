@@ -25,7 +25,8 @@ struct quorum_approval;
 enum key_class { KEY_CLASS_SECRET, KEY_CLASS_PUBLIC, KEY_CLASS_PRIVATE };
 
 /* Ed25519 keys are EC keys, as the service prints them. */
-enum key_type { KEY_AES, KEY_DES3, KEY_GENERIC_SECRET, KEY_RSA, KEY_EC, KEY_ML_DSA };
+enum key_type { KEY_AES, KEY_DES3, KEY_GENERIC_SECRET, KEY_RSA, KEY_EC, KEY_ML_DSA, KEY_DSA };
+#define DSA_BITS 2048 /* the only size of DSA keys */
 
 /* prime256v1 is secp256r1. Estates hold the numbers: new ones go to the end. */
 enum key_curve {
@@ -96,7 +97,7 @@ enum key_attribute key_attribute_from_name(const char *name);
 enum attribute_kind key_attribute_kind(enum key_attribute attribute);
 
 const char *key_class_name(enum key_class class); /* "secret-key", "public-key", "private-key" */
-/* "aes", "des3", "generic-secret", "rsa", "ec", "ml-dsa" */
+/* "aes", "des3", "generic-secret", "rsa", "ec", "ml-dsa", "dsa" */
 const char *key_type_name(enum key_type type);
 const char *key_curve_name(enum key_curve curve);
 const char *mldsa_algorithm_name(enum mldsa_algorithm algorithm); /* "ML-DSA-44" … */
@@ -215,6 +216,8 @@ struct key_template {
 	unsigned manage_quorum, use_quorum;
 	/* Of a wrapping key: what a key must be to be wrapped under it, and what the keys are that it unwraps. */
 	const struct key_filter *wrap_template, *unwrap_template;
+	/* Client SDK 3 asks: it has DSA keys and longer generic secrets, and ids are unique. */
+	bool by_sdk3;
 };
 
 enum hash_function { HASH_SHA1, HASH_SHA224, HASH_SHA256, HASH_SHA384, HASH_SHA512 };
@@ -240,6 +243,7 @@ enum wrap_mechanism {
 };
 
 #define WRAP_IV_LEN 12
+#define WRAP_KW_IV_LEN 8
 #define WRAP_TAG_BITS_MIN 64
 #define WRAP_TAG_BITS_MAX 128 /* in steps of 8 */
 
@@ -252,6 +256,7 @@ struct wrap_parameters {
 	const void *aad;              /* both GCM: additional authenticated data; NULL when aad_len is 0 */
 	size_t aad_len;
 	const unsigned char *iv; /* unwrapping with aes-gcm: WRAP_IV_LEN bytes; with CBC: 16 */
+	const unsigned char *kw_iv; /* aes-no-pad, aes-pkcs5-pad: WRAP_KW_IV_LEN bytes; NULL: RFC 3394's */
 };
 
 /* What wrapping yields. Free with wrapped_key_done. */

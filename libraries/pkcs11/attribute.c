@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static const char every[] = "eErRmMadg";
+static const char every[] = "eErRmMsSadg";
 /* Set by the HSM. */
 static const char read_only[] = "-";
 
@@ -101,6 +101,7 @@ char attribute_kind(enum key_type type, enum key_class class)
 	    [KEY_RSA] = "rR",
 	    [KEY_EC] = "eE",
 	    [KEY_ML_DSA] = "mM",
+	    [KEY_DSA] = "sS", /* of Client SDK 3: they show what every key has */
 	};
 
 	return kinds[type][class == KEY_CLASS_PUBLIC];
@@ -112,6 +113,7 @@ static const CK_KEY_TYPE types[] = {
     [KEY_GENERIC_SECRET] = CKK_GENERIC_SECRET,
     [KEY_RSA] = CKK_RSA,
     [KEY_EC] = CKK_EC,
+    [KEY_DSA] = CKK_DSA,
     /* PKCS #11 3.2's. */
     [KEY_ML_DSA] = 0x4a,
 };

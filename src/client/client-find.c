@@ -257,3 +257,18 @@ int key_check_usable(
 		connection_end_read(connection);
 	return rc;
 }
+
+int key_holders(
+    struct connection *connection, uint64_t handle, uint32_t *holders, struct error *err)
+{
+	struct selected_key key;
+	int rc = connection_begin_read(connection, err);
+
+	if (rc != 0)
+		return rc;
+	rc = select_single(connection, KEY_HANDLE(handle), &key, err);
+	if (rc == 0)
+		*holders = key.holders;
+	connection_end_read(connection);
+	return rc;
+}

@@ -63,12 +63,8 @@ struct extraction {
 static int extract_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {
 	const struct extraction *extraction = fan_out->context;
-	struct selected_key key;
-	int rc = select_one(connection, KEY_HANDLE(extraction->handle), &key, err);
 
-	if (!rc)
-		fan_out->only = holder_of(connection, &key);
-	return rc;
+	return select_holder(connection, extraction->handle, &fan_out->only, err);
 }
 
 static int extract_each(struct hsm_link *link, void *context, struct error *err)

@@ -24,7 +24,7 @@ struct making {
 
 #define DES3_BYTES 24
 
-static int choose_handle(struct connection *connection, uint64_t *handle, struct error *err)
+int make_handle(struct connection *connection, uint64_t *handle, struct error *err)
 {
 	const struct ports *ports = connection->client->ports;
 	bool is_free = false;
@@ -105,7 +105,7 @@ static int place_before(struct connection *connection, struct fan_out *fan_out, 
 		fan_out->only = making->holder;
 	for (size_t i = 0; !rc && i < making->count; i++) {
 		do {
-			rc = choose_handle(connection, &making->keys[i]->view.reference, err);
+			rc = make_handle(connection, &making->keys[i]->view.reference, err);
 		} while (!rc && i == 1 &&
 			 making->keys[0]->view.reference == making->keys[1]->view.reference);
 	}
@@ -117,9 +117,9 @@ static int insert_each(struct hsm_link *link, void *context, struct error *err)
 {
 	struct making *making = context;
 	enum key_arrival arrival = making->placed ? KEY_COPIED_HERE : KEY_MADE_HERE;
-	int rc = 0;
+	int rc = partition_check_id(&link->partition, &link->session, making->keys[0], err);
 
-	if (making->unwrapping && !making->placed)
+	if (!rc && making->unwrapping && !making->placed)
 		rc = partition_unwrapped(&link->partition, &link->session,
 		    making->unwrapping->handle, making->unwrapping->approval, err);
 	for (size_t i = 0; !rc && i < making->count; i++) {
@@ -277,6 +277,8 @@ static int generate_material(const struct pair_kind *kind, struct secret *privat
 	if (kind->key.type == KEY_RSA)
 		return crypto_generate_rsa(kind->key.modulus_bits, kind->key.public_exponent,
 		    private_material, public_material, err);
+	if (kind->key.type == KEY_DSA)
+		return crypto_generate_dsa(private_material, public_material, err);
 	if (kind->key.type == KEY_ML_DSA)
 		return crypto_generate_ml_dsa(
 		    kind->mldsa_algorithm, private_material, public_material, err);
@@ -406,6 +408,17 @@ int key_generate_ml_dsa(struct connection *connection, const struct key_template
 	    .key = {.type = KEY_ML_DSA},
 	    .mldsa_algorithm = algorithm,
 	};
+
+	return generate_pair(
+	    connection, &kind, public_template, private_template, public_key, private_key, err);
+}
+
+int key_generate_dsa(struct connection *connection, const struct key_template *public_template,
+    const struct key_template *private_template, uint64_t modulus_bits, struct key_view *public_key,
+    struct key_view *private_key, struct error *err)
+{
+	const struct pair_kind kind = {
+	    .key = {.type = KEY_DSA, .modulus_bits = modulus_bits, .is_whole = true}};
 
 	return generate_pair(
 	    connection, &kind, public_template, private_template, public_key, private_key, err);

@@ -217,6 +217,14 @@ int connection_adopt_links(
 	return rc;
 }
 
+size_t connection_nodes(const struct connection *connection, uint32_t *logins)
+{
+	*logins = 0;
+	for (size_t i = 0; i < connection->n_links; i++)
+		*logins |= (uint32_t)(connection->links[i].session.role != ROLE_NONE) << i;
+	return connection->n_links;
+}
+
 struct hsm_link *connection_first_login(struct connection *connection)
 {
 	for (size_t i = 0; i < connection->n_links; i++) {

@@ -122,3 +122,26 @@ int pem_check_private_key(const char *path, struct error *err)
 	secret_done(&data);
 	return rc;
 }
+
+int pem_read_key(const char *path, enum key_class class, struct pem_key *key, struct secret *der,
+    struct error *err)
+{
+	struct secret pem = SECRET_INIT;
+	int rc = file_read_secret_any(path, FILE_MAX, &pem, err);
+
+	if (rc == 0)
+		rc = crypto_key_from_pem(path, &pem, class, key, der, err);
+	secret_done(&pem);
+	return rc;
+}
+
+int pem_write_private_key(const char *path, const struct secret *der, struct error *err)
+{
+	struct secret pem = SECRET_INIT;
+	int rc = crypto_private_to_pem(der, &pem, err);
+
+	if (rc == 0)
+		rc = file_write(path, pem.data, pem.len, 0600, NULL, err);
+	secret_done(&pem);
+	return rc;
+}

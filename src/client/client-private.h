@@ -243,6 +243,8 @@ MUST_CHECK int connection_adopt_password(struct connection *connection, const ch
 
 /* client-key-make.c */
 
+/* Chooses a handle that is free on all HSMs; inside a transaction. */
+MUST_CHECK int make_handle(struct connection *connection, uint64_t *handle, struct error *err);
 /* Asks the HSM whether it would make such a key, before any work is spent on it. */
 MUST_CHECK int make_prepare(struct connection *connection, enum key_origin origin,
     const struct key_kind *kind, const struct key_template *template, struct key_object *key,
@@ -287,6 +289,9 @@ MUST_CHECK int select_single(struct connection *connection, const struct key_fil
 /* The same, and on enough HSMs to be used. */
 MUST_CHECK int select_one(struct connection *connection, const struct key_filter *filter,
     struct selected_key *key, struct error *err);
+/* The same by its handle, for an HSM that holds the key. */
+MUST_CHECK int select_holder(
+    struct connection *connection, uint64_t handle, struct hsm_link **link, struct error *err);
 /* The same of a selection that has been made. */
 MUST_CHECK int use_one(struct connection *connection, const struct selection *selection,
     struct selected_key *key, struct error *err);

@@ -247,3 +247,14 @@ void set_coverage(struct key_view *view, enum coverage coverage)
 	for (size_t i = 0; i < view->n_sharees; i++)
 		view->sharees[i].coverage = coverage;
 }
+
+int select_holder(
+    struct connection *connection, uint64_t handle, struct hsm_link **link, struct error *err)
+{
+	struct selected_key key = {0};
+	int rc = select_one(connection, KEY_HANDLE(handle), &key, err);
+
+	if (rc == 0)
+		*link = holder_of(connection, &key);
+	return rc;
+}

@@ -2,6 +2,8 @@
  */
 #include "client-private.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,4 +77,31 @@ bool connection_try_again(
 	join(connection);
 	error_clear(err);
 	return true;
+}
+
+static int check_logins(const struct connection *connection, uint64_t count, struct error *err)
+{
+	char wanted[24], reached[24];
+	size_t logins = 0;
+
+	for (size_t i = 0; i < connection->n_links; i++)
+		logins += connection->links[i].session.role != ROLE_NONE;
+	if (logins >= count)
+		return 0;
+	(void)snprintf(wanted, sizeof(wanted), "%" PRIu64, count);
+	(void)snprintf(reached, sizeof(reached), "%zu", logins);
+	return error_raise(err, ERR_TOO_FEW_HSMS, wanted, reached);
+}
+
+int key_await_hsms(
+    struct connection *connection, uint64_t count, uint64_t seconds, struct error *err)
+{
+	uint64_t left = seconds == 0 && connection_has_lag(connection) ? UINT64_MAX : seconds;
+
+	for (; left > 0 && check_logins(connection, count, NULL) != 0; left--) {
+		if (!ports_sleep(connection->client->ports, RETRY_EVERY))
+			return error_raise(err, ERR_INTERRUPTED);
+		join(connection);
+	}
+	return check_logins(connection, count, err);
 }

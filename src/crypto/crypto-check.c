@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define GENERIC_SECRET_MAX 800
+#define DSA_ORDER_BITS_MAX 256
 #define EXPONENT_BITS_MAX 64 /* OpenSSL takes no longer one under a modulus above 3072 bits */
 
 static const struct {
@@ -80,6 +81,12 @@ bool crypto_is_rsa(const EVP_PKEY *key)
 	       !has_more_primes(key);
 }
 
+bool crypto_is_dsa(const EVP_PKEY *key)
+{
+	return EVP_PKEY_is_a(key, "DSA") && EVP_PKEY_get_bits(key) == DSA_BITS &&
+	       has_number_within(key, OSSL_PKEY_PARAM_FFC_Q, DSA_ORDER_BITS_MAX);
+}
+
 /* Before anybody computes with them: a number of a few kilobytes would keep a test for primes busy
  * for hours. */
 static bool has_rsa_sizes(const EVP_PKEY *key)
@@ -120,13 +127,19 @@ bool crypto_is_consistent(EVP_PKEY *key, enum key_class class)
 	return ok && (!crypto_is_ed25519(key) || crypto_is_ed25519_point(key));
 }
 
+static bool is_of_type(enum key_type type, const EVP_PKEY *key)
+{
+	if (type == KEY_DSA)
+		return crypto_is_dsa(key);
+	return type == KEY_RSA ? has_rsa_sizes(key) : crypto_is_ec(key);
+}
+
 static int check_private(enum key_type type, struct secret *material, struct error *err)
 {
 	EVP_PKEY *key = crypto_load_private(material);
 	int rc;
 
-	if (key && (type == KEY_RSA ? has_rsa_sizes(key) : crypto_is_ec(key)) &&
-	    crypto_is_consistent(key, KEY_CLASS_PRIVATE))
+	if (key && is_of_type(type, key) && crypto_is_consistent(key, KEY_CLASS_PRIVATE))
 		rc = crypto_store_private(key, material, err);
 	else
 		rc = crypto_unwrap_fail(err);
@@ -145,6 +158,7 @@ static bool is_symmetric_length(enum key_type type, size_t len)
 		return len >= 1 && len <= GENERIC_SECRET_MAX;
 	case KEY_RSA:
 	case KEY_EC:
+	case KEY_DSA:
 	case KEY_ML_DSA: /* enters by no way */
 		break;
 	}
@@ -154,7 +168,7 @@ static bool is_symmetric_length(enum key_type type, size_t len)
 int crypto_check_material(
     enum key_type type, enum key_class class, struct secret *material, struct error *err)
 {
-	bool is_pair = type == KEY_RSA || type == KEY_EC;
+	bool is_pair = type == KEY_RSA || type == KEY_EC || type == KEY_DSA;
 
 	if (class != (is_pair ? KEY_CLASS_PRIVATE : KEY_CLASS_SECRET))
 		return crypto_unwrap_fail(err);

@@ -103,6 +103,7 @@ enum key_curve crypto_curve_of(const EVP_PKEY *key);
 bool crypto_is_ed25519(const EVP_PKEY *key);
 /* Of a supported size and of two primes: PKCS#11 has no numbers for more. */
 bool crypto_is_rsa(const EVP_PKEY *key);
+bool crypto_is_dsa(const EVP_PKEY *key); /* of the supported size */
 /*
  * Ed25519, or on a supported curve that is named by its OID: an explicit copy of its parameters is
  * no named curve.

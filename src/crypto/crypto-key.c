@@ -6,11 +6,13 @@
 
 #include <limits.h>
 #include <openssl/core_names.h>
+#include <openssl/dsa.h>
 #include <openssl/params.h>
 #include <openssl/x509.h>
 #include <stdio.h>
 
 #define GROUP_NAME_MAX 64
+#define DSA_ORDER_BITS 256
 
 EVP_PKEY *crypto_load_public(const void *spki, size_t len)
 {
@@ -176,6 +178,39 @@ int crypto_generate_ec(enum key_curve curve, struct secret *private_material,
 	rc = key ? store_pair(key, private_material, public_material, err)
 		 : crypto_fail(err, "generating an EC key pair");
 	EVP_PKEY_free(key);
+	return rc;
+}
+
+static EVP_PKEY *generate_dsa_domain(void)
+{
+	EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, "DSA", NULL);
+	EVP_PKEY *domain = NULL;
+
+	if (context && EVP_PKEY_paramgen_init(context) == 1 &&
+	    EVP_PKEY_CTX_set_dsa_paramgen_bits(context, DSA_BITS) == 1 &&
+	    EVP_PKEY_CTX_set_dsa_paramgen_q_bits(context, DSA_ORDER_BITS) == 1)
+		EVP_PKEY_generate(context, &domain);
+	EVP_PKEY_CTX_free(context);
+	return domain;
+}
+
+int crypto_generate_dsa(
+    struct secret *private_material, struct bytes *public_material, struct error *err)
+{
+	EVP_PKEY *domain, *key = NULL;
+	EVP_PKEY_CTX *context;
+	int rc;
+
+	crypto_start();
+	domain = generate_dsa_domain();
+	context = domain ? EVP_PKEY_CTX_new_from_pkey(NULL, domain, NULL) : NULL;
+	if (context && EVP_PKEY_keygen_init(context) == 1)
+		EVP_PKEY_generate(context, &key);
+	rc = key ? store_pair(key, private_material, public_material, err)
+		 : crypto_fail(err, "generating a DSA key pair");
+	EVP_PKEY_free(key);
+	EVP_PKEY_CTX_free(context);
+	EVP_PKEY_free(domain);
 	return rc;
 }
 

@@ -28,6 +28,8 @@ static int generate(struct crypto_job *job, struct error *err)
 		    &job->public_material, err);
 	case KEY_EC:
 		return crypto_generate_ec(job->curve, &job->material, &job->public_material, err);
+	case KEY_DSA:
+		return crypto_generate_dsa(&job->material, &job->public_material, err);
 	case KEY_ML_DSA:
 		return crypto_generate_ml_dsa(
 		    job->mldsa_algorithm, &job->material, &job->public_material, err);

@@ -6,6 +6,7 @@
 #include "error.h"
 #include "key-file.h"
 
+#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
@@ -131,6 +132,62 @@ int crypto_check_private_pem(const char *path, const struct secret *pem, struct 
 	key = key_file_private(&file);
 	if (!key)
 		rc = refuse_file(&file, ERR_CERTIFICATE_INVALID, err);
+	ERR_clear_error();
+	EVP_PKEY_free(key);
+	key_file_done(&file);
+	return rc;
+}
+
+/* A "fake PEM" has the reference in place of the secret number, which is never this small. */
+static uint64_t reference_in(const EVP_PKEY *key, enum key_type type)
+{
+	const char *name = type == KEY_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY;
+	uint64_t reference = 0;
+	BIGNUM *number = NULL;
+
+	if (EVP_PKEY_get_bn_param(key, name, &number) != 1 ||
+	    BN_bn2nativepad(number, (unsigned char *)&reference, sizeof(reference)) < 0)
+		reference = 0;
+	BN_clear_free(number);
+	return reference;
+}
+
+static int encode_key(EVP_PKEY *key, enum key_class class, struct pem_key *found,
+    struct secret *der, struct error *err)
+{
+	struct bytes spki = BYTES_INIT;
+	int rc;
+
+	found->type = EVP_PKEY_is_a(key, "RSA")   ? KEY_RSA
+		      : EVP_PKEY_is_a(key, "DSA") ? KEY_DSA
+						  : KEY_EC;
+	found->reference = class == KEY_CLASS_PRIVATE ? reference_in(key, found->type) : 0;
+	found->is_supported = crypto_is_rsa(key) || crypto_is_dsa(key) || crypto_is_ec(key);
+	if (found->reference != 0 || !found->is_supported)
+		return 0;
+	if (class == KEY_CLASS_PRIVATE)
+		return crypto_store_private(key, der, err);
+	rc = crypto_make_canonical(key) ? crypto_store_public(key, &spki, err)
+					: crypto_fail(err, "encoding a public key");
+	if (rc == 0 && secret_set(der, spki.data, spki.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_done(&spki);
+	return rc;
+}
+
+int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_class class,
+    struct pem_key *found, struct secret *der, struct error *err)
+{
+	struct key_file file;
+	EVP_PKEY *key;
+	int rc;
+
+	key_file_read(&file, path, pem->data, pem->len);
+	key = class == KEY_CLASS_PRIVATE ? key_file_private(&file) : key_file_public(&file);
+	rc = key ? encode_key(key, class, found, der, err)
+		 : refuse_file(&file, ERR_PEM_INVALID, err);
+	if (rc == ERR_PEM_INVALID && class == KEY_CLASS_PRIVATE)
+		error_advise(err, "It must hold one private key that is not encrypted.");
 	ERR_clear_error();
 	EVP_PKEY_free(key);
 	key_file_done(&file);

@@ -23,6 +23,7 @@
 #include <string.h>
 
 #define VERSION_MAX 1
+#define DSA_KEY_MAX 700 /* bytes: enough for 2048 bits */
 
 /* What has not been read yet, or the content of an element. Borrowed. */
 struct extent {
@@ -76,8 +77,12 @@ static const struct {
     {"\x06\x09\x60\x86\x48\x01\x65\x03\x04\x03", 10},     /* id-ml-dsa-*: RFC 9881, 2 */
 };
 
-static bool is_ours(const struct extent *algorithm)
+static bool is_ours(const struct extent *algorithm, size_t key_len)
 {
+	static const char dsa[] = "\x06\x07\x2a\x86\x48\xce\x38\x04\x01"; /* RFC 3279, 2.3.2 */
+
+	if (length_of(algorithm) >= sizeof(dsa) && memcmp(algorithm->at, dsa, sizeof(dsa) - 1) == 0)
+		return key_len <= DSA_KEY_MAX;
 	for (size_t i = 0; i < ARRAY_LENGTH(algorithms); i++) {
 		if (length_of(algorithm) >= algorithms[i].len &&
 		    memcmp(algorithm->at, algorithms[i].start, algorithms[i].len) == 0)
@@ -105,7 +110,7 @@ static bool split(const struct secret *material, struct pkcs8 *parts)
 	parts->members = rest;
 	if (!take(&rest, DER_INTEGER, &version) || length_of(&version) != 1 ||
 	    *version.at > VERSION_MAX || !take(&rest, DER_SEQUENCE, &parts->algorithm) ||
-	    !is_ours(&parts->algorithm) || !take(&rest, DER_OCTET_STRING, &other) ||
+	    !is_ours(&parts->algorithm, material->len) || !take(&rest, DER_OCTET_STRING, &other) ||
 	    !is_one_element(other))
 		return false;
 	parts->version = *version.at;

@@ -59,6 +59,12 @@ static bool fill_info(EVP_PKEY *key, struct crypto_public_info *info)
 		return fill_rsa(key, info);
 	if (crypto_is_ec(key))
 		return fill_point(key, info);
+	if (crypto_is_dsa(key)) {
+		info->type = KEY_DSA;
+		info->modulus_bits = DSA_BITS;
+		info->length_bytes = DSA_BITS / 8;
+		return true;
+	}
 	info->type = KEY_ML_DSA;
 	info->mldsa_algorithm = crypto_ml_dsa_of(key);
 	info->length_bytes = crypto_ml_dsa_length(info->mldsa_algorithm, KEY_CLASS_PUBLIC);

@@ -93,7 +93,8 @@ int crypto_unwrap_aes_gcm(const struct secret *key, unsigned tag_bits, const voi
 }
 
 /* A context for AES key wrap under key; NULL when key is no AES key. */
-static EVP_CIPHER_CTX *start(const struct secret *key, bool padded, bool encrypt)
+static EVP_CIPHER_CTX *start(
+    const struct secret *key, const unsigned char *iv, bool padded, bool encrypt)
 {
 	EVP_CIPHER *cipher;
 	EVP_CIPHER_CTX *context;
@@ -108,7 +109,7 @@ static EVP_CIPHER_CTX *start(const struct secret *key, bool padded, bool encrypt
 	if (context)
 		EVP_CIPHER_CTX_set_flags(context, EVP_CIPHER_CTX_FLAG_WRAP_ALLOW);
 	if (!cipher || !context ||
-	    EVP_CipherInit_ex2(context, cipher, key->data, NULL, encrypt, NULL) != 1) {
+	    EVP_CipherInit_ex2(context, cipher, key->data, iv, encrypt, NULL) != 1) {
 		EVP_CIPHER_CTX_free(context);
 		context = NULL;
 	}
@@ -116,8 +117,8 @@ static EVP_CIPHER_CTX *start(const struct secret *key, bool padded, bool encrypt
 	return context;
 }
 
-static int wrap(const struct secret *key, bool padded, const struct secret *payload,
-    struct bytes *wrapped, struct error *err)
+static int wrap(const struct secret *key, const unsigned char *iv, bool padded,
+    const struct secret *payload, struct bytes *wrapped, struct error *err)
 {
 	EVP_CIPHER_CTX *context = NULL;
 	struct secret out = SECRET_INIT;
@@ -127,7 +128,7 @@ static int wrap(const struct secret *key, bool padded, const struct secret *payl
 		return error_raise(err, ERR_CRYPTO, "AES key wrap of a payload of this length");
 	if (secret_resize(&out, payload->len + 2 * KW_BLOCK) != 0)
 		return error_raise(err, ERR_MEMORY);
-	context = start(key, padded, true);
+	context = start(key, iv, padded, true);
 	if (context &&
 	    EVP_CipherUpdate(context, out.data, &n, payload->data, (int)payload->len) == 1)
 		rc = append(wrapped, out.data, (size_t)n, err);
@@ -138,8 +139,8 @@ static int wrap(const struct secret *key, bool padded, const struct secret *payl
 	return rc;
 }
 
-static int unwrap(const struct secret *key, bool padded, const void *wrapped, size_t wrapped_len,
-    struct secret *payload, struct error *err)
+static int unwrap(const struct secret *key, const unsigned char *iv, bool padded,
+    const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err)
 {
 	size_t shortest = padded ? 2 * KW_BLOCK : KW_MIN + KW_BLOCK;
 	EVP_CIPHER_CTX *context = NULL;
@@ -150,7 +151,7 @@ static int unwrap(const struct secret *key, bool padded, const void *wrapped, si
 		return crypto_unwrap_fail(err);
 	if (secret_resize(&out, wrapped_len) != 0)
 		return error_raise(err, ERR_MEMORY);
-	context = start(key, padded, false);
+	context = start(key, iv, padded, false);
 	if (context && EVP_CipherUpdate(context, out.data, &n, wrapped, (int)wrapped_len) == 1 &&
 	    n > 0)
 		rc = crypto_hand_over(&out, (size_t)n, payload, err);
@@ -169,22 +170,22 @@ static int raise_length(struct error *err, enum error_code code, size_t len)
 	return error_raise(err, code, has);
 }
 
-int crypto_wrap_aes_kw(const struct secret *key, const struct secret *payload,
-    struct bytes *wrapped, struct error *err)
+int crypto_wrap_aes_kw(const struct secret *key, const unsigned char *iv,
+    const struct secret *payload, struct bytes *wrapped, struct error *err)
 {
 	if (payload->len < KW_MIN || payload->len % KW_BLOCK != 0)
 		return raise_length(err, ERR_WRAP_LENGTH, payload->len);
-	return wrap(key, false, payload, wrapped, err);
+	return wrap(key, iv, false, payload, wrapped, err);
 }
 
-int crypto_unwrap_aes_kw(const struct secret *key, const void *wrapped, size_t wrapped_len,
-    struct secret *payload, struct error *err)
+int crypto_unwrap_aes_kw(const struct secret *key, const unsigned char *iv, const void *wrapped,
+    size_t wrapped_len, struct secret *payload, struct error *err)
 {
-	return unwrap(key, false, wrapped, wrapped_len, payload, err);
+	return unwrap(key, iv, false, wrapped, wrapped_len, payload, err);
 }
 
-int crypto_wrap_aes_pkcs5(const struct secret *key, const struct secret *payload,
-    struct bytes *wrapped, struct error *err)
+int crypto_wrap_aes_pkcs5(const struct secret *key, const unsigned char *iv,
+    const struct secret *payload, struct bytes *wrapped, struct error *err)
 {
 	size_t padding = KW_BLOCK - payload->len % KW_BLOCK;
 	struct secret padded = SECRET_INIT;
@@ -199,7 +200,7 @@ int crypto_wrap_aes_pkcs5(const struct secret *key, const struct secret *payload
 	}
 	for (size_t i = 0; i < padded.len; i++)
 		padded.data[i] = i < payload->len ? payload->data[i] : (unsigned char)padding;
-	rc = wrap(key, false, &padded, wrapped, err);
+	rc = wrap(key, iv, false, &padded, wrapped, err);
 out:
 	secret_done(&padded);
 	return rc;
@@ -223,11 +224,11 @@ static size_t unpadded_length(const struct secret *padded)
 	return wrong == 0 ? padded->len - padding : 0;
 }
 
-int crypto_unwrap_aes_pkcs5(const struct secret *key, const void *wrapped, size_t wrapped_len,
-    struct secret *payload, struct error *err)
+int crypto_unwrap_aes_pkcs5(const struct secret *key, const unsigned char *iv, const void *wrapped,
+    size_t wrapped_len, struct secret *payload, struct error *err)
 {
 	struct secret padded = SECRET_INIT;
-	int rc = unwrap(key, false, wrapped, wrapped_len, &padded, err);
+	int rc = unwrap(key, iv, false, wrapped, wrapped_len, &padded, err);
 	size_t len = rc == 0 ? unpadded_length(&padded) : 0;
 
 	if (len > 0)
@@ -238,17 +239,34 @@ int crypto_unwrap_aes_pkcs5(const struct secret *key, const void *wrapped, size_
 	return rc;
 }
 
+int crypto_wrap_data(const struct secret *key, const struct data_wrapping *wrapping,
+    const struct secret *in, struct secret *out, struct error *err)
+{
+	struct bytes wrapped = BYTES_INIT;
+	int rc;
+
+	if (!is_aes_key(key))
+		return error_raise(err, ERR_KEY_SIZE, "an AES key has 16, 24 or 32 bytes");
+	if (wrapping->unwraps)
+		return crypto_unwrap_aes_pkcs5(key, wrapping->iv, in->data, in->len, out, err);
+	rc = crypto_wrap_aes_pkcs5(key, wrapping->iv, in, &wrapped, err);
+	if (rc == 0 && secret_set(out, wrapped.data, wrapped.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_done(&wrapped);
+	return rc;
+}
+
 int crypto_wrap_aes_kwp(const struct secret *key, const struct secret *payload,
     struct bytes *wrapped, struct error *err)
 {
 	/* RFC 5649, section 3: one byte at least. */
 	if (payload->len == 0)
 		return error_raise(err, ERR_CRYPTO, "AES key wrap of a payload of this length");
-	return wrap(key, true, payload, wrapped, err);
+	return wrap(key, NULL, true, payload, wrapped, err);
 }
 
 int crypto_unwrap_aes_kwp(const struct secret *key, const void *wrapped, size_t wrapped_len,
     struct secret *payload, struct error *err)
 {
-	return unwrap(key, true, wrapped, wrapped_len, payload, err);
+	return unwrap(key, NULL, true, wrapped, wrapped_len, payload, err);
 }

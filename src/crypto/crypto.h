@@ -14,6 +14,7 @@
 #include "cipher.h"
 #include "derive.h"
 #include "key-numbers.h"
+#include "key-sdk3.h"
 #include "bytes.h"
 #include "key.h"
 #include "secret.h"
@@ -79,6 +80,9 @@ MUST_CHECK int crypto_generate_rsa(uint64_t modulus_bits, uint64_t exponent,
 /* ERR_CRYPTO for CURVE_NONE. */
 MUST_CHECK int crypto_generate_ec(enum key_curve curve, struct secret *private_material,
     struct bytes *public_material, struct error *err);
+/* FIPS 186-4, with new domain parameters of DSA_BITS and 256 bits. */
+MUST_CHECK int crypto_generate_dsa(
+    struct secret *private_material, struct bytes *public_material, struct error *err);
 /* FIPS 204. ERR_LIBRARY below OpenSSL 3.5, ERR_CRYPTO for MLDSA_NONE. */
 MUST_CHECK int crypto_generate_ml_dsa(enum mldsa_algorithm algorithm,
     struct secret *private_material, struct bytes *public_material, struct error *err);
@@ -171,6 +175,9 @@ MUST_CHECK int crypto_certificates_from_pem(
 /* Whether a file holds one private key, not encrypted. ERR_CERTIFICATE_INVALID in the same way. */
 MUST_CHECK int crypto_check_private_pem(
     const char *path, const struct secret *pem, struct error *err);
+/* See pem_read_key. */
+MUST_CHECK int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_class class,
+    struct pem_key *found, struct secret *der, struct error *err);
 MUST_CHECK int crypto_public_to_pem(
     const void *spki, size_t len, struct bytes *pem, struct error *err);
 /* The same for a private key, PKCS#8 in and out, not encrypted. */
@@ -196,17 +203,20 @@ MUST_CHECK int crypto_wrap_aes_gcm(const struct secret *key, unsigned tag_bits, 
 MUST_CHECK int crypto_unwrap_aes_gcm(const struct secret *key, unsigned tag_bits, const void *aad,
     size_t aad_len, const unsigned char iv[WRAP_IV_LEN], const void *wrapped, size_t wrapped_len,
     struct secret *payload, struct error *err);
-/* RFC 3394, SP 800-38F KW, initial value A6A6A6A6A6A6A6A6. ERR_WRAP_LENGTH. */
-MUST_CHECK int crypto_wrap_aes_kw(const struct secret *key, const struct secret *payload,
-    struct bytes *wrapped, struct error *err);
-MUST_CHECK int crypto_unwrap_aes_kw(const struct secret *key, const void *wrapped,
-    size_t wrapped_len, struct secret *payload, struct error *err);
+/* RFC 3394, SP 800-38F KW. iv: 8 bytes, or NULL for A6A6A6A6A6A6A6A6. ERR_WRAP_LENGTH. */
+MUST_CHECK int crypto_wrap_aes_kw(const struct secret *key, const unsigned char *iv,
+    const struct secret *payload, struct bytes *wrapped, struct error *err);
+MUST_CHECK int crypto_unwrap_aes_kw(const struct secret *key, const unsigned char *iv,
+    const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err);
 /* The same of the payload, of 8 bytes or more, and 1 to 8 bytes of PKCS#5 padding. ERR_WRAP_SHORT.
  */
-MUST_CHECK int crypto_wrap_aes_pkcs5(const struct secret *key, const struct secret *payload,
-    struct bytes *wrapped, struct error *err);
-MUST_CHECK int crypto_unwrap_aes_pkcs5(const struct secret *key, const void *wrapped,
-    size_t wrapped_len, struct secret *payload, struct error *err);
+MUST_CHECK int crypto_wrap_aes_pkcs5(const struct secret *key, const unsigned char *iv,
+    const struct secret *payload, struct bytes *wrapped, struct error *err);
+MUST_CHECK int crypto_unwrap_aes_pkcs5(const struct secret *key, const unsigned char *iv,
+    const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err);
+/* One of these two, as wrapping says. ERR_KEY_SIZE. */
+MUST_CHECK int crypto_wrap_data(const struct secret *key, const struct data_wrapping *wrapping,
+    const struct secret *in, struct secret *out, struct error *err);
 
 /* AES key wrap with padding: RFC 5649, SP 800-38F KWP. */
 MUST_CHECK int crypto_wrap_aes_kwp(const struct secret *key, const struct secret *payload,

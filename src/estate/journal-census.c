@@ -82,7 +82,7 @@ static void name_kind(const struct key_view *key, char kind[64])
 	    [KEY_CLASS_PRIVATE] = "private "};
 	const char *type = key_type_name(key->type), *class = classes[key->class];
 
-	if (key->type == KEY_RSA)
+	if (key->type == KEY_RSA || key->type == KEY_DSA)
 		(void)snprintf(
 		    kind, 64, "%s%s keys, %" PRIu32 " bits", class, type, key->modulus_size_bits);
 	else if (key->type == KEY_EC)

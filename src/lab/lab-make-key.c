@@ -140,6 +140,7 @@ static int generate(struct connection *connection, const struct declared_key *ke
 		    connection, public, private, key->curve, &views[1], &views[0], err);
 	case KEY_DES3:
 	case KEY_ML_DSA:
+	case KEY_DSA:
 		break;
 	}
 	return error_raise(err, ERR_INTERNAL, "a key of a type that none is made of");

@@ -70,6 +70,8 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 		return read_rsa(attributes, view);
 	case KEY_EC:
 		return read_ec(attributes, view);
+	case KEY_DSA:
+		return "only Client SDK 3 has DSA keys";
 	case KEY_ML_DSA:
 		return mldsa_algorithm_from_name(
 			   twin_text(attributes, "mldsa-algorithm"), &view->mldsa_algorithm)

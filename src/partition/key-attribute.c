@@ -78,6 +78,7 @@ static const struct key_word type_words[] = {
     {"rsa", KEY_RSA},
     {"ec", KEY_EC},
     {"ml-dsa", KEY_ML_DSA},
+    {"dsa", KEY_DSA},
 };
 static const struct key_word curve_words[] = {
     {"secp224r1", CURVE_SECP224R1},

@@ -274,7 +274,7 @@ static void get_attributes(struct bytes_reader *in, struct key_object *key)
 	else
 		v->curve = (enum key_curve)parameters;
 	/* Names are looked up by these. */
-	if (v->type > KEY_ML_DSA || v->class > KEY_CLASS_PRIVATE || v->curve > CURVE_ED25519 ||
+	if (v->type > KEY_DSA || v->class > KEY_CLASS_PRIVATE || v->curve > CURVE_ED25519 ||
 	    v->mldsa_algorithm > MLDSA_87)
 		in->failed = true;
 }

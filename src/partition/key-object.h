@@ -20,6 +20,7 @@ struct key_object {
 	struct secret material;       /* empty for public keys */
 	struct bytes public_material; /* SubjectPublicKeyInfo of asymmetric keys, both halves */
 	struct bytes wrap_template, unwrap_template; /* see key-conditions.h */
+	bool wants_unique_id; /* while the key is being made; not stored */
 };
 
 void key_object_init(struct key_object *key);

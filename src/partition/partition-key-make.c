@@ -31,6 +31,55 @@ static int check_kind(
 	return rc;
 }
 
+/* The same for the keys of Client SDK 3. */
+static int check_sdk3_kind(
+    const struct partition *partition, const struct key_kind *kind, struct error *err)
+{
+	int rc;
+
+	if (!kind->is_whole || (kind->type != KEY_DSA && kind->type != KEY_GENERIC_SECRET))
+		return check_kind(partition, kind, err);
+	rc = partition_check_policy(partition, policy_of_key(kind->type, kind->curve), err);
+	return rc != 0 ? rc
+		       : policy_check_sdk3_size(kind->type,
+			     kind->type == KEY_DSA ? kind->modulus_bits : kind->length_bytes, err);
+}
+
+static int check_request(const struct partition *partition, enum key_origin origin,
+    const struct key_kind *kind, bool by_sdk3, struct error *err)
+{
+	int rc = 0;
+
+	if (!by_sdk3 && kind->type == KEY_DSA)
+		return error_raise(err, ERR_KEY_TYPE_MISMATCH, "only Client SDK 3 makes DSA keys");
+	if (!by_sdk3)
+		return check_kind(partition, kind, err);
+	if (origin == KEY_GENERATED && kind->type == KEY_DES3)
+		rc = partition_check_policy(partition, POLICY_DES3_SDK3, err);
+	return rc != 0 ? rc : check_sdk3_kind(partition, kind, err);
+}
+
+int partition_check_id(const struct partition *partition, const struct partition_session *session,
+    const struct key_object *key, struct error *err)
+{
+	const struct key_query query = {.id = key->view.id, .id_len = key->view.id_len};
+	struct key_ref *refs = NULL;
+	size_t count = 0;
+	int rc;
+
+	if (!key->wants_unique_id || query.id_len == 0)
+		return 0;
+	rc = store_key_find(partition->store, partition->row.id, &query, &refs, &count, err);
+	free(refs);
+	for (size_t i = 0; i < session->n_keys; i++) {
+		const struct key_view *other = &session->keys[i].view;
+
+		count +=
+		    other->id_len == query.id_len && memcmp(other->id, query.id, query.id_len) == 0;
+	}
+	return rc == 0 && count > 0 ? error_raise(err, ERR_KEY_ID_TAKEN) : rc;
+}
+
 /* One that has no place in 64 bits becomes the largest that is as odd, or as even, as it is. */
 static uint64_t exponent_of(const struct bytes *exponent)
 {
@@ -57,7 +106,8 @@ int partition_check_key(
 	    .is_whole = true,
 	};
 
-	return check_kind(partition, &kind, err);
+	/* An HSM holds what any client can make. */
+	return check_sdk3_kind(partition, &kind, err);
 }
 
 int partition_check_sharee(const struct partition *partition, const struct key_object *key,
@@ -140,11 +190,12 @@ int partition_key_prepare(const struct partition *partition,
 	rc = partition_permit_new_key(
 	    partition, session, make_permissions[origin], !template->session, err);
 	if (rc == 0)
-		rc = check_kind(partition, kind, err);
+		rc = check_request(partition, origin, kind, template->by_sdk3, err);
 	if (rc != 0)
 		return rc;
 	memcpy(key->lineage, partition->row.lineage, sizeof(key->lineage));
 	memcpy(key->view.owner, session->username, sizeof(key->view.owner));
+	key->wants_unique_id = template->by_sdk3;
 	key->view.type = kind->type;
 	key->view.class = kind->class;
 	key->view.flags = key_rules_default_flags(kind->class, origin, template->session);

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define MASK_PURPOSE "masked object"
+
 int partition_extract_masked(struct partition *partition, const struct partition_session *session,
     uint64_t handle, struct key_object *key, struct error *err)
 {
@@ -136,5 +138,44 @@ int partition_insert_masked(struct partition *partition, const struct partition_
 	if (rc == 0)
 		rc = partition_audit_key(
 		    partition, session, AUDIT_INSERT_MASKED_OBJECT, &key->view, err);
+	return rc;
+}
+
+int partition_mask(struct partition *partition, const struct partition_session *session,
+    uint64_t handle, struct bytes *masked, struct error *err)
+{
+	struct secret plain = SECRET_INIT;
+	struct key_object key;
+	int rc = partition_extract_masked(partition, session, handle, &key, err);
+
+	if (rc != 0)
+		return rc;
+	rc = key_object_write(&key, &plain, err);
+	if (rc == 0)
+		rc = store_seal(partition->store, MASK_PURPOSE, &plain, masked, err);
+	secret_done(&plain);
+	key_object_done(&key);
+	return rc;
+}
+
+int partition_unmask(struct partition *partition, const struct partition_session *session,
+    const struct bytes *masked, uint64_t handle, struct error *err)
+{
+	struct secret plain = SECRET_INIT;
+	struct key_object key;
+	int rc =
+	    store_unseal(partition->store, MASK_PURPOSE, masked->data, masked->len, &plain, err);
+
+	key_object_init(&key);
+	if (rc == 0)
+		rc = key_object_read(&plain, &key, err);
+	if (rc == ERR_ESTATE_ALTERED ||
+	    (rc == 0 && memcmp(partition->row.lineage, key.lineage, sizeof(key.lineage)) != 0))
+		rc = error_raise(err, ERR_MASKED_OBJECT);
+	key.view.reference = handle;
+	if (rc == 0)
+		rc = partition_insert_masked(partition, session, &key, err);
+	secret_done(&plain);
+	key_object_done(&key);
 	return rc;
 }

@@ -243,3 +243,43 @@ int partition_unwrapped(struct partition *partition, const struct partition_sess
 
 	return rc != 0 ? rc : partition_audit(partition, session, &entry, err);
 }
+
+static int check_data_key(const struct key_view *key, bool unwraps, struct error *err)
+{
+	enum key_attribute needed = unwraps ? ATTR_UNWRAP : ATTR_WRAP;
+
+	if (key->type != KEY_AES)
+		return mismatch("the wrapping key", "an AES key", err);
+	if (!key_view_flag(key, needed))
+		return error_raise(err, ERR_KEY_NOT_PERMITTED, key_attribute_name(needed));
+	/* Otherwise keys with wrap-with-trusted could leave in clear. */
+	if (unwraps && key_view_flag(key, ATTR_TRUSTED) && !key_view_flag(key, ATTR_DECRYPT))
+		return error_raise(err, ERR_KEY_NOT_PERMITTED, "decrypt");
+	return 0;
+}
+
+int partition_wrap_data(struct partition *partition, const struct partition_session *session,
+    const struct data_wrapping *wrapping, const struct secret *in, struct secret *out,
+    struct error *err)
+{
+	struct key_object key;
+	const struct approve_request request = {
+	    .permission = wrapping->unwraps ? PERMIT_KEY_UNWRAP_WITH : PERMIT_KEY_WRAP_UNDER,
+	    .key = &key};
+	int rc = partition_key_load(partition, session, wrapping->handle, &key, err);
+
+	if (rc != 0)
+		return rc;
+	rc = partition_permit_key(partition, session, request.permission, &key, err);
+	if (rc == 0)
+		rc = check_data_key(&key.view, wrapping->unwraps, err);
+	if (rc == 0)
+		rc = partition_approve(partition, session, &request, wrapping->approval, err);
+	if (rc == 0)
+		rc = crypto_wrap_data(&key.material, wrapping, in, out, err);
+	if (rc == 0)
+		rc = partition_unwrapped(
+		    partition, session, wrapping->handle, wrapping->approval, err);
+	key_object_done(&key);
+	return rc;
+}

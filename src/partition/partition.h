@@ -15,6 +15,7 @@
 #include "estate.h"
 #include "key.h"
 #include "key-object.h"
+#include "key-sdk3.h"
 #include "store-partition.h"
 #include "store-quorum.h"
 #include "use.h"
@@ -358,6 +359,9 @@ MUST_CHECK int partition_key_prepare(const struct partition *partition,
  */
 MUST_CHECK int partition_check_room(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *more, struct error *err);
+/* ERR_KEY_ID_TAKEN if a prepared key needs a unique id, and another key has it. */
+MUST_CHECK int partition_check_id(const struct partition *partition,
+    const struct partition_session *session, const struct key_object *key, struct error *err);
 /* How a key comes into an HSM, for its audit log. */
 enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
 /*
@@ -465,6 +469,10 @@ MUST_CHECK int partition_unwrap(const struct partition *partition,
 MUST_CHECK int partition_unwrapped(struct partition *partition,
     const struct partition_session *session, uint64_t unwrapping,
     const struct quorum_approval *approval, struct error *err);
+/* See key_wrap_data; in a write transaction. */
+MUST_CHECK int partition_wrap_data(struct partition *partition,
+    const struct partition_session *session, const struct data_wrapping *wrapping,
+    const struct secret *in, struct secret *out, struct error *err);
 
 /* partition-look.c: for the lab, which sees into an HSM without a login. */
 
@@ -518,6 +526,12 @@ MUST_CHECK int partition_extract_masked(struct partition *partition,
     struct error *err);
 MUST_CHECK int partition_insert_masked(struct partition *partition,
     const struct partition_session *session, const struct key_object *key, struct error *err);
+/* The same through a file: see key_mask and key_unmask. */
+MUST_CHECK int partition_mask(struct partition *partition, const struct partition_session *session,
+    uint64_t handle, struct bytes *masked, struct error *err);
+MUST_CHECK int partition_unmask(struct partition *partition,
+    const struct partition_session *session, const struct bytes *masked, uint64_t handle,
+    struct error *err);
 
 /*
  * partition-sign.c. In this order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the key

@@ -42,6 +42,8 @@ static const struct {
     [POLICY_EC] = {POLICY_KEYS, "An EC key", {YES, YES, YES}},
     [POLICY_ED25519] = {POLICY_KEYS, "An Ed25519 key", {NO, NO, YES}},
     [POLICY_ML_DSA] = {POLICY_KEYS, "An ML-DSA key", {NO, FROM(DAY_2026_09_01), YES}},
+    [POLICY_DSA] = {POLICY_KEYS, "A DSA key", {YES, YES, YES}},
+    [POLICY_DES3_SDK3] = {POLICY_KEYS, "3DES by genSymKey", {UNTIL(DAY_2024_01_01), NO, NO}},
 
     [POLICY_WRAP_AES_GCM] = {POLICY_WRAPPING, "aes-gcm", {YES, YES, YES}},
     [POLICY_WRAP_AES_NO_PAD] = {POLICY_WRAPPING, "aes-no-pad", {YES, YES, YES}},
@@ -143,6 +145,7 @@ enum policy_item policy_of_key(enum key_type type, enum key_curve curve)
 	    [KEY_RSA] = POLICY_RSA,
 	    [KEY_EC] = POLICY_EC,
 	    [KEY_ML_DSA] = POLICY_ML_DSA,
+	    [KEY_DSA] = POLICY_DSA,
 	};
 
 	return curve == CURVE_ED25519 ? POLICY_ED25519 : items[type];
@@ -219,6 +222,17 @@ int policy_check_length(
 			   : key_type == KEY_DES3 ? "a 3DES key has"
 						  : "a generic secret has",
 	    sizes, "bytes", err);
+}
+
+int policy_check_sdk3_size(enum key_type key_type, uint64_t size, struct error *err)
+{
+	static const struct hsm_sizes dsa = {DSA_BITS, DSA_BITS, 1}, generic_secret = {1, 3583, 1};
+
+	if (hsm_has_size(key_type == KEY_DSA ? &dsa : &generic_secret, size))
+		return 0;
+	return key_type == KEY_DSA
+		   ? refuse_size("a DSA modulus has", &dsa, "bits", err)
+		   : refuse_size("a generic secret has", &generic_secret, "bytes", err);
 }
 
 int policy_check_rsa(enum hsm_type type, uint64_t modulus_bits, struct error *err)

@@ -15,12 +15,14 @@ struct error;
 enum policy_item {
 	/* Keys */
 	POLICY_AES,
-	POLICY_DES3, /* no command makes 3DES keys: they come in by unwrapping only */
+	POLICY_DES3,
 	POLICY_GENERIC_SECRET,
 	POLICY_RSA,
 	POLICY_EC,
 	POLICY_ED25519,
 	POLICY_ML_DSA,
+	POLICY_DSA,
+	POLICY_DES3_SDK3, /* that Client SDK 3 generates one */
 	/* Wrapping and unwrapping */
 	POLICY_WRAP_AES_GCM,
 	POLICY_WRAP_AES_NO_PAD,
@@ -78,6 +80,8 @@ enum policy_item policy_of_key(enum key_type type, enum key_curve curve);
 /* ERR_KEY_SIZE for a secret key of a length that the HSM type has not. */
 MUST_CHECK int policy_check_length(
     enum hsm_type type, enum key_type key_type, uint64_t length_bytes, struct error *err);
+/* The same for generic secrets and DSA keys of Client SDK 3: size is in bytes, and in bits. */
+MUST_CHECK int policy_check_sdk3_size(enum key_type key_type, uint64_t size, struct error *err);
 /* ERR_KEY_SIZE for an RSA modulus of a size that the HSM type has not. */
 MUST_CHECK int policy_check_rsa(enum hsm_type type, uint64_t modulus_bits, struct error *err);
 /* ERR_PUBLIC_EXPONENT for one of RSA that the HSM type does not take. */

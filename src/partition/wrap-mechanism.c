@@ -56,29 +56,26 @@ static int unwrap_cloudhsm_aes_gcm(const struct wrap_parameters *p, const struct
 static int wrap_aes_kw(const struct wrap_parameters *p, const struct key_object *key,
     const struct secret *payload, struct wrapped_key *wrapped, struct error *err)
 {
-	(void)p;
-	return crypto_wrap_aes_kw(&key->material, payload, &wrapped->data, err);
+	return crypto_wrap_aes_kw(&key->material, p->kw_iv, payload, &wrapped->data, err);
 }
 
 static int unwrap_aes_kw(const struct wrap_parameters *p, const struct key_object *key,
     const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err)
 {
-	(void)p;
-	return crypto_unwrap_aes_kw(&key->material, wrapped, wrapped_len, payload, err);
+	return crypto_unwrap_aes_kw(&key->material, p->kw_iv, wrapped, wrapped_len, payload, err);
 }
 
 static int wrap_aes_pkcs5(const struct wrap_parameters *p, const struct key_object *key,
     const struct secret *payload, struct wrapped_key *wrapped, struct error *err)
 {
-	(void)p;
-	return crypto_wrap_aes_pkcs5(&key->material, payload, &wrapped->data, err);
+	return crypto_wrap_aes_pkcs5(&key->material, p->kw_iv, payload, &wrapped->data, err);
 }
 
 static int unwrap_aes_pkcs5(const struct wrap_parameters *p, const struct key_object *key,
     const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err)
 {
-	(void)p;
-	return crypto_unwrap_aes_pkcs5(&key->material, wrapped, wrapped_len, payload, err);
+	return crypto_unwrap_aes_pkcs5(
+	    &key->material, p->kw_iv, wrapped, wrapped_len, payload, err);
 }
 
 static int wrap_aes_kwp(const struct wrap_parameters *p, const struct key_object *key,

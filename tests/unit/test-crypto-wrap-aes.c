@@ -12,6 +12,32 @@ typedef int wrap_function(
 typedef int unwrap_function(
     const struct secret *, const void *, size_t, struct secret *, struct error *);
 
+/* With the default IV. */
+
+static int wrap_kw(const struct secret *key, const struct secret *payload, struct bytes *wrapped,
+    struct error *failure)
+{
+	return crypto_wrap_aes_kw(key, NULL, payload, wrapped, failure);
+}
+
+static int unwrap_kw(const struct secret *key, const void *wrapped, size_t len,
+    struct secret *payload, struct error *failure)
+{
+	return crypto_unwrap_aes_kw(key, NULL, wrapped, len, payload, failure);
+}
+
+static int wrap_pkcs5(const struct secret *key, const struct secret *payload, struct bytes *wrapped,
+    struct error *failure)
+{
+	return crypto_wrap_aes_pkcs5(key, NULL, payload, wrapped, failure);
+}
+
+static int unwrap_pkcs5(const struct secret *key, const void *wrapped, size_t len,
+    struct secret *payload, struct error *failure)
+{
+	return crypto_unwrap_aes_pkcs5(key, NULL, wrapped, len, payload, failure);
+}
+
 /* The three that need no IV. */
 static const struct {
 	wrap_function *wrap;
@@ -20,8 +46,8 @@ static const struct {
 	size_t step;     /* of lengths */
 	size_t padding;  /* bytes at most that a payload grows by before it is wrapped */
 } key_wraps[] = {
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, 16, 8, 0},
-    {crypto_wrap_aes_pkcs5, crypto_unwrap_aes_pkcs5, 8, 1, 8},
+    {wrap_kw, unwrap_kw, 16, 8, 0},
+    {wrap_pkcs5, unwrap_pkcs5, 8, 1, 8},
     {crypto_wrap_aes_kwp, crypto_unwrap_aes_kwp, 1, 1, 7},
 };
 
@@ -37,17 +63,14 @@ static const struct {
 	const char *payload, *wrapped;
 } vectors[] = {
     /* RFC 3394, section 4.1 to 4.6 */
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 16, DATA,
-	"1fa68b0a8112b447aef34bd8fb5a7b829d3e862371d2cfe5"},
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 24, DATA,
-	"96778b25ae6ca435f92b5b97c050aed2468ab8a17ad84e5d"},
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 32, DATA,
-	"64e8c3f9ce0f5ba263e9777905818a2a93c8191e7d6e8ae7"},
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 24, DATA "0001020304050607",
+    {wrap_kw, unwrap_kw, KEK, 16, DATA, "1fa68b0a8112b447aef34bd8fb5a7b829d3e862371d2cfe5"},
+    {wrap_kw, unwrap_kw, KEK, 24, DATA, "96778b25ae6ca435f92b5b97c050aed2468ab8a17ad84e5d"},
+    {wrap_kw, unwrap_kw, KEK, 32, DATA, "64e8c3f9ce0f5ba263e9777905818a2a93c8191e7d6e8ae7"},
+    {wrap_kw, unwrap_kw, KEK, 24, DATA "0001020304050607",
 	"031d33264e15d33268f24ec260743edce1c6c7ddee725a936ba814915c6762d2"},
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 32, DATA "0001020304050607",
+    {wrap_kw, unwrap_kw, KEK, 32, DATA "0001020304050607",
 	"a8f9bc1612c68b3ff6e6f4fbe30e71e4769c8b80a32cb8958cd5d17d6b254da1"},
-    {crypto_wrap_aes_kw, crypto_unwrap_aes_kw, KEK, 32, DATA "000102030405060708090a0b0c0d0e0f",
+    {wrap_kw, unwrap_kw, KEK, 32, DATA "000102030405060708090a0b0c0d0e0f",
 	"28c9f404c4b810f4cbccb35cfb87f8263f5786e2d80ed326cbc7f0e71a99f43bfb988b9b7a02dd21"},
     /* RFC 5649, section 6 */
     {crypto_wrap_aes_kwp, crypto_unwrap_aes_kwp, KWP_KEK, 24,
@@ -178,13 +201,13 @@ START_TEST(mechanisms_are_kept_apart)
 
 	set_payload(&key, 16);
 	set_payload(&payload, 16);
-	ck_assert_int_eq(crypto_wrap_aes_kw(&key, &payload, &wrapped, &err), 0);
+	ck_assert_int_eq(wrap_kw(&key, &payload, &wrapped, &err), 0);
 	assert_refused(crypto_unwrap_aes_kwp, &key, wrapped.data, wrapped.len);
-	assert_refused(crypto_unwrap_aes_pkcs5, &key, wrapped.data, wrapped.len);
+	assert_refused(unwrap_pkcs5, &key, wrapped.data, wrapped.len);
 	bytes_clear(&wrapped);
 	ck_assert_int_eq(crypto_wrap_aes_kwp(&key, &payload, &wrapped, &err), 0);
-	assert_refused(crypto_unwrap_aes_kw, &key, wrapped.data, wrapped.len);
-	assert_refused(crypto_unwrap_aes_pkcs5, &key, wrapped.data, wrapped.len);
+	assert_refused(unwrap_kw, &key, wrapped.data, wrapped.len);
+	assert_refused(unwrap_pkcs5, &key, wrapped.data, wrapped.len);
 	secret_done(&key);
 	secret_done(&payload);
 	bytes_done(&wrapped);
@@ -197,15 +220,15 @@ static const struct {
 	enum error_code code;
 	const char *figure; /* that the text has in it */
 } refused_wraps[] = {
-    {crypto_wrap_aes_kw, 16, 0, ERR_WRAP_LENGTH, " 0 bytes"},
-    {crypto_wrap_aes_kw, 16, 8, ERR_WRAP_LENGTH, " 8 bytes"},
-    {crypto_wrap_aes_kw, 16, 15, ERR_WRAP_LENGTH, " 15 bytes"},
-    {crypto_wrap_aes_kw, 16, 17, ERR_WRAP_LENGTH, " 17 bytes"},
-    {crypto_wrap_aes_kw, 16, 138, ERR_WRAP_LENGTH, " 138 bytes"},
-    {crypto_wrap_aes_kw, 31, 16, ERR_CRYPTO, "AES key wrap"},
-    {crypto_wrap_aes_pkcs5, 16, 0, ERR_WRAP_SHORT, " 0 bytes"},
-    {crypto_wrap_aes_pkcs5, 16, 7, ERR_WRAP_SHORT, " 7 bytes"},
-    {crypto_wrap_aes_pkcs5, 0, 16, ERR_CRYPTO, "AES key wrap"},
+    {wrap_kw, 16, 0, ERR_WRAP_LENGTH, " 0 bytes"},
+    {wrap_kw, 16, 8, ERR_WRAP_LENGTH, " 8 bytes"},
+    {wrap_kw, 16, 15, ERR_WRAP_LENGTH, " 15 bytes"},
+    {wrap_kw, 16, 17, ERR_WRAP_LENGTH, " 17 bytes"},
+    {wrap_kw, 16, 138, ERR_WRAP_LENGTH, " 138 bytes"},
+    {wrap_kw, 31, 16, ERR_CRYPTO, "AES key wrap"},
+    {wrap_pkcs5, 16, 0, ERR_WRAP_SHORT, " 0 bytes"},
+    {wrap_pkcs5, 16, 7, ERR_WRAP_SHORT, " 7 bytes"},
+    {wrap_pkcs5, 0, 16, ERR_CRYPTO, "AES key wrap"},
     {crypto_wrap_aes_kwp, 32, 0, ERR_CRYPTO, "AES key wrap"},
     {crypto_wrap_aes_kwp, 31, 8, ERR_CRYPTO, "AES key wrap"},
 };
@@ -238,24 +261,22 @@ START_TEST(pkcs5_padding)
 	set_payload(&key, 24);
 	ck_assert_int_eq(secret_resize(&padded, 24), 0);
 	memset(padded.data, padding, padded.len);
-	ck_assert_int_eq(crypto_wrap_aes_kw(&key, &padded, &wrapped, &err), 0);
+	ck_assert_int_eq(wrap_kw(&key, &padded, &wrapped, &err), 0);
 	if (padding < 1 || padding > 8) {
-		assert_refused(crypto_unwrap_aes_pkcs5, &key, wrapped.data, wrapped.len);
+		assert_refused(unwrap_pkcs5, &key, wrapped.data, wrapped.len);
 		goto out;
 	}
-	ck_assert_int_eq(
-	    crypto_unwrap_aes_pkcs5(&key, wrapped.data, wrapped.len, &unwrapped, &err), 0);
+	ck_assert_int_eq(unwrap_pkcs5(&key, wrapped.data, wrapped.len, &unwrapped, &err), 0);
 	ck_assert_uint_eq(unwrapped.len, 24u - padding);
 	for (size_t i = 1; i <= 8; i++) {
 		padded.data[24 - i] ^= 0x40;
 		bytes_clear(&wrapped);
-		ck_assert_int_eq(crypto_wrap_aes_kw(&key, &padded, &wrapped, &err), 0);
+		ck_assert_int_eq(wrap_kw(&key, &padded, &wrapped, &err), 0);
 		if (i <= padding)
-			assert_refused(crypto_unwrap_aes_pkcs5, &key, wrapped.data, wrapped.len);
+			assert_refused(unwrap_pkcs5, &key, wrapped.data, wrapped.len);
 		else
-			ck_assert_int_eq(crypto_unwrap_aes_pkcs5(
-					     &key, wrapped.data, wrapped.len, &unwrapped, &err),
-			    0);
+			ck_assert_int_eq(
+			    unwrap_pkcs5(&key, wrapped.data, wrapped.len, &unwrapped, &err), 0);
 		padded.data[24 - i] ^= 0x40;
 	}
 out:

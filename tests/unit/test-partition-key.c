@@ -298,7 +298,7 @@ START_TEST(a_stored_key_of_no_known_type_is_refused)
 
 	make_one_of_each();
 	key = load(&alice, 100);
-	key.view.type = (enum key_type)(KEY_ML_DSA + 1);
+	key.view.type = (enum key_type)(KEY_DSA + 1);
 	succeed(key_object_write(&key, &plain, &err));
 	key_object_done(&key);
 	refuse(key_object_read(&plain, &key, &err), ERR_ESTATE_ALTERED);

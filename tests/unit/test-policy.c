@@ -26,6 +26,8 @@ static const struct {
     {POLICY_EC, "YYY", 0},
     {POLICY_ED25519, "NNY", 0},
     {POLICY_ML_DSA, "NSY", DAY_2026_09_01},
+    {POLICY_DSA, "YYY", 0},
+    {POLICY_DES3_SDK3, "BNN", DAY_2024_01_01},
     {POLICY_WRAP_AES_GCM, "YYY", 0},
     {POLICY_WRAP_AES_NO_PAD, "YYY", 0},
     {POLICY_WRAP_AES_PKCS5_PAD, "YYY", 0},
@@ -134,8 +136,8 @@ START_TEST(an_hsm1_has_one_mode_and_no_quorum_for_the_cluster)
 	ck_assert(hsm_type_has_quorum(HSM_TYPE_HSM1_MEDIUM, QUORUM_USER));
 	ck_assert(!hsm_type_has_quorum(HSM_TYPE_HSM1_MEDIUM, QUORUM_CLUSTER));
 	ck_assert(hsm_type_has_quorum(HSM_TYPE_HSM2M_MEDIUM, QUORUM_CLUSTER));
-	ck_assert(hsm_type_has_key(
-	    HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS, KEY_EC, CURVE_ED25519));
+	ck_assert(
+	    hsm_type_has_key(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS, KEY_EC, CURVE_ED25519));
 	ck_assert(
 	    !hsm_type_has_key(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_FIPS, KEY_EC, CURVE_ED25519));
 	ck_assert(hsm_type_takes_backup(HSM_TYPE_HSM2M_MEDIUM, HSM_TYPE_HSM1_MEDIUM));

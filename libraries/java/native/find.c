@@ -19,6 +19,11 @@ int give_key(struct call *call, uint64_t handle)
 	struct key_view key;
 	int rc = key_get_public(call->application->connection, handle, &key, &spki, &call->err);
 
+	/* The provider has no class for the DSA keys of Client SDK 3, and does not see them. */
+	if (rc == 0 && key.type == KEY_DSA) {
+		key_view_done(&key);
+		rc = error_raise(&call->err, ERR_KEY_NOT_SINGLE, "0");
+	}
 	if (rc == 0) {
 		bytes_append_u64(call->answer, handle);
 		give_text(call, key_class_name(key.class));
