@@ -73,6 +73,11 @@ void reply_print(struct reply *reply, const char *format, ...)
 	free(flat_format);
 }
 
+void reply_print_lines(struct reply *reply, const char *text)
+{
+	visible_append(&reply->body, VISIBLE_LINES, text, strlen(text));
+}
+
 void reply_refused(struct reply *reply)
 {
 	reply->is_refused = true;

@@ -89,12 +89,29 @@ endforeach
 # What the tools of Client SDK 3 share.
 sdk3 = static_library('commands-sdk3',
   'sdk3/code.c',
+  'sdk3/sdk3-key.c',
   'sdk3/sdk3.c',
   'common/journal-entry.c',
   c_args: see_command + quote['commands/sdk3'] + version)
 
 program_sources += {'key_mgmt_util': files(
+  'key_mgmt_util/answer.c',
+  'key_mgmt_util/app.c',
+  'key_mgmt_util/attribute.c',
+  'key_mgmt_util/clear.c',
+  'key_mgmt_util/delete.c',
+  'key_mgmt_util/error-text.c',
+  'key_mgmt_util/find.c',
+  'key_mgmt_util/generate.c',
+  'key_mgmt_util/login.c',
+  'key_mgmt_util/masked.c',
+  'key_mgmt_util/new-key.c',
+  'key_mgmt_util/options.c',
+  'key_mgmt_util/public.c',
+  'key_mgmt_util/sign.c',
   'key_mgmt_util/table.c',
+  'key_mgmt_util/wrap-header.c',
+  'key_mgmt_util/wrap.c',
 )}
 
 program_sources += {'cloudhsm_mgmt_util': files(

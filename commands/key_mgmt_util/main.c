@@ -1,14 +1,14 @@
 /* key_mgmt_util: the tool of Client SDK 3 for keys. */
-#include "sdk3.h"
+#include "app.h"
 #include "table.h"
 
 int main(int argc, char **argv)
 {
-	struct sdk3_app app;
+	struct kmu_app app = {0};
 	int status;
 
-	sdk3_init(&app, key_mgmt_util.name);
+	sdk3_init(&app.base, key_mgmt_util.name);
 	status = program_main(&key_mgmt_util, &app, argc, argv);
-	sdk3_done(&app);
+	sdk3_done(&app.base);
 	return status;
 }

@@ -57,6 +57,8 @@ struct look {
  * (visible.h), their line breaks and tabs too. The text is shown even if the command fails.
  */
 void reply_print(struct reply *reply, const char *format, ...) PRINTF_LIKE(2, 3);
+/* The same for a text whose line breaks and tabs stay. */
+void reply_print_lines(struct reply *reply, const char *text);
 /*
  * Notes that the answer has told of the error that the command returns. The error's own text is
  * then only a hint at a terminal. Without this call, the shell writes it to standard error.

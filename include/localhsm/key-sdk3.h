@@ -46,18 +46,14 @@ struct data_wrapping {
 MUST_CHECK int key_wrap_data(struct connection *connection, const struct data_wrapping *wrapping,
     const struct secret *in, struct secret *out, struct error *err);
 
-/* An RSA, DSA or EC key from a PEM file. */
-struct pem_key {
-	enum key_type type;
-	uint64_t reference; /* of a "fake PEM" file; 0 for a real key */
-	bool is_supported;  /* HSMs have keys of its type, size and curve */
-};
 /*
- * der gets the SubjectPublicKeyInfo or the PKCS #8 of a real key that is supported.
- * ERR_FILE_READ, ERR_PEM_INVALID.
+ * The SubjectPublicKeyInfo or the PKCS #8 of the RSA, DSA or EC key in a PEM file.
+ * ERR_FILE_READ, ERR_PEM_INVALID; ERR_KEY_SIZE for a key that no HSM takes.
  */
-MUST_CHECK int pem_read_key(const char *path, enum key_class class, struct pem_key *key,
+MUST_CHECK int pem_read_key(const char *path, enum key_class class, enum key_type *type,
     struct secret *der, struct error *err);
+/* The reference in a "fake PEM" file; 0 for a real private key. ERR_FILE_READ, ERR_PEM_INVALID. */
+MUST_CHECK int pem_read_reference(const char *path, uint64_t *reference, struct error *err);
 /* Writes PKCS #8 as a PEM file that only its owner can read. ERR_FILE_WRITE. */
 MUST_CHECK int pem_write_private_key(const char *path, const struct secret *der, struct error *err);
 

@@ -123,7 +123,7 @@ int pem_check_private_key(const char *path, struct error *err)
 	return rc;
 }
 
-int pem_read_key(const char *path, enum key_class class, struct pem_key *key, struct secret *der,
+static int read_key(const char *path, enum key_class class, struct pem_key *key, struct secret *der,
     struct error *err)
 {
 	struct secret pem = SECRET_INIT;
@@ -132,6 +132,37 @@ int pem_read_key(const char *path, enum key_class class, struct pem_key *key, st
 	if (rc == 0)
 		rc = crypto_key_from_pem(path, &pem, class, key, der, err);
 	secret_done(&pem);
+	return rc;
+}
+
+int pem_read_key(const char *path, enum key_class class, enum key_type *type, struct secret *der,
+    struct error *err)
+{
+	struct pem_key key = {0};
+	int rc = read_key(path, class, &key, der, err);
+
+	if (rc == 0 && key.reference != 0) {
+		rc = error_raise(err, ERR_PEM_INVALID, path, "it holds only the handle of a key");
+		error_advise(err, "exportPrivateKey writes the key itself.");
+	} else if (rc == 0 && !key.is_supported) {
+		rc = error_raise(err, ERR_KEY_SIZE,
+		    "HSMs take RSA keys of 2048 to 4096 bits, DSA keys of 2048 bits, and EC keys "
+		    "on the curves that they generate");
+	}
+	if (rc == 0)
+		*type = key.type;
+	return rc;
+}
+
+int pem_read_reference(const char *path, uint64_t *reference, struct error *err)
+{
+	struct secret der = SECRET_INIT;
+	struct pem_key key = {0};
+	int rc = read_key(path, KEY_CLASS_PRIVATE, &key, &der, err);
+
+	if (rc == 0)
+		*reference = key.reference;
+	secret_done(&der);
 	return rc;
 }
 

@@ -175,7 +175,12 @@ MUST_CHECK int crypto_certificates_from_pem(
 /* Whether a file holds one private key, not encrypted. ERR_CERTIFICATE_INVALID in the same way. */
 MUST_CHECK int crypto_check_private_pem(
     const char *path, const struct secret *pem, struct error *err);
-/* See pem_read_key. */
+struct pem_key {
+	enum key_type type;
+	uint64_t reference; /* of a "fake PEM" file; 0 for a real key */
+	bool is_supported;  /* RSA, DSA or EC, of a size or on a curve that HSMs have */
+};
+/* der gets the material of a real key that is supported. ERR_PEM_INVALID. */
 MUST_CHECK int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_class class,
     struct pem_key *found, struct secret *der, struct error *err);
 MUST_CHECK int crypto_public_to_pem(
