@@ -72,10 +72,11 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 
 	if (!command->data || !app->connection || !code || reply_is_refused(reply))
 		return;
-	if (rc != 0) {
+	if (rc != 0)
 		say_code(app, reply, rc);
+	/* The code for invalid input names no cause, so the shell adds it on standard error. */
+	if (rc != 0 && code != sdk3_code_of(ERR_DATA_LENGTH))
 		reply_refused(reply);
-	}
 	if ((app->call.layout & KMU_NODES) && code != sdk3_code_of(ERR_KEY_NOT_OWNER))
 		kmu_say_nodes(app, reply, rc);
 	if ((command->flags & COMMAND_LEADS) && !context->interactive)

@@ -107,6 +107,8 @@ static int export_public(struct command_context *context, const struct args *arg
 	struct bytes pem = BYTES_INIT;
 	int rc = key_export_public_pem(app->connection, &filter, &pem, err);
 
+	if (rc == ERR_KEY_NOT_SINGLE)
+		error_advise(err, "Give the handle of a public key: findKey -c 2 lists them.");
 	if (rc == 0)
 		rc = kmu_write(args, &pem, err);
 	if (rc == 0) {

@@ -527,5 +527,24 @@ class FipsTest(MechanismTest):
         self.refuses(ck.FUNCTION_FAILED, self.session.wrap, Mechanism(0x1), wrapping, key)
 
 
+class DsaTest(unittest.TestCase):
+    """Keys that only key_mgmt_util makes."""
+
+    def test_they_can_be_listed_and_deleted(self):
+        with Lab() as lab:
+            estate = lab.estate("sdk3")
+            estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")
+            os.environ.update(LOCALHSM_HOME=estate.home, LOCALHSM_CLIENT=estate.client)
+            module = ck.Module(MODULE)
+            module.call("C_Initialize", None)
+            self.addCleanup(module.call, "C_Finalize", None)
+            session = module.open()
+            session.login(PIN)
+            keys = session.find({ck.LABEL: b"old"})
+            self.assertEqual([ck.to_bytes(1)] * 2, [session.get(key, ck.KEY_TYPE) for key in keys])
+            session.call("C_DestroyObject", keys[0])
+            self.assertEqual(keys[1:], session.find({ck.KEY_TYPE: 1}))
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -27,3 +27,6 @@ foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test(name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
     env: interop_env, suite: ['interop', 'long'], timeout: 300, priority: 10)
 endforeach
+
+test('kmu', python, args: files('kmu.py'), depends: [programs, evp],
+  env: interop_env, suite: 'interop', timeout: 300)

@@ -198,6 +198,12 @@ class Tools(JavaTest):
         verified = self.estate.run(f"{JDK}/bin/jarsigner", "-verify", "-verbose", "-certs", "app.jar").stdout
         self.assertRegex(verified, r"(?s)CN=issuer.*jar verified")
 
+    def test_keytool_beside_dsa_keys(self):
+        self.start("sdk3")
+        self.estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")
+        self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
+        self.assertIn("contains 1 entry", self.tool("keytool", "-list"))
+
     def test_the_jar_unpacked(self):
         self.start()
         with zipfile.ZipFile(JAR) as jar:

@@ -168,7 +168,7 @@ def input_of(command):
 
 
 def is_for_cli(command):
-    return not command.startswith("$ ") and command.split(" ")[0] not in PROGRAMS
+    return not command.startswith("$ ") and re.split("[ \n]", command)[0] not in PROGRAMS
 
 
 def words_of(command):
