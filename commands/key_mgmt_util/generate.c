@@ -104,7 +104,7 @@ const struct command kmu_gen_pbe_key = {
     .path = "genPBEKey",
     .summary = "Generates a PBE DES3 key",
     .description = "The tool lists this command, but HSMs in FIPS mode always refuse it.",
-    EXAMPLE("Show its help", "genPBEKey -h"),
+    EXAMPLE("See the refusal", "genPBEKey"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3GeneratePBEKey", KMU_NODES),
     .run = gen_pbe_key,

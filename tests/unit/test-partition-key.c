@@ -643,7 +643,7 @@ START_TEST(a_secret_key_has_a_length_of_its_type)
 	refuse(prepare_kind(KEY_GENERATED, kind), ERR_KEY_SIZE);
 	succeed(prepare(&alice, KEY_UNWRAPPED, kind_of(KEY_GENERIC_SECRET, KEY_CLASS_SECRET), NULL,
 	    false, &key));
-	ck_assert_int_eq(secret_resize(&material, 801), 0);
+	ck_assert_int_eq(secret_resize(&material, 3584), 0);
 	succeed(key_object_set_material(&key, &material, NULL, &err));
 	key.view.reference = 100;
 	refuse(partition_key_insert(&hsm, &alice, &key, KEY_MADE_HERE, &err), ERR_KEY_SIZE);

@@ -13,14 +13,19 @@ static const char *parameter_of(const struct key_view *key)
 	return key->type == KEY_EC ? key_curve_name(key->curve) : "";
 }
 
+/* The provider has no class for the DSA keys of Client SDK 3, and does not see them. */
+static bool is_visible(const struct key_view *key)
+{
+	return key->type != KEY_DSA;
+}
+
 int give_key(struct call *call, uint64_t handle)
 {
 	struct bytes spki = BYTES_INIT;
 	struct key_view key;
 	int rc = key_get_public(call->application->connection, handle, &key, &spki, &call->err);
 
-	/* The provider has no class for the DSA keys of Client SDK 3, and does not see them. */
-	if (rc == 0 && key.type == KEY_DSA) {
+	if (rc == 0 && !is_visible(&key)) {
 		key_view_done(&key);
 		rc = error_raise(&call->err, ERR_KEY_NOT_SINGLE, "0");
 	}
@@ -66,7 +71,7 @@ int run_find(struct call *call)
 
 static void give_label(void *call, const struct key_view *key)
 {
-	if (key->label[0] != '\0')
+	if (key->label[0] != '\0' && is_visible(key))
 		give_text(call, key->label);
 }
 
