@@ -89,7 +89,9 @@ endforeach
 # What the tools of Client SDK 3 share.
 sdk3 = static_library('commands-sdk3',
   'sdk3/code.c',
+  'sdk3/sdk3-hsm.c',
   'sdk3/sdk3-key.c',
+  'sdk3/sdk3-token.c',
   'sdk3/sdk3.c',
   'common/journal-entry.c',
   c_args: see_command + quote['commands/sdk3'] + version)
@@ -103,6 +105,7 @@ program_sources += {'key_mgmt_util': files(
   'key_mgmt_util/error-text.c',
   'key_mgmt_util/find.c',
   'key_mgmt_util/generate.c',
+  'key_mgmt_util/hsm.c',
   'key_mgmt_util/login.c',
   'key_mgmt_util/masked.c',
   'key_mgmt_util/new-key.c',
@@ -110,12 +113,26 @@ program_sources += {'key_mgmt_util': files(
   'key_mgmt_util/public.c',
   'key_mgmt_util/sign.c',
   'key_mgmt_util/table.c',
+  'key_mgmt_util/token.c',
   'key_mgmt_util/wrap-header.c',
   'key_mgmt_util/wrap.c',
 )}
 
 program_sources += {'cloudhsm_mgmt_util': files(
+  'cloudhsm_mgmt_util/advice.c',
+  'cloudhsm_mgmt_util/app.c',
+  'cloudhsm_mgmt_util/attribute.c',
+  'cloudhsm_mgmt_util/each.c',
+  'cloudhsm_mgmt_util/find-all-keys.c',
+  'cloudhsm_mgmt_util/hsm.c',
+  'cloudhsm_mgmt_util/password.c',
+  'cloudhsm_mgmt_util/quorum.c',
+  'cloudhsm_mgmt_util/session.c',
+  'cloudhsm_mgmt_util/share.c',
+  'cloudhsm_mgmt_util/sync.c',
   'cloudhsm_mgmt_util/table.c',
+  'cloudhsm_mgmt_util/token.c',
+  'cloudhsm_mgmt_util/user.c',
 )}
 
 # What all configure programs share.

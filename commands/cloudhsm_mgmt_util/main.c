@@ -1,14 +1,14 @@
 /* cloudhsm_mgmt_util: the tool of Client SDK 3 for users. */
-#include "sdk3.h"
+#include "app.h"
 #include "table.h"
 
 int main(int argc, char **argv)
 {
-	struct sdk3_app app;
+	struct cmu_app app = {0};
 	int status;
 
-	sdk3_init(&app, cloudhsm_mgmt_util.name);
+	sdk3_init(&app.base, cloudhsm_mgmt_util.name);
 	status = program_main(&cloudhsm_mgmt_util, &app, argc, argv);
-	sdk3_done(&app);
+	cmu_done(&app);
 	return status;
 }

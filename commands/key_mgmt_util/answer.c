@@ -75,7 +75,7 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 	if (rc != 0)
 		say_code(app, reply, rc);
 	/* The code for invalid input names no cause, so the shell adds it on standard error. */
-	if (rc != 0 && code != sdk3_code_of(ERR_DATA_LENGTH))
+	if (rc != 0 && !sdk3_code_is_general(code))
 		reply_refused(reply);
 	if ((app->call.layout & KMU_NODES) && code != sdk3_code_of(ERR_KEY_NOT_OWNER))
 		kmu_say_nodes(app, reply, rc);

@@ -6,19 +6,6 @@
 #include "options.h"
 #include "secret.h"
 
-/* Unlike cloudhsm-cli, the tool tells an unknown user from a wrong password. */
-static int refuse_login(
-    struct connection *connection, const char *name, enum user_role role, struct error *err)
-{
-	struct error ignored = ERROR_INIT;
-	struct hsm_user user;
-	int rc = hsm_user_by_name(connection, name, &user, &ignored);
-
-	if (rc == ERR_USER_UNKNOWN || (rc == 0 && user.role != role))
-		return error_raise(err, ERR_LOGIN_UNKNOWN);
-	return (int)err->code;
-}
-
 static int login(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -34,13 +21,13 @@ static int login(struct command_context *context, const struct args *args, struc
 	if (rc == 0 && role != ROLE_CRYPTO_USER && role != ROLE_ADMIN)
 		rc = error_raise(err, ERR_USER_TYPE, args_text_by_name(args, "u"));
 	if (rc == 0)
-		rc = client_login(app->connection, name, role, given ? given : &typed, err);
+		rc = hsm_login(app->connection, name, role, given ? given : &typed, NULL, err);
 	secret_done(&typed);
 	if (rc == 0)
 		kmu_say_call(app, reply);
 	if (rc == ERR_ALREADY_LOGGED_IN)
 		error_advise(err, "Run logoutHSM first.");
-	return rc == ERR_CREDENTIALS ? refuse_login(app->connection, name, role, err) : rc;
+	return rc;
 }
 
 static const struct option_spec login_options[] = {

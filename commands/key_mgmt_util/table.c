@@ -38,9 +38,16 @@ static const struct command end = {
 static const struct command *const commands[] = {
     &end,
     &sdk3_help,
+    &kmu_get_hsm_info,
+    &kmu_get_partition_info,
+    &kmu_list_users,
     &kmu_login_status,
     &kmu_login,
     &kmu_logout,
+    &kmu_get_token,
+    &kmu_delete_token,
+    &kmu_approve_token,
+    &kmu_list_tokens,
     &kmu_gen_rsa,
     &kmu_gen_dsa,
     &kmu_gen_ecc,
@@ -61,6 +68,7 @@ static const struct command *const commands[] = {
     &kmu_find_key,
     &kmu_find_single_key,
     &kmu_get_attribute,
+    &kmu_get_cert,
     &kmu_insert_masked,
     &kmu_extract_masked,
     &kmu_sign,
@@ -75,11 +83,13 @@ static const struct command *const commands[] = {
 
 #define HEADING(text) "\n        " text "\n"
 static const struct look_section sections[] = {
-    {"loginStatus", HEADING("Configuration and Admin Commands")},
+    {"getHSMInfo", HEADING("Configuration and Admin Commands")},
+    {"getToken", HEADING("M of N commands")},
     {"genRSAKeyPair", HEADING("Key Generation Commands") HEADING("Asymmetric Keys:")},
     {"genPBEKey", HEADING("Symmetric Keys:")},
     {"createPublicKey", HEADING("Key Import/Export Commands")},
     {"deleteKey", HEADING("Key Management Commands")},
+    {"getCert", HEADING("Certificate Setup Commands")},
     {"insertMaskedObject", HEADING("Key Transfer Commands")},
     {"sign", HEADING("Management Crypto Commands")},
     {"Error2String", HEADING("Helper Commands")},
@@ -101,6 +111,8 @@ static const struct manual_section manual[] = {
 static const struct guess guesses[] = {
     {NULL, NULL, "the return codes from 0xe0 on, and which refusals return 0xb3 and 0xc6"},
     {"loginStatus", NULL, "the answer of loginStatus"},
+    {"getPartitionInfo", NULL, "the rows of getPartitionInfo"},
+    {"getToken", NULL, "the options and the answers of the four M of N commands"},
     {"genPBEKey", NULL, "the answer of genPBEKey"},
     {"genECCKeyPair", NULL, "that genECCKeyPair accepts the curves 13 and 15, and no binary curve"},
     {"genDSAKeyPair", NULL,

@@ -52,7 +52,7 @@ static const struct row rows[] = {
 static bool is_refusal(int rc)
 {
 	return rc >= ERR_CREDENTIALS && rc < ERR_API_INVALID_REQUEST && rc != ERR_PEM_INVALID &&
-	       rc != ERR_TOKEN_FILE;
+	       rc != ERR_TOKEN_FILE && rc != ERR_APPROVAL_FILE;
 }
 
 const struct sdk3_code *sdk3_code_of(int rc)
@@ -75,4 +75,9 @@ const struct sdk3_code *sdk3_code_numbered(uint64_t number)
 			return &rows[i].code;
 	}
 	return NULL;
+}
+
+bool sdk3_code_is_general(const struct sdk3_code *code)
+{
+	return code == &rows[ARRAY_LENGTH(rows) - 1].code;
 }

@@ -46,6 +46,8 @@ struct sdk3_code {
 };
 /* For 0 or an error of the engine. NULL if no HSM has refused, as with a file that is missing. */
 const struct sdk3_code *sdk3_code_of(int rc);
+/* Whether it is the code for invalid input, which names no cause. */
+bool sdk3_code_is_general(const struct sdk3_code *code);
 /* NULL if there is no such number. */
 const struct sdk3_code *sdk3_code_numbered(uint64_t number);
 

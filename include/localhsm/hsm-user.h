@@ -40,7 +40,7 @@ MUST_CHECK int authdata_read(
     const char *path, bool with_key, struct authdata **authdata, struct error *err);
 void authdata_free(struct authdata *authdata); /* takes NULL */
 
-/* As client_login. authdata NULL: with the password alone. */
+/* As client_login. authdata NULL: with the password alone. ERR_LOGIN_UNKNOWN. */
 MUST_CHECK int hsm_login(struct connection *connection, const char *name, enum user_role role,
     const struct secret *password, const struct authdata *authdata, struct error *err);
 

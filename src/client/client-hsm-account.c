@@ -11,11 +11,26 @@
 #define REGISTRATION_TOKEN_MAX 245
 #define FILE_MAX ((size_t)64 * 1024)
 
+/* Unlike cloudhsm-cli, these tools tell an unknown user from a wrong password. */
+static int refuse_login(
+    struct connection *connection, const char *name, enum user_role role, struct error *err)
+{
+	struct error ignored = ERROR_INIT;
+	struct hsm_user user;
+	int rc = hsm_user_by_name(connection, name, &user, &ignored);
+
+	if (rc == ERR_USER_UNKNOWN || (rc == 0 && user.role != role))
+		return error_raise(err, ERR_LOGIN_UNKNOWN);
+	return (int)err->code;
+}
+
 int hsm_login(struct connection *connection, const char *name, enum user_role role,
     const struct secret *password, const struct authdata *authdata, struct error *err)
 {
-	return connection_login(
+	int rc = connection_login(
 	    connection, name, role, password, authdata ? &authdata->proofs : NULL, err);
+
+	return rc == ERR_CREDENTIALS ? refuse_login(connection, name, role, err) : rc;
 }
 
 struct hsm_account {

@@ -1,8 +1,10 @@
 /* The requests of Client SDK 3 about users: each sets a password and a second factor together. */
 #include "partition-private.h"
 
-static int check_factor(enum user_role role, const struct mfa_request *request, struct error *err)
+static int check_role(enum user_role role, const struct mfa_request *request, struct error *err)
 {
+	if (role == ROLE_APPLIANCE_USER)
+		return error_raise(err, ERR_USER_TYPE);
 	return request->public_key && role != ROLE_ADMIN ? error_raise(err, ERR_MFA_ROLE) : 0;
 }
 
@@ -11,8 +13,10 @@ int partition_account_create(struct partition *partition, struct partition_sessi
     const struct quorum_approval *approval, struct error *err)
 {
 	struct user_row row;
-	int rc = check_factor(role, request, err);
+	int rc = check_role(role, request, err);
 
+	if (rc == 0 && role == ROLE_UNACTIVATED_ADMIN)
+		rc = error_raise(err, ERR_USER_TYPE);
 	if (rc == 0)
 		rc = partition_user_create(
 		    partition, session, name, role, request->verifier, approval, err);
@@ -36,7 +40,7 @@ int partition_account_change(struct partition *partition, struct partition_sessi
 	const struct quorum_approval *used = is_self ? NULL : approval;
 	struct mfa_request with_key = *request;
 	struct user_row row;
-	int rc = check_factor(role, request, err);
+	int rc = check_role(role, request, err);
 
 	if (rc != 0)
 		return rc;

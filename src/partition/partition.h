@@ -167,7 +167,7 @@ MUST_CHECK int partition_user_register(struct partition *partition,
 typedef int partition_account_fn(struct partition *partition, struct partition_session *session,
     const char *name, enum user_role role, const struct mfa_request *request,
     const struct quorum_approval *approval, struct error *err);
-MUST_CHECK partition_account_fn partition_account_create, partition_account_change;
+partition_account_fn partition_account_create, partition_account_change;
 MUST_CHECK int partition_account_may_register(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct error *err);
