@@ -53,7 +53,7 @@ foreach folder : [
     'include/base', 'include/json', 'include/localhsm', 'include/cli', 'include/pkcs11', 'libraries/pkcs11',
     'src/crypto', 'src/json', 'src/store', 'src/store/sqlite', 'src/partition', 'src/topology', 'src/kms', 'src/config',
     'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
-    'commands/sdk3']
+    'commands/sdk3', 'commands/translate']
   quote += {folder: ['-iquote', root / folder]}
 endforeach
 

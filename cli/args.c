@@ -1,6 +1,7 @@
 /* What a command sees of its parsed words. */
 #include "args.h"
 
+#include "look.h"
 #include "parse.h"
 
 #include <limits.h>
@@ -23,6 +24,13 @@ const char *args_text(const struct args *args, unsigned option)
 	const struct value *value = given_value(args, option);
 
 	return value ? value->text : NULL;
+}
+
+const char *args_typed(const struct args *args, unsigned option)
+{
+	const struct value *value = given_value(args, option);
+
+	return value ? value->typed : NULL;
 }
 
 uint64_t args_number(const struct args *args, unsigned option, uint64_t otherwise)

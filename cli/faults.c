@@ -218,7 +218,7 @@ static void inspect_positional(struct inspection *in, const struct option_spec *
 			(option->type != OPTION_SECRET || in->program->look);
 	const char *title = option->metavar ? option->metavar : "";
 
-	if (!option_is_positional(option))
+	if (!option_is_positional(option) || (option->flags & OPTION_REST) != 0)
 		return;
 	if (option->name || option->short_name != '\0')
 		fault(in, "the word <%s> by itself has a name", title);

@@ -130,6 +130,9 @@ int parser_set_value(struct parser *parser, const struct option_spec *option, st
 {
 	if (!utf8_is_text(word))
 		return parser_refuse(parser, USAGE_NOT_UTF8, option, NULL, at);
+	value->typed = parser->words->typed ? parser->words->typed[at] : NULL;
+	if (parser->words->typed && value->typed == word)
+		return 0;
 	value->text = word;
 	switch (option->type) {
 	case OPTION_U64:

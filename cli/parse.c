@@ -100,6 +100,7 @@ int parser_take_option(struct parser *parser, size_t index, char *attached, size
 		return parser_refuse(parser, USAGE_REPEATED, option, NULL, at);
 	value->given = true;
 	value->at = at;
+	value->typed = parser->words->typed ? parser->words->typed[at] : NULL;
 	if ((option->flags & OPTION_LATER) != 0)
 		return skip_values(parser);
 	if (!option_takes_value(option)) {
@@ -190,7 +191,10 @@ static int take_positional(struct parser *parser, int index, char *word, size_t 
 {
 	struct value *value = &parser->parsed->args.values[index];
 
-	parser->n_positional++;
+	if ((table_option(parser->parsed->args.command, (size_t)index)->flags & OPTION_REST) != 0)
+		parser->only_words = true;
+	else
+		parser->n_positional++;
 	value->given = true;
 	value->at = at;
 	return parser_set_value(

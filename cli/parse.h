@@ -21,6 +21,7 @@ struct words;
 struct value {
 	bool given;
 	const char *text; /* for an OPTION_ENUM the canonical spelling */
+	const char *typed; /* see args_typed */
 	uint64_t number;
 	int choice;
 	const char **list;

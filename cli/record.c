@@ -70,6 +70,15 @@ static bool is_told(const struct parsed *parsed, int rc)
 	return parsed->outcome == PARSE_RUN && (command->flags & COMMAND_REPL) == 0;
 }
 
+static bool takes_any_words(const struct command *command)
+{
+	for (size_t i = 0; i < command->n_options; i++) {
+		if ((command->options[i].flags & OPTION_REST) != 0)
+			return true;
+	}
+	return false;
+}
+
 /* Only a service's refusals never quote a secret. Words that were not read may be secrets, too. */
 static void withhold(const struct parsed *parsed, struct bytes *line, struct said *said)
 {
@@ -77,7 +86,8 @@ static void withhold(const struct parsed *parsed, struct bytes *line, struct sai
 	if (said->status != 0 &&
 	    (said->error == ERR_OK || error_class_of(said->error) != CLASS_API))
 		said->refusal = "The message is not kept: it may quote a secret";
-	if (parsed->outcome == PARSE_RUN && said->error != ERR_NOT_SIMULATED)
+	if (parsed->outcome == PARSE_RUN && said->error != ERR_NOT_SIMULATED &&
+	    !takes_any_words(parsed->args.command))
 		return;
 	bytes_clear(line);
 	bytes_append_format(line, "%s ...", parsed->path);

@@ -77,7 +77,9 @@ program_sources = {
     'localhsm/page.c', 'localhsm/page-form.c', 'localhsm/report.c', 'localhsm/report-page.c', 'localhsm/serve.c', 'localhsm/set-access.c', 'localhsm/set-journal.c',
     'localhsm/set-lag.c', 'localhsm/set-password-cost.c', 'localhsm/set-quota.c',
     'localhsm/snapshot.c', 'localhsm/status.c', 'localhsm/table.c',
-    'localhsm/twin.c', 'localhsm/up.c',
+    'translate/translate-command.c', 'translate/translate-page.c', 'translate/translate-rules.c',
+    'translate/translate-script.c', 'translate/translate-value.c', 'translate/translate-words.c',
+    'localhsm/translate.c', 'localhsm/twin.c', 'localhsm/up.c',
     'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c', 'common/offer.c',
     'common/offer-place.c') + operation_sources,
 }
@@ -149,9 +151,15 @@ program_named = {}
 see_program = {}
 foreach name : program_names
   see_program += {name: quote['commands' / name] + (name in configure_libraries ? quote['commands/configure-cli'] : [])
-    + (name in sdk3_tools + ['configure'] ? quote['commands/sdk3'] : [])}
+    + (name in sdk3_tools + ['configure'] ? quote['commands/sdk3'] : [])
+    + (name == 'localhsm' ? quote['commands/translate'] : [])}
+  uses = name in sdk3_tools ? [sdk3] : []
+  # translate parses by the tables of the old tools.
+  foreach tool : name == 'localhsm' ? sdk3_tools : []
+    uses += tables[tool]
+  endforeach
   tables += {name: static_library('commands-' + name, program_sources[name],
-    link_with: name in sdk3_tools ? sdk3 : [],
+    link_with: uses,
     link_whole: name.startswith('configure-') ? configure : [],
     c_args: see_command + see_program[name] + version)}
   programs += executable(name, name / 'main.c',

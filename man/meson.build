@@ -56,7 +56,7 @@ pages = {
     'localhsm-set-quota-clusters', 'localhsm-set-quota-hsms',
     'localhsm-set-quota-hsms-per-cluster', 'localhsm-snapshot-load', 'localhsm-snapshot-save',
     'localhsm-status',
-    'localhsm-twin',
+    'localhsm-translate', 'localhsm-twin',
     'localhsm-up'] + operation_pages,
 }
 

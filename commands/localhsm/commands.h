@@ -5,7 +5,8 @@
 #include "command.h"
 
 extern const struct command command_up, command_apply, command_status, command_audit_log,
-    command_compare, command_api_log, command_twin, command_report, command_serve, command_metrics;
+    command_compare, command_api_log, command_twin, command_report, command_serve, command_metrics,
+    command_translate;
 extern const struct command command_clock_show, command_clock_set, command_clock_advance,
     command_clock_reset;
 extern const struct command command_fault_set, command_fault_list, command_fault_clear;

@@ -14,6 +14,7 @@ static const struct command *const commands[] = {
     &command_compare,
     &command_api_log,
     &command_report,
+    &command_translate,
     &command_serve,
     &command_metrics,
     &command_snapshot_save,

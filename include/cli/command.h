@@ -48,6 +48,7 @@ enum option_flag {
 	 * behind "--" those that begin with a hyphen, too. */
 	OPTION_POSITIONAL = 1U << 10,
 	OPTION_SUFFICES = 1U << 11, /* with it no other option is required; of an ENUM, with its first choice */
+	OPTION_REST = 1U << 12, /* positional LIST that takes all remaining words, or none */
 };
 
 /* One accepted value of an OPTION_ENUM. args_choice answers its index. */

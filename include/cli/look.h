@@ -85,4 +85,19 @@ MUST_CHECK int reply_choose(
 /* Ends the session after the running command. */
 void context_end_session(struct command_context *context);
 
+/* The words of a command in a script, with their quotes. */
+struct look_words {
+	char *const *at;
+	size_t count;
+	bool is_single; /* they are arguments of the program: see COMMAND_LEADS */
+	bool expands;   /* a value that has a shell variable is not checked, and has no args_text */
+};
+typedef int look_visit_fn(
+    void *to, const struct command *command, const struct args *args, struct error *err);
+/* Parses the words, and calls visit for each command in the place of run. ERR_USAGE. */
+MUST_CHECK int look_visit(const struct program *program, const struct look_words *typed,
+    look_visit_fn *visit, void *to, struct error *err);
+/* During a visit: the value or the flag as it was typed; NULL if it is not given. */
+const char *args_typed(const struct args *args, unsigned option);
+
 #endif

@@ -39,6 +39,8 @@ SEES = {
     "commands/common": {"include/base", "include/json", "include/localhsm", "include/cli"},
     **{folder: COMMAND_SEES | ({"commands/configure-cli"} if "/configure-" in folder else set())
        for folder in PROGRAM_FOLDERS},
+    "commands/localhsm": COMMAND_SEES | {"commands/translate"},
+    "commands/translate": COMMAND_SEES,
     "commands/sdk3": COMMAND_SEES,
     **{f"commands/{name}": COMMAND_SEES | {"commands/sdk3"}
        for name in ("cloudhsm_mgmt_util", "configure", "key_mgmt_util")},
