@@ -33,12 +33,16 @@ static bool is_secret_word(const struct args *args, const struct words *words, s
 }
 
 /* Those of a command that was not understood may be secrets, if it takes any. */
-static bool may_show_words(const struct parsed *parsed)
+static bool may_show_words(const struct words *words, const struct parsed *parsed)
 {
 	const struct command *command = parsed->args.command;
 
 	if (!command)
 		return parsed->outcome != PARSE_USAGE;
+	/* With a look, a misplaced loginHSM puts its password among the words of any command. */
+	if (command->style == ANSWER_LINES && parsed->outcome != PARSE_RUN)
+		return !table_takes_secret(command) && parsed->outcome == PARSE_USAGE &&
+		       parsed->usage.at + 1 >= words->count;
 	/* The parser does not read the words after a request for help. */
 	return parsed->outcome == PARSE_RUN || !table_takes_secret(command);
 }
@@ -62,7 +66,7 @@ static void quote_for_shells(const char *word, struct bytes *out)
 
 void history_words(const struct words *words, const struct parsed *parsed, struct bytes *out)
 {
-	if (may_show_words(parsed))
+	if (may_show_words(words, parsed))
 		append_words(words, &parsed->args, quote_for_shells, out);
 	else
 		bytes_append_format(out, "%s%s...", parsed->path, parsed->path[0] ? " " : "");
@@ -76,7 +80,7 @@ bool history_entry(
 
 	if (*line == ' ' || *line == '\t' || words->count == 0)
 		return false;
-	if (!may_show_words(parsed))
+	if (!may_show_words(words, parsed))
 		return false;
 	for (size_t i = 0; i < words->count; i++) {
 		secret = secret || is_secret_word(args, words, i);

@@ -41,6 +41,7 @@ tested = [programs, evp]
 
 subdir('table')
 subdir('transcripts')
+subdir('sdk3')
 subdir('robust')
 
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']

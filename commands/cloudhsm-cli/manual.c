@@ -118,7 +118,8 @@ static const char key_attributes[] =
 
 static const char client_sdk_3[] =
     "The commands of cloudhsm_mgmt_util and key_mgmt_util, which work with hsm1.medium "
-    "only, and what replaces them here:\n\n"
+    "only, and what replaces them here. 'localhsm translate' converts whole lines and "
+    "scripts.\n\n"
     "loginHSM\tlogin; for single commands, CLOUDHSM_ROLE and CLOUDHSM_PIN\n"
     "logoutHSM\tlogout\n"
     "getHSMInfo, info\tcluster hsm-info\n"

@@ -51,7 +51,7 @@ static const struct option_spec options[] = {
 	.help = "The certificate for --ssl"},
 };
 
-static const struct example examples[] = {{"Use the HSM that has this address", "-a 10.0.1.10"}};
+static const struct example examples[] = {{"Use the HSM that has this address", "-a 10.0.1.4"}};
 
 static const char *given_address(const struct args *args)
 {

@@ -5,17 +5,19 @@ foreach page, not_run : {
   'README': 2,
   'docs/ci': 2,
   'docs/fidelity': 0,
+  'docs/from-sdk3': 0,
   'docs/lab': 0,
   'docs/migrating': 2,
   'docs/performance': 1,
+  'docs/sdk3': 0,
   'docs/setup': 3,
   'docs/tour': 0,
 }
   name = 'page-' + page.split('/')[-1].to_lower()
   run = [files('run.py'), page + '.md', not_run.to_string()]
   test(name, python, args: run + ['bash'], depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
-  # Skipped where the shell is not installed. Two pages have nothing to type.
-  foreach shell : page in ['docs/fidelity', 'docs/performance'] ? [] : ['sh', 'zsh']
+  # Skipped where the shell is not installed. Some pages have nothing to type.
+  foreach shell : page in ['docs/fidelity', 'docs/from-sdk3', 'docs/performance'] ? [] : ['sh', 'zsh']
     test(name + '-' + shell, python, args: run + [shell], depends: tested, env: test_env,
       suite: ['runbooks', 'long'], timeout: 120)
   endforeach

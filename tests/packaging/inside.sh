@@ -27,7 +27,11 @@ main_job='set -eu
 step 'programs, man pages, and what examples need'
 for program in /usr/lib/localhsm/bin/*; do
 	program=${program##*/}
-	[ "$(command -v "$program")" = "/usr/bin/$program" ] || fail "no $program on the PATH"
+	if [ "$program" = configure ]; then
+		! command -v configure || fail 'configure is on the PATH'
+	else
+		[ "$(command -v "$program")" = "/usr/bin/$program" ] || fail "no $program on the PATH"
+	fi
 	[ -x "/opt/cloudhsm/bin/$program" ] || fail "no $program under /opt/cloudhsm/bin"
 	man --where "$program" >/dev/null || fail "no man page of $program"
 done

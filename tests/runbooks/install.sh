@@ -9,6 +9,12 @@ meson install -C "$LOCALHSM_TEST_BUILD" --no-rebuild --quiet --destdir "$lab/roo
 bin=$(dirname -- "$(find "$lab/root" -path "*/bin/cloudhsm-cli" -type f)")
 prefix=${bin%/bin}
 for name in "${programs[@]##*/}"; do
+	if [ "$name" = configure ]; then
+		[ -x "$bin/configure" ] || fail 'no configure'
+		[ -z "$(find "$prefix/share" -name configure -o -name configure.fish)" ] || fail './configure is completed'
+		! grep -rE '^(complete|#compdef).* configure( |$)' "$prefix/share" || fail './configure is completed'
+		continue
+	fi
 	for file in "bin/$name" "share/man/man1/$name.1" "share/bash-completion/completions/$name" \
 		"share/fish/vendor_completions.d/$name.fish"; do
 		[ -s "$prefix/$file" ] || fail "no $file under $prefix"

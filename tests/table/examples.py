@@ -167,7 +167,7 @@ class ExampleTest(LabTest):
                    "--attributes", "unwrap=true", as_user=ALICE)
 
     def test_examples_of_the_other_programs(self):
-        for name in ("configure-cli", "localhsm"):
+        for name in ("configure", "configure-cli", "localhsm"):
             for command in tables.programs()[name][0]:
                 for example in command.examples:
                     with self.subTest(example=f"{name} {example['command']}"):

@@ -55,11 +55,14 @@ def dump(path):
     return json.loads(subprocess.run([path], check=True, capture_output=True).stdout)
 
 
-def programs():
-    """{name: (commands, groups)} of all programs; hidden commands are left out."""
+def programs(with_look=False):
+    """{name: (commands, groups)} of the programs that have a look of their own, or of the others;
+    hidden commands are left out."""
     found = {}
     for path in lab.built("LOCALHSM_TEST_TABLES", "tests/table/table-dump-{}"):
         table = dump(path)
+        if table["look"] != with_look:
+            continue
         found[table["program"]] = (
             [Command(table["program"], entry) for entry in table["commands"]
              if not entry["hidden"]], table["groups"])

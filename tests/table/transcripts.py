@@ -50,6 +50,8 @@ def path_of(words, paths):
 
 # Options that need what not every user has: tests/applications/access.sh has them.
 ELSEWHERE = {"localhsm set access": {"group"}}
+# tests/sdk3/translate.py compares its answer with the page.
+ELSEWHERE["localhsm translate"] = {"table"}
 
 
 class CoverageTest(unittest.TestCase):
@@ -79,6 +81,12 @@ class CoverageTest(unittest.TestCase):
                 self.assertTrue(seen["2"], "no transcript of a usage error")
                 if name not in NEVER_REFUSED:
                     self.assertTrue(seen["1"], "no transcript in which it is refused")
+
+    def test_every_command_of_the_old_tools_is_run(self):
+        """tests/sdk3/look.py has their help and their usage errors."""
+        for tool, (commands, _) in tables.programs(with_look=True).items():
+            typed = {word for program, _, block in blocks() if program == tool for word in block.command.split()}
+            self.assertEqual({command.path for command in commands} - typed, set(), tool)
 
     def shared(self):
         """Options that every operation of the control plane has: one transcript is enough for each."""

@@ -1,0 +1,45 @@
+/* A program with the parts of a look that the tools of Client SDK 3 do not use. */
+#include "args.h"
+#include "look.h"
+
+static int run(struct command_context *context UNUSED, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	static const struct question question = {
+	    "Sure?\n> ", "proceed quit", "Type proceed or quit\n"};
+	size_t choice = 0;
+	int rc = reply_choose(reply, &question, &choice, err);
+
+	if (rc == 0)
+		reply_print(reply, "\t%zu\t%s\n", choice, args_text(args, 0));
+	return rc;
+}
+
+static void trailer(struct command_context *context UNUSED, const struct command *command UNUSED,
+    struct reply *reply, const struct error *err)
+{
+	reply_print(reply, "Result: %s\n", err ? error_name(err->code) : "OK");
+	reply_refused(reply);
+}
+
+int main(int argc, char **argv)
+{
+	static const struct option_spec label = {.name = "newLabel",
+	    .type = OPTION_STRING,
+	    .help = "names it",
+	    .flags = OPTION_REQUIRED};
+	static const struct command init = {.path = "box init",
+	    .summary = "Names the box",
+	    .options = &label,
+	    .n_options = 1,
+	    .style = ANSWER_LINES,
+	    .run = run};
+	static const struct command *const commands[] = {&init};
+	static const struct look look = {.grammar = LOOK_ANY_CASE | LOOK_EQUALS | LOOK_PREFIXES,
+	    .single = "",
+	    .trailer = trailer};
+	static const struct program toy = {
+	    .name = "toy", .about = "A toy", .commands = commands, .n_commands = 1, .look = &look};
+
+	return program_main(&toy, NULL, argc, argv);
+}

@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Runs lines of the old tools and their translations, and compares what they do."""
+
+import base64
+import pathlib
+import re
+import shlex
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests" / "table"))
+
+import tables
+import lab
+from lab import ALICE, PASSWORD
+
+SINGLE = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' "
+CMU = "cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"
+RANDOM = ("check-value", "modulus", "ec-point")
+
+
+class TranslateTest(lab.LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("sdk3")
+
+    def translate(self, script, status=0):
+        result = self.estate.run("localhsm", "translate", "--users", "3=alice,4=bob", stdin=script)
+        self.assertEqual(result.status, status, str(result))
+        return result.stdout
+
+    def old(self, line):
+        """The handles that the command has made."""
+        return re.findall(r"(?i)key handle: (\d+)", self.estate.shell(SINGLE + line).stdout)
+
+    def new(self, line, status=0):
+        return self.estate.shell(self.translate(SINGLE + line, status)).data
+
+    def take_keys(self, label, ignored=()):
+        """Deletes the keys that have the label, and returns what they were."""
+        keys = self.estate.ask("key", "list", "-v", "--filter", f"attr.label={label}", as_user=ALICE)["matched_keys"]
+        self.assertTrue(keys)
+        for key in keys:
+            self.new(f"deleteKey -k {int(key.pop('key-reference'), 16)}")
+            for name in (*ignored, *(["key-length-bytes"] if "modulus" in key["attributes"] else [])):
+                key["attributes"].pop(name, None)
+        return sorted(keys, key=lambda key: key["attributes"]["class"])
+
+    def assert_same_keys(self, line, ignored=()):
+        with self.subTest(line=line):
+            self.old(line + " -l '-a b'")
+            expected = self.take_keys("-a b", ignored)
+            self.new(line + " -l '-a b'")
+            self.maxDiff = None
+            self.assertEqual(self.take_keys("-a b", ignored), expected)
+
+    def test_generated_keys(self):
+        for line in ("genSymKey -t 31 -s 24 -nex -u 4 -id one -min_srv 2", "genSymKey -t 16 -s 40 -m_value 0",
+                     "genRSAKeyPair -m 2048 -e 65539 -nex -id two", "genECCKeyPair -i 14 -u 4"):
+            self.assert_same_keys(line, RANDOM)
+
+    def test_wrapped_and_imported_keys(self):
+        aes, = self.old("genSymKey -t 31 -s 24 -l aes")
+        kek, = self.old("genSymKey -t 31 -s 32 -l kek")
+        rsa, ec = self.old("genRSAKeyPair -m 2048 -e 65537 -l rsa"), self.old("genECCKeyPair -i 2 -l ec")
+        self.estate.write("aad", b"more\n")
+        for key, kind, mechanism, (wrapping, unwrapping) in (
+                (rsa[1], "3 -kt 0", "4", (kek, kek)), (aes, "4 -kt 16", "5", (kek, kek)),
+                (aes, "4 -kt 21", "6", (kek, kek)), (ec[1], "3 -kt 3", "7 -t 4", rsa), (aes, "4 -kt 31", "8", rsa),
+                (aes, "4 -kt 31", "11", (kek, kek)), (aes, "4 -kt 31", "11 -tag_size 12 -aad aad", (kek, kek)),
+                (aes, "4 -kt 31", "10 -iv_file iv", (kek, kek))):
+            wrap = self.old if "iv_file" in mechanism else self.new
+            wrap(f"wrapKey -k {key} -w {wrapping} -m {mechanism} -noheader -out w")
+            self.assert_same_keys(f"unWrapKey -f w -w {unwrapping} -m {mechanism} -noheader -kc {kind}")
+        for public, private in rsa, ec:
+            for line in f"getCaviumPrivKey -k {private}", f"exportPubKey -k {public}":
+                self.old(line + " -out old.pem")
+                self.new(line + " -out new.pem")
+                self.assertEqual(self.estate.read("new.pem"), self.estate.read("old.pem"))
+            self.assert_same_keys("importPubKey -f new.pem -id peer")
+
+    def test_signatures(self):
+        rsa, ec = self.old("genRSAKeyPair -m 2048 -e 65537 -l rsa"), self.old("genECCKeyPair -i 2 -l ec")
+        self.estate.write("message", b"hello")
+        for number in 1, 2, 3, 4, 6, 7, 8, 9, 17, 18, 19:
+            with self.subTest(mechanism=number):
+                public, private = rsa if number < 15 else ec
+                sign = f"sign -f message -k {private} -m {number} -out s"
+                verify = f"verify -f message -k {public} -m {number} -s s"
+                self.old(sign)
+                self.new(verify)
+                self.estate.write("s", base64.b64decode(self.new(sign, status=1)["signature"]))
+                self.old(verify)
+
+    def test_filters(self):
+        handle, = self.old("genSymKey -t 31 -s 16 -l one -id x")
+        self.old("genECCKeyPair -i 2 -l two")
+        check = self.new(f"getKeyInfo -k {handle}")["matched_keys"][0]["attributes"]["check-value"]
+        for options in "-c 4 -sess 0", "-t 31", "-l one", "-id x", f"-kcv {check}", f"-kcv {check[2:]}":
+            found = self.new("findKey " + options)["matched_keys"]
+            self.assertEqual([int(key["key-reference"], 16) for key in found], [int(handle)])
+
+    def test_a_whole_script(self):
+        script = f"""#!/bin/sh
+set -e
+user=alice password='{PASSWORD}'
+for n in 1 2; do key_mgmt_util singlecmd loginHSM -u CU -s $user -p "$password" \\
+\tgenSymKey -t 31 -s $((8 + 8 * n)) -l "key $n" -id "id$n" 2>&1 >log; done # two keys
+{CMU} <<-EOF
+\tloginHSM CO admin $password
+\tcreateU CU carol $password
+\ty
+\tcreateUser CO dave $password
+\tn
+\tcreateUser CO erin $password
+\ty
+\tdeleteUser CO erin
+\tchangePswd CU carol Other-pass1
+\ty
+\tlogoutHSM
+\tloginHSM CU $user $password
+\tshareKey $handle 4 1
+\ty
+\tsetAttribute $handle 262 0
+\ty
+\tsetAttribute $handle 3 renamed
+\ty
+\tquit
+EOF
+key_mgmt_util singlecmd loginHSM -u CU -s carol -p Other-pass1 findKey
+exit
+"""
+        translated, states = self.translate(script), []
+        self.assertNotIn("mgmt_util", translated)
+        for text in script, translated:
+            self.estate = self.lab.estate("sdk3")
+            result = self.estate.shell(text, env={"handle": self.old("genSymKey -t 31 -s 16 -l first")[0]})
+            self.assertEqual(result.stderr, "")
+            states.append([self.estate.ask("user", "list"),
+                           *(self.take_keys(label, RANDOM) for label in ("key 1", "key 2", "renamed"))])
+        self.assertEqual(*states)
+
+    def test_text_stays_text(self):
+        label = "$(touch made); `x` \"'"
+        self.new("genSymKey -t 31 -s 16 -l " + shlex.quote(label))
+        line = self.estate.lab_command("translate", *"genSymKey -t 31 -s 16 -l".split(), label).stdout
+        self.estate.session(lab.LOGIN_ALICE, line)
+        self.assertEqual(len(self.take_keys(label)), 2)
+
+    def test_what_is_not_understood_stays(self):
+        for line in (SINGLE + "genSymKey -t $type -s 16 -l x", SINGLE + "findKey -l 'open", SINGLE, SINGLE + "x " * 99,
+                     f'echo "; {SINGLE} findKey"', "KMU=/opt/cloudhsm/bin/key_mgmt_util", SINGLE + "$(" * 99):
+            self.assertEqual(self.translate(line + "\n", status=1), line + "\n")
+
+    def test_the_page(self):
+        page = self.estate.lab_command("translate", "--table").stdout
+        self.assertEqual((ROOT / "docs" / "from-sdk3.md").read_text("utf-8"), page,
+                         "run: localhsm translate --table >docs/from-sdk3.md")
+        for tool, (commands, _) in tables.programs(with_look=True).items():
+            part = page.split(f"## {tool}\n")[1].split("\n## ")[0]
+            self.assertEqual(set(re.findall(r"(?m)^\| `(\w+)", part)), {command.path for command in commands})
+        self.assertNotRegex(page, r"\| None \| (\w+: |unknown)", "an example is refused")
+        lines = [line for line in re.findall(r"(?m)^\| `.*?` \| `(.*?)` \|", page)
+                 if line != "quit" and "mfa-token-sign" not in line]
+        self.assertGreater(len(lines), 50)
+        text = "\n".join(lines).replace("<ROLE>", "admin").replace("<TYPE>", "ec-public")
+        result = self.estate.session(text.replace("<HEX>", "0x" + "00" * 12))
+        self.assertNotIn("error: ", result.stderr)
+
+
+if __name__ == "__main__":
+    lab.main()
