@@ -32,6 +32,13 @@ static bool is_secret_word(const struct args *args, const struct words *words, s
 	return false;
 }
 
+static bool ends_with_help(const struct words *words)
+{
+	const char *last = words->count > 0 ? words->at[words->count - 1] : "";
+
+	return strcmp(last, "-h") == 0 || strcmp(last, "--help") == 0;
+}
+
 /* Those of a command that was not understood may be secrets, if it takes any. */
 static bool may_show_words(const struct words *words, const struct parsed *parsed)
 {
@@ -44,7 +51,8 @@ static bool may_show_words(const struct words *words, const struct parsed *parse
 		return !table_takes_secret(command) && parsed->outcome == PARSE_USAGE &&
 		       parsed->usage.at + 1 >= words->count;
 	/* The parser does not read the words after a request for help. */
-	return parsed->outcome == PARSE_RUN || !table_takes_secret(command);
+	return parsed->outcome == PARSE_RUN || !table_takes_secret(command) ||
+	       (parsed->outcome != PARSE_USAGE && ends_with_help(words));
 }
 
 static void append_words(const struct words *words, const struct args *args,

@@ -4,11 +4,11 @@
 #include "args.h"
 #include "command.h"
 #include "commands.h"
-#include "files.h"
 #include "quoted.h"
 #include "secret.h"
 #include "visible.h"
 
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,7 +19,7 @@ enum option { OPT_LINE, OPT_USERS, OPT_TABLE };
 static const struct option_spec options[] = {
     [OPT_LINE] = {.type = OPTION_LIST,
 	.metavar = "LINE",
-	.flags = OPTION_POSITIONAL | OPTION_REST,
+	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_IN_USAGE,
 	.help = "One command, as one argument or as several. Without it, a script is read from "
 		"standard input"},
     [OPT_USERS] = {.name = "users",
@@ -61,10 +61,30 @@ static void take_arguments(const struct args *args, struct translation *translat
 	bytes_wipe(&line);
 }
 
+/* /dev/stdin cannot be opened if it is a socket, or another user's pipe. */
+static int read_input(struct secret *script, struct error *err)
+{
+	char chunk[4096];
+	ssize_t n;
+	int rc = 0;
+
+	while (rc == 0 && (n = read(STDIN_FILENO, chunk, sizeof(chunk))) != 0) {
+		if (n < 0)
+			rc = errno == EINTR ? 0 : error_raise(err, ERR_INPUT, strerror(errno));
+		else if (script->len + (size_t)n > SCRIPT_MAX)
+			rc = error_raise(
+			    err, ERR_INPUT, "it is larger than 16 MiB. Split the script");
+		else if (secret_append(script, chunk, (size_t)n) != 0)
+			rc = error_raise(err, ERR_MEMORY);
+	}
+	secret_wipe(chunk, sizeof(chunk));
+	return rc;
+}
+
 static int take_input(struct translation *translation, struct error *err)
 {
 	struct secret script = SECRET_INIT;
-	int rc = file_read_secret_any("/dev/stdin", SCRIPT_MAX, &script, err);
+	int rc = read_input(&script, err);
 
 	if (rc == 0 && strlen(secret_text(&script)) != script.len)
 		rc = error_raise(err, ERR_INPUT, "it has NUL bytes. Save the script as UTF-8");

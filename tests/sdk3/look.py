@@ -43,7 +43,7 @@ class LookTest(lab.LabTest):
             for command in tables.programs(with_look=True)[tool[0]][0]:
                 with self.subTest(command=command.name):
                     self.assertRegex(listed, rf"(?m)^ +{command.path} ")
-                    self.assertIn(f".Ss {command.path}\n", page)
+                    self.assertIn(f'.Ss "{command.path}"\n', page)
                     if command.path == "help" or command.later:
                         continue
                     result = self.session(tool, f"{command.path} -h", f"help {command.path}", f"{command.path} -zz")
