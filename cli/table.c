@@ -337,10 +337,6 @@ void option_append_usage(const struct option_spec *option, struct bytes *out)
 {
 	char metavar[TABLE_PATH_MAX];
 
-	if ((option->flags & OPTION_REST) != 0) {
-		bytes_append_format(out, "[<%s>...]", option->metavar);
-		return;
-	}
 	option_append_flag(option, out);
 	if (!option_takes_value(option) || option_is_positional(option))
 		return;

@@ -182,6 +182,7 @@ const struct rule translate_rules[] = {
     {CMU, "info", "", NULL,
 	"'aws cloudhsmv2 describe-clusters' shows the ids and addresses of the HSMs"},
     {BOTH, "getCert", "", NULL, "'aws cloudhsmv2 describe-clusters' shows the certificates"},
+    {CMU, "enable_e2e", "", "", "cloudhsm-cli always encrypts from end to end"},
     {CMU, "server", "", NULL,
 	"cloudhsm-cli sends the commands that follow to all HSMs of the cluster"},
     {BOTH, "listAttributes", "", NULL, "Attributes have names, which 'key list --verbose' shows"},

@@ -230,9 +230,19 @@ static bool mentions(const struct script *script, const char *text)
 	return memmem(script->at, (size_t)(script->end - script->at), text, strlen(text)) != NULL;
 }
 
+/* cron takes % for a line break, and converted variables have one. */
+static void check_crontab(struct script *script, size_t from)
+{
+	const char *line = bytes_text(&script->translation->text) + from;
+
+	if (strspn(line, "0123456789*") > 0 && strstr(line, "$(printf "))
+		leave_open(script, "In a crontab, write each % as \\%");
+}
+
 static void take_shell_line(struct script *script)
 {
 	size_t before = script->n_replaced + script->translation->n_open;
+	size_t from = script->translation->text.len;
 	bool has_tool = !is_remark(script->at) &&
 			(mentions(script, "_mgmt_util") || mentions(script, "singlecmd") ||
 			    mentions(script, "cloudhsm-client"));
@@ -253,6 +263,8 @@ static void take_shell_line(struct script *script)
 		}
 		script_words_done(&words);
 	}
+	if (has_tool)
+		check_crontab(script, from);
 	if (has_tool && before == script->n_replaced + script->translation->n_open)
 		leave_open(script, "This line refers to Client SDK 3, and stays as it is");
 }

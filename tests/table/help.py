@@ -61,7 +61,7 @@ class HelpTest(LabTest):
                 self.assertLessEqual(command.option_names(), shown)
                 self.assertLessEqual(shown, command.option_names() | tables.SHELL_OPTIONS)
                 for metavar in command.positionals():
-                    self.assertRegex(text, rf"(?s)Usage: [^\n]*<{metavar}>.*\nArguments:\n.*  \[?<{metavar}>\S*\n")
+                    self.assertRegex(text, rf"(?s)Usage: [^\n]*<{metavar}>.*\nArguments:\n.*  <{metavar}>\n")
                 short = self.estate.run(command.program, *command.words, "-h")
                 self.assertEqual(short.status, 0)
                 for line in short.stdout.splitlines():
