@@ -4,7 +4,7 @@
 version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
 
 # Libraries in the order of the layers, highest first.
-engine = [server, host, lab, api, client, estate, kms, config, topology, partition, store, json, crypto, base]
+engine = [server, host, lab, api, client, estate, luna, kms, config, topology, partition, store, json, crypto, base]
 
 # An operation of the control plane is one line here: "create-hsm".
 operations = []

@@ -38,7 +38,7 @@ store = static_library('store',
   'store/store-hsm.c', 'store/store-journal.c', 'store/store-key.c', 'store/store-key-count.c', 'store/store-key-find.c',
   'store/store-key-version.c', 'store/store-kms.c', 'store/store-login.c', 'store/store-mac.c', 'store/store-mark.c',
   'store/store-network.c', 'store/store-open.c', 'store/store-partition.c', 'store/store-policy.c',
-  'store/store-held-token.c',
+  'store/store-held-token.c', 'store/store-luna.c',
   'store/store-quorum.c', 'store/store-rows.c', 'store/store-snapshot.c', 'store/store-task.c',
   'store/store-transaction.c', 'store/store-user.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'], link_with: sqlite_driver)
@@ -63,6 +63,12 @@ partition = static_library('partition',
 kms = static_library('kms',
   'kms/kms-due.c', 'kms/kms-event.c', 'kms/kms-key.c', 'kms/kms-list.c', 'kms/kms-material.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/kms'])
+
+luna = static_library('luna',
+  # Appliances
+  'luna/luna-policies.c',
+  # Objects
+  c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'] + quote['src/luna'])
 
 topology = static_library('topology',
   'topology/fault-names.c', 'topology/topology.c',
@@ -139,6 +145,6 @@ server = static_library('server',
   c_args: see_engine + quote['src/server'], dependencies: [microhttpd, dependency('threads')])
 
 host = static_library('host',
-  'host/application.c',
+  'host/application.c', 'host/host-luna.c',
   'host/home.c', 'host/home-access.c', 'host/home-client.c', 'host/home-sudo.c', 'host/host.c', 'host/machine.c', 'host/program.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/host'] + client_prefix)

@@ -8,6 +8,7 @@
 #include "store-audit.h"
 #include "store-journal.h"
 #include "store-kms.h"
+#include "store-luna.h"
 #include "store-snapshot.h"
 
 #include <stdlib.h>
@@ -138,6 +139,8 @@ static int check_all(struct store *store, struct snapshot_contents *contents, st
 		rc = check_journal(store, err);
 	if (rc == 0)
 		rc = check_kms(store, err);
+	if (rc == 0)
+		rc = store_luna_check(store, err);
 	return rc == 0 ? check_calls(store, err) : rc;
 }
 

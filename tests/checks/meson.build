@@ -2,7 +2,7 @@
 
 layers = {
   'base': base, 'crypto': crypto, 'json': json, 'sqlite-driver': sqlite_driver, 'store': store,
-  'partition': partition, 'topology': topology, 'config': config, 'client': client, 'kms': kms, 'estate': estate, 'api': api, 'server': server,
+  'partition': partition, 'topology': topology, 'config': config, 'client': client, 'kms': kms, 'luna': luna, 'estate': estate, 'api': api, 'server': server,
   'lab': lab, 'host': host,
   'cli': cli,
 }

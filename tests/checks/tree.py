@@ -26,6 +26,7 @@ SEES = {
     "src/client": {"include/base", "include/json", "include/localhsm", "src/crypto", "src/store",
                    "src/partition", "src/topology"},
     "src/kms": {"include/base", "include/localhsm", "src/crypto", "src/store"},
+    "src/luna": {"include/base", "include/localhsm", "src/crypto", "src/store", "src/partition"},
     "src/estate": {"include/base", "include/json", "include/localhsm", "src/crypto", "src/store",
                    "src/partition", "src/topology", "src/kms"},
     "src/api": {"include/base", "include/json", "include/localhsm", "src/json", "src/store"},

@@ -72,14 +72,14 @@ unit_tests += {
 
 foreach name : ['api', 'api-call']
   unit_tests += {name: {
-    'libs': [api, estate, topology, partition, kms, store, json, crypto, base],
+    'libs': [api, luna, estate, topology, partition, kms, store, json, crypto, base],
     'see': see_engine + quote['src/json'] + quote['src/store'] + quote['src/partition'],
     'needs': [sqlite, cjson, dependency('threads')],
   }}
 endforeach
 
 unit_tests += {'api-kms': {
-  'libs': [api, client, config, estate, topology, partition, kms, store, json, crypto, base],
+  'libs': [api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
   'see': see_engine + quote['src/store'] + quote['src/partition'],
   'needs': [sqlite],
 }}
@@ -96,11 +96,11 @@ endforeach
 
 unit_tests += {
   'lab': {
-    'libs': [lab, api, client, config, estate, topology, partition, kms, store, json, crypto, base],
+    'libs': [lab, api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
     'see': see_engine,
   },
   'estate-schema': {
-    'libs': [lab, api, client, config, estate, topology, partition, kms, store, json, crypto, base],
+    'libs': [lab, api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
     'see': see_engine + quote['src/lab'] + ['-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json')],
   },
 }

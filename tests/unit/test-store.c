@@ -156,6 +156,7 @@ END_TEST
 
 static const char back_to_version_1[] =
     "CREATE INDEX key_owner ON key (partition, owner); DROP TABLE journal; DROP TABLE journal_note;"
+    "DROP TABLE luna;"
     "DROP TABLE certificate; DROP TABLE kms; DROP TABLE held_token; DROP INDEX user_id;"
     "ALTER TABLE user DROP COLUMN id; ALTER TABLE user DROP COLUMN id_in_mac;"
     "DROP INDEX backup_cluster;"

@@ -36,10 +36,10 @@ struct db {
 	int slots_fd; /* the database again: see sqlite-slot.c */
 	int64_t slot;
 	bool is_writing;
-	bool flushes;     /* PRAGMA synchronous is FULL */
-	bool has_flushed; /* something was committed that is to last */
-	int commits;      /* those that this process has made, up to some */
-	int frames;       /* pages in the log after the last of them */
+	bool flushes;        /* PRAGMA synchronous is FULL */
+	bool has_flushed;    /* something was committed that is to last */
+	int commits;         /* those that this process has made, up to some */
+	int frames;          /* pages in the log after the last of them */
 	unsigned char *copy; /* see db_image_open; of SQLite's memory */
 	struct db_rows cache[STATEMENT_CACHE];
 	size_t n_cached, next_evicted;
@@ -108,7 +108,7 @@ void checkpoint_start(struct db *db);
 void checkpoint_end(struct db *db);
 
 /* sqlite-schema.c */
-#define SCHEMA_VERSION 8
+#define SCHEMA_VERSION 9
 MUST_CHECK int schema_check(struct db *db, bool *is_empty, struct error *err);
 /* Leaves its transaction open. */
 MUST_CHECK int schema_create(struct db *db, struct error *err);

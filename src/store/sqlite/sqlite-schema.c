@@ -181,12 +181,19 @@ static const char version_8[] =
     " FOREIGN KEY (partition, username) REFERENCES user (partition, name) ON DELETE CASCADE)"
     " STRICT;";
 
+/* CloudHSM Classic. */
+static const char version_9[] =
+    "CREATE TABLE luna (number INTEGER PRIMARY KEY AUTOINCREMENT, kind INTEGER NOT NULL,"
+    " owner INTEGER NOT NULL, name TEXT, size INTEGER NOT NULL, sealed BLOB,"
+    " UNIQUE (owner, kind, name)) STRICT;"
+    "CREATE INDEX luna_owner ON luna (owner, kind, number, size);";
+
 _Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
     "version 4 has these as numbers");
 
 /* migrations[n] turns version n into version n + 1. */
-static const char *const migrations[SCHEMA_VERSION] = {
-    version_1, version_2, version_3, version_4, version_5, version_6, version_7, version_8};
+static const char *const migrations[SCHEMA_VERSION] = {version_1, version_2, version_3, version_4,
+    version_5, version_6, version_7, version_8, version_9};
 
 /* Inside a transaction. */
 static int apply(struct db *db, int64_t from, struct error *err)

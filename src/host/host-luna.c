@@ -1,0 +1,11 @@
+/* Which client of Luna appliances this process is. */
+#include "luna.h"
+
+#include <stdlib.h>
+
+const char *host_luna_client(void)
+{
+	const char *host = getenv("LOCALHSM_LUNA_CLIENT");
+
+	return host && *host ? host : LUNA_LOCAL_CLIENT;
+}
