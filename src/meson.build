@@ -66,7 +66,8 @@ kms = static_library('kms',
 
 luna = static_library('luna',
   # Appliances
-  'luna/luna-policies.c',
+  'luna/luna-appliance.c', 'luna/luna-client.c', 'luna/luna-hsm.c', 'luna/luna-partition.c', 'luna/luna-pin.c',
+  'luna/luna-policies.c', 'luna/luna-record.c', 'luna/luna-syslog.c', 'luna/luna-visit.c',
   # Objects
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'] + quote['src/luna'])
 

@@ -27,6 +27,8 @@ struct store;
 #define LUNA_ADDRESS_MAX 15
 #define LUNA_PIN_MIN 7
 #define LUNA_PIN_MAX 255
+#define LUNA_DOMAIN_MAX 128
+#define LUNA_SYSLOG_MAX 2000 /* older lines are dropped */
 #define LUNA_SO_ATTEMPTS 3
 #define LUNA_LOCAL_CLIENT "localhost"
 
@@ -77,6 +79,7 @@ struct luna_appliance {
 	bool is_initialized; /* false: zeroized */
 	bool has_auditor;
 	bool is_reachable;
+	bool is_cut_off; /* by LUNA_FAULT_UNREACHABLE */
 	unsigned so_attempts_left;
 	uint64_t epoch; /* changes when all logins end: at a restart, and when the HSM is erased */
 	unsigned char policies[LUNA_POLICY_CODES];
@@ -110,6 +113,11 @@ struct luna_so {
 	uint64_t serial;
 	uint64_t epoch; /* of the appliance at the login; 0: not logged in */
 };
+/* Whether the login still holds. ERR_LUNA_ZEROIZED, ERR_LUNA_LOGIN. */
+MUST_CHECK int luna_so_check(
+    const struct luna_so *so, const struct luna_appliance *appliance, struct error *err);
+/* Whether a new password of any role has a length that HSMs take. ERR_LUNA_PIN_LENGTH. */
+MUST_CHECK int luna_pin_check(const struct secret *password, struct error *err);
 /* The third failure in a row zeroizes the HSM. ERR_LUNA_PIN, ERR_LUNA_ZEROIZED. */
 MUST_CHECK int luna_so_login(struct store *store, uint64_t serial, const struct secret *password,
     struct luna_so *so, struct error *err);

@@ -1,9 +1,8 @@
-/* The policies of an HSM and of a partition that localhsm enforces, and the firmware versions. */
-#include "luna.h"
-
-#include "error.h"
+/* What an HSM allows: the policies that localhsm enforces, names, and firmware versions. */
+#include "luna-record.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 const struct luna_policy luna_hsm_policies[] = {
     {"Allow cloning", LUNA_ALLOW_CLONING, 0, 1, true},
@@ -53,4 +52,26 @@ int luna_policy_find(const struct luna_policy *table, uint64_t code, uint64_t va
 const char *luna_firmware_name(enum luna_firmware firmware)
 {
 	return firmware == LUNA_FIRMWARE_6_10_9 ? "6.10.9" : "6.20.2";
+}
+
+void luna_policies_reset(const struct luna_policy *table, unsigned char values[LUNA_POLICY_CODES])
+{
+	for (; table->description; table++)
+		values[table->code] = table->max;
+}
+
+int luna_name_check(
+    const char *what, const char *name, size_t max, const char *others, struct error *err)
+{
+	static const char plain[] =
+	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+	size_t len = 0;
+
+	while (name[len] && (strchr(plain, name[len]) || strchr(others, name[len])))
+		len++;
+	if (len > 0 && len <= max && name[len] == '\0')
+		return 0;
+	return error_raisef(err, ERR_LUNA_INPUT,
+	    "A %s must have 1 to %zu characters: letters, digits, and those of \"%s\"", what, max,
+	    others);
 }
