@@ -115,6 +115,8 @@ enum aes_key_wrap { AES_KEY_WRAP_NO_PAD, AES_KEY_WRAP_PKCS5_PAD, AES_KEY_WRAP_ZE
 extern const char *const config_aes_key_wraps[];
 bool config_aes_key_wrap(
     const struct config *config, size_t cluster, enum aes_key_wrap *mapping);
+/* Whether it comes from a file of Client SDK 3, which configure-cli does not change. */
+bool config_is_sdk3(const struct config *config);
 /* create_object_minimum_nodes of Client SDK 3; default 1. */
 unsigned config_minimum_nodes(const struct config *config);
 size_t config_server_count(const struct config *config, size_t cluster); /* enabled servers only */

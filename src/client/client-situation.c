@@ -233,6 +233,19 @@ static void advise_ca(struct connection *connection, struct error *err)
 	free(file);
 }
 
+static void advise_sdk3(const struct config *config, struct error *err)
+{
+	if (err->code == ERR_HSM_DISCONNECTED)
+		error_advise(err,
+		    "Compare the addresses in %s with 'localhsm status'. "
+		    "'/opt/cloudhsm/bin/configure -a <HSM IP>' sets another one.",
+		    config_path(config));
+	else if (err->code == ERR_CERTIFICATE || err->code == ERR_CONFIG_FILE)
+		error_advise(err,
+		    "owner_cert_path in %s must name the certificate of the cluster's CA.",
+		    config_path(config));
+}
+
 void connection_advise(struct connection *connection, struct error *err)
 {
 	struct store *store = connection->client->store;
@@ -240,7 +253,9 @@ void connection_advise(struct connection *connection, struct error *err)
 
 	if (!err || store_begin_read(store, &ignored))
 		return;
-	if (err->code == ERR_HSM_DISCONNECTED)
+	if (config_is_sdk3(connection->client->config))
+		advise_sdk3(connection->client->config, err);
+	else if (err->code == ERR_HSM_DISCONNECTED)
 		advise_disconnected(connection, err);
 	else if (err->code == ERR_CERTIFICATE ||
 		 (err->code == ERR_CONFIG_FILE && strstr(err->text, "hsm_ca_file")))

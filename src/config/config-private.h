@@ -21,6 +21,7 @@ struct config {
 	/* Of config_set_fallbacks: whole paths, or NULL. */
 	char *default_ca, *other_ca; /* both or neither */
 	char *other_log;
+	bool is_sdk3;
 	unsigned minimum_nodes; /* of Client SDK 3; 0: not set */
 };
 

@@ -178,6 +178,7 @@ static int fill(struct config *config, bool is_client, struct error *err)
 
 	if (!json_set(config->root, "clusters", json_new_array()))
 		return error_raise(err, ERR_MEMORY);
+	config->is_sdk3 = true;
 	rc = config_read_sdk3(config->path, is_client, config, &root, err);
 	json_free(root);
 	if (rc == 0 && (config_cluster_count(config) == 0 || config_is_template(config)))
@@ -225,4 +226,9 @@ int config_load_sdk3(
 unsigned config_minimum_nodes(const struct config *config)
 {
 	return config->minimum_nodes > 0 ? config->minimum_nodes : 1;
+}
+
+bool config_is_sdk3(const struct config *config)
+{
+	return config->is_sdk3;
 }

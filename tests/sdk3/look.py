@@ -132,6 +132,13 @@ class LookTest(lab.LabTest):
             self.assertEqual(terminal.wait(), 1)
             self.assertNotIn(PASSWORD, terminal.everything)
 
+    def test_hints_name_the_configuration_of_sdk3(self):
+        os.remove(self.estate.client + "/etc/customerCA.crt")
+        for address, hint in ("10.9.9.9", "bin/configure -a"), ("10.0.1.4", "owner_cert_path"):
+            self.estate.run("configure", "-a", address, check=True)
+            with self.terminal(*KMU) as terminal:
+                terminal.expect("Hint: .*" + hint)
+
     def test_no_password_in_history_or_journal(self):
         self.estate.lab_command("set", "journal", "on")
         for tool, prompt, lines in (
