@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.p
 
 import der
 import lab
+import recipes
 
 LOGIN = f"loginHSM -u CU -s alice -p {lab.PASSWORD}"
 KEK, PAYLOAD = bytes(range(32)), bytes(range(100, 124))
@@ -294,6 +295,28 @@ class KmuTest(lab.LabTest):
         self.estate.ask(*"key set-attribute --filter attr.label=transport --name trusted --value true".split(),
                         as_user=lab.ADMIN)
         self.refuses(export, "attribute decrypt is not true")
+
+    def approve(self, service, key):
+        self.kmu(f"getToken -s {service} -k {key} -out token")
+        text = "Multi Token File Path = token;\nToken File Path = ;\nNumber of Approvals = 2;\n"
+        for name in ("alice", "bob"):
+            self.openssl(f"dgst -sha256 -sign {name}.key -out {name}.sig token")
+            text += f"Approver Type = 1;\nApprover Name = {name};\nApproval File = {name}.sig;\n"
+        self.estate.write("approvals", text)
+        self.kmu("approveToken -f approvals")
+
+    def test_one_approval_for_each_use(self):
+        recipes.register_all(self.estate, [], ["alice", "bob"])
+        _, ec = self.make("genECCKeyPair -i 2 -l ec -u 4 -m_value 2")
+        aes, = self.make("genSymKey -t 31 -s 32 -l aes -u 4 -m_value 2")
+        for service, key, line in ((5, ec, f"sign -f message.txt -k {ec} -m 17 -out signature"),
+                                   (6, ec, f"exportPrivateKey -k {ec} -w {self.kek} -out ec.pem"),
+                                   (6, aes, f"wrapKey -k {self.payload} -w {aes} -m 4 -out wrapped"),
+                                   (6, aes, f"unWrapKey -f wrapped -w {aes} -m 4"),
+                                   (6, aes, f"aesWrapUnwrap -m 1 -f aes.key -w {aes}")):
+            self.approve(service, key)
+            self.kmu(line)
+            self.refuses(line, "Quorum")
 
     def test_examples(self):
         """Those that need keys or files, in an order in which each finds its own."""

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# A custodian owns a key and shares it. An application uses it, but cannot export, change or delete it.
+#
+# After AWS's guide for upgrading from CloudHSM Classic: users and keys.
+#
+# usage: scripts/runbooks/sdk3-custodian.sh        (all programs of localhsm on the PATH)
+# shellcheck source=scripts/runbooks/sdk3.sh
+. "$(dirname -- "$0")/sdk3.sh"
+
+# change USER LINE: a command of cloudhsm_mgmt_util, confirmed with y.
+change() {
+	note "$1 at aws-cloudhsm> $2"
+	printf '%s\n' "loginHSM CU $1 Passw0rd!" "$2" y quit |
+		cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg
+}
+
+step 'The custodian generates the key'
+sdk3_up custodian application
+master=$(kmu custodian genSymKey -t 31 -s 32 -l master | handle)
+refused 0xa8 kmu application findSingleKey -k "$master"
+
+step 'The custodian shares it with the application, which is user 4'
+change custodian "shareKey $master 4 1" | grep 'shareKey success' >&2
+kmu application getKeyInfo -k "$master" >&2
+
+step 'The application encrypts and decrypts with it'
+printf 'a customer record' >record
+kmu application aesWrapUnwrap -m 1 -f record -w "$master" -out record.wrapped >/dev/null
+kmu application aesWrapUnwrap -m 0 -f record.wrapped -w "$master" -out record.plain >/dev/null
+same 'decrypted' 'a customer record' "$(cat record.plain)"
+
+step 'The application cannot export, delete or change it'
+own=$(kmu application genSymKey -t 31 -s 32 -l own | handle)
+denied='0xc6 : HSM Error: Key Access is denied'
+refused "$denied" kmu application wrapKey -k "$master" -w "$own" -m 4 -out master.wrapped
+refused "$denied" kmu application exSymKey -k "$master" -w "$own" -out master.key
+refused "$denied" kmu application deleteKey -k "$master"
+change application "setAttribute $master 3 renamed" >answer.txt 2>&1 || true
+grep -m 1 'Key Access is denied' answer.txt >&2
+
+step 'The custodian can export it, and can stop sharing it'
+escrow=$(kmu custodian genSymKey -t 31 -s 32 -l escrow -nex | handle)
+kmu custodian wrapKey -k "$master" -w "$escrow" -m 4 -out master.wrapped >&2
+change custodian "shareKey $master 4 0" | grep 'shareKey success' >&2
+refused 0xa8 kmu application findSingleKey -k "$master"
