@@ -28,5 +28,5 @@ foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
     env: interop_env, suite: ['interop', 'long'], timeout: 300, priority: 10)
 endforeach
 
-test('kmu', python, args: files('kmu.py'), depends: [programs, evp],
+test('kmu', python, args: files('kmu.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)
