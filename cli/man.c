@@ -290,7 +290,8 @@ static void print_program(const struct program *program, struct bytes *out)
 {
 	const struct manual_section *description = find_section(program, "DESCRIPTION");
 	const struct command *own = table_command(program, "");
-	struct statuses statuses = {program->look && program->look->start, false, false};
+	const struct command *start = program->look ? program->look->start : NULL;
+	struct statuses statuses = {start != NULL, false, false};
 
 	for (size_t i = 0; i < program->n_commands; i++)
 		add_statuses(program->commands[i], &statuses);
@@ -301,7 +302,9 @@ static void print_program(const struct program *program, struct bytes *out)
 		man_terms(description->text, "Sy", out);
 	if (own && own->description)
 		man_paragraphs(own->description, out);
-	if (!description && !own)
+	if (start && start->description)
+		man_paragraphs(start->description, out);
+	else if (!description && !own)
 		man_sentences(program->about, out);
 	append_start(program, out);
 	if (own) {
