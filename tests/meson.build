@@ -52,7 +52,7 @@ endforeach
 
 # What is published to be read and run.
 foreach name : ['adding-an-hsm', 'backup-restore', 'blue-green', 'cross-region', 'custodian', 'in-place', 'quorum',
-  'sdk3-custodian', 'sdk3-transfer']
+  'sdk3-custodian', 'sdk3-quorum', 'sdk3-sync-key', 'sdk3-transfer']
   test(name, bash, args: [tests / 'runbooks' / 'published.sh', name],
     depends: tested, env: test_env, suite: ['runbooks', 'long'], timeout: 120)
 endforeach

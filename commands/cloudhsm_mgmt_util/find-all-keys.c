@@ -16,22 +16,33 @@ static const struct option_spec options[] = {
 
 struct search {
 	struct hsm_user user;
+	struct hsm_user *users; /* all of the server */
+	size_t n_users;
 	size_t count;
 	struct bytes handles; /* as they are printed */
 	struct bytes hashed;  /* the owner and the sharees of every key, and all users */
 };
 
+static bool is_sharee(const struct key_view *key, const struct hsm_user *user)
+{
+	for (size_t i = 0; i < key->n_sharees; i++) {
+		if (strcmp(key->sharees[i].username, user->name) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void note_key(void *context, const struct key_view *key)
 {
 	struct search *search = context;
-	bool matches = strcmp(key->owner, search->user.name) == 0;
 
 	bytes_append_format(&search->hashed, "\nkey %" PRIu64 " %s", key->reference, key->owner);
-	for (size_t i = 0; i < key->n_sharees; i++) {
-		bytes_append_format(&search->hashed, " %s", key->sharees[i].username);
-		matches = matches || strcmp(key->sharees[i].username, search->user.name) == 0;
+	/* In order of id: the order in which a key was shared makes no difference. */
+	for (size_t i = 0; key->n_sharees > 0 && i < search->n_users; i++) {
+		if (is_sharee(key, &search->users[i]))
+			bytes_append_format(&search->hashed, " %u", search->users[i].id);
 	}
-	if (matches)
+	if (strcmp(key->owner, search->user.name) == 0 || is_sharee(key, &search->user))
 		bytes_append_format(&search->handles, "%s%" PRIu64 "(%c)",
 		    search->count++ > 0 ? "," : "", key->reference, key->n_sharees > 0 ? 's' : 'o');
 }
@@ -40,16 +51,13 @@ static int gather(struct connection *connection, struct search *search, struct e
 {
 	const struct key_filter all = KEY_FILTER_INIT;
 	struct key_page page = {0};
-	struct hsm_user *users = NULL;
-	size_t count = 0;
-	int rc = key_list_each(connection, &all, 0, UINT32_MAX, note_key, search, &page, err);
+	int rc = hsm_user_list(connection, &search->users, &search->n_users, err);
 
+	for (size_t i = 0; rc == 0 && i < search->n_users; i++)
+		bytes_append_format(&search->hashed, "\n%s %u %s",
+		    sdk3_user_type(&search->users[i]), search->users[i].id, search->users[i].name);
 	if (rc == 0)
-		rc = hsm_user_list(connection, &users, &count, err);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		bytes_append_format(&search->hashed, "\n%s %u %s", sdk3_user_type(&users[i]),
-		    users[i].id, users[i].name);
-	free(users);
+		rc = key_list_each(connection, &all, 0, UINT32_MAX, note_key, search, &page, err);
 	if (rc == 0 && (bytes_failed(&search->handles) || bytes_failed(&search->hashed)))
 		rc = error_raise(err, ERR_MEMORY);
 	return rc;
@@ -101,6 +109,7 @@ static int find(struct cmu_call *call, struct error *err)
 		rc = gather(call->connection, &search, err);
 	if (rc == 0)
 		rc = report(call, &search, err);
+	free(search.users);
 	bytes_done(&search.handles);
 	bytes_done(&search.hashed);
 	return rc;

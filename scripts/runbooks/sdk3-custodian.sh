@@ -7,20 +7,13 @@
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 
-# change USER LINE: a command of cloudhsm_mgmt_util, confirmed with y.
-change() {
-	note "$1 at aws-cloudhsm> $2"
-	printf '%s\n' "loginHSM CU $1 Passw0rd!" "$2" y quit |
-		cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg
-}
-
 step 'The custodian generates the key'
 sdk3_up custodian application
 master=$(kmu custodian genSymKey -t 31 -s 32 -l master | handle)
 refused 0xa8 kmu application findSingleKey -k "$master"
 
 step 'The custodian shares it with the application, which is user 4'
-change custodian "shareKey $master 4 1" | grep 'shareKey success' >&2
+cmu CU custodian "shareKey $master 4 1" y | grep 'shareKey success' >&2
 kmu application getKeyInfo -k "$master" >&2
 
 step 'The application encrypts and decrypts with it'
@@ -35,11 +28,10 @@ denied='0xc6 : HSM Error: Key Access is denied'
 refused "$denied" kmu application wrapKey -k "$master" -w "$own" -m 4 -out master.wrapped
 refused "$denied" kmu application exSymKey -k "$master" -w "$own" -out master.key
 refused "$denied" kmu application deleteKey -k "$master"
-change application "setAttribute $master 3 renamed" >answer.txt 2>&1 || true
-grep -m 1 'Key Access is denied' answer.txt >&2
+refused 'Key Access is denied' cmu CU application "setAttribute $master 3 renamed" y
 
 step 'The custodian can export it, and can stop sharing it'
 escrow=$(kmu custodian genSymKey -t 31 -s 32 -l escrow -nex | handle)
 kmu custodian wrapKey -k "$master" -w "$escrow" -m 4 -out master.wrapped >&2
-change custodian "shareKey $master 4 0" | grep 'shareKey success' >&2
+cmu CU custodian "shareKey $master 4 0" y | grep 'shareKey success' >&2
 refused 0xa8 kmu application findSingleKey -k "$master"

@@ -19,6 +19,18 @@ kmu() {
 	run key_mgmt_util singlecmd loginHSM -u CU -s "$user" -p 'Passw0rd!' "$@"
 }
 
+# cmu TYPE USER LINE...: a session of cloudhsm_mgmt_util. The tool's status is 0 after refusals, so this reads its answer.
+cmu() {
+	local answer
+	note "$2 at aws-cloudhsm> ${*:3}"
+	answer=$(printf '%s\n' "loginHSM $1 $2 Passw0rd!" "${@:3}" quit |
+		cloudhsm_mgmt_util "${CMU_CONFIG:-/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg}" 2>&1) || true
+	if grep -E ' failed: |^Error: ' <<<"$answer" >&2; then
+		return 1
+	fi
+	grep -q '^disconnecting' <<<"$answer" && printf '%s\n' "$answer"
+}
+
 # handle [public|private]: the handle in the answer on standard input.
 # shellcheck disable=SC2120
 handle() {

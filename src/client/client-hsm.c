@@ -93,6 +93,9 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 
 	if (rc != 0)
 		return rc;
+	/* Nothing calls client_connect for a single HSM: here a slow one is late again. */
+	if (connection->single.address)
+		connection->has_answered = false;
 	link = connection_first_link(connection);
 	status->node = connection->single.node + (unsigned)(link - connection->links);
 	rc = read_status(link, status, err);

@@ -61,7 +61,7 @@ int partition_account_may_register(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct error *err)
 {
-	struct user_row row;
+	struct user_row row = {0};
 	int rc = partition_permit_role(session, PERMIT_USER_REGISTER, err);
 
 	if (rc == 0 && !partition_is_self(session, name, role))

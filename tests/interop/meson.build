@@ -28,5 +28,8 @@ foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
     env: interop_env, suite: ['interop', 'long'], timeout: 300, priority: 10)
 endforeach
 
+test('cmu', python, args: files('cmu.py'), depends: [programs, evp, softhsm],
+  env: interop_env, suite: 'interop', timeout: 300)
+
 test('kmu', python, args: files('kmu.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)

@@ -273,18 +273,18 @@ def recipe_nonfips_strangers(estate):
     make_nonfips_keys(estate, estate.clusters["source"])
 
 
-def recipe_bare(estate):
+def recipe_bare(estate, hsm_type="hsm2m.medium"):
     """An estate with a cluster that was just created: no HSM, nothing initialised."""
     fast(estate)
     subnets = "subnet-0000000000000001a"
-    answer = estate.run("localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium",
+    answer = estate.run("localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", hsm_type,
                         "--mode", "FIPS", "--subnet-ids", subnets, check=True).answer
     estate.clusters["source"] = answer["Cluster"]["ClusterId"]
 
 
-def recipe_signed(estate):
+def recipe_signed(estate, *hsm_type):
     """A cluster with one HSM whose request an operator has signed: customerCA.crt and cluster.crt."""
-    recipe_bare(estate)
+    recipe_bare(estate, *hsm_type)
     cluster = estate.clusters["source"]
     estate.shell(f"""
         set -e
@@ -297,9 +297,9 @@ def recipe_signed(estate):
             -CAcreateserial -out cluster.crt 2>&1""")
 
 
-def recipe_initialized(estate):
+def recipe_initialized(estate, *hsm_type):
     """The same cluster initialised and configured, and not activated yet."""
-    recipe_signed(estate)
+    recipe_signed(estate, *hsm_type)
     cluster = estate.clusters["source"]
     estate.lab_command("cloudhsmv2", "initialize-cluster", "--cluster-id", cluster,
                        "--signed-cert", "file://cluster.crt",
@@ -417,6 +417,20 @@ def recipe_quorum_hsm1(estate):
     recipe_hsm1(estate)
     make_admins(estate, "officer1")
     register_all(estate, ("admin", "officer1"), ())
+
+
+def recipe_sdk3_quorum(estate):
+    """The estate of sdk3, in which admin, officer1, alice and bob are registered."""
+    recipe_sdk3(estate)
+    make_admins(estate, "officer1")
+    register_all(estate, ("admin", "officer1"), ("alice", "bob"))
+
+
+def recipe_sdk3_initialized(estate):
+    """One hsm1.medium that is not activated yet, with cloudhsm_mgmt_util configured for it."""
+    recipe_initialized(estate, "hsm1.medium")
+    shutil.copy(estate.path("customerCA.crt"), os.path.join(estate.client, "etc"))
+    estate.run("configure", "--cmu", "10.0.1.4", check=True)
 
 
 def recipe_registered(estate):

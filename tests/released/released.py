@@ -8,6 +8,7 @@ directories.
 
 import json
 import os
+import re
 import shutil
 import sys
 import tarfile
@@ -111,6 +112,18 @@ class ReleasedTest(LabTest):
         for name in self.names:
             with self.subTest(estate=name):
                 self.compare(self.of_snapshot(name))
+
+    def test_users_get_ids_that_stay(self):
+        def ids_after(estate, *lines):
+            answer = estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg", check=True,
+                                stdin="\n".join([f"loginHSM CO admin {PASSWORD}", *lines, "listUsers"])).stdout
+            return [" ".join(row) for row in re.findall(r"^ +(\d+) +\w+ +(\w+)", answer, re.M)]
+
+        for estate in self.of_files("hsm1_clones"), self.of_snapshot("hsm1_clones"):
+            estate.run("configure", "--cmu", "10.0.1.4", check=True)
+            self.assertEqual(ids_after(estate), ["1 admin", "2 app_user", "3 alice", "4 bob"] * 2)
+            self.assertEqual(ids_after(estate, "changePswd CU alice password", "y", "createUser CU carol password", "y",
+                                       "deleteUser CU bob"), ["1 admin", "2 app_user", "3 alice", "5 carol"] * 2)
 
     def test_keys_are_whole(self):
         """What was signed and wrapped then is verified and unwrapped with the stored keys."""

@@ -224,6 +224,8 @@ class Namer:
     VALUES = [
         ("pem", transcript.KINDS["pem"]),
         ("serial", r'(?<="serial-number": ")[^"]+'),
+        ("serial", r"(?<=Serial Number        :).+"),
+        ("hash", r"^[0-9a-f]{64}$"),
         ("ref", r"\b0x[0-9a-f]{16}\b"),
         ("hex", r"\b0x[0-9a-f]{64,}\b"),
         ("kcv", r'(?<="check-value": ")0x[0-9a-f]{6}'),

@@ -203,7 +203,7 @@ static int apply(struct db *db, int64_t from, struct error *err)
 
 	for (int64_t version = from; !rc && version < SCHEMA_VERSION; version++)
 		rc = sqlite_script(db, migrations[version], err);
-	snprintf(pragma, sizeof(pragma), "PRAGMA user_version = %d", SCHEMA_VERSION);
+	(void)snprintf(pragma, sizeof(pragma), "PRAGMA user_version = %d", SCHEMA_VERSION);
 	return rc ? rc : sqlite_script(db, pragma, err);
 }
 
@@ -256,7 +256,7 @@ int schema_check(struct db *db, bool *is_empty, struct error *err)
 		return error_raise(
 		    err, ERR_ESTATE_DAMAGED, db->path, "it is not a database of localhsm");
 	if (version > SCHEMA_VERSION) {
-		snprintf(number, sizeof(number), "%lld", (long long)version);
+		(void)snprintf(number, sizeof(number), "%lld", (long long)version);
 		return error_raise(err, ERR_ESTATE_NEWER, db->path, number);
 	}
 	if (foreign)
@@ -280,7 +280,7 @@ int schema_create(struct db *db, struct error *err)
 
 	if (!rc)
 		rc = db_begin(db, false, err);
-	snprintf(pragma, sizeof(pragma), "PRAGMA application_id = %d", APPLICATION_ID);
+	(void)snprintf(pragma, sizeof(pragma), "PRAGMA application_id = %d", APPLICATION_ID);
 	if (!rc)
 		rc = sqlite_script(db, pragma, err);
 	return rc ? rc : apply(db, 0, err);
