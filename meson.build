@@ -52,7 +52,7 @@ quote = {}
 foreach folder : [
     'include/base', 'include/json', 'include/localhsm', 'include/cli', 'include/pkcs11', 'libraries/pkcs11',
     'src/crypto', 'src/json', 'src/store', 'src/store/sqlite', 'src/partition', 'src/topology', 'src/kms', 'src/luna', 'src/config',
-    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
+    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsm', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
     'commands/sdk3', 'commands/translate']
   quote += {folder: ['-iquote', root / folder]}
 endforeach

@@ -69,7 +69,7 @@ program_sources = {
     'localhsm/audit-log.c', 'localhsm/aws-answer.c', 'localhsm/aws-call.c', 'localhsm/aws-file.c',
     'localhsm/aws-input.c', 'localhsm/aws-paging.c', 'localhsm/aws-python.c',
     'localhsm/aws-shorthand.c', 'localhsm/aws-skeleton.c', 'localhsm/aws-value.c',
-    'localhsm/kms-command.c', 'localhsm/kms-group.c',
+    'localhsm/derived-command.c', 'localhsm/derived-group.c',
     'localhsm/aws-validate.c', 'localhsm/client-host.c', 'localhsm/clock.c', 'localhsm/cluster-reply.c',
     'localhsm/compare-fix.c', 'localhsm/compare.c',
     'localhsm/destroy.c', 'localhsm/fault.c', 'localhsm/lab-time.c', 'localhsm/leftover.c',

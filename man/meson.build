@@ -79,13 +79,15 @@ foreach name : program_names
     install_dir: man1)
 endforeach
 
-# The commands of this group are in no table until the program runs.
-man_pages += custom_target('man-kms',
-  output: 'localhsm-kms.1',
-  command: [program_named['localhsm'], '__man', 'kms'],
-  capture: true,
-  install: true,
-  install_dir: man1)
+# The commands of these groups are in no table until the program runs.
+foreach group : ['cloudhsm', 'kms']
+  man_pages += custom_target('man-localhsm-' + group,
+    output: 'localhsm-' + group + '.1',
+    command: [program_named['localhsm'], '__man', group],
+    capture: true,
+    install: true,
+    install_dir: man1)
+endforeach
 
 man_pages += custom_target('man-errors',
   output: 'localhsm-errors.7',

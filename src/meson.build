@@ -12,7 +12,7 @@ crypto = static_library('crypto',
   'crypto/crypto-numbers.c', 'crypto/crypto-open.c', 'crypto/crypto-pem.c',
   'crypto/crypto-pkcs8.c', 'crypto/crypto-public.c', 'crypto/crypto-reference.c',
   'crypto/crypto-sign.c', 'crypto/crypto-sign-data.c',
-  'crypto/crypto-use.c', 'crypto/crypto-wrap-aes.c', 'crypto/crypto-wrap-rsa.c', 'crypto/crypto-x509.c', 'crypto/crypto-x509-check.c',
+  'crypto/crypto-use.c', 'crypto/crypto-wrap-aes.c', 'crypto/crypto-wrap-rsa.c', 'crypto/crypto-x509.c', 'crypto/crypto-x509-parts.c', 'crypto/crypto-x509-check.c',
   'crypto/key-advice.c', 'crypto/key-file.c', 'crypto/key-piece.c', 'crypto/key-text.c',
   c_args: see_engine + quote['src/crypto'], dependencies: [openssl, dependency('threads')])
 
@@ -121,13 +121,16 @@ api = static_library('api',
   'api/cloudhsmv2/backup.c', 'api/cloudhsmv2/cloudhsmv2.c', 'api/cloudhsmv2/cluster.c',
   'api/cloudhsmv2/hsm.c', 'api/cloudhsmv2/output.c', 'api/cloudhsmv2/resource.c',
   'api/cloudhsmv2/shapes.c',
+  'api/cloudhsm/classic-client.c',
+  'api/cloudhsm/classic-hsm.c', 'api/cloudhsm/classic-network.c', 'api/cloudhsm/classic-resource.c',
+  'api/cloudhsm/classic-service.c', 'api/cloudhsm/classic-status.c', 'api/cloudhsm/classic-tag.c',
   'api/kms/alias.c', 'api/kms/data-key.c', 'api/kms/encrypt.c', 'api/kms/find.c', 'api/kms/grant.c', 'api/kms/import.c', 'api/kms/import-token.c',
   'api/kms/import-wrap.c',
   'api/kms/key.c', 'api/kms/key-change.c', 'api/kms/key-store.c', 'api/kms/key-store-cluster.c', 'api/kms/key-store-link.c',
   'api/kms/key-store-row.c', 'api/kms/kms-service.c', 'api/kms/mac.c', 'api/kms/metadata.c', 'api/kms/policy.c',
   'api/kms/rotation.c', 'api/kms/seal.c', 'api/kms/shapes.c', 'api/kms/sign.c', 'api/kms/spec.c', 'api/kms/tag.c',
   c_args: see_engine + quote['src/json'] + quote['src/crypto'] + quote['src/store'] + quote['src/kms']
-    + quote['src/api'] + quote['src/api/cloudhsmv2'] + quote['src/api/kms'],
+    + quote['src/api'] + quote['src/api/cloudhsm'] + quote['src/api/cloudhsmv2'] + quote['src/api/kms'],
   dependencies: cc.find_library('m', required: false))
 
 lab = static_library('lab',

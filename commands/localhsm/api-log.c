@@ -20,7 +20,8 @@ enum option { OPT_EVENT_NAME, OPT_SINCE, OPT_LIMIT };
 static void offer_names(
     void *app UNUSED, const char *word, void (*add)(void *to, const char *candidate), void *to)
 {
-	static const struct api_service *const services[] = {&api_cloudhsmv2, &api_kms};
+	static const struct api_service *const services[] = {
+	    &api_cloudhsmv2, &api_kms, &api_cloudhsm};
 	static const char *const events[] = {"DeleteExpiredKeyMaterial", "DeleteKey"};
 	size_t len = strlen(word);
 
@@ -29,8 +30,11 @@ static void offer_names(
 			const struct api_group *group = services[i]->groups[j];
 
 			for (size_t k = 0; k < group->count; k++) {
-				if (strncmp(group->operations[k].name, word, len) == 0)
-					add(to, group->operations[k].name);
+				const char *name = group->operations[k].name;
+
+				if (strncmp(name, word, len) == 0 &&
+				    (i == 0 || !api_operation_find(services[0], name)))
+					add(to, name);
 			}
 		}
 	}
@@ -181,7 +185,7 @@ const struct command command_api_log = {
     .path = "api-log",
     .summary = "Print the calls of the control plane",
     .description =
-	"Prints the calls of operations of cloudhsmv2 and kms in all regions as AWS CloudTrail "
+	"Prints the calls of operations of all services in all regions as AWS CloudTrail "
 	"records "
 	"them, the oldest first. Calls that were refused are printed, too, and so are the "
 	"events DeleteKey and DeleteExpiredKeyMaterial of KMS. Certificates and "

@@ -42,6 +42,8 @@ static bool is_label(const char *text)
 
 static const struct api_service *service_of(const char *path)
 {
+	if (strncmp(path, "cloudhsm ", strlen("cloudhsm ")) == 0)
+		return &api_cloudhsm;
 	return strncmp(path, "kms ", strlen("kms ")) == 0 ? &api_kms : &api_cloudhsmv2;
 }
 
@@ -174,10 +176,13 @@ static int call_and_show(const struct app *app, const struct aws_request *reques
 {
 	const struct api_operation *operation = request->operation;
 	struct json *answer = NULL;
-	int rc = api_member_shape(&operation->input, request->service->paging.token)
-		     ? call_list(app, request, input, reply, &answer, err)
-		     : call(app, request, input, &answer, err);
+	const struct api_paging *names = &request->service->paging;
+	bool is_list = api_member_shape(&operation->input, names->token) != NULL;
+	int rc = is_list && names->limit ? call_list(app, request, input, reply, &answer, err)
+					 : call(app, request, input, &answer, err);
 
+	if (rc == 0 && is_list && !names->limit)
+		rc = paging_cut(request->args, answer, err);
 	/* Nothing is printed of an answer without members. */
 	if (rc == 0 && json_count(answer) > 0)
 		aws_answer_fill(

@@ -4,7 +4,9 @@
 #include "args.h"
 #include "bytes.h"
 #include "error.h"
+#include "json.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,6 +70,55 @@ void paging_advance(struct paging *paging, size_t count, char *next_token)
 	paging->left -= count < paging->left ? count : paging->left;
 	paging->is_done =
 	    !next_token || paging->one_page || (paging->is_limited && paging->left == 0);
+}
+
+/* AWS CLI's own token is base64 of JSON, and counts the items that were shown. */
+static bool read_cut(const char *token, uint64_t *shown)
+{
+	struct bytes text = BYTES_INIT;
+	char reason[160];
+	struct json *tree = bytes_from_base64(&text, token, strlen(token))
+				? json_parse(bytes_text(&text), text.len, reason, sizeof(reason))
+				: NULL;
+	const struct json *amount = json_member(tree, "boto_truncate_amount");
+	bool good = amount && json_uint(amount, shown);
+
+	json_free(tree);
+	bytes_done(&text);
+	return good;
+}
+
+static bool write_cut(struct json *answer, uint64_t shown)
+{
+	struct bytes text = BYTES_INIT, token = BYTES_INIT;
+	bool good;
+
+	bytes_append_format(
+	    &text, "{\"NextToken\": null, \"boto_truncate_amount\": %" PRIu64 "}", shown);
+	bytes_append_base64(&token, text.data, text.len);
+	good = !bytes_failed(&text) && !bytes_failed(&token) &&
+	       json_set(answer, "NextToken", json_new_string(bytes_text(&token)));
+	bytes_done(&text);
+	bytes_done(&token);
+	return good;
+}
+
+int paging_cut(const struct args *args, struct json *answer, struct error *err)
+{
+	const char *token = args_text_by_name(args, "starting-token");
+	uint64_t shown = 0, most = args_number(args, args_option(args, "max-items"), UINT64_MAX);
+	struct json *items = json_at_mutable(answer, 0);
+
+	if (token && !read_cut(token, &shown))
+		return error_raise(
+		    err, ERR_CLASSIC_REQUEST, "NextToken is not that of an earlier answer.");
+	for (uint64_t i = 0; i < shown && json_first(items); i++)
+		json_remove_at(items, 0);
+	if (json_count(items) <= most)
+		return 0;
+	while (json_count(items) > most)
+		json_remove_at(items, (size_t)most);
+	return write_cut(answer, shown + most) ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 void paging_done(struct paging *paging)

@@ -36,4 +36,8 @@ uint64_t paging_size(const struct paging *paging);
 void paging_advance(struct paging *paging, size_t count, char *next_token);
 void paging_done(struct paging *paging);
 
+struct json;
+/* Applies --starting-token and --max-items to the answer of a service whose lists have one page. */
+MUST_CHECK int paging_cut(const struct args *args, struct json *answer, struct error *err);
+
 #endif

@@ -1,7 +1,7 @@
 /* localhsm: the world around the HSMs, as the owner of the lab runs it. */
 #include "app.h"
 #include "error.h"
-#include "kms-group.h"
+#include "derived-group.h"
 #include "table.h"
 
 int main(int argc, char **argv)
@@ -11,7 +11,7 @@ int main(int argc, char **argv)
 	int status = error_exit_status(ERR_MEMORY);
 
 	if (app_init(&app, &err) == 0)
-		status = program_main_with_kms(&localhsm, &app, argc, argv);
+		status = program_main_with_derived(&localhsm, &app, argc, argv);
 	app_done(&app);
 	return status;
 }

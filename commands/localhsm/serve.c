@@ -46,10 +46,11 @@ static void fill_environment(struct reply *reply, const char *address)
 
 	bytes_append_format(&text,
 	    "export AWS_ENDPOINT_URL_KMS=%s AWS_ENDPOINT_URL_CLOUDHSM_V2=%s\n"
+	    "export AWS_ENDPOINT_URL_CLOUDHSM=%s\n"
 	    "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test\n"
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-us-east-1}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
-	    "# AWS CLI before 2.13, such as Debian's, does not know the first two:\n"
+	    "# AWS CLI before 2.13, such as Debian's, does not know the first three:\n"
 	    "alias awsl='aws --endpoint-url %s'\n"
 	    "# Terraform:\n"
 	    "# provider \"aws\" {\n"
@@ -64,7 +65,7 @@ static void fill_environment(struct reply *reply, const char *address)
 	    "#     cloudhsmv2 = \"%s\"\n"
 	    "#   }\n"
 	    "# }\n",
-	    address, address, address, address, address);
+	    address, address, address, address, address, address);
 	reply_document(reply, bytes_text(&text));
 	bytes_done(&text);
 }
@@ -122,8 +123,9 @@ const struct command command_serve = {
     .path = "serve",
     .summary = "Serve AWS CLI, SDKs and Terraform",
     .description =
-	"Answers the requests of AWS clients for cloudhsmv2 and kms, over HTTP on this machine "
-	"alone. cloudhsmv2 has the clusters of this estate; kms has keys with real cryptography, "
+	"Answers the requests of AWS clients for cloudhsmv2, kms and cloudhsm (Classic), over "
+	"HTTP on this machine alone. "
+	"cloudhsmv2 has the clusters of this estate; kms has keys with real cryptography, "
 	"which the estate keeps, too. Commands can change the estate at the same time.\n\n"
 	"It prints its address when it takes connections, and ends with Ctrl-C or SIGTERM, after "
 	"the request that it is answering. If there is no estate, it is made.\n\n"

@@ -34,7 +34,10 @@ struct api_shape {
 	const struct api_member *members; /* of a structure, in the order of the service's model */
 	size_t n_members;
 	const char *sample; /* of an enumeration: its first word */
+	/* What a text must match: as AWS's model writes it, and as an extended regex of POSIX. */
+	const char *pattern, *regex;
 };
+bool api_shape_matches(const struct api_shape *shape, const char *text);
 
 struct api_member {
 	const char *name; /* "ClusterId" */
@@ -71,7 +74,7 @@ struct api_group {
 	size_t count;
 };
 
-/* The members by which a service lists page by page. */
+/* The members by which a service lists page by page. Without a limit, a list has one page. */
 struct api_paging {
 	const char *limit, *token; /* of the input: "MaxResults", "NextToken" */
 	const char *next_token;    /* of the answer */
@@ -87,7 +90,7 @@ struct api_service {
 	const char *(*exception_name)(enum error_code code); /* as api_exception_name */
 	struct api_paging paging;
 };
-extern const struct api_service api_cloudhsmv2, api_kms;
+extern const struct api_service api_cloudhsm, api_cloudhsmv2, api_kms;
 
 /* The answers of cloudhsmv2's operations, for tables of commands; some have none. */
 #define OPERATION(symbol, name) extern const struct reply_node cloudhsmv2_##symbol##_answer;

@@ -1,8 +1,8 @@
 /*
  * Calls of AWS's services, as their clients see them: operations by their names, JSON in and JSON
  * out, in the protocol's form (JSON 1.1: times are seconds since 1970). There are the control
- * plane, cloudhsmv2 (2017-04-28), whose operations do what is in estate.h and resource.h, and kms
- * (2014-11-01).
+ * plane, cloudhsmv2 (2017-04-28), whose operations do what is in estate.h and resource.h, kms
+ * (2014-11-01), and cloudhsm (2014-05-30), which is CloudHSM Classic.
  */
 #ifndef LOCALHSM_API_H
 #define LOCALHSM_API_H

@@ -149,6 +149,19 @@ static void check_words(struct violations *violations, const struct api_shape *s
 	bytes_done(&shown);
 }
 
+static void add_mismatch(struct violations *violations, const struct api_shape *shape,
+    const char *text, const char *place)
+{
+	struct bytes shown = BYTES_INIT;
+
+	if (!(shape->flags & API_SECRET))
+		bytes_append_format(&shown, "'%s'", text);
+	add_violation(violations, shown.len > 0 ? bytes_text(&shown) : NULL, place,
+	    "Member must satisfy regular expression pattern: ");
+	bytes_append_text(&violations->text, shape->pattern);
+	bytes_done(&shown);
+}
+
 /* Of a value that has its type. */
 static void check_limits(struct violations *violations, const struct api_shape *shape,
     const struct json *value, const char *place)
@@ -157,6 +170,8 @@ static void check_limits(struct violations *violations, const struct api_shape *
 
 	if (shape->words)
 		check_words(violations, shape, json_string(value), place);
+	if (!api_shape_matches(shape, json_string(value)))
+		add_mismatch(violations, shape, json_string(value), place);
 	if (shape->max == 0 || shape->type == JSON_NUMBER)
 		return;
 	size = size_of(shape, value);

@@ -1,6 +1,7 @@
 /* Looks up what the model of a service says. */
 #include "api-model.h"
 
+#include <regex.h>
 #include <string.h>
 
 #define INTEGER_MAX 2147483647
@@ -37,6 +38,20 @@ const struct api_shape *api_member_shape(const struct api_shape *shape, const ch
 			return shape->members[i].shape;
 	}
 	return shape->elements;
+}
+
+bool api_shape_matches(const struct api_shape *shape, const char *text)
+{
+	regex_t expression;
+	bool matches;
+
+	if (!shape->regex)
+		return true;
+	if (regcomp(&expression, shape->regex, REG_EXTENDED | REG_NOSUB) != 0)
+		return false;
+	matches = regexec(&expression, text, 0, NULL, 0) == 0;
+	regfree(&expression);
+	return matches;
 }
 
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name)

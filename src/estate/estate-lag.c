@@ -2,6 +2,7 @@
 #include "estate-private.h"
 
 #include "error.h"
+#include "estate-classic.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@ static const int64_t realistic[] = {
     [LAG_HSM_DELETE] = 120 * SECONDS,
     [LAG_BACKUP] = 60 * SECONDS,
     [LAG_HSM_MODIFY] = 1800 * SECONDS,
+    [LAG_CLASSIC_SETUP] = 900 * SECONDS,
 };
 
 int64_t estate_lag_realistic(enum lag lag)
@@ -38,6 +40,11 @@ int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error
 		     : 0;
 	free(setting);
 	return 0;
+}
+
+int estate_classic_lag(struct estate *estate, bool is_deletion, int64_t *lasts, struct error *err)
+{
+	return estate_lag(estate, is_deletion ? LAG_HSM_DELETE : LAG_CLASSIC_SETUP, lasts, err);
 }
 
 int estate_after(struct estate *estate, enum lag lag, enum task_kind kind, const char *resource_id,

@@ -111,6 +111,7 @@ enum lag {
 	LAG_HSM_DELETE,
 	LAG_BACKUP,
 	LAG_HSM_MODIFY,
+	LAG_CLASSIC_SETUP,
 };
 /* Microseconds: on the real service, and as the setting says. */
 int64_t estate_lag_realistic(enum lag lag);

@@ -114,7 +114,8 @@ static bool read_region(
 
 static const struct api_service *find_service(const char *target)
 {
-	static const struct api_service *const services[] = {&api_kms, &api_cloudhsmv2};
+	static const struct api_service *const services[] = {
+	    &api_kms, &api_cloudhsmv2, &api_cloudhsm};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
 		if (strncmp(target, services[i]->target, strlen(services[i]->target)) == 0)
@@ -157,7 +158,7 @@ static void answer_call(struct host *host, struct MHD_Connection *connection,
 
 	if (!service) {
 		refuse(answer, MHD_HTTP_BAD_REQUEST, "UnknownOperationException",
-		    "This endpoint has the services kms and cloudhsmv2.");
+		    "This endpoint has the services kms, cloudhsmv2 and cloudhsm.");
 		return;
 	}
 	if (!read_region(connection, region, answer))

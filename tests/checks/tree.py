@@ -30,6 +30,8 @@ SEES = {
     "src/estate": {"include/base", "include/json", "include/localhsm", "src/crypto", "src/store",
                    "src/partition", "src/topology", "src/kms"},
     "src/api": {"include/base", "include/json", "include/localhsm", "src/json", "src/store"},
+    "src/api/cloudhsm": {"include/base", "include/json", "include/localhsm", "src/json", "src/crypto", "src/store",
+                         "src/api"},
     "src/api/cloudhsmv2": {"include/base", "include/json", "include/localhsm", "src/json", "src/api"},
     "src/api/kms": {"include/base", "include/json", "include/localhsm", "src/json", "src/crypto", "src/store",
                     "src/kms", "src/api"},

@@ -133,7 +133,8 @@ class ManTest(unittest.TestCase):
                     self.assertRegex(section(text, "OPTIONS"), rf"(?m)^ +{metavar}\b")
 
     def test_every_page_is_of_a_program_or_command(self):
-        known = {command.page for command in self.commands} | set(tables.programs()) | {"localhsm-kms"}
+        known = {command.page for command in self.commands} | set(tables.programs())
+        known |= {"localhsm-cloudhsm", "localhsm-kms"}
         known |= set(tables.programs(with_look=True))
         pages = {name[:-2] for name in os.listdir(MAN_DIRECTORY) if name.endswith(".1")}
         self.assertEqual(pages - known, set())

@@ -1,5 +1,5 @@
-/* Derives the name, the options and the help of a command from an operation of KMS. */
-#include "kms-command.h"
+/* Derives the name, the options and the help of a command from an operation of AWS. */
+#include "derived-command.h"
 
 #include "aws-answer.h"
 #include "aws-call.h"
@@ -34,7 +34,8 @@ static const struct option_spec binary_format = {
 /* A command with all that it points to. */
 struct derived {
 	struct command command; /* first: the caller frees it */
-	char path[sizeof("kms ") + AWS_FLAG_MAX], summary[HELP_MAX];
+	const struct derived_service *from;
+	char path[sizeof("cloudhsm ") + AWS_FLAG_MAX], summary[HELP_MAX];
 	struct option_spec options[MEMBER_OPTIONS_MAX + ARRAY_LENGTH(paging_options) +
 				   ARRAY_LENGTH(global_options)];
 	struct {
@@ -133,17 +134,18 @@ static void add_option(struct derived *derived, const struct api_member *member,
 		    (struct option_choice){.value = element->words[i]};
 }
 
-static struct option_spec adapt_global(struct option_spec option, bool has_secret)
+static struct option_spec adapt_global(
+    const struct derived_service *from, struct option_spec option, bool has_secret)
 {
 	static const char *const later_skeletons[] = {"output", "yaml-input", NULL};
 
 	if (strcmp(option.name, binary_format.name) == 0)
 		return binary_format;
 	if (strcmp(option.name, "region") == 0)
-		option.help = "Region of the service: each has its own keys";
+		option.help = from->region_help;
 	if (strcmp(option.name, "cli-input-json") == 0 && has_secret)
 		option.type = OPTION_SECRET;
-	/* The model of KMS declares no answers to make a sample of. */
+	/* These models declare no answers to make a sample of. */
 	if (option.choices == aws_skeletons) {
 		option.n_choices = 1;
 		option.later_choices = later_skeletons;
@@ -175,6 +177,7 @@ static bool may_answer_secret(const struct api_operation *operation)
 
 static void add_options(struct derived *derived, const struct api_operation *operation)
 {
+	const struct api_paging *paging = &derived->from->service->paging;
 	size_t *count = &derived->command.n_options;
 
 	for (size_t i = 0; i < operation->input.n_members && i < API_MEMBERS_MAX; i++) {
@@ -184,16 +187,18 @@ static void add_options(struct derived *derived, const struct api_operation *ope
 		if (member->shape->type == JSON_BOOL)
 			add_option(derived, member, true);
 	}
-	if (api_member_shape(&operation->input, api_kms.paging.token)) {
-		memcpy(&derived->options[*count], paging_options, sizeof(paging_options));
-		*count += ARRAY_LENGTH(paging_options);
+	for (size_t i = 0; i < ARRAY_LENGTH(paging_options); i++) {
+		if (api_member_shape(&operation->input, paging->token) &&
+		    (paging->limit || strcmp(paging_options[i].name, "page-size") != 0))
+			derived->options[(*count)++] = paging_options[i];
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(global_options); i++)
 		derived->options[(*count)++] =
-		    adapt_global(global_options[i], takes_secret(operation));
+		    adapt_global(derived->from, global_options[i], takes_secret(operation));
 }
 
-struct command *kms_command_new(const struct api_operation *operation)
+struct command *derived_command_new(
+    const struct derived_service *from, const struct api_operation *operation)
 {
 	struct derived *derived;
 	char flag[AWS_FLAG_MAX];
@@ -206,14 +211,15 @@ struct command *kms_command_new(const struct api_operation *operation)
 		return NULL;
 	/* AWS CLI names operations as it names options. */
 	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
-	(void)snprintf(derived->path, sizeof(derived->path), "kms %s", flag + strlen("--"));
+	(void)snprintf(
+	    derived->path, sizeof(derived->path), "%s %s", from->group->path, flag + strlen("--"));
 	(void)snprintf(derived->summary, sizeof(derived->summary), "Call %s", operation->name);
+	derived->from = from;
 	derived->n_choices = 0;
 	derived->command = (struct command){
 	    .path = derived->path,
 	    .summary = derived->summary,
-	    .description = "The options are the parameters of this operation in the AWS KMS API "
-			   "Reference. See also localhsm-kms(1).",
+	    .description = from->description,
 	    .options = derived->options,
 	    .reply = &aws_any_answer,
 	    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
