@@ -61,6 +61,7 @@ endforeach
 configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-provider', 'configure-pkcs11']
 sdk3_tools = ['cloudhsm_mgmt_util', 'key_mgmt_util']
 program_names = ['cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
+program_names += ['lunash']
 foreach name : program_names
   quote += {'commands' / name: ['-iquote', root / 'commands' / name]}
 endforeach

@@ -35,7 +35,8 @@ const char *look_command_word(
 
 int look_option(const struct look *look, const struct command *command, const char *word)
 {
-	size_t len;
+	size_t len, count = 0;
+	int found = -1;
 
 	if (!command || word[0] != '-')
 		return -1;
@@ -43,10 +44,15 @@ int look_option(const struct look *look, const struct command *command, const ch
 	for (size_t i = 0; i < command->n_options; i++) {
 		const char *name = command->options[i].name;
 
-		if (name && begins_with(look, name, word + 1, len) && name[len] == '\0')
-			return (int)i;
+		if (!name || !begins_with(look, name, word + 1, len))
+			continue;
+		found = (int)i;
+		if (name[len] == '\0')
+			return found;
+		if ((look->grammar & LOOK_OPTION_PREFIXES) != 0)
+			count++;
 	}
-	return -1;
+	return count == 1 && len > 0 && strcmp(word, "-h") != 0 ? found : -1;
 }
 
 size_t look_first_length(const struct program *program, const struct words *words)

@@ -79,7 +79,7 @@ program_sources = {
     'localhsm/snapshot.c', 'localhsm/status.c', 'localhsm/table.c',
     'translate/translate-command.c', 'translate/translate-page.c', 'translate/translate-rules.c',
     'translate/translate-script.c', 'translate/translate-value.c', 'translate/translate-words.c',
-    'localhsm/translate.c', 'localhsm/twin.c', 'localhsm/up.c',
+    'localhsm/translate.c', 'localhsm/twin.c', 'localhsm/up.c', 'localhsm/up-luna.c', 'localhsm/luna-reply.c',
     'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c', 'common/offer.c',
     'common/offer-place.c') + operation_sources,
 }
@@ -87,6 +87,21 @@ program_sources = {
 foreach name : configure_libraries
   program_sources += {name: files(name / 'table.c')}
 endforeach
+
+program_sources += {'lunash': files(
+  'lunash/answer.c',
+  'lunash/app.c',
+  'lunash/ask.c',
+  'lunash/client.c',
+  'lunash/hsm.c',
+  'lunash/partition.c',
+  'lunash/password.c',
+  'lunash/policy.c',
+  'lunash/show.c',
+  'lunash/syslog.c',
+  'lunash/table.c',
+  'common/journal-entry.c',
+)}
 
 # What the tools of Client SDK 3 share.
 sdk3 = static_library('commands-sdk3',

@@ -139,7 +139,7 @@ lab = static_library('lab',
   'lab/lab-quota.c', 'lab/lab-read.c', 'lab/lab-read-key.c', 'lab/lab-read-room.c',
   'lab/lab-read-source.c', 'lab/lab-read-kms.c',
   'lab/lab-kms.c', 'lab/lab-kms-call.c', 'lab/lab-kms-key.c', 'lab/lab-kms-store.c',
-  'lab/lab-remove.c',
+  'lab/lab-fault.c', 'lab/lab-luna.c', 'lab/lab-remove.c',
   'lab/lab-twin.c', 'lab/twin.c', 'lab/twin-cluster.c', 'lab/twin-complete.c', 'lab/twin-json.c', 'lab/twin-key.c',
   'lab/twin-match.c', 'lab/twin-password.c', 'lab/twin-scan.c', 'lab/twin-user.c',
   c_args: see_engine + quote['src/lab'])

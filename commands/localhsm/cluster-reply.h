@@ -10,10 +10,13 @@ struct reply;
 extern const struct reply_node cluster_reply_hsm;
 
 /* The first fields of the answer's object, which cluster_reply_fill fills. */
-#define CLUSTER_REPLY_FIELDS                                                                       \
-	{.name = "cluster-id", .type = REPLY_STRING}, {.name = "hsm-type", .type = REPLY_STRING},  \
-	    {.name = "mode", .type = REPLY_STRING}, {.name = "state", .type = REPLY_STRING},       \
-	    LIST_NODE("hsms", &cluster_reply_hsm)
+#define CLUSTER_REPLY_FIELDS CLUSTER_REPLY_FIELDS_WITH(0)
+#define CLUSTER_REPLY_FIELDS_WITH(flags)                                                           \
+	{"cluster-id", REPLY_STRING, (flags)}, {"hsm-type", REPLY_STRING, (flags)},                \
+	    {"mode", REPLY_STRING, (flags)}, {"state", REPLY_STRING, (flags)},                     \
+	{                                                                                          \
+		"hsms", REPLY_ARRAY, (flags), &cluster_reply_hsm, 1                                \
+	}
 
 void cluster_reply_fill(struct reply *reply, const struct cluster_view *cluster);
 

@@ -6,11 +6,15 @@
 #include "app.h"
 #include "args.h"
 #include "error.h"
+#include "estate.h"
+#include "lab-luna.h"
 #include "offer.h"
 #include "reply-nodes.h"
 #include "reply.h"
 #include "roles.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum option { OPT_HSM_ID, OPT_KIND };
@@ -83,7 +87,7 @@ static const struct reply_node set_answer = OBJECT_NODE("", set_members);
 
 static const struct reply_node fault_members[] = {
     {.name = "hsm-id", .type = REPLY_STRING},
-    {.name = "cluster-id", .type = REPLY_STRING},
+    OPTIONAL_STRING("cluster-id"),
     {.name = "kind", .type = REPLY_STRING},
 };
 
@@ -107,7 +111,7 @@ static int run_set(struct command_context *context, const struct args *args, str
 	struct app *app = context->app;
 	const char *hsm_id = args_text(args, OPT_HSM_ID);
 	enum fault_kind kind = (enum fault_kind)args_choice(args, OPT_KIND);
-	int rc = estate_fault_set(app->host.estate, hsm_id, kind, err);
+	int rc = lab_fault_set(app->host.estate, hsm_id, kind, err);
 
 	if (rc != 0)
 		return rc;
@@ -116,6 +120,27 @@ static int run_set(struct command_context *context, const struct args *args, str
 	reply_string(reply, "kind", fault_kind_name(kind));
 	reply_end(reply);
 	return 0;
+}
+
+static int list_appliances(struct store *store, struct reply *reply, struct error *err)
+{
+	struct luna_appliance *all = NULL;
+	size_t count = 0;
+	int rc = luna_appliance_list(store, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		char serial[24];
+
+		if (!all[i].is_cut_off)
+			continue;
+		(void)snprintf(serial, sizeof(serial), "%" PRIu64, all[i].serial);
+		reply_object(reply, NULL);
+		reply_string(reply, "hsm-id", serial);
+		reply_string(reply, "kind", fault_kind_name(FAULT_UNREACHABLE));
+		reply_end(reply);
+	}
+	free(all);
+	return rc;
 }
 
 static int run_list(struct command_context *context, const struct args *args UNUSED,
@@ -137,10 +162,11 @@ static int run_list(struct command_context *context, const struct args *args UNU
 		reply_string(reply, "kind", fault_kind_name(faults[i].kind));
 		reply_end(reply);
 	}
+	rc = list_appliances(estate_store(app->host.estate), reply, err);
 	reply_end(reply);
 	reply_end(reply);
 	free(faults);
-	return 0;
+	return rc;
 }
 
 static int run_clear(struct command_context *context, const struct args *args, struct reply *reply,
@@ -151,7 +177,7 @@ static int run_clear(struct command_context *context, const struct args *args, s
 	    args_has(args, OPT_KIND) ? (enum fault_kind)args_choice(args, OPT_KIND) : FAULT_KINDS;
 	size_t cleared = 0;
 	int rc =
-	    estate_fault_clear(app->host.estate, args_text(args, OPT_HSM_ID), kind, &cleared, err);
+	    lab_fault_clear(app->host.estate, args_text(args, OPT_HSM_ID), kind, &cleared, err);
 
 	if (rc != 0)
 		return rc;
@@ -179,7 +205,9 @@ const struct command command_fault_set = {
 	"this fault cannot be cleared. After 15 minutes of the estate's clock, another HSM "
 	"replaces it, with the content of the other HSMs.\n\n"
 	"The control plane does not notice the other faults: describe-clusters still shows the "
-	"HSM as ACTIVE. When an HSM is deleted, its faults are deleted, too.",
+	"HSM as ACTIVE. When an HSM is deleted, its faults are deleted, too.\n\n"
+	"For a Luna appliance, --hsm-id is its serial number, address or label. It can be "
+	"unreachable, or tampered with: then it is zeroized, and answers again after ten minutes.",
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,

@@ -8,6 +8,7 @@
 #include "error.h"
 #include "estate.h"
 #include "leftover.h"
+#include "luna-reply.h"
 #include "offer-place.h"
 #include "reply-nodes.h"
 #include "reply.h"
@@ -58,6 +59,7 @@ static const struct reply_node subnet[] = {
 static const struct reply_node members[] = {
     {.name = "estate", .type = REPLY_STRING},
     LIST_NODE("clusters", cluster),
+    LUNA_REPLY_FIELD,
     LIST_NODE("subnets", subnet),
 };
 
@@ -140,6 +142,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	reply_array(reply, "clusters");
 	rc = show_clusters(context, app, reply, err);
 	reply_end(reply);
+	if (rc == 0)
+		rc = luna_reply_all(reply, estate_store(app->host.estate), err);
 	if (rc != 0)
 		return rc;
 	reply_array(reply, "subnets");
@@ -156,7 +160,7 @@ const struct command command_status = {
 	"Shows the clusters of one region with their HSMs, and the subnets in which clusters "
 	"can be created: as a table on a terminal, otherwise as JSON. A cluster has a name if "
 	"it has the tag Name, which apply sets. cloudhsmv2 describe-clusters shows more about "
-	"a cluster.",
+	"a cluster. Luna appliances are listed too, those of all regions.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -13,10 +13,12 @@
 #include "interrupt.h"
 #include "lab.h"
 #include "leftover.h"
+#include "luna-reply.h"
 #include "offer.h"
 #include "reply-nodes.h"
 #include "reply.h"
 #include "roles.h"
+#include "up-luna.h"
 #include "user.h"
 
 #include <stdlib.h>
@@ -27,17 +29,21 @@ enum option {
 	OPT_HSMS,
 	OPT_SOURCE_BACKUP_ID,
 	OPT_REGION,
-	OPT_ADMIN_PASSWORD
+	OPT_ADMIN_PASSWORD,
+	OPT_PARTITIONS,
+	OPT_PARTITION_PASSWORD,
+	OPT_DOMAIN
 };
 
-/* Of the enumerations in estate.h, in their order. */
+/* Of the enumerations in estate.h, in their order; luna is no type of a cluster. */
 static const struct option_choice types[] = {
     {.value = "hsm1.medium", .help = "The older type, FIPS 140-2 level 3"},
     {.value = "hsm2m.medium", .help = "The current type, FIPS 140-3 level 3"},
+    {.value = "luna", .help = "Appliances of CloudHSM Classic, not a cluster"},
 };
 static const struct option_choice modes[] = {
     {.value = "FIPS", .help = "Algorithms that are validated for FIPS only"},
-    {.value = "NON_FIPS", .help = "All algorithms of the service; hsm2m.medium only"},
+    {.value = "NON_FIPS", .help = "All algorithms of the service; not for hsm1.medium"},
 };
 
 static const struct option_spec options[] = {
@@ -75,6 +81,21 @@ static const struct option_spec options[] = {
 	.metavar = "PASSWORD",
 	.help = "Password of the first admin. Left out, it is LOCALHSM_ADMIN_PASSWORD, or asked "
 		"for on the terminal. Not needed with a backup"},
+    [OPT_PARTITIONS] = {.name = "partitions",
+	.type = OPTION_U64,
+	.metavar = "NUMBER",
+	.max = LUNA_PARTITIONS_MAX,
+	.default_text = "1",
+	.help = "Number of partitions on each Luna appliance"},
+    [OPT_PARTITION_PASSWORD] = {.name = "partition-password",
+	.type = OPTION_SECRET,
+	.metavar = "PASSWORD",
+	.default_text = "the admin's",
+	.help = "PIN of the Luna partitions"},
+    [OPT_DOMAIN] = {.name = "domain",
+	.type = OPTION_SECRET,
+	.default_text = UP_LUNA_DOMAIN,
+	.help = "Cloning domain of the Luna partitions"},
 };
 
 static const struct example examples[] = {
@@ -82,11 +103,14 @@ static const struct example examples[] = {
     {"Make an hsm1.medium cluster, to rehearse leaving it",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
     {"Make a clone of a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
+    {"Make a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
 };
 
+/* Either a cluster and its configuration, or appliances. */
 static const struct reply_node members[] = {
-    CLUSTER_REPLY_FIELDS,
-    {.name = "config", .type = REPLY_STRING},
+    CLUSTER_REPLY_FIELDS_WITH(REPLY_OPTIONAL),
+    OPTIONAL_STRING("config"),
+    LUNA_REPLY_FIELD,
 };
 
 static const struct reply_node answer = OBJECT_NODE("", members);
@@ -110,14 +134,19 @@ static int take_password(struct command_context *context, const struct args *arg
 	if (!given && app->admin_password.len > 0)
 		given = &app->admin_password;
 	if (!given) {
-		context_hint(context,
-		    "Choose the password of the cluster's first admin, who is named "
-		    "admin: " PASSWORD_TEXT ", and no ':'");
+		context_hint(
+		    context, up_is_luna(args)
+				 ? "Choose the password of the HSM Administrator"
+				 : "Choose the password of the cluster's first admin, who is named "
+				   "admin: " PASSWORD_TEXT ", and no ':'");
 		rc = context_ask_password(context, true, "--admin-password", password, err);
 	} else {
 		rc = secret_copy(password, given) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 	}
-	return rc == 0 ? user_password_check(password, err) : rc;
+	if (rc != 0)
+		return rc;
+	return up_is_luna(args) ? luna_pin_check(password, err)
+				: user_password_check(password, err);
 }
 
 /* The estate is made only when the configuration has room for the cluster. */
@@ -175,7 +204,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	char *region;
 	int type = args_choice(args, OPT_HSM_TYPE), mode = args_choice(args, OPT_MODE);
 	struct lab_cluster_request request = {
-	    .hsm_type = hsm_type_name(type < 0 ? HSM_TYPE_HSM2M_MEDIUM : (enum hsm_type)type),
+	    .hsm_type = types[type < 0 ? HSM_TYPE_HSM2M_MEDIUM : type].value,
 	    .mode = mode < 0 ? NULL : cluster_mode_name((enum cluster_mode)mode),
 	    .source_backup_id = args_text(args, OPT_SOURCE_BACKUP_ID),
 	    .hsms = args_number(args, OPT_HSMS, LAB_HSMS_DEFAULT),
@@ -187,7 +216,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = take_password(context, args, &password, err);
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&((struct app *)context->app)->host.ports);
-	if (rc == 0)
+	if (rc == 0 && up_is_luna(args))
+		rc = up_luna(context, args, &password, region, reply, err);
+	else if (rc == 0)
 		rc = make(context, &request, region, reply, err);
 	free(region);
 	secret_done(&password);
@@ -210,13 +241,17 @@ const struct command command_up = {
 	"users, the keys and the CA of the cluster that was backed up.\n\n"
 	"Each cluster has a CA file of its own in the directory etc of the client host. The "
 	"private key of the CA is not kept. If you need one, make the cluster with cloudhsmv2 "
-	"and openssl instead.",
+	"and openssl instead.\n\n"
+	"With --hsm-type luna it makes appliances of CloudHSM Classic: one by default, in NON_FIPS "
+	"mode. Each is initialised with the admin's password, and has partitions named partition1, "
+	"partition2 and so on, which ckdemo and cmu see as slots.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .check = up_luna_check,
     .progress = "Making the cluster",
     /* Needs nothing beforehand: the configuration is kept from others, and the estate made, when
      * nobody is waited for any more and the password is known to be good. */

@@ -17,6 +17,7 @@ enum look_grammar {
 	LOOK_PREFIXES = 1U << 0, /* a unique beginning of a command's word is enough: listU */
 	LOOK_ANY_CASE = 1U << 1, /* names of commands and options match in either case */
 	LOOK_EQUALS = 1U << 2,   /* -name=value means -name value */
+	LOOK_OPTION_PREFIXES = 1U << 3, /* a unique beginning names an option, except -h */
 };
 
 /* A heading in the list of commands. */

@@ -77,6 +77,7 @@ struct luna_appliance {
 	char label[LUNA_LABEL_MAX + 1];
 	enum luna_firmware firmware;
 	bool is_initialized; /* false: zeroized */
+	bool was_reset;      /* zeroized by a factory reset */
 	bool has_auditor;
 	bool is_reachable;
 	bool is_cut_off; /* by LUNA_FAULT_UNREACHABLE */

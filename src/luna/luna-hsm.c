@@ -66,6 +66,7 @@ int luna_hsm_init(struct store *store, uint64_t serial, const char *label,
 	if (rc == 0)
 		rc = luna_domain_digest(store, domain, visit.hsm.domain, err);
 	visit.hsm.so = pin;
+	visit.hsm.view.was_reset = false;
 	return save_label(&visit, label, rc, err);
 }
 
@@ -76,6 +77,7 @@ int luna_hsm_factory_reset(struct store *store, uint64_t serial, struct error *e
 
 	if (rc == 0)
 		rc = luna_zeroize(&visit, err);
+	visit.hsm.view.was_reset = true;
 	return luna_visit_save(&visit, rc, err, "Factory reset: HSM zeroized");
 }
 

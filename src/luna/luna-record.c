@@ -95,6 +95,7 @@ int luna_appliance_save(struct store *store, struct appliance_record *hsm, struc
 	write_pin(&record, &hsm->auditor);
 	bytes_append_blob(&record, hsm->domain, sizeof(hsm->domain));
 	bytes_append_u64(&record, (uint64_t)hsm->silent_until);
+	bytes_append_u32(&record, view->was_reset);
 	rc = store_luna_write(store, &row, &record, err);
 	view->row = row.number;
 	complete_appliance(store, hsm);
@@ -120,6 +121,7 @@ int luna_appliance_read(struct store *store, const struct luna_row *row,
 	read_pin(&reader, &hsm->auditor);
 	read_exactly(&reader, hsm->domain, sizeof(hsm->domain));
 	hsm->silent_until = (int64_t)bytes_read_u64(&reader);
+	view->was_reset = bytes_read_u32(&reader) != 0;
 	complete_appliance(store, hsm);
 	return luna_record_end(&reader, err);
 }

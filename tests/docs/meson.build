@@ -4,6 +4,7 @@
 foreach page, not_run : {
   'README': 2,
   'docs/ci': 2,
+  'docs/classic': 0,
   'docs/fidelity': 0,
   'docs/from-sdk3': 0,
   'docs/lab': 0,

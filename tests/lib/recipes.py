@@ -273,6 +273,13 @@ def recipe_nonfips_strangers(estate):
     make_nonfips_keys(estate, estate.clusters["source"])
 
 
+def recipe_luna(estate):
+    """The Luna appliance 150001 with the SO's password so-password, and partition1 with the PIN password."""
+    fast(estate)
+    estate.lab_command("up", "--hsm-type", "luna", "--admin-password", "so-password",
+                       "--partition-password", "password")
+
+
 def recipe_bare(estate, hsm_type="hsm2m.medium"):
     """An estate with a cluster that was just created: no HSM, nothing initialised."""
     fast(estate)

@@ -1,0 +1,86 @@
+/* up --hsm-type luna: appliances of CloudHSM Classic, ready for use. */
+#include "up-luna.h"
+
+#include "app.h"
+#include "args.h"
+#include "estate.h"
+#include "hsm-rules.h"
+#include "lab-luna.h"
+#include "luna-reply.h"
+#include "reply.h"
+
+#include <string.h>
+
+static bool is(const struct args *args, const char *option, const char *value)
+{
+	const char *given = args_text_by_name(args, option);
+
+	return given && strcmp(given, value) == 0;
+}
+
+bool up_is_luna(const struct args *args)
+{
+	return is(args, "hsm-type", "luna");
+}
+
+int up_luna_check(const struct args *args, struct error *err)
+{
+	static const char *const own[] = {"partitions", "partition-password", "domain"};
+
+	if (up_is_luna(args) && args_has_by_name(args, "source-backup-id"))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--source-backup-id' cannot be used with '--hsm-type luna'");
+	for (size_t i = 0; !up_is_luna(args) && i < ARRAY_LENGTH(own); i++) {
+		if (args_has_by_name(args, own[i]))
+			return error_raisef(
+			    err, ERR_USAGE, "the argument '--%s' needs '--hsm-type luna'", own[i]);
+	}
+	return 0;
+}
+
+static int make(struct host *host, const struct lab_luna_request *request, const char *region,
+    struct reply *reply, struct error *err)
+{
+	uint64_t serials[CLUSTER_HSMS_MAX];
+	int rc = host_open_estate(host, true, err);
+
+	if (rc == 0)
+		rc = estate_choose_region(host->estate, region, err);
+	if (rc == 0)
+		rc = lab_make_luna(host->estate, &host->ports, request, serials, err);
+	if (rc != 0)
+		return error_class_of(err->code) == CLASS_API ? error_raise(err, ERR_LAB, err->text)
+							      : rc;
+	reply_object(reply, NULL);
+	reply_array(reply, "appliances");
+	for (size_t i = 0; rc == 0 && i < request->appliances; i++)
+		rc = luna_reply_fill(reply, estate_store(host->estate), serials[i], err);
+	reply_end(reply);
+	reply_end(reply);
+	return rc;
+}
+
+int up_luna(struct command_context *context, const struct args *args, const struct secret *password,
+    const char *region, struct reply *reply, struct error *err)
+{
+	const struct secret *pin = args_secret(args, args_option(args, "partition-password"));
+	const struct secret *domain = args_secret(args, args_option(args, "domain"));
+	unsigned char text[] = UP_LUNA_DOMAIN;
+	const struct secret default_domain = {text, sizeof(text) - 1, sizeof(text)};
+	const struct lab_luna_request request = {
+	    .appliances = (size_t)args_number(args, args_option(args, "hsms"), 1),
+	    .partitions = (size_t)args_number(args, args_option(args, "partitions"), 1),
+	    .is_fips = is(args, "mode", "FIPS"),
+	    .so_password = password,
+	    .pin = pin ? pin : password,
+	    .domain = domain ? domain : &default_domain,
+	    .client = host_luna_client(),
+	};
+	int rc = luna_pin_check(request.pin, err);
+
+	if (rc == 0)
+		rc = make(&((struct app *)context->app)->host, &request, region, reply, err);
+	context_hint_after(
+	    context, "lunash administers an appliance, and ckdemo and cmu use its partitions");
+	return rc;
+}

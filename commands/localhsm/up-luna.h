@@ -1,0 +1,15 @@
+/* up --hsm-type luna. */
+#ifndef LOCALHSM_UP_LUNA_H
+#define LOCALHSM_UP_LUNA_H
+
+#include "command.h"
+
+#define UP_LUNA_DOMAIN "localhsm"
+
+bool up_is_luna(const struct args *args);
+/* Refuses options that belong to the other kind of HSM. */
+int up_luna_check(const struct args *args, struct error *err);
+MUST_CHECK int up_luna(struct command_context *context, const struct args *args,
+    const struct secret *password, const char *region, struct reply *reply, struct error *err);
+
+#endif

@@ -1,0 +1,70 @@
+/* Sends a fault to a Luna appliance, or to the HSM of a cluster. */
+#include "lab-luna.h"
+
+#include "error.h"
+#include "estate.h"
+
+#include <stdlib.h>
+
+int lab_fault_set(struct estate *estate, const char *hsm, enum fault_kind kind, struct error *err)
+{
+	struct luna_appliance appliance;
+	int rc = luna_appliance_find(estate_store(estate), hsm, &appliance, err);
+
+	if (rc == ERR_LUNA_MISSING) {
+		error_clear(err);
+		return estate_fault_set(estate, hsm, kind, err);
+	}
+	if (rc != 0)
+		return rc;
+	if (kind != FAULT_TAMPER && kind != FAULT_UNREACHABLE)
+		return error_raise(
+		    err, ERR_LAB, "A Luna appliance takes only the faults unreachable and tamper");
+	return luna_appliance_fault(estate_store(estate), appliance.serial,
+	    kind == FAULT_TAMPER ? LUNA_FAULT_TAMPER : LUNA_FAULT_UNREACHABLE, err);
+}
+
+static int reconnect(struct store *store, const struct luna_appliance *appliance,
+    enum fault_kind kind, size_t *cleared, struct error *err)
+{
+	if (!appliance->is_cut_off || (kind != FAULT_KINDS && kind != FAULT_UNREACHABLE))
+		return 0;
+	++*cleared;
+	return luna_appliance_fault(store, appliance->serial, LUNA_FAULT_NONE, err);
+}
+
+static int clear_all(
+    struct estate *estate, enum fault_kind kind, size_t *cleared, struct error *err)
+{
+	struct luna_appliance *all = NULL;
+	size_t count = 0;
+	int rc = estate_fault_clear(estate, NULL, kind, cleared, err);
+
+	if (rc == 0)
+		rc = luna_appliance_list(estate_store(estate), &all, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = reconnect(estate_store(estate), &all[i], kind, cleared, err);
+	free(all);
+	return rc;
+}
+
+int lab_fault_clear(struct estate *estate, const char *hsm, enum fault_kind kind, size_t *cleared,
+    struct error *err)
+{
+	struct luna_appliance appliance;
+	int rc;
+
+	*cleared = 0;
+	if (!hsm)
+		return clear_all(estate, kind, cleared, err);
+	rc = luna_appliance_find(estate_store(estate), hsm, &appliance, err);
+	if (rc == ERR_LUNA_MISSING) {
+		error_clear(err);
+		return estate_fault_clear(estate, hsm, kind, cleared, err);
+	}
+	if (rc == 0 && kind == FAULT_TAMPER)
+		return error_raise(err, ERR_LAB,
+		    "Erased keys do not come back. The appliance restarts ten minutes after the "
+		    "tamper: run 'localhsm clock advance --by 10m'");
+	return rc == 0 ? reconnect(estate_store(estate), &appliance, kind, cleared, err) : rc;
+}
