@@ -69,6 +69,9 @@ luna = static_library('luna',
   'luna/luna-appliance.c', 'luna/luna-client.c', 'luna/luna-hsm.c', 'luna/luna-partition.c', 'luna/luna-pin.c',
   'luna/luna-policies.c', 'luna/luna-record.c', 'luna/luna-syslog.c', 'luna/luna-visit.c',
   # Objects
+  'luna/object.c', 'luna/object-clone.c', 'luna/object-group.c', 'luna/object-key.c', 'luna/object-mechanism.c',
+  'luna/object-record.c', 'luna/object-return.c', 'luna/object-rules.c', 'luna/object-session.c',
+  'luna/object-template.c', 'luna/object-use.c', 'luna/object-wrap.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'] + quote['src/luna'])
 
 topology = static_library('topology',

@@ -29,7 +29,7 @@ enum cipher_mechanism {
 	CIPHER_RSA_RAW,  /* RFC 8017, 5.1 and 5.2: what is shorter than the modulus gets zeros in
 			    front */
 	CIPHER_RSA_PKCS, /* RFC 8017, 7.2 */
-	CIPHER_RSA_OAEP, /* RFC 8017, 7.1, with an empty label */
+	CIPHER_RSA_OAEP, /* RFC 8017, 7.1 */
 	CIPHER_HMAC,     /* FIPS 198-1 */
 	CIPHER_AES_CMAC, /* SP 800-38B */
 	CIPHER_MECHANISMS
@@ -46,6 +46,8 @@ struct cipher_parameters {
 	const void *aad;       /* GCM: borrowed; NULL when aad_len is 0 */
 	size_t aad_len;
 	enum hash_function hash, mgf; /* HMAC, OAEP */
+	const void *label;            /* OAEP: borrowed until cipher_free */
+	size_t label_len;
 };
 
 /* As key_use_open. Signing and verifying are for RSA_RAW, HMAC and CMAC. */

@@ -3,6 +3,7 @@
  * private and public keys, r and R for RSA, m and M for ML-DSA, a AES, d 3DES, g generic secrets.
  */
 #include "attribute.h"
+#include "key-numbers.h"
 
 #include <string.h>
 
@@ -124,20 +125,6 @@ static const CK_OBJECT_CLASS classes[] = {
     [KEY_CLASS_PRIVATE] = CKO_PRIVATE_KEY,
 };
 
-/* DER of the OBJECT IDENTIFIERs of RFC 5480, 2.1.1.1, SEC 2 and RFC 8410. */
-static const struct {
-	const char *oid;
-	size_t len;
-} curves[] = {
-    [CURVE_NONE] = {"", 0},
-    [CURVE_SECP224R1] = {"\x06\x05\x2b\x81\x04\x00\x21", 7},
-    [CURVE_SECP256R1] = {"\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 10},
-    [CURVE_SECP384R1] = {"\x06\x05\x2b\x81\x04\x00\x22", 7},
-    [CURVE_SECP256K1] = {"\x06\x05\x2b\x81\x04\x00\x0a", 7},
-    [CURVE_SECP521R1] = {"\x06\x05\x2b\x81\x04\x00\x23", 7},
-    [CURVE_ED25519] = {"\x06\x03\x2b\x65\x70", 5},
-};
-
 static void append_number(struct bytes *value, CK_ULONG number)
 {
 	bytes_append(value, &number, sizeof(number));
@@ -201,7 +188,7 @@ static CK_RV append(const struct key_view *key, size_t index, struct bytes *valu
 		bytes_append(value, key->public_exponent.data, key->public_exponent.len);
 		break;
 	case FORM_CURVE:
-		bytes_append(value, curves[key->curve].oid, curves[key->curve].len);
+		bytes_append(value, key_curve_oids[key->curve].data, key_curve_oids[key->curve].len);
 		break;
 	case FORM_POINT:
 		append_point(value, key);
@@ -297,8 +284,8 @@ CK_OBJECT_CLASS attribute_class(enum key_class class)
 
 bool attribute_curve(const void *params, size_t len, enum key_curve *curve)
 {
-	for (size_t i = CURVE_NONE + 1; i < ARRAY_LENGTH(curves); i++) {
-		if (curves[i].len == len && memcmp(curves[i].oid, params, len) == 0) {
+	for (size_t i = CURVE_NONE + 1; i < KEY_CURVES; i++) {
+		if (key_curve_oids[i].len == len && memcmp(key_curve_oids[i].data, params, len) == 0) {
 			*curve = (enum key_curve)i;
 			return true;
 		}

@@ -230,8 +230,8 @@ static struct rsa_scheme scheme_of(const struct cipher *cipher)
 	    [CIPHER_RSA_OAEP] = RSA_PKCS1_OAEP_PADDING,
 	};
 
-	return (struct rsa_scheme){
-	    paddings[cipher->use->cipher], cipher->parameters.hash, cipher->parameters.mgf};
+	return (struct rsa_scheme){paddings[cipher->use->cipher], cipher->parameters.hash,
+	    cipher->parameters.mgf, cipher->parameters.label, cipher->parameters.label_len};
 }
 
 /* With zeros in front, which change no number. ERR_DATA_LENGTH for one that is not below the

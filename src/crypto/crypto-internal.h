@@ -118,6 +118,8 @@ bool crypto_is_consistent(EVP_PKEY *key, enum key_class class);
 struct rsa_scheme {
 	int padding; /* OpenSSL's number */
 	enum hash_function hash, mgf;
+	const void *label; /* of OAEP */
+	size_t label_len;
 };
 /* The most bytes that a block takes. */
 size_t crypto_rsa_limit(const EVP_PKEY *key, const struct rsa_scheme *scheme);

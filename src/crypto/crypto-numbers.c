@@ -15,6 +15,16 @@ static const unsigned char rsa_algorithm[] = {
     0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00};
 static const unsigned char ec_algorithm[] = {0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01};
 
+const struct key_number key_curve_oids[KEY_CURVES] = {
+    [CURVE_NONE] = {"", 0},
+    [CURVE_SECP224R1] = {"\x06\x05\x2b\x81\x04\x00\x21", 7},
+    [CURVE_SECP256R1] = {"\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 10},
+    [CURVE_SECP384R1] = {"\x06\x05\x2b\x81\x04\x00\x22", 7},
+    [CURVE_SECP256K1] = {"\x06\x05\x2b\x81\x04\x00\x0a", 7},
+    [CURVE_SECP521R1] = {"\x06\x05\x2b\x81\x04\x00\x23", 7},
+    [CURVE_ED25519] = {"\x06\x03\x2b\x65\x70", 5},
+};
+
 static int refuse(struct error *err, const char *what)
 {
 	return error_raise(err, ERR_KEY_NUMBERS, what);

@@ -25,13 +25,27 @@ size_t crypto_oaep_limit(uint32_t modulus_bits, enum hash_function hash)
 	return modulus_len > overhead ? modulus_len - overhead : 0;
 }
 
-/* Readies a context, on which the caller called an init function; the label of OAEP is empty. */
+static bool set_label(EVP_PKEY_CTX *context, const struct rsa_scheme *scheme)
+{
+	void *label;
+
+	if (scheme->label_len == 0)
+		return true;
+	label = OPENSSL_memdup(scheme->label, scheme->label_len);
+	if (label && EVP_PKEY_CTX_set0_rsa_oaep_label(context, label, (int)scheme->label_len) == 1)
+		return true;
+	OPENSSL_free(label);
+	return false;
+}
+
+/* Readies a context, on which the caller called an init function. */
 static bool set_scheme(EVP_PKEY_CTX *context, const struct rsa_scheme *scheme)
 {
 	return EVP_PKEY_CTX_set_rsa_padding(context, scheme->padding) == 1 &&
 	       (scheme->padding != RSA_PKCS1_OAEP_PADDING ||
 		   (EVP_PKEY_CTX_set_rsa_oaep_md(context, crypto_digest_of(scheme->hash)) == 1 &&
-		       EVP_PKEY_CTX_set_rsa_mgf1_md(context, crypto_digest_of(scheme->mgf)) == 1));
+		       EVP_PKEY_CTX_set_rsa_mgf1_md(context, crypto_digest_of(scheme->mgf)) == 1 &&
+		       set_label(context, scheme)));
 }
 
 /*
