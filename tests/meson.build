@@ -42,6 +42,7 @@ tested = [programs, evp]
 subdir('table')
 subdir('transcripts')
 subdir('sdk3')
+subdir('luna')
 subdir('robust')
 
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']

@@ -1,23 +1,61 @@
 /* Makes Luna appliances that are ready for use. */
 #include "lab-luna.h"
 
+#include "api-model.h"
+#include "api.h"
+#include "bytes.h"
 #include "error.h"
 #include "estate.h"
+#include "json.h"
+#include "lab-kms.h"
 #include "ports.h"
+#include "resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#define ZONES 3
+
+/* Takes input over, and copies one member of the answer. */
+static int call(struct estate *estate, const char *operation, struct bytes *input,
+    const char *member, struct bytes *value, struct error *err)
+{
+	static const struct api_caller caller = {
+	    .source_ip = "127.0.0.1", .user_agent = "localhsm up", .service = &api_cloudhsm};
+	char reason[128];
+	struct json *answer = NULL,
+		    *tree = json_parse(bytes_text(input), input->len, reason, sizeof(reason));
+	int rc = tree ? api_call_tree(estate, &caller, operation, tree, &answer, err)
+		      : error_raise(err, ERR_MEMORY);
+
+	if (rc == 0)
+		bytes_append_text(value, lab_answer_text(answer, member));
+	json_free(answer);
+	json_free(tree);
+	bytes_done(input);
+	return rc == 0 && bytes_failed(value) ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+/* In one zone after the other. Nobody connects by SSH, so the key is a placeholder. */
 static int order(struct estate *estate, size_t index, uint64_t *serial, struct error *err)
 {
-	struct luna_appliance appliance;
-	char address[32];
+	struct bytes input = BYTES_INIT, arn = BYTES_INIT, number = BYTES_INIT;
 	int rc;
 
-	(void)snprintf(address, sizeof(address), "10.0.9.%zu", index + 10);
-	rc = luna_appliance_create(estate_store(estate), address, 0, &appliance, err);
-	*serial = appliance.serial;
+	bytes_append_format(&input,
+	    "{\"SubnetId\": \"subnet-0000001%c\", \"SshKey\": \"ssh-rsa AAAA localhsm\","
+	    " \"IamRoleArn\": \"arn:aws:iam::" ESTATE_ACCOUNT ":role/cloudhsm\","
+	    " \"SubscriptionType\": \"PRODUCTION\"}",
+	    'a' + (int)(index % ZONES));
+	rc = call(estate, "CreateHsm", &input, "HsmArn", &arn, err);
+	if (rc == 0) {
+		bytes_append_format(&input, "{\"HsmArn\": \"%s\"}", bytes_text(&arn));
+		rc = call(estate, "DescribeHsm", &input, "SerialNumber", &number, err);
+	}
+	*serial = strtoull(bytes_text(&number), NULL, 10);
+	bytes_done(&arn);
+	bytes_done(&number);
 	return rc;
 }
 
