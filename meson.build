@@ -60,7 +60,7 @@ endforeach
 # Each program has a folder of its name in commands.
 configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-provider', 'configure-pkcs11']
 sdk3_tools = ['cloudhsm_mgmt_util', 'key_mgmt_util']
-program_names = ['cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
+program_names = ['ckdemo', 'cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
 program_names += ['lunash']
 foreach name : program_names
   quote += {'commands' / name: ['-iquote', root / 'commands' / name]}

@@ -51,7 +51,8 @@ void look_man_commands(const struct program *program, struct bytes *out)
 {
 	struct bytes syntax = BYTES_INIT;
 
-	bytes_append_text(out, ".Sh COMMANDS\n");
+	if (program->n_commands > 0)
+		bytes_append_text(out, ".Sh COMMANDS\n");
 	for (size_t i = 0; i < program->n_commands; i++) {
 		const struct command *command = program->commands[i];
 

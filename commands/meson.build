@@ -88,6 +88,20 @@ foreach name : configure_libraries
   program_sources += {name: files(name / 'table.c')}
 endforeach
 
+program_sources += {'ckdemo': files(
+  'ckdemo/ask.c',
+  'ckdemo/data.c',
+  'ckdemo/info.c',
+  'ckdemo/key.c',
+  'ckdemo/mechanism.c',
+  'ckdemo/menu.c',
+  'ckdemo/object.c',
+  'ckdemo/session.c',
+  'ckdemo/table.c',
+  'ckdemo/template.c',
+  'common/journal-entry.c',
+)}
+
 program_sources += {'lunash': files(
   'lunash/answer.c',
   'lunash/app.c',

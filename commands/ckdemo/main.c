@@ -1,0 +1,14 @@
+/* ckdemo: the PKCS #11 functions of a Luna HSM, as a menu. */
+#include "demo.h"
+#include "table.h"
+
+int main(int argc, char **argv)
+{
+	struct demo demo = {0};
+	int status;
+
+	host_init(&demo.host, host_program_prefix);
+	status = program_main(&ckdemo, &demo, argc, argv);
+	host_close(&demo.host);
+	return status;
+}
