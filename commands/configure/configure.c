@@ -19,7 +19,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.metavar = "IP",
 	.one_of = 1,
-	.help = "Write the address of one HSM to the files of both tools"},
+	.help = "Configure both tools for the cluster that has this address"},
     [OPT_UPDATE] = {.short_name = 'm',
 	.one_of = 1,
 	.help = "Give cloudhsm_mgmt_util all HSMs of the cluster that key_mgmt_util uses"},
@@ -167,14 +167,14 @@ static char *ca_file_of(const struct host *host, const char *cluster_id)
 	return path_join(host->home.client, CONFIG_CA_FILE);
 }
 
-static int save_servers(const struct host *host, const struct peers *peers, bool all,
+static int save_servers(const struct host *host, const struct peers *peers, bool only_cmu,
     struct reply *reply, struct error *err)
 {
 	char *ca_file = ca_file_of(host, peers->cluster_id);
 	const struct sdk3_settings settings = {
-	    .address = all ? NULL : peers->address,
-	    .servers = all ? (const char *const *)peers->addresses : &peers->address,
-	    .n_servers = all ? peers->count : 1,
+	    .address = only_cmu ? NULL : peers->address,
+	    .servers = peers->count > 0 ? (const char *const *)peers->addresses : &peers->address,
+	    .n_servers = peers->count > 0 ? peers->count : 1,
 	    .ca_file = ca_file,
 	};
 	int rc = ca_file ? save(host, &settings, reply, err) : error_raise(err, ERR_MEMORY);
@@ -183,21 +183,20 @@ static int save_servers(const struct host *host, const struct peers *peers, bool
 	return rc;
 }
 
-static int set_servers(struct command_context *context, const char *address, bool all,
+static int set_servers(struct command_context *context, const char *address, bool only_cmu,
     struct reply *reply, struct error *err)
 {
 	struct peers peers = {.address = address};
 	struct error unknown = ERROR_INIT;
 	/* The service's -a asks no HSM, so it takes any address. */
-	int rc = find_peers(context->app, &peers, all ? err : &unknown);
+	int rc = find_peers(context->app, &peers, only_cmu ? err : &unknown);
 
-	if (rc == 0 || !all)
-		rc = save_servers(context->app, &peers, all, reply, err);
+	if (rc == ERR_MEMORY)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (rc == 0 || !only_cmu)
+		rc = save_servers(context->app, &peers, only_cmu, reply, err);
 	if (unknown.code != ERR_OK)
 		context_hint_after(context, unknown.text);
-	else if (!all && peers.count > 1)
-		context_hint_after(context, "cloudhsm_mgmt_util now reaches only this HSM. Run "
-					    "'configure -m' to add the others.");
 	for (size_t i = 0; i < peers.count; i++)
 		free(peers.addresses[i]);
 	free(peers.addresses);
@@ -229,7 +228,8 @@ const struct command configure_command = {
     .description =
 	"key_mgmt_util needs the address of one HSM, and finds the others. cloudhsm_mgmt_util "
 	"reaches only the HSMs in its file: run 'configure -m' or 'configure --cmu' after you "
-	"add or delete one. There is no client daemon to restart.",
+	"add or delete one. There is no client daemon to restart. On the service, -a gives "
+	"cloudhsm_mgmt_util only one HSM, and -m must follow.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

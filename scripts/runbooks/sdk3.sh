@@ -9,7 +9,6 @@ sdk3_up() {
 	cluster=$(cluster_up --hsm-type hsm1.medium)
 	user_on "$cluster" "$@"
 	run configure -a "$(api describe-clusters --query 'Clusters[0].Hsms[0].EniIp')" >&2
-	run configure -m >&2
 }
 
 # kmu USER COMMAND...: one command of key_mgmt_util.

@@ -65,7 +65,6 @@ def recipe_sdk3(estate):
     """The estate of hsm1, with both tools of Client SDK 3 configured for all its HSMs."""
     recipe_hsm1(estate)
     estate.run("configure", "-a", estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"], check=True)
-    estate.run("configure", "-m", check=True)
 
 
 def recipe_single(estate):
