@@ -131,7 +131,8 @@ int key_replicate(struct connection *source, struct connection *destination,
 	rc = extract(source, filter, &key, err);
 	if (!rc) {
 		rc = connection_fan_out(destination, &fan_out, err);
-		if (rc && insertion.refused && (fan_out.committed || !fan_out.accepted))
+		if (rc && !destination->single.address && insertion.refused &&
+		    (fan_out.committed || !fan_out.accepted))
 			rc = tell(&insertion, fan_out.asked, err);
 	}
 	if (!rc) {

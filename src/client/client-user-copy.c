@@ -119,6 +119,9 @@ static int insert(struct connection *destination, const struct user_copy *copy,
 	struct fan_out fan_out = {.each = insert_each, .context = &insertion, .keep_partial = true};
 	int rc = connection_fan_out(destination, &fan_out, err);
 
+	/* The refusal of a single HSM needs no summary. */
+	if (rc && destination->single.address)
+		return rc;
 	if (rc && insertion.refused && (fan_out.committed || !fan_out.accepted) &&
 	    !error_is_fault((enum error_code)rc))
 		rc = tell(&insertion, fan_out.asked, err);
