@@ -4,6 +4,8 @@
 #include "usage.h"
 #include "visible.h"
 
+#include <string.h>
+
 static void append_word(const struct parsed *parsed, struct bytes *out)
 {
 	const struct command *command = parsed->args.command;
@@ -95,6 +97,12 @@ static bool has_long_dash(const char *word)
 	return at && at[0] == 0xe2 && at[1] == 0x80 && at[2] >= 0x90 && at[2] <= 0x95;
 }
 
+/* A single letter is rather the answer to a question than a mistyped command. */
+static bool is_mistyped_command(const struct usage *usage)
+{
+	return usage->fault == USAGE_UNKNOWN_COMMAND && usage->word && strlen(usage->word) > 1;
+}
+
 void look_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, struct bytes *out)
 {
@@ -109,7 +117,7 @@ void look_usage(const struct program *program, const struct words *words,
 	if (has_long_dash(parsed->usage.word))
 		bytes_append_text(
 		    out, "An option begins with the ASCII hyphen '-', not with a dash.\n");
-	else if (nearest && (is_mistake || parsed->usage.fault == USAGE_UNKNOWN_COMMAND))
+	else if (nearest && (is_mistake || is_mistyped_command(&parsed->usage)))
 		bytes_append_format(out, "Did you mean '%s'?\n", nearest);
 	if (parsed->args.command)
 		look_append_syntax(program, parsed->args.command, out);
