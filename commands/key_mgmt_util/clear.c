@@ -176,6 +176,8 @@ static int export_clear(struct kmu_app *app, const struct args *args, enum key_c
 	int rc = check_class(app, args, class, err);
 
 	if (rc == 0)
+		rc = kmu_check_output(args_text_by_name(args, "out"), err);
+	if (rc == 0)
 		rc = kmu_wrap(app, args, &transport, &keeper, err);
 	if (rc == 0) {
 		kmu_next_call(app, reply, "Cfm3UnWrapHostKey");
@@ -287,6 +289,8 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 	if (rc == 0 && !args_has_by_name(args, "i"))
 		reply_print(reply, "\tWarning: IV (-i) is missing.\n"
 				   "\t         0xA6A6A6A6A6A6A6A6 is considered as default IV\n");
+	if (rc == 0)
+		rc = kmu_check_output(path, err);
 	if (rc == 0)
 		rc = wrap_data(app, args, unwraps, &in, &out, err);
 	/* The tool leaves an empty file when the HSM refuses. */

@@ -87,6 +87,16 @@ int kmu_modulus(const struct args *args, struct bytes *out, struct error *err)
 	return rc;
 }
 
+int kmu_check_output(const char *path, struct error *err)
+{
+	struct file_draft *draft = NULL;
+	int rc = file_draft_make(path, "", 0, 0600, NULL, &draft, err);
+
+	if (rc == 0)
+		file_draft_drop(draft);
+	return rc;
+}
+
 int kmu_write(const struct args *args, const struct bytes *data, struct error *err)
 {
 	return file_write(args_text_by_name(args, "out"), data->data, data->len, 0666, NULL, err);

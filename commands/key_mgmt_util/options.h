@@ -37,7 +37,7 @@
 #define SHARE_OPTION TEXT_OPTION("u", "user IDs", "the users to share the key with, such as 4,5", 0)
 #define QUORUM_OPTION \
 	NUMBER_OPTION("m_value", "count", "how many users must approve each use of the key", 0, 8, 0)
-#define ATTEST_OPTION FLAG_OPTION("attest", "checks the answer of the HSM")
+#define ATTEST_OPTION FLAG_OPTION("attest", "reads the new key back, and compares it")
 #define SECRET_OPTIONS \
 	SHARE_OPTION, QUORUM_OPTION, FLAG_OPTION("nex", "makes the key non-extractable"), ATTEST_OPTION
 /* clang-format on */
@@ -65,6 +65,8 @@ MUST_CHECK int kmu_modulus(const struct args *args, struct bytes *out, struct er
 
 /* Writes the file of -out, which holds no secret. */
 MUST_CHECK int kmu_write(const struct args *args, const struct bytes *data, struct error *err);
+/* Tries the path without changing it, so that a wrong one does not use up an approved token. */
+MUST_CHECK int kmu_check_output(const char *path, struct error *err);
 
 /* The users of -u. Starts as zeros, and ends with kmu_users_done. */
 struct kmu_users {

@@ -74,6 +74,8 @@ static int sign(struct command_context *context, const struct args *args, struct
 	int rc = read_request(args, &parameters, &message, err);
 
 	if (rc == 0)
+		rc = kmu_check_output(args_text_by_name(args, "out"), err);
+	if (rc == 0)
 		rc = held_approval(app->connection, QUORUM_KEY_USAGE, handle, &approval, err);
 	if (rc == 0)
 		rc = key_sign(app->connection, &parameters, KEY_HANDLE(handle), message.data,

@@ -97,6 +97,7 @@ static int transfer_begin(const struct args *args, struct transfer *transfer, st
 	    .aad = transfer->aad.data,
 	    .aad_len = transfer->aad.len,
 	    .kw_iv = transfer->iv.data,
+	    .by_sdk3 = true,
 	};
 	return rc;
 }

@@ -257,6 +257,7 @@ struct wrap_parameters {
 	size_t aad_len;
 	const unsigned char *iv; /* unwrapping with aes-gcm: WRAP_IV_LEN bytes; with CBC: 16 */
 	const unsigned char *kw_iv; /* aes-no-pad, aes-pkcs5-pad: WRAP_KW_IV_LEN bytes; NULL: RFC 3394's */
+	bool by_sdk3; /* unwraps generic secrets of any length that an HSM holds */
 };
 
 /* What wrapping yields. Free with wrapped_key_done. */

@@ -197,6 +197,14 @@ static int check_unwrapping_key(
 	return 0;
 }
 
+static int check_material(const struct wrap_parameters *parameters, enum key_type type,
+    enum key_class class, struct secret *material, struct error *err)
+{
+	if (parameters->by_sdk3 && type == KEY_GENERIC_SECRET && class == KEY_CLASS_SECRET)
+		return policy_check_sdk3_size(type, material->len, err);
+	return crypto_check_material(type, class, material, err);
+}
+
 int partition_unwrap(const struct partition *partition, const struct partition_session *session,
     const struct wrap_parameters *parameters, uint64_t unwrapping, enum key_type type,
     enum key_class class, const void *wrapped, size_t wrapped_len,
@@ -223,7 +231,7 @@ int partition_unwrap(const struct partition *partition, const struct partition_s
 	if (rc == 0)
 		rc = mechanism->unwrap(parameters, &key, wrapped, wrapped_len, material, err);
 	if (rc == 0)
-		rc = crypto_check_material(type, class, material, err);
+		rc = check_material(parameters, type, class, material, err);
 	if (rc == 0 && template) {
 		bytes_append(template, key.unwrap_template.data, key.unwrap_template.len);
 		rc = bytes_failed(template) ? error_raise(err, ERR_MEMORY) : 0;

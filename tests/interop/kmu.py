@@ -225,6 +225,15 @@ class KmuTest(lab.LabTest):
                                    "--destination-cluster-id", clone)
         self.assertRegex(compared.stdout, f"key replicate .*{private:#018x}")
 
+    def test_long_generic_secrets_return(self):
+        key, = self.make("genSymKey -t 16 -s 3583 -l long")
+        self.kmu(f"wrapKey -k {key} -w {self.kek} -m 4 -noheader -out wrapped")
+        unwrap = f"unWrapKey -f wrapped -w {self.kek} -m 4 -noheader -l copy -kc 4 -kt 16"
+        self.assertEqual(self.value(*self.make(unwrap)), self.value(key))
+        self.estate.write("longer", bytes(3584))
+        self.kmu(f"aesWrapUnwrap -m 1 -f longer -w {self.kek} -out wrapped")
+        self.refuses(unwrap, "3583")
+
     def test_find(self):
         self.import_rsa()
         shared, = self.make("genSymKey -t 16 -s 20 -l shared -id mark -u 4")
@@ -313,8 +322,11 @@ class KmuTest(lab.LabTest):
                                    (6, ec, f"exportPrivateKey -k {ec} -w {self.kek} -out ec.pem"),
                                    (6, aes, f"wrapKey -k {self.payload} -w {aes} -m 4 -out wrapped"),
                                    (6, aes, f"unWrapKey -f wrapped -w {aes} -m 4"),
-                                   (6, aes, f"aesWrapUnwrap -m 1 -f aes.key -w {aes}")):
+                                   (6, aes, f"aesWrapUnwrap -m 1 -f aes.key -w {aes} -out data")):
             self.approve(service, key)
+            if "-out " in line:
+                for path, reason in ("missing/file", "No such file or directory"), (".", "Is a directory"):
+                    self.refuses(re.sub(r"-out \S+", f"-out {path}", line), reason)
             self.kmu(line)
             self.refuses(line, "Quorum")
 
