@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define USER_ID_DIGITS 9
 
@@ -90,8 +91,13 @@ int kmu_modulus(const struct args *args, struct bytes *out, struct error *err)
 int kmu_check_output(const char *path, struct error *err)
 {
 	struct file_draft *draft = NULL;
-	int rc = file_draft_make(path, "", 0, 0600, NULL, &draft, err);
+	struct stat status;
+	int rc;
 
+	/* The reader of a pipe would take the attempt for the end of the data. */
+	if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode))
+		return 0;
+	rc = file_draft_make(path, "", 0, 0600, NULL, &draft, err);
 	if (rc == 0)
 		file_draft_drop(draft);
 	return rc;

@@ -234,6 +234,13 @@ class KmuTest(lab.LabTest):
         self.kmu(f"aesWrapUnwrap -m 1 -f longer -w {self.kek} -out wrapped")
         self.refuses(unwrap, "3583")
 
+    def test_export_to_a_named_pipe(self):
+        os.mkfifo(os.path.join(self.estate.work, "fifo"))
+        with self.start("singlecmd", *f"{LOGIN} exSymKey -k {self.payload} -w {self.kek} -out fifo".split()) as tool:
+            received = self.estate.read("fifo")
+            tool.kill()
+        self.assertEqual(received, PAYLOAD)
+
     def test_find(self):
         self.import_rsa()
         shared, = self.make("genSymKey -t 16 -s 20 -l shared -id mark -u 4")
