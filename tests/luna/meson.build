@@ -1,4 +1,4 @@
 # Luna appliances: what a transcript cannot show.
 
-test('luna-appliance', python, args: files('appliance.py'),
+test('lunash', python, args: files('appliance.py'),
   depends: judged, env: table_env, suite: 'terminal', timeout: 180)

@@ -85,8 +85,9 @@ class CoverageTest(unittest.TestCase):
     def test_every_command_of_the_old_tools_is_run(self):
         """tests/sdk3/look.py has their help and their usage errors."""
         for tool, (commands, _) in tables.programs(with_look=True).items():
-            typed = {word for program, _, block in blocks() if program == tool for word in block.command.split()}
-            self.assertEqual({command.path for command in commands} - typed, set(), tool)
+            typed = " ".join(word for program, _, block in blocks() if program == tool
+                             for word in block.command.split())
+            self.assertEqual([command.path for command in commands if f" {command.path} " not in f"{typed} "], [], tool)
 
     def shared(self):
         """Options that every operation of the control plane has: one transcript is enough for each."""

@@ -56,6 +56,11 @@ foreach name : ['estate', 'estate-backup', 'estate-join', 'estate-migrate', 'est
   }}
 endforeach
 
+unit_tests += {'luna-appliance': {
+  'libs': [luna, partition, store, crypto, base],
+  'see': see_engine + quote['src/store'],
+}}
+
 unit_tests += {'snapshot': {
   'libs': [estate, topology, partition, kms, store, json, crypto, base],
   'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'],

@@ -1,0 +1,163 @@
+/* Luna appliances: slots, domains, storage, and what is removed with what. */
+#include "error.h"
+#include "fixed-ports.h"
+#include "luna.h"
+#include "store-luna.h"
+#include "store-snapshot.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define OK(call) ck_assert_msg((call) == 0, "%s", err.text)
+
+static char home[64];
+static struct fixed fixed;
+static struct ports ports;
+static struct store *store;
+static struct error err;
+static struct secret password;
+static struct luna_so so;
+static struct luna_partition first;
+
+static int create(const char *name, uint64_t size, struct luna_partition *partition)
+{
+	const struct luna_new_partition wanted = {name, &password, NULL, size};
+
+	return luna_partition_create(store, &so, &wanted, partition, &err);
+}
+
+static void setup(void)
+{
+	struct luna_appliance appliance;
+
+	(void)snprintf(home, sizeof(home), "/tmp/test-luna-XXXXXX");
+	ck_assert_ptr_nonnull(mkdtemp(home));
+	ports = fixed_ports(&fixed);
+	OK(store_open(home, true, NULL, &ports, &store, &err));
+	OK(store_setting_set(store, "password-cost", "fast", &err));
+	OK(secret_set_text(&password, "password"));
+	OK(luna_appliance_create(store, "10.0.0.4", 0, &appliance, &err));
+	OK(luna_hsm_init(store, appliance.serial, "hsm", &password, &password, &err));
+	OK(luna_so_login(store, appliance.serial, &password, &so, &err));
+	OK(create("first", 0, &first));
+}
+
+static void teardown(void)
+{
+	secret_done(&password);
+	store_close(store);
+	OK(store_remove(home, NULL, &ports, &err));
+	(void)rmdir(home);
+}
+
+static size_t slots_of(const char *host)
+{
+	struct luna_partition *slots = NULL;
+	size_t count = 0;
+
+	OK(luna_client_slots(store, host, &slots, &count, &err));
+	free(slots);
+	return count;
+}
+
+static void add_object(const struct luna_partition *partition)
+{
+	struct luna_row row = {.kind = LUNA_ROW_OBJECT, .owner = partition->row, .size = 100};
+
+	OK(store_luna_put(store, &row, &err));
+}
+
+static uint64_t bytes_of(const struct luna_partition *partition)
+{
+	uint64_t objects = 0, bytes = 0;
+
+	OK(luna_partition_usage(store, partition, &objects, &bytes, &err));
+	return bytes;
+}
+
+START_TEST(a_host_sees_what_is_assigned_and_answers)
+{
+	OK(luna_client_register(store, so.serial, "me", "127.0.0.1", &err));
+	ck_assert_uint_eq(slots_of("localhost"), 0);
+	OK(luna_client_assign(store, "me", first.serial, &err));
+	ck_assert_int_eq(luna_client_assign(store, "me", first.serial, &err), ERR_LUNA_EXISTS);
+	ck_assert_uint_eq(slots_of("localhost"), 1);
+	ck_assert_uint_eq(slots_of("other"), 0);
+	OK(luna_appliance_fault(store, so.serial, LUNA_FAULT_UNREACHABLE, &err));
+	ck_assert_uint_eq(slots_of("localhost"), 0);
+}
+END_TEST
+
+START_TEST(a_new_partition_inherits_nothing_from_its_namesake)
+{
+	struct luna_partition second;
+
+	add_object(&first);
+	OK(luna_client_register(store, so.serial, "me", "localhost", &err));
+	OK(luna_client_assign(store, "me", first.serial, &err));
+	OK(luna_partition_delete(store, &so, first.serial, &err));
+	OK(create("first", 0, &second));
+	ck_assert_uint_eq(bytes_of(&first) + bytes_of(&second), 0);
+	ck_assert_uint_eq(slots_of("localhost"), 0);
+	ck_assert_int_eq(luna_partition_get(store, first.serial, &second, &err), ERR_LUNA_MISSING);
+}
+END_TEST
+
+START_TEST(objects_go_with_their_partition_alone)
+{
+	struct luna_partition second;
+
+	OK(create("second", 0, &second));
+	add_object(&first);
+	add_object(&second);
+	OK(luna_partition_clear(store, first.serial, &password, &err));
+	ck_assert_uint_eq(bytes_of(&first), 0);
+	ck_assert_uint_eq(bytes_of(&second), 100);
+	OK(luna_hsm_factory_reset(store, so.serial, &err));
+	ck_assert_uint_eq(bytes_of(&second), 0);
+}
+END_TEST
+
+START_TEST(a_size_holds_the_objects_and_fits_the_hsm)
+{
+	struct luna_partition second;
+
+	add_object(&first);
+	ck_assert_int_eq(luna_partition_resize(store, &so, first.serial, 99, &err), ERR_LUNA_INPUT);
+	OK(luna_partition_resize(store, &so, first.serial, 100, &err));
+	OK(create("second", LUNA_ALL_FREE_STORAGE, &second));
+	ck_assert_int_eq(create("third", LUNA_ALL_FREE_STORAGE, &second), ERR_LUNA_STORAGE);
+	ck_assert_int_eq(
+	    luna_partition_resize(store, &so, first.serial, 101, &err), ERR_LUNA_STORAGE);
+}
+END_TEST
+
+START_TEST(a_second_init_keeps_the_domain_and_ends_the_login)
+{
+	struct luna_partition second;
+
+	OK(luna_hsm_init(store, so.serial, "again", &password, NULL, &err));
+	ck_assert_int_eq(create("second", 0, &second), ERR_LUNA_LOGIN);
+	OK(luna_so_login(store, so.serial, &password, &so, &err));
+	OK(create("second", 0, &second));
+	ck_assert_int_eq(memcmp(first.domain, second.domain, sizeof(first.domain)), 0);
+}
+END_TEST
+
+int main(void)
+{
+	Suite *suite = suite_create("luna-appliance");
+	TCase *tcase = tcase_create("luna-appliance");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_set_timeout(tcase, 60);
+	tcase_add_test(tcase, a_host_sees_what_is_assigned_and_answers);
+	tcase_add_test(tcase, a_new_partition_inherits_nothing_from_its_namesake);
+	tcase_add_test(tcase, objects_go_with_their_partition_alone);
+	tcase_add_test(tcase, a_size_holds_the_objects_and_fits_the_hsm);
+	tcase_add_test(tcase, a_second_init_keeps_the_domain_and_ends_the_login);
+	suite_add_tcase(suite, tcase);
+	return unit_run(suite);
+}
