@@ -107,6 +107,7 @@ program_sources += {'lunash': files(
   'lunash/app.c',
   'lunash/ask.c',
   'lunash/client.c',
+  'lunash/contents.c',
   'lunash/hsm.c',
   'lunash/partition.c',
   'lunash/password.c',

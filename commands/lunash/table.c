@@ -66,6 +66,7 @@ static const struct command *const commands[] = {
     &lunash_partition_delete,
     &lunash_partition_list,
     &lunash_partition_show,
+    &lunash_partition_contents,
     &lunash_partition_clear,
     &lunash_partition_resize,
     &lunash_partition_change_pw,
@@ -108,7 +109,7 @@ static const struct guess guesses[] = {
     {"hsm firmware rollback", NULL, "that a new appliance can go back to the firmware 6.10.9"},
     {"partition create", "size", "that -size does not include the partition's overhead"},
     {"partition createUser", NULL, "that an HSM with password authentication has a Crypto User"},
-    {"partition show", NULL, "the rows of partition show"},
+    {"partition show", NULL, "the rows of partition show, showContents and showPolicies"},
     {"audit", NULL, "that wrong passwords never lock out the auditor"},
     {"syslog tail", NULL, "the lines of the syslog"},
 };

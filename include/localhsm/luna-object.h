@@ -92,7 +92,7 @@ MUST_CHECK int luna_slot_partition(struct store *store, const char *host,
 
 /* NULL is refused as a session that is not open. */
 struct luna_session;
-/* The session borrows store and host. */
+/* The session borrows store and host. host is NULL on the appliance itself. */
 MUST_CHECK int luna_session_open(struct store *store, const char *host,
     const struct luna_slot *slot, struct luna_session **session, struct error *err);
 void luna_session_close(struct luna_session *session); /* takes NULL */

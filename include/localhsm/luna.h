@@ -230,7 +230,8 @@ MUST_CHECK int luna_client_list(struct store *store, uint64_t appliance,
 
 /* The host that this process is to appliances: $LOCALHSM_LUNA_CLIENT, or LUNA_LOCAL_CLIENT. */
 const char *host_luna_client(void);
-/* The partitions that are assigned to a host, on appliances that answer. The first is slot 1. */
+/* The partitions that are assigned to a host, on appliances that answer. The first is slot 1. The
+ * shell of an appliance passes NULL, and gets all partitions. */
 MUST_CHECK int luna_client_slots(struct store *store, const char *host,
     struct luna_partition **partitions, size_t *count, struct error *err);
 

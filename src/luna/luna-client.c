@@ -222,6 +222,18 @@ static int add_slots(struct store *store, uint64_t appliance, const char *host, 
 	return rc;
 }
 
+static int add_all(struct store *store, uint64_t appliance, struct slots *slots, struct error *err)
+{
+	struct luna_partition *all = NULL;
+	size_t count = 0;
+	int rc = luna_partition_list(store, appliance, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_slot(store, all[i].serial, slots, err);
+	free(all);
+	return rc;
+}
+
 int luna_client_slots(struct store *store, const char *host, struct luna_partition **partitions,
     size_t *count, struct error *err)
 {
@@ -235,7 +247,8 @@ int luna_client_slots(struct store *store, const char *host, struct luna_partiti
 		rc = luna_appliance_list(store, &all, &n, err);
 	for (size_t i = 0; rc == 0 && i < n; i++) {
 		if (all[i].is_reachable)
-			rc = add_slots(store, all[i].serial, host, &slots, err);
+			rc = host ? add_slots(store, all[i].serial, host, &slots, err)
+				  : add_all(store, all[i].serial, &slots, err);
 	}
 	free(all);
 	if (rc == 0) {

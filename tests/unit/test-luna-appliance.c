@@ -146,6 +146,24 @@ START_TEST(a_second_init_keeps_the_domain_and_ends_the_login)
 }
 END_TEST
 
+START_TEST(the_crypto_user_is_locked_out_alone)
+{
+	struct secret wrong = SECRET_INIT;
+
+	OK(secret_set_text(&wrong, "wrong-one"));
+	OK(luna_partition_reset_pin(store, &so, first.serial, LUNA_CRYPTO_USER, &password, &err));
+	for (int i = 0; i < 10; i++)
+		ck_assert_int_eq(
+		    luna_partition_login(store, first.serial, LUNA_CRYPTO_USER, &wrong, &err),
+		    ERR_LUNA_PIN);
+	ck_assert_int_eq(
+	    luna_partition_login(store, first.serial, LUNA_CRYPTO_USER, &password, &err),
+	    ERR_LUNA_LOCKED);
+	OK(luna_partition_login(store, first.serial, LUNA_CRYPTO_OFFICER, &password, &err));
+	secret_done(&wrong);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("luna-appliance");
@@ -158,6 +176,7 @@ int main(void)
 	tcase_add_test(tcase, objects_go_with_their_partition_alone);
 	tcase_add_test(tcase, a_size_holds_the_objects_and_fits_the_hsm);
 	tcase_add_test(tcase, a_second_init_keeps_the_domain_and_ends_the_login);
+	tcase_add_test(tcase, the_crypto_user_is_locked_out_alone);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
