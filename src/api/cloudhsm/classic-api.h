@@ -6,7 +6,7 @@
 #include "estate-classic.h"
 #include "estate.h"
 #include "json.h"
-#include "luna.h"
+#include "luna-group.h"
 #include "store-luna.h"
 
 /* An HSM, an HA partition group or a client. The name of its row is its ARN. */
@@ -109,5 +109,9 @@ bool classic_has_region(const char *region);
 MUST_CHECK int classic_place(struct classic_call *call);
 MUST_CHECK int classic_list_zones(struct classic_call *call);
 
+/* classic-hapg.c */
+
+MUST_CHECK int classic_find_group(
+    struct classic_call *call, const char *arn, struct luna_group *group);
 
 #endif

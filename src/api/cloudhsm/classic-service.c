@@ -36,8 +36,8 @@ static const char *exception_name(enum error_code code)
 }
 
 static const struct api_group *const groups[] = {&classic_hsm_operations,
-    &classic_status_operations,  &classic_client_operations,
-     &classic_tag_operations};
+    &classic_status_operations, &classic_hapg_operations, &classic_client_operations,
+    &classic_config_operations, &classic_tag_operations};
 
 const struct api_service api_cloudhsm = {
     .name = "cloudhsm",
