@@ -62,6 +62,7 @@ configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-prov
 sdk3_tools = ['cloudhsm_mgmt_util', 'key_mgmt_util']
 program_names = ['ckdemo', 'cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
 program_names += ['lunash']
+program_names += ['cloudhsm', 'cmu']
 foreach name : program_names
   quote += {'commands' / name: ['-iquote', root / 'commands' / name]}
 endforeach

@@ -105,7 +105,7 @@ enum input_result look_read(
     struct shell *shell, const char *prompt, const char *before, struct secret *line)
 {
 	struct input *input = shell->input;
-	bool shows = shell->program->look && !input->shows_prompt;
+	bool shows = (shell->program->look || !shell->context.interactive) && !input->shows_prompt;
 	enum input_result result;
 
 	if (shows)

@@ -80,7 +80,7 @@ program_sources = {
     'translate/translate-command.c', 'translate/translate-page.c', 'translate/translate-rules.c',
     'translate/translate-script.c', 'translate/translate-value.c', 'translate/translate-words.c',
     'localhsm/translate.c', 'localhsm/twin.c', 'localhsm/up.c', 'localhsm/up-luna.c', 'localhsm/luna-reply.c',
-    'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c', 'common/offer.c',
+    'common/aws-path.c', 'common/aws-settings.c', 'common/ini.c', 'common/journal-entry.c', 'common/naming.c', 'common/offer.c',
     'common/offer-place.c') + operation_sources,
 }
 
@@ -117,6 +117,13 @@ program_sources += {'lunash': files(
   'lunash/table.c',
   'common/journal-entry.c',
 )}
+
+program_sources += {
+  'cloudhsm': files('cloudhsm/app.c', 'cloudhsm/client.c', 'cloudhsm/clone.c', 'cloudhsm/member.c', 'cloudhsm/plain.c',
+    'cloudhsm/service.c', 'cloudhsm/settings.c', 'cloudhsm/table.c', 'common/ini.c', 'common/journal-entry.c'),
+  'cmu': files('cmu/app.c', 'cmu/attribute.c', 'cmu/generate.c', 'cmu/object.c', 'cmu/table.c', 'cmu/transfer.c',
+    'common/journal-entry.c'),
+}
 
 # What the tools of Client SDK 3 share.
 sdk3 = static_library('commands-sdk3',
@@ -170,7 +177,7 @@ program_sources += {'cloudhsm_mgmt_util': files(
 # What all configure programs share.
 configure = static_library('commands-configure-shared',
   'configure-cli/add-cluster.c', 'configure-cli/app.c', 'configure-cli/configure.c', 'configure-cli/remove-cluster.c',
-  'common/aws-path.c', 'common/aws-settings.c', 'common/journal-entry.c', 'common/naming.c',
+  'common/aws-path.c', 'common/aws-settings.c', 'common/ini.c', 'common/journal-entry.c', 'common/naming.c',
   'common/offer.c', 'common/offer-place.c',
   c_args: see_command + quote['commands/configure-cli'] + version)
 

@@ -41,6 +41,15 @@ pages = {
     'cloudhsm-cli-user-change-password', 'cloudhsm-cli-user-change-quorum-token-sign-register',
     'cloudhsm-cli-user-create', 'cloudhsm-cli-user-delete', 'cloudhsm-cli-user-list',
     'cloudhsm-cli-user-replicate'],
+  'cloudhsm': [
+    'cloudhsm', 'cloudhsm-add-hsm-to-hapg', 'cloudhsm-add-tag-to-resource', 'cloudhsm-clone-hapg',
+    'cloudhsm-clone-hsm', 'cloudhsm-create-client', 'cloudhsm-create-hapg', 'cloudhsm-create-hsm',
+    'cloudhsm-delete-client', 'cloudhsm-delete-hapg', 'cloudhsm-delete-hsm',
+    'cloudhsm-deregister-client-from-hapg', 'cloudhsm-describe-client', 'cloudhsm-describe-hapg',
+    'cloudhsm-describe-hsm', 'cloudhsm-get-client-configuration', 'cloudhsm-initialize-hsm',
+    'cloudhsm-list-clients', 'cloudhsm-list-hapgs', 'cloudhsm-list-hsms', 'cloudhsm-list-tags-for-resource',
+    'cloudhsm-modify-hsm', 'cloudhsm-register-client-to-hapg', 'cloudhsm-remove-hsm-from-hapg',
+    'cloudhsm-remove-tags-from-resource', 'cloudhsm-version'],
   'configure-cli': [
     'configure-cli', 'configure-cli-add-cluster', 'configure-cli-remove-cluster'],
   'configure-pkcs11': [

@@ -5,7 +5,7 @@
 #include "bytes.h"
 #include "error.h"
 #include "files.h"
-#include "utf8.h"
+#include "ini.h"
 
 #include <ctype.h>
 #include <stdbool.h>
@@ -19,23 +19,13 @@
 struct reader {
 	const char *profile;
 	bool names_profiles; /* [profile name], and not [name] */
-	bool in_section, in_profile, found;
-	size_t indent; /* of the last line that was not a continuation of another */
-	bool has_option;
+	bool in_profile, found;
 	struct aws_settings *settings;
 };
 
 static char *skip_blanks(char *text)
 {
 	return text + strspn(text, " \t\r\f\v");
-}
-
-static void cut_blanks(char *text)
-{
-	size_t len = strlen(text);
-
-	while (len > 0 && isspace((unsigned char)text[len - 1]))
-		text[--len] = '\0';
 }
 
 /* The name that stands behind "profile", perhaps in quotes. */
@@ -59,8 +49,6 @@ static void begin_section(struct reader *reader, char *header)
 {
 	const char *name = reader->names_profiles ? name_of_profile(header) : header;
 
-	reader->in_section = true;
-	reader->has_option = false;
 	reader->in_profile = name && strcmp(name, reader->profile) == 0;
 	reader->found = reader->found || reader->in_profile;
 }
@@ -76,43 +64,34 @@ static int replace(char **to, const char *value, struct error *err)
 	return 0;
 }
 
-/* "name = value"; false for a line that is none. */
-static bool take_option(struct reader *reader, char *line, int *rc, struct error *err)
+static int take_option(struct aws_settings *settings, const struct ini *ini, struct error *err)
 {
-	char *value = line + strcspn(line, "=:");
-
-	if (!reader->in_section || *value == '\0' || value == line)
-		return false;
-	*value = '\0';
-	value = skip_blanks(value + 1);
-	cut_blanks(line);
-	reader->has_option = true;
-	if (reader->in_profile && strcasecmp(line, "region") == 0)
-		*rc = replace(&reader->settings->region, value, err);
-	else if (reader->in_profile && strcasecmp(line, "output") == 0)
-		*rc = replace(&reader->settings->output, value, err);
-	else if (reader->in_profile && strcasecmp(line, "cli_binary_format") == 0)
-		reader->settings->has_raw_blobs = strcmp(value, AWS_RAW_BLOBS) == 0;
-	return true;
+	if (strcasecmp(ini->name, "region") == 0)
+		return replace(&settings->region, ini->value, err);
+	if (strcasecmp(ini->name, "output") == 0)
+		return replace(&settings->output, ini->value, err);
+	if (strcasecmp(ini->name, "cli_binary_format") == 0)
+		settings->has_raw_blobs = strcmp(ini->value, AWS_RAW_BLOBS) == 0;
+	return 0;
 }
 
-static bool take_line(struct reader *reader, char *line, int *rc, struct error *err)
+static int take_lines(
+    struct reader *reader, const char *path, struct bytes *contents, struct error *err)
 {
-	char *text = skip_blanks(line), *end;
-	size_t indent = (size_t)(text - line);
+	enum ini_line line;
+	struct ini ini;
+	int rc = 0;
 
-	cut_blanks(text);
-	if (*text == '\0' || *text == '#' || *text == ';')
-		return true;
-	if (reader->has_option && indent > reader->indent)
-		return true;
-	reader->indent = indent;
-	end = strrchr(text, ']');
-	if (*text != '[' || !end || end == text + 1)
-		return take_option(reader, text, rc, err);
-	*end = '\0';
-	begin_section(reader, text + 1);
-	return true;
+	ini_begin(&ini, (char *)contents->data, contents->len);
+	while (rc == 0 && (line = ini_next(&ini)) != INI_END) {
+		if (line == INI_BAD)
+			rc = error_raise(err, ERR_AWS_CONFIG, path);
+		else if (line == INI_SECTION)
+			begin_section(reader, ini.name);
+		else if (line == INI_OPTION && reader->in_profile)
+			rc = take_option(reader->settings, &ini, err);
+	}
+	return rc;
 }
 
 /* A file that is not there, or that cannot be read, says nothing. */
@@ -120,22 +99,13 @@ static int read_file(
     struct reader *reader, const char *variable, const char *usual, struct error *err)
 {
 	const char *named = getenv(variable);
-	char *path = aws_path_expand(named ? named : usual), *rest, *line;
+	char *path = aws_path_expand(named ? named : usual);
 	struct bytes contents = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
-	bool good = true;
 	int rc = path ? 0 : error_raise(err, ERR_MEMORY);
 
-	reader->in_section = reader->in_profile = reader->has_option = false;
-	reader->indent = 0;
-	if (rc == 0 && file_read_regular(path, FILE_MAX, &contents, &ignored) == 0) {
-		rest = (char *)contents.data;
-		good = contents.len == 0 || (strlen(rest) == contents.len && utf8_is_text(rest));
-		while (good && rc == 0 && (line = strsep(&rest, "\n")) != NULL)
-			good = take_line(reader, line, &rc, err);
-	}
-	if (rc == 0 && !good)
-		rc = error_raise(err, ERR_AWS_CONFIG, path);
+	if (rc == 0 && file_read_regular(path, FILE_MAX, &contents, &ignored) == 0)
+		rc = take_lines(reader, path, &contents, err);
 	bytes_done(&contents);
 	free(path);
 	return rc;
