@@ -53,7 +53,7 @@ endforeach
 
 # What is published to be read and run.
 foreach name : ['adding-an-hsm', 'backup-restore', 'blue-green', 'cross-region', 'custodian', 'in-place', 'quorum',
-  'sdk3-custodian', 'sdk3-quorum', 'sdk3-sync-key', 'sdk3-transfer']
+  'classic-clone', 'classic-deprovision', 'sdk3-custodian', 'sdk3-quorum', 'sdk3-sync-key', 'sdk3-transfer']
   test(name, bash, args: [tests / 'runbooks' / 'published.sh', name],
     depends: tested, env: test_env, suite: ['runbooks', 'long'], timeout: 120)
 endforeach

@@ -45,6 +45,10 @@ openssl_tested = [programs, pkcs11_module, openssl_libraries]
 foreach kind, module : openssl_modules
   openssl_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
 endforeach
+if 'engine' in openssl_modules and get_option('b_sanitize') == 'none'
+  test('classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
+    depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
+endif
 signers = executable('signers', 'signers.c', dependencies: [openssl, dependency('threads')])
 foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'haproxy'], 'provider-first': ['nginx']}
   if way.split('-')[0] not in openssl_modules

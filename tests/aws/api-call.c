@@ -58,6 +58,9 @@ int main(int argc, char **argv)
 	if (strncmp(argv[3], api_kms.target, strlen(api_kms.target)) == 0) {
 		caller.service = &api_kms;
 		argv[3] += strlen(api_kms.target);
+	} else if (strncmp(argv[3], api_cloudhsm.target, strlen(api_cloudhsm.target)) == 0) {
+		caller.service = &api_cloudhsm;
+		argv[3] += strlen(api_cloudhsm.target);
 	}
 	rc = call(argv + 1, &output, &err);
 	if (rc == 0)

@@ -101,6 +101,7 @@ class Judge:
 
         loader.load_service_model = load_completed
         driver.session.register("before-send.cloudhsm-v2", self.serve)
+        driver.session.register("before-send.cloudhsm", self.serve)
         driver.session.register("before-send.kms", self.serve)
         return driver
 

@@ -279,6 +279,37 @@ def recipe_luna(estate):
                        "--partition-password", "password")
 
 
+CLASSIC = """set -e
+localhsm up --hsm-type luna --hsms 2 --admin-password so-password --partition-password password
+printf '%s\\n' '[cloudhsmcli]' aws_region=us-east-1 so_password=so-password cloning_domain=localhsm \\
+  partition_password=password >cloudhsm.conf
+echo 'ssh-rsa AAAA me@host' >ssh.pub
+openssl req -x509 -newkey rsa:2048 -nodes -keyout app.key -subj /CN=app -out app.pem
+openssl req -x509 -key app.key -subj /CN=localhost -out localhost.pem
+cloudhsm -c cloudhsm.conf create-client -t localhost.pem
+for hsm in $(localhsm cloudhsm list-hsms --query HsmList --output text); do
+  cloudhsm -c cloudhsm.conf add-hsm-to-hapg -H $hsm -G $(localhsm cloudhsm create-hapg --label ha --output text)
+done
+echo 5000 | cloudhsm -c cloudhsm.conf create-hsm -n subnet-0000001c --ssh-public-key-file ssh.pub \\
+  --iam-role-arn arn:aws:iam::111122223333:role/hsm
+"""
+
+
+def recipe_classic(estate):
+    """Two appliances as in the recipe luna, each with an HA group of its own; a zeroized one; and a client."""
+    fast(estate)
+    estate.shell(CLASSIC)
+
+
+def with_classic_arns(estate, text):
+    """Replaces marks such as <HSM_ARN> and <OTHER_HAPG_ARN> by the ARNs of the recipe classic."""
+    for kind, command in (("HSM", "list-hsms"), ("HAPG", "list-hapgs"), ("CLIENT", "list-luna-clients")):
+        arns, = estate.lab_command("cloudhsm", command).answer.values()
+        for which, arn in zip(("", "OTHER_", "NEW_"), arns):
+            text = text.replace(f"<{which}{kind}_ARN>", arn)
+    return text
+
+
 def recipe_bare(estate, hsm_type="hsm2m.medium"):
     """An estate with a cluster that was just created: no HSM, nothing initialised."""
     fast(estate)

@@ -8,5 +8,9 @@ trap 'rm -rf "$bin"' EXIT
 IFS=: read -ra programs <<<"$LOCALHSM_TEST_PROGRAMS"
 cp "${programs[@]}" "$bin"
 export PATH="$bin:$PATH" LC_ALL=C.UTF-8
+if [ -n "${LOCALHSM_TEST_ENGINE:-}" ]; then
+	cp "$LOCALHSM_TEST_ENGINE" "$bin/cloudhsm.so"
+	export OPENSSL_ENGINES=$bin
+fi
 unset HOME
 bash "$(dirname -- "$0")/../../scripts/runbooks/$1.sh"

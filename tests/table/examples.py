@@ -11,6 +11,7 @@ import sys
 import tables
 import lab
 from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, LabTest
+from recipes import with_classic_arns
 
 # Examples that speak of another place than that, and the recipe that has it.
 ESTATES = {
@@ -165,6 +166,15 @@ class ExampleTest(LabTest):
         estate.ask("key", "unwrap", "rsa-oaep", "--filter", "attr.label=unwrapping", "--hash-function", "sha256",
                    "--mgf", "mgf1-sha256", "--key-type-class", "aes", "--label", "kek", "--data-path", "kek.wrapped",
                    "--attributes", "unwrap=true", as_user=ALICE)
+
+    def test_examples_of_the_classic_tools(self):
+        answers = {"create-hsm": "5000\n", "clone-hsm": "password\nlocalhsm\n" * 2}
+        for command in tables.programs()["cloudhsm"][0]:
+            with self.subTest(command=command.path):
+                estate = self.lab.estate("classic")
+                words = shlex.split(with_classic_arns(estate, command.examples[0]["command"]))
+                result = estate.run("cloudhsm", *words, stdin=answers.get(command.path, ""))
+                self.assertEqual((result.status, result.stderr), (0, ""), str(result))
 
     def test_examples_of_the_other_programs(self):
         for name in ("configure", "configure-cli", "localhsm"):

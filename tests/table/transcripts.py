@@ -16,7 +16,7 @@ sys.path.insert(0, FOLDER)
 import transcript
 
 # Commands that no answer of error_code 1 can come from. What refuses to serve, tests/aws/endpoint.py knows.
-NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm serve", "localhsm status"}
+NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm serve", "localhsm status", "cloudhsm version"}
 
 
 def blocks():
@@ -47,6 +47,8 @@ def path_of(words, paths):
             return next((f"{path} {word}" for word in words[length:] if f"{path} {word}" in paths), path)
     return None
 
+
+FAMILIES = ("localhsm cloudhsmv2 ", "cloudhsm ")
 
 # Options that need what not every user has: tests/applications/access.sh has them.
 ELSEWHERE = {"localhsm set access": {"group"}}
@@ -89,10 +91,10 @@ class CoverageTest(unittest.TestCase):
                              for word in block.command.split())
             self.assertEqual([command.path for command in commands if f" {command.path} " not in f"{typed} "], [], tool)
 
-    def shared(self):
-        """Options that every operation of the control plane has: one transcript is enough for each."""
+    def shared(self, family):
+        """Options that every command of a family has: one transcript is enough for each."""
         groups = [command.option_names() for name, command in self.commands.items()
-                  if name.startswith("localhsm cloudhsmv2 ")]
+                  if name.startswith(family) and name != "cloudhsm version"]
         return set.intersection(*groups)
 
     def unused(self, name):
@@ -102,16 +104,17 @@ class CoverageTest(unittest.TestCase):
         return (command.option_names() - later - seen["succeeded"]) | (later - seen["options"])
 
     def test_every_option_is_used(self):
-        shared = self.shared()
+        shared = {family: self.shared(family) for family in FAMILIES}
         for name in self.commands:
             with self.subTest(command=name):
-                allowed = shared if name.startswith("localhsm cloudhsmv2 ") else set()
+                allowed = next((shared[family] for family in FAMILIES if name.startswith(family)), set())
                 self.assertEqual(self.unused(name) - allowed - ELSEWHERE.get(name, set()), set())
 
     def test_every_shared_option_is_used_once(self):
-        operations = [name for name in self.commands if name.startswith("localhsm cloudhsmv2 ")]
-        unused = set.intersection(*(self.unused(name) for name in operations))
-        self.assertEqual(self.shared() & unused, set())
+        for family in FAMILIES:
+            used = set().union(*(command.option_names() - self.unused(name)
+                                 for name, command in self.commands.items() if name.startswith(family)))
+            self.assertEqual(self.shared(family) - used, set())
 
 
 if __name__ == "__main__":

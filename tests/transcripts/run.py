@@ -218,6 +218,7 @@ class Namer:
         ("cluster", r"\bcluster-[2-7a-zA-Z]{11,16}\b"),
         ("hsm", r"\bhsm-[2-7a-zA-Z]{11,16}\b"),
         ("backup", r"\bbackup-[2-7a-zA-Z]{11,16}\b"),
+        *((kind, transcript.KINDS[kind]) for kind in ("luna", "hapg", "client")),
         ("eni", r"\beni-[0-9a-f]{8,17}\b"),
         ("sg", r"\bsg-[0-9a-f]{8,17}\b"),
     ]
@@ -240,6 +241,9 @@ class Namer:
         ("seconds", r'(?<="value": )(?:600|5[0-9]{2})\b'),
         ("utc", r'(?<="time": ")[0-9-]{10}T[0-9:]{8}Z'),
         ("utc", r'(?<="eventTime": ")[0-9-]{10}T[0-9:]{8}Z'),
+        ("utc", r'(?:(?<=Date": ")|(?<=Updated": "))[0-9-]{10}T[0-9:]{8}Z'),
+        ("epoch", r'(?<="LastModifiedTimestamp": ")[0-9]{10}'),
+        ("md5", transcript.KINDS["md5"]),
         ("uuid", rf'(?<="requestID": "){transcript.KINDS["uuid"]}'),
         ("uuid", rf'(?<="eventID": "){transcript.KINDS["uuid"]}'),
         ("ahead", r'(?<="seconds-ahead": )-?[0-9]+\.[0-9]+'),
@@ -250,7 +254,7 @@ class Namer:
         ("key", r"(?<=[Kk]ey [Hh]andle: )[1-9][0-9]+"),
     ]
     # Values that are equal by chance.
-    TIMES = {"seconds", "millis", "stamp", "utc", "ahead"}
+    TIMES = {"epoch", "seconds", "millis", "stamp", "utc", "ahead"}
 
     def __init__(self, case, known):
         self.names = {value: name for name, value in known.items()}
