@@ -14,6 +14,21 @@ bool word_is_option(const char *word)
 	return word[1] == '-' || isalpha((unsigned char)word[1]);
 }
 
+/* The option of a word such as "-c", if it may stand before the command. */
+static const struct option_spec *short_anywhere(
+    const struct program *program, const char *word, bool *attached)
+{
+	*attached = word[2] != '\0';
+	for (size_t i = 0; i < program->n_commands; i++) {
+		const struct command *command = program->commands[i];
+		int index = table_option_by_short(command, word[1]);
+
+		if (index >= 0 && (table_option(command, (size_t)index)->flags & OPTION_ANYWHERE))
+			return table_option(command, (size_t)index);
+	}
+	return NULL;
+}
+
 /* The option that a word such as "--role", "--role=x" or "-a" means; *attached: with its value. */
 static const struct option_spec *option_of_word(const struct program *program,
     const struct resolution *resolution, const char *word, bool *attached)
@@ -26,7 +41,7 @@ static const struct option_spec *option_of_word(const struct program *program,
 	if (!command)
 		return word[1] == '-'
 			   ? table_option_below(program, resolution->path, word + 2, len - 2)
-			   : NULL;
+			   : short_anywhere(program, word, attached);
 	if (program->look) {
 		index = look_option(program->look, command, word);
 	} else if (word[1] == '-') {

@@ -52,7 +52,7 @@ struct tool_action {
 	TEXT(0, "aws-host", "HOST", "Accepted and not used", 0), \
 	TEXT(0, "aws-port", "PORT", "Accepted and not used", 0), \
 	FLAG('q', "quiet", "Print no warnings", OPTION_ANYWHERE), \
-	FLAG('v', "verbose", "Name each call of the API on standard error", OPTION_ANYWHERE)
+	FLAG('v', "verbose", "Accepted and not used", OPTION_ANYWHERE)
 #define OPTIONS(...) \
 	.options = (const struct option_spec[]){__VA_ARGS__}, \
 	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)

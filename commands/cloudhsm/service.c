@@ -4,7 +4,6 @@
 #include "api-model.h"
 #include "api.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 struct json *tool_with(struct json *object, const char *name, struct json *value)
@@ -39,14 +38,10 @@ int tool_call(
 	const struct api_caller caller = {"127.0.0.1", "cloudhsmcli localhsm/" LOCALHSM_VERSION,
 	    .region = tool_text(tool, "aws-region"), .service = &api_cloudhsm};
 	struct json *made = NULL;
-	char line[80];
 	int rc;
 
 	if (!input)
 		return error_raise(tool->err, ERR_MEMORY);
-	(void)snprintf(line, sizeof(line), "cloudhsmcli.api: %s", operation);
-	if (tool_text(tool, "verbose"))
-		context_warn(tool->context, line);
 	rc = api_call_tree(tool->host.estate, &caller, operation, input, &made, tool->err);
 	json_free(input);
 	if (rc != 0)

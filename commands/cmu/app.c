@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 int cmu_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err)
@@ -25,16 +26,13 @@ int cmu_run(struct command_context *context, const struct args *args, struct rep
 	const struct cmu_action *action = args_data(args);
 	struct cmu_call *call = context->app;
 	const struct luna_return *code;
-	char prefix[80];
 	int rc;
 
 	call->reply = reply;
 	rc = action->run(call);
 	code = rc != 0 && call->session ? luna_return_of(err) : NULL;
-	if (code) {
-		(void)snprintf(prefix, sizeof(prefix), "%s: ", code->name);
-		error_prefix(err, prefix);
-	}
+	if (code && !strstr(err->text, code->name))
+		error_prefix(err, code->name);
 	return rc;
 }
 

@@ -3,8 +3,18 @@
 
 #include "app.h"
 
+static const struct command help = {
+    .path = "help",
+    .summary = "List the commands",
+    .description = "With the name of a command, shows its options.",
+    .examples = &(const struct example){"Show the options of import", "help import"},
+    .n_examples = 1,
+    .style = ANSWER_LINES,
+    .flags = COMMAND_HELP,
+};
+
 static const struct command *const commands[] = {&cmu_delete, &cmu_export, &cmu_generate,
-    &cmu_get_attribute, &cmu_import, &cmu_list, &cmu_set_attribute};
+    &cmu_get_attribute, &help, &cmu_import, &cmu_list, &cmu_set_attribute};
 
 static const struct manual_section manual[] = {
     {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"

@@ -51,6 +51,8 @@ static int import_object(struct cmu_call *call)
 	if (rc == ERR_CERTIFICATE_INVALID && !strstr(secret_text(&file), "BEGIN CERTIFICATE-")) {
 		error_clear(call->err);
 		rc = take_public_key(&call->given, path, &file, call->err);
+	} else if (rc == ERR_CERTIFICATE_INVALID) {
+		error_prefix(call->err, path);
 	}
 	secret_done(&file);
 	luna_set_flag(&call->given, LUNA_CKA_TOKEN, true);

@@ -80,7 +80,7 @@ same 'the group has' "$key" "$(key_in live)"
 step 'Clone the other HSM to a new one: that takes the password and the domain of each partition'
 third=$(new_hsm c)
 printf '%s\n' password payments password other |
-	refused 'cloning domains' cloudhsm clone-hsm -S "$second" -D "$third" --force --conf_file cloudhsm.conf
+	refused 'same cloning domain' cloudhsm clone-hsm -S "$second" -D "$third" --force --conf_file cloudhsm.conf
 same 'partitions after the refusal' 0 "$(tools describe-hsm -H "$third" | jq '.Partitions | length')"
 printf '%s\n' password payments password payments | tools clone-hsm -S "$second" -D "$third" --force
 

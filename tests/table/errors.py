@@ -16,6 +16,7 @@ import transcript
 
 # Errors that are found by neither: their text is all argument, or another error's, or is compared in part.
 UNSEEN = {"OUTPUT", "ESTATE_WRITE", "ESTATE_BUSY", "CLUSTER_NO_HSM", "CONFIG_OPTION", "NOT_ACTIVATED"}
+UNSEEN.add("CLASSIC_TOOL")
 
 
 class Error:
