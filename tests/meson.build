@@ -42,6 +42,7 @@ tested = [programs, evp]
 subdir('table')
 subdir('transcripts')
 subdir('sdk3')
+subdir('ckdemo')
 subdir('luna')
 subdir('robust')
 

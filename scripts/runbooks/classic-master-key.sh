@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# Replaces a master key that cannot leave its Luna: each data key moves under a new master key in a cluster.
+#
+# After AWS's guide for upgrading from CloudHSM Classic: "Symmetric Keys for Envelope Encryption".
+#
+# usage: scripts/runbooks/classic-master-key.sh        (all programs of localhsm on the PATH)
+# shellcheck source=scripts/runbooks/ckdemo.sh
+. "$(dirname -- "$0")/ckdemo.sh"
+
+tables=(customers orders payments)
+
+step 'An application has a data key for each table, encrypted by the master key in the Luna'
+both_up
+old_master=$(aes_key 0)
+for table in "${tables[@]}"; do
+	openssl rand -out data.key 32
+	printf 'all %s' "$table" | openssl enc -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -out "$table.enc"
+	menu 40 21 data.key "$old_master" >/dev/null
+	mv ENCRYPT.BIN "$table.key"
+	rm data.key
+done
+
+step 'Generate the new master key'
+new_master=$(kmu alice genSymKey -t 31 -s 32 -l master -nex | handle)
+
+make_transport_pair
+menu 25 "$wrapping" 1 16 1 0 >/dev/null
+
+step 'The old master key cannot leave'
+refused CKR_KEY_UNEXTRACTABLE menu 60 26 0 "$wrapping" "$old_master"
+refused CKR_ATTRIBUTE_READ_ONLY menu 25 "$old_master" 1 43 1 0
+
+for table in "${tables[@]}"; do
+	step "Move the key of $table, which is never in clear outside of an HSM"
+	key=$(new_key 61 21 "$old_master" "$table.key" 16 32 1 1 1 0 0 0 0 1 0)
+	menu 60 26 0 "$wrapping" "$key" 22 "$key" >/dev/null
+	key=$(kmu alice unWrapKey -f wrapped.key -w "$private" -m 8 -noheader -l "$table" -kc 4 -kt 31 | handle)
+	kmu alice wrapKey -k "$key" -w "$new_master" -m 4 -noheader -out "$table.new-key" >/dev/null
+	kmu alice deleteKey -k "$key" >/dev/null
+done
+
+step 'The application reads its tables with the new master key'
+for table in "${tables[@]}"; do
+	kmu alice aesWrapUnwrap -m 0 -f "$table.new-key" -w "$new_master" -out data.key >/dev/null
+	same "$table" "all $table" "$(openssl enc -d -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -in "$table.enc")"
+	rm data.key
+done
+
+step 'Destroy the old master key'
+menu 22 "$old_master" >/dev/null
+refused CKR_KEY_HANDLE_INVALID menu 41 21 orders.key "$old_master"

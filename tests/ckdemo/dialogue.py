@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""ckdemo on a pipe and on a terminal. --update writes entries.out again: read the difference."""
+
+import os
+import pathlib
+import re
+import sys
+
+from demo import AES, ALL, LOGIN, DemoTest, codes, main
+
+HERE = pathlib.Path(__file__).resolve().parent
+APPENDIX = HERE.parents[1] / "scripts" / "runbooks" / "classic-appendix.txt"
+UPDATE = "--update" in sys.argv
+
+# One session with each entry: its success, its refusal, and "?" as an answer that it does not take.
+ENTRIES = f"""
+    2   3 1 password   4   13   26 6   44 3 message   62 1   6   7   18   10   14
+    1 ? 9 1   1 1 3 1   3 ? 1 mistaken   3 0 password   3 2 password   3 1 password   3 1 password   13
+    5 password short   5 password new-password   4   4   3 1 new-password
+    8 ? 9   8 1   9 1 ? 2   9 1 0x1081   11 ? 9   11 1
+    45 ? 1 16 17 {ALL}   {AES}   20 ? 0   20 1 0 ? 0 1 5 ? cafe 1 3 gone 2 3 0   12 ? 9   12 1
+    21 ? 9 0   21 2 0   22 ? 9   22 -1 6   23 ? 9   23 2   24 ? 9 0   24 2 1 3 0
+    25 ? 9 0   25 4 1 3 note 0   26 ? 1   27 ? 9   27 4
+    40 ? 21 message 9   40 21 missing 2   40 21 message 2   41 ? 21 message 9   41 21 ENCRYPT.BIN 2
+    42 ? 13 text 9   42 13 text 2   43 ? 13 other 2   43 13 text 2   44 ? 3 message
+    60 ? 21 2 4   60 21 2 2   61 ? 21 2 wrapped.key 3 {ALL}   61 21 2 wrapped.key 16 32 {ALL}
+    62 0 16   63 ? 1 2 00 3 {ALL}   63 3 2 {'00' * 32} 3 {ALL}   1 1 1   2 ? 1   2   99   0
+"""
+
+
+def settled(text):
+    text = re.sub(r"(SHA1=)[0-9a-f]{40}|(SHA256=)[0-9a-f]{64}|(OUID=)[0-9a-f]{24}|^[0-9a-f]{32}$",
+                  r"\1\2\3COMPUTED", text, flags=re.M)
+    return [line.rstrip() for line in text.splitlines() if line.strip()]
+
+
+class DialogueTest(DemoTest):
+    maxDiff = None
+
+    def test_every_entry(self):
+        text = self.feed(ENTRIES, check=True).stdout
+        tried = {entry.split()[0] for entry in re.split(r"\s{3,}", ENTRIES.strip())}
+        self.assertLessEqual(set(re.findall(r"\( ?(\d+)\) ", text)), tried)
+        # The appendix has these two lists.
+        lines = settled(re.sub(r" 0 - CKA_CLASS.*?SHA256|\[1\]DES-ECB.*?SET_OAEP", "(list)", text, flags=re.S))
+        if UPDATE:
+            (HERE / "entries.out").write_text("\n".join(lines) + "\n")
+        self.assertEqual(lines, (HERE / "entries.out").read_text().splitlines())
+
+    def test_appendix_on_a_terminal(self):
+        self.add_appliance()
+        key, public, _ = self.make(f"{AES} 45 7 2048 {ALL}")
+        appendix = re.sub("^#.*\n", "", APPENDIX.read_text(), flags=re.M)
+        appendix = appendix.replace("DATA_KEY", key).replace("WRAPPING_KEY", public)
+        with self.terminal() as screen:
+            for question, answer in re.findall("(.*)<(.*)>", appendix) + [("Enter your choice : ", "0")]:
+                screen.expect(re.escape(question))
+                screen.line(answer)
+            self.assertEqual(screen.wait(), 0)
+        self.assertEqual(settled(screen.everything[screen.everything.index("Enter your choice"):])[:-1],
+                         settled(re.sub("<password>|[<>]", "", appendix)))
+        self.assertEqual(len(self.estate.read("wrapped.key")), 256)
+
+    def test_terminal_shows_the_cause(self):
+        with self.terminal() as screen:
+            self.log_in(screen, 1)
+            self.estate.run("lunash", "hsm", "factoryReset", "-force", check=True)
+            screen.line("13")
+            screen.expect("open a new session.*CKR_DEVICE_ERROR.*Enter your choice : ")
+            screen.send("\x04")
+            self.assertEqual(screen.wait(), 0)
+
+    def test_unfinished_entry_does_nothing(self):
+        self.make(AES)
+        for answers in ("45", AES[:-1], "25 2 1 3 new", "25 2 1", "60", "60 21 2", "26", "1", "1 1 1 22"):
+            result = self.feed(f"{LOGIN} {answers}")
+            self.assertEqual((result.status, set(codes(result.stdout))), (1, {"OK"}), result)
+        self.assertEqual((self.handles(), self.attributes(2)["LABEL"]), (["2"], "Generated AES Key"))
+        self.assertFalse(os.path.exists(self.estate.path("wrapped.key")))
+
+    def test_answers_stay_text(self):
+        result = self.feed(f"password {LOGIN} {AES} 25 password 2 1 3 a\0b %s\x1b[2J 0 26 6 27 2")
+        self.assertIn("label: %s", result.stdout)
+        self.assertNotRegex(result.stdout + result.stderr, "password|\x1b")
+
+    def test_start(self):
+        self.assertEqual(self.estate.run("ckdemo", "-slot").status, 2)
+        self.assertIn("Syntax: ckdemo", self.estate.run("ckdemo", "-h", check=True).stdout)
+        self.assertEqual(codes(self.feed("1 1 1", env={"LOCALHSM_LUNA_CLIENT": "other"}).stdout), ["SLOT_ID_INVALID"])
+        self.assertEqual(codes(self.feed("1 1 1 " * 65).stdout)[-2:], ["OK", "SESSION_COUNT"])
+
+
+if __name__ == "__main__":
+    sys.argv = [word for word in sys.argv if word != "--update"]
+    main()
