@@ -132,6 +132,12 @@ class GroupTest(DemoTest):
             self.estate.lab_command("fault", "clear", "--hsm-id", serial)
         self.assertEqual([len(self.slot(number).handles()) for number in (1, 3, 1)], [1, 2, 2])
 
+    def test_a_missed_deletion_is_undone(self):
+        self.group()
+        key, = self.slot(3).make(AES)
+        self.slot(1).demo(f"22 {key}")
+        self.assertEqual([self.slot(number).handles() for number in (1, 3, 1)], [[], [key], [key]])
+
     def test_a_refusal_of_one_member_leaves_nothing(self):
         self.group()
         self.policy(0, 0, serial="150002")
