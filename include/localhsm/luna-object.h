@@ -29,7 +29,7 @@ const struct luna_return *luna_return_of(const struct error *err);
 /* Attributes */
 
 enum luna_attribute {
-#define ATTRIBUTE(name, kind, objects, change) LUNA_CKA_##name,
+#define ATTRIBUTE(name, kind, objects, change) LUNA_##name,
 #include "luna-attributes.def"
 #undef ATTRIBUTE
 	LUNA_ATTRIBUTES

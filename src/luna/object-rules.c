@@ -41,7 +41,7 @@ static const struct {
 	unsigned objects;
 	enum change change;
 } rules[] = {
-#define ATTRIBUTE(name, kind, objects, change) {"CKA_" #name, LUNA_IS_##kind, objects, change},
+#define ATTRIBUTE(name, kind, objects, change) {#name, LUNA_IS_##kind, objects, change},
 #include "luna-attributes.def"
 #undef ATTRIBUTE
 };

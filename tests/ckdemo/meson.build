@@ -6,7 +6,7 @@ foreach name : ['dialogue', 'mechanisms', 'rules']
 endforeach
 
 foreach name : ['classic', 'classic-master-key']
-  test(name, find_program('env'),
+  test('ckdemo-' + name, find_program('env'),
     args: ['MODULE=' + pkcs11_module.full_path(), bash.full_path(), tests / 'runbooks' / 'published.sh', name],
     depends: [tested, pkcs11_module], env: test_env, suite: ['runbooks', 'long'], timeout: 120)
 endforeach
