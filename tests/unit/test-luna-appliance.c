@@ -1,6 +1,8 @@
-/* Luna appliances: slots, domains, storage, and what is removed with what. */
+/* Luna appliances: slots, domains, storage, cloning, and what is removed with what. */
 #include "error.h"
 #include "fixed-ports.h"
+#include "luna-group.h"
+#include "luna-object.h"
 #include "luna.h"
 #include "store-luna.h"
 #include "store-snapshot.h"
@@ -164,6 +166,68 @@ START_TEST(the_crypto_user_is_locked_out_alone)
 }
 END_TEST
 
+static void generate_keys(size_t count)
+{
+	const struct luna_slot slot = {.serial = first.serial};
+	struct luna_template template = {0};
+	struct luna_session *session = NULL;
+	uint64_t handle = 0;
+
+	OK(luna_client_register(store, so.serial, "client", "host", &err));
+	OK(luna_client_assign(store, "client", first.serial, &err));
+	OK(luna_session_open(store, "host", &slot, &session, &err));
+	OK(luna_session_login(session, LUNA_CRYPTO_OFFICER, &password, &err));
+	luna_set_number(&template, LUNA_CKA_KEY_TYPE, LUNA_CKK_DES3);
+	luna_set_flag(&template, LUNA_CKA_TOKEN, true);
+	for (size_t i = 0; i < count; i++)
+		OK(luna_generate_key(session, &template, &handle, &err));
+	luna_template_done(&template);
+	luna_session_close(session);
+}
+
+START_TEST(cloning_copies_all_objects_or_none)
+{
+	struct luna_partition second;
+	size_t cloned = 0;
+
+	generate_keys(3);
+	OK(create("second", bytes_of(&first) - 1, &second));
+	ck_assert_int_eq(
+	    luna_clone(store, first.serial, second.serial, &cloned, &err), ERR_LUNA_REFUSED);
+	ck_assert_str_eq(luna_return_of(&err)->name, "CKR_DEVICE_MEMORY");
+	ck_assert_uint_eq(bytes_of(&second), 0);
+	OK(luna_partition_resize(store, &so, second.serial, bytes_of(&first), &err));
+	OK(luna_clone(store, first.serial, second.serial, &cloned, &err));
+	ck_assert_uint_eq(cloned, 3);
+	OK(luna_clone(store, second.serial, first.serial, &cloned, &err));
+	ck_assert_uint_eq(cloned, 0);
+}
+END_TEST
+
+START_TEST(a_group_has_sixteen_members)
+{
+	struct luna_partition member;
+	struct luna_group group;
+
+	generate_keys(1);
+	OK(luna_group_create(store, "group", &group, &err));
+	OK(luna_group_add(store, group.serial, first.serial, &password, &err));
+	ck_assert_int_eq(
+	    luna_group_add(store, group.serial, first.serial, &password, &err), ERR_LUNA_EXISTS);
+	for (int i = 1; i <= 16; i++) {
+		const char name[] = {(char)('a' + i), '\0'};
+
+		OK(create(name, 0, &member));
+		ck_assert_int_eq(
+		    luna_group_add(store, group.serial, member.serial, &password, &err),
+		    i < 16 ? 0 : ERR_LUNA_INPUT);
+		ck_assert_uint_eq(bytes_of(&member), i < 16 ? bytes_of(&first) : 0);
+	}
+	OK(luna_partition_delete(store, &so, first.serial, &err));
+	OK(luna_group_add(store, group.serial, member.serial, &password, &err));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("luna-appliance");
@@ -177,6 +241,8 @@ int main(void)
 	tcase_add_test(tcase, a_size_holds_the_objects_and_fits_the_hsm);
 	tcase_add_test(tcase, a_second_init_keeps_the_domain_and_ends_the_login);
 	tcase_add_test(tcase, the_crypto_user_is_locked_out_alone);
+	tcase_add_test(tcase, cloning_copies_all_objects_or_none);
+	tcase_add_test(tcase, a_group_has_sixteen_members);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
