@@ -181,8 +181,10 @@ static int call_and_show(const struct app *app, const struct aws_request *reques
 	int rc = is_list && names->limit ? call_list(app, request, input, reply, &answer, err)
 					 : call(app, request, input, &answer, err);
 
-	if (rc == 0 && is_list && !names->limit)
+	if (rc == 0 && is_list && !names->limit) {
 		rc = paging_cut(request->args, answer, err);
+		reply_page(reply, json_count(json_first(answer)), NULL);
+	}
 	/* Nothing is printed of an answer without members. */
 	if (rc == 0 && json_count(answer) > 0)
 		aws_answer_fill(

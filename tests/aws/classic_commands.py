@@ -49,4 +49,4 @@ class CommandsTest(lab.LabTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main(verbosity=2, warnings="ignore")
