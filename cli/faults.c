@@ -260,7 +260,9 @@ static void inspect_option(struct inspection *in, const struct option_spec *opti
 
 	if (!option->name && option->short_name == '\0' && !option_is_positional(option))
 		fault(in, "an option has no name");
-	if (option->name && !in->program->look && !name_is_well_formed(option->name))
+	/* Tools that answer in lines have their own spellings, such as --conf_file. */
+	if (option->name && in->command->style != ANSWER_LINES &&
+	    !name_is_well_formed(option->name))
 		fault(in, "option '%s' is not lower case letters, digits and hyphens", title);
 	if (!option->name && !option->metavar && option_takes_value(option))
 		fault(in, "option '%s' has no name to show for its value", title);

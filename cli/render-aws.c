@@ -295,7 +295,7 @@ int render_aws(const struct screen *screen, const struct args *args, struct repl
 		return print(&manner, json, out, err);
 	if (!reply->is_other)
 		rc = print_pages(&manner, json, reply, out, err);
-	else if (!is_empty_object(json))
+	else
 		json_print(json, JSON_INDENT, out);
 	json_free(json);
 	return rc;

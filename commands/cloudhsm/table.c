@@ -52,7 +52,8 @@ static const struct guess guesses[] = {
 const struct program cloudhsm = {
     .name = "cloudhsm",
     .version = "cloudhsm " TOOLS_VERSION,
-    .notice = "This is localhsm " LOCALHSM_VERSION ", a simulator: no hardware protects its keys",
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
     .about = "Manage HSMs as the CLI tools of AWS CloudHSM Classic do",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),

@@ -45,7 +45,8 @@ static const struct look look = {
 const struct program cmu = {
     .name = "cmu",
     .version = "cmu " LUNA_SOFTWARE,
-    .notice = "This is localhsm " LOCALHSM_VERSION ", a simulator: no hardware protects its keys",
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
     .about = "Manage certificates and keys on a Luna partition",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),

@@ -155,7 +155,7 @@ static int check(const struct args *args, struct error *err)
 	if (unknown)
 		return error_raisef(err, ERR_USAGE,
 		    "invalid value '%s' for '--event-name <EVENT_NAME>': give an operation of "
-		    "cloudhsmv2 or kms, such as CreateHsm or Sign",
+		    "cloudhsmv2, kms or cloudhsm, such as CreateHsm or Sign",
 		    unknown);
 	return since ? lab_time_read(since, &time, err) : 0;
 }

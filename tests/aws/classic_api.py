@@ -34,10 +34,12 @@ class ClassicTest(EndpointTest):
                 self.assertEqual(list(shape.members), list(form))
                 bare = self.estate.run("localhsm", "cloudhsm", command).stderr.partition("required:")[2]
                 self.assertEqual(len(shape.required_members), len(re.findall(" --", bare.split("\n")[0])))
-                bad = {key: [] if member.type_name == "list" else "?" * 600 for key, member in shape.members.items()}
+                bad = {key: [] if member.type_name == "list" else "?" * member.metadata.get("min", 1)
+                       for key, member in shape.members.items()}
                 for member in shape.members.values():
                     if "pattern" in member.metadata:
-                        self.refused("ValidationException", member.metadata["pattern"], getattr(self.api, method), **bad)
+                        self.refused("ValidationException", member.metadata["pattern"],
+                                     getattr(self.api, method), **bad)
 
     def test_states_follow_the_clock(self):
         self.estate.lab_command("set", "lag", "realistic")
@@ -66,7 +68,8 @@ class ClassicTest(EndpointTest):
         self.refused(INVALID, "must be in us-east-1a", self.api.modify_hsm, HsmArn=arn, SubnetId="subnet-0000001c")
         self.refused(INVALID, "Either", self.api.describe_hsm)
         self.refused(INVALID, "No HSM", self.api.describe_hsm, HsmArn=arn, HsmSerialNumber="150002")
-        self.assertEqual({**before, "ResponseMetadata": 0}, {**self.api.describe_hsm(HsmArn=arn), "ResponseMetadata": 0})
+        self.assertEqual({**before, "ResponseMetadata": 0},
+                         {**self.api.describe_hsm(HsmArn=arn), "ResponseMetadata": 0})
 
     def test_regions(self):
         far = self.client("cloudhsm", "eu-west-1")
@@ -111,7 +114,8 @@ class ClassicTest(EndpointTest):
         tags = [{"Key": key, "Value": value} for key, value in itertools.product(('a', 'A', '"é'), ("1", ""))]
         add(ResourceArn=arn, TagList=tags)
         self.api.remove_tags_from_resource(ResourceArn=arn, TagKeyList=["A", "missing"])
-        self.refused(INVALID, "at most 50", add, ResourceArn=arn, TagList=[{"Key": str(n), "Value": ""} for n in range(49)])
+        self.refused(INVALID, "at most 50", add, ResourceArn=arn,
+                     TagList=[{"Key": str(n), "Value": ""} for n in range(49)])
         self.refused(INVALID, "reserved", add, ResourceArn=arn, TagList=[{"Key": "aws:a", "Value": ""}])
         self.refused(INVALID, "Only HSMs", add, ResourceArn=self.api.list_hapgs()["HapgList"][0], TagList=tags)
         self.assertEqual([tags[1], tags[5]], self.api.list_tags_for_resource(ResourceArn=arn)["TagList"])

@@ -9,6 +9,7 @@ from recipes import with_classic_arns
 
 SAME = [
     "list-available-zones --output text",
+    "list-available-zones --generate-cli-skeleton",
     "list-hsms --output table",
     "list-hsms --max-items 1",
     "list-hsms --max-items 1 --output text",
