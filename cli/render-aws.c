@@ -283,7 +283,7 @@ int render_aws(const struct screen *screen, const struct args *args, struct repl
 	int rc = 0;
 
 	if (!render_aws_takes_tree(args, reply)) {
-		if (strcmp(bytes_text(&reply->body), "{}") != 0)
+		if (reply->is_other || strcmp(bytes_text(&reply->body), "{}") != 0)
 			bytes_append(out, bytes_text(&reply->body), reply->body.len);
 		return 0;
 	}
