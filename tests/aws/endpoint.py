@@ -81,8 +81,8 @@ class ServerTest(EndpointTest):
 
     def test_dry_run(self):
         key, _ = self.make()
-        body = json.dumps({"KeyId": key, "Plaintext": "dGV4dA==", "DryRun": True}).encode()
-        self.answers(400, "DryRunOperationException", "X-Amz-Target: TrentService.Encrypt", SIGNED, body=body)
+        self.refused("DryRunOperationException", "The request would have succeeded, but the DryRun option is set.",
+                     self.call, operation="Encrypt", KeyId=key, Plaintext=b"text", DryRun=True)
 
     def test_long_headers(self):
         status, _ = self.send(RANDOM, SIGNED, "X-Long: " + "x" * 40000)
