@@ -91,6 +91,7 @@ endforeach
 program_sources += {'ckdemo': files(
   'ckdemo/ask.c',
   'ckdemo/data.c',
+  'ckdemo/hsm.c',
   'ckdemo/info.c',
   'ckdemo/key.c',
   'ckdemo/mechanism.c',

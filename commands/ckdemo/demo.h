@@ -19,7 +19,7 @@ struct form {
 	struct luna_call call;
 	struct luna_template template, public_template;
 	struct secret text;   /* a PIN, a path, or data */
-	struct secret second; /* the new PIN, or the path of OAEP's source data */
+	struct secret second; /* the new PIN, a label, or the path of OAEP's source data */
 	struct bytes in, source, out;
 };
 
@@ -48,7 +48,7 @@ struct entry {
 	bool is_sessionless;
 };
 extern const struct entry session_entries[], info_entries[], object_entries[], data_entries[],
-    key_entries[];
+    key_entries[], hsm_entries[];
 
 /* menu.c */
 int demo_run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -71,6 +71,8 @@ void demo_close_session(struct demo *demo, size_t index);
 /* info.c */
 void ask_slot(struct demo *demo, struct form *form);
 MUST_CHECK int demo_check_slot(const struct form *form, struct error *err);
+MUST_CHECK int demo_partition(const struct demo *demo, const struct form *form,
+    struct luna_partition *partition, struct error *err);
 
 /* template.c */
 void ask_template(

@@ -44,7 +44,7 @@ int demo_check_slot(const struct form *form, struct error *err)
 	    host_luna_client());
 }
 
-static int get_partition(const struct demo *demo, const struct form *form,
+int demo_partition(const struct demo *demo, const struct form *form,
     struct luna_partition *partition, struct error *err)
 {
 	int rc = demo_check_slot(form, err);
@@ -57,7 +57,7 @@ static int get_partition(const struct demo *demo, const struct form *form,
 static int list_mechanisms(struct demo *demo, struct form *form, struct error *err)
 {
 	struct luna_partition partition;
-	int rc = get_partition(demo, form, &partition, err);
+	int rc = demo_partition(demo, form, &partition, err);
 
 	for (const struct luna_mechanism *at = luna_mechanisms; rc == 0 && at->name; at++) {
 		if (luna_offers(&partition, at))
@@ -77,7 +77,7 @@ static int show_mechanism(struct demo *demo, struct form *form, struct error *er
 	const struct luna_mechanism *mechanism = luna_mechanisms;
 	const struct luna_key_sizes *sizes;
 	struct luna_partition partition;
-	int rc = get_partition(demo, form, &partition, err);
+	int rc = demo_partition(demo, form, &partition, err);
 
 	if (rc != 0)
 		return rc;
@@ -102,7 +102,7 @@ static int show_library(struct demo *demo, struct form *form UNUSED, struct erro
 static int show_slot(struct demo *demo, struct form *form, struct error *err)
 {
 	struct luna_partition partition = {0};
-	int rc = get_partition(demo, form, &partition, err);
+	int rc = demo_partition(demo, form, &partition, err);
 
 	if (rc == 0)
 		reply_print(demo->reply, "Description: %s\nFirmware Version: %s\n",
@@ -114,7 +114,7 @@ static int show_token(struct demo *demo, struct form *form, struct error *err)
 {
 	struct luna_partition partition = {0};
 	uint64_t count = 0, used = 0;
-	int rc = get_partition(demo, form, &partition, err);
+	int rc = demo_partition(demo, form, &partition, err);
 
 	if (rc == 0)
 		rc = luna_partition_usage(demo->store, &partition, &count, &used, err);

@@ -14,6 +14,7 @@ static const struct {
     {"OBJECT MANAGEMENT", object_entries},
     {"SECURITY", data_entries},
     {"KEY", key_entries},
+    {"HSM", hsm_entries},
 };
 
 static void print_menu(struct reply *reply)

@@ -124,21 +124,11 @@ static int change_pin(struct demo *demo, struct form *form, struct error *err)
 	return luna_session_change_pin(demo->session, &form->text, &form->second, err);
 }
 
-static int refuse_remote(struct demo *demo UNUSED, struct form *form UNUSED, struct error *err)
-{
-	return luna_refuse(err, LUNA_CKR_FUNCTION_NOT_SUPPORTED,
-	    "a client cannot do this; use 'hsm init', 'partition resetPw' or 'hsm factoryReset' of "
-	    "lunash");
-}
-
 const struct entry session_entries[] = {
     {1, "Open Session", ask_open, open_session, .is_sessionless = true},
     {2, "Close Session", NULL, close_session},
     {3, "Login", ask_login, login},
     {4, "Logout", NULL, logout},
     {5, "Change PIN", ask_pins, change_pin},
-    {6, "Init Token", NULL, refuse_remote, .is_sessionless = true},
-    {7, "Init PIN", NULL, refuse_remote, .is_sessionless = true},
-    {18, "Factory Reset", NULL, refuse_remote, .is_sessionless = true},
     {0},
 };

@@ -29,7 +29,7 @@ static const struct manual_section manual[] = {
 	      "SIGN.BIN\tThe signature that entry 42 writes and entry 43 verifies.\n"
 	      "DIGEST.HSH\tThe result of entry 44.\n"
 	      "wrapped.key\tThe result of entry 60."},
-    {"CAVEATS", "The real menu has more entries, such as slot events, the self test and options. "
+    {"CAVEATS", "The real menu has more entries, such as slot events and options. "
 		"DES, CAST, SEED, ARIA, DSA, Diffie-Hellman, the TRANSLA, IPSEC and SET "
 		"mechanisms, and RSA keys below 2048 bits are not simulated.\n\n"
 		"These are guesses:"},
@@ -39,6 +39,9 @@ static const struct guess guesses[] = {
     {NULL, NULL,
 	"the main menu, and the questions, answers and files of all entries except 1, 3, 25, 27 "
 	"and 60"},
+    {NULL, NULL,
+	"that the SO can use entries 6 and 7 from a client, with the effects of 'hsm init' and "
+	"'partition resetPw'; a real appliance may allow these only in lunash"},
     {NULL, NULL, "the status line and the return code of each refusal, and the exit status"},
     {NULL, NULL,
 	"that the IV of CBC is the text 1234567812345678, and that ECB and CBC fill a key with "

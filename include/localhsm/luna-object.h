@@ -102,6 +102,9 @@ MUST_CHECK int luna_session_logout(struct luna_session *session, struct error *e
 /* Of the role that is logged in, or else of the Crypto Officer. */
 MUST_CHECK int luna_session_change_pin(struct luna_session *session, const struct secret *old_pin,
     const struct secret *new_pin, struct error *err);
+/* The SO sets and unlocks the PIN of the Crypto Officer. */
+MUST_CHECK int luna_session_init_pin(
+    struct luna_session *session, const struct secret *pin, struct error *err);
 
 struct luna_session_info {
 	bool is_logged_in;

@@ -237,6 +237,25 @@ int luna_session_change_pin(struct luna_session *session, const struct secret *o
 	    session->is_logged_in ? session->role : LUNA_CRYPTO_OFFICER, old_pin, new_pin, err);
 }
 
+int luna_session_init_pin(struct luna_session *session, const struct secret *pin, struct error *err)
+{
+	const struct luna_appliance *hsm;
+	int rc = luna_session_check(session, LUNA_ANYBODY, err);
+
+	if (rc != 0)
+		return rc;
+	if (!session->is_logged_in || session->role != LUNA_SO)
+		return luna_refuse(
+		    err, LUNA_CKR_USER_NOT_LOGGED_IN, "log in as Security Officer first");
+	hsm = &session->members[0].appliance;
+	rc = luna_partition_reset_pin(session->store, &(struct luna_so){hsm->serial, hsm->epoch},
+	    session->slot.serial, LUNA_CRYPTO_OFFICER, pin, err);
+	if (rc == ERR_LUNA_HSM_POLICY)
+		return luna_refuse(err, LUNA_CKR_FUNCTION_REJECTED,
+		    "HSM policy 15 is off; only the Crypto Officer can change the PIN");
+	return rc;
+}
+
 int luna_session_info(
     struct luna_session *session, struct luna_session_info *info, struct error *err)
 {

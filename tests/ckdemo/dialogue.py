@@ -14,7 +14,7 @@ UPDATE = "--update" in sys.argv
 
 # One session with each entry: its success, its refusal, and "?" as an answer that it does not take.
 ENTRIES = f"""
-    2   3 1 password   4   13   26 6   44 3 message   62 1   6   7   18   10   14
+    2   3 1 password   4   13   26 6   44 3 message   62 1   7 password   18   90   10   14
     1 ? 9 1   1 1 3 1   3 ? 1 mistaken   3 0 password   3 2 password   3 1 password   3 1 password   13
     5 password short   5 password new-password   4   4   3 1 new-password
     8 ? 9   8 1   9 1 ? 2   9 1 0x1081   11 ? 9   11 1
@@ -24,7 +24,9 @@ ENTRIES = f"""
     40 ? 21 message 9   40 21 missing 2   40 21 message 2   41 ? 21 message 9   41 21 ENCRYPT.BIN 2
     42 ? 13 text 9   42 13 text 2   43 ? 13 other 2   43 13 text 2   44 ? 3 message
     60 ? 21 2 4   60 21 2 2   61 ? 21 2 wrapped.key 3 {ALL}   61 21 2 wrapped.key 16 32 {ALL}
-    62 0 16   63 ? 1 2 00 3 {ALL}   63 3 2 {'00' * 32} 3 {ALL}   1 1 1   2 ? 1   2   99   0
+    62 0 16   63 ? 1 2 00 3 {ALL}   63 3 2 {'00' * 32} 3 {ALL}   1 1 1   2 ? 1   90   7 password   2
+    1 1 0   3 0 so-password   7 short   7 password
+    6 ? 9 label so-password   6 1 {'x' * 33} so-password   6 1 label mistaken   6 1 label so-password   14   99   0
 """
 
 
@@ -77,6 +79,33 @@ class DialogueTest(DemoTest):
             self.assertEqual((result.status, set(codes(result.stdout))), (1, {"OK"}), result)
         self.assertEqual((self.handles(), self.attributes(2)["LABEL"]), (["2"], "Generated AES Key"))
         self.assertFalse(os.path.exists(self.estate.path("wrapped.key")))
+
+    def test_init_pin_unlocks_and_keeps_keys(self):
+        keys = self.make(AES)
+        self.policy(20, 1)
+        text = self.feed("1 1 1 3 1 mistaken 3 1 password 2 1 1 0 7 another 3 0 so-password 7 another").stdout
+        self.assertEqual([code for code in codes(text) if code != "OK"],
+                         ["PIN_INCORRECT", "PIN_LOCKED", "USER_NOT_LOGGED_IN"])
+        self.login = "1 1 1 3 1 another"
+        self.assertEqual(self.handles(), keys)
+
+    def test_init_pin_needs_the_policy(self):
+        self.lunash("hsm changePolicy -policy 15 -value 0 -force")
+        self.create_partition()
+        self.login = "1 1 0 3 0 so-password"
+        self.demo("7 another", "FUNCTION_REJECTED")
+
+    def create_partition(self):
+        self.lunash("partition create -partition partition1 -password different -domain localhsm -force")
+        self.lunash("client assignPartition -client localhost -partition partition1")
+
+    def test_login_ends_with_its_partition(self):
+        with self.terminal() as screen:
+            self.log_in(screen, 1)
+            self.lunash("partition delete -partition partition1 -force")
+            self.create_partition()
+            screen.line("13")
+            screen.expect("CKR_DEVICE_ERROR")
 
     def test_answers_stay_text(self):
         result = self.feed(f"password {LOGIN} {AES} 25 password 2 1 3 a\0b %s\x1b[2J 0 26 6 27 2")
