@@ -150,15 +150,14 @@ static bool make_key(char *label, CK_BBOOL *stays, CK_OBJECT_HANDLE *key)
 	       CKR_OK;
 }
 
-/* kind: the attribute that says which pair it is to be. */
-static bool make_pair(CK_MECHANISM_TYPE type, CK_ATTRIBUTE kind)
+/* A pair of session keys. */
+static bool make_pair(CK_MECHANISM_TYPE type, CK_ATTRIBUTE *public, CK_ULONG count)
 {
 	CK_MECHANISM mechanism = {type, NULL, 0};
-	CK_ATTRIBUTE public[] = {kind, {CKA_TOKEN, &no, sizeof(no)}};
 	CK_ATTRIBUTE private[] = {{CKA_TOKEN, &no, sizeof(no)}, {CKA_SIGN, &yes, sizeof(yes)}};
 	CK_OBJECT_HANDLE half;
 
-	return p11->C_GenerateKeyPair(session, &mechanism, public, ARRAY_LENGTH(public), private,
+	return p11->C_GenerateKeyPair(session, &mechanism, public, count, private,
 		   ARRAY_LENGTH(private), &half, &token_key) == CKR_OK;
 }
 
@@ -168,16 +167,19 @@ static bool token_ecdsa_begin(void)
 	static unsigned char p256[] = {6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7};
 
 	token_mechanism.mechanism = CKM_ECDSA;
-	return make_pair(CKM_EC_KEY_PAIR_GEN, (CK_ATTRIBUTE){CKA_EC_PARAMS, p256, sizeof(p256)});
+	return make_pair(
+	    CKM_EC_KEY_PAIR_GEN, &(CK_ATTRIBUTE){CKA_EC_PARAMS, p256, sizeof(p256)}, 1);
 }
 
 static bool token_rsa_begin(void)
 {
+	static unsigned char exponent[] = {1, 0, 1};
 	CK_ULONG bits = 2048;
+	CK_ATTRIBUTE public[] = {{CKA_MODULUS_BITS, &bits, sizeof(bits)},
+	    {CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent)}};
 
 	token_mechanism.mechanism = CKM_SHA256_RSA_PKCS;
-	return make_pair(
-	    CKM_RSA_PKCS_KEY_PAIR_GEN, (CK_ATTRIBUTE){CKA_MODULUS_BITS, &bits, sizeof(bits)});
+	return make_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, ARRAY_LENGTH(public));
 }
 
 static bool token_wrap_begin(void)
