@@ -285,7 +285,7 @@ class FiltersTest(LabTest):
         ("attr.class=privat-key", "secret-key, public-key or private-key",
          "a similar one is 'private-key'"),
         ("attr.class=", "secret-key, public-key or private-key"),
-        ("attr.key-type=des", "aes, des3, 3des, generic-secret, rsa, ec or ml-dsa"),
+        ("attr.key-type=des", "aes, des3, 3des, generic-secret, rsa, ec, ml-dsa or dsa"),
         ("attr.curve=p-256", "attr.curve takes secp224r1"),
         ("attr.mldsa-algorithm=44", "ML-DSA-44, ML-DSA-65 or ML-DSA-87"),
         *((f"attr.{name}={value}", f"attr.{name} takes true or false")

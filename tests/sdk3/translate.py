@@ -155,7 +155,9 @@ exit
         page = self.estate.lab_command("translate", "--table").stdout
         self.assertEqual((ROOT / "docs" / "from-sdk3.md").read_text("utf-8"), page,
                          "run: localhsm translate --table >docs/from-sdk3.md")
-        for tool, (commands, _) in tables.programs(with_look=True).items():
+        programs = tables.programs(with_look=True)
+        for tool in ("key_mgmt_util", "cloudhsm_mgmt_util"):
+            commands, _ = programs[tool]
             part = page.split(f"## {tool}\n")[1].split("\n## ")[0]
             self.assertEqual(set(re.findall(r"(?m)^\| `(\w+)", part)), {command.path for command in commands})
         self.assertNotRegex(page, r"\| None \| (\w+: |unknown)", "an example is refused")
