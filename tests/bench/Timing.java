@@ -5,7 +5,8 @@ import javax.crypto.SecretKey;
 
 /** Prints the microseconds until the first provider is there, and then those of each operation that is named. */
 class Timing {
-    private static final long ROUND_NANOSECONDS = 500_000_000;
+    private static final long ROUND_NANOSECONDS = 50_000_000;
+    private static final int ROUNDS = 50;
 
     public static void main(String[] names) throws Exception {
         long start = System.nanoTime();
@@ -13,10 +14,10 @@ class Timing {
         System.out.println((System.nanoTime() - start) / 1e3);
         for (String name : names) {
             Program.Action action = name.equals("gcm") ? encrypting() : signing(name);
-            double took = 0;
-            // The first rounds are for the JIT compiler.
-            for (int round = 0; round < 5; round++) {
-                took = time(action);
+            double took = Double.MAX_VALUE;
+            // The fastest round is one after the JIT compiler's work, and one that nothing has disturbed.
+            for (int round = 0; round < ROUNDS; round++) {
+                took = Math.min(took, time(action));
             }
             System.out.println(took);
         }

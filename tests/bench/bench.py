@@ -75,7 +75,6 @@ class Bench:
         self.output = os.path.join(made.dir, "output")
         self.softhsm = os.path.join(made.dir, "softhsm2.conf")
         self.module = next(path for pattern in MODULES for path in glob.glob(pattern))
-        self.held = 0
         os.mkdir(os.path.join(made.dir, "tokens"))
         with open(self.softhsm, "w", encoding="utf-8") as file:
             file.write(f"directories.tokendir = {made.dir}/tokens\nobjectstore.backend = file\nlog.level = ERROR\n")
@@ -111,8 +110,12 @@ class Bench:
         done = subprocess.run([self.beside, *map(str, words)], env=env, stdout=subprocess.PIPE, check=True)
         return float(done.stdout) / 1e6
 
+    @property
+    def held(self):
+        """How many keys each HSM holds."""
+        return self.estate.ask("key", "list", as_user=ALICE)["total_key_count"]
+
     def generate(self, count, label="other"):
-        self.held += count
         return self.each([f"{GENERATE} {label}"] * count)
 
     def commit(self, count):
@@ -154,15 +157,19 @@ class Bench:
 
     def objects(self, rounds):
         """The same, of what needs no cryptography; each beside SoftHSM alone."""
-        held = self.held
         for what, name, count, theirs, goal in (
                 ("C_GetAttributeValue, one attribute", "attribute", 20000, 2000, "10 µs"),
-                (f"Find by label, {held:,} keys held", "find", 500, 20, "the same as with 100"),
                 ("C_GenerateKey, a token object", "generate", 100, 20, "2 commits of SQLite"),
                 ("Initialise and log in", "start", 20, 20, "15 ms")):
             ours = median(self.stranger(self.library, name, count, 1) for _ in range(rounds))
-            softhsm = self.stranger(self.module, name, theirs, held if name == "find" and held < 1000 else 1)
+            softhsm = self.stranger(self.module, name, theirs, 1)
             print(f"| {what} | {shown(ours)} | - | - | {goal} | {shown(softhsm)} |", flush=True)
+
+    def finding_object(self, rounds, compare):
+        ours = median(self.stranger(self.library, "find", 500, 1) for _ in range(rounds))
+        softhsm = shown(self.stranger(self.module, "find", 20, self.held)) if compare else "-"
+        print(f"| Find by label, {self.held:,} keys held | {shown(ours)} | - | - | the same as with 100 | {softhsm} |",
+              flush=True)
 
     def generation(self, rounds, compare):
         """The time for a key that stays, with the keys that the HSMs hold."""
@@ -235,18 +242,18 @@ def main(rounds):
     with lab.Lab() as made:
         bench = Bench(made)
         bench.session([*PAIRS, f"{GENERATE} kek --attributes wrap=true", f"{GENERATE} x"])
-        bench.held = 6
         title("Command", "localhsm", "Compared with", "Ratio", "Goal: at most", "SoftHSM 2")
         bench.listing_again()
         bench.operations(rounds)
         bench.calls(rounds)
-        bench.objects(rounds)
         bench.generate(100 - bench.held)
+        bench.finding_object(rounds, True)
         bench.generation(rounds, True)
         bench.finding(rounds)
+        bench.objects(rounds)
         bench.generate(FULL - GENERATED * rounds - bench.held)
         bench.generation(rounds, False)
-        bench.objects(rounds)
+        bench.finding_object(rounds, False)
         bench.whole(rounds)
         bench.snapshot(rounds)
         title("Single command", "Elapsed", "Compared with `openssl version`", "Processor time")

@@ -10,7 +10,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from lab import PASSWORD, Lab
 
 JDK, CLASSES, BESIDE, PKCS11 = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "CLASSES", "BESIDE", "PKCS11"))
-OPERATIONS = {"ecdsa": "Sign, P-256", "rsa": "Sign, RSA with 2048 bits", "gcm": "Encrypt 1 KiB, AES-GCM"}
+# The name of an operation, how many take about as long as a round of Timing.java, and its title.
+OPERATIONS = (("ecdsa", 1000, "Sign, P-256"), ("rsa", 60, "Sign, RSA with 2048 bits"),
+              ("gcm", 3000, "Encrypt 1 KiB, AES-GCM"))
 USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD, "BESIDE_PIN": f"alice:{PASSWORD}"}
 ROUNDS = 3
 
@@ -24,13 +26,13 @@ def main():
 
         starts = []
         print("| Operation | Java | PKCS #11 |\n| --- | --- | --- |")
-        for name, title in OPERATIONS.items():
+        for name, count, title in OPERATIONS:
             java, c = [], []
             for _ in range(ROUNDS):
                 start, took = times(f"{JDK}/bin/java", "-Dlocalhsm.jce.estate=memory", "-cp", CLASSES, "Timing", name)
                 starts.append(start / 1000)
                 java.append(took)
-                c += times(BESIDE, PKCS11, name, "5000", "0")
+                c += min(times(BESIDE, PKCS11, name, str(count), "0") for _ in range(20))
             print(f"| {title} | {statistics.median(java):.0f} µs | {statistics.median(c):.0f} µs |", flush=True)
         print(f"The first provider, with its estate: {statistics.median(starts):.0f} ms, at most {max(starts):.0f} ms")
 
