@@ -16,7 +16,10 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	if (padding == RSA_NO_PADDING) {
 		wanted->cipher = CIPHER_RSA_RAW;
 	} else if (padding != RSA_PKCS1_PADDING) {
-		return hsm_unsupported(err, "this padding", "PKCS #1 v1.5 or PSS");
+		/* AWS's engine has no OAEP either. */
+		return hsm_unsupported(err, "this padding",
+		    wanted->purpose == KEY_TO_DECRYPT ? "the PKCS #11 library for OAEP"
+						      : "PKCS #1 v1.5 or PSS");
 	} else if (wanted->purpose == KEY_TO_DECRYPT) {
 		wanted->cipher = CIPHER_RSA_PKCS;
 	} else {

@@ -129,13 +129,14 @@ static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBAC
 	const struct decoder *decoder = data;
 	struct provided_key *key =
 	    does_selection(NULL, selection) ? read_stream(decoder, in) : NULL;
+	struct decoded decoded = {&key};
 	char name[16];
 	size_t name_len = OPENSSL_strlcpy(name, kind_names[decoder->kind], sizeof(name));
 	int type = OSSL_OBJECT_PKEY;
 	const OSSL_PARAM params[] = {
 	    OSSL_PARAM_int(OSSL_OBJECT_PARAM_TYPE, &type),
 	    OSSL_PARAM_utf8_string(OSSL_OBJECT_PARAM_DATA_TYPE, name, name_len),
-	    OSSL_PARAM_octet_string(OSSL_OBJECT_PARAM_REFERENCE, key, sizeof(*key)),
+	    OSSL_PARAM_octet_string(OSSL_OBJECT_PARAM_REFERENCE, &decoded, sizeof(decoded)),
 	    OSSL_PARAM_END,
 	};
 	int ok = !key || take(params, context);

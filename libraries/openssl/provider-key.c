@@ -163,10 +163,17 @@ static void *copy(const void *data, int selection)
 	return made;
 }
 
-/* What a decoder has made. */
-static void *load(const void *key, size_t size)
+/* Takes over what a decoder has made. OpenSSL cannot copy RSA keys while an engine is loaded. */
+static void *load(const void *data, size_t size)
 {
-	return size == sizeof(struct provided_key) ? copy(key, OSSL_KEYMGMT_SELECT_ALL) : NULL;
+	const struct decoded *decoded = data;
+	struct provided_key *key;
+
+	if (size != sizeof(*decoded))
+		return NULL;
+	key = *decoded->key;
+	*decoded->key = NULL;
+	return key;
 }
 
 static int has(const void *data, int selection)

@@ -85,6 +85,10 @@ struct provided_key {
 struct provided_key *provided_key_from(
     enum kind kind, const EVP_PKEY *source, const uint64_t *number);
 void provided_key_free(void *data);
+/* What a decoder passes through OpenSSL to the management of keys, which sets *key to NULL. */
+struct decoded {
+	struct provided_key **key;
+};
 
 /* provider-operation.c: signing, decrypting or generating. The software checks and keeps the
  * parameters. */

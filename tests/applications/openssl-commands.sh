@@ -154,7 +154,29 @@ if [ "$way" = engine ]; then
 	signs made
 	decrypts made
 	fails_with 'Error signing' openssl dgst -sign made.key -out sig data
+
+	step 'RSA_private_decrypt, which the openssl program does not call, refuses OAEP'
+	openssl pkeyutl -encrypt -pubin -inkey made.pub -pkeyopt rsa_padding_mode:oaep -in data -out secret
+	/usr/bin/python3 - <<-'END'
+		import ctypes
+		crypto = ctypes.CDLL("libcrypto.so.3")
+		for make in crypto.ENGINE_by_id, crypto.BIO_new_file, crypto.PEM_read_bio_RSAPrivateKey:
+		    make.restype = ctypes.POINTER(ctypes.c_char)
+		assert crypto.ENGINE_set_default_RSA(crypto.ENGINE_by_id(b"cloudhsm"))
+		key = crypto.PEM_read_bio_RSAPrivateKey(crypto.BIO_new_file(b"made.key", b"r"), None, None, None)
+		plain, OAEP = ctypes.create_string_buffer(256), 4
+		assert crypto.RSA_private_decrypt(256, open("secret", "rb").read(), plain, key, OAEP) == -1
+	END
+	grep -q 'the PKCS #11 library for OAEP' "$LOCALHSM_HOME/client/run/cloudhsm-dyn.log"*
 	exit
+fi
+
+if [ -n "${LOCALHSM_TEST_ENGINE-}" ]; then
+	step 'with the engine loaded, too'
+	mkdir engines
+	cp "$LOCALHSM_TEST_ENGINE" engines/cloudhsm.so
+	OPENSSL_ENGINES=$PWD/engines hsm req -engine cloudhsm -new -x509 -key second.key -subj /CN=both -out both.crt
+	openssl verify -check_ss_sig -CAfile both.crt both.crt
 fi
 
 step 'cloudhsm-reference-pem'
