@@ -157,7 +157,7 @@ if [ "$way" = engine ]; then
 
 	step 'RSA_private_decrypt, which the openssl program does not call, refuses OAEP'
 	openssl pkeyutl -encrypt -pubin -inkey made.pub -pkeyopt rsa_padding_mode:oaep -in data -out secret
-	/usr/bin/python3 - <<-'END'
+	says 'Use the PKCS #11 library for OAEP' /usr/bin/python3 - <<-'END'
 		import ctypes
 		crypto = ctypes.CDLL("libcrypto.so.3")
 		for make in crypto.ENGINE_by_id, crypto.BIO_new_file, crypto.PEM_read_bio_RSAPrivateKey:
@@ -166,8 +166,8 @@ if [ "$way" = engine ]; then
 		key = crypto.PEM_read_bio_RSAPrivateKey(crypto.BIO_new_file(b"made.key", b"r"), None, None, None)
 		plain, OAEP = ctypes.create_string_buffer(256), 4
 		assert crypto.RSA_private_decrypt(256, open("secret", "rb").read(), plain, key, OAEP) == -1
+		crypto.ERR_print_errors_fp(ctypes.c_void_p.in_dll(crypto, "stderr"))
 	END
-	grep -q 'the PKCS #11 library for OAEP' "$LOCALHSM_HOME/client/run/cloudhsm-dyn.log"*
 	exit
 fi
 
