@@ -2,6 +2,7 @@
 """Runs lines of the old tools and their translations, and compares what they do."""
 
 import base64
+import json
 import pathlib
 import re
 import shlex
@@ -16,6 +17,7 @@ from lab import ALICE, PASSWORD
 
 SINGLE = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' "
 CMU = "cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"
+LOGIN_ADMIN = f"loginHSM CO admin {PASSWORD}"
 RANDOM = ("check-value", "modulus", "ec-point")
 
 
@@ -138,6 +140,88 @@ exit
             states.append([self.estate.ask("user", "list"),
                            *(self.take_keys(label, RANDOM) for label in ("key 1", "key 2", "renamed"))])
         self.assertEqual(*states)
+
+    def cmu(self, *lines, config=CMU.split()[1]):
+        return self.estate.run("cloudhsm_mgmt_util", config, stdin="\n".join(lines) + "\n", check=True).stdout
+
+    def line_of(self, old, **blanks):
+        """The translation of a line of a session, with its blanks filled in."""
+        new = self.estate.run("localhsm", "translate", "--users", "5=carol", *old.split()).stdout.strip()
+        return re.sub(r"'<(\w+)>'", lambda blank: blanks[blank[1]], new)
+
+    def must(self, session, line):
+        answer = session.ask(line)
+        self.assertEqual(answer["error_code"], 0, f"{line}: {answer}")
+        return answer["data"]
+
+    def test_quorum(self):
+        register = "registerQuorumPubKey CO dana token token.sig bob.pub"
+        login, create = f"loginHSM CO dana {PASSWORD}", f"createUser CU carol {PASSWORD}"
+
+        def old():
+            self.estate.shell("echo token >token && openssl dgst -sha256 -sign dana.key -out token.sig token")
+            self.cmu(login, register, "y", "setMValue 3 2", "y", "getToken 3 dana user.token")
+            self.estate.shell("approval-file user.token 2 admin dana")
+            self.cmu(login, "approveToken approval.txt", create, "y")
+
+        def new():
+            with lab.LiveSession(self.estate) as session:
+                self.must(session, self.line_of(login))
+                self.must(session, "quorum token-sign generate --service registration --token token")
+                self.estate.shell("sign-token token dana")
+                for line in register, "setMValue 3 2", "getToken 3 dana user.token":
+                    self.must(session, self.line_of(line, TOKEN="token"))
+                self.assertEqual(self.must(session, self.line_of("getMValue 3"))["user"], 2)
+                tokens = self.must(session, self.line_of("listTokens"))["tokens"]
+                self.assertEqual({token["username"] for token in tokens}, {"dana"})
+                self.assertEqual(session.ask(self.line_of(create))["error_code"], 1)
+                self.estate.shell("approve user.token admin dana")
+                self.must(session, self.line_of(create) + " --approval user.token")
+
+        states = []
+        for run in old, new:
+            self.estate = self.lab.estate("sdk3_quorum")
+            self.estate.shell("cp bob.key dana.key")
+            self.cmu(LOGIN_ADMIN, f"createUser CO dana {PASSWORD}", "y")
+            run()
+            states.append(self.cmu(login, "listUsers", "getMValue 3", "getMValue 4", "listTokens"))
+        self.assertRegex(states[0], r"(?s)dana +YES.*carol.*\[2\]")
+        self.assertEqual(*states)
+
+    def test_activation(self):
+        line, states = f"changePswd PRECO admin {PASSWORD}", []
+        for run in (lambda: self.cmu("loginHSM PRECO admin password", line, "y"),
+                    lambda: self.estate.session(self.line_of(line), check=True)):
+            self.estate = self.lab.estate("sdk3_initialized")
+            run()
+            states.append(self.cmu(LOGIN_ADMIN, "listUsers"))
+        self.assertIn("loginHSM success", states[0])
+        self.assertEqual(*states)
+
+    def test_copies_to_a_clone(self):
+        source = self.estate.clusters["source"]
+        backup = self.estate.newest_backup()
+        self.cmu(LOGIN_ADMIN, f"createUser CU carol {PASSWORD}", "y")
+        handle, = self.old("genSymKey -t 31 -s 32 -l data -nex")
+        old, new = (self.estate.up(name, "--hsm-type", "hsm1.medium", "--source-backup-id", backup)["cluster-id"]
+                    for name in ("old", "new"))
+
+        clone = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={old}").answer
+        config = json.loads(pathlib.Path(self.estate.client, "etc", "cloudhsm_mgmt_util.cfg").read_text("utf-8"))
+        for hsm in clone["Clusters"][0]["Hsms"]:
+            config["servers"][1].update(name=hsm["EniIp"], hostname=hsm["EniIp"])
+            self.cmu(LOGIN_ADMIN, "server 0", "syncUser 5 1", f"syncKey {handle} 1",
+                     config=self.estate.write("sync.cfg", json.dumps(config)))
+        for line, user in ("syncUser 5 1", lab.ADMIN), (f"syncKey {handle} 1", ALICE):
+            self.estate.ask(*self.line_of(line, ROLE="crypto-user", SOURCE=source, DESTINATION=new).split(),
+                            as_user=user, env={"DESTINATION_" + name: value for name, value in user.items()})
+
+        states = [(self.estate.ask("user", "list", "--cluster-id", cluster),
+                   self.estate.ask("key", "list", "-v", "--cluster-id", cluster, as_user=ALICE))
+                  for cluster in (source, old, new)]
+        for _, keys in states:
+            del keys["matched_keys"][0]["key-reference"]
+        self.assertEqual(states[1:], [states[0]] * 2)
 
     def test_text_stays_text(self):
         label = "$(touch made); `x` \"'"
