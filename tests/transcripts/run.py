@@ -342,7 +342,8 @@ def main(paths):
         # Both modes run the same commands: for a sanitizer one of them tells all.
         modes = case.modes[:1] if "LOCALHSM_TEST_SLOWNESS" in os.environ else case.modes
         for mode in modes:
-            name = re.sub(r"\W", "_", os.path.basename(path)[:-len(".in")])
+            # With its folder: cases of the same name would replace each other.
+            name = re.sub(r"\W", "_", "/".join(os.path.abspath(path).split("/")[-2:])[:-len(".in")])
             check = getattr(TranscriptTest, f"check_{mode}")
             setattr(TranscriptTest, f"test_{name}_{mode}",
                     lambda self, check=check, case=case: check(self, case))
