@@ -132,6 +132,18 @@ class LookTest(lab.LabTest):
             self.assertEqual(terminal.wait(), 1)
             self.assertNotIn(PASSWORD, terminal.everything)
 
+    def test_what_needs_no_login_fails_when_the_hsms_are_gone(self):
+        with self.terminal(*KMU) as kmu, self.terminal(*CMU) as cmu:
+            kmu.expect("Command:")
+            cmu.expect("aws-cloudhsm>")
+            for hsm in self.estate.lab_command("status").data["clusters"][0]["hsms"]:
+                self.estate.lab_command("fault", "set", "--hsm-id", hsm["hsm-id"], "--kind", "unreachable")
+            for command in "getHSMInfo", "getPartitionInfo", "listUsers":
+                kmu.line(command)
+                kmu.expect("Error: HSM is disconnected.*Command:")
+                cmu.line(command)
+                cmu.expect(f"{command} failed on server 0.*{command} failed on server 1.*aws-cloudhsm>")
+
     def test_hints_name_the_configuration_of_sdk3(self):
         os.remove(self.estate.client + "/etc/customerCA.crt")
         for address, hint in ("10.9.9.9", "bin/configure -a"), ("10.0.1.4", "owner_cert_path"):

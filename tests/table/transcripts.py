@@ -84,12 +84,16 @@ class CoverageTest(unittest.TestCase):
                 if name not in NEVER_REFUSED:
                     self.assertTrue(seen["1"], "no transcript in which it is refused")
 
-    def test_every_command_of_the_old_tools_is_run(self):
-        """tests/sdk3/look.py has their help and their usage errors."""
+    def test_every_command_of_the_old_tools_is_run_and_misused(self):
         for tool, (commands, _) in tables.programs(with_look=True).items():
-            typed = " ".join(word for program, _, block in blocks() if program == tool
-                             for word in block.command.split())
-            self.assertEqual([command.path for command in commands if f" {command.path} " not in f"{typed} "], [], tool)
+            ours = [block for program, _, block in blocks() if program == tool]
+            typed = " ".join(word for block in ours for word in block.command.split()) + " "
+            said = " ".join(line for block in ours for line in block.stderr).replace(f" {tool} ", " ") + " "
+            for command in commands:
+                with self.subTest(command=command.name):
+                    misused = said.count(f"Syntax: {command.path} ")
+                    self.assertTrue(misused or command.path == "help", "no transcript of a usage error")
+                    self.assertGreater(typed.count(f" {command.path} "), misused, "no transcript in which it runs")
 
     def shared(self, family):
         """Options that every command of a family has: one transcript is enough for each."""
