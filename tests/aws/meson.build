@@ -20,4 +20,4 @@ test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 300, priority: 4)
 test('terraform', find_program('sh'), args: files('alone.sh', 'terraform.py'),
-  depends: programs, env: aws_env, suite: ['aws', 'long'], timeout: 600, priority: 5)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 600, priority: 5)
