@@ -11,23 +11,21 @@ import os
 import re
 import shutil
 import socket
-import subprocess
 import sys
 import unittest
 
 from endpoint_case import TESTS, EndpointTest
 
+TERRAFORM = shutil.which("terraform")
 PLUGINS = os.environ.get("LOCALHSM_TEST_TERRAFORM_PLUGINS")
 SKIPPED = 77
 
 
 class TerraformTest(EndpointTest):
     def terraform(self, *words, stage="test"):
-        env = {**os.environ, "HOME": self.estate.work, "CHECKPOINT_DISABLE": "1", "TF_VAR_stage": stage}
-        done = subprocess.run(["terraform", words[0], "-no-color", *words[1:]], cwd=self.estate.work, env=env,
-                              stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False)
-        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        return done.stdout
+        env = {"HOME": self.estate.work, "CHECKPOINT_DISABLE": "1", "AWS_EC2_METADATA_DISABLED": "true",
+               "TF_VAR_stage": stage}
+        return self.estate.run(TERRAFORM, words[0], "-no-color", *words[1:], env=env, timeout=600, check=True).stdout
 
     def apply(self, stage, summary):
         self.assertIn(summary, self.terraform("apply", "-auto-approve", stage=stage))
@@ -36,7 +34,7 @@ class TerraformTest(EndpointTest):
 
     def test_apply_change_and_destroy(self):
         settings = self.estate.lab_command("serve", "--print-env", "--port", str(self.port)).stdout
-        self.estate.write("provider.tf", re.sub(r"(?m)^# ", "", settings.split("# Terraform:\n")[1]).encode())
+        self.estate.write("provider.tf", re.sub(r"(?m)^# ", "", settings.split("# Terraform:\n")[1]))
         shutil.copy(os.path.join(TESTS, "aws", "terraform.tf"), self.estate.work)
         self.terraform("init", "-plugin-dir", PLUGINS)
 
@@ -57,7 +55,7 @@ class TerraformTest(EndpointTest):
 
 
 if __name__ == "__main__":
-    if not PLUGINS or not shutil.which("terraform"):
+    if not PLUGINS or not TERRAFORM:
         print(__doc__)
         sys.exit(SKIPPED)
     if [name for _, name in socket.if_nameindex()] != ["lo"]:

@@ -186,6 +186,13 @@ class LiveSession:
                 return json.loads(text)
         raise CommandFailed(f"{line}: the session ended: {text}{self.process.stderr.read()}")
 
+    def must(self, line):
+        """The data of a line that must succeed."""
+        answer = self.ask(line)
+        if answer["error_code"] != 0:
+            raise CommandFailed(f"{line}: {answer['data']}")
+        return answer["data"]
+
     def watch(self, line):
         """What a line puts on standard output and on standard error."""
         try:

@@ -395,22 +395,17 @@ class Registering:
     def __exit__(self, *unused):
         self.session.__exit__(*unused)
 
-    def must(self, line):
-        answer = self.session.ask(line)
-        if answer["error_code"] != 0:
-            raise CommandFailed(f"{line}: {answer['data']}")
-
     def login(self, name, role):
-        self.must(f"login --username {name} --role {role} --password {PASSWORD}")
+        self.session.must(f"login --username {name} --role {role} --password {PASSWORD}")
 
     def quorum(self, name, role):
         """For approvals; <name>.token is the signed token."""
         self.login(name, role)
-        self.must(f"quorum token-sign generate --service registration --token {name}.token")
+        self.session.must(f"quorum token-sign generate --service registration --token {name}.token")
         self.estate.shell(f"sign-token {name}.token {name}")
-        self.must(f"user change-quorum token-sign register --public-key {name}.pub "
-                  f"--signed-token {name}.token")
-        self.must("logout")
+        self.session.must(f"user change-quorum token-sign register --public-key {name}.pub "
+                          f"--signed-token {name}.token")
+        self.session.must("logout")
 
     def mfa(self, name, role):
         """For a second factor."""
@@ -419,8 +414,8 @@ class Registering:
                            f"--change-password {PASSWORD} --token {name}-mfa.token")
         self.estate.shell(f"sign-token {name}-mfa.token {name}")
         self.session.write("")
-        self.must(f"{name}.pub")
-        self.must("logout")
+        self.session.must(f"{name}.pub")
+        self.session.must("logout")
 
 
 OFFICERS = ("officer1", "officer2")

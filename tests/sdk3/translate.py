@@ -149,11 +149,6 @@ exit
         new = self.estate.run("localhsm", "translate", "--users", "5=carol", *old.split()).stdout.strip()
         return re.sub(r"'<(\w+)>'", lambda blank: blanks[blank[1]], new)
 
-    def must(self, session, line):
-        answer = session.ask(line)
-        self.assertEqual(answer["error_code"], 0, f"{line}: {answer}")
-        return answer["data"]
-
     def test_quorum(self):
         register = "registerQuorumPubKey CO dana token token.sig bob.pub"
         login, create = f"loginHSM CO dana {PASSWORD}", f"createUser CU carol {PASSWORD}"
@@ -166,17 +161,17 @@ exit
 
         def new():
             with lab.LiveSession(self.estate) as session:
-                self.must(session, self.line_of(login))
-                self.must(session, "quorum token-sign generate --service registration --token token")
+                session.must(self.line_of(login))
+                session.must("quorum token-sign generate --service registration --token token")
                 self.estate.shell("sign-token token dana")
                 for line in register, "setMValue 3 2", "getToken 3 dana user.token":
-                    self.must(session, self.line_of(line, TOKEN="token"))
-                self.assertEqual(self.must(session, self.line_of("getMValue 3"))["user"], 2)
-                tokens = self.must(session, self.line_of("listTokens"))["tokens"]
+                    session.must(self.line_of(line, TOKEN="token"))
+                self.assertEqual(session.must(self.line_of("getMValue 3"))["user"], 2)
+                tokens = session.must(self.line_of("listTokens"))["tokens"]
                 self.assertEqual({token["username"] for token in tokens}, {"dana"})
                 self.assertEqual(session.ask(self.line_of(create))["error_code"], 1)
                 self.estate.shell("approve user.token admin dana")
-                self.must(session, self.line_of(create) + " --approval user.token")
+                session.must(self.line_of(create) + " --approval user.token")
 
         states = []
         for run in old, new:
