@@ -91,8 +91,10 @@ class CoverageTest(unittest.TestCase):
             said = " ".join(line for block in ours for line in block.stderr).replace(f" {tool} ", " ") + " "
             for command in commands:
                 with self.subTest(command=command.name):
-                    misused = said.count(f"Syntax: {command.path} ")
-                    self.assertTrue(misused or command.path == "help", "no transcript of a usage error")
+                    # The usage error of help shows no syntax.
+                    misused = (typed.count(" help surplus ") if command.path == "help"
+                               else said.count(f"Syntax: {command.path} "))
+                    self.assertTrue(misused, "no transcript of a usage error")
                     self.assertGreater(typed.count(f" {command.path} "), misused, "no transcript in which it runs")
 
     def shared(self, family):
