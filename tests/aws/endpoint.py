@@ -2,10 +2,12 @@
 """The endpoint as a server: what it refuses, whom it lets go, and what is left when it is killed."""
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import signal
 import socket
+import sqlite3
 import subprocess
 import time
 import unittest
@@ -187,6 +189,20 @@ class ServerTest(EndpointTest):
         said = subprocess.run(["bash", "-c", script], check=True, capture_output=True, encoding="utf-8",
                               env={"PATH": os.environ["PATH"]}).stdout
         self.assertEqual(f"{self.url}\nalias awsl='aws --endpoint-url {self.url}'\n", said)
+
+
+class RetentionTest(EndpointTest):
+    def test_records_are_kept_for_90_days(self):
+        self.make()
+        for span, count in ("2159h", 1), ("2h", 0):
+            self.pass_time(span)
+            self.assertEqual(count, len(self.estate.lab_command("api-log").data["Records"]))
+        # Later calls delete the row, too.
+        for _ in range(100):
+            self.kms.list_keys()
+        with contextlib.closing(sqlite3.connect(self.estate.database())) as database:
+            names = [json.loads(record)["eventName"] for record, in database.execute("SELECT record FROM api_call")]
+        self.assertEqual(["ListKeys"] * 100, names)
 
 
 if __name__ == "__main__":
