@@ -57,7 +57,7 @@ static bool put_reference(struct json *root, uint64_t handle)
 {
 	char reference[24];
 
-	snprintf(reference, sizeof(reference), "0x%016" PRIx64, handle);
+	(void)snprintf(reference, sizeof(reference), "0x%016" PRIx64, handle);
 	return put_text(root, "key_reference", reference);
 }
 

@@ -82,9 +82,9 @@ static int start_blocks(struct cipher *cipher, struct error *err)
 	bool ok;
 
 	if (strncmp(mode, "DES", 3) == 0)
-		snprintf(name, sizeof(name), "%s", mode);
+		(void)snprintf(name, sizeof(name), "%s", mode);
 	else
-		snprintf(name, sizeof(name), "AES-%zu-%s", 8 * use->material.len, mode);
+		(void)snprintf(name, sizeof(name), "AES-%zu-%s", 8 * use->material.len, mode);
 	algorithm = EVP_CIPHER_fetch(NULL, name, NULL);
 	cipher->context = EVP_CIPHER_CTX_new();
 	ok = algorithm && cipher->context &&
@@ -290,10 +290,10 @@ static int start_mac(struct cipher *cipher, struct error *err)
 	bool ok;
 
 	if (is_hmac)
-		snprintf(name, sizeof(name), "%s",
+		(void)snprintf(name, sizeof(name), "%s",
 		    EVP_MD_get0_name(crypto_digest_of(cipher->parameters.hash)));
 	else
-		snprintf(name, sizeof(name), "AES-%zu-CBC", 8 * use->material.len);
+		(void)snprintf(name, sizeof(name), "AES-%zu-CBC", 8 * use->material.len);
 	params[0] = OSSL_PARAM_construct_utf8_string(
 	    is_hmac ? OSSL_MAC_PARAM_DIGEST : OSSL_MAC_PARAM_CIPHER, name, 0);
 	cipher->mac = algorithm ? EVP_MAC_CTX_new(algorithm) : NULL;

@@ -65,7 +65,8 @@ static int run_x963(const struct secret *shared, const struct derive_parameters 
 	void *info;
 	bool ok;
 
-	snprintf(hash, sizeof(hash), "%s", EVP_MD_get0_name(crypto_digest_of(parameters->hash)));
+	(void)snprintf(
+	    hash, sizeof(hash), "%s", EVP_MD_get0_name(crypto_digest_of(parameters->hash)));
 	/* It is only read. */
 	memcpy(&info, &parameters->shared_info, sizeof(info));
 	*next++ = OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, hash, 0);

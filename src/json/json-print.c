@@ -19,13 +19,13 @@ static void write_double(struct json_writer *writer, const char *name, double va
 		return;
 	}
 	for (int digits = 15; digits <= 17; digits++) {
-		snprintf(text, sizeof(text), "%.*g", digits, value);
+		(void)snprintf(text, sizeof(text), "%.*g", digits, value);
 		if (!islessgreater(strtod(text, NULL), value))
 			break;
 	}
 	/* Whole numbers without an exponent, as far as a double counts them one by one. */
 	if (fabs(value) < 9007199254740992.0 && !islessgreater((double)(int64_t)value, value))
-		snprintf(text, sizeof(text), "%.0f", value);
+		(void)snprintf(text, sizeof(text), "%.0f", value);
 	json_write_raw(writer, name, text);
 }
 

@@ -54,7 +54,7 @@ static int check_key(enum cipher_mechanism mechanism, enum key_purpose purpose,
 	if (key->type == mechanisms[mechanism].type &&
 	    (!is_pair || (key->class == KEY_CLASS_PUBLIC) == is_public))
 		return 0;
-	snprintf(text, sizeof(text), "the key must be %s%s", mechanisms[mechanism].name,
+	(void)snprintf(text, sizeof(text), "the key must be %s%s", mechanisms[mechanism].name,
 	    !is_pair    ? ""
 	    : is_public ? " public key"
 			: " private key");

@@ -43,8 +43,8 @@ static int write_mark(struct store *store, const struct clock_mark *mark, struct
 {
 	char text[96];
 
-	snprintf(text, sizeof(text), "%" PRId64 " %" PRId64 " %" PRId64 " %" PRIx64, mark->back,
-	    mark->machine, mark->uptime, mark->start);
+	(void)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64 " %" PRId64 " %" PRIx64,
+	    mark->back, mark->machine, mark->uptime, mark->start);
 	return store_setting_set(store, mark_setting, text, err);
 }
 
@@ -173,7 +173,7 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 		return error_raisef(err, ERR_LAB,
 		    "The clock was set back by 100,000 years in all, and cannot be set back again");
 	rc = write_mark(store, &now, err);
-	snprintf(text, sizeof(text), "%" PRId64, offset);
+	(void)snprintf(text, sizeof(text), "%" PRId64, offset);
 	store->now_is_known = false;
 	return rc ? rc : store_setting_set(store, offset_setting, text, err);
 }

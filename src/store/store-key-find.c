@@ -38,7 +38,7 @@ static struct needle needle_of(const char *name)
 {
 	struct needle needle;
 
-	snprintf(needle.text, sizeof(needle.text), "|%s|", name ? name : "");
+	(void)snprintf(needle.text, sizeof(needle.text), "|%s|", name ? name : "");
 	return needle;
 }
 

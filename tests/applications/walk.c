@@ -422,7 +422,7 @@ static void *walk(void *context)
 		if (has(common, ARRAY_LENGTH(common), code) || has(move->codes, CODES_MAX, code))
 			continue;
 		failures++;
-		fprintf(stderr, "step %zu: %s returned 0x%lx\n", i, move->name, code);
+		(void)fprintf(stderr, "step %zu: %s returned 0x%lx\n", i, move->name, code);
 	}
 	return NULL;
 }
@@ -437,7 +437,7 @@ static void start(const char *path)
 		*(void **)&get_list = dlsym(library, "C_GetFunctionList");
 	if (!get_list || get_list(&p11) != CKR_OK || p11->C_Initialize(NULL) != CKR_OK ||
 	    p11->C_GetSlotList(CK_TRUE, &slot, &count) != CKR_OK) {
-		fprintf(
+		(void)fprintf(
 		    stderr, "%s does not start: %s\n", path, library ? "see its log" : dlerror());
 		exit(2);
 	}
@@ -465,7 +465,7 @@ int main(int argc, char **argv)
 	size_t n_threads = argc == 6 ? strtoul(argv[5], NULL, 10) : 0;
 
 	if (n_threads == 0 || n_threads > THREADS_MAX) {
-		fprintf(stderr, "usage: walk MODULE PIN SEED STEPS THREADS\n");
+		(void)fprintf(stderr, "usage: walk MODULE PIN SEED STEPS THREADS\n");
 		return 2;
 	}
 	pin = (unsigned char *)argv[2];

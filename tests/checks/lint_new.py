@@ -15,6 +15,8 @@ import lint
 import tree
 
 TIDY = ["clang-tidy", "--quiet",
+        # It turns snprintf and fprintf into macros, which hide them from the checks.
+        "--extra-arg=-U_FORTIFY_SOURCE",
         # clang 14 refuses the build's value unless it is given another option, too.
         "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
 # Tests add tests/lib to the path before they import from it.

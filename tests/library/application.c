@@ -33,7 +33,7 @@ static int expect(const char *what, char *got, const char *wanted)
 	int rc = got && strcmp(got, wanted) == 0 ? 0 : 1;
 
 	if (rc != 0)
-		fprintf(stderr, "%s: %s\n", what, got ? got : "NULL");
+		(void)fprintf(stderr, "%s: %s\n", what, got ? got : "NULL");
 	free(got);
 	return rc;
 }
@@ -77,7 +77,8 @@ static int compare_handlers(const struct sigaction before[SIGNALS])
 	read_handlers(now);
 	for (int i = 1; i < SIGNALS; i++) {
 		if (now[i].sa_handler != before[i].sa_handler) {
-			fprintf(stderr, "the library has changed the handler of signal %d\n", i);
+			(void)fprintf(
+			    stderr, "the library has changed the handler of signal %d\n", i);
 			rc = 1;
 		}
 	}
@@ -97,7 +98,7 @@ int main(int argc, char **argv)
 	if (library)
 		*(void **)&open = dlsym(library, "layers_open");
 	if (!open) {
-		fprintf(
+		(void)fprintf(
 		    stderr, "%s\n", argc == 3 ? dlerror() : "usage: application LIBRARY DIRECTORY");
 		return 2;
 	}

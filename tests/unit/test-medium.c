@@ -52,7 +52,7 @@ static void teardown(void)
 	store = NULL;
 	(void)umount(home);
 	(void)chmod(home, 0700);
-	snprintf(command, sizeof(command), "rm -rf '%s'", home);
+	(void)snprintf(command, sizeof(command), "rm -rf '%s'", home);
 	ck_assert_int_eq(system(command), 0);
 }
 

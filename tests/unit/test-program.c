@@ -16,12 +16,12 @@ static char bin[64], program[128];
 
 static void make_lab(void)
 {
-	snprintf(lab, sizeof(lab), "/tmp/localhsm-prefix-XXXXXX");
+	(void)snprintf(lab, sizeof(lab), "/tmp/localhsm-prefix-XXXXXX");
 	ck_assert_ptr_nonnull(mkdtemp(lab));
-	snprintf(bin, sizeof(bin), "%s/bin", lab);
-	snprintf(program, sizeof(program), "%s/cloudhsm-cli", bin);
+	(void)snprintf(bin, sizeof(bin), "%s/bin", lab);
+	(void)snprintf(program, sizeof(program), "%s/cloudhsm-cli", bin);
 	ck_assert_int_eq(mkdir(bin, 0700), 0);
-	snprintf(client_prefix, sizeof(client_prefix), "%s", lab);
+	(void)snprintf(client_prefix, sizeof(client_prefix), "%s", lab);
 }
 
 static void remove_lab(void)

@@ -57,7 +57,7 @@ static void teardown(void)
 	disk_fails = false;
 	store_close(store);
 	store = NULL;
-	snprintf(command, sizeof(command), "rm -rf %s", home);
+	(void)snprintf(command, sizeof(command), "rm -rf %s", home);
 	ck_assert_int_eq(system(command), 0);
 }
 
