@@ -85,12 +85,7 @@ test('completion', bash, args: tests / 'terminal' / 'completion.sh',
 test('shells', python, args: tests / 'terminal' / 'shells.py',
   depends: tested, env: test_env, suite: 'terminal', timeout: 180)
 
-# faketime sets back the programs' clock, and a sanitizer wants to be loaded before it.
-if get_option('b_sanitize') == 'none'
-  test('released', python, args: files('released/released.py'), depends: tested,
-    env: test_env, suite: 'robust', timeout: 180)
-endif
-
+subdir('released')
 subdir('packaging')
 subdir('aws')
 subdir('applications')

@@ -3,9 +3,10 @@
 
 An archive has a directory for each estate: its files, the same as estate.snapshot, the client's etc as client-etc, the
 operator's files as work, and answers.json with command lines and what the release answered. CLIENT and ESTATE stand for
-directories.
+directories. The questions are asked in order, on a fresh copy, because some of them change the estate.
 """
 
+import glob
 import json
 import os
 import re
@@ -23,10 +24,14 @@ from clock import clock_of, set_clock
 from lab import ADMIN, ALICE, BOB, PASSWORD, Estate, LabTest
 from signing import KeyPair, Member
 
-ARCHIVE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "schema-4.tar.xz")
+HERE = os.path.dirname(os.path.abspath(__file__))
 FILES = ("estate.db", "estate.db-wal", "estate.key")
-# Half an hour after the archive was written: backups come and go with time.
+# For answers that name no time: half an hour after schema-4 was written. Backups and tokens come and go with time.
 THEN = 1797543000
+# The libraries that Meson built. A build may lack the engine and the JCE provider.
+PKCS11, ENGINE, PROVIDER, JAR = (os.environ.get(f"LOCALHSM_TEST_{name}")
+                                 for name in ("PKCS11", "ENGINE", "PROVIDER", "JAR"))
+LIBRARY_BY_WORD = {"$MODULE": PKCS11, "templates.py": PKCS11, "-engine": ENGINE, "-provider": PROVIDER, "$JAR": JAR}
 HASHED = ("--data-type", "raw", "--hash-function", "sha256")
 
 
@@ -43,22 +48,36 @@ class ReleasedEstate(Estate):
 
     def __init__(self, laboratory, stored, name):
         super().__init__(laboratory, name)
-        offset = os.path.join(self.dir, "clock")
-        set_clock(offset, THEN - int(time.time()))
-        self.clock = clock_of(offset)
-        os.rmdir(self.work)
-        shutil.copytree(os.path.join(stored, "work"), self.work)
-        shutil.copytree(os.path.join(stored, "client-etc"), os.path.join(self.client, "etc"))
-        with open(self.config_path(), encoding="utf-8") as file:
-            text = file.read().replace("CLIENT/", self.client + "/").replace("ESTATE/", self.dir + "/")
-        with open(self.config_path(), "w", encoding="utf-8") as file:
-            file.write(text)
         with open(os.path.join(stored, "answers.json"), encoding="utf-8") as file:
             released = json.load(file)
         self.clusters, self.answers = released["clusters"], released["answers"]
+        offset = os.path.join(self.dir, "clock")
+        set_clock(offset, released.get("time", THEN) - int(time.time()))
+        # A JVM spins unless its timers are left alone.
+        self.variables = {**clock_of(offset), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+                          "FAKETIME_NO_CACHE": None, "FAKETIME_CACHE_DURATION": "3600", "TZ": "UTC",
+                          "MODULE": PKCS11, "JAR": JAR,
+                          "OPENSSL_ENGINES": self.link(ENGINE, "engines"),
+                          "OPENSSL_MODULES": self.link(PROVIDER, "modules")}
+        os.rmdir(self.work)
+        shutil.copytree(os.path.join(stored, "work"), self.work)
+        shutil.copytree(os.path.join(stored, "client-etc"), os.path.join(self.client, "etc"))
+        for path in glob.glob(os.path.join(self.client, "etc", "*.cfg")):
+            with open(path, encoding="utf-8") as file:
+                text = file.read().replace("CLIENT/", self.client + "/").replace("ESTATE/", self.dir + "/")
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(text)
+
+    def link(self, library, name):
+        """A new directory in which OpenSSL finds the library."""
+        folder = os.path.join(self.dir, name)
+        os.mkdir(folder)
+        if library:
+            os.symlink(library, os.path.join(folder, "cloudhsm.so"))
+        return folder
 
     def environment(self, *more):
-        return super().environment(self.clock, *more)
+        return super().environment(self.variables, *more)
 
 
 def corrected(words, text):
@@ -72,12 +91,17 @@ def corrected(words, text):
     return text
 
 
-class ReleasedTest(LabTest):
+class Archive:
+    """The tests that every archive must pass."""
+
+    ARCHIVE = None
+    ANSWERS = 0
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.stored = os.path.join(cls.lab.dir, "stored")
-        with tarfile.open(ARCHIVE) as archive:
+        with tarfile.open(os.path.join(HERE, cls.ARCHIVE)) as archive:
             archive.extractall(cls.stored)
         cls.names = sorted(os.listdir(cls.stored))
 
@@ -95,23 +119,43 @@ class ReleasedTest(LabTest):
         estate.lab_command("snapshot", "load", os.path.join(stored, "estate.snapshot"))
         return estate
 
-    def compare(self, estate):
-        self.assertGreater(len(estate.answers), 0)
-        for asked in estate.answers:
-            with self.subTest(words=asked["words"], env=asked["env"]):
-                result = estate.run(asked["program"], *asked["words"], env=asked["env"])
-                self.assertEqual(result.stdout, corrected(asked["words"], asked["stdout"]))
-                self.assertEqual(result.status, asked["status"])
+    def compare(self, estate, asked):
+        if any(word in " ".join(asked["words"]) for word, library in LIBRARY_BY_WORD.items() if not library):
+            self.skipTest("the library was not built")
+        result = estate.run(asked["program"], *asked["words"], env=asked["env"], stdin=asked.get("stdin", ""))
+        text = result.stdout.replace(estate.client + "/", "CLIENT/").replace(estate.dir + "/", "ESTATE/")
+        self.assertEqual(text, corrected(asked["words"], asked["stdout"]), result.stderr)
+        self.assertEqual(result.status, asked["status"], result.stderr)
+
+    def compare_all(self, opened):
+        count = 0
+        for name in self.names:
+            estate = opened(name)
+            count += len(estate.answers)
+            for asked in estate.answers:
+                with self.subTest(estate=name, words=asked["words"], env=asked["env"]):
+                    self.compare(estate, asked)
+        self.assertEqual(count, self.ANSWERS)
 
     def test_files_answer_as_they_did(self):
-        for name in self.names:
-            with self.subTest(estate=name):
-                self.compare(self.of_files(name))
+        self.compare_all(self.of_files)
 
     def test_snapshots_answer_as_they_did(self):
-        for name in self.names:
-            with self.subTest(estate=name):
-                self.compare(self.of_snapshot(name))
+        self.compare_all(self.of_snapshot)
+
+
+class Schema9Test(Archive, LabTest):
+    """KMS, keys and files of the libraries, a twin, Client SDK 3 and Luna appliances."""
+
+    ARCHIVE = "schema-9.tar.xz"
+    ANSWERS = 132
+
+
+class Schema4Test(Archive, LabTest):
+    """Users, keys, quorum, MFA, mutual TLS and backups."""
+
+    ARCHIVE = "schema-4.tar.xz"
+    ANSWERS = 46
 
     def test_users_get_ids_that_stay(self):
         def ids_after(estate, *lines):

@@ -1,0 +1,20 @@
+# Estates of earlier releases. faketime sets back the programs' clock, and a sanitizer wants to be loaded before it.
+if get_option('b_sanitize') != 'none'
+  subdir_done()
+endif
+
+released_env = environment({
+  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+  'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
+  'PYTHONDONTWRITEBYTECODE': '1',
+})
+foreach kind, module : openssl_modules
+  released_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
+endforeach
+if has_java
+  released_env.set('LOCALHSM_TEST_JAR', jce[0].full_path())
+endif
+
+test('released', python, args: files('released.py'),
+  depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
+  env: released_env, suite: 'robust', timeout: 180)
