@@ -21,6 +21,8 @@ foreach name : ['alone', 'approvals', 'capacity', 'guessing', 'fixing', 'followi
     depends: tested, env: test_env, suite: ['robust', 'long'], timeout: 300, priority: 10)
 endforeach
 
+test('collect', python, args: files('collect.py'), depends: tested, env: test_env, suite: ['robust', 'long'], timeout: 300)
+
 test('crowd', python, args: files('crowd.py'),
   depends: tested, env: test_env, suite: 'robust', timeout: 180, is_parallel: false)
 
