@@ -6,9 +6,7 @@
 
 static bool is_reference(const RSA *key, uint64_t *number)
 {
-	const BIGNUM *prime = RSA_get0_p(key);
-
-	return (!prime || BN_is_zero(prime)) && reference_read(RSA_get0_d(key), number);
+	return reference_read_rsa(RSA_get0_d(key), RSA_get0_p(key), number);
 }
 
 static int choose_mechanism(int padding, struct key_wanted *wanted, struct error *err)

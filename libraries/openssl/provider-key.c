@@ -73,7 +73,8 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 	secret =
 	    number_of(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
 	prime = number_of(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
-	is_one = (!prime || BN_is_zero(prime)) && reference_read(secret, number);
+	is_one = kind == KIND_RSA ? reference_read_rsa(secret, prime, number)
+				  : reference_read(secret, number);
 	BN_clear_free(secret);
 	BN_clear_free(prime);
 	return is_one;

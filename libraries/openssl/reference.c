@@ -30,6 +30,12 @@ bool reference_read(const BIGNUM *private_number, uint64_t *number)
 	       BN_bn2nativepad(private_number, (unsigned char *)number, sizeof(*number)) > 0;
 }
 
+bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number)
+{
+	/* The placeholder is 0 in a reference PEM, and 2 in the file of a Java key store. */
+	return (!prime || !BN_is_odd(prime)) && reference_read(private_exponent, number);
+}
+
 int reference_set_public(
     struct reference *reference, const void *half, size_t len, struct error *err)
 {

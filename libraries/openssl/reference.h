@@ -22,6 +22,8 @@ struct reference {
 
 /* Whether the private number of a key, which may be NULL, is short enough to be a reference. */
 bool reference_read(const BIGNUM *private_number, uint64_t *number);
+/* The same for RSA. A reference has no first prime, or a placeholder. */
+bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number);
 MUST_CHECK int reference_set_public(
     struct reference *reference, const void *half, size_t len, struct error *err);
 MUST_CHECK int reference_set_modulus(

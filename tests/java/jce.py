@@ -198,6 +198,10 @@ class Tools(JavaTest):
         verified = self.estate.run(f"{JDK}/bin/jarsigner", "-verify", "-verbose", "-certs", "app.jar").stdout
         self.assertRegex(verified, r"(?s)CN=issuer.*jar verified")
 
+        self.estate.shell("openssl pkcs12 -in k.store -passin pass:changeit -nodes -nocerts -out entry.key")
+        self.assertIn("Error signing",
+                      self.estate.run("openssl", "dgst", "-sign", "entry.key", "-out", "sig", "ca.crt").stderr)
+
     def test_keytool_beside_dsa_keys(self):
         self.start("sdk3")
         self.estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")

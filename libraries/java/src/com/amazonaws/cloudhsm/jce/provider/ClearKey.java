@@ -36,7 +36,15 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
             return secret(kind, new Attributes().with(KeyAttribute.VALUE, bytes));
         }
         ObjectClassType keyClass = key instanceof PublicKey ? ObjectClassType.PUBLIC_KEY : ObjectClassType.PRIVATE_KEY;
-        return new ClearKey(kind, keyClass, "", bytes, new Attributes());
+        return fromEncoding(kind, keyClass, bytes, InvalidKeyException::new);
+    }
+
+    static <E extends Exception> ClearKey fromEncoding(
+            Kind kind, ObjectClassType keyClass, byte[] encoded, Function<String, E> exception) throws E {
+        if (keyClass == ObjectClassType.PRIVATE_KEY) {
+            ReferenceKey.refuse(kind, encoded, exception);
+        }
+        return new ClearKey(kind, keyClass, "", encoded, new Attributes());
     }
 
     static InvalidKeyException wrongAlgorithm(Key key, Kind kind) {

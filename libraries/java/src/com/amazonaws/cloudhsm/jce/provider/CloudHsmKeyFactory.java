@@ -48,7 +48,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
             throw new InvalidKeySpecException("ML-DSA keys cannot be imported");
         }
         ClearKey clear = encoded != null
-                ? new ClearKey(kind, keyClass, "", encoded, new Attributes())
+                ? ClearKey.fromEncoding(kind, keyClass, encoded, InvalidKeySpecException::new)
                 : fromNumbers(keyClass, attributesOf(spec));
         CloudHsmKey key = clear.importInto(session, InvalidKeySpecException::new);
         // To the HSM, Ed25519 keys and those on other curves are of one type.
