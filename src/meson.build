@@ -8,6 +8,7 @@ base = static_library('base',
 
 crypto = static_library('crypto',
   'crypto/crypto.c', 'crypto/crypto-certificate.c', 'crypto/crypto-check.c', 'crypto/crypto-cipher.c', 'crypto/crypto-derive.c', 'crypto/crypto-digest.c', 'crypto/crypto-ecdsa.c', 'crypto/crypto-ed25519.c', 'crypto/crypto-encode.c',
+  'crypto/crypto-errors.c',
   'crypto/crypto-gcm.c', 'crypto/crypto-guest.c', 'crypto/crypto-key.c', 'crypto/crypto-many.c', 'crypto/crypto-ml-dsa.c', 'crypto/crypto-mtls.c',
   'crypto/crypto-numbers.c', 'crypto/crypto-open.c', 'crypto/crypto-pem.c',
   'crypto/crypto-pkcs8.c', 'crypto/crypto-public.c', 'crypto/crypto-reference.c',

@@ -74,7 +74,7 @@ bool hsm_start(void)
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 	/* Not inside pthread_once: the configuration may load this library, too. */
-	OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
+	guest_load_config();
 	pthread_once(&once, start);
 	return is_started;
 }

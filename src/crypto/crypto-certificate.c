@@ -5,14 +5,13 @@
 #include "error.h"
 
 #include <limits.h>
-#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <string.h>
 #include <time.h>
 
 int certificate_invalid(struct error *err, const char *subject, const char *rule)
 {
-	ERR_clear_error();
+	crypto_clear_errors();
 	return error_raisef(err, ERR_CERTIFICATE_INVALID, "%s %s", subject, rule);
 }
 
@@ -46,9 +45,8 @@ STACK_OF(X509) * certificate_read_chain(const char *pem)
 			X509_free(certificate);
 	}
 	/* The end of the text is told by an error of its own. */
-	ok = ok && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE &&
-	     sk_X509_num(chain) > 0;
-	ERR_clear_error();
+	ok = ok && crypto_last_error_reason() == PEM_R_NO_START_LINE && sk_X509_num(chain) > 0;
+	crypto_clear_errors();
 	BIO_free(bio);
 	if (ok)
 		return chain;
@@ -121,7 +119,7 @@ int certificate_verify(X509 *certificate, STACK_OF(X509) * trusted, STACK_OF(X50
 		*depth = X509_STORE_CTX_get_error_depth(context);
 	}
 out:
-	ERR_clear_error();
+	crypto_clear_errors();
 	X509_STORE_CTX_free(context);
 	X509_STORE_free(store);
 	return number;

@@ -6,7 +6,6 @@
 #include "guest.h"
 
 #include <openssl/crypto.h>
-#include <openssl/err.h>
 
 /* NULL: this process is ours. */
 static OSSL_LIB_CTX *own;
@@ -14,6 +13,13 @@ static OSSL_LIB_CTX *own;
 bool crypto_is_guest(void)
 {
 	return own != NULL;
+}
+
+void guest_load_config(void)
+{
+	crypto_borrow_error_queue();
+	OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
+	crypto_return_error_queue();
 }
 
 int guest_start(struct error *err)
@@ -24,14 +30,14 @@ int guest_start(struct error *err)
 	 * OpenSSL reads the configuration of the process when it is used first, by the process or
 	 * by us, and into the context of the moment: that has to happen before the context is ours.
 	 */
-	OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
+	guest_load_config();
 	own = OSSL_LIB_CTX_new();
 	return own ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 void *guest_enter(void)
 {
-	ERR_set_mark();
+	crypto_borrow_error_queue();
 	return own ? OSSL_LIB_CTX_set0_default(own) : NULL;
 }
 
@@ -39,7 +45,7 @@ void guest_leave(void *before)
 {
 	if (before)
 		OSSL_LIB_CTX_set0_default(before);
-	ERR_pop_to_mark();
+	crypto_return_error_queue();
 }
 
 void guest_end(void)

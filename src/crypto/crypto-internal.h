@@ -26,8 +26,6 @@ struct secret;
 void crypto_start(void);
 /* crypto-guest.c: whether this process is somebody else's. */
 bool crypto_is_guest(void);
-/* Whether OpenSSL's queue of errors says so. Empties it. */
-bool crypto_ran_out_of_memory(void);
 /* ERR_CRYPTO naming what failed, or ERR_MEMORY where that was the reason. Empties OpenSSL's queue.
  */
 int crypto_fail(struct error *err, const char *what);
@@ -40,6 +38,18 @@ const EVP_MD *crypto_digest_of(enum hash_function hash);
 /* Moves the first len bytes of from, which is used up, to payload. */
 MUST_CHECK int crypto_hand_over(
     struct secret *from, size_t len, struct secret *payload, struct error *err);
+
+/* crypto-errors.c */
+
+/* Between these two, which nest, OpenSSL's error queue has no entry of the application. */
+void crypto_borrow_error_queue(void);
+void crypto_return_error_queue(void);
+/* These treat an application's queue as empty unless it is borrowed. 0: there is no error. */
+unsigned long crypto_first_error(void);
+int crypto_last_error_reason(void);
+void crypto_clear_errors(void);
+/* Whether the queue says so. Empties it. */
+bool crypto_ran_out_of_memory(void);
 
 /* crypto-gcm.c */
 

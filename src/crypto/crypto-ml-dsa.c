@@ -1,7 +1,6 @@
 /* ML-DSA (FIPS 204): whether the library has it, and what tells its three parameter sets apart. */
 #include "crypto-internal.h"
 
-#include <openssl/err.h>
 #include <openssl/objects.h>
 #include <string.h>
 
@@ -25,7 +24,7 @@ bool crypto_has_ml_dsa(void)
 	manager = EVP_KEYMGMT_fetch(NULL, sets[0].name, NULL);
 	found = manager != NULL;
 	EVP_KEYMGMT_free(manager);
-	ERR_clear_error();
+	crypto_clear_errors();
 	return found;
 }
 

@@ -6,7 +6,6 @@
 #include "error.h"
 #include "key-file.h"
 
-#include <openssl/err.h>
 #include <openssl/pem.h>
 
 static const char anchor_name[] = "the trust anchor";
@@ -75,7 +74,7 @@ int crypto_check_trust_anchor(const char *pem, int64_t now, struct bytes *normal
 	for (int i = 0; rc == 0 && i < sk_X509_num(chain); i++)
 		rc = certificate_write(sk_X509_value(chain, i), normal, err);
 	sk_X509_pop_free(chain, X509_free);
-	ERR_clear_error();
+	crypto_clear_errors();
 	return rc;
 }
 
@@ -89,7 +88,7 @@ int crypto_check_client_key(
 
 	key_file_read(&file, path, key->data, key->len);
 	private_key = key_file_private(&file);
-	ERR_clear_error();
+	crypto_clear_errors();
 	if (!private_key)
 		rc = error_raise(err, ERR_CERTIFICATE_INVALID, file.reason);
 	else if (!certificates ||

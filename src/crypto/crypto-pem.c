@@ -7,7 +7,6 @@
 #include "key-file.h"
 
 #include <openssl/core_names.h>
-#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <stdio.h>
@@ -116,7 +115,7 @@ int crypto_certificates_from_pem(
 		rc = refuse_file(&file, ERR_CERTIFICATE_INVALID, err);
 	for (int i = 0; rc == 0 && i < sk_X509_num(chain); i++)
 		rc = certificate_write(sk_X509_value(chain, i), pem, err);
-	ERR_clear_error();
+	crypto_clear_errors();
 	sk_X509_pop_free(chain, X509_free);
 	key_file_done(&file);
 	return rc;
@@ -132,7 +131,7 @@ int crypto_check_private_pem(const char *path, const struct secret *pem, struct 
 	key = key_file_private(&file);
 	if (!key)
 		rc = refuse_file(&file, ERR_CERTIFICATE_INVALID, err);
-	ERR_clear_error();
+	crypto_clear_errors();
 	EVP_PKEY_free(key);
 	key_file_done(&file);
 	return rc;
@@ -188,7 +187,7 @@ int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_cla
 		 : refuse_file(&file, ERR_PEM_INVALID, err);
 	if (rc == ERR_PEM_INVALID && class == KEY_CLASS_PRIVATE)
 		error_advise(err, "It must hold one private key that is not encrypted.");
-	ERR_clear_error();
+	crypto_clear_errors();
 	EVP_PKEY_free(key);
 	key_file_done(&file);
 	return rc;

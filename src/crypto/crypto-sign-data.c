@@ -4,7 +4,6 @@
 #include "crypto-internal.h"
 #include "error.h"
 
-#include <openssl/err.h>
 #include <openssl/params.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,7 +35,7 @@ static bool has_ed25519ph(void)
 	bool found = params && OSSL_PARAM_locate_const(params, "instance");
 
 	EVP_SIGNATURE_free(signature);
-	ERR_clear_error();
+	crypto_clear_errors();
 	return found;
 }
 
@@ -47,7 +46,7 @@ static bool has_ed25519ph_of_digest(void)
 	bool found = signature && EVP_PKEY_sign_init_ex2 && EVP_PKEY_verify_init_ex2;
 
 	EVP_SIGNATURE_free(signature);
-	ERR_clear_error();
+	crypto_clear_errors();
 	return found;
 }
 

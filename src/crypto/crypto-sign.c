@@ -11,7 +11,6 @@
 #include "error.h"
 
 #include <openssl/ec.h>
-#include <openssl/err.h>
 #include <openssl/params.h>
 #include <openssl/rsa.h>
 #include <stdio.h>
@@ -160,7 +159,7 @@ static int begin(struct operation *operation, const struct sign_parameters *para
 	int rc;
 
 	*operation = (struct operation){.data = data, .len = len};
-	ERR_clear_error();
+	crypto_clear_errors();
 	if (parameters->data_type == SIGN_DATA_ANY || parameters->data_type == SIGN_DATA_HASH) {
 		operation->digest = start_digest(parameters, key, direction);
 	} else if (crypto_signs_digest(parameters)) {

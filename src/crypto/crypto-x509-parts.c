@@ -6,7 +6,6 @@
 #include "crypto.h"
 #include "error.h"
 
-#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <string.h>
 
@@ -60,7 +59,7 @@ int x509_read(const void *data, size_t len, struct x509_parts *parts, struct err
 	int rc = 0;
 
 	*parts = (struct x509_parts){.common_name = ""};
-	ERR_clear_error();
+	crypto_clear_errors();
 	if (!certificate)
 		rc = crypto_certificates_from_pem("FILE", data, len, &pem, err);
 	if (!certificate && rc == 0)
@@ -88,7 +87,7 @@ int x509_read_public_key(
 	bool is_der = key && append_der(key, ASN1_ITEM_rptr(X509_PUBKEY), spki);
 
 	X509_PUBKEY_free(key);
-	ERR_clear_error();
+	crypto_clear_errors();
 	return is_der ? 0 : crypto_public_from_pem(path, data, len, spki, err);
 }
 

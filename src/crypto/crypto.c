@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
-#include <openssl/err.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
 #include <stdio.h>
@@ -28,19 +27,9 @@ void crypto_start(void)
 	    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS, NULL);
 }
 
-bool crypto_ran_out_of_memory(void)
-{
-	unsigned long number;
-	bool found = false;
-
-	while ((number = ERR_get_error()) != 0)
-		found = found || ERR_GET_REASON(number) == ERR_R_MALLOC_FAILURE;
-	return found;
-}
-
 int crypto_fail(struct error *err, const char *what)
 {
-	unsigned long number = ERR_peek_error();
+	unsigned long number = crypto_first_error();
 
 	if (crypto_ran_out_of_memory())
 		return error_raise(err, ERR_MEMORY);
@@ -51,7 +40,7 @@ int crypto_fail(struct error *err, const char *what)
 
 int crypto_unwrap_fail(struct error *err)
 {
-	ERR_clear_error();
+	crypto_clear_errors();
 	return error_raise(err, ERR_UNWRAP_FAILED);
 }
 
@@ -59,7 +48,7 @@ int crypto_library_fail(struct error *err, const char *what, const char *version
 {
 	char here[64];
 
-	ERR_clear_error();
+	crypto_clear_errors();
 	snprintf(here, sizeof(here), "OpenSSL %s", OpenSSL_version(OPENSSL_VERSION_STRING));
 	return error_raise(err, ERR_LIBRARY, what, version, here);
 }
@@ -268,7 +257,7 @@ int crypto_open(const unsigned char key[32], const void *associated, size_t asso
 				    err, ERR_ESTATE_ALTERED, "sealed data does not match its seal")
 			      : error_raise(err, ERR_MEMORY);
 	if (rc != 0)
-		ERR_clear_error();
+		crypto_clear_errors();
 	secret_done(&opened);
 	return rc;
 }

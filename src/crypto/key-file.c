@@ -6,7 +6,6 @@
 #include "key-text.h"
 
 #include <limits.h>
-#include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -117,7 +116,7 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 
 	*file = (struct key_file){.path = path, .wrapping = WRAPPING_PEM};
 	crypto_start();
-	ERR_clear_error();
+	crypto_clear_errors();
 	if (len > INT_MAX) {
 		refuse(file, "it is too large");
 		return;

@@ -20,6 +20,10 @@ UNWANTED_CALLS = {
     "signal": "use sigaction", "system": "it calls a shell", "popen": "it calls a shell",
 }
 
+# In a library, OpenSSL's error queue is the application's. Other files may only add errors to it.
+ERROR_QUEUE_FILE = "src/crypto/crypto-errors.c"
+ERROR_QUEUE_CALL = re.compile(r"\b(OSSL_ERR_\w+|ERR_(?!raise|load_strings|get_next_error_library)[a-z]\w*)")
+
 
 def faults_of(path):
     text = tree.read(path)
@@ -38,6 +42,8 @@ def faults_of(path):
         for name, reason in UNWANTED_CALLS.items():
             if re.search(rf"(?<![\w.>]){name}\s*\(", line):
                 yield f"{path}:{number}: {name}: {reason}"
+        if path != ERROR_QUEUE_FILE and (call := ERROR_QUEUE_CALL.search(line)):
+            yield f"{path}:{number}: {call[0]}: the error queue may be an application's, use {ERROR_QUEUE_FILE}"
     if re.search(r"^\s*typedef struct", code, re.M):
         yield f"{path}: a typedef hides a struct"
 
