@@ -9,6 +9,7 @@
 #include "key-reply.h"
 #include "key.h"
 #include "options.h"
+#include "reference-warning.h"
 #include "roles.h"
 
 /* What it holds is public: a reference is of no use without a login. */
@@ -51,8 +52,8 @@ static const struct example examples[] = {
 	"key generate-file --encoding pem --path exported.pem --filter attr.label=wrapping"},
     {"The same by the private half: what is written is the public key",
 	"key generate-file --encoding pem --path sign.pem --filter attr.label=sign-priv"},
-    {"Write a file that stands for the private key",
-	"key generate-file --encoding reference-pem --path sign-reference.pem --filter "
+    {"Write a file that stands for the private key, for the OpenSSL provider",
+	"key generate-file --encoding cloudhsm-reference-pem --path sign-reference.pem --filter "
 	"attr.label=sign-priv"},
 };
 
@@ -91,6 +92,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = file_write(args_text(args, OPT_PATH), pem.data, pem.len, FILE_MODE, NULL, err);
 	key_filter_done(&filter);
 	bytes_done(&pem);
+	if (rc == 0 && encoding == REFERENCE_PEM)
+		context_warn_after(context, REFERENCE_PEM_WARNING);
 	if (rc == 0)
 		message_reply_fill(reply, "Successfully generated key file");
 	return rc;
@@ -108,8 +111,11 @@ const struct command command_key_generate_file = {
 	"the file always holds the public key.\n\n"
 	"reference-pem and cloudhsm-reference-pem: the reference of a private key and its "
 	"public half, and nothing else of the key, which never leaves the HSMs. The filter "
-	"must hit the private key alone. Such a file is of no use without the HSMs: software "
-	"that takes it for a normal private key makes invalid signatures with it.\n\n"
+	"must hit the private key alone. Such a file is of no use without the HSMs.\n\n"
+	"A reference-pem file looks like an ordinary private key. A program that has loaded "
+	"neither the engine nor the provider may make invalid signatures with it and report no "
+	"error: OpenSSL does with EC keys, Java also with RSA keys. The command warns of that on "
+	"standard error. cloudhsm-reference-pem is safe, because only the provider reads it.\n\n"
 	"A reference-pem file of an RSA key is BEGIN RSA PRIVATE KEY (PKCS #1), with the "
 	"modulus and the public exponent as they are, the reference in place of the private "
 	"exponent, and 0 for each other number. Of an EC key it is BEGIN EC PRIVATE KEY (RFC "

@@ -4,6 +4,7 @@
 #include "key-numbers.h"
 #include "key-sdk3.h"
 #include "new-key.h"
+#include "reference-warning.h"
 #include "secret.h"
 
 #include <inttypes.h>
@@ -147,6 +148,7 @@ static int get_fake_pem(struct command_context *context, const struct args *args
 	if (rc == 0)
 		rc = kmu_write(args, &pem, err);
 	if (rc == 0) {
+		context_warn_after(context, REFERENCE_PEM_WARNING);
 		reply_print(reply, "Private Key Handle is written to %s in fake PEM format\n\n",
 		    args_text_by_name(args, "out"));
 		kmu_say_call(app, reply);

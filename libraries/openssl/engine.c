@@ -2,6 +2,7 @@
 #include "engine.h"
 
 #include "config.h"
+#include "ec-guard.h"
 #include "hsm.h"
 
 #include <openssl/engine.h>
@@ -14,11 +15,24 @@
 unsigned long v_check(unsigned long version);
 int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
 
+/* OpenSSL goes on without an engine that cannot start, and may drop its error. */
+static int explain_bypass(struct error *err)
+{
+	int rc = hsm_probe(err);
+
+	if (rc != 0)
+		return rc;
+	return hsm_unsupported(err, "keys that were loaded while it was not the default engine",
+	    "'-engine cloudhsm' or 'default_algorithms = ALL', and start the program while an HSM "
+	    "answers");
+}
+
 const struct front_end front_end = {
     .name = "CloudHSM OpenSSL Engine",
     .program = CONFIG_DYN,
     .log_name = "cloudhsm_openssl_engine",
     .curves = {CURVE_SECP256R1, CURVE_SECP384R1, CURVE_SECP256K1},
+    .explain_bypass = explain_bypass,
 };
 
 static RSA_METHOD *rsa_method;
@@ -70,7 +84,8 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-	if ((id && strcmp(id, ENGINE_ID) != 0) || !hsm_start())
+	/* The guard comes first: it is needed most when the rest fails. */
+	if (!hsm_start() || !ec_guard_install() || (id && strcmp(id, ENGINE_ID) != 0))
 		return 0;
 	pthread_once(&once, prepare);
 	return rsa_method && ec_method && failure_index >= 0 && ENGINE_set_id(engine, ENGINE_ID) &&

@@ -19,6 +19,8 @@ struct front_end {
 	const char *log_name;
 	enum key_curve curves[3]; /* of ECDSA */
 	bool refuses_hsm1;
+	/* Raises the error for a signature that OpenSSL did not ask of this library. */
+	int (*explain_bypass)(struct error *err);
 };
 extern const struct front_end front_end;
 

@@ -1,7 +1,7 @@
 # The engine and the provider for OpenSSL. It finds each as cloudhsm.so, in a directory for its kind.
 
 see_openssl = see_engine + ['-iquote', meson.current_source_dir()]
-openssl_shared = static_library('openssl-shared', 'hsm.c', 'login.c', 'reference.c',
+openssl_shared = static_library('openssl-shared', 'ec-guard.c', 'hsm.c', 'login.c', 'reference.c',
   c_args: see_openssl, dependencies: openssl)
 
 openssl_kinds = {

@@ -2,6 +2,7 @@
 #include "provider.h"
 
 #include "config.h"
+#include "ec-guard.h"
 #include "guest.h"
 
 #include <openssl/provider.h>
@@ -10,12 +11,20 @@
 
 #define PROPERTIES "provider=cloudhsm"
 
+static int explain_bypass(struct error *err)
+{
+	return hsm_unsupported(err,
+	    "signing with a reference through another provider or an EC_KEY",
+	    "EVP_DigestSign, and a file of 'key generate-file --encoding cloudhsm-reference-pem'");
+}
+
 const struct front_end front_end = {
     .name = "AWS CloudHSM OpenSSL Provider",
     .program = CONFIG_OPENSSL_PROVIDER,
     .log_name = "cloudhsm_openssl_provider",
     .curves = {CURVE_SECP256R1, CURVE_SECP384R1, CURVE_SECP521R1},
     .refuses_hsm1 = true,
+    .explain_bypass = explain_bypass,
 };
 
 #define KEY_NAME(kind, key, signature) key,
@@ -93,8 +102,8 @@ static void prepare(void)
 	OSSL_ALGORITHM *decoder = &decoders[1];
 
 	software.library = OSSL_LIB_CTX_set0_default(NULL);
-	guest_leave(before);
 	default_provider = OSSL_PROVIDER_load(software.library, "default");
+	guest_leave(before);
 	if (!default_provider)
 		return;
 	software.provider = OSSL_PROVIDER_get0_provider_ctx(default_provider);
@@ -181,7 +190,7 @@ EXPORTED int OSSL_provider_init(const OSSL_CORE_HANDLE *handle, const OSSL_DISPA
 	};
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-	if (!hsm_start())
+	if (!hsm_start() || !ec_guard_install())
 		return 0;
 	pthread_once(&once, prepare);
 	*out = functions;

@@ -49,6 +49,15 @@ if 'engine' in openssl_modules and get_option('b_sanitize') == 'none'
   test('classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
     depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
 endif
+if 'engine' in openssl_modules
+  foreach name : ['error-queue', 'reference-bypass']
+    helper = executable(name, name + '.c', c_args: quote['include/pkcs11'] + quote['libraries/pkcs11'],
+      dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
+        cc.find_library('dl', required: false)])
+    test(name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')], depends: openssl_tested,
+      env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
+  endforeach
+endif
 signers = executable('signers', 'signers.c', dependencies: [openssl, dependency('threads')])
 foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'haproxy'], 'provider-first': ['nginx']}
   if way.split('-')[0] not in openssl_modules

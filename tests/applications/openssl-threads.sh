@@ -5,8 +5,7 @@ signers=$(realpath -- "$2")
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh"
 
-[ "$way" != engine ] || printf '%s\n' '[init]' 'engines = engines' '[engines]' 'cloudhsm = hsm' '[hsm]' \
-	'default_algorithms = ALL' >>hsm.cnf
+[ "$way" != engine ] || add_engine default_algorithms=ALL
 
 sign() {
 	OPENSSL_CONF=$PWD/hsm.cnf "$signers" "$1.key" "$1.pub"

@@ -14,6 +14,12 @@ providers() {
 		'activate = 1' '[all]' "${@/%/ = on}" >hsm.cnf
 }
 
+# add_engine SETTING: adds the engine to the configuration.
+add_engine() {
+	printf '%s\n' '[init]' 'engines = engines' '[engines]' 'cloudhsm = hsm' '[hsm]' \
+		"dynamic_path = $LOCALHSM_TEST_ENGINE" "$1" >>hsm.cnf
+}
+
 options=()
 case $way in
 engine)

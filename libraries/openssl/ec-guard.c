@@ -1,0 +1,96 @@
+/* Keeps OpenSSL from using an EC reference as a private key: see ec-guard.h. */
+#define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
+
+#include "ec-guard.h"
+
+#include "hsm.h"
+
+#include <pthread.h>
+
+static EC_KEY_METHOD *guard;
+static ecdsa_sign_fn *sign_unguarded;
+static int (*agree_unguarded)(
+    unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
+
+/* A public key that OpenSSL has computed, because the file had none, does not count. */
+static bool has_matching_public_key(const EC_KEY *key)
+{
+	const EC_GROUP *group = EC_KEY_get0_group(key);
+	const EC_POINT *stated = EC_KEY_get0_public_key(key);
+	EC_POINT *negated, *difference;
+	bool matches;
+
+	if (!stated || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
+		return false;
+	/* Unlike a single product, a sum of two is quick for short numbers. */
+	negated = EC_POINT_dup(stated, group);
+	difference = EC_POINT_new(group);
+	matches = negated && difference && EC_POINT_invert(group, negated, NULL) &&
+		  EC_POINT_mul(group, difference, EC_KEY_get0_private_key(key), negated,
+		      BN_value_one(), NULL) &&
+		  EC_POINT_is_at_infinity(group, difference);
+	EC_POINT_free(difference);
+	EC_POINT_free(negated);
+	return matches;
+}
+
+/* Real keys of test vectors have short private numbers, too. */
+bool ec_is_reference(const EC_KEY *key, uint64_t *number)
+{
+	return reference_read(EC_KEY_get0_private_key(key), number) &&
+	       !has_matching_public_key(key);
+}
+
+static ECDSA_SIG *sign(
+    const unsigned char *hash, int len, const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key)
+{
+	struct error err = ERROR_INIT;
+	uint64_t number;
+
+	if (!ec_is_reference(key, &number))
+		return sign_unguarded(hash, len, inverse, r, key);
+	hsm_result(front_end.explain_bypass(&err), &err);
+	return NULL;
+}
+
+static int agree(unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key)
+{
+	struct error err = ERROR_INIT;
+	uint64_t number;
+
+	if (!ec_is_reference(key, &number))
+		return agree_unguarded(secret, len, peer, key);
+	return hsm_result(hsm_unsupported(&err, "ECDH", "the PKCS #11 library"), &err);
+}
+
+EC_KEY_METHOD *ec_method_with(ecdsa_sign_fn *replacement, ecdsa_sign_fn **replaced)
+{
+	EC_KEY_METHOD *method = EC_KEY_METHOD_new(EC_KEY_get_default_method());
+	int (*sign_as_der)(int, const unsigned char *, int, unsigned char *, unsigned *,
+	    const BIGNUM *, const BIGNUM *, EC_KEY *);
+	int (*set_up)(EC_KEY *, BN_CTX *, BIGNUM **, BIGNUM **);
+
+	if (!method)
+		return NULL;
+	EC_KEY_METHOD_get_sign(method, &sign_as_der, &set_up, replaced);
+	EC_KEY_METHOD_set_sign(method, sign_as_der, set_up, replacement);
+	return method;
+}
+
+static void install(void)
+{
+	guard = ec_method_with(sign, &sign_unguarded);
+	if (!guard)
+		return;
+	EC_KEY_METHOD_get_compute_key(guard, &agree_unguarded);
+	EC_KEY_METHOD_set_compute_key(guard, agree);
+	EC_KEY_set_default_method(guard);
+}
+
+bool ec_guard_install(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, install);
+	return guard != NULL;
+}
