@@ -4,7 +4,8 @@ base = static_library('base',
   'base/array.c', 'base/bytes.c', 'base/error.c', 'base/files.c', 'base/files-read.c', 'base/files-refused.c',
   'base/files-temporary.c', 'base/files-write.c', 'base/names.c', 'base/ports.c', 'base/secret.c',
   'base/encoding.c', 'base/quoted.c', 'base/source.c', 'base/utf8.c', 'base/visible.c',
-  c_args: see_base)
+  'base/descriptor.c', 'base/locks.c', 'base/locks-holder.c',
+  c_args: see_base, dependencies: dependency('threads'))
 
 crypto = static_library('crypto',
   'crypto/crypto.c', 'crypto/crypto-certificate.c', 'crypto/crypto-check.c', 'crypto/crypto-cipher.c', 'crypto/crypto-derive.c', 'crypto/crypto-digest.c', 'crypto/crypto-ecdsa.c', 'crypto/crypto-ed25519.c', 'crypto/crypto-encode.c',
@@ -31,6 +32,7 @@ sqlite_driver = static_library('sqlite-driver',
   'store/sqlite/sqlite-loading.c', 'store/sqlite/sqlite-lock.c', 'store/sqlite/sqlite-medium.c',
   'store/sqlite/sqlite-open.c', 'store/sqlite/sqlite-replace.c', 'store/sqlite/sqlite-schema.c',
   'store/sqlite/sqlite-slot.c', 'store/sqlite/sqlite-statement.c', 'store/sqlite/sqlite-transaction.c',
+  'store/sqlite/vfs.c', 'store/sqlite/vfs-file.c', 'store/sqlite/vfs-lock.c', 'store/sqlite/vfs-shm.c',
   c_args: see_engine + quote['src/store'] + quote['src/store/sqlite'], dependencies: sqlite)
 
 store = static_library('store',

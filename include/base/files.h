@@ -105,12 +105,8 @@ MUST_CHECK int directory_make(const char *path, const struct file_owner *owner, 
  * this user. */
 int directory_refuse(struct error *err, const char *path, int number);
 
-/*
- * Takes the exclusive lock (flock) of an open file or directory, which goes with its descriptor.
- * Waits in short steps, wait_ms at the most, so that a stopped holder cannot hang the caller for
- * good. 0, or errno: EWOULDBLOCK when the time ran out.
- */
-MUST_CHECK int file_lock(int fd, int wait_ms);
+/* Makes the name of a new file last through a crash, where the file system can do that. */
+void file_sync_directory(const char *target);
 
 bool file_exists(const char *path);
 

@@ -208,9 +208,7 @@ int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
 	return rc;
 }
 
-/* Makes the new name last through a crash. Some file systems cannot: the data is safe all the same.
- */
-static void sync_directory(const char *target)
+void file_sync_directory(const char *target)
 {
 	char *dir = file_directory(target);
 	int fd = dir ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
@@ -284,7 +282,7 @@ static int place(struct file_draft *draft, bool replacing)
 	if (rc != 0 && replacing)
 		rc = replace(draft);
 	if (rc == 0)
-		sync_directory(draft->target);
+		file_sync_directory(draft->target);
 	return rc;
 }
 

@@ -9,9 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #define LINKS_MAX 40
@@ -198,17 +196,23 @@ int directory_make(const char *path, const struct file_owner *owner, struct erro
 	return rc;
 }
 
-int file_lock(int fd, int wait_ms)
+/* Asks for no timestamps: after that, the kernel would update them at the next write. */
+bool file_id_read(int dir, const char *path, struct file_id *id)
 {
-	int waited = 0;
+	struct statx status;
 
-	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-		if ((errno != EWOULDBLOCK && errno != EINTR) || waited >= wait_ms)
-			return errno;
-		(void)nanosleep(&(struct timespec){0, 1000000L}, NULL);
-		waited++;
-	}
-	return 0;
+	if (statx(dir, path, AT_EMPTY_PATH, STATX_INO, &status) != 0)
+		return false;
+	*id = (struct file_id){status.stx_dev_major, status.stx_dev_minor, status.stx_ino};
+	return true;
+}
+
+bool file_id_matches(const struct file_id *id, int dir, const char *path)
+{
+	struct file_id other;
+
+	return file_id_read(dir, path, &other) && other.inode == id->inode &&
+	       other.major == id->major && other.minor == id->minor;
 }
 
 bool file_exists(const char *path)

@@ -6,6 +6,7 @@
 
 #include "bytes.h"
 #include "config-private.h"
+#include "descriptor.h"
 #include "files.h"
 #include "visible.h"
 
@@ -23,7 +24,6 @@
 #define SUFFIX_MAX 32
 #define MICROSECONDS INT64_C(1000000)
 #define SECONDS_A_DAY 86400
-#define NO_FILE (-1)
 
 static const char cannot_write[] =
     "Error writing to log file. Nothing is logged: check log_file in the configuration and the "
@@ -40,7 +40,7 @@ struct client_log {
 	char *path;              /* without the suffix; NULL when memory ran out */
 	char *other_path;        /* where it goes when it cannot be written there; NULL: nowhere */
 	char suffix[SUFFIX_MAX]; /* of the file that is open, or could not be opened */
-	int fd;
+	struct descriptor *file;
 };
 
 static void broken_down(int64_t microseconds, struct tm *tm)
@@ -74,42 +74,43 @@ static void suffix_at(enum config_log_rotation rotation, int64_t now, char suffi
 	strftime(suffix, SUFFIX_MAX, ".%Y-%m-%d", &tm);
 }
 
-/* Never blocks on a FIFO that nobody reads; -1 with errno set. */
-static int open_file(const char *path, const struct file_owner *owner, int more_flags)
+/* Never blocks on a FIFO that nobody reads; NULL with errno set. */
+static struct descriptor *open_file(
+    const char *path, const struct file_owner *owner, int more_flags)
 {
-	int flags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK | more_flags;
-	int fd = open(path, flags | O_CREAT | O_EXCL, FILE_MODE);
+	int flags = O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK | more_flags;
+	struct descriptor *file = descriptor_open(path, flags | O_CREAT | O_EXCL, FILE_MODE);
 
-	if (fd < 0)
-		return errno == EEXIST ? open(path, flags) : fd;
-	file_share(fd, path);
+	if (!file)
+		return errno == EEXIST ? descriptor_open(path, flags, 0) : NULL;
+	file_share(descriptor_fd(file), path);
 	/* A file that cannot be given away can be written all the same. */
-	if (owner && fchown(fd, owner->user, owner->group) != 0)
-		return fd;
-	return fd;
+	if (owner)
+		(void)!fchown(descriptor_fd(file), owner->user, owner->group);
+	return file;
 }
 
 /* The same, making the directories above the file if they are not there. */
-static int open_below(const char *path, const struct file_owner *owner, int more_flags)
+static struct descriptor *open_below(
+    const char *path, const struct file_owner *owner, int more_flags)
 {
 	const char *slash = strrchr(path, '/');
-	int fd = open_file(path, owner, more_flags);
+	struct descriptor *file = open_file(path, owner, more_flags);
 	char *dir;
 
-	if (fd >= 0 || errno != ENOENT || !slash || slash == path)
-		return fd;
+	if (file || errno != ENOENT || !slash || slash == path)
+		return file;
 	dir = strndup(path, (size_t)(slash - path));
 	if (dir && directory_make(dir, owner, NULL) == 0)
-		fd = open_file(path, owner, more_flags);
+		file = open_file(path, owner, more_flags);
 	free(dir);
-	return fd;
+	return file;
 }
 
 static void close_file(struct client_log *log)
 {
-	if (log->fd != NO_FILE && log->type == CONFIG_LOG_FILE)
-		close(log->fd);
-	log->fd = NO_FILE;
+	descriptor_close(log->file);
+	log->file = NULL;
 }
 
 /* Opens the file of log->suffix behind a path. */
@@ -120,18 +121,18 @@ static void open_log(struct client_log *log, const char *path_without_suffix, in
 	bytes_append_text(&path, path_without_suffix);
 	bytes_append_text(&path, log->suffix);
 	if (!bytes_failed(&path))
-		log->fd =
+		log->file =
 		    open_below(bytes_text(&path), log->has_owner ? &log->owner : NULL, more_flags);
 	bytes_done(&path);
 }
 
 /* Has the file of that time open, if it can be opened: it is tried once for each name. */
-static void rotate(struct client_log *log, int64_t now, bool first)
+static void rotate(struct client_log *log, int64_t now, bool reopens)
 {
 	char suffix[SUFFIX_MAX];
 
 	suffix_at(log->rotation, now, suffix);
-	if (!first && strcmp(suffix, log->suffix) == 0)
+	if (!reopens && strcmp(suffix, log->suffix) == 0)
 		return;
 	memcpy(log->suffix, suffix, sizeof(suffix));
 	close_file(log);
@@ -141,7 +142,7 @@ static void rotate(struct client_log *log, int64_t now, bool first)
 	 * elsewhere.
 	 */
 	open_log(log, log->path, log->other_path ? O_NOFOLLOW : 0);
-	if (log->fd == NO_FILE && log->other_path)
+	if (!log->file && log->other_path)
 		open_log(log, log->other_path, 0);
 }
 
@@ -172,16 +173,13 @@ struct client_log *client_log_open(const struct config *config, const struct por
 	log->type = config_log_type(config);
 	log->level = config_log_level(config);
 	log->rotation = config_log_rotation(config);
-	log->fd = NO_FILE;
-	if (log->type == CONFIG_LOG_TERM) {
-		log->fd = STDERR_FILENO;
+	if (log->type == CONFIG_LOG_TERM)
 		return log;
-	}
 	log->path = log_path(config);
 	if (config_other_log(config))
 		log->other_path = strdup(config_other_log(config));
 	rotate(log, clock->now(clock->context), true);
-	if (log->fd == NO_FILE)
+	if (!log->file)
 		*warning = cannot_write;
 	return log;
 }
@@ -251,16 +249,19 @@ void client_log_write(
 	struct bytes line = BYTES_INIT;
 	int saved = errno;
 	int64_t now;
+	int fd;
 
 	if (!log || level > log->level)
 		return;
 	now = log->clock.now(log->clock.context);
+	/* A child opens the file again, and so does an application that has closed it. */
 	if (log->type == CONFIG_LOG_FILE)
-		rotate(log, now, false);
-	if (log->fd != NO_FILE) {
+		rotate(log, now, log->file && !descriptor_verify(log->file));
+	fd = log->type == CONFIG_LOG_TERM ? STDERR_FILENO : descriptor_fd(log->file);
+	if (fd >= 0) {
 		append_line(log, &line, now, level, module, message);
 		if (!bytes_failed(&line))
-			write_line(log->fd, &line);
+			write_line(fd, &line);
 		bytes_done(&line);
 	}
 	errno = saved;

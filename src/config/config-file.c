@@ -6,9 +6,11 @@
 #include "error.h"
 #include "files.h"
 #include "json.h"
+#include "locks.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -370,19 +372,25 @@ int config_draft(const struct config *config, const struct file_owner *owner, st
 static int lock_directory(const char *client_dir, int *lock, struct error *err)
 {
 	char *path = path_join(client_dir, "etc");
+	struct deadline deadline = deadline_after(LOCK_WAIT_MS);
+	char holder[LOCK_HOLDER_SIZE], reason[REASON_MAX];
 	int number = 0;
 
 	if (!path)
 		return error_raise(err, ERR_MEMORY);
 	*lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	number = *lock < 0 ? errno : file_lock(*lock, LOCK_WAIT_MS);
+	number = *lock < 0 ? errno : lock_file(*lock, &deadline);
 	free(path);
 	if (number == 0)
 		return 0;
+	if (number == EWOULDBLOCK) {
+		lock_holder(*lock, 0, holder);
+		(void)snprintf(reason, sizeof(reason), "%s is changing it", holder);
+	}
 	if (*lock >= 0)
 		close(*lock);
 	return error_raise(err, ERR_CONFIG_WRITE, client_dir,
-	    number == EWOULDBLOCK ? "another process is changing it" : strerror(number));
+	    number == EWOULDBLOCK ? reason : strerror(number));
 }
 
 int config_lock(

@@ -82,9 +82,14 @@ void estate_journal_begin(struct estate *estate, int64_t number)
 
 int estate_journal_add(struct estate *estate, const struct journal_entry *entry, struct error *err)
 {
-	/* The transactions of the command have looked, unless there were none. */
-	int rc = estate->whole->journal == JOURNAL_UNKNOWN ? estate_settle(estate, err) : 0;
+	int rc = 0;
 
+	/* The command has waited as long as its error says. It must not wait a second time. */
+	if (entry->error == ERR_ESTATE_BUSY)
+		store_stop_waiting(estate->store);
+	/* The transactions of the command have looked, unless there were none. */
+	if (estate->whole->journal == JOURNAL_UNKNOWN)
+		rc = estate_settle(estate, err);
 	if (rc != 0 || estate->whole->journal != JOURNAL_ON)
 		return rc;
 	rc = store_begin(estate->store, STORE_NO_FLUSH, err);

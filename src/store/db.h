@@ -53,9 +53,11 @@ MUST_CHECK int db_in_place(const struct db *db, struct error *err);
 /* How long a writer waits for its turn. */
 #define DB_WAIT_MS 30000
 
-/* The queue of writers: one at a time has the lock. ERR_ESTATE_BUSY after wait_ms. */
+/* The queue of writers: one at a time has the lock. ERR_ESTATE_BUSY after wait_ms, or at once if
+ * the last wait has just timed out. */
 MUST_CHECK int db_lock(struct db *db, int wait_ms, struct error *err);
 void db_unlock(struct db *db);
+void db_stop_waiting(struct db *db); /* as if a wait of DB_WAIT_MS had just timed out */
 /* For writing. With flush, db_commit waits for the disk. */
 MUST_CHECK int db_begin(struct db *db, bool flush, struct error *err);
 /* For reading: nothing that others commit is seen until db_rollback. */

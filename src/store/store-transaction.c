@@ -78,6 +78,11 @@ int store_begin(struct store *store, enum store_durability durability, struct er
 	return store_begin_within(store, durability, DB_WAIT_MS, err);
 }
 
+void store_stop_waiting(struct store *store)
+{
+	db_stop_waiting(store->db);
+}
+
 static void end_transaction(struct store *store)
 {
 	store->state = STORE_IDLE;

@@ -59,6 +59,8 @@ MUST_CHECK int store_begin(
  */
 MUST_CHECK int store_begin_within(
     struct store *store, enum store_durability durability, int wait_ms, struct error *err);
+/* After ERR_ESTATE_BUSY from another store of this estate: what follows at once does not wait. */
+void store_stop_waiting(struct store *store);
 /* Rolls back when it fails. ERR_ESTATE_DOUBT when the disk failed in such a way that it cannot. */
 MUST_CHECK int store_commit(struct store *store, struct error *err);
 void store_rollback(struct store *store); /* nothing when none is open */

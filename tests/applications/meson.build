@@ -75,3 +75,10 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
       suite: ['applications', 'openssl'], timeout: 180)
   endforeach
 endforeach
+
+if get_option('b_sanitize') == 'none'
+  foreach name : ['host_process', 'kills']
+    test(name.replace('_', '-'), python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
+      suite: 'applications', timeout: 120)
+  endforeach
+endif

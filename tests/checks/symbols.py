@@ -40,6 +40,8 @@ ENGINE = ("base", "crypto", "json", "sqlite-driver", "store", "partition", "topo
 # The host reads them for all other layers.
 HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()
                   if name not in ("the environment", "time")}
+# A wait for a lock is measured in real time, whatever clock the ports have.
+ALLOWED = {("base", "locks", "clock_gettime")}
 
 
 def undefined_symbols(library):
@@ -63,7 +65,7 @@ def faults_of(layer, library):
             if re.fullmatch(pattern, symbol) and layer not in owners:
                 yield f"{layer}: {member}.c calls {symbol}, which belongs to {', '.join(owners)}"
         for what, pattern in forbidden.items():
-            if re.fullmatch(pattern, symbol):
+            if re.fullmatch(pattern, symbol) and (layer, member.removeprefix(layer + "_"), symbol) not in ALLOWED:
                 yield f"{layer}: {member}.c touches {what}: {symbol}"
 
 

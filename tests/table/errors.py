@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.join(TESTS, "transcripts"))
 import transcript
 
 # Errors that are found by neither: their text is all argument, or another error's, or is compared in part.
-UNSEEN = {"OUTPUT", "ESTATE_WRITE", "ESTATE_BUSY", "CLUSTER_NO_HSM", "CONFIG_OPTION", "NOT_ACTIVATED"}
+UNSEEN = {"OUTPUT", "ESTATE_WRITE", "CLUSTER_NO_HSM", "CONFIG_OPTION", "NOT_ACTIVATED"}
 UNSEEN.add("CLASSIC_TOOL")
 
 

@@ -29,7 +29,7 @@ foreach name : ['json', 'json-object', 'json-query', 'json-read']
   }}
 endforeach
 
-foreach name : ['medium', 'store', 'store-clock', 'store-key-count', 'transaction']
+foreach name : ['medium', 'store', 'store-clock', 'store-key-count', 'store-locks', 'transaction']
   unit_tests += {name: {
     'libs': [store, crypto, base],
     'see': see_engine + quote['src/store'],

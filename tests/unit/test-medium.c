@@ -5,9 +5,9 @@
 #include "store.h"
 #include "unit.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <sched.h>
-#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,27 +111,30 @@ START_TEST(an_estate_is_read_where_it_cannot_be_written)
 }
 END_TEST
 
-static void *no_mmap(void *address UNUSED, size_t len UNUSED, int protection UNUSED,
-    int flags UNUSED, int fd UNUSED, off_t offset UNUSED)
+static bool mmap_fails;
+
+/* In the place of the C library's. With 64-bit offsets its name is mmap64. */
+void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
 {
+	void *(*next)(void *, size_t, int, int, int, off_t);
+	void *found = dlsym(RTLD_NEXT, "mmap64");
+
+	memcpy((void *)&next, (const void *)&found, sizeof(next));
+	if (!mmap_fails)
+		return next(addr, len, prot, flags, fd, offset);
 	errno = ENODEV;
 	return MAP_FAILED; /* NOLINT(performance-no-int-to-ptr): so it is defined */
 }
 
 START_TEST(a_file_system_that_shares_no_memory_is_told)
 {
-	sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
-	sqlite3_syscall_ptr instead;
-	void *(*function)(void *, size_t, int, int, int, off_t) = no_mmap;
-
 	store_close(store);
 	store = NULL;
-	memcpy(&instead, &function, sizeof(instead));
-	ck_assert_int_eq(vfs->xSetSystemCall(vfs, "mmap", instead), SQLITE_OK);
+	mmap_fails = true;
 	ck_assert_int_eq(store_open(home, false, NULL, &ports, &store, &err), ERR_ESTATE_UNSHARED);
 	ck_assert_ptr_nonnull(strstr(err.text, home));
 	ck_assert_ptr_nonnull(strstr(err.text, "network file system"));
-	ck_assert_int_eq(vfs->xSetSystemCall(vfs, "mmap", NULL), SQLITE_OK);
+	mmap_fails = false;
 	succeed(store_open(home, false, NULL, &ports, &store, &err));
 }
 END_TEST

@@ -4,6 +4,8 @@
  */
 #include "call.h"
 
+#include "descriptor.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -21,7 +23,7 @@
 
 static struct scratch {
 	char *path;
-	int lock;
+	struct descriptor *lock;
 	struct scratch *next;
 } * scratches;
 
@@ -37,30 +39,28 @@ static void remove_tree(const char *path)
 	(void)nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
-/* The descriptor that holds the lock; -1 for what is locked, gone, a link, or another user's. */
-static int lock(const char *path)
+/* The descriptor that holds the lock; NULL for what is locked, gone, a link, or another user's. */
+static struct descriptor *lock(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct descriptor *directory =
+	    descriptor_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0);
 	struct stat status;
 
-	if (fd < 0)
-		return -1;
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && lstat(path, &status) == 0 &&
-	    status.st_uid == geteuid())
-		return fd;
-	close(fd);
-	return -1;
+	if (directory && flock(descriptor_fd(directory), LOCK_EX | LOCK_NB) == 0 &&
+	    lstat(path, &status) == 0 && status.st_uid == geteuid())
+		return directory;
+	descriptor_close(directory);
+	return NULL;
 }
 
 static void remove_if_left(const char *parent, const char *name)
 {
 	char *path = path_join(parent, name);
-	int fd = path ? lock(path) : -1;
+	struct descriptor *locked = path ? lock(path) : NULL;
 
-	if (fd >= 0) {
+	if (locked)
 		remove_tree(path);
-		close(fd);
-	}
+	descriptor_close(locked);
 	free(path);
 }
 
@@ -90,7 +90,7 @@ static int make(const char *parent, struct scratch *scratch, struct error *err)
 		if (!scratch->path || !mkdtemp(scratch->path))
 			break;
 		scratch->lock = lock(scratch->path);
-		if (scratch->lock >= 0)
+		if (scratch->lock)
 			return 0;
 		(void)rmdir(scratch->path);
 	}
@@ -130,7 +130,7 @@ static void remove_at(struct scratch **place)
 
 	*place = scratch->next;
 	remove_tree(scratch->path);
-	close(scratch->lock);
+	descriptor_close(scratch->lock);
 	free(scratch->path);
 	free(scratch);
 }

@@ -14,14 +14,27 @@
  */
 #define COMMITS_FEW 16
 #define FRAMES_MAX_LATER 2048
+/* For the writers' lock. If it is held longer, the checkpoint is left to a later writer. */
+#define WAIT_MS 250
 
+static void checkpoint_locked(struct db *db)
+{
+	/* Does not wait for readers: the next checkpoint will do. */
+	sqlite3_busy_handler(db->sqlite, NULL, NULL);
+	sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
+	db->frames = 0;
+}
+
+/* Under the writers' lock, so that nobody restarts the log or replaces the files meanwhile. */
 void checkpoint(struct db *db)
 {
-	/* Does not wait for readers and writers: the next checkpoint will do. */
-	sqlite3_busy_timeout(db->sqlite, 0);
-	sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-	sqlite3_busy_timeout(db->sqlite, DB_WAIT_MS);
-	db->frames = 0;
+	if (db->is_locked) {
+		checkpoint_locked(db);
+	} else if (db_in_place(db, NULL) == 0 && lock_try(db, WAIT_MS)) {
+		checkpoint_locked(db);
+		db_unlock(db);
+	}
 }
 
 static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNUSED, int frames)

@@ -38,17 +38,30 @@ static int fail_by_system(
 	return error_raise(err, ERR_ESTATE_WRITE, db->path, reason);
 }
 
+static int fail_busy(struct db *db, struct error *err)
+{
+	char holder[LOCK_HOLDER_SIZE];
+
+	vfs_lock_holder(&db->vfs, holder);
+	return lock_timeout(db, holder, err);
+}
+
 int sqlite_fail(struct db *db, int result, struct error *err)
 {
 	const char *reason = db->sqlite ? sqlite3_errmsg(db->sqlite) : sqlite3_errstr(result);
 	int number = db->sqlite ? sqlite3_system_errno(db->sqlite) : 0;
 
+	if (!vfs_verify(&db->vfs))
+		return error_raisef(err, ERR_ESTATE_REPLACED,
+		    "The application has closed the files of the estate at %s, or has forked. "
+		    "Initialise the library again",
+		    db->home);
 	switch (result & 0xff) {
 	case SQLITE_NOMEM:
 		return error_raise(err, ERR_MEMORY);
 	case SQLITE_BUSY:
 	case SQLITE_LOCKED:
-		return error_raise(err, ERR_ESTATE_BUSY, "30");
+		return fail_busy(db, err);
 	case SQLITE_FULL:
 		return error_raise(err, ERR_ESTATE_WRITE, db->path, "no space is left on the disk");
 	case SQLITE_READONLY:

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* By the file that SQLite has open: closing another one would end its locks. */
+/* By the file that SQLite has open: another may have taken its name. */
 static int read_file(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
 	struct db *db = context;
@@ -123,12 +123,9 @@ static int check_indexes(struct db *db, struct error *err)
 int db_check(struct db *db, struct error *err)
 {
 	char said[128];
-	/* All of a file that nobody else has is read now, and parts of it again and again. */
-	int rc = sqlite_script(db, "PRAGMA mmap_size = 2147418112", err);
-
 	/* The first fault, or "ok". */
-	if (!rc)
-		rc = sqlite_word(db, "PRAGMA quick_check(1)", said, sizeof(said), err);
+	int rc = sqlite_word(db, "PRAGMA quick_check(1)", said, sizeof(said), err);
+
 	if (!rc && strcmp(said, "ok") != 0)
 		rc = error_raise(err, ERR_ESTATE_DAMAGED, db->path, said);
 	if (!rc)

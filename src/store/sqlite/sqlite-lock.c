@@ -1,84 +1,126 @@
-/* The queue of writers: one file lock, held by who writes. */
+/* The queue of writers: one file lock, held by who writes. Also the wait for SQLite's own locks. */
 #include "sqlite-private.h"
+
+#include "descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-static int lock_open(struct db *db, struct error *err)
-{
-	char *path;
+/* A command has several transactions. Those that follow a timeout this closely do not wait again.
+ */
+#define SAME_WAIT_MS 1000
 
-	if (db->lock_fd >= 0)
-		return 0;
-	path = path_join(db->home, "estate.lock");
-	if (!path)
-		return error_raise(err, ERR_MEMORY);
-	db->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (db->lock_fd >= 0)
-		file_share(db->lock_fd, path);
-	free(path);
-	if (db->lock_fd < 0)
-		return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(errno));
-	if (db->has_owner && fchown(db->lock_fd, db->owner.user, db->owner.group) != 0)
-		return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(errno));
-	return 0;
+static void begin_wait(struct db *db, int wait_ms)
+{
+	if (deadline_has_passed(&db->after_timeout) || wait_ms > db->wait.limit_ms) {
+		db->wait = deadline_after(wait_ms);
+		lock_end_timeout(db);
+	}
 }
 
-/* A lock on a file that was removed keeps nobody out: the one that has its name now is taken. */
-static bool lock_is_in_place(const struct db *db)
+void lock_end_timeout(struct db *db)
 {
-	struct stat open_file, named;
-	char *path = path_join(db->home, "estate.lock");
-	bool same = path && fstat(db->lock_fd, &open_file) == 0 && stat(path, &named) == 0 &&
-		    open_file.st_dev == named.st_dev && open_file.st_ino == named.st_ino;
-
-	free(path);
-	return same;
+	db->after_timeout = (struct deadline){0};
 }
 
-int db_lock(struct db *db, int wait_ms, struct error *err)
+void db_stop_waiting(struct db *db)
+{
+	db->wait = (struct deadline){.limit_ms = DB_WAIT_MS, .slept_ms = DB_WAIT_MS};
+	db->after_timeout = deadline_after(SAME_WAIT_MS);
+}
+
+int lock_timeout(struct db *db, const char *holder, struct error *err)
 {
 	char seconds[16];
 
-	(void)snprintf(seconds, sizeof(seconds), "%d", wait_ms / 1000);
+	if (deadline_has_passed(&db->after_timeout))
+		db->after_timeout = deadline_after(SAME_WAIT_MS);
+	(void)snprintf(seconds, sizeof(seconds), "%d", db->wait.limit_ms / 1000);
+	return error_raise(err, ERR_ESTATE_BUSY, holder, seconds);
+}
+
+int lock_wait_for_sqlite(void *context, int attempts)
+{
+	struct db *db = context;
+
+	/* A writer has one deadline for both locks. */
+	if (attempts == 0 && !db->is_locked)
+		begin_wait(db, DB_WAIT_MS);
+	return deadline_pause(&db->wait);
+}
+
+static void lock_close(struct db *db)
+{
+	descriptor_close(db->lock);
+	db->lock = NULL;
+}
+
+static int lock_open(struct db *db, struct error *err)
+{
+	if (descriptor_verify(db->lock))
+		return 0;
+	lock_close(db);
+	db->lock = descriptor_open(db->lock_path, O_RDWR | O_CREAT, 0600);
+	if (!db->lock)
+		return errno == ENOMEM ? error_raise(err, ERR_MEMORY) : home_write_error(db, err);
+	file_share(descriptor_fd(db->lock), db->lock_path);
+	if (db->has_owner && fchown(descriptor_fd(db->lock), db->owner.user, db->owner.group) != 0)
+		return home_write_error(db, err);
+	return 0;
+}
+
+/* Succeeds without the lock if the deadline passes. */
+static int lock_until(struct db *db, struct deadline *deadline, struct error *err)
+{
 	for (int tries = 0; tries < 3; tries++) {
 		int rc = lock_open(db, err);
 		int number;
 
 		if (rc)
 			return rc;
-		number = file_lock(db->lock_fd, wait_ms);
+		number = lock_file(descriptor_fd(db->lock), deadline);
 		if (number == EWOULDBLOCK)
-			return error_raise(err, ERR_ESTATE_BUSY, seconds);
+			return 0;
 		if (number == ENOLCK || number == EOPNOTSUPP || number == ENOSYS)
 			return error_raise(err, ERR_ESTATE_UNSHARED, db->home, strerror(number));
 		if (number)
 			return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(number));
-		db->is_locked = lock_is_in_place(db);
+		/* A lock on a file that was removed keeps nobody out. */
+		db->is_locked = descriptor_is_at(db->lock, db->lock_path);
 		if (db->is_locked)
 			return 0;
-		close(db->lock_fd);
-		db->lock_fd = -1;
+		lock_close(db);
 	}
 	return error_raise(err, ERR_ESTATE_REPLACED, db->home);
 }
 
-bool lock_try(struct db *db)
+int db_lock(struct db *db, int wait_ms, struct error *err)
 {
-	struct error ignored = ERROR_INIT;
+	char holder[LOCK_HOLDER_SIZE];
+	int rc;
 
-	return db_lock(db, 0, &ignored) == 0;
+	begin_wait(db, wait_ms);
+	rc = lock_until(db, &db->wait, err);
+	if (rc != 0 || db->is_locked)
+		return rc;
+	lock_holder(descriptor_fd(db->lock), 0, holder);
+	return lock_timeout(db, holder, err);
+}
+
+bool lock_try(struct db *db, int wait_ms)
+{
+	struct deadline deadline = deadline_after(wait_ms);
+
+	return lock_until(db, &deadline, NULL) == 0 && db->is_locked;
 }
 
 void db_unlock(struct db *db)
 {
+	if (db->is_locked)
+		flock(descriptor_fd(db->lock), LOCK_UN);
 	db->is_locked = false;
-	if (db->lock_fd >= 0)
-		flock(db->lock_fd, LOCK_UN);
 }

@@ -43,8 +43,8 @@ static int open_alone(struct db *db)
 	}
 	bytes_append_text(&uri, "?immutable=1");
 	if (!bytes_failed(&uri))
-		result = sqlite3_open_v2(
-		    bytes_text(&uri), &db->sqlite, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL);
+		result = vfs_connect(&db->vfs, bytes_text(&uri),
+		    SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, &db->sqlite);
 	bytes_done(&uri);
 	return result;
 }
@@ -56,7 +56,8 @@ int medium_open(struct db *db, enum medium medium)
 	if (medium == MEDIUM_WITHOUT_LOG)
 		return open_alone(db);
 	/* Alone with the log it keeps the index of it in its own memory. */
-	result = sqlite3_open_v2(db->path, &db->sqlite, SQLITE_OPEN_READONLY, "unix-none");
+	db->vfs.skips_locks = true;
+	result = vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READONLY, &db->sqlite);
 	if (result == SQLITE_OK)
 		result =
 		    sqlite3_exec(db->sqlite, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL);

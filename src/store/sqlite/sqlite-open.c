@@ -1,6 +1,8 @@
 /* Opening and closing an estate's database, and making it where there is none. */
 #include "sqlite-private.h"
 
+#include "descriptor.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -14,17 +16,15 @@ int db_new(const struct db_place *place, struct db **out, struct error *err)
 
 	if (!db)
 		return error_raise(err, ERR_MEMORY);
-	db->lock_fd = -1;
-	db->slots_fd = -1;
 	db->ports = place->ports;
-	db->process = getpid();
 	if (place->owner) {
 		db->has_owner = true;
 		db->owner = *place->owner;
 	}
 	db->home = strdup(place->home);
 	db->path = path_join(place->home, "estate.db");
-	if (!db->home || !db->path) {
+	db->lock_path = path_join(place->home, "estate.lock");
+	if (!db->home || !db->path || !db->lock_path) {
 		db_free(db);
 		return error_raise(err, ERR_MEMORY);
 	}
@@ -37,7 +37,7 @@ void db_free(struct db *db)
 	if (!db)
 		return;
 	/* A child process lets go of what its parent has opened, and nothing more. */
-	if (db->process == getpid()) {
+	if (vfs_verify(&db->vfs)) {
 		db_rollback(db);
 		/* A writer leaves a database that is complete by itself, for those who copy it or
 		 * open it next. */
@@ -45,12 +45,10 @@ void db_free(struct db *db)
 	}
 	statements_free(db);
 	sqlite3_close(db->sqlite);
-	if (db->lock_fd >= 0)
-		close(db->lock_fd);
-	if (db->slots_fd >= 0)
-		close(db->slots_fd); /* after SQLite's own: see sqlite-slot.c */
+	descriptor_close(db->lock);
 	free(db->home);
 	free(db->path);
+	free(db->lock_path);
 	free(db);
 }
 
@@ -97,7 +95,7 @@ int db_in_place(const struct db *db, struct error *err)
 
 static int configure(struct db *db, struct error *err)
 {
-	sqlite3_busy_timeout(db->sqlite, DB_WAIT_MS);
+	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
 	sqlite3_extended_result_codes(db->sqlite, 1);
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
@@ -113,7 +111,7 @@ static int configure(struct db *db, struct error *err)
 static int connect_to(struct db *db, enum medium medium, struct error *err)
 {
 	int result = medium == MEDIUM_WRITABLE
-			 ? sqlite3_open_v2(db->path, &db->sqlite, SQLITE_OPEN_READWRITE, NULL)
+			 ? vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READWRITE, &db->sqlite)
 			 : medium_open(db, medium);
 
 	return result == SQLITE_OK ? configure(db, err) : sqlite_fail(db, result, err);
@@ -133,7 +131,7 @@ static void remove_side_files(const struct db *db)
 	}
 }
 
-/* Made by us first: SQLite gives its side files the owner and mode of this one. */
+/* Made by us first: its side files get the owner and mode of this one. */
 static int make_file(struct db *db, struct error *err)
 {
 	int fd = open(db->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

@@ -6,7 +6,9 @@
 #include "db.h"
 #include "error.h"
 #include "files.h"
+#include "locks.h"
 #include "ports.h"
+#include "vfs.h"
 
 #include <sqlite3.h>
 #include <stdbool.h>
@@ -24,16 +26,17 @@ struct db_rows {
 
 struct db {
 	sqlite3 *sqlite;
-	char *home, *path;
+	struct vfs vfs;
+	char *home, *path, *lock_path;
 	const struct ports *ports;
-	pid_t process; /* that has opened it */
 	bool has_owner;
 	struct file_owner owner;
 	dev_t device; /* of the open database: another may take its place */
 	ino_t inode;
-	int lock_fd; /* estate.lock */
+	struct descriptor *lock; /* estate.lock */
 	bool is_locked;
-	int slots_fd; /* the database again: see sqlite-slot.c */
+	struct deadline wait;          /* for a lock */
+	struct deadline after_timeout; /* until then, wait is not begun again */
 	int64_t slot;
 	bool is_writing;
 	bool flushes;        /* PRAGMA synchronous is FULL */
@@ -97,7 +100,10 @@ MUST_CHECK int home_remove_directory(const struct db *db, const char *name, stru
 int home_sync(const struct db *db);
 
 /* sqlite-lock.c */
-bool lock_try(struct db *db); /* does not wait */
+bool lock_try(struct db *db, int wait_ms); /* as db_lock, for work that can be left out */
+int lock_wait_for_sqlite(void *context, int attempts);                  /* SQLite's busy handler */
+int lock_timeout(struct db *db, const char *holder, struct error *err); /* ERR_ESTATE_BUSY */
+void lock_end_timeout(struct db *db); /* the estate is free again: the next wait is a whole one */
 
 /* sqlite-checkpoint.c: of an open database, outside of transactions. If it fails, all stays in the
  * log. */

@@ -137,7 +137,7 @@ int replacement_settle(struct db *db, struct error *err)
 		return rc;
 	}
 	/* A process that loads holds the lock: if it is free, the loading was interrupted. */
-	if (is_there(db, LOADING_NAME) && lock_try(db)) {
+	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
 		if (replacement_finish(db, &ignored) != 0)
 			error_clear(&ignored);
 		db_unlock(db);

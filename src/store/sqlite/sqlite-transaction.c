@@ -3,8 +3,6 @@
 
 #include <stdio.h>
 
-#define WAL_INDEX_LEN 32768 /* of its first part */
-
 static int set_flush(struct db *db, bool flush, struct error *err)
 {
 	int rc;
@@ -26,7 +24,10 @@ int db_begin(struct db *db, bool flush, struct error *err)
 		return rc;
 	result = sqlite_step(db, "BEGIN IMMEDIATE");
 	db->is_writing = result == SQLITE_OK;
-	return db->is_writing ? 0 : sqlite_fail(db, result, err);
+	if (!db->is_writing)
+		return sqlite_fail(db, result, err);
+	lock_end_timeout(db);
+	return 0;
 }
 
 int db_begin_read(struct db *db, struct error *err)
@@ -126,20 +127,16 @@ int db_changes(struct db *db, int64_t *own, int64_t *others, struct error *err)
 
 /*
  * The header of the index of the write-ahead log, which the format of SQLite's WAL mode describes:
- * it counts the commits, and has the log's checksum. SQLite itself has mapped it.
+ * it counts the commits, and has the log's checksum.
  */
 bool db_glance(struct db *db, unsigned char seen[DB_GLANCE_LEN])
 {
-	void volatile *index = NULL;
-	sqlite3_file *file = NULL;
+	const volatile unsigned char *index = vfs_wal_index(&db->vfs);
 
-	if (sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_FILE_POINTER, &file) !=
-		SQLITE_OK ||
-	    !file || !file->pMethods || file->pMethods->iVersion < 2 ||
-	    file->pMethods->xShmMap(file, 0, WAL_INDEX_LEN, 0, &index) != SQLITE_OK || !index)
+	if (!index)
 		return false;
 	for (size_t i = 0; i < DB_GLANCE_LEN; i++)
-		seen[i] = ((const volatile unsigned char *)index)[i];
+		seen[i] = index[i];
 	return true;
 }
 

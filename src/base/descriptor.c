@@ -1,0 +1,196 @@
+/* The list of descriptors that stay open, and the fork handlers that close them in a child. */
+#include "descriptor.h"
+
+#include "files-private.h"
+#include "locks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+struct descriptor {
+	_Atomic int fd;
+	int flags;
+	pid_t process;
+	struct file_id file;
+	bool is_unused; /* its user has closed it: see close_unused */
+	struct descriptor *next;
+};
+
+static struct descriptor *list;
+static pthread_mutex_t list_mutex = PTHREAD_MUTEX_INITIALIZER;
+static int atfork_error;
+
+static void lock_list(void)
+{
+	pthread_mutex_lock(&list_mutex);
+}
+
+static void unlock_list(void)
+{
+	pthread_mutex_unlock(&list_mutex);
+}
+
+static bool has_its_file(const struct descriptor *descriptor)
+{
+	return descriptor->fd >= 0 && file_id_matches(&descriptor->file, descriptor->fd, "");
+}
+
+/* Never unlocks: a child would release the locks of its parent. */
+static void drop(struct descriptor *descriptor)
+{
+	if (has_its_file(descriptor))
+		close(descriptor->fd);
+	descriptor->fd = -1;
+}
+
+static void drop_all_in_child(void)
+{
+	for (struct descriptor *descriptor = list; descriptor; descriptor = descriptor->next)
+		drop(descriptor);
+	unlock_list();
+}
+
+/*
+ * fork runs the oldest handler last. This one is older than those of our libraries, so fork takes
+ * their locks before the list's, as every call does.
+ */
+__attribute__((constructor)) static void watch_forks(void)
+{
+	atfork_error = pthread_atfork(lock_list, unlock_list, drop_all_in_child);
+}
+
+/* A child of _Fork or clone has run no handler. */
+static bool is_valid(const struct descriptor *descriptor)
+{
+	return descriptor->process == getpid() && has_its_file(descriptor);
+}
+
+/* Fills the standard descriptors meanwhile: what the application prints must not reach the file. */
+static int open_above_standard(const char *path, int flags, mode_t mode)
+{
+	int fillers[STDERR_FILENO + 1];
+	int fd;
+
+	for (int i = 0; i <= STDERR_FILENO; i++)
+		fillers[i] = fcntl(i, F_GETFD) < 0 ? open("/", O_PATH | O_CLOEXEC) : -1;
+	fd = (int)TEMP_FAILURE_RETRY(open(path, flags | O_CLOEXEC, mode));
+	for (int i = 0; i <= STDERR_FILENO; i++)
+		file_close_quietly(fillers[i]);
+	return fd;
+}
+
+static struct descriptor *open_new(const char *path, int flags, mode_t mode)
+{
+	struct descriptor *opened = calloc(1, sizeof(*opened));
+	int fd = opened ? open_above_standard(path, flags, mode) : -1;
+
+	if (fd < 0 || !file_id_read(fd, "", &opened->file)) {
+		file_close_quietly(fd);
+		free(opened);
+		return NULL;
+	}
+	/* The number was free, so the application has closed any descriptor that had it. */
+	for (struct descriptor *other = list; other; other = other->next) {
+		if (other->fd == fd)
+			other->fd = -1;
+	}
+	opened->fd = fd;
+	opened->flags = flags;
+	opened->process = getpid();
+	opened->next = list;
+	list = opened;
+	return opened;
+}
+
+static struct descriptor *reuse(const char *path, int flags)
+{
+	for (struct descriptor *descriptor = list; descriptor; descriptor = descriptor->next) {
+		if (descriptor->is_unused && descriptor->flags == flags && is_valid(descriptor) &&
+		    descriptor_is_at(descriptor, path)) {
+			descriptor->is_unused = false;
+			return descriptor;
+		}
+	}
+	return NULL;
+}
+
+struct descriptor *descriptor_open(const char *path, int flags, mode_t mode)
+{
+	struct descriptor *descriptor;
+
+	if (atfork_error != 0) {
+		errno = atfork_error;
+		return NULL;
+	}
+	lock_list();
+	descriptor = reuse(path, flags);
+	if (!descriptor)
+		descriptor = open_new(path, flags, mode);
+	unlock_list();
+	return descriptor;
+}
+
+/*
+ * close(2) releases every POSIX lock of the process on that file, such as those of the
+ * application's own SQLite. While there is one, the descriptor stays open for reuse.
+ */
+static void close_unused(void)
+{
+	struct descriptor **link = &list;
+
+	while (*link) {
+		struct descriptor *descriptor = *link;
+
+		if (!descriptor->is_unused ||
+		    (is_valid(descriptor) && lock_has_posix(descriptor->fd))) {
+			link = &descriptor->next;
+			continue;
+		}
+		*link = descriptor->next;
+		drop(descriptor);
+		free(descriptor);
+	}
+}
+
+void descriptor_close(struct descriptor *descriptor)
+{
+	int saved = errno;
+
+	if (!descriptor)
+		return;
+	lock_list();
+	if (is_valid(descriptor)) {
+		(void)lock_range(descriptor->fd, F_UNLCK, 0, 0);
+		(void)flock(descriptor->fd, LOCK_UN);
+	}
+	descriptor->is_unused = true;
+	close_unused();
+	unlock_list();
+	errno = saved;
+}
+
+bool descriptor_verify(struct descriptor *descriptor)
+{
+	if (!descriptor)
+		return false;
+	if (is_valid(descriptor))
+		return true;
+	lock_list();
+	drop(descriptor);
+	unlock_list();
+	return false;
+}
+
+int descriptor_fd(const struct descriptor *descriptor)
+{
+	return descriptor ? descriptor->fd : -1;
+}
+
+bool descriptor_is_at(const struct descriptor *descriptor, const char *path)
+{
+	return file_id_matches(&descriptor->file, AT_FDCWD, path);
+}

@@ -1,0 +1,158 @@
+/* Finds the holders of file locks in /proc. */
+#include "locks.h"
+
+#include "bytes.h"
+#include "files-private.h"
+#include "visible.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LINE_SIZE 256
+
+struct search {
+	struct file_id file;
+	bool is_for_posix; /* any POSIX lock; otherwise any lock that covers byte */
+	off_t byte;
+	long pid; /* result: the process that took the lock, which may have ended */
+};
+
+enum outcome { NOT_FOUND, FOUND, UNREADABLE };
+
+/* Reads a line such as "1: POSIX  ADVISORY  WRITE 812 fe:00:1155 120 120": proc_locks(5). */
+static bool matches(struct search *search, const char *line, const char *wanted_file)
+{
+	char kind[16], pid[16], file[64], first[24], last[24];
+
+	if (sscanf(line, "%*s %15s ADVISORY %*s %15s %63s %23s %23s", kind, pid, file, first,
+		last) != 5 ||
+	    (wanted_file && strcmp(file, wanted_file) != 0))
+		return false;
+	search->pid = strtol(pid, NULL, 10);
+	if (search->is_for_posix)
+		return strcmp(kind, "POSIX") == 0;
+	return strtoll(first, NULL, 10) <= search->byte &&
+	       (strcmp(last, "EOF") == 0 || strtoll(last, NULL, 10) >= search->byte);
+}
+
+/* Searches the lines that begin with prefix. file is NULL if all of them are about our file. */
+static enum outcome search_lines(
+    struct search *search, const char *path, const char *prefix, const char *file)
+{
+	FILE *stream = fopen(path, "re");
+	size_t skip = strlen(prefix);
+	char line[LINE_SIZE];
+	bool found = false;
+
+	if (!stream)
+		return errno == ENOENT ? NOT_FOUND : UNREADABLE;
+	while (!found && fgets(line, sizeof(line), stream))
+		found = strncmp(line, prefix, skip) == 0 && matches(search, line + skip, file);
+	(void)fclose(stream);
+	return found ? FOUND : NOT_FOUND;
+}
+
+/* Searches the locks of a process's descriptors, except those of skipped_fd. */
+static enum outcome search_process(struct search *search, const char *process, int skipped_fd)
+{
+	enum outcome outcome = NOT_FOUND;
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	DIR *dir;
+
+	(void)snprintf(path, sizeof(path), "/proc/%s/fd", process);
+	dir = opendir(path);
+	if (!dir)
+		return UNREADABLE;
+	while (outcome == NOT_FOUND && (entry = readdir(dir)) != NULL) {
+		if (strtol(entry->d_name, NULL, 10) == skipped_fd ||
+		    !file_id_matches(&search->file, dirfd(dir), entry->d_name))
+			continue;
+		(void)snprintf(path, sizeof(path), "/proc/%s/fdinfo/%s", process, entry->d_name);
+		outcome = search_lines(search, path, "lock:", NULL);
+	}
+	closedir(dir);
+	return outcome;
+}
+
+bool lock_has_posix(int fd)
+{
+	struct search search = {.is_for_posix = true};
+
+	if (lock_range_test(fd, 0, 0) == F_UNLCK)
+		return false;
+	return !file_id_read(fd, "", &search.file) ||
+	       search_process(&search, "thread-self", fd) != NOT_FOUND;
+}
+
+/* Also finds OFD locks and inherited ones, but only in processes that this user may inspect. */
+static long find_by_descriptors(struct search *search, int own_fd)
+{
+	DIR *dir = opendir("/proc");
+	const struct dirent *entry;
+	long holder = 0;
+
+	if (!dir)
+		return 0;
+	while (holder == 0 && (entry = readdir(dir)) != NULL) {
+		long pid = strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 &&
+		    search_process(search, entry->d_name, pid == getpid() ? own_fd : -1) == FOUND)
+			holder = pid;
+	}
+	closedir(dir);
+	return holder;
+}
+
+static long find_in_kernel_list(struct search *search)
+{
+	char file[64];
+
+	(void)snprintf(file, sizeof(file), "%02x:%02x:%llu", search->file.major, search->file.minor,
+	    (unsigned long long)search->file.inode);
+	return search_lines(search, "/proc/locks", "", file) == FOUND ? search->pid : 0;
+}
+
+/* From "812 (nginx) T …", where the name may hold any character. Adds nothing if it has ended. */
+static void describe(long pid, struct bytes *text)
+{
+	char path[64], line[LINE_SIZE];
+	const char *start, *end;
+	FILE *stream;
+
+	(void)snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
+	stream = fopen(path, "re");
+	if (!stream)
+		return;
+	line[fread(line, 1, sizeof(line) - 1, stream)] = '\0';
+	(void)fclose(stream);
+	start = strchr(line, '(');
+	end = start ? strrchr(start, ')') : NULL;
+	if (!end)
+		return;
+	bytes_append_format(text, "process %ld ", pid);
+	visible_append(text, VISIBLE_LINE, start, (size_t)(end - start));
+	bytes_append_text(text, strncasecmp(end, ") T", 3) == 0 ? ", stopped)" : ")");
+}
+
+void lock_holder(int fd, off_t byte, char name[LOCK_HOLDER_SIZE])
+{
+	struct search search = {.byte = byte};
+	struct bytes text = BYTES_INIT;
+
+	if (file_id_read(fd, "", &search.file)) {
+		long pid = find_by_descriptors(&search, fd);
+
+		describe(pid > 0 ? pid : find_in_kernel_list(&search), &text);
+	}
+	(void)snprintf(name, LOCK_HOLDER_SIZE, "%s",
+	    text.len > 0 && !bytes_failed(&text) ? bytes_text(&text) : "another process");
+	bytes_done(&text);
+}

@@ -1,0 +1,327 @@
+#!/usr/bin/env python3
+"""The libraries in applications that fork, close descriptors, unload them, or open the estate's files themselves."""
+
+import _ctypes
+import contextlib
+import ctypes
+import fcntl
+import functools
+import glob
+import os
+import pathlib
+import shutil
+import signal
+import sqlite3
+import struct
+import sys
+import threading
+import traceback
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cryptoki as ck
+import lab
+
+MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
+AES_KEY_GEN = 0x1080
+ROUNDS = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))
+
+
+def start(function, fork=os.fork):
+    """Runs a function in a child process, and returns its pid."""
+    child = fork()
+    if child == 0:
+        try:
+            function()
+            os._exit(0)
+        finally:
+            traceback.print_exc()
+            os._exit(1)
+    return child
+
+
+def in_child(function, fork=os.fork):
+    status = os.waitpid(start(function, fork), 0)[1]
+    assert status == 0, f"the child ended with {os.waitstatus_to_exitcode(status)}"
+
+
+def application(test):
+    """The test has a process of its own."""
+    return functools.wraps(test)(lambda self: in_child(lambda: test(self)))
+
+
+@contextlib.contextmanager
+def repeating(function):
+    """Another thread calls the function again and again."""
+    done = threading.Event()
+
+    def repeat():
+        while not done.wait(0.0005):
+            function()
+
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    try:
+        yield
+        assert thread.is_alive()
+    finally:
+        done.set()
+        thread.join()
+
+
+def log_in(path=MODULE):
+    module = ck.Module(path)
+    module.call("C_Initialize", None)
+    session = module.open()
+    session.login(lab.ALICE["CLOUDHSM_PIN"])
+    return session
+
+
+def finalize(session):
+    session.module.call("C_Finalize", None)
+
+
+def make_key(session):
+    session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True, ck.LABEL: "made"})
+
+
+def is_locked(path):
+    """Whether any byte has a lock. Only for a process that holds no POSIX lock on the file."""
+    with open(path, "rb") as file:
+        answer = fcntl.fcntl(file, fcntl.F_OFD_GETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, 0, 0, 0, 0))
+    return struct.unpack_from("h", answer)[0] != fcntl.F_UNLCK
+
+
+class HostProcessTest(lab.LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.database = self.estate.database()
+        os.environ.update(LOCALHSM_HOME=self.estate.home, LOCALHSM_CLIENT=self.estate.client)
+
+    def read_with_sqlite3(self):
+        """It deletes the log when it ends, unless it sees the locks of another connection."""
+        self.assertEqual(self.estate.run("sqlite3", self.database, "PRAGMA integrity_check").stdout, "ok\n")
+
+    def make_key_by_command(self):
+        self.estate.ask("key", "generate-symmetric", "aes", "--label", "made", "--key-length-bytes", "16",
+                        as_user=lab.ALICE)
+
+    def assert_keys(self, count):
+        self.read_with_sqlite3()
+        found = self.estate.ask("key", "list", "--filter", "attr.label=made", as_user=lab.ALICE)
+        self.assertEqual(found["total_key_count"], count)
+
+    def assert_still_works(self, session, earlier_keys=0):
+        self.read_with_sqlite3()
+        make_key(session)
+        self.make_key_by_command()
+        self.assertEqual(len(session.find({ck.LABEL: "made"})), earlier_keys + 2)
+        finalize(session)
+        self.assert_keys(earlier_keys + 2)
+
+    def open_files(self, numbers="*"):
+        paths = map(os.path.realpath, glob.glob("/proc/self/fd/" + numbers))
+        return sorted(path for path in paths if path.startswith((self.estate.home, self.estate.client)))
+
+    @contextlib.contextmanager
+    def own_files(self):
+        """Gives the library's descriptor numbers to other files. The library must not touch them."""
+        os.closerange(3, 64)
+        paths = [pathlib.Path(self.estate.path(f"own-{number}")) for number in range(16)]
+        files = [os.open(path, os.O_RDWR | os.O_CREAT | os.O_TRUNC) for path in paths]
+        yield
+        for path, file in zip(paths, files):
+            os.write(file, b"mine")
+            self.assertEqual(path.read_bytes(), b"mine")
+            self.assertFalse(is_locked(path))
+
+    @application
+    def test_a_daemon_closes_everything_after_it_forks(self):
+        def daemon():
+            self.assertEqual(self.open_files(), [])
+            with self.own_files():
+                self.assert_still_works(log_in())
+
+        session = log_in()
+        in_child(daemon)
+        self.assert_still_works(session, 2)
+
+    @application
+    def test_a_daemon_closes_everything_before_it_forks(self):
+        def daemon():
+            self.assert_still_works(log_in())
+            files.close()
+
+        log_in()
+        files = contextlib.ExitStack()
+        files.enter_context(self.own_files())
+        in_child(daemon)
+
+    @application
+    def test_closing_everything_without_a_fork_is_an_error_with_a_cause(self):
+        session = log_in()
+        with self.own_files():
+            self.assertRaises(ck.Refused, make_key, session)
+            finalize(session)
+            self.assert_still_works(log_in())
+        logs = pathlib.Path(self.estate.client, "run").glob("*pkcs11*")
+        self.assertIn("has closed the files of the estate", "".join(log.read_text() for log in logs))
+
+    @application
+    def test_a_child_without_fork_handlers_leaves_the_locks_of_its_parent(self):
+        def child():
+            self.assertRaises(ck.Refused, make_key, session)
+            finalize(session)
+
+        session = log_in()
+        in_child(child, ctypes.PyDLL(None)._Fork)
+        self.assert_still_works(session)
+
+    @application
+    def test_no_file_becomes_standard_output(self):
+        errors = os.dup(2)
+        os.closerange(0, 3)
+        session = log_in()
+        taken = self.open_files("[012]")
+        os.dup2(errors, 2)
+        self.assertEqual(taken, [])
+        make_key(session)
+
+    def test_an_idle_child_keeps_no_lock_of_its_dead_parent(self):
+        def idle():
+            os.write(ready, b"%d" % os.getpid())
+            signal.pause()
+
+        def parent():
+            session = log_in()
+            start(idle)
+            while True:
+                make_key(session)
+
+        waiting, ready = os.pipe()
+        killed = start(parent)
+        os.close(ready)
+        self.addCleanup(os.kill, int(os.read(waiting, 32)), signal.SIGKILL)
+        os.kill(killed, signal.SIGKILL)
+        os.waitpid(killed, 0)
+        self.assertFalse(is_locked(self.database))
+        self.assertFalse(is_locked(self.database + "-shm"))
+        self.make_key_by_command()
+
+    @application
+    def test_a_second_copy_of_the_library_is_loaded_and_unloaded(self):
+        session = log_in()
+        before = self.open_files()
+        second = log_in(shutil.copy(MODULE, self.estate.path("second.so")))
+        finalize(second)
+        _ctypes.dlclose(second.module.library._handle)
+        self.assertEqual(self.open_files(), before)
+        # Neither fork nor SQLite's list of VFSs may lead into what was unloaded.
+        in_child(lambda: self.assertRaises(sqlite3.Error, sqlite3.connect, "file:none?vfs=none", uri=True))
+        self.assert_still_works(session)
+
+    @application
+    def test_the_sqlite_of_the_application_keeps_its_locks(self):
+        own = sqlite3.connect(self.database)
+        own.execute("SELECT count(*) FROM sqlite_schema").fetchall()
+        finalize(log_in())
+        kept = self.open_files()
+        finalize(log_in())
+        self.assertEqual(self.open_files(), kept)
+        in_child(lambda: self.assertTrue(is_locked(self.database) and is_locked(self.database + "-shm")))
+        session = log_in()
+        own.close()
+        self.assert_still_works(session)
+        self.assertEqual(self.open_files(), [])
+
+    @application
+    def test_a_thread_opens_and_closes_the_files_during_checkpoints(self):
+        def reopen():
+            for suffix in ("", "-wal", "-shm"):
+                os.close(os.open(self.database + suffix, os.O_RDONLY))
+
+        session = log_in()
+        commands = start(lambda: [self.make_key_by_command() for _ in range(ROUNDS)])
+        with repeating(reopen):
+            for _ in range(20 * ROUNDS):
+                make_key(session)
+            self.assertEqual(os.waitpid(commands, 0)[1], 0)
+        self.assert_still_works(session, 21 * ROUNDS)
+
+    @application
+    def test_children_make_keys_while_a_thread_of_the_parent_does(self):
+        session, made = log_in(), []
+        with repeating(lambda: made.append(make_key(session))):
+            children = [start(lambda: make_key(log_in())) for _ in range(ROUNDS)]
+        self.assertEqual([os.waitpid(child, 0)[1] for child in children], [0] * ROUNDS)
+        self.assert_still_works(session, ROUNDS + len(made))
+
+    @application
+    def test_fork_returns_while_a_thread_uses_sqlite(self):
+        def use_sqlite():
+            with contextlib.closing(sqlite3.connect(self.estate.path("own.db"))) as own:
+                own.execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n LIMIT 2000) "
+                            "SELECT max(hex(randomblob(2000))) FROM n").fetchall()
+
+        session = log_in()
+        with repeating(use_sqlite):
+            for _ in range(ROUNDS):
+                in_child(lambda: self.assertEqual(self.open_files(), []))
+        self.assert_still_works(session)
+
+    def signer(self, kind):
+        """Loads the engine or the provider. Returns a function that signs with a key of the HSM."""
+        library = os.environ["LOCALHSM_TEST_" + kind]
+        sections = {"ENGINE": f"engines=all\n[all]\ncloudhsm=hsm\n[hsm]\ndynamic_path={library}\n"
+                              "default_algorithms=ALL\n",
+                    "PROVIDER": "providers=all\n[all]\ndefault=on\ncloudhsm=hsm\n[on]\nactivate=1\n"
+                                f"[hsm]\nmodule={library}\nactivate=1\n"}
+        config = self.estate.write("hsm.cnf", "openssl_conf=init\n[init]\n" + sections[kind])
+        self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",
+                        "--private-label", "signer", "--private-attributes", "sign=true", as_user=lab.ALICE)
+        for encoding in ("reference-pem", "pem"):
+            self.estate.ask("key", "generate-file", "--encoding", encoding, "--path", encoding,
+                            "--filter", "attr.label=signer", as_user=lab.ALICE)
+        os.environ.update(lab.ALICE)
+        crypto = ctypes.CDLL("libcrypto.so.3")
+
+        def new(name, *args):
+            function = getattr(crypto, name)
+            function.restype = ctypes.c_void_p
+            return ctypes.c_void_p(function(*args))
+
+        def sign():
+            context, signature, size = new("EVP_PKEY_CTX_new", key, None), ck.buffer(bytes(80)), ctypes.c_size_t(80)
+            self.assertEqual(crypto.EVP_PKEY_sign_init(context), 1)
+            self.assertEqual(crypto.EVP_PKEY_sign(context, signature, ctypes.byref(size), b"d" * 32, 32), 1)
+            self.estate.run("openssl", "pkeyutl", "-verify", "-pubin", "-inkey", "pem", "-sigfile",
+                            self.estate.write("signature", signature.raw[:size.value]), stdin="d" * 32, check=True)
+
+        crypto.OPENSSL_load_builtin_modules()
+        self.assertEqual(crypto.CONF_modules_load_file(config.encode(), None, 0), 1)
+        pem = self.estate.read("reference-pem")
+        key = new("PEM_read_bio_PrivateKey", new("BIO_new_mem_buf", pem, len(pem)), None, None, None)
+        return sign
+
+    def sign_in_a_daemon(self, kind):
+        def daemon():
+            with self.own_files():
+                self.make_key_by_command()
+                sign()
+
+        sign = self.signer(kind)
+        sign()
+        in_child(daemon)
+        daemon()
+        self.assert_keys(2)
+
+    def test_engine_and_provider_open_the_estate_again(self):
+        for kind in ("ENGINE", "PROVIDER"):
+            if "LOCALHSM_TEST_" + kind in os.environ:
+                with self.subTest(kind):
+                    self.setUp()
+                    in_child(functools.partial(self.sign_in_a_daemon, kind))
+
+
+if __name__ == "__main__":
+    lab.main()
