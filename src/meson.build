@@ -60,7 +60,7 @@ partition = static_library('partition',
   'partition/partition-sign.c', 'partition/partition-sync.c', 'partition/partition-user.c', 'partition/partition-user-copy.c',
   'partition/partition-user-key.c', 'partition/partition-wrap.c', 'partition/permission.c',
   'partition/partition-certificate.c', 'partition/partition-check.c', 'partition/partition-cipher.c', 'partition/partition-fill.c',
-  'partition/policy.c', 'partition/user-name.c', 'partition/wrap-mechanism.c',
+  'partition/policy.c', 'partition/sdk3-numbers.c', 'partition/user-name.c', 'partition/wrap-mechanism.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'])
 
 kms = static_library('kms',
@@ -146,8 +146,11 @@ lab = static_library('lab',
   'lab/lab-read-source.c', 'lab/lab-read-kms.c',
   'lab/lab-kms.c', 'lab/lab-kms-call.c', 'lab/lab-kms-key.c', 'lab/lab-kms-store.c',
   'lab/lab-fault.c', 'lab/lab-luna.c', 'lab/lab-remove.c',
-  'lab/lab-twin.c', 'lab/twin.c', 'lab/twin-cluster.c', 'lab/twin-complete.c', 'lab/twin-json.c', 'lab/twin-key.c',
-  'lab/twin-match.c', 'lab/twin-password.c', 'lab/twin-scan.c', 'lab/twin-user.c',
+  'lab/lab-twin.c', 'lab/twin.c', 'lab/twin-answer.c', 'lab/twin-cluster.c', 'lab/twin-count.c', 'lab/twin-directory.c',
+  'lab/twin-encoding.c', 'lab/twin-file.c', 'lab/twin-json.c', 'lab/twin-key.c', 'lab/twin-match.c', 'lab/twin-merge.c',
+  'lab/twin-origin.c', 'lab/twin-password.c', 'lab/twin-prefix.c', 'lab/twin-presume.c', 'lab/twin-read.c',
+  'lab/twin-rows.c', 'lab/twin-scan.c', 'lab/twin-sdk3.c', 'lab/twin-sdk3-key.c', 'lab/twin-terminal.c',
+  'lab/twin-user.c', 'lab/twin-yaml.c',
   c_args: see_engine + quote['src/lab'])
 
 server = static_library('server',

@@ -19,6 +19,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define WARNED_GAPS_MAX 5
+
 enum option { OPT_DIRECTORY, OPT_PASSWORD, OPT_CREDENTIALS };
 
 static const struct option_spec options[] = {
@@ -60,6 +62,7 @@ static const struct reply_node cluster_fields[] = {
     {.name = "users", .type = REPLY_NUMBER},
     {.name = "keys", .type = REPLY_NUMBER},
     {.name = "backups", .type = REPLY_NUMBER},
+    {.name = "complete", .type = REPLY_BOOL},
 };
 
 static const struct reply_node cluster_node = OBJECT_NODE("", cluster_fields);
@@ -68,11 +71,13 @@ static const struct reply_node note_fields[] = {
     OPTIONAL_STRING("cluster-id"),
     {.name = "what", .type = REPLY_STRING},
     {.name = "reason", .type = REPLY_STRING},
+    {.name = "gap", .type = REPLY_BOOL},
 };
 
 static const struct reply_node note_node = OBJECT_NODE("", note_fields);
 
 static const struct reply_node members[] = {
+    {.name = "complete", .type = REPLY_BOOL},
     LIST_NODE("clusters", &cluster_node),
     LIST_NODE("differences", &note_node),
     OPTIONAL_STRING("user-keys"),
@@ -81,7 +86,8 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-static void show_cluster(struct reply *reply, const struct twin_cluster *cluster)
+static void show_cluster(
+    struct reply *reply, const struct twin *twin, const struct twin_cluster *cluster)
 {
 	reply_object(reply, NULL);
 	reply_string(reply, "cluster-id", cluster->cluster_id);
@@ -92,6 +98,7 @@ static void show_cluster(struct reply *reply, const struct twin_cluster *cluster
 	reply_number(reply, "users", cluster->n_users);
 	reply_number(reply, "keys", cluster->n_keys - cluster->n_refused);
 	reply_number(reply, "backups", cluster->n_backups);
+	reply_bool(reply, "complete", twin_count_gaps(twin, cluster) == 0);
 	reply_end(reply);
 }
 
@@ -106,22 +113,60 @@ static bool has_user_keys(const struct twin *twin)
 	return false;
 }
 
+static void show_notes(struct reply *reply, const struct twin *twin, bool gaps)
+{
+	for (size_t i = 0; i < twin->n_notes; i++) {
+		const struct twin_note *note = &twin->notes[i];
+
+		if (note->is_gap != gaps)
+			continue;
+		reply_object(reply, NULL);
+		if (note->cluster_id[0] != '\0')
+			reply_string(reply, "cluster-id", note->cluster_id);
+		reply_string(reply, "what", note->what);
+		reply_string(reply, "reason", note->reason);
+		reply_bool(reply, "gap", note->is_gap);
+		reply_end(reply);
+	}
+}
+
+static void warn_of_gaps(struct command_context *context, const struct twin *twin)
+{
+	const size_t gaps = twin_count_gaps(twin, NULL);
+	char text[1024];
+
+	if (gaps == 0)
+		return;
+	(void)snprintf(text, sizeof(text),
+	    "The twin is incomplete: it has %zu %s. A rehearsal may pass here and fail on the real "
+	    "clusters. See \"differences\" in the answer",
+	    gaps, gaps == 1 ? "gap" : "gaps");
+	context_warn(context, text);
+	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
+		const struct twin_note *note = &twin->notes[i];
+		bool names_cluster = twin->n_clusters > 1 && note->cluster_id[0] != '\0';
+
+		if (!note->is_gap)
+			continue;
+		(void)snprintf(text, sizeof(text), "%s%s%s: %s",
+		    names_cluster ? note->cluster_id : "", names_cluster ? ": " : "", note->what,
+		    note->reason);
+		context_warn(context, text);
+		shown++;
+	}
+}
+
 static void show(struct reply *reply, const struct twin *twin, const char *keys, const char *config)
 {
 	reply_object(reply, NULL);
+	reply_bool(reply, "complete", twin_count_gaps(twin, NULL) == 0);
 	reply_array(reply, "clusters");
 	for (size_t i = 0; i < twin->n_clusters; i++)
-		show_cluster(reply, &twin->clusters[i]);
+		show_cluster(reply, twin, &twin->clusters[i]);
 	reply_end(reply);
 	reply_array(reply, "differences");
-	for (size_t i = 0; i < twin->n_notes; i++) {
-		reply_object(reply, NULL);
-		if (twin->notes[i].cluster_id[0] != '\0')
-			reply_string(reply, "cluster-id", twin->notes[i].cluster_id);
-		reply_string(reply, "what", twin->notes[i].what);
-		reply_string(reply, "reason", twin->notes[i].reason);
-		reply_end(reply);
-	}
+	show_notes(reply, twin, true);
+	show_notes(reply, twin, false);
 	reply_end(reply);
 	if (has_user_keys(twin))
 		reply_string(reply, "user-keys", keys);
@@ -174,6 +219,7 @@ static int make(
 	if (rc == ERR_INTERRUPTED)
 		rc = error_raise(err, ERR_LAB, "Interrupted. No cluster was made");
 	if (rc == 0) {
+		warn_of_gaps(context, twin);
 		start_journal(context, app->host.estate);
 		show(reply, twin, keys, config_path(app->host.config));
 		advise_several(context, app->host.estate, app->host.config, before);
@@ -193,7 +239,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = twin_read(args_text(args, OPT_DIRECTORY), &twin, err);
 	if (rc == 0)
-		rc = twin_complete(&twin, &passwords, err);
+		rc = twin_give_passwords(&twin, &passwords, err);
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
@@ -215,12 +261,21 @@ const struct command command_twin = {
 	"The script collect in the directory share/localhsm of the installation writes such lists "
 	"on a host of the real client, with commands that only list. To make them by hand, save "
 	"the answers of 'aws cloudhsmv2 describe-clusters' and 'describe-backups' in a directory. "
-	"In a subdirectory with the id of a cluster as its name, save those of 'user list', 'key "
-	"list --verbose', 'cluster hsm-info', 'cluster mtls list-trust-anchors' and 'quorum "
-	"token-sign list-quorum-values'. File names do not matter, and a file may have several "
-	"answers with other text between them.\n\n"
-	"The answer has as differences what the lists do not show, what this version does not "
-	"know and what the HSMs refuse, each with its reason.\n\n"
+	"In a subdirectory with the id of a cluster as its name, save those of 'user list', "
+	"'cluster hsm-info', 'quorum token-sign list-quorum-values' and, for hsm2m.medium, "
+	"'cluster mtls list-trust-anchors'. Then run 'key list --verbose --max-items 20000' as "
+	"each crypto user, and save it there as <username>.json. Without --max-items the answer "
+	"has only 10 keys.\n\n"
+	"A file may have several answers with other text between them. twin reads logs of "
+	"terminals and CI jobs, answers of SSM and Ansible, text and YAML of AWS CLI, and UTF-16. "
+	"Of Client SDK 3 it reads listUsers, findAllKeys, findKey, getKeyInfo, getAttribute and "
+	"getMValue: save the commands with their answers, or name each file after the key's "
+	"handle.\n\n"
+	"The answer begins with complete. It is false, and a warning says so, if there is a gap: a "
+	"list with fewer keys than its total_key_count, a crypto user without a list, a file that "
+	"gave nothing, a key that the HSMs refuse. The clusters are made all the same. differences "
+	"has the gaps first, and then what was presumed or skipped, each with its reason. No list "
+	"shows what a backup holds: here it has the users and keys of its cluster.\n\n"
 	"If one of the real clusters was made from a backup of another, they are clones here too. "
 	"Users who are registered for a second factor or a quorum get new RSA keys: user-keys is "
 	"the directory of the private keys, <cluster id>/<username>.pem.\n\n"

@@ -23,7 +23,8 @@ struct ports;
 
 struct twin_user {
 	char name[USERNAME_MAX + 1];
-	enum user_role role; /* ROLE_ADMIN or ROLE_CRYPTO_USER */
+	enum user_role role;   /* ROLE_ADMIN or ROLE_CRYPTO_USER */
+	unsigned id, failures; /* only Client SDK 3 lists them; 0 otherwise */
 	bool is_locked;
 	bool mfa, quorum;              /* what the public key is registered for */
 	size_t material;               /* of that key pair; 0: there is none */
@@ -36,8 +37,11 @@ struct twin_key {
 	struct key_view view;
 	/* Keys of one number have the same material: halves of a pair, and copies in clones. */
 	size_t material;
-	const char
-	    *refusal; /* while lists are read: what keeps it out of the twin; NULL: nothing */
+	/* While lists are read: */
+	const char *refusal;  /* what keeps it out of the twin; NULL: nothing */
+	uint64_t absent;      /* bit 1 << ATTR_x for each attribute that the list has no value of */
+	bool is_inconsistent; /* HSMs disagree about it */
+	bool has_conflict;    /* lists do */
 };
 
 struct twin_hsm {
@@ -76,7 +80,8 @@ struct twin_cluster {
 	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
 	char **anchors;                 /* trust anchors for clients, PEM */
 	size_t n_anchors;
-	size_t lineage; /* clones have the same number */
+	size_t lineage;                 /* clones have the same number */
+	struct twin_evidence *evidence; /* private to the readers of lists */
 };
 
 /* Something in the lists that the twin does not have, or has in another way. */
@@ -84,6 +89,7 @@ struct twin_note {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "" if it is of none */
 	char *what;                           /* "key 0x0000000000000107" */
 	char *reason;                         /* a sentence without full stop */
+	bool is_gap;                          /* it makes the twin incomplete */
 };
 
 struct twin {
@@ -91,12 +97,15 @@ struct twin {
 	size_t n_clusters;
 	struct twin_note *notes;
 	size_t n_notes;
+	bool no_memory; /* something could not be added */
 };
 #define TWIN_INIT                                                                                  \
 	{                                                                                          \
-		NULL, 0, NULL, 0                                                                   \
+		NULL, 0, NULL, 0, false                                                            \
 	}
 void twin_done(struct twin *twin);
+/* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
+size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *cluster);
 
 /* New key material, by the number that keys and users have for it, from 1. */
 struct twin_materials {
@@ -125,8 +134,8 @@ MUST_CHECK int twin_material_pem(
 
 /* Called with each thing that the HSMs refuse, and their reason. */
 struct twin_refusals {
-	int (*refuse)(void *to, const struct twin_cluster *cluster, const char *what,
-	    const char *reason, struct error *err);
+	void (*refuse)(
+	    void *to, const struct twin_cluster *cluster, const char *what, const char *reason);
 	void *to;
 };
 
@@ -139,11 +148,21 @@ MUST_CHECK int estate_add_twin(struct estate *estate, struct twin_cluster *clust
     const struct twin_materials *materials, const char *clone_of,
     const struct twin_refusals *refusals, struct error *err);
 
+/* Keeps the number of gaps in the setting "twin-gaps:<cluster id>". 0: the twin is complete. */
+MUST_CHECK int estate_set_twin_gaps(
+    struct estate *estate, const char *cluster_id, size_t gaps, struct error *err);
+
+struct twin_file {
+	char *path; /* within the directory of lists; it may name the cluster and the user */
+	struct bytes data;
+};
 /*
- * Reads the lists in directory. A subdirectory has the id of a cluster as its name, and the lists
- * of that cluster. Files may hold other text between JSON texts. ERR_FILE_READ; ERR_LAB if the
- * lists show no cluster. The caller calls twin_done, also on failure.
+ * Reads the lists in files, and adds what clusters need besides. Everything that is skipped,
+ * missing or presumed gets a note. ERR_MEMORY. The caller calls twin_done, also on failure.
  */
+MUST_CHECK int twin_read_files(
+    const struct twin_file *files, size_t count, struct twin *twin, struct error *err);
+/* The same with all files under directory. ERR_FILE_READ; ERR_LAB if they show no cluster. */
 MUST_CHECK int twin_read(const char *directory, struct twin *twin, struct error *err);
 
 /*
@@ -167,11 +186,8 @@ void twin_passwords_done(struct twin_passwords *passwords);
 MUST_CHECK int twin_read_passwords(
     const char *path, struct twin_passwords *passwords, struct error *err);
 
-/*
- * Adds what clusters need and the lists do not show, each with a note: HSMs, an admin, owners of
- * keys. Gives the users their passwords, which stay those of passwords. ERR_LAB if a user has none.
- */
-MUST_CHECK int twin_complete(
+/* Gives the users their passwords, which stay those of passwords. ERR_LAB if a user has none. */
+MUST_CHECK int twin_give_passwords(
     struct twin *twin, const struct twin_passwords *passwords, struct error *err);
 
 #endif

@@ -20,6 +20,18 @@ struct work {
 	atomic_bool no_memory;
 };
 
+static int generate_secret(struct crypto_job *job, struct error *err)
+{
+	int rc;
+
+	if (secret_resize(&job->material, job->length_bytes) != 0)
+		return error_raise(err, ERR_MEMORY);
+	rc = crypto_random(job->material.data, job->material.len, err);
+	if (rc == 0 && job->type == KEY_DES3)
+		crypto_set_des_parity(&job->material);
+	return rc;
+}
+
 static int generate(struct crypto_job *job, struct error *err)
 {
 	switch (job->type) {
@@ -38,9 +50,7 @@ static int generate(struct crypto_job *job, struct error *err)
 	case KEY_GENERIC_SECRET:
 		break;
 	}
-	if (secret_resize(&job->material, job->length_bytes) != 0)
-		return error_raise(err, ERR_MEMORY);
-	return crypto_random(job->material.data, job->material.len, err);
+	return generate_secret(job, err);
 }
 
 /* Does the next job; false if there is none, or the work was stopped. */

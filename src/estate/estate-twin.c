@@ -103,7 +103,11 @@ static int make_user(struct making *making, const struct twin_user *user,
 {
 	int rc = 0;
 
-	*row = (struct user_row){.role = user->role, .mfa = user->mfa, .quorum = user->quorum};
+	*row = (struct user_row){.role = user->role,
+	    .mfa = user->mfa,
+	    .quorum = user->quorum,
+	    .failures = user->failures,
+	    .id = user->id};
 	memcpy(row->name, user->name, sizeof(row->name));
 	if (user->material > 0) {
 		const struct bytes *key = &making->materials->items[user->material - 1].public_half;
@@ -174,14 +178,13 @@ static const char *reason_of(const struct error *refusal)
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
-static int refuse_key(
-    struct making *making, const struct twin_key *key, const char *reason, struct error *err)
+static void refuse_key(struct making *making, const struct twin_key *key, const char *reason)
 {
 	char name[sizeof("key 0x") + 16];
 
 	making->shape->n_refused++;
 	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
-	return making->refusals->refuse(making->refusals->to, making->shape, name, reason, err);
+	making->refusals->refuse(making->refusals->to, making->shape, name, reason);
 }
 
 /* A key that the HSMs refuse is left out, and reported. */
@@ -192,15 +195,19 @@ static int fill_key(struct making *making, const struct twin_key *from, struct e
 	struct key_object key;
 	int rc;
 
-	if (refusal)
-		return refuse_key(making, from, refusal, err);
+	if (refusal) {
+		refuse_key(making, from, refusal);
+		return 0;
+	}
 	key_object_init(&key);
 	rc = make_key(making, from, &key, &reason);
 	if (rc == 0)
 		rc = partition_fill_key(&making->partition, &key, &reason);
 	key_object_done(&key);
-	if (rc != 0 && !error_is_fault((enum error_code)rc))
-		return refuse_key(making, from, reason_of(&reason), err);
+	if (rc != 0 && !error_is_fault((enum error_code)rc)) {
+		refuse_key(making, from, reason_of(&reason));
+		return 0;
+	}
 	if (rc != 0)
 		*err = reason;
 	return rc;
@@ -216,11 +223,13 @@ static int fill_anchors(struct making *making, struct error *err)
 
 		rc = partition_fill_anchor(
 		    &making->partition, (unsigned)i + 1, shape->anchors[i], &reason);
-		if (rc != 0 && !error_is_fault((enum error_code)rc))
-			rc = making->refusals->refuse(
-			    making->refusals->to, shape, "a trust anchor", reason_of(&reason), err);
-		else if (rc != 0)
+		if (rc != 0 && !error_is_fault((enum error_code)rc)) {
+			making->refusals->refuse(
+			    making->refusals->to, shape, "a trust anchor", reason_of(&reason));
+			rc = 0;
+		} else if (rc != 0) {
 			*err = reason;
+		}
 	}
 	return rc;
 }
@@ -257,9 +266,9 @@ static int keep_address(
 	    ip[0] == '\0' ? 0 : store_hsm_by_ip(making->estate->store, ip, &other, &taken, err);
 
 	if (rc == 0 && taken)
-		return making->refusals->refuse(making->refusals->to, making->shape, ip,
-		    "another HSM of the estate has this address; the HSM got another one", err);
-	if (rc == 0)
+		making->refusals->refuse(making->refusals->to, making->shape, ip,
+		    "another HSM of the estate has this address; the HSM got another one");
+	else if (rc == 0)
 		memcpy(row->ip, ip, sizeof(row->ip));
 	return rc;
 }
@@ -489,4 +498,17 @@ int estate_add_twin(struct estate *estate, struct twin_cluster *cluster,
 	cluster_row_done(&making.row);
 	hsm_identity_done(&identity);
 	return rc;
+}
+
+int estate_set_twin_gaps(
+    struct estate *estate, const char *cluster_id, size_t gaps, struct error *err)
+{
+	char name[sizeof("twin-gaps:") + RESOURCE_ID_MAX], value[24];
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	(void)snprintf(name, sizeof(name), "twin-gaps:%s", cluster_id);
+	(void)snprintf(value, sizeof(value), "%zu", gaps);
+	return rc == 0
+		   ? estate_finish(estate, store_setting_set(estate->store, name, value, err), err)
+		   : rc;
 }

@@ -27,10 +27,10 @@ struct making {
 	size_t n_files;
 };
 
-static int refuse(void *to, const struct twin_cluster *cluster, const char *what,
-    const char *reason, struct error *err)
+static void refuse(
+    void *to, const struct twin_cluster *cluster, const char *what, const char *reason)
 {
-	return twin_note(to, cluster, what, err, "%s", reason);
+	twin_gap(to, cluster, what, "%s", reason);
 }
 
 /* Takes over path. */
@@ -79,9 +79,8 @@ static int choose_region(struct making *making, struct twin_cluster *cluster, st
 
 	if (estate_choose_region(making->lab->estate, region, &unknown) == 0)
 		return 0;
-	if (twin_note(making->twin, cluster, region, err,
-		"this version does not know this region; the cluster is in %s", other) != 0)
-		return ERR_MEMORY;
+	twin_note(making->twin, cluster, region,
+	    "this version does not know this region; the cluster is in %s", other);
 	memcpy(cluster->region, other, strlen(other) + 1);
 	return estate_choose_region(making->lab->estate, other, err);
 }
@@ -150,6 +149,11 @@ static int make_cluster(struct making *making, struct twin_cluster *cluster, str
 	if (rc == 0)
 		rc = estate_add_twin(lab->estate, cluster, &making->materials,
 		    find_clone(making->twin, cluster), &refusals, err);
+	if (rc == 0 && making->twin->no_memory)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = estate_set_twin_gaps(
+		    lab->estate, cluster->cluster_id, twin_count_gaps(making->twin, cluster), err);
 	if (rc == 0)
 		rc = lab_enter_cluster(lab, cluster->cluster_id, &ca_file, err);
 	if (rc == 0 && ca_file)

@@ -4,14 +4,12 @@
 #include "json.h"
 
 #include <errno.h>
-#include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #define MICROSECONDS 1000000
-#define NUMBER_MAX 9007199254740992.0 /* 2^53 */
 #define MINUTES_AN_HOUR 60
 #define SECONDS_A_MINUTE 60
 
@@ -23,11 +21,21 @@ const char *twin_text(const struct json *object, const char *member)
 	return text ? text : "";
 }
 
+const struct json *twin_first(const struct json *object, const char *member)
+{
+	return json_first(json_member(object, member));
+}
+
 bool twin_truth(const struct json *object, const char *member)
 {
-	const struct json *value = json_member(object, member);
+	return json_bool(json_member(object, member)) ||
+	       strcasecmp(twin_text(object, member), "true") == 0;
+}
 
-	return value && (json_bool(value) || strcmp(twin_text(object, member), "true") == 0);
+bool twin_is_bool(const struct json *object, const char *member)
+{
+	return json_type_of(json_member(object, member)) == JSON_BOOL ||
+	       twin_truth(object, member) || strcasecmp(twin_text(object, member), "false") == 0;
 }
 
 bool twin_number(const struct json *object, const char *member, uint64_t *number)
@@ -36,14 +44,8 @@ bool twin_number(const struct json *object, const char *member, uint64_t *number
 	const char *text = twin_text(object, member);
 	char *end;
 
-	if (value && json_type_of(value) == JSON_NUMBER) {
-		double given = json_number(value);
-
-		if (!(given >= 0 && given <= NUMBER_MAX) || given != floor(given))
-			return false;
-		*number = (uint64_t)given;
-		return true;
-	}
+	if (value && json_type_of(value) == JSON_NUMBER)
+		return json_uint(value, number);
 	if (text[0] < '0' || text[0] > '9')
 		return false;
 	errno = 0;
@@ -61,6 +63,13 @@ bool twin_copy(const char *text, char *to, size_t size)
 	return true;
 }
 
+static int64_t from_seconds(double seconds)
+{
+	return seconds > 0 && seconds * MICROSECONDS < (double)ESTATE_CLOCK_MAX
+		   ? (int64_t)(seconds * MICROSECONDS)
+		   : 0;
+}
+
 /* RFC 3339 as AWS CLI prints it, with a fraction or without, and with an offset, "Z" or neither. */
 static int64_t read_time(const char *text)
 {
@@ -72,7 +81,9 @@ static int64_t read_time(const char *text)
 	int64_t seconds;
 
 	if (!rest)
-		return 0;
+		return text[strspn(text, TWIN_DIGITS ".")] == '\0'
+			   ? from_seconds(strtod(text, NULL))
+			   : 0;
 	if (*rest == '.') {
 		fraction = strtod(rest, &end);
 		rest = end;
@@ -81,7 +92,7 @@ static int64_t read_time(const char *text)
 		minutes =
 		    (*rest == '-' ? 1 : -1) * (offset.tm_hour * MINUTES_AN_HOUR + offset.tm_min);
 	seconds = (int64_t)timegm(&utc) + (int64_t)minutes * SECONDS_A_MINUTE;
-	return seconds * MICROSECONDS + (int64_t)(fraction * MICROSECONDS);
+	return seconds * MICROSECONDS + from_seconds(fraction);
 }
 
 int64_t twin_time(const struct json *object, const char *member)
@@ -89,6 +100,6 @@ int64_t twin_time(const struct json *object, const char *member)
 	const struct json *value = json_member(object, member);
 
 	if (value && json_type_of(value) == JSON_NUMBER)
-		return (int64_t)(json_number(value) * MICROSECONDS);
+		return from_seconds(json_number(value));
 	return read_time(twin_text(object, member));
 }

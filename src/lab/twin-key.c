@@ -1,17 +1,11 @@
 /* Keys, as `key list --verbose` prints them. */
 #include "twin-private.h"
 
-#include "array.h"
-#include "error.h"
+#include "hsm-rules.h"
 #include "json.h"
 #include "key-numbers.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define NAME_MAX 32
+static const char inconsistent[] = "inconsistent";
 
 /* What keeps a key out of the twin; NULL: nothing. */
 typedef const char *refusal;
@@ -21,6 +15,8 @@ static refusal read_hex(const struct json *attributes, const char *member, struc
 	const char *text = twin_text(attributes, member);
 
 	bytes_clear(bytes);
+	if (strcmp(text, inconsistent) == 0)
+		return NULL;
 	return bytes_from_hex(bytes, text, strlen(text)) ? NULL
 							 : "a value of it is not hexadecimal";
 }
@@ -36,6 +32,8 @@ static refusal read_rsa(const struct json *attributes, struct key_view *view)
 		return reason;
 	if (!twin_number(attributes, "modulus-size-bits", &bits))
 		bits = 8 * view->modulus.len;
+	if (bits > RSA_BITS_MAX)
+		return "HSMs refuse the size of its modulus";
 	view->modulus_size_bits = (uint32_t)bits;
 	return bits ? NULL : "its modulus is not in the list";
 }
@@ -61,17 +59,21 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 {
 	uint64_t length = 0;
 
-	if (!key_type_from_name(twin_text(attributes, "key-type"), &view->type))
-		return "this version does not know its type";
 	if (!key_class_from_name(twin_text(attributes, "class"), &view->class))
 		return "its class is not in the list";
+	if (!key_type_from_name(twin_text(attributes, "key-type"), &view->type))
+		return "this version does not know its type";
+	if ((view->class == KEY_CLASS_SECRET) !=
+	    (view->type == KEY_AES || view->type == KEY_DES3 || view->type == KEY_GENERIC_SECRET))
+		return "its class does not fit its type";
 	switch (view->type) {
 	case KEY_RSA:
 		return read_rsa(attributes, view);
 	case KEY_EC:
 		return read_ec(attributes, view);
 	case KEY_DSA:
-		return "only Client SDK 3 has DSA keys";
+		view->modulus_size_bits = DSA_BITS;
+		return read_hex(attributes, "modulus", &view->modulus);
 	case KEY_ML_DSA:
 		return mldsa_algorithm_from_name(
 			   twin_text(attributes, "mldsa-algorithm"), &view->mldsa_algorithm)
@@ -83,7 +85,7 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 		break;
 	}
 	if (!twin_number(attributes, "key-length-bytes", &length) || length == 0 ||
-	    length > UINT32_MAX)
+	    length > UINT16_MAX)
 		return "its length is not in the list";
 	view->key_length_bytes = (uint32_t)length;
 	return NULL;
@@ -112,101 +114,111 @@ static refusal read_words(const struct json *attributes, struct key_view *view)
 	return reason;
 }
 
-static void read_flags(const struct json *attributes, struct key_view *view)
+/* Those that the list does not show are as in a new key. */
+static void read_flags(const struct json *attributes, struct twin_key *key)
 {
-	for (unsigned i = 0; i < ATTR_COUNT; i++) {
-		const char *name = key_attribute_name((enum key_attribute)i);
+	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
+		const char *name = key_attribute_name(attribute);
 
-		if (key_attribute_kind((enum key_attribute)i) == ATTRIBUTE_BOOL &&
-		    twin_truth(attributes, name))
-			view->flags |= UINT64_C(1) << i;
+		if (key_attribute_kind(attribute) != ATTRIBUTE_BOOL)
+			continue;
+		if (twin_truth(attributes, name))
+			key->view.flags |= TWIN_BIT(attribute);
+		else if (!twin_is_bool(attributes, name))
+			key->absent |= TWIN_BIT(attribute);
 	}
+	key->view.flags |= key->absent & key_default_flags(key->view.class);
+	if (!key_view_flag(&key->view, ATTR_EXTRACTABLE) && key_view_flag(&key->view, ATTR_LOCAL))
+		key->view.flags |= key->absent & TWIN_BIT(ATTR_NEVER_EXTRACTABLE);
 }
 
-/* Memory that runs out leaves the key without some of them, and *failed true. */
-static refusal read_people(const struct json *info, struct key_view *view, bool *failed)
+static void find_absent_values(const struct json *attributes, struct twin_key *key)
+{
+	const struct key_view *view = &key->view;
+
+	if (!json_string(json_member(attributes, "label")))
+		key->absent |= TWIN_BIT(ATTR_LABEL);
+	if (!json_string(json_member(attributes, "id")))
+		key->absent |= TWIN_BIT(ATTR_ID);
+	/* Without these, the halves of a pair do not find each other. */
+	if (view->type == KEY_RSA && view->modulus.len == 0)
+		key->absent |= TWIN_BIT(ATTR_MODULUS);
+	if (view->type == KEY_EC && view->ec_point.len == 0)
+		key->absent |= TWIN_BIT(ATTR_EC_POINT);
+	if (view->type == KEY_RSA && view->public_exponent.len == 0)
+		key->absent |= TWIN_BIT(ATTR_PUBLIC_EXPONENT);
+}
+
+static refusal read_people(struct twin *twin, const struct json *info, struct key_view *view)
 {
 	const struct json *owners = json_member(info, "key-owners"),
 			  *sharees = json_member(info, "shared-users"),
 			  *values = json_member(info, "key-quorum-values");
 	uint64_t manage = 0, use = 0;
 
-	if (!owners || json_count(owners) != 1 ||
-	    !twin_copy(twin_text(json_first(owners), "username"), view->owner, sizeof(view->owner)))
+	if (json_count(owners) != 1 ||
+	    !twin_copy_username(twin_text(json_first(owners), "username"), view->owner))
 		return "its owner is not in the list";
-	for (const struct json *at = sharees ? json_first(sharees) : NULL; at; at = json_next(at)) {
-		struct key_sharee *grown =
-		    array_add(view->sharees, &view->n_sharees, sizeof(*view->sharees));
+	if (json_type_of(sharees) != JSON_ARRAY || json_count(sharees) > HSM_USERS_MAX)
+		return "the list does not show whom it is shared with";
+	for (const struct json *at = json_first(sharees); at; at = json_next(at)) {
+		struct key_sharee *sharee = TWIN_ADD(twin, view->sharees, view->n_sharees);
 
-		if (!grown) {
-			*failed = true;
-			return NULL;
-		}
-		view->sharees = grown;
-		if (!twin_copy(twin_text(at, "username"), grown[view->n_sharees - 1].username,
-			sizeof(grown->username)))
-			return "the name of a user whom it is shared with is too long";
+		if (!sharee || !twin_copy_username(twin_text(at, "username"), sharee->username))
+			return "the lists lack the name of a user whom it is shared with";
 	}
 	/* Clients before 5.14 have no such values. */
-	if (values && twin_number(values, "manage-key-quorum-value", &manage))
+	if (twin_number(values, "manage-key-quorum-value", &manage))
 		view->manage_quorum = (unsigned)manage;
-	if (values && twin_number(values, "use-key-quorum-value", &use))
+	if (twin_number(values, "use-key-quorum-value", &use))
 		view->use_quorum = (unsigned)use;
 	return NULL;
 }
 
-static refusal read_key(const struct json *object, struct key_view *view, bool *failed)
+static refusal read_key(struct twin *twin, const struct json *object, struct twin_key *key)
 {
 	const struct json *info = json_member(object, "key-info"),
 			  *attributes = json_member(object, "attributes");
 	refusal reason;
 
 	if (!info || !attributes)
-		return "nobody who can see all of it was asked. Let its owner list it";
-	reason = read_people(info, view, failed);
+		return "no list shows all of it. Let its owner list it, with --verbose";
+	reason = read_people(twin, info, &key->view);
 	if (!reason)
-		reason = read_kind(attributes, view);
+		reason = read_kind(attributes, &key->view);
 	if (!reason)
-		reason = read_words(attributes, view);
-	if (!reason)
-		read_flags(attributes, view);
+		reason = read_words(attributes, &key->view);
+	read_flags(attributes, key);
+	find_absent_values(attributes, key);
 	return reason;
 }
 
-/* How the HSMs of the real cluster differ, which those of the twin do not. */
-static int note_coverage(struct twin *twin, const struct twin_cluster *cluster, const char *name,
-    const struct json *object, struct error *err)
+/* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
+static bool is_inconsistent(const struct json *value)
 {
-	const struct json *info = json_member(object, "key-info");
-
-	if (!info || strcmp(twin_text(info, "cluster-coverage"), "inconsistent") != 0)
-		return 0;
-	return twin_note(twin, cluster, name, err, "HSMs disagree about it; here they all have it");
+	for (const struct json *at = json_first(value); at; at = json_next(at)) {
+		if (is_inconsistent(at))
+			return true;
+	}
+	return json_string(value) && strcmp(json_string(value), inconsistent) == 0;
 }
 
-int twin_take_key(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object, struct error *err)
+struct twin_key *twin_add_key(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
 {
-	struct twin_key *keys = array_add(cluster->keys, &cluster->n_keys, sizeof(*keys)), *key;
-	char name[NAME_MAX] = "a key";
-	bool failed = false;
-	refusal reason;
+	uint64_t reference = 0;
+	struct twin_key *key;
 
-	if (!keys)
-		return error_raise(err, ERR_MEMORY);
-	cluster->keys = keys;
-	key = &keys[cluster->n_keys - 1];
-	if (twin_number(object, "key-reference", &key->view.reference)) {
-		(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
-		reason = read_key(object, &key->view, &failed);
-	} else {
-		reason = "its reference is none";
+	if (!twin_number(object, "key-reference", &reference)) {
+		twin_gap(twin, cluster, "a key", "its reference '%s' is no number",
+		    twin_text(object, "key-reference"));
+		return NULL;
 	}
-	if (failed)
-		return error_raise(err, ERR_MEMORY);
-	if (!reason)
-		return note_coverage(twin, cluster, name, object, err);
-	/* Another list may have all of it: twin_match looks for that. */
-	key->refusal = reason;
-	return 0;
+	key = TWIN_ADD(twin, cluster->keys, cluster->n_keys);
+	if (key) {
+		key->view.reference = reference;
+		key->refusal = read_key(twin, object, key);
+		key->is_inconsistent = is_inconsistent(object);
+	}
+	return key;
 }

@@ -1,11 +1,6 @@
-/* Puts together what several lists say: one row a key, which clusters are clones, and which keys
- * have the same material. */
+/* Finds which clusters are clones, and which keys have the same material. */
 #include "twin-private.h"
 
-#include "error.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,51 +14,6 @@ static int order_bytes(const struct bytes *a, const struct bytes *b)
 	if (a->len != b->len)
 		return order(a->len, b->len);
 	return a->len ? memcmp(a->data, b->data, a->len) : 0;
-}
-
-/* One row a key */
-
-/* Of one reference, those that are whole first. */
-static int by_reference(const void *a, const void *b)
-{
-	const struct twin_key *one = a, *other = b;
-	int by = order(one->view.reference, other->view.reference);
-
-	return by ? by : order(one->refusal != NULL, other->refusal != NULL);
-}
-
-static int note_refused(struct twin *twin, const struct twin_cluster *cluster,
-    const struct twin_key *key, struct error *err)
-{
-	char name[sizeof("key 0x") + 16];
-
-	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
-	return twin_note(twin, cluster, name, err, "%s", key->refusal);
-}
-
-static int settle_keys(struct twin *twin, struct twin_cluster *cluster, struct error *err)
-{
-	uint64_t last = 0;
-	size_t kept = 0;
-	int rc = 0;
-
-	if (cluster->n_keys > 1)
-		qsort(cluster->keys, cluster->n_keys, sizeof(*cluster->keys), by_reference);
-	for (size_t i = 0; i < cluster->n_keys; i++) {
-		struct twin_key key = cluster->keys[i];
-		bool again = i > 0 && key.view.reference == last;
-
-		last = key.view.reference;
-		if (!again && !key.refusal) {
-			cluster->keys[kept++] = key;
-			continue;
-		}
-		if (!again && rc == 0)
-			rc = note_refused(twin, cluster, &key, err);
-		key_view_done(&key.view);
-	}
-	cluster->n_keys = kept;
-	return rc;
 }
 
 /* Clones */
@@ -159,6 +109,10 @@ static int by_material(const void *a, const void *b)
 
 	if (!by)
 		by = order(is_public(mine), is_public(yours));
+	if (!by)
+		by = order(mine->curve, yours->curve);
+	if (!by)
+		by = order(mine->modulus_size_bits, yours->modulus_size_bits);
 	if (by)
 		return by;
 	if (is_public(mine)) {
@@ -167,9 +121,11 @@ static int by_material(const void *a, const void *b)
 	}
 	by = memcmp(mine->check_value, yours->check_value, sizeof(mine->check_value));
 	if (!by)
+		by = order(mine->has_check_value, yours->has_check_value);
+	if (!by)
 		by = order(one->cluster->lineage, other->cluster->lineage);
-	/* Of ML-DSA keys nothing else is shown that both halves have. */
-	if (!by && mine->type != KEY_ML_DSA)
+	/* Of DSA and ML-DSA keys nothing else is shown that both halves have. */
+	if (!by && (!mine->has_check_value || (mine->type != KEY_ML_DSA && mine->type != KEY_DSA)))
 		by = order(mine->reference, yours->reference);
 	return by ? by : order(mine->mldsa_algorithm, yours->mldsa_algorithm);
 }
@@ -185,21 +141,16 @@ static void number_materials(struct item *items, size_t count)
 	}
 }
 
-int twin_match(struct twin *twin, struct error *err)
+void twin_match(struct twin *twin)
 {
-	struct item *items;
 	size_t count = 0;
-	int rc = 0;
+	struct item *items = list_items(twin, &count);
 
-	for (size_t i = 0; i < twin->n_clusters && rc == 0; i++)
-		rc = settle_keys(twin, &twin->clusters[i], err);
-	if (rc != 0)
-		return rc;
-	items = list_items(twin, &count);
-	if (!items)
-		return error_raise(err, ERR_MEMORY);
+	if (!items) {
+		twin->no_memory = true;
+		return;
+	}
 	find_clones(twin, items, count);
 	number_materials(items, count);
 	free(items);
-	return 0;
 }

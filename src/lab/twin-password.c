@@ -73,3 +73,45 @@ int twin_read_passwords(const char *path, struct twin_passwords *passwords, stru
 	secret_done(&file);
 	return rc;
 }
+
+static const struct secret *find_password(const struct twin_passwords *passwords, const char *name)
+{
+	for (size_t i = 0; i < passwords->count; i++) {
+		if (strcmp(passwords->items[i].username, name) == 0)
+			return &passwords->items[i].password;
+	}
+	return passwords->common.len > 0 ? &passwords->common : NULL;
+}
+
+static int give_passwords(
+    struct twin_cluster *cluster, const struct twin_passwords *passwords, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
+		struct twin_user *user = &cluster->users[i];
+
+		user->password = find_password(passwords, user->name);
+		if (!user->password)
+			return error_raisef(err, ERR_LAB,
+			    "There is no password for the user %s. Add the user to the file of "
+			    "--credentials, or "
+			    "give --password for all others",
+			    user->name);
+		rc = user_password_check(user->password, err);
+		if (rc != 0)
+			return error_raisef(
+			    err, ERR_LAB, "The password of %s: %s", user->name, err->text);
+	}
+	return rc;
+}
+
+int twin_give_passwords(
+    struct twin *twin, const struct twin_passwords *passwords, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
+		rc = give_passwords(&twin->clusters[i], passwords, err);
+	return rc;
+}

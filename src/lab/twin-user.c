@@ -1,23 +1,19 @@
 /* Users, policies and trust anchors, as cloudhsm-cli lists them. */
 #include "twin-private.h"
 
-#include "array.h"
 #include "error.h"
+#include "hsm-rules.h"
 #include "json.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <strings.h>
 
-/* Whether a strategy is enabled: "mfa": [{"strategy": "token-sign", "status": "enabled"}]. */
-static bool is_enabled(const struct json *object, const char *member)
+static const char inconsistent[] = "inconsistent";
+
+/* Of a strategy: "mfa": [{"strategy": "token-sign", "status": "enabled"}]. */
+static bool has_status(const struct json *object, const char *member, const char *status)
 {
-	const struct json *list = json_member(object, member);
-
-	if (!list || json_type_of(list) != JSON_ARRAY)
-		return false;
-	for (const struct json *at = json_first(list); at; at = json_next(at)) {
-		if (strcmp(twin_text(at, "status"), "enabled") == 0)
+	for (const struct json *at = twin_first(object, member); at; at = json_next(at)) {
+		if (strcmp(twin_text(at, "status"), status) == 0)
 			return true;
 	}
 	return false;
@@ -26,88 +22,124 @@ static bool is_enabled(const struct json *object, const char *member)
 struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char *name)
 {
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		if (strcmp(cluster->users[i].name, name) == 0)
+		if (strcasecmp(cluster->users[i].name, name) == 0)
 			return &cluster->users[i];
 	}
 	return NULL;
 }
 
-/* How the HSMs disagree about a user, which those of the twin do not. */
-static int note_user(struct twin *twin, const struct twin_cluster *cluster,
-    const struct json *object, const char *name, struct error *err)
+bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1])
 {
-	static const char *const members[] = {"locked", "cluster-coverage"};
-	char what[USERNAME_MAX + sizeof("user ")];
+	struct error refusal = ERROR_INIT;
 
-	(void)snprintf(what, sizeof(what), "user %s", name);
-	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
-		if (strcmp(twin_text(object, members[i]), "inconsistent") == 0)
-			return twin_note(twin, cluster, what, err,
-			    "HSMs disagree about it; here they all have it, and it is not locked");
-	}
-	return 0;
+	return user_name_normalise(name, to, &refusal) == 0;
 }
 
-int twin_take_user(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object, struct error *err)
+/* Returns whether both lists say the same. Only listUsers has ids. */
+static bool merge_user(struct twin_user *known, const struct twin_user *user)
 {
-	const char *name = twin_text(object, "username"), *word = twin_text(object, "role");
-	enum user_role role = user_role_from_name(word);
-	struct twin_user *user = twin_find_user(cluster, name), *users;
-
-	/* Every HSM has its own. */
-	if (strcmp(word, user_role_name(ROLE_APPLIANCE_USER)) == 0 || user)
-		return 0;
-	if (role == ROLE_NONE)
-		return twin_note(
-		    twin, cluster, name, err, "the twin has no users of the role %s", word);
-	users = array_add(cluster->users, &cluster->n_users, sizeof(*users));
-	if (!users)
-		return error_raise(err, ERR_MEMORY);
-	cluster->users = users;
-	user = &users[cluster->n_users - 1];
-	if (!twin_copy(name, user->name, sizeof(user->name))) {
-		cluster->n_users--;
-		return twin_note(twin, cluster, name, err, "the name is too long for a user");
-	}
-	user->role = role;
-	user->is_locked = twin_truth(object, "locked");
-	user->mfa = is_enabled(object, "mfa");
-	user->quorum = is_enabled(object, "quorum");
-	return note_user(twin, cluster, object, name, err);
+	if (known->id == 0)
+		known->id = user->id;
+	if (user->failures > known->failures)
+		known->failures = user->failures;
+	known->is_locked = known->is_locked || user->is_locked;
+	return known->role == user->role && known->mfa == user->mfa &&
+	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
 }
 
-int twin_take_anchor(struct twin *twin UNUSED, struct twin_cluster *cluster,
-    const struct json *object, struct error *err)
+void twin_add_user(
+    struct twin *twin, struct twin_cluster *cluster, const char *name, const struct twin_user *user)
 {
-	const char *pem = twin_text(object, "certificate");
-	char **anchors;
+	struct twin_user *known = twin_find_user(cluster, name), named = *user;
+	char what[TWIN_NAME_SIZE];
 
-	for (size_t i = 0; i < cluster->n_anchors; i++) {
-		if (strcmp(cluster->anchors[i], pem) == 0)
-			return 0;
+	twin_user_name(name, what);
+	if (known) {
+		if (!merge_user(known, user))
+			twin_gap(twin, cluster, what,
+			    "the lists disagree about it; the first was taken");
+	} else if (!twin_copy_username(name, named.name)) {
+		twin_gap(twin, cluster, what, "HSMs refuse this name");
+	} else if (cluster->n_users == HSM_USERS_MAX) {
+		twin_gap(twin, cluster, what, "HSMs have no room for more users");
+	} else {
+		known = TWIN_ADD(twin, cluster->users, cluster->n_users);
+		if (known)
+			*known = named;
 	}
-	anchors = array_add(cluster->anchors, &cluster->n_anchors, sizeof(*anchors));
-	if (!anchors)
-		return error_raise(err, ERR_MEMORY);
-	cluster->anchors = anchors;
-	anchors[cluster->n_anchors - 1] = strdup(pem);
-	return anchors[cluster->n_anchors - 1] ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-int twin_take_quorum(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object, struct error *err)
+static void note_user(struct twin *twin, const struct twin_cluster *cluster,
+    const struct json *object, const char *what)
 {
-	for (unsigned i = 0; i < QUORUM_VALUES; i++) {
-		const char *name = quorum_service_name((enum quorum_service)i);
-		uint64_t value = QUORUM_OFF;
+	if (!json_member(object, "locked") || !json_member(object, "mfa"))
+		twin_note(twin, cluster, what,
+		    "the list lacks 'locked' or 'mfa'; what is missing is presumed to be off");
+	if (strcmp(twin_text(object, "locked"), inconsistent) == 0 ||
+	    strcmp(twin_text(object, "cluster-coverage"), inconsistent) == 0)
+		twin_note(twin, cluster, what,
+		    "HSMs disagree about it; here they all have it, and it is not locked");
+	if (has_status(object, "mfa", inconsistent) || has_status(object, "quorum", inconsistent))
+		twin_note(twin, cluster, what,
+		    "HSMs disagree about its registration for MFA or quorum; here that is off");
+}
 
-		if (!twin_number(object, name, &value))
-			continue;
-		if (value < QUORUM_OFF || value > QUORUM_MAX)
-			return twin_note(twin, cluster, name, err,
-			    "the value of this quorum is none that HSMs take");
-		cluster->quorum[i] = (unsigned)value;
+void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	const char *name = twin_text(object, "username"), *role = twin_text(object, "role");
+	const struct twin_user user = {.role = user_role_from_name(role),
+	    .is_locked = twin_truth(object, "locked"),
+	    .mfa = has_status(object, "mfa", "enabled"),
+	    .quorum = has_status(object, "quorum", "enabled")};
+	char what[TWIN_NAME_SIZE];
+
+	twin_user_name(name, what);
+	/* Every HSM has its own. A list that still shows it was not filtered. */
+	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
+		cluster->evidence->has_users = true;
+	} else if (user.role == ROLE_NONE) {
+		twin_gap(twin, cluster, what, "the twin has no users of the role %s", role);
+	} else {
+		if (!twin_find_user(cluster, name))
+			note_user(twin, cluster, object, what);
+		twin_add_user(twin, cluster, name, &user);
 	}
-	return 0;
+}
+
+void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	cluster->evidence->has_anchors = true;
+	if (twin_add_text(
+		twin, &cluster->anchors, &cluster->n_anchors, twin_text(object, "certificate")) &&
+	    strcmp(twin_text(object, "cluster-coverage"), inconsistent) == 0)
+		twin_note(twin, cluster, "a trust anchor",
+		    "HSMs disagree about it; here they all have it");
+}
+
+void twin_set_quorum(
+    struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value)
+{
+	const unsigned bit = 1U << service;
+
+	if (value < QUORUM_OFF || value > QUORUM_MAX)
+		twin_gap(twin, cluster, quorum_service_name(service),
+		    "HSMs refuse the value of this quorum; it is off");
+	else if (!(cluster->evidence->quorum_services & bit))
+		cluster->quorum[service] = (unsigned)value;
+	else if (cluster->quorum[service] != value)
+		twin_gap(twin, cluster, quorum_service_name(service),
+		    "the lists disagree about this quorum; the first was taken");
+	cluster->evidence->quorum_services |= bit;
+}
+
+void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const char *name = quorum_service_name(service);
+		uint64_t value = 0;
+
+		if (json_member(object, name))
+			twin_set_quorum(
+			    twin, cluster, service, twin_number(object, name, &value) ? value : 0);
+	}
 }

@@ -4,6 +4,10 @@ import json
 import os
 
 CLUSTER = "cluster-abcdefghijk"
+# What depends on key material, which is new in a twin.
+MATERIAL = ("check-value", "ec-point", "modulus")
+FALSE = ("always-sensitive", "derive", "local", "never-extractable", "sign", "trusted", "unwrap", "verify", "wrap",
+         "wrap-with-trusted")
 
 
 def key(reference, label, owner="alice", **attributes):
@@ -13,7 +17,25 @@ def key(reference, label, owner="alice", **attributes):
             "attributes": {"key-type": "aes", "label": label, "id": "0x", "check-value": "0x010203",
                            "class": "secret-key", "encrypt": True, "decrypt": True, "token": True, "sensitive": True,
                            "extractable": True, "destroyable": True, "modifiable": True, "private": True,
-                           "key-length-bytes": 32, **attributes}}
+                           "key-length-bytes": 32, **dict.fromkeys(FALSE, False), **attributes}}
+
+
+def without_material(keys):
+    for each in keys:
+        for name in MATERIAL:
+            each["attributes"].pop(name, None)
+        # The DER of an RSA private key is a byte or two longer or shorter.
+        if each["attributes"]["class"] == "private-key":
+            each["attributes"].pop("key-length-bytes")
+    return sorted(keys, key=lambda each: each["key-reference"])
+
+
+def without_certificates(cluster):
+    """The description of a cluster without what a twin has anew."""
+    for name in ("Certificates", "CreateTimestamp", "StateMessage"):
+        cluster.pop(name, None)
+    cluster["Hsms"].sort(key=lambda each: each["HsmId"])
+    return cluster
 
 
 def user(name, role):
@@ -29,17 +51,19 @@ def hsm(number):
 def clusters(hsms=2):
     return {"Clusters": [{
         "ClusterId": CLUSTER, "HsmType": "hsm1.medium", "State": "ACTIVE", "VpcId": "vpc-0123456789abcdef0",
+        "SecurityGroup": "sg-0123456789abcdef0", "BackupRetentionPolicy": {"Type": "DAYS", "Value": "90"},
         "CreateTimestamp": 1690000000.5, "Hsms": [hsm(number) for number in range(hsms)],
         "SubnetMapping": {hsm(number)["AvailabilityZone"]: hsm(number)["SubnetId"] for number in range(hsms)}}]}
 
 
 def write(directory, lists):
-    """lists: texts, or what is to be JSON, by the names of their files."""
+    """lists: bytes, texts, or what is to be JSON, by the names of their files."""
     for name, text in lists.items():
         path = os.path.join(directory, name)
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, "w", encoding="utf-8", newline="") as file:
-            file.write(text if isinstance(text, str) else json.dumps(text, indent=2))
+        data = text if isinstance(text, (str, bytes)) else json.dumps(text, indent=2)
+        with open(path, "wb") as file:
+            file.write(data if isinstance(data, bytes) else data.encode())
 
 
 def example():
@@ -51,5 +75,5 @@ def example():
             user("app_user", "internal(APPLIANCE_USER)")]}},
         f"{CLUSTER}/keys.json": {"error_code": 0, "data": {"matched_keys": [
             key("0x0000000000040005", "orders"), key("0x0000000000040006", "backups", "bob"),
-            {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}]}},
+            {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}], "total_key_count": 3}},
     }

@@ -16,7 +16,7 @@ test('secrets', python, args: files('secrets.py'), depends: tested,
 
 # They do the same things many times: once is enough for a sanitizer, and other tests do that.
 foreach name : ['alone', 'approvals', 'capacity', 'guessing', 'fixing', 'following', 'hostile_text', 'mutual_tls', 'templates',
-    'rehearsal', 'twin']
+    'rehearsal', 'twin', 'twin_lists']
   test(name.replace('_', '-'), python, args: files(name + '.py'),
     depends: tested, env: test_env, suite: ['robust', 'long'], timeout: 300, priority: 10)
 endforeach

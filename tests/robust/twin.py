@@ -13,8 +13,6 @@ import lists
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "scripts", "collect")
-# What depends on key material, which is new in a twin.
-MATERIAL = ("check-value", "ec-point", "modulus")
 PEOPLE = "".join(f"{role} {name}:{PASSWORD}\n" for role, name in
                  (("admin", "admin"), ("crypto-user", "alice"), ("crypto-user", "bob")))
 
@@ -26,23 +24,11 @@ def load(directory, *names):
 
 def shape(directory, cluster_id):
     """What the lists say of a cluster, without what a twin has anew."""
-    keys = load(directory, cluster_id, "keys.json")["data"]["matched_keys"]
-    for key in keys:
-        for name in MATERIAL:
-            key["attributes"].pop(name, None)
-        # The DER of an RSA private key is a byte or two longer or shorter.
-        if key["attributes"]["class"] == "private-key":
-            key["attributes"].pop("key-length-bytes")
-    keys.sort(key=lambda key: key["key-reference"])
+    keys = lists.without_material(load(directory, cluster_id, "keys.json")["data"]["matched_keys"])
     users = sorted(load(directory, cluster_id, "users.json")["data"]["users"], key=lambda user: user["username"])
     cluster, = (each for each in load(directory, "clusters.json")["Clusters"] if each["ClusterId"] == cluster_id)
-    for name in ("Certificates", "CreateTimestamp", "StateMessage"):
-        cluster.pop(name, None)
-    cluster["Hsms"].sort(key=lambda hsm: hsm["HsmId"])
-    for hsm in cluster["Hsms"]:
-        hsm.pop("SubnetId", None)
     values = load(directory, cluster_id, "quorum-values.json")["data"]
-    return {"keys": keys, "users": users, "cluster": cluster, "values": values}
+    return {"keys": keys, "users": users, "cluster": lists.without_certificates(cluster), "values": values}
 
 
 class RoundTrip(LabTest):
@@ -160,9 +146,9 @@ class Forms(LabTest):
             lists.key("0x7", "whole"), {"key-reference": "0x5", "attributes": {"label": "seen by an admin"}},
             lists.key("0x6", "odd", **{"key-type": "chacha20"})]}})
         answer = self.twin().data
-        differences = {each["what"]: each["reason"] for each in answer["differences"]}
+        differences = {each["what"]: each["reason"] for each in answer["differences"] if each["gap"]}
         self.assertEqual(set(differences), {"key 0x0000000000000005", "key 0x0000000000000006", "user alice",
-                                            "user admin"})
+                                            "user admin", "users"})
         self.assertIn("Let its owner list it", differences["key 0x0000000000000005"])
         self.assertEqual(set(self.keys()), {"0x0000000000000007"})
 

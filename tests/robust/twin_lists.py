@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""However lists were saved, localhsm twin makes a whole twin of them or names the gap.
+
+One run reads many ways, each as a cluster of its own. Those clusters are clones, which are quick to make."""
+
+import contextlib
+import json
+import os
+import re
+import sqlite3
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
+
+import lab
+import lists
+import saving
+from lab import ADMIN, ALICE, PASSWORD, LabTest
+
+BOB = {**ALICE, "CLOUDHSM_PIN": f"bob:{PASSWORD}"}
+LOGIN = f"login --username alice --role crypto-user --password {PASSWORD}"
+ALL_KEYS = ("key", "list", "--verbose", "--max-items", "20000")
+# What getAttribute leaves out of "all attributes", and a twin cannot presume.
+MORE_ATTRIBUTES = (134, 268, 356, 357, 370, 528)
+
+
+def id_of(way):
+    return "cluster-" + re.sub("[^a-z0-9]", "", way).ljust(11, "a")[-16:]
+
+
+def description(way, number):
+    cluster, = lists.clusters()["Clusters"]
+    for index, hsm in enumerate(cluster["Hsms"]):
+        hsm.update(HsmId=f"hsm-{index}{number:010}", EniIp=f"172.31.{index}.{number + 9}",
+                   EniId=f"eni-{index}{number:016}")
+    return {**cluster, "ClusterId": id_of(way), "SourceBackupId": "backup-aaaaaaaaaaa"}
+
+
+def keys_of(estate, *words):
+    return lists.without_material(estate.ask(*ALL_KEYS, *words, as_user=ALICE)["matched_keys"])
+
+
+def gaps_of(answer, way):
+    return "\n".join(f"{each['what']}: {each['reason']}" for each in answer["differences"]
+                     if each["gap"] and id_of(way) in each.get("cluster-id", each["what"]))
+
+
+class Lists(LabTest):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        real = cls.real = cls.lab.estate("sdk3")
+        real.ask("key", "generate-symmetric", "aes", "--label", "own", "--key-length-bytes", "24", as_user=BOB)
+        aes = "key generate-symmetric aes --key-length-bytes 32 --label"
+        real.session(LOGIN, f"{aes} data --attributes id=0x00ff5c41", f"{aes} lent --share-crypto-users bob",
+                     f"{aes} 'Schlüssel für 5 € {{\"a\"] --filter x' --attributes extractable=false",
+                     "key generate-asymmetric-pair ec --curve secp384r1 --public-label pub --private-label priv "
+                     "--private-attributes sign=true --public-attributes verify=true", check=True)
+        cls.keys = keys_of(real)
+        cls.common = real.session("user list", "cluster hsm-info", "quorum token-sign list-quorum-values").stdout
+        cls.alice, cls.bob, cls.admin = (real.cli(*ALL_KEYS, as_user=user).stdout for user in (ALICE, BOB, ADMIN))
+        cls.text = cls.common + cls.alice + cls.bob
+
+    def twin(self, files):
+        estate = lab.Estate(self.lab, self.id().split(".")[-1])
+        lists.write(estate.path("lists"), files)
+        estate.lab_command("set", "password-cost", "fast")
+        return estate, estate.lab_command("twin", "lists", "--password", PASSWORD)
+
+    def check_ways(self, whole, lossy):
+        """whole: the files of each way. lossy: the same, with words of the gap."""
+        ways = {**whole, **{way: files for way, (files, _) in lossy.items()}}
+        files = {f"{id_of(way)}/{name}": text for way in ways for name, text in ways[way].items()}
+        files["clusters.json"] = {"Clusters": [description(way, number) for number, way in enumerate(ways)]}
+        estate, result = self.twin(files)
+        counts = {each["cluster-id"]: (each["users"], each["keys"]) for each in result.data["clusters"]}
+        for way in whole:
+            with self.subTest(way):
+                self.assertEqual(gaps_of(result.data, way), "")
+                self.assertEqual(counts[id_of(way)], (3, 6))
+                self.assertEqual(keys_of(estate, "--cluster-id", id_of(way)), self.keys)
+        for way, (_, words) in lossy.items():
+            with self.subTest(way):
+                self.assertIn(words, gaps_of(result.data, way))
+        self.assertEqual(next(iter(result.data.items())), ("complete", False))
+        self.assertRegex(result.stderr, r"\AWarning: The twin is incomplete")
+        return estate
+
+    def test_ways_to_save(self):
+        self.check_ways({way: {"log": save(self.text)} for way, save in saving.WHOLE.items()},
+                        {way: ({"log": save(self.text)}, words) for way, (save, words) in saving.LOSSY.items()})
+
+    def test_counting(self):
+        def listed(*words):
+            return self.real.cli("key", "list", *words, as_user=ALICE).stdout
+
+        def log(*texts):
+            return {"log": self.common + "".join(texts)}
+
+        def merged(**more):
+            keys = {key["key-reference"]: key for text in (self.alice, self.bob)
+                    for key in json.loads(text)["data"]["matched_keys"]}
+            return json.dumps({"data": {"matched_keys": list(keys.values()), "total_key_count": 6, **more}})
+
+        page = [listed("-v", "--max-items", "2", "--starting-token", str(start)) for start in range(5)]
+        filtered = listed("-v", "--filter", "attr.key-type=aes")
+        gap = {"cluster-id": id_of("collect-gap"), "reason": "The list moved"}
+        estate = self.check_ways({
+            "pages": log(page[4], self.bob, page[0], page[2]),
+            "overlapping": log(*page, self.bob),
+            "folders": {**log(), "alice/keys": self.alice, "bob/2026/keys": self.bob},
+            "also-filtered": log(filtered, listed(), self.alice, self.bob),
+            "admin-counts": log(saving.LOSSY["jq-keys"][0](self.alice + self.bob), self.admin),
+            "collect": log(merged(listed_by=["alice", "bob"]), '{"collect-gaps": []}'),
+            "old-collect": log(merged()),
+        }, {
+            "first-page": (log(page[0]), "only 2 of 5 keys"),
+            "middle-page": (log(page[0], page[0], page[4]), "only 3 of 5 keys"),
+            "one-user": (log(self.alice, self.alice), "user bob: no list counts"),
+            "admin-sees-more": (log(self.alice, self.admin), "Let its owner list it"),
+            "not-verbose": (log(listed(), self.bob), "with --verbose"),
+            "filtered": (log(filtered, self.bob), "user alice: no list counts"),
+            "filter-shown": (log("$ cloudhsm-cli key list -v --filter attr.key-type=aes\n", filtered), "user alice"),
+            "no-users": ({"log": self.alice + self.bob}, "'user list'"),
+            "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the lists disagree"),
+            "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
+            "collect-gap": (log(merged(), json.dumps({"collect-gaps": [gap]})), "The list moved"),
+        })
+        with contextlib.closing(sqlite3.connect(estate.database())) as database:
+            settings = dict(database.execute("SELECT name, value FROM setting"))
+        self.assertEqual([settings["twin-gaps:" + id_of(way)] for way in ("pages", "one-user")], ["0", "1"])
+
+    def sdk3_session(self, tool, *lines):
+        """What a terminal shows: each line after its prompt."""
+        words = ["/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"] if tool == "cloudhsm_mgmt_util" else []
+        output = self.real.run(tool, *words, stdin="\n".join(lines) + "\n", check=True).stdout
+        typed = iter(lines)
+        return re.sub("aws-cloudhsm>|Command: ", lambda prompt: prompt[0] + next(typed, ""), output)
+
+    def test_sdk3(self):
+        cmu = self.sdk3_session("cloudhsm_mgmt_util", f"loginHSM CO admin {PASSWORD}", "listUsers", "getMValue 3",
+                                "getMValue 4", "findAllKeys 3 1", "findAllKeys 4 0")
+        officer, kmu = cmu, {}
+        for user, text in (("alice", self.alice), ("bob", self.bob)):
+            handles = [int(key["key-reference"], 16) for key in json.loads(text)["data"]["matched_keys"]]
+            asked = [(handle, number) for handle in handles for number in (512, *MORE_ATTRIBUTES)]
+            cmu += self.sdk3_session("cloudhsm_mgmt_util", f"loginHSM CU {user} {PASSWORD}",
+                                     *(f"getKeyInfo {handle}" for handle in handles),
+                                     *(f"getAttribute {handle} {number}" for handle, number in asked))
+            kmu[f"{user}.log"] = self.sdk3_session(
+                "key_mgmt_util", f"loginHSM -u CU -s {user} -p {PASSWORD}", "listUsers", "findKey",
+                *(f"getKeyInfo -k {handle}" for handle in handles),
+                *(f"getAttribute -o {handle} -a {number} -out {handle}.{number}" for handle, number in asked))
+            kmu.update({f"{handle}.{number}": self.real.read(f"{handle}.{number}") for handle, number in asked})
+        by_name = {f"attr_{name[:-4]}": b"".join(kmu[f"{name[:-4]}.{number}"] for number in (512, *MORE_ATTRIBUTES))
+                   for name in kmu if name.endswith(".512")}
+        estate = self.check_ways({
+            **{way: {"log": saving.WHOLE[way](cmu)} for way in ("plain", "script", "github", "ssm", "tmux-80")},
+            "kmu": kmu,
+            "file-names": {**by_name, "log": re.sub("getAttribute.*", "", kmu["alice.log"] + kmu["bob.log"])},
+            "other-ids": {"log": re.sub(r"(?m)(?<= )4(?= +CU| 0$|$)", "9", cmu).replace("found 9", "found 4")},
+        }, {
+            "only-handles": ({"log": officer}, "no file has its attributes"),
+            "no-commands": ({"log": re.sub("aws-cloudhsm>.*", "", cmu)}, "which key"),
+            "lost-user": ({"log": re.sub(".* CU  +bob.*", "", cmu)}, "fewer entries"),
+        })
+        estate.run("configure", "-a", description("other-ids", 7)["Hsms"][0]["EniIp"], check=True)
+        self.assertRegex(estate.run("key_mgmt_util", "singlecmd", "listUsers").stdout, r" 9 +CU +bob")
+
+    def test_formats_of_aws_cli(self):
+        source = self.real.clusters["source"]
+        self.real.lab_command("cloudhsmv2", "tag-resource", "--resource-id", source, "--tag-list",
+                              json.dumps([{"Key": "cost centre", "Value": "Zürich: " + "very " * 30 + "long"}]))
+        files, expected = {}, {}
+        outputs = {form: [self.real.lab_command("cloudhsmv2", f"describe-{what}", "--output", form).stdout
+                          for what in ("clusters", "backups")]
+                   for form in ("json", "text", "yaml", "yaml-stream", "table")}
+        ways = [(form, way) for form in outputs for way in ("plain", "script", "gitlab", "ssm")]
+        for number, (form, way) in enumerate(ways):
+            def renamed(text, number=number):
+                text = re.sub(r"\b(cluster|hsm|backup|eni)-\w", rf"\1-{chr(ord('a') + number)}", text)
+                return text.replace("10.0.", f"10.{number}.")
+            files[f"{form}-{way}"] = saving.LOGS[way](renamed("".join(outputs[form])))
+            if form != "table":
+                files[f"{renamed(source)}/log"] = self.text
+                expected[renamed(source)] = [json.loads(renamed(text)) for text in outputs["json"]]
+        estate, result = self.twin(files)
+        self.assertEqual({each["what"] for each in result.data["differences"] if each["gap"]},
+                         {name for name in files if name.startswith("table")})
+        made = {each["ClusterId"]: each
+                for each in estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]}
+        backups = {each["cluster-id"]: each["backups"] for each in result.data["clusters"]}
+        for cluster_id, (clusters, saved) in expected.items():
+            self.assertEqual(lists.without_certificates(made[cluster_id]),
+                             lists.without_certificates(clusters["Clusters"][0]))
+            self.assertEqual(backups[cluster_id], len(saved["Backups"]))
+
+    def test_mode_and_pages_of_aws_cli(self):
+        clusters = [{**description(way, number), "HsmType": "hsm2m.medium"} for number, way in enumerate("bc")]
+        _, result = self.twin({"clusters": {"Clusters": clusters, "NextToken": "more"}, "stray/keys": self.alice,
+                               f"{id_of('b')}.log": self.text.replace('"2 [FIPS', '"0 [non-FIPS')})
+        self.assertEqual([each["mode"] for each in result.data["clusters"]], ["NON_FIPS", "FIPS"])
+        self.assertEqual(gaps_of(result.data, "b"), "")
+        self.assertIn("FIPS is presumed", gaps_of(result.data, "c"))
+        self.assertIn("clusters: it has a NextToken", result.stderr)
+        self.assertIn("stray/keys: its lists belong to no cluster", result.stderr)
+
+    def test_blue_green_of_saved_lists(self):
+        blue = self.real.clusters["source"]
+        estate, result = self.twin({
+            **{what: self.real.lab_command("cloudhsmv2", f"describe-{what}", "--output", form).stdout
+               for what, form in (("clusters", "yaml"), ("backups", "text"))},
+            "typescript": saving.script(self.common), "alice/keys": saving.WHOLE["ssm-in-log"](self.alice),
+            "bob/keys": saving.WHOLE["tmux-80"](self.bob)})
+        self.assertEqual((result.data["complete"], result.data["differences"], result.stderr), (True, [], ""))
+        estate.clusters["source"] = blue
+        green = estate.lab_command("up", "--hsm-type", "hsm2m.medium", "--source-backup-id",
+                                   estate.newest_backup()).data["cluster-id"]
+        self.assertEqual(keys_of(estate, "--cluster-id", green), self.keys)
+        both = ("--source-cluster-id", blue, "--destination-cluster-id", green)
+        estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "32",
+                   "--cluster-id", blue, as_user=ALICE)
+        estate.ask("key", "replicate", "--filter", "attr.label=late", *both, as_user=ALICE,
+                   env={f"DESTINATION_{name}": value for name, value in ALICE.items()})
+        self.assertTrue(estate.lab_command("compare", *both).data["equal"])
+        ecdsa = ("ecdsa", "--hash-function", "sha384", "--data", "dHdpbg==", "--cluster-id")
+        signed = estate.ask("crypto", "sign", *ecdsa, green, "--key-filter", "attr.label=priv", as_user=ALICE)
+        estate.ask("crypto", "verify", *ecdsa, blue, "--signature", signed["signature"],
+                   "--key-filter", "attr.label=pub", as_user=ALICE)
+
+    def test_des3_keys_have_parity(self):
+        estate, _ = self.twin({"clusters": lists.clusters(), "keys": [
+            lists.key("0x6", "kek", wrap=True, unwrap=True),
+            lists.key("0x7", "old", **{"key-type": "des3", "key-length-bytes": 24})]})
+        estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD,
+                   "exSymKey", "-k", "7", "-w", "6", "-out", "old.key", check=True)
+        self.assertEqual([bin(byte).count("1") % 2 for byte in estate.read("old.key")], [1] * 24)
+
+
+if __name__ == "__main__":
+    lab.main()
