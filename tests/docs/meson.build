@@ -9,7 +9,7 @@ foreach page, not_run : {
   'docs/from-sdk3': 0,
   'docs/lab': 0,
   'docs/migrating': 2,
-  'docs/twin': 1,
+  'docs/twin': 0,
   'docs/performance': 1,
   'docs/sdk3': 0,
   'docs/setup': 3,
