@@ -12,6 +12,7 @@
 struct script {
 	struct translation *translation;
 	const char *at, *end; /* the line */
+	const char *document; /* its first "<<"; or NULL */
 	unsigned tools;       /* whose session this may be; 0: the line is for a shell */
 	char delimiter[64];   /* of the here-document that holds the session; or "" */
 	bool expands;         /* the shell replaces variables in that document */
@@ -118,7 +119,7 @@ static void take_session_command(struct script *script)
 	unsigned tools = script->tools;
 	struct script_words words;
 
-	script_words_read(&words, skip_prompt(script->at, &tools), false);
+	script_words_of_line(&words, skip_prompt(script->at, &tools));
 	if (words.count == 0)
 		return;
 	if (tools == (KMU | CMU))
@@ -158,7 +159,7 @@ static void take_session_line(struct script *script)
 static bool names(const char *word, const char *name)
 {
 	const char *slash = strrchr(word, '/'),
-		   *last = slash ? slash + 1 : word + strspn(word, "'\"");
+		   *last = slash ? slash + 1 : word + strspn(word, "'\"\\");
 
 	return !strchr(word, '=') && strcspn(last, "'\"") == strlen(name) &&
 	       strncmp(last, name, strlen(name)) == 0;
@@ -171,7 +172,7 @@ static const char *successor(const char *word)
 
 static bool begin_session(struct script *script, enum tool tool, const struct script_words *words)
 {
-	const char *at = memmem(script->at, (size_t)(script->end - script->at), "<<", 2);
+	const char *at = script->document;
 
 	bytes_append_format(&script->translation->text, "%s interactive", successor(words->at[0]));
 	script->n_replaced++;
@@ -179,6 +180,7 @@ static bool begin_session(struct script *script, enum tool tool, const struct sc
 		leave_open(script, "Translate the commands that this session reads, too");
 		return true;
 	}
+	script->document = NULL;
 	at += strspn(at, "<-" SCRIPT_BLANKS);
 	script->expands = strspn(at, "'\"\\") == 0;
 	at += strspn(at, "'\"\\");
@@ -239,6 +241,34 @@ static void check_crontab(struct script *script, size_t from)
 		leave_open(script, "In a crontab, write each % as \\%");
 }
 
+static void replace_calls(struct script *script)
+{
+	const char *copied = script->at, *from = script->at;
+	struct script_scanner scanner;
+
+	script->document = memmem(script->at, (size_t)(script->end - script->at), "<<", 2);
+	script_scanner_init(&scanner, script->at, script->end);
+	while (script_next_command(&scanner, from)) {
+		struct script_words words;
+
+		copy(script, copied, scanner.at);
+		copied = scanner.at;
+		from = scanner.at + 1;
+		script_words_of_command(&words, &scanner);
+		if (words.count > 0 && replace_call(script, &words)) {
+			copied = from = words.end;
+			if (is_read(words.end))
+				leave_open(
+				    script, "The script reads the answer, which is now JSON");
+		}
+		script_words_done(&words);
+	}
+	copy(script, copied, script->end);
+	if (script_is_too_deep(&scanner))
+		leave_open(script, "Quotes and brackets nest more than 30 deep. The rest of the "
+				   "line stays as it is");
+}
+
 static void take_shell_line(struct script *script)
 {
 	size_t before = script->n_replaced + script->translation->n_open;
@@ -246,23 +276,11 @@ static void take_shell_line(struct script *script)
 	bool has_tool = !is_remark(script->at) &&
 			(mentions(script, "_mgmt_util") || mentions(script, "singlecmd") ||
 			    mentions(script, "cloudhsm-client"));
-	bool may_call = has_tool || mentions(script, SERVICE_BIN);
 
-	for (const char *at = script->at; at < script->end;) {
-		struct script_words words = {.count = 0};
-
-		if (may_call && script_begins_command(script->at, at))
-			script_words_read(&words, at, true);
-		if (words.count > 0 && replace_call(script, &words)) {
-			at = words.end;
-			if (is_read(at))
-				leave_open(
-				    script, "The script reads the answer, which is now JSON");
-		} else {
-			bytes_append_char(&script->translation->text, *at++);
-		}
-		script_words_done(&words);
-	}
+	if (has_tool || mentions(script, SERVICE_BIN))
+		replace_calls(script);
+	else
+		copy(script, script->at, script->end);
 	if (has_tool)
 		check_crontab(script, from);
 	if (has_tool && before == script->n_replaced + script->translation->n_open)

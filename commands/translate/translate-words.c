@@ -9,6 +9,8 @@
 
 #define OPERATORS ";&|<>()`"
 
+enum context { IN_SESSION, IN_SHELL, IN_BACKQUOTES };
+
 static size_t continuation(const char *at)
 {
 	if (strncmp(at, "\\\r\n", 3) == 0)
@@ -22,12 +24,6 @@ static const char *skip_blanks(const char *at)
 		at += continuation(at);
 	return at;
 }
-
-/* The quotes and brackets that are open, by the characters that close them. */
-struct nesting {
-	char closers[32];
-	size_t depth;
-};
 
 static char closer_for(const char *at, char inner)
 {
@@ -45,7 +41,7 @@ static char closer_for(const char *at, char inner)
 }
 
 /* Returns the place after the character or escape at this one. */
-static const char *advance(struct nesting *nesting, const char *at)
+static const char *advance(struct script_nesting *nesting, const char *at)
 {
 	char inner = nesting->closers[nesting->depth], closer = closer_for(at, inner);
 
@@ -60,32 +56,32 @@ static const char *advance(struct nesting *nesting, const char *at)
 	return at + 1;
 }
 
-static bool ends_word(const char *at, bool is_shell)
+static bool ends_word(const char *at, enum context context)
 {
 	/* A backquote that has no partner in the line closes the command. */
-	if (*at == '`' && at[1 + strcspn(at + 1, "`\n")] == '`')
+	if (*at == '`' && context != IN_BACKQUOTES && at[1 + strcspn(at + 1, "`\n")] == '`')
 		return false;
 	return continuation(at) > 0 ||
-	       strchr(is_shell ? SCRIPT_BLANKS OPERATORS : SCRIPT_BLANKS, *at);
+	       strchr(context == IN_SESSION ? SCRIPT_BLANKS : SCRIPT_BLANKS OPERATORS, *at);
 }
 
-static const char *word_end(const char *at, bool is_shell)
+static const char *word_end(const char *at, enum context context)
 {
-	struct nesting nesting = {"", 0};
+	struct script_nesting nesting = {"", 0};
 	const char *after_digits = at + strspn(at, "0123456789");
 
-	if (is_shell && (*at == '#' || *after_digits == '>' || *after_digits == '<'))
+	if (context != IN_SESSION && (*at == '#' || *after_digits == '>' || *after_digits == '<'))
 		return at;
-	while (*at != '\0' && *at != '\n' && (nesting.depth > 0 || !ends_word(at, is_shell)))
+	while (*at != '\0' && *at != '\n' && (nesting.depth > 0 || !ends_word(at, context)))
 		at = advance(&nesting, at);
 	return at;
 }
 
-void script_words_read(struct script_words *words, const char *text, bool is_shell)
+static void read_words(struct script_words *words, const char *text, enum context context)
 {
 	*words = (struct script_words){.end = text};
 	for (;;) {
-		const char *start = skip_blanks(words->end), *end = word_end(start, is_shell);
+		const char *start = skip_blanks(words->end), *end = word_end(start, context);
 		char *word;
 
 		if (end == start)
@@ -100,6 +96,21 @@ void script_words_read(struct script_words *words, const char *text, bool is_she
 	}
 }
 
+static char innermost(const struct script_scanner *scanner)
+{
+	return scanner->nesting.closers[scanner->nesting.depth];
+}
+
+void script_words_of_command(struct script_words *words, const struct script_scanner *scanner)
+{
+	read_words(words, scanner->at, innermost(scanner) == '`' ? IN_BACKQUOTES : IN_SHELL);
+}
+
+void script_words_of_line(struct script_words *words, const char *text)
+{
+	read_words(words, text, IN_SESSION);
+}
+
 void script_words_done(struct script_words *words)
 {
 	for (size_t i = 0; i < words->count; i++) {
@@ -109,45 +120,69 @@ void script_words_done(struct script_words *words)
 	words->count = 0;
 }
 
-static bool is_comment_or_quoted(const char *line, const char *place)
+/* Whether a command follows the word. "*" ends the times of a crontab. */
+static bool is_opener(const char *word, size_t len)
 {
-	struct nesting nesting = {"", 0};
-
-	for (const char *at = line; at < place; at = advance(&nesting, at)) {
-		if (*at == '#' && nesting.depth == 0 &&
-		    (at == line || strchr(SCRIPT_BLANKS, at[-1])))
-			return true;
-	}
-	return nesting.depth > 0 && strchr("'\"", nesting.closers[nesting.depth]);
-}
-
-static bool follows_opener(const char *line, const char *at)
-{
-	/* "*" ends the times of a crontab. */
 	static const char *const openers[] = {
 	    "!", "*", "{", "do", "elif", "else", "if", "sudo", "then", "time", "until", "while"};
-	const char *end = at, *start;
 
-	while (end > line && strchr(SCRIPT_BLANKS "\n\\", end[-1]))
-		end--;
-	if (end == line || strchr(";&|(`", end[-1]))
-		return true;
-	if (end == at)
-		return false;
-	for (start = end; start > line && !strchr(SCRIPT_BLANKS OPERATORS, start[-1]);)
-		start--;
 	for (size_t i = 0; i < ARRAY_LENGTH(openers); i++) {
-		if (strlen(openers[i]) == (size_t)(end - start) &&
-		    strncmp(start, openers[i], strlen(openers[i])) == 0)
+		if (strlen(openers[i]) == len && memcmp(word, openers[i], len) == 0)
 			return true;
 	}
 	return false;
 }
 
-bool script_begins_command(const char *line, const char *at)
+static void scan(struct script_scanner *scanner)
 {
-	return !strchr(SCRIPT_BLANKS OPERATORS "\n\\", *at) && follows_opener(line, at) &&
-	       !is_comment_or_quoted(line, at);
+	const char *at = scanner->at, *next = *at == '\n' ? at + 1 : skip_blanks(at);
+	size_t depth = scanner->nesting.depth;
+
+	if (next > at) {
+		if (is_opener(scanner->word, (size_t)(at - scanner->word)))
+			scanner->expects_command = true;
+		scanner->at = scanner->word = next;
+		return;
+	}
+	scanner->at = advance(&scanner->nesting, at);
+	scanner->expects_command = strchr(";&|(", *at) || scanner->nesting.depth > depth;
+	if (scanner->expects_command || strchr(OPERATORS, *at))
+		scanner->word = scanner->at;
+}
+
+static bool is_at_comment(const struct script_scanner *scanner)
+{
+	return *scanner->at == '#' && scanner->nesting.depth == 0 &&
+	       (scanner->at == scanner->line || strchr(SCRIPT_BLANKS, scanner->at[-1]));
+}
+
+static bool is_at_command(const struct script_scanner *scanner)
+{
+	return scanner->expects_command && innermost(scanner) != '\'' &&
+	       innermost(scanner) != '"' && !strchr(SCRIPT_BLANKS OPERATORS "\n", *scanner->at) &&
+	       continuation(scanner->at) == 0;
+}
+
+void script_scanner_init(struct script_scanner *scanner, const char *line, const char *end)
+{
+	*scanner = (struct script_scanner){
+	    .line = line, .at = line, .end = end, .word = line, .expects_command = true};
+}
+
+bool script_is_too_deep(const struct script_scanner *scanner)
+{
+	return scanner->nesting.depth + 1 == sizeof(scanner->nesting.closers);
+}
+
+bool script_next_command(struct script_scanner *scanner, const char *from)
+{
+	while (
+	    scanner->at < scanner->end && !is_at_comment(scanner) && !script_is_too_deep(scanner)) {
+		if (scanner->at >= from && is_at_command(scanner))
+			return true;
+		scan(scanner);
+	}
+	return false;
 }
 
 size_t script_line_length(const char *text)

@@ -230,6 +230,15 @@ exit
                      f'echo "; {SINGLE} findKey"', "KMU=/opt/cloudhsm/bin/key_mgmt_util", SINGLE + "$(" * 99):
             self.assertEqual(self.translate(line + "\n", status=1), line + "\n")
 
+    def test_each_call_of_a_line(self):
+        old = SINGLE + "listUsers"
+        new = self.translate(old).strip()
+        for line, status in (("{0}; " * 500, 0), ("if ! {0} && sudo {0}; then \\\n {0}; fi", 0),
+                             ('a=`{0}` b=`{0}` c="$({0})"', 1), ("{0}; " + "$(a " * 99, 1)):
+            self.assertEqual(self.translate(line.format(old), status), line.format(new) + "\n")
+        for argument in (f"echo \\; {old}\n", f"echo `date` {old}\n"):
+            self.assertEqual(self.translate(argument, status=1), argument)
+
     def test_the_page(self):
         page = self.estate.lab_command("translate", "--table").stdout
         self.assertEqual((ROOT / "docs" / "from-sdk3.md").read_text("utf-8"), page,
