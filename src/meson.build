@@ -64,7 +64,7 @@ partition = static_library('partition',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'])
 
 kms = static_library('kms',
-  'kms/kms-due.c', 'kms/kms-event.c', 'kms/kms-key.c', 'kms/kms-list.c', 'kms/kms-material.c',
+  'kms/kms-due.c', 'kms/kms-event.c', 'kms/kms-grant.c', 'kms/kms-key.c', 'kms/kms-list.c', 'kms/kms-material.c',
   c_args: see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/kms'])
 
 luna = static_library('luna',

@@ -155,6 +155,15 @@ MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *k
 MUST_CHECK int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 
+/* kms-grant.c */
+
+/* The record of a grant has the time of its creation, and from here on its terms as JSON. */
+#define KMS_GRANT_TERMS_AT 8
+/* The key's grant with these terms, which include a name. It may write. *grant is the caller's if
+ * it is found. */
+MUST_CHECK int kms_grant_find(struct store *store, const struct kms_key *key,
+    const struct bytes *terms, struct kms_row *grant, bool *found, struct error *err);
+
 /* kms-event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err);

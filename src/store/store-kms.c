@@ -130,6 +130,19 @@ int store_kms_next(
 	return rc ? rc : read_one(store, s, row, found, err);
 }
 
+int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
+    struct kms_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    COLUMNS "owner = ? AND kind = ?"
+		    " AND EXISTS (SELECT 1 FROM kms AS owned WHERE owned.owner = kms.number)"
+		    " ORDER BY number DESC LIMIT 1",
+	    "ii", owner, (int64_t)kind);
+
+	return rc ? rc : read_one(store, s, row, found, err);
+}
+
 int store_kms_list(struct store *store, const struct kms_query *query, struct kms_row **rows,
     size_t *count, struct error *err)
 {
@@ -139,7 +152,13 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
 	struct sql_items items;
 	int rc;
 
-	if (query->owner)
+	if (query->name)
+		rc = db_query(store->db, err, &s,
+		    COLUMNS
+		    "kind = ? AND region = ? AND name = ? AND ? IN (0, owner) AND number > ?",
+		    "ittii", (int64_t)query->kind, query->region, query->name, query->owner,
+		    query->after);
+	else if (query->owner)
 		rc = db_query(store->db, err, &s,
 		    COLUMNS "owner = ? AND kind = ? AND number > ? ORDER BY number LIMIT ?", "iiii",
 		    query->owner, (int64_t)query->kind, query->after, most);
@@ -165,6 +184,11 @@ void kms_rows_free(struct kms_row *rows, size_t count)
 
 int store_kms_remove(struct store *store, int64_t number, struct error *err)
 {
+	int rc = db_run(store->db, err,
+	    "DELETE FROM kms WHERE owner IN (SELECT number FROM kms WHERE owner = ?)", "i", number);
+
+	if (rc != 0)
+		return rc;
 	return db_run(
 	    store->db, err, "DELETE FROM kms WHERE number = ?1 OR owner = ?1", "i", number);
 }

@@ -36,7 +36,8 @@ MUST_CHECK int store_kms_at(
 
 struct kms_query {
 	enum kms_kind kind;
-	const char *region; /* not looked at where there is an owner */
+	const char *region; /* not looked at where there is an owner and no name */
+	const char *name;   /* NULL: any */
 	int64_t owner;      /* 0: whatever it goes with */
 	int64_t after;      /* a number; 0: from the first one */
 	uint64_t most;      /* 0: all */
@@ -50,7 +51,12 @@ void kms_rows_free(struct kms_row *rows, size_t count);
 MUST_CHECK int store_kms_next(
     struct store *store, int64_t after, struct kms_row *row, bool *found, struct error *err);
 
-/* The row, and all that go with it. */
+/* The newest row of this kind and owner that owns a row itself. *row is the caller's if it is
+ * found. */
+MUST_CHECK int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
+    struct kms_row *row, bool *found, struct error *err);
+
+/* The row, the rows that it owns, and theirs. */
 MUST_CHECK int store_kms_remove(struct store *store, int64_t number, struct error *err);
 
 #endif

@@ -19,6 +19,8 @@ benchmark('figures', python, args: files('bench.py'), depends: [programs, beside
   env: bench_env, timeout: 1800)
 benchmark('endpoint', python, args: files('endpoint.py'), depends: [programs, beside, requests, pkcs11_module],
   env: bench_env, timeout: 900)
+benchmark('scaling', python, args: files('scaling.py'), depends: [programs, beside, requests, pkcs11_module],
+  env: bench_env, timeout: 900)
 if tests_java
   benchmark('java', python, args: files('java.py'), depends: [programs, beside, pkcs11_module, jce, java_programs],
     env: java_env + {'LOCALHSM_TEST_BESIDE': beside.full_path(), 'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},

@@ -150,6 +150,14 @@ class Schema9Test(Archive, LabTest):
     ARCHIVE = "schema-9.tar.xz"
     ANSWERS = 132
 
+    def test_a_named_grant_is_found(self):
+        estate = self.of_files("kms")
+        key = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]["KeyId"]
+        stored, = estate.lab_command("kms", "list-grants", "--key-id", key).answer["Grants"]
+        terms = {name: stored[name] for name in stored.keys() - {"GrantId", "CreationDate", "IssuingAccount"}}
+        again = estate.lab_command("kms", "create-grant", "--cli-input-json", json.dumps(terms)).answer
+        self.assertEqual(again["GrantId"], stored["GrantId"])
+
 
 class Schema4Test(Archive, LabTest):
     """Users, keys, quorum, MFA, mutual TLS and backups."""

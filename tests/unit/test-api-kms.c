@@ -1,8 +1,9 @@
-/* What answers of kms say that older clients leave out. */
+/* What answers of kms say that older clients leave out, and the index of grants. */
 #include "api.h"
 #include "api-model.h"
 #include "estate-fixture.h"
 #include "json.h"
+#include "store-kms.h"
 
 #include <stdarg.h>
 
@@ -69,6 +70,36 @@ START_TEST(answers_name_the_material_that_made_a_blob)
 }
 END_TEST
 
+static struct json *grant(const char *key, const char *name)
+{
+	return call("CreateGrant",
+	    "{\"KeyId\": \"%s\", \"Name\": \"%s\", \"GranteePrincipal\": \"p\", "
+	    "\"Operations\": [\"Encrypt\"]}",
+	    key, name);
+}
+
+START_TEST(a_removed_key_leaves_no_index_of_grants)
+{
+	struct json *made = call("CreateKey", "{}");
+	const char *id = text_of(json_member(made, "KeyMetadata"), "KeyId");
+	struct store *rows = estate_store(estate);
+	struct kms_row row;
+	bool found = false;
+
+	json_free(grant(id, "first"));
+	json_free(grant(id, "second"));
+	succeed(store_begin(rows, STORE_FLUSH, &err));
+	succeed(store_kms_get(rows, KMS_KEY, estate_chosen_region(estate), id, &row, &found, &err));
+	ck_assert(found);
+	succeed(store_kms_remove(rows, row.number, &err));
+	kms_row_done(&row);
+	succeed(store_kms_next(rows, 0, &row, &found, &err));
+	ck_assert(!found);
+	store_rollback(rows);
+	json_free(made);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("api-kms");
@@ -76,6 +107,7 @@ int main(void)
 
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
 	tcase_add_test(cases, answers_name_the_material_that_made_a_blob);
+	tcase_add_test(cases, a_removed_key_leaves_no_index_of_grants);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

@@ -65,9 +65,6 @@ static int write_record(const struct json *input, struct bytes *record, struct e
 	return whole && !bytes_failed(record) ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-/* When it was made stands before the rest. */
-#define RECORD_AT 8
-
 static int64_t created(const struct kms_row *row)
 {
 	struct bytes_reader reader;
@@ -80,17 +77,14 @@ static int64_t created(const struct kms_row *row)
 static int find_same(struct store *store, const struct kms_key *key, const struct bytes *text,
     char id[KMS_NAME_MAX + 1], struct error *err)
 {
-	const struct kms_query query = {.kind = KMS_GRANT, .owner = key->number};
-	struct kms_row *rows = NULL;
-	size_t count = 0;
-	int rc = store_kms_list(store, &query, &rows, &count, err);
+	struct kms_row row;
+	bool found = false;
+	int rc = kms_grant_find(store, key, text, &row, &found, err);
 
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (rows[i].record.len == RECORD_AT + text->len &&
-		    memcmp(rows[i].record.data + RECORD_AT, text->data, text->len) == 0)
-			memcpy(id, rows[i].name, sizeof(rows[i].name));
+	if (rc == 0 && found) {
+		memcpy(id, row.name, sizeof(row.name));
+		kms_row_done(&row);
 	}
-	kms_rows_free(rows, count);
 	return rc;
 }
 
@@ -165,8 +159,8 @@ static struct json *parse(const struct kms_row *row)
 {
 	char reason[160];
 
-	return json_parse(
-	    row->record.data + RECORD_AT, row->record.len - RECORD_AT, reason, sizeof(reason));
+	return json_parse(row->record.data + KMS_GRANT_TERMS_AT,
+	    row->record.len - KMS_GRANT_TERMS_AT, reason, sizeof(reason));
 }
 
 static bool has(const struct json *grant, const struct json *input, const char *member)
@@ -176,12 +170,9 @@ static bool has(const struct json *grant, const struct json *input, const char *
 	return !wanted || (value && strcmp(value, wanted) == 0);
 }
 
-static bool is_wanted(const struct kms_row *row, const struct json *grant, const struct json *input)
+static bool is_wanted(const struct json *grant, const struct json *input)
 {
-	const char *id = input_text(input, "GrantId");
-
-	return (!id || strcmp(id, row->name) == 0) && has(grant, input, "GranteePrincipal") &&
-	       has(grant, input, "RetiringPrincipal");
+	return has(grant, input, "GranteePrincipal") && has(grant, input, "RetiringPrincipal");
 }
 
 static void put_kept(struct json_writer *answer, const struct json *grant, const char *name)
@@ -222,6 +213,7 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 {
 	const struct kms_query query = {.kind = KMS_GRANT,
 	    .region = estate_chosen_region(estate),
+	    .name = input_text(input, "GrantId"),
 	    .owner = owner,
 	    .after = page->after,
 	    .most = page->limit + 1};
@@ -237,7 +229,7 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 
 		if (!grant)
 			rc = error_raise(err, ERR_MEMORY);
-		else if (is_wanted(&rows[i], grant, input))
+		else if (is_wanted(grant, input))
 			rc = put_grant(estate_store(estate), &rows[i], grant, answer, err);
 		json_free(grant);
 	}
@@ -282,25 +274,39 @@ static const struct api_member retire_members[] = {
     {"DryRun", &kms_flag, false},
 };
 
+/* If the request names a key, the grant must be one of that key. The caller frees the row. */
+static int find_grant(struct estate *estate, const struct json *input, const char *id,
+    struct kms_row *row, struct error *err)
+{
+	const char *name = input_text(input, "KeyId");
+	struct kms_key key = {.number = 0};
+	bool found = false;
+	int rc = name ? kms_find_key(estate, name, KMS_BY_ID, &key, err) : 0;
+
+	if (rc == 0)
+		rc = store_kms_get(estate_store(estate), KMS_GRANT, estate_chosen_region(estate),
+		    id, row, &found, err);
+	if (rc == 0 && (!found || (name && row->owner != key.number)))
+		rc = error_raisef(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
+	kms_key_done(&key);
+	return rc;
+}
+
 static int remove_grant(
     struct estate *estate, const struct json *input, const char *id, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct kms_row row;
-	bool found = false;
+	struct kms_row row = {.number = 0};
 	int rc = store_begin(store, STORE_FLUSH, err);
 
 	if (rc != 0)
 		return rc;
-	rc = store_kms_get(store, KMS_GRANT, estate_chosen_region(estate), id, &row, &found, err);
-	if (rc == 0 && !found)
-		rc = error_raisef(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
+	rc = find_grant(estate, input, id, &row, err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0)
 		rc = store_kms_remove(store, row.number, err);
-	if (found)
-		kms_row_done(&row);
+	kms_row_done(&row);
 	return kms_end(estate, rc, NULL, err);
 }
 
@@ -310,6 +316,14 @@ static int revoke(struct estate *estate, const struct json *input,
 	return remove_grant(estate, input, input_text(input, "GrantId"), err);
 }
 
+static bool is_token(const struct bytes *text)
+{
+	size_t start = strlen(TOKEN_START);
+
+	return strncmp(bytes_text(text), TOKEN_START, start) == 0 &&
+	       strspn(bytes_text(text) + start, "0123456789abcdef") == text->len - start;
+}
+
 static int retire(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
@@ -317,8 +331,7 @@ static int retire(struct estate *estate, const struct json *input,
 	struct bytes text = BYTES_INIT;
 	int rc;
 
-	if (token && bytes_from_base64(&text, token, strlen(token)) &&
-	    strncmp(bytes_text(&text), TOKEN_START, strlen(TOKEN_START)) == 0)
+	if (token && bytes_from_base64(&text, token, strlen(token)) && is_token(&text))
 		id = bytes_text(&text) + strlen(TOKEN_START);
 	rc = id ? remove_grant(estate, input, id, err)
 		: error_raisef(err, ERR_API_INVALID_REQUEST, "%s",

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Prints the processor time for a task, and for four times as much: see docs/performance.md."""
+
+import os
+import resource
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+from endpoint import kms
+from lab import Lab
+
+CALL = "key_mgmt_util singlecmd deleteKey -k 6"
+SCRIPTS = (
+    ("lines", 2000, lambda n: f"{CALL}\n" * n),
+    ("calls in one line", 2000, lambda n: f"{CALL}; " * n),
+    ("other commands in one line", 50000, lambda n: "a;" * n + CALL),
+    ("backquotes in one word", 50000, lambda n: "`a`" * n + f"; {CALL}"),
+    ("escapes in one word", 500000, lambda n: "\\a" * n + f"; {CALL}"),
+)
+
+
+def call(port, operation, **members):
+    answer = kms(port, operation, **members)
+    if "__type" in answer:
+        raise SystemExit(f"{operation}: {answer}")
+    return answer
+
+
+def new_key(port):
+    return call(port, "CreateKey", Tags=[{"TagKey": "a", "TagValue": "b"}])["KeyMetadata"]["KeyId"]
+
+
+def read_pages(port, operation):
+    page = call(port, operation, Limit=2)
+    while page["Truncated"]:
+        page = call(port, operation, Limit=2, Marker=page["NextMarker"])
+
+
+def grants(port, count):
+    key = new_key(port)
+    for number in range(count):
+        made = call(port, "CreateGrant", KeyId=key, Name=f"n{number}", GranteePrincipal="p", Operations=["Encrypt"])
+        call(port, "ListGrants", KeyId=key, GrantId=made["GrantId"])
+
+
+def keys(port, count):
+    for number in range(count):
+        key = new_key(port)
+        call(port, "CreateAlias", AliasName=f"alias/n{number}", TargetKeyId=key)
+        call(port, "EnableKeyRotation", KeyId=key)
+    read_pages(port, "ListKeys")
+    read_pages(port, "ListAliases")
+
+
+def context(port, count):
+    call(port, "Encrypt", KeyId=new_key(port), Plaintext="bQ==", EncryptionContext=dict.fromkeys(range(count), ""))
+
+
+REQUESTS = (
+    ("named grants of one key, each created and read", 500, grants),
+    ("keys with tag, alias and rotation, created and listed", 500, keys),
+    ("entries of one encryption context", 10000, context),
+)
+
+
+def children_seconds():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def translated(lab, script):
+    estate = lab.estate("none")
+    before = children_seconds()
+    estate.lab_command("translate", stdin=script)
+    return children_seconds() - before
+
+
+def served(lab, task, count):
+    estate = lab.estate("none")
+    before = children_seconds()
+    with subprocess.Popen([lab.program("localhsm"), "serve", "--port", "0"], env=estate.environment(),
+                          stdout=subprocess.PIPE, encoding="utf-8") as server:
+        try:
+            task(int(server.stdout.readline().rpartition(":")[2]), count)
+        finally:
+            server.terminate()
+    return children_seconds() - before
+
+
+def print_row(task, count, seconds):
+    print(f"| {task} | {count:,} |", *(f"{each * 1000:,.0f} ms |" for each in seconds), flush=True)
+
+
+def main():
+    print("| Task | n | Time for n | Time for 4 n |\n| --- | --- | --- | --- |")
+    with Lab() as lab:
+        for name, count, script in SCRIPTS:
+            print_row(f"`translate`: {name}", count, [translated(lab, script(n)) for n in (count, 4 * count)])
+        for name, count, task in REQUESTS:
+            print_row(f"KMS: {name}", count, [served(lab, task, n) for n in (count, 4 * count)])
+
+
+if __name__ == "__main__":
+    main()
