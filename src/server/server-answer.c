@@ -9,19 +9,19 @@
 #include "json.h"
 #include "hsm-metrics.h"
 
+#include <microhttpd.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TARGET "X-Amz-Target"
 #define SCHEME "AWS4-HMAC-SHA256 "
 
-/* What is to be sent. */
-struct answer {
-	unsigned status;
-	struct bytes body;
-	char request_id[UUID_SIZE];
-	const char *type;
+const char *const server_header_names[HEADERS] = {
+    [HEADER_TARGET] = TARGET,
+    [HEADER_AUTHORIZATION] = "Authorization",
+    [HEADER_AGENT] = "User-Agent",
+    [HEADER_ENCODING] = "Content-Encoding",
+    [HEADER_ORIGIN] = "Origin",
 };
 
 /* Errors */
@@ -48,24 +48,18 @@ static void refuse(struct answer *answer, unsigned status, const char *type, con
 	put_error(answer, status, type, "message", text);
 }
 
-static const char *header(struct MHD_Connection *connection, const char *name)
-{
-	return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
-}
-
 /* What is no call of AWS's clients. Browsers cannot send one: pages have no business here. */
-static bool is_refused(
-    struct MHD_Connection *connection, const struct request *request, struct answer *answer)
+static bool is_refused(const struct request *request, struct answer *answer)
 {
-	const char *encoding = header(connection, "Content-Encoding");
+	const char *encoding = request->headers[HEADER_ENCODING];
 
 	if (strcmp(request->method, "POST") != 0)
 		refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "UnknownOperationException",
 		    "This is localhsm, an endpoint for AWS CLI and SDKs: they send POST.");
-	else if (header(connection, "Origin"))
+	else if (request->headers[HEADER_ORIGIN])
 		refuse(answer, MHD_HTTP_FORBIDDEN, "AccessDeniedException",
 		    "Web pages cannot use this endpoint.");
-	else if (!header(connection, TARGET))
+	else if (!request->headers[HEADER_TARGET])
 		refuse(answer, MHD_HTTP_NOT_FOUND, "UnknownOperationException",
 		    "The header " TARGET " is missing.");
 	else if (encoding && strcmp(encoding, "identity") != 0)
@@ -89,9 +83,9 @@ static bool is_refused(
  * "aws4_request". Signatures are not checked: the keys of clients are made up.
  */
 static bool read_region(
-    struct MHD_Connection *connection, char region[REGION_MAX + 1], struct answer *answer)
+    const struct request *request, char region[REGION_MAX + 1], struct answer *answer)
 {
-	const char *authorization = header(connection, "Authorization"), *at;
+	const char *authorization = request->headers[HEADER_AUTHORIZATION], *at;
 	char date[9], end[16];
 
 	if (!authorization) {
@@ -141,10 +135,10 @@ static int call(struct host *host, const struct api_caller *caller, const char *
 	return rc == 0 ? api_call(host->estate, caller, operation, input, output, err) : rc;
 }
 
-static void answer_call(struct host *host, struct MHD_Connection *connection,
-    const struct request *request, struct answer *answer)
+static void answer_call(struct host *host, const struct request *request, struct answer *answer)
 {
-	const char *target = header(connection, TARGET), *agent = header(connection, "User-Agent");
+	const char *target = request->headers[HEADER_TARGET],
+		   *agent = request->headers[HEADER_AGENT];
 	const struct api_service *service = find_service(target);
 	char region[REGION_MAX + 1];
 	struct api_caller caller = {.source_ip = "127.0.0.1",
@@ -161,7 +155,7 @@ static void answer_call(struct host *host, struct MHD_Connection *connection,
 		    "This endpoint has the services kms, cloudhsmv2 and cloudhsm.");
 		return;
 	}
-	if (!read_region(connection, region, answer))
+	if (!read_region(request, region, answer))
 		return;
 	rc = call(host, &caller, target + strlen(service->target), bytes_text(&request->body),
 	    &answer->body, &err);
@@ -187,41 +181,15 @@ static void answer_metrics(struct host *host, struct answer *answer)
 		refuse(answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", err.text);
 }
 
-static enum MHD_Result send_answer(struct MHD_Connection *connection, struct answer *answer)
+void server_answer(struct host *host, const struct request *request, struct answer *answer)
 {
-	struct MHD_Response *response;
-	enum MHD_Result result;
-	size_t len = 0;
-	char *text = bytes_detach(&answer->body, &len);
-
-	if (!text)
-		return MHD_NO;
-	response = MHD_create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
-	if (!response) {
-		free(text);
-		return MHD_NO;
-	}
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
-	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
-	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
-		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
-	result = MHD_queue_response(connection, answer->status, response);
-	MHD_destroy_response(response);
-	return result;
-}
-
-enum MHD_Result server_answer(
-    struct host *host, struct MHD_Connection *connection, struct request *request)
-{
-	struct answer answer = {
-	    .status = MHD_HTTP_OK, .body = BYTES_INIT, .type = "application/x-amz-json-1.1"};
 	struct error ignored = ERROR_INIT;
 
-	if (ports_uuid(&host->ports, answer.request_id, &ignored) != 0)
-		answer.request_id[0] = '\0';
+	*answer = (struct answer){.status = MHD_HTTP_OK, .type = "application/x-amz-json-1.1"};
+	if (ports_uuid(&host->ports, answer->request_id, &ignored) != 0)
+		answer->request_id[0] = '\0';
 	if (strcmp(request->method, "GET") == 0 && strcmp(request->path, "/metrics") == 0)
-		answer_metrics(host, &answer);
-	else if (!is_refused(connection, request, &answer))
-		answer_call(host, connection, request, &answer);
-	return send_answer(connection, &answer);
+		answer_metrics(host, answer);
+	else if (!is_refused(request, answer))
+		answer_call(host, request, answer);
 }

@@ -7,6 +7,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <microhttpd.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -122,6 +123,29 @@ static void take_piece(struct request *request, const char *data, size_t len)
 		bytes_append(&request->body, data, len);
 }
 
+static enum MHD_Result send_answer(struct MHD_Connection *connection, struct answer *answer)
+{
+	struct MHD_Response *response;
+	enum MHD_Result result;
+	size_t len = 0;
+	char *text = bytes_detach(&answer->body, &len);
+
+	if (!text)
+		return MHD_NO;
+	response = MHD_create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
+	if (!response) {
+		free(text);
+		return MHD_NO;
+	}
+	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
+	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
+	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
+		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
+	result = MHD_queue_response(connection, answer->status, response);
+	MHD_destroy_response(response);
+	return result;
+}
+
 /* Called when the headers are there, for each piece of the body, and at its end. */
 static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
     const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
@@ -129,7 +153,7 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 	struct visitor *visitor = visitor_of(connection);
 	struct server *server = context;
 	struct request *request = *place;
-	enum MHD_Result result;
+	struct answer answer;
 
 	if (!visitor)
 		return MHD_NO;
@@ -147,10 +171,13 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 	wait_no_more(server, visitor);
 	request->method = method;
 	request->path = url;
+	for (size_t i = 0; i < HEADERS; i++)
+		request->headers[i] = MHD_lookup_connection_value(
+		    connection, MHD_HEADER_KIND, server_header_names[i]);
 	set_busy(server, true);
-	result = server_answer(server->host, connection, request);
+	server_answer(server->host, request, &answer);
 	set_busy(server, false);
-	return result;
+	return send_answer(connection, &answer);
 }
 
 static void request_done(void *context UNUSED, struct MHD_Connection *connection UNUSED,
