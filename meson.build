@@ -35,6 +35,12 @@ if optimises and get_option('b_sanitize') == 'none' and cc.get_define('_FORTIFY_
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 
+# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
+has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
+if has_libfuzzer
+  add_project_arguments('-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp', language: 'c')
+endif
+
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now',
     '-Wl,-z,noexecstack'),
   language: 'c')

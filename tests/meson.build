@@ -86,6 +86,7 @@ test('shells', python, args: tests / 'terminal' / 'shells.py',
   depends: tested, env: test_env, suite: 'terminal', timeout: 180)
 
 subdir('released')
+subdir('fuzz')
 subdir('packaging')
 subdir('aws')
 subdir('applications')

@@ -1,0 +1,55 @@
+/* Scripts and sessions for localhsm translate. */
+#include "fuzz.h"
+
+#include "translate.h"
+
+#include <string.h>
+
+static const struct translation fresh = {.users = "3=alice,4=bob", .reads_no_files = true};
+
+void fuzz_setup(void)
+{
+}
+
+/* The result is text, and each command that is left to the user has a note. */
+static bool translate(void (*function)(struct translation *, const char *), const char *text)
+{
+	struct translation result = fresh;
+	bool is_complete;
+
+	function(&result, text);
+	is_complete = result.n_open == 0;
+	REQUIRE(!bytes_failed(&result.text) && !bytes_failed(&result.notes), "");
+	REQUIRE(strlen(bytes_text(&result.text)) == result.text.len, bytes_text(&result.text));
+	REQUIRE(is_complete || result.notes.len > 0, bytes_text(&result.text));
+	translation_done(&result);
+	return is_complete;
+}
+
+/* A shell script changes only if it gets a call of a new tool. */
+static void check_unchanged(const char *text)
+{
+	struct translation result = fresh;
+	struct bytes script = BYTES_INIT;
+	const char *after;
+
+	bytes_append_format(&script, "#!/bin/sh\n%s", text);
+	translate_script(&result, bytes_text(&script));
+	after = bytes_text(&result.text);
+	REQUIRE(fuzz_equal(&script, &result.text) || strstr(after, "cloudhsm-cli") ||
+		    strstr(after, "configure-cli"),
+	    after);
+	translation_done(&result);
+	bytes_done(&script);
+}
+
+bool fuzz_input(const struct bytes *input)
+{
+	const char *text = bytes_text(input);
+
+	(void)translate_users_are_valid(text);
+	if (!strchr(text, '\n'))
+		return translate(translate_line, text);
+	check_unchanged(text);
+	return translate(translate_script, text);
+}

@@ -1,0 +1,87 @@
+/* Saved lists for localhsm twin. A line "==> PATH" begins the next file of an input. */
+#include "fuzz.h"
+
+#include "twin.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FILES_MAX 8
+#define MARK "\n==> "
+
+void fuzz_setup(void)
+{
+}
+
+static size_t split(const struct bytes *input, struct twin_file files[FILES_MAX])
+{
+	const char *at = bytes_text(input), *end = at + input->len;
+	char *path = strdup("list");
+
+	for (size_t count = 1;; count++) {
+		const char *mark =
+		    count < FILES_MAX ? memmem(at, (size_t)(end - at), MARK, strlen(MARK)) : NULL;
+
+		files[count - 1] = (struct twin_file){path, BYTES_INIT};
+		bytes_append(&files[count - 1].data, at, (size_t)((mark ? mark : end) - at));
+		if (!mark)
+			return count;
+		at = mark + strlen(MARK);
+		path = strndup(at, strcspn(at, "\n"));
+		at += strcspn(at, "\n");
+		if (at < end)
+			at++;
+	}
+}
+
+static size_t count_users(const struct twin_cluster *cluster, const char *name)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		count += strcmp(cluster->users[i].name, name) == 0;
+	return count;
+}
+
+/* The cluster has an HSM and an admin. Users and keys appear once, and keys have material. */
+static void check_cluster(const struct twin_cluster *cluster)
+{
+	bool has_admin = false;
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		REQUIRE(count_users(cluster, cluster->users[i].name) == 1, cluster->users[i].name);
+		has_admin = has_admin || cluster->users[i].role == ROLE_ADMIN;
+	}
+	REQUIRE(has_admin && cluster->n_hsms > 0, cluster->cluster_id);
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct twin_key *key = &cluster->keys[i];
+
+		REQUIRE(key->material != 0 && !key->refusal, key->view.label);
+		for (size_t j = 0; j < i; j++)
+			REQUIRE(key->view.reference != cluster->keys[j].view.reference,
+			    key->view.label);
+	}
+}
+
+bool fuzz_input(const struct bytes *input)
+{
+	struct twin_file files[FILES_MAX];
+	size_t count = split(input, files);
+	struct twin twin = TWIN_INIT;
+	struct error err = ERROR_INIT;
+	bool has_cluster;
+
+	REQUIRE(twin_read_files(files, count, &twin, &err) == 0, err.text);
+	/* The twin must not borrow from the files. */
+	for (size_t i = 0; i < count; i++) {
+		free(files[i].path);
+		bytes_done(&files[i].data);
+	}
+	has_cluster = twin.n_clusters > 0;
+	for (size_t i = 0; i < twin.n_clusters; i++)
+		check_cluster(&twin.clusters[i]);
+	for (size_t i = 0; i < twin.n_notes; i++)
+		REQUIRE(strlen(twin.notes[i].reason) > 0, twin.notes[i].what);
+	twin_done(&twin);
+	return has_cluster;
+}

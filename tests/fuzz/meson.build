@@ -1,0 +1,30 @@
+# Fuzz targets: libFuzzer programs under clang's AddressSanitizer. In other builds they replay their seeds.
+
+see_fuzz = see_command + version + ['-iquote', tests / 'unit']
+foreach folder : ['src/crypto', 'src/store', 'src/server', 'commands/sdk3', 'commands/translate', 'commands/key_mgmt_util']
+  see_fuzz += quote[folder]
+endforeach
+fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 'replay.c', c_args: see_fuzz)
+
+foreach name, target : {
+  'http': {'runs': 300},
+  'kms': {'runs': 300},
+  'reference': {'runs': 150, 'loads': openssl_libraries},
+  'sdk3': {'runs': 300, 'links': [tables['key_mgmt_util'], cli]},
+  'translate': {'runs': 2000, 'links': [tables['localhsm'], cli]},
+  'twin': {'runs': 500},
+}
+  paths = []
+  foreach kind, module : 'loads' in target ? openssl_modules : {}
+    paths += '-D@0@_PATH="@1@"'.format(kind.to_upper(), module.full_path())
+  endforeach
+  fuzzer = executable('fuzz-' + name, 'fuzz-' + name + '.c',
+    c_args: see_fuzz + paths,
+    link_args: has_libfuzzer ? '-fsanitize=fuzzer' : [],
+    link_depends: target.get('loads', []),
+    link_whole: fuzz_harness,
+    link_with: target.get('links', []) + engine,
+    dependencies: openssl)
+  test('fuzz-' + name, bash, args: [files('run.sh'), fuzzer, '-seed=1', '-runs=@0@'.format(target['runs'])],
+    depends: fuzzer, suite: 'fuzz', timeout: 60)
+endforeach
