@@ -263,10 +263,15 @@ struct key_number key_bare_point(enum key_curve curve, struct key_number point)
 /* Takes key over, which may be NULL. */
 static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 {
-	int rc = key && crypto_is_consistent(key, KEY_CLASS_PUBLIC)
-		     ? crypto_store_public(key, spki, err)
-		     : refuse(err, "they are none of a public key");
+	int rc;
 
+	if (key && EVP_PKEY_is_a(key, "RSA") && !crypto_is_rsa(key))
+		rc = refuse(
+		    err, "the modulus must have 2048 to 4096 bits, and the exponent 64 at most");
+	else if (key && crypto_is_consistent(key, KEY_CLASS_PUBLIC))
+		rc = crypto_store_public(key, spki, err);
+	else
+		rc = refuse(err, "they are none of a public key");
 	EVP_PKEY_free(key);
 	return rc;
 }
