@@ -35,12 +35,6 @@ if optimises and get_option('b_sanitize') == 'none' and cc.get_define('_FORTIFY_
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 
-# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
-has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
-if has_libfuzzer
-  add_project_arguments('-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp', language: 'c')
-endif
-
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now',
     '-Wl,-z,noexecstack'),
   language: 'c')
@@ -74,6 +68,11 @@ foreach name : program_names
 endforeach
 
 see_base = quote['include/base']
+# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
+has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
+if has_libfuzzer
+  see_base += '-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp'
+endif
 see_engine = see_base + quote['include/json'] + quote['include/localhsm']
 see_command = see_engine + quote['include/cli'] + quote['commands/common']
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
