@@ -52,7 +52,8 @@ static bool take_entry(struct twin_source *source, const struct json *object)
 /* A cluster or a backup. */
 static bool take_resource(struct twin_source *source, const struct json *object)
 {
-	bool is_backup = has(object, "BackupId");
+	bool is_backup =
+	    has(object, "BackupId") || has(object, "BackupArn") || has(object, "BackupState");
 
 	if (!is_backup && (!has(object, "ClusterId") || has(object, "HsmId")))
 		return false;

@@ -15,8 +15,6 @@ static const struct {
     {"SubnetMapping", false, "the default subnets of the region are presumed"},
     {"VpcId", false, "the default VPC is presumed"},
     {"SecurityGroup", false, "a new one was made"},
-    {"CreateTimestamp", false, "the present time is presumed"},
-    {"BackupRetentionPolicy", false, "the default is presumed"},
 };
 
 struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id)
@@ -140,6 +138,12 @@ static void note_members(
 			    "the description of the cluster lacks it; %s",
 			    expected_members[i].consequence);
 	}
+	if (cluster->created == 0)
+		twin_note(twin, cluster, "CreateTimestamp",
+		    "no list shows it; the present time is presumed");
+	if (cluster->retention_days == 0)
+		twin_note(twin, cluster, "BackupRetentionPolicy",
+		    "no list shows it; the default is presumed");
 	if (json_member(object, "State") &&
 	    strcmp(twin_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		twin_note(twin, cluster, "State", "the cluster is %s; here it is ACTIVE",
@@ -232,7 +236,7 @@ void twin_take_backup(struct twin *twin, const struct json *object)
 	struct twin_cluster *cluster = twin_find_cluster(twin, cluster_id);
 
 	if (!is_id(id) || state[0] == '\0')
-		twin_gap(twin, cluster, id,
+		twin_gap(twin, cluster, id[0] != '\0' ? id : "a backup",
 		    "the id or the state of this backup cannot be read; it was left out");
 	else if (strcmp(state, backup_state_name(BACKUP_READY)) != 0)
 		twin_note(

@@ -13,7 +13,7 @@ static const struct {
 	const char *reason;
 } messages[FINDING_NO_MEMORY] = {
     [FINDING_DAMAGED] = {true,
-	"an answer is cut off or damaged, and only its whole entries were read. Save it again"},
+	"an answer is cut off or damaged, so entries may be missing. Save it again"},
     [FINDING_TRUNCATED] = {true,
 	"SSM truncated the output. Take it from S3, or list smaller pages"},
     [FINDING_TABLE] = {true, "tables of AWS CLI are not read. Save the answer with --output json"},
@@ -99,7 +99,7 @@ static void read_text(
 	if (twin_split_lines(text, &lines)) {
 		twin_strip_prefixes(&lines, &source->reader->prefixes);
 		twin_scan_json(&lines, sink);
-		sdk3_end_text(source);
+		sdk3_end_answer(source);
 		twin_scan_yaml(&lines, sink);
 		twin_scan_rows(&lines, sink);
 	} else {

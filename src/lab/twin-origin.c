@@ -35,6 +35,18 @@ static bool is_cluster_id(const char *text, size_t len)
 	       start + strspn(text + start, "abcdefghijklmnopqrstuvwxyz" TWIN_DIGITS) == len;
 }
 
+/* In the command, or in a line that continues it. */
+static void read_filter(struct twin_source *source, const char *line)
+{
+	const char *options = source->command_continues ? line : strstr(line, "key list");
+
+	if ((options && !source->command_continues) || strstr(line, "findKey"))
+		source->is_filtered = false;
+	if ((options && strstr(options, "--filter")) || strstr(line, "findKey -"))
+		source->is_filtered = true;
+	source->command_continues = options && line[0] != '\0' && line[strlen(line) - 1] == '\\';
+}
+
 void twin_read_command(struct twin_source *source, const char *line)
 {
 	char *id = source->cluster_id;
@@ -53,10 +65,7 @@ void twin_read_command(struct twin_source *source, const char *line)
 		id[0] = '\0';
 	if (strstr(line, " interactive"))
 		memcpy(source->session_cluster_id, id, sizeof(source->cluster_id));
-	if (strstr(line, "--filter ") || strstr(line, "--filter=") || strstr(line, "findKey -"))
-		source->is_filtered = true;
-	else if (strstr(line, "key list") || strstr(line, "findKey"))
-		source->is_filtered = false;
+	read_filter(source, line);
 }
 
 /* Whether path has name, and not as a part of a longer word. */
@@ -132,8 +141,9 @@ struct twin_cluster *twin_source_cluster(struct twin_source *source)
 		find_id(twin, source->path, id);
 	cluster =
 	    id[0] == '\0' && twin->n_clusters == 1 ? twin->clusters : twin_find_cluster(twin, id);
+	/* Without an answer of describe-clusters, the lists themselves tell of their clusters. */
 	if (!cluster &&
-	    (twin->n_clusters == 0 || (id[0] != '\0' && !twin->clusters->evidence->is_described)))
+	    (!twin->clusters || (id[0] != '\0' && !twin->clusters->evidence->is_described)))
 		cluster = twin_add_cluster(twin, id);
 	if (!cluster)
 		twin_report(source, FINDING_NO_CLUSTER, 0);

@@ -74,7 +74,7 @@ struct twin_source {
 	/* What the commands in the file have said so far. */
 	char login[USERNAME_MAX + 1];
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
-	bool is_filtered;
+	bool is_filtered, command_continues;
 	struct sdk3_parser *sdk3;
 };
 

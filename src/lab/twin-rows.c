@@ -204,13 +204,31 @@ static void read_cluster_part(const struct parser *parser, const char *row, cons
 		read_tag(parser, at);
 }
 
+/* Ids of EC2 have 8 or 17 digits. Another number at the end shows that a row is cut or wrapped. */
+static bool ends_within_id(const char *at)
+{
+	char word[WORD_MAX];
+	bool is_cut = false;
+
+	while (next_word(&at, word)) {
+		size_t digits = strlen(word) - strcspn(word, "-") - 1;
+
+		is_cut = (twin_starts_with(word, "vpc-") || twin_starts_with(word, "subnet-")) &&
+			 digits != 8 && digits != 17;
+	}
+	return is_cut;
+}
+
 static void read_row(struct parser *parser, const char *row, const char *at)
 {
+	if ((strcmp(row, "CLUSTERS") == 0 || strcmp(row, "SUBNETMAPPING") == 0) &&
+	    ends_within_id(at))
+		report(parser, FINDING_DAMAGED);
 	if (strcmp(row, "CLUSTERS") == 0 && strstr(at, "cluster-")) {
 		parser->cluster = add_item(parser, "Clusters");
 		set(parser, parser->cluster, "Hsms", json_new_array());
 		fill(parser, parser->cluster, row, at);
-	} else if (strcmp(row, "BACKUPS") == 0 && strstr(at, "backup-")) {
+	} else if (strcmp(row, "BACKUPS") == 0 && (strstr(at, "backup-") || strstr(at, "arn:"))) {
 		fill(parser, add_item(parser, "Backups"), row, at);
 	} else if (strcmp(row, "NEXTTOKEN") == 0 && parser->answer) {
 		set(parser, parser->answer, "NextToken", json_new_string(at));

@@ -145,7 +145,7 @@ static void add_page(
 		twin_page_add_key(source->twin, page, handle);
 }
 
-static void end_answer(struct twin_source *source)
+void sdk3_end_answer(struct twin_source *source)
 {
 	struct sdk3_parser *parser = source->sdk3;
 	struct sdk3_answer *answer = &parser->answer, *kept = NULL;
@@ -171,17 +171,12 @@ static void end_answer(struct twin_source *source)
 	parser->users = 0;
 }
 
-void sdk3_end_text(struct twin_source *source)
-{
-	end_answer(source);
-}
-
 static struct sdk3_answer *begin_answer(
     struct twin_source *source, enum sdk3_kind kind, size_t line)
 {
 	struct sdk3_parser *parser = source->sdk3;
 
-	end_answer(source);
+	sdk3_end_answer(source);
 	parser->line = line;
 	parser->answer =
 	    (struct sdk3_answer){.kind = kind, .subject = parser->subject, .path = source->path};
@@ -225,7 +220,7 @@ static void read_command_at(
 	const char *next = word_at(words, at + 1);
 
 	if (strcmp(words->items[at], "cat") == 0) {
-		end_answer(source);
+		sdk3_end_answer(source);
 		copy_file_name(next, &shown);
 		if (strcmp(shown.file, subject->file) != 0)
 			*subject = shown;
@@ -234,7 +229,7 @@ static void read_command_at(
 	for (size_t i = 0; i < ARRAY_LENGTH(commands) && !isalpha((unsigned char)next[0]); i++) {
 		if (strcasecmp(words->items[at], commands[i].name) != 0)
 			continue;
-		end_answer(source);
+		sdk3_end_answer(source);
 		*subject = read_arguments(words, at + 1, commands[i].file);
 		if (subject->number > 0 && subject->file[0] != '\0')
 			begin_answer(source, SDK3_OUTPUT, line);
@@ -294,7 +289,7 @@ static bool read_handles(struct twin_source *source, const char *text)
 	if (text[0] == '\0' || strcasestr(text, "keys matched") || strstr(text, "matching keys"))
 		bytes_append_char(handles, ',');
 	else
-		end_answer(source);
+		sdk3_end_answer(source);
 	return false;
 }
 
@@ -314,14 +309,15 @@ static bool read_value(struct twin_source *source, const char *text)
 	struct sdk3_parser *parser = source->sdk3;
 	bool continues = parser->attribute &&
 			 strcmp(parser->attribute, key_attribute_name(ATTR_MODULUS)) == 0 &&
-			 consists_of(text, TWIN_DIGITS "abcdefABCDEF");
+			 consists_of(text, TWIN_DIGITS "abcdefABCDEF ");
 
 	if (!parser->attribute || (parser->value_lines > 0 && !continues)) {
 		end_value(source);
 		return false;
 	}
 	parser->value_lines++;
-	bytes_append_text(&parser->value, text);
+	bytes_append(
+	    &parser->value, text, parser->is_padded ? twin_trimmed_length(text) : strlen(text));
 	return true;
 }
 
@@ -329,10 +325,14 @@ static bool read_attribute_name(struct twin_source *source, const char *text, si
 {
 	static const char prefix[] = "OBJ_ATTR_";
 	struct sdk3_parser *parser = source->sdk3;
-	const struct sdk3_attribute *row =
-	    twin_starts_with(text, prefix) ? sdk3_attribute_by_name(text + strlen(prefix)) : NULL;
+	const struct sdk3_attribute *row;
+	struct words words;
 	const char *name;
 
+	if (!twin_starts_with(text, prefix))
+		return false;
+	split(text + strlen(prefix), &words);
+	row = words.count == 1 ? sdk3_attribute_by_name(words.items[0]) : NULL;
 	if (!row || row->attribute == ATTR_COUNT)
 		return false;
 	name = key_attribute_name(row->attribute);
@@ -342,6 +342,7 @@ static bool read_attribute_name(struct twin_source *source, const char *text, si
 	if (parser->answer.kind != SDK3_ATTRIBUTES || json_member(parser->answer.attributes, name))
 		begin_answer(source, SDK3_ATTRIBUTES, line)->attributes = json_new_object();
 	parser->attribute = name;
+	parser->is_padded = twin_trimmed_length(text) < strlen(text);
 	return true;
 }
 

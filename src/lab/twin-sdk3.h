@@ -46,12 +46,14 @@ struct sdk3_parser {
 	size_t users;                /* rows of listUsers so far */
 	const char *attribute;       /* whose value is being read, or NULL */
 	size_t value_lines;
+	bool is_padded; /* blanks follow its name, so those after its value are not part of it */
 	struct bytes value; /* of that attribute, or the beginning of a row of listUsers */
 };
 
 /* twin-sdk3.c: returns whether the line is a part of an answer. */
 bool sdk3_read_line(struct twin_source *source, const char *text, size_t line);
-void sdk3_end_text(struct twin_source *source);
+/* Also at the end of a text. */
+void sdk3_end_answer(struct twin_source *source);
 void sdk3_answers_free(struct sdk3_answer *answers, size_t count);
 /* Reads the next decimal number of a text, and leaves *at after it. False if there is none. */
 bool sdk3_next_number(const char **at, uint64_t *number);

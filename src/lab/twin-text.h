@@ -60,6 +60,16 @@ static inline const char *twin_skip_blanks(const char *text)
 	return text + strspn(text, TWIN_BLANKS);
 }
 
+/* The length of text without the blanks at its end. */
+static inline size_t twin_trimmed_length(const char *text)
+{
+	size_t len = strlen(text);
+
+	while (len > 0 && strchr(TWIN_BLANKS, text[len - 1]))
+		len--;
+	return len;
+}
+
 /* twin-encoding.c: appends data as UTF-8. Each line may have another encoding. */
 void twin_decode(const void *data, size_t len, struct bytes *text, const struct twin_sink *sink);
 

@@ -121,13 +121,9 @@ static bool read_quoted(struct parser *parser, struct bytes *out)
 static void read_plain(struct parser *parser, size_t indent, struct bytes *out)
 {
 	do {
-		size_t len = strlen(parser->at);
-
-		while (len > 0 && isblank((unsigned char)parser->at[len - 1]))
-			len--;
 		if (out->len > 0)
 			bytes_append_char(out, ' ');
-		bytes_append(out, parser->at, len);
+		bytes_append(out, parser->at, twin_trimmed_length(parser->at));
 		next_line(parser);
 	} while (column(parser) > indent && key_length(parser->at) == 0);
 }

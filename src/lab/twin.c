@@ -34,7 +34,7 @@ bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *
 			return false;
 	}
 	copy = strdup(text);
-	added = copy ? TWIN_ADD(twin, *texts, *count) : NULL;
+	added = copy ? twin_add(twin, (void *)texts, count, sizeof(**texts)) : NULL;
 	if (!added) {
 		free(copy);
 		twin->no_memory = true;

@@ -59,6 +59,7 @@ LOGS = {
     "plain": lambda text: text,
     "script": script,
     "putty": lambda text: "=~=~=~= PuTTY log 2026.03.01 10:00:00 =~=~=~=\r\n" + text.replace("\n", "\r\r\n"),
+    "padded": lambda text: text.replace("\n", "   \n"),
     "cr": lambda text: text.replace("\n", "\r"),
     "github": prefixed(STAMP + " "),
     "gh-run-view": prefixed("audit\tList keys\t" + STAMP + " "),

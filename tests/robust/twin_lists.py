@@ -122,7 +122,8 @@ class Lists(LabTest):
             "admin-sees-more": (log(self.alice, self.admin), "Let its owner list it"),
             "not-verbose": (log(listed(), self.bob), "with --verbose"),
             "filtered": (log(filtered, self.bob), "user alice: no list counts"),
-            "filter-shown": (log("$ cloudhsm-cli key list -v --filter attr.key-type=aes\n", filtered), "user alice"),
+            "filter-shown": (log("$ cloudhsm-cli key list -v \\\n> --filter attr.key-type=aes\n", filtered),
+                             "user alice"),
             "no-users": ({"log": self.alice + self.bob}, "'user list'"),
             "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the lists disagree"),
             "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
@@ -157,7 +158,7 @@ class Lists(LabTest):
         by_name = {f"attr_{name[:-4]}": b"".join(kmu[f"{name[:-4]}.{number}"] for number in (512, *MORE_ATTRIBUTES))
                    for name in kmu if name.endswith(".512")}
         estate = self.check_ways({
-            **{way: {"log": saving.WHOLE[way](cmu)} for way in ("plain", "script", "github", "ssm", "tmux-80")},
+            **{way: {"log": saving.WHOLE[way](cmu)} for way in ("padded", "script", "github", "ssm", "tmux-80")},
             "kmu": kmu,
             "file-names": {**by_name, "log": re.sub("getAttribute.*", "", kmu["alice.log"] + kmu["bob.log"])},
             "other-ids": {"log": re.sub(r"(?m)(?<= )4(?= +CU| 0$|$)", "9", cmu).replace("found 9", "found 4")},
@@ -186,9 +187,10 @@ class Lists(LabTest):
             if form != "table":
                 files[f"{renamed(source)}/log"] = self.text
                 expected[renamed(source)] = [json.loads(renamed(text)) for text in outputs["json"]]
+        files["wrapped"] = re.sub(r"(vpc-\w{5})", "\\1\n", files["text-plain"])
         estate, result = self.twin(files)
         self.assertEqual({each["what"] for each in result.data["differences"] if each["gap"]},
-                         {name for name in files if name.startswith("table")})
+                         {name for name in files if name.startswith(("table", "wrapped"))})
         made = {each["ClusterId"]: each
                 for each in estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]}
         backups = {each["cluster-id"]: each["backups"] for each in result.data["clusters"]}
