@@ -3,7 +3,7 @@
 base = static_library('base',
   'base/array.c', 'base/bytes.c', 'base/error.c', 'base/files.c', 'base/files-read.c', 'base/files-refused.c',
   'base/files-temporary.c', 'base/files-write.c', 'base/names.c', 'base/ports.c', 'base/secret.c',
-  'base/encoding.c', 'base/quoted.c', 'base/source.c', 'base/utf8.c', 'base/visible.c',
+  'base/encoding.c', 'base/quoted.c', 'base/redact.c', 'base/source.c', 'base/utf8.c', 'base/visible.c',
   'base/descriptor.c', 'base/locks.c', 'base/locks-holder.c',
   c_args: see_base, dependencies: dependency('threads'))
 
@@ -123,7 +123,8 @@ estate = static_library('estate',
     + quote['src/topology'] + quote['src/kms'] + quote['src/estate'])
 
 api = static_library('api',
-  'api/input.c', 'api/input-read.c', 'api/model.c', 'api/service.c', 'api/trail.c', 'api/trail-read.c',
+  'api/input.c', 'api/input-read.c', 'api/model.c', 'api/service.c', 'api/trail.c', 'api/trail-input.c',
+  'api/trail-read.c',
   'api/cloudhsmv2/backup.c', 'api/cloudhsmv2/cloudhsmv2.c', 'api/cloudhsmv2/cluster.c',
   'api/cloudhsmv2/hsm.c', 'api/cloudhsmv2/output.c', 'api/cloudhsmv2/resource.c',
   'api/cloudhsmv2/shapes.c',

@@ -154,15 +154,6 @@ static struct option_spec adapt_global(
 	return option;
 }
 
-static bool takes_secret(const struct api_operation *operation)
-{
-	for (size_t i = 0; i < operation->input.n_members; i++) {
-		if (operation->input.members[i].shape->flags & API_SECRET)
-			return true;
-	}
-	return false;
-}
-
 /* An operation that changes nothing either looks something up or computes with key material. */
 static bool may_answer_secret(const struct api_operation *operation)
 {
@@ -194,7 +185,7 @@ static void add_options(struct derived *derived, const struct api_operation *ope
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(global_options); i++)
 		derived->options[(*count)++] =
-		    adapt_global(derived->from, global_options[i], takes_secret(operation));
+		    adapt_global(derived->from, global_options[i], api_takes_secret(operation));
 }
 
 struct command *derived_command_new(
@@ -223,7 +214,8 @@ struct command *derived_command_new(
 	    .options = derived->options,
 	    .reply = &aws_any_answer,
 	    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
-	    .flags = takes_secret(operation) || may_answer_secret(operation) ? COMMAND_PRIVATE : 0U,
+	    .flags =
+		api_takes_secret(operation) || may_answer_secret(operation) ? COMMAND_PRIVATE : 0U,
 	    AWS_OPERATION(operation->name),
 	};
 	add_options(derived, operation);

@@ -68,6 +68,8 @@ struct api_operation {
 	uint64_t page_max;
 };
 
+bool api_takes_secret(const struct api_operation *operation);
+
 /* Operations that are about one kind of thing. */
 struct api_group {
 	const struct api_operation *operations;

@@ -54,5 +54,11 @@ struct trail_call {
 };
 /* Writes the call down, as one of the estate's region, if that is possible. */
 void trail_add(struct estate *estate, const struct trail_call *call);
+/*
+ * trail-input.c: a copy of the input with what may be stored; NULL when memory runs out. Fills
+ * redaction, which must be empty.
+ */
+struct redaction;
+struct json *trail_input(const struct trail_call *call, struct redaction *redaction);
 
 #endif

@@ -40,6 +40,15 @@ const struct api_shape *api_member_shape(const struct api_shape *shape, const ch
 	return shape->elements;
 }
 
+bool api_takes_secret(const struct api_operation *operation)
+{
+	for (size_t i = 0; i < operation->input.n_members; i++) {
+		if (operation->input.members[i].shape->flags & API_SECRET)
+			return true;
+	}
+	return false;
+}
+
 bool api_shape_matches(const struct api_shape *shape, const char *text)
 {
 	regex_t expression;

@@ -8,6 +8,7 @@
 #include "error.h"
 #include "json.h"
 #include "ports.h"
+#include "redact.h"
 #include "resource.h"
 #include "store-estate.h"
 
@@ -20,14 +21,11 @@
 #define MICROSECONDS 1000000
 /* For how long the record of a call that changed nothing waits for others who write. */
 #define WAIT_MS 1000
-/* How deep values are shown: no member of the API is as deep, but what is passed over may be. */
-#define SHOWN_DEPTH 16
 
-static void put_json(
-    struct json_writer *writer, const char *name, const struct json *value, unsigned depth);
+static void put_json(struct json_writer *writer, const char *name, const struct json *value);
 
 /* "ClusterId" as CloudTrail writes it: "clusterId". */
-static void put_member(struct json_writer *writer, const struct json *member, unsigned depth)
+static void put_member(struct json_writer *writer, const struct json *member)
 {
 	char *name = strdup(json_name(member));
 
@@ -36,28 +34,16 @@ static void put_member(struct json_writer *writer, const struct json *member, un
 		return;
 	}
 	name[0] = (char)tolower((unsigned char)name[0]);
-	put_json(writer, name, member, depth);
+	put_json(writer, name, member);
 	free(name);
 }
 
-/* Its text does not count for the depth of the writer. */
-static void put_plain(struct json_writer *writer, const char *name, const struct json *value)
-{
-	struct bytes text = BYTES_INIT;
-
-	json_print(value, 0, &text);
-	json_write_raw(writer, name, bytes_text(&text));
-	writer->out->failed = writer->out->failed || bytes_failed(&text);
-	bytes_done(&text);
-}
-
-static void put_json(
-    struct json_writer *writer, const char *name, const struct json *value, unsigned depth)
+static void put_json(struct json_writer *writer, const char *name, const struct json *value)
 {
 	enum json_type type = json_type_of(value);
 
-	if ((type != JSON_OBJECT && type != JSON_ARRAY) || depth == SHOWN_DEPTH) {
-		put_plain(writer, name, value);
+	if (type != JSON_OBJECT && type != JSON_ARRAY) {
+		json_write_value(writer, name, value);
 		return;
 	}
 	if (type == JSON_OBJECT)
@@ -66,9 +52,9 @@ static void put_json(
 		json_write_array(writer, name);
 	for (const struct json *at = json_first(value); at; at = json_next(at)) {
 		if (type == JSON_OBJECT)
-			put_member(writer, at, depth + 1);
+			put_member(writer, at);
 		else
-			put_json(writer, NULL, at, depth + 1);
+			put_json(writer, NULL, at);
 	}
 	json_write_end(writer);
 }
@@ -77,38 +63,7 @@ static void put_json(
 static void put_members(struct json_writer *writer, const char *name, const struct json *value)
 {
 	if (value && json_count(value) > 0)
-		put_json(writer, name, value, 0);
-	else
-		json_write_raw(writer, name, "null");
-}
-
-static bool is_recorded(const struct api_shape *structure, const char *name)
-{
-	for (size_t i = 0; i < structure->n_members; i++) {
-		const struct api_member *member = &structure->members[i];
-
-		if (strcmp(member->name, name) == 0)
-			return (member->shape->flags & (API_SECRET | API_BLOB)) == 0;
-	}
-	return true;
-}
-
-/* Without what is secret, and without bytes that would tell nobody anything. */
-static void put_input(struct json_writer *writer, const struct trail_call *call)
-{
-	const char *name = "requestParameters";
-	bool is_open = false;
-
-	for (const struct json *at = json_first(call->input); at; at = json_next(at)) {
-		if (!is_recorded(&call->operation->input, json_name(at)))
-			continue;
-		if (!is_open)
-			json_write_object(writer, name);
-		is_open = true;
-		put_member(writer, at, 1);
-	}
-	if (is_open)
-		json_write_end(writer);
+		put_json(writer, name, value);
 	else
 		json_write_raw(writer, name, "null");
 }
@@ -156,14 +111,23 @@ static void put_call(struct json_writer *writer, const struct trail_call *call)
 
 static void put_outcome(struct json_writer *writer, const struct trail_call *call)
 {
+	struct redaction redaction = {.refusal = NULL};
+	struct json *input = trail_input(call, &redaction);
+	struct bytes message = BYTES_INIT;
+
 	if (!call->answer) {
+		redaction_append_refusal(&redaction, &message);
 		json_write_text(
 		    writer, "errorCode", call->service->exception_name(call->error->code));
-		json_write_text(writer, "errorMessage", call->error->text);
+		json_write_text(writer, "errorMessage", bytes_text(&message));
 	}
-	put_input(writer, call);
+	put_members(writer, "requestParameters", input);
 	put_members(
 	    writer, "responseElements", call->operation->is_read_only ? NULL : call->answer);
+	writer->out->failed = writer->out->failed || !input || bytes_failed(&message);
+	bytes_done(&message);
+	json_free(input);
+	redaction_done(&redaction);
 }
 
 static void put_kind(struct json_writer *writer, const struct trail_call *call)

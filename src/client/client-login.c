@@ -5,6 +5,7 @@
 #include "client-private.h"
 
 #include "crypto.h"
+#include "redact.h"
 #include "store-estate.h"
 #include "token-file.h"
 
@@ -239,6 +240,18 @@ static int login(struct connection *connection, struct attempt *attempt, struct 
 	return rc;
 }
 
+static void log_refusal(const struct client *client, const char *name)
+{
+	struct error ignored = ERROR_INIT;
+	const char *logged = REDACTED;
+
+	if (store_begin_read(client->store, &ignored) == 0) {
+		logged = store_user_logged_name(client->store, name);
+		store_end_read(client->store);
+	}
+	ports_log(client->ports, LOG_LEVEL_WARN, "client::session", "Login of %s refused", logged);
+}
+
 int connection_login(struct connection *connection, const char *username, enum user_role role,
     const struct secret *password, const struct token_proofs *proofs, struct error *err)
 {
@@ -257,7 +270,7 @@ int connection_login(struct connection *connection, const char *username, enum u
 	if (!rc && secret_copy(&connection->password, password))
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc) {
-		ports_log(ports, LOG_LEVEL_WARN, "client::session", "Login of %s refused", name);
+		log_refusal(connection->client, name);
 		if (rc == ERR_CREDENTIALS)
 			client_advise_login(connection, name, role, err);
 		return rc;

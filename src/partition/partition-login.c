@@ -161,7 +161,7 @@ static int write_refusal(const struct partition *partition, const char *name, en
 	const struct audit_entry entry = {
 	    .opcode = AUDIT_LOGIN,
 	    .response = found ? AUDIT_LOGIN_FAILURE : AUDIT_NO_SUCH_USER,
-	    .username = name,
+	    .username = store_user_logged_name(partition->store, name),
 	    .role = role,
 	};
 	struct error failure = ERROR_INIT;

@@ -72,6 +72,8 @@ MUST_CHECK int store_user_list(struct store *store, int64_t partition, struct us
     size_t *count, struct error *err);
 MUST_CHECK int store_user_get(struct store *store, int64_t partition, const char *name,
     struct user_row *row, bool *found, struct error *err);
+/* For logs: name if any HSM or backup has such a user, else REDACTED, as it may be a password. */
+const char *store_user_logged_name(struct store *store, const char *name);
 MUST_CHECK int store_user_add(
     struct store *store, int64_t partition, const struct user_row *row, struct error *err);
 MUST_CHECK int store_user_update(

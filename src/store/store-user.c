@@ -1,5 +1,6 @@
 /* Rows of users, each under a MAC that covers everything a login depends on. */
 #include "bytes.h"
+#include "redact.h"
 #include "store-partition.h"
 #include "store-private.h"
 
@@ -106,6 +107,20 @@ int store_user_get(struct store *store, int64_t partition, const char *name, str
 		rc = read_user(store, s, &partition, row, err);
 	db_done(s);
 	return rc;
+}
+
+const char *store_user_logged_name(struct store *store, const char *name)
+{
+	struct error ignored = ERROR_INIT;
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(
+	    store->db, &ignored, &s, "SELECT 1 FROM \"user\" WHERE name = ? LIMIT 1", "t", name);
+
+	if (rc == 0)
+		rc = db_next(s, &found, &ignored);
+	db_done(s);
+	return rc == 0 && found ? name : REDACTED;
 }
 
 /* The id that the user has; else that of the row, if it is free; else the lowest free one. */

@@ -423,7 +423,7 @@ START_TEST(calls_are_recorded)
 	expect_in(records[1], "readOnly", "true");
 	expect_in(records[2], "errorCode", "SerializationException");
 	expect_in(records[2], "errorMessage", "NUMBER_VALUE cannot be converted to String");
-	expect_in(records[2], "requestParameters.clusterId", "1");
+	expect_in(records[2], "requestParameters", "null");
 	expect_in(records[2], "responseElements", "null");
 	expect_in(records[3], "requestParameters", "null");
 }

@@ -112,7 +112,7 @@ END_TEST
 START_TEST(a_login_that_fails_is_written_down_with_the_reason)
 {
 	refuse(try_login("zoe", 9), ERR_CREDENTIALS);
-	ck_assert_int_eq(next(AUDIT_LOGIN, "zoe")->response, AUDIT_NO_SUCH_USER);
+	ck_assert_int_eq(next(AUDIT_LOGIN, "...")->response, AUDIT_NO_SUCH_USER);
 	/* carol is no crypto user. */
 	refuse(try_login("carol", 9), ERR_CREDENTIALS);
 	ck_assert_int_eq(next(AUDIT_LOGIN, "carol")->response, AUDIT_NO_SUCH_USER);

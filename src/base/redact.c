@@ -1,0 +1,228 @@
+/* Decides which values may be stored, and takes the others out of messages. */
+#include "redact.h"
+
+#include "bytes.h"
+#include "utf8.h"
+
+#include <ctype.h>
+#include <regex.h>
+#include <string.h>
+
+#define WITHHELD_MAX 16384
+#define EXAMINED_MAX 256
+#define IDENTIFIER_MAX 512
+/* A match of this length counts inside a longer word, and for the start of a longer value. */
+#define DISTINCT_LENGTH 7
+/* A message may quote the part of a value between two of these, or escape them. */
+#define SEPARATORS " =,:\"'\\[]{}"
+
+/* Forms that say what a value is, even if nothing has that name. */
+static const char *const identifiers[] = {
+    "^[0-9]{0,6}$", /* shorter than any password */
+    "^0x[0-9a-fA-F]{1,16}$",
+    "^[0-9]{1,3}(\\.[0-9]{1,3}){3}$",
+    "^(cluster|hsm|backup)-[2-7a-z]{11}$",
+    "^(subnet|eni|vpc|cks|mrk)-[0-9a-f]+$",
+    "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$",
+    "^[a-z]{2}(-gov)?-(central|north|south|east|west)+-[0-9][a-z]?$",
+    "^(arn:aws[a-z-]*:|alias/|fileb?://)[^ ]+$",
+    "^(attr\\.(label|id|class|key-type)|key-reference)=",
+    "^[a-z.-]+=(true|false)$",
+    "^(hsm[0-9]m?\\.[a-z]+|(NON_)?FIPS|CO|CU)$",
+    "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|token|txt)$",
+};
+
+/* What a refusal tells about the free text of its command. */
+enum verdict {
+	NO_VERDICT,
+	NAME_EXISTS,
+	NAME_UNKNOWN,
+	QUOTES_INPUT, /* also unknown, and quoted in a way that no search for the value finds */
+};
+
+static enum verdict verdict_of(const struct error *refusal)
+{
+	static const struct {
+		enum error_code code;
+		enum verdict verdict;
+	} verdicts[] = {
+	    {ERR_USER_EXISTS, NAME_EXISTS},
+	    {ERR_USER_UNKNOWN, NAME_UNKNOWN},
+	    {ERR_USERNAME_LENGTH, NAME_UNKNOWN},
+	    {ERR_API_NOT_FOUND, NAME_UNKNOWN},
+	    {ERR_API_SERIALIZATION, NAME_UNKNOWN},
+	    {ERR_LUNA_MISSING, NAME_UNKNOWN},
+	    {ERR_USERNAME_CHARACTER, QUOTES_INPUT},
+	    {ERR_CREDENTIALS_ROLE, QUOTES_INPUT},
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(verdicts); i++) {
+		if (verdicts[i].code == refusal->code)
+			return verdicts[i].verdict;
+	}
+	return NO_VERDICT;
+}
+
+static bool is_identifier(const char *value)
+{
+	bool matches = false;
+
+	if (strlen(value) > IDENTIFIER_MAX)
+		return false;
+	for (size_t i = 0; i < ARRAY_LENGTH(identifiers) && !matches; i++) {
+		regex_t form;
+
+		if (regcomp(&form, identifiers[i], REG_EXTENDED | REG_NOSUB) != 0)
+			return false;
+		matches = regexec(&form, value, 0, NULL, 0) == 0;
+		regfree(&form);
+	}
+	return matches;
+}
+
+/* The length of the value up to the first character that a message may split it at, or escape. */
+static size_t part_length(const char *value)
+{
+	size_t len = 0;
+
+	while (!strchr(SEPARATORS, value[len])) {
+		size_t n = utf8_length(value + len, strnlen(value + len, UTF8_LENGTH_MAX));
+
+		if (n == 0 || utf8_is_unsafe(value + len, n))
+			break;
+		len += n;
+	}
+	return len;
+}
+
+/* How many bytes at text[at] repeat the value, whose first part has part_len bytes; or 0. */
+static size_t match_length(const char *text, size_t at, const char *value, size_t part_len)
+{
+	const unsigned char *here = (const unsigned char *)text + at;
+	int before = at > 0 ? here[-1] : ' ';
+	size_t n = 0;
+
+	while (value[n] != '\0' && tolower(here[n]) == tolower((unsigned char)value[n]))
+		n++;
+	if (n >= DISTINCT_LENGTH)
+		return n;
+	if (n < part_len || isalnum(here[part_len]) || isalnum(before))
+		return 0;
+	/* A short word in the middle of a sentence is the message's own. */
+	return before == ' ' && here[part_len] == ' ' ? 0 : part_len;
+}
+
+/* Whether text repeats a part of the value. marks, unless NULL, gets the bytes that do. */
+static bool find_value(const char *text, const char *value, bool *marks)
+{
+	bool found = false;
+
+	while (*value != '\0') {
+		size_t part_len = part_length(value);
+
+		for (size_t at = 0; part_len > 0 && text[at] != '\0';) {
+			size_t n = match_length(text, at, value, part_len);
+
+			found = found || n > 0;
+			if (marks)
+				memset(marks + at, true, n);
+			at += n > 0 ? n : 1;
+		}
+		value += part_len > 0 ? part_len : 1;
+	}
+	return found;
+}
+
+static bool find_withheld(const struct redaction *redaction, const char *text, bool *marks)
+{
+	const char *values = secret_text(&redaction->withheld);
+	bool found = false;
+
+	for (size_t at = 0; at < redaction->withheld.len; at += strlen(values + at) + 1)
+		found = find_value(text, values + at, marks) || found;
+	return found;
+}
+
+static bool has_fixed_text(const struct error *refusal)
+{
+	return strcmp(refusal->text, error_text(refusal->code)) == 0;
+}
+
+/* Free text of a refused command. */
+static bool is_understood(struct redaction *redaction, bool is_named, const char *value)
+{
+	const struct error *refusal = redaction->refusal;
+	enum verdict verdict = verdict_of(refusal);
+
+	if (++redaction->n_examined > EXAMINED_MAX || strlen(value) > WITHHELD_MAX)
+		return false;
+	if (verdict == NAME_EXISTS || is_identifier(value))
+		return true;
+	if (verdict != NO_VERDICT || !is_named || redaction->takes_secret)
+		return false;
+	return has_fixed_text(refusal) || !find_value(refusal->text, value, NULL);
+}
+
+bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value)
+{
+	bool admits = kind == VALUE_CHECKED;
+
+	if (kind == VALUE_NAMED || kind == VALUE_UNNAMED)
+		admits =
+		    !redaction->refusal || is_understood(redaction, kind == VALUE_NAMED, value);
+	if (!admits)
+		redaction_withhold(redaction, value);
+	return admits;
+}
+
+void redaction_withhold(struct redaction *redaction, const char *value)
+{
+	size_t size = strlen(value) + 1;
+
+	if (size > WITHHELD_MAX - redaction->withheld.len ||
+	    secret_append(&redaction->withheld, value, size) != 0)
+		redaction->is_incomplete = true;
+}
+
+static void append_unmarked(const char *text, const bool *marks, struct bytes *out)
+{
+	for (size_t i = 0; text[i] != '\0';) {
+		size_t n = utf8_length(text + i, strnlen(text + i, UTF8_LENGTH_MAX));
+
+		if (!marks[i])
+			bytes_append(out, text + i, n);
+		else if (i == 0 || !marks[i - 1])
+			bytes_append_text(out, REDACTED);
+		i += n > 0 ? n : 1;
+	}
+}
+
+void redaction_append_refusal(const struct redaction *redaction, struct bytes *out)
+{
+	struct error refusal = *redaction->refusal;
+	bool marks[ERROR_TEXT_MAX] = {false};
+
+	if (has_fixed_text(&refusal)) {
+		bytes_append_text(out, refusal.text);
+	} else if (verdict_of(&refusal) == QUOTES_INPUT) {
+		error_raise(&refusal, refusal.code, REDACTED, REDACTED);
+		bytes_append_text(out, refusal.text);
+	} else if (redaction->is_incomplete) {
+		bytes_append_text(out, REDACTED_MESSAGE);
+	} else {
+		find_withheld(redaction, refusal.text, marks);
+		append_unmarked(refusal.text, marks, out);
+	}
+}
+
+bool redaction_affects(const struct redaction *redaction, const char *text)
+{
+	return redaction->is_incomplete || verdict_of(redaction->refusal) == QUOTES_INPUT ||
+	       find_withheld(redaction, text, NULL);
+}
+
+void redaction_done(struct redaction *redaction)
+{
+	secret_done(&redaction->withheld);
+	*redaction = (struct redaction){.refusal = NULL};
+}

@@ -1,0 +1,71 @@
+#!/usr/bin/python3
+"""The record of calls keeps no member that AWS's models mark as sensitive, and nothing that was not understood."""
+
+import contextlib
+import http.client
+import json
+import pathlib
+import unittest
+
+from endpoint_case import EndpointTest
+
+SECRET = "XyzzyXyzzyXyzzy0"
+
+
+def sample(shape, is_wrong):
+    """The sensitive and some unknown members of a shape. is_wrong: and all others, with a wrong type or word."""
+    if shape.type_name == "structure":
+        members = {name: sample(member, is_wrong) for name, member in shape.members.items()}
+        return {**members, "PassWord": SECRET, SECRET: 1}
+    if shape.type_name == "list":
+        element = sample(shape.member, is_wrong)
+        return element and [element]
+    if shape.metadata.get("sensitive"):
+        return SECRET
+    if is_wrong:
+        return [SECRET] if shape.type_name == "string" and not shape.enum else SECRET
+    return None
+
+
+class RecordTest(EndpointTest):
+    recipe = "hsm2m"
+
+    def call(self, model, operation, body):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
+            connection.request("POST", "/", body if isinstance(body, str) else json.dumps(body), {
+                "X-Amz-Target": f"{model.metadata['targetPrefix']}.{operation}",
+                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/{model.signing_name}/"
+                                 "aws4_request, SignedHeaders=host, Signature=00"})
+            return connection.getresponse().read().decode()
+
+    def records(self):
+        records = self.estate.lab_command("api-log").data["Records"]
+        self.assertEqual([record for record in records if SECRET[1:] in str(record)], [])
+        for path in pathlib.Path(self.estate.home).glob("estate.*"):
+            self.assertFalse(SECRET[1:].encode() in path.read_bytes(), path)
+        return records
+
+    def test_every_operation(self):
+        for service in "kms", "cloudhsmv2", "cloudhsm":
+            model = self.client(service).meta.service_model
+            self.call(model, SECRET, {"Name": SECRET})
+            self.call(model, model.operation_names[0], '{"Name": ' + SECRET)
+            for operation in model.operation_names:
+                for is_wrong in False, True:
+                    self.call(model, operation, sample(model.operation_model(operation).input_shape, is_wrong))
+        self.assertGreater(len(self.records()), 150)
+
+    def test_messages_that_repeat_a_value(self):
+        kms, clusters = (self.client(service).meta.service_model for service in ("kms", "cloudhsmv2"))
+        for call in ((clusters, "DescribeClusters", {"Filters": {SECRET: [SECRET]}}),
+                     (clusters, "DeleteCluster", {"ClusterId": SECRET}),
+                     (kms, "Encrypt", {"KeyId": SECRET, "Plaintext": "AAAA"}),
+                     (kms, "CreateKey", {"Description": "payroll", "KeySpec": SECRET})):
+            self.assertIn(SECRET, self.call(*call))
+        record = self.records()[-1]
+        self.assertEqual(record["requestParameters"], {"description": "payroll", "keySpec": "..."})
+        self.assertIn("Value '...' at 'keySpec'", record["errorMessage"])
+
+
+if __name__ == "__main__":
+    unittest.main()
