@@ -2,7 +2,9 @@
 #include "command.h"
 
 #include "bytes.h"
+#include "confusable.h"
 #include "input.h"
+#include "keyboard.h"
 #include "output.h"
 #include "progress.h"
 #include "prompt.h"
@@ -14,6 +16,34 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+size_t shell_line_max(const struct shell *shell)
+{
+	return shell->program->look ? INPUT_LOOK_MAX : INPUT_MAX;
+}
+
+static int refuse_long_line(size_t limit, struct error *err)
+{
+	int rc = error_raisef(err, ERR_INPUT, "the line is too long: the limit is %zu bytes", limit);
+
+	error_advise(err, "Check that the input is text, with one command or answer on each line.");
+	return rc;
+}
+
+int shell_input_error(const struct shell *shell, struct error *err)
+{
+	if (shell->input->failure != 0)
+		return error_raise(err, ERR_INPUT, strerror(shell->input->failure));
+	/* Neither the session nor the calling shell may run the rest of what was pasted. */
+	keyboard_discard(STDIN_FILENO);
+	return refuse_long_line(shell->input->exceeded, err);
+}
+
+void shell_note_answer(struct shell *shell, const struct secret *answer)
+{
+	redaction_withhold(&shell->redaction, secret_text(answer));
+	confusable_report("the answer", secret_text(answer));
+}
 
 int shell_ask_secret(
     const char *text, const char *option, struct secret *answer, struct error *err)
@@ -30,6 +60,8 @@ int shell_ask_secret(
 		return error_raise(err, ERR_PASSWORD_NO_TERMINAL, option);
 	case PROMPT_INTERRUPTED:
 		return error_raise(err, ERR_INTERRUPTED);
+	case PROMPT_TOO_LONG:
+		return refuse_long_line(TERMINAL_LINE_MAX - 1, err);
 	case PROMPT_NO_MEMORY:
 		break;
 	}
@@ -57,15 +89,16 @@ int context_ask_password(struct command_context *context, bool confirm, const ch
 }
 
 static int read_session_line(
-    struct input *input, const char *prompt, struct secret *answer, struct error *err)
+    struct shell *shell, const char *prompt, struct secret *answer, struct error *err)
 {
-	switch (input->read(input, prompt, NULL, answer)) {
+	switch (shell->input->read(shell->input, prompt, NULL, answer)) {
 	case INPUT_LINE:
 		return 0;
 	case INPUT_NO_MEMORY:
 		return error_raise(err, ERR_MEMORY);
 	case INPUT_FAILED:
-		return error_raise(err, ERR_INPUT, strerror(input->failure));
+	case INPUT_TOO_LONG:
+		return shell_input_error(shell, err);
 	case INPUT_END:
 	case INPUT_INTERRUPTED:
 		break;
@@ -82,6 +115,8 @@ static int read_terminal_line(const char *prompt, struct secret *answer, struct 
 		return error_raise(err, ERR_MEMORY);
 	case PROMPT_NO_TERMINAL:
 		return error_raise(err, ERR_PATH_NO_TERMINAL);
+	case PROMPT_TOO_LONG:
+		return refuse_long_line(TERMINAL_LINE_MAX - 1, err);
 	case PROMPT_INTERRUPTED:
 		break;
 	}
@@ -96,7 +131,7 @@ static int read_line(
 	int rc;
 
 	progress_pause();
-	rc = input ? read_session_line(input, prompt, answer, err)
+	rc = input ? read_session_line(context->shell, prompt, answer, err)
 		   : read_terminal_line(prompt, answer, err);
 	progress_resume();
 	return rc;
@@ -111,6 +146,7 @@ int context_ask_line(
 	if (rc == 0 && answer.len > 0 && answer.data[answer.len - 1] == '\r')
 		rc = secret_resize(&answer, answer.len - 1);
 	if (rc == 0) {
+		shell_note_answer(context->shell, &answer);
 		*line = strdup(secret_text(&answer));
 		if (!*line)
 			rc = error_raise(err, ERR_MEMORY);

@@ -3,6 +3,7 @@
 #include "shell.h"
 
 #include "answer.h"
+#include "confusable.h"
 #include "help.h"
 #include "look-private.h"
 #include "output.h"
@@ -330,6 +331,8 @@ int shell_run(struct shell *shell, const struct words *words, const struct parse
 
 	record_begin(shell);
 	status = run_outcome(shell, words, parsed, rc, err);
+	if (status != 0)
+		confusable_report_words(words, parsed);
 	record_end(shell, words, parsed, status, err);
 	return status;
 }

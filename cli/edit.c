@@ -4,12 +4,14 @@
 #include "bytes.h"
 #include "complete.h"
 #include "history.h"
+#include "keyboard.h"
 #include "secret.h"
 #include "shell.h"
 #include "text.h"
 #include "tokenise.h"
 #include "visible.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <histedit.h>
 #include <malloc.h>
@@ -25,6 +27,8 @@
 #define CACHED_SIZE 1040
 #define CACHED_STEP 16
 
+#define QUOTED_INSERT L'\026' /* Ctrl-V */
+
 struct edit {
 	struct input input; /* first: the one is the other */
 	struct shell *shell;
@@ -37,6 +41,9 @@ struct edit {
 	struct sigaction interrupted_before; /* SIGINT's, outside of the session */
 	const char *before; /* the earlier lines of the command; NULL: not a command */
 	bool interrupted;
+	struct keyboard keyboard;
+	wchar_t literal; /* what follows the QUOTED_INSERT that libedit was given; or 0 */
+	bool is_quoting; /* the user has typed QUOTED_INSERT */
 };
 
 static struct edit *edit_of(EditLine *el)
@@ -172,13 +179,63 @@ static unsigned char complete_key(EditLine *el, int character)
 	return result;
 }
 
+/* libedit's own reader drops what is not UTF-8, and obeys control characters in pasted text. */
+static int read_character(EditLine *el, wchar_t *character)
+{
+	struct edit *edit = edit_of(el);
+	const LineInfoW *info = el_wline(el);
+	bool waits = !edit->keyboard.is_in_burst;
+	struct keystroke key;
+	int result;
+
+	*character = edit->literal;
+	edit->literal = 0;
+	if (*character != 0)
+		return 1;
+	if ((size_t)(info->lastchar - info->buffer) > shell_line_max(edit->shell)) {
+		edit->input.exceeded = shell_line_max(edit->shell);
+		return 0;
+	}
+	while ((result = keyboard_read(&edit->keyboard, &key)) < 0 && errno == EINTR)
+		el_set(el, EL_PREP_TERM, 1);
+	if (result != 1)
+		return result;
+	/* With another reader, libedit handles only the first SIGWINCH of a line. */
+	if (waits)
+		el_resize(el);
+	if (key.is_literal && !edit->is_quoting)
+		edit->literal = key.character;
+	*character = edit->literal != 0 ? QUOTED_INSERT : key.character;
+	edit->is_quoting = !edit->is_quoting && !key.is_literal && key.character == QUOTED_INSERT;
+	return 1;
+}
+
+static enum input_result edit_line(struct edit *edit, struct secret *line)
+{
+	int count = 0;
+	const wchar_t *text = el_wgets(edit->el, &count);
+
+	fflush(edit->out);
+	secret_wipe(edit->written, sizeof(edit->written));
+	if (edit->interrupted)
+		return INPUT_INTERRUPTED;
+	if (!text || count <= 0) {
+		fputc('\n', edit->out);
+		fflush(edit->out);
+		return edit->input.exceeded != 0 ? INPUT_TOO_LONG : INPUT_END;
+	}
+	if (text[count - 1] == L'\n')
+		count--;
+	return keyboard_encode(text, (size_t)count, line) == 0 ? INPUT_LINE : INPUT_NO_MEMORY;
+}
+
 static enum input_result edit_read(
     struct input *input, const char *prompt, const char *before, struct secret *line)
 {
 	struct edit *edit = (struct edit *)input;
 	struct bytes visible = BYTES_INIT;
-	const char *text;
-	int count = 0;
+	enum input_result result;
+	bool is_typed_ahead;
 
 	free(edit->prompt);
 	visible_append_line(&visible, prompt);
@@ -187,22 +244,17 @@ static enum input_result edit_read(
 		return INPUT_NO_MEMORY;
 	edit->before = before;
 	edit->interrupted = false;
+	input->exceeded = 0;
 	/* Before the prompt is seen: a Ctrl-D typed in answer to it must not reach a cooked
 	 * terminal. */
 	el_set(edit->el, EL_PREP_TERM, 1);
-	text = el_gets(edit->el, &count);
-	fflush(edit->out);
-	secret_wipe(edit->written, sizeof(edit->written));
-	if (edit->interrupted)
-		return INPUT_INTERRUPTED;
-	if (!text || count <= 0) {
-		fputc('\n', edit->out);
-		fflush(edit->out);
-		return INPUT_END;
+	is_typed_ahead = keyboard_resume(&edit->keyboard);
+	result = edit_line(edit, line);
+	if (result == INPUT_LINE && is_typed_ahead && line->len == TERMINAL_LINE_MAX) {
+		input->exceeded = TERMINAL_LINE_MAX - 1;
+		return INPUT_TOO_LONG;
 	}
-	if (text[count - 1] == '\n')
-		count--;
-	return secret_append(line, text, (size_t)count) == 0 ? INPUT_LINE : INPUT_NO_MEMORY;
+	return result;
 }
 
 static void add_to_history(void *to, const char *line)
@@ -222,10 +274,13 @@ static const char *history_path(const struct edit *edit)
 
 static void edit_remember(struct input *input, const char *line)
 {
-	struct edit *edit = (struct edit *)input;
-	const char *path = history_path(edit);
+	add_to_history(input, line);
+}
 
-	add_to_history(edit, line);
+static void edit_save(struct input *input, const char *line)
+{
+	const char *path = history_path((struct edit *)input);
+
 	if (path)
 		history_save(path, line);
 }
@@ -265,9 +320,12 @@ static void end_wiping(void)
 /* libedit has the line in many buffers, and wipes none of them. */
 static void end_editing(struct edit *edit)
 {
+	/* Without this it would drop what was typed or pasted since. */
+	el_set(edit->el, EL_EDITMODE, 0);
 	begin_wiping();
 	el_end(edit->el);
 	end_wiping();
+	tcsetattr(STDIN_FILENO, TCSADRAIN, &edit->terminal);
 	edit->el = NULL;
 }
 
@@ -296,6 +354,7 @@ static bool begin_editing(struct edit *edit)
 	el_set(edit->el, EL_PROMPT, show_prompt);
 	el_set(edit->el, EL_EDITOR, "emacs");
 	el_set(edit->el, EL_SIGNAL, 1);
+	el_wset(edit->el, EL_GETCFN, read_character);
 	el_set(edit->el, EL_HIST, history, edit->history);
 	/* The names in narrow characters would be copied and never freed. */
 	el_wset(edit->el, EL_ADDFN, L"shell-complete", L"Complete the word", complete_key);
@@ -303,6 +362,7 @@ static bool begin_editing(struct edit *edit)
 	el_wset(edit->el, EL_ADDFN, L"shell-suspend", L"Stop for now", suspend);
 	el_set(edit->el, EL_BIND, "^I", "shell-complete", NULL);
 	el_set(edit->el, EL_BIND, "^R", "em-inc-search-prev", NULL);
+	el_set(edit->el, EL_BIND, "^V", "ed-quoted-insert", NULL);
 	el_set(edit->el, EL_SETTY, "-d", "-isig", NULL);
 	el_set(edit->el, EL_BIND, "^C", "shell-interrupt", NULL);
 	el_set(edit->el, EL_BIND, "^Z", "shell-suspend", NULL);
@@ -314,10 +374,7 @@ static bool edit_forget(struct input *input)
 {
 	struct edit *edit = (struct edit *)input;
 
-	/* Without this it would drop what was typed or pasted since. */
-	el_set(edit->el, EL_EDITMODE, 0);
 	end_editing(edit);
-	tcsetattr(STDIN_FILENO, TCSADRAIN, &edit->terminal);
 	return begin_editing(edit);
 }
 
@@ -356,10 +413,14 @@ struct input *input_edit(struct shell *shell)
 		return NULL;
 	/* A Ctrl-C that comes a moment too late, when a command runs, is not to end the session. */
 	sigaction(SIGINT, &ignore, &edit->interrupted_before);
-	edit->input = (struct input){
-	    .read = edit_read, .remember = edit_remember, .forget = edit_forget, .free = edit_free};
+	edit->input = (struct input){.read = edit_read,
+	    .remember = edit_remember,
+	    .save = edit_save,
+	    .forget = edit_forget,
+	    .free = edit_free};
 	edit->input.shows_prompt = true;
 	edit->shell = shell;
+	edit->keyboard.fd = STDIN_FILENO;
 	edit->out = open_screen(edit->written, sizeof(edit->written));
 	edit->history = history_init();
 	if (!edit->out || !edit->history || tcgetattr(STDIN_FILENO, &edit->terminal) != 0 ||

@@ -16,22 +16,6 @@
 
 #define FILE_MAX (4U * 1024 * 1024)
 
-/* Whether words[index] gives a secret: its option, or the word behind that. */
-static bool is_secret_word(const struct args *args, const struct words *words, size_t index)
-{
-	for (size_t i = 0; i < args->n_values; i++) {
-		const struct value *value = &args->values[i];
-
-		if (!value->secret_word)
-			continue;
-		if (index == value->at)
-			return true;
-		if (words->at[index] == value->secret_word)
-			return true;
-	}
-	return false;
-}
-
 static bool ends_with_help(const struct words *words)
 {
 	const char *last = words->count > 0 ? words->at[words->count - 1] : "";
@@ -55,35 +39,20 @@ static bool may_show_words(const struct words *words, const struct parsed *parse
 	       (parsed->outcome != PARSE_USAGE && ends_with_help(words));
 }
 
-static void append_words(const struct words *words, const struct args *args,
-    void (*quote)(const char *word, struct bytes *out), struct bytes *out)
+static void append_words(const struct words *words, const struct parsed *parsed, struct bytes *out)
 {
 	for (size_t i = 0; i < words->count; i++) {
-		if (is_secret_word(args, words, i))
+		if (parsed->uses[i].kind == VALUE_SECRET)
 			continue;
 		if (out->len > 0)
 			bytes_append_char(out, ' ');
-		quote(words->at[i], out);
+		word_quote(words->at[i], out);
 	}
-}
-
-static void quote_for_shells(const char *word, struct bytes *out)
-{
-	quoted_append_word(out, word);
-}
-
-void history_words(const struct words *words, const struct parsed *parsed, struct bytes *out)
-{
-	if (may_show_words(words, parsed))
-		append_words(words, &parsed->args, quote_for_shells, out);
-	else
-		bytes_append_format(out, "%s%s...", parsed->path, parsed->path[0] ? " " : "");
 }
 
 bool history_entry(
     const char *line, const struct words *words, const struct parsed *parsed, struct bytes *out)
 {
-	const struct args *args = &parsed->args;
 	bool secret = false, printable = quoted_is_printable(line);
 
 	if (*line == ' ' || *line == '\t' || words->count == 0)
@@ -91,14 +60,14 @@ bool history_entry(
 	if (!may_show_words(words, parsed))
 		return false;
 	for (size_t i = 0; i < words->count; i++) {
-		secret = secret || is_secret_word(args, words, i);
+		secret = secret || parsed->uses[i].kind == VALUE_SECRET;
 		printable = printable && quoted_is_printable(words->at[i]);
 	}
 	if (!secret && printable) {
 		bytes_append_text(out, line);
 		return true;
 	}
-	append_words(words, args, word_quote, out);
+	append_words(words, parsed, out);
 	return true;
 }
 

@@ -16,19 +16,13 @@ struct words;
 #define HISTORY_LINES 1000
 
 /*
- * Appends to out what may be kept of a line; false if nothing. Options with secret values are left
- * out, so that the command, recalled, asks for them; what a terminal must not show is quoted anew.
- * A line that begins with a blank is not kept, nor one that was not understood, unless the command
- * it names takes no secret.
+ * Appends to out what the running session may recall of a line; false if nothing. Options with
+ * secret values are left out, so that the command, recalled, asks for them; what a terminal must not
+ * show is quoted anew. A line that begins with a blank is not kept, nor one that was not understood,
+ * unless the command it names takes no secret. The file gets only lines that were understood.
  */
 bool history_entry(
     const char *line, const struct words *words, const struct parsed *parsed, struct bytes *out);
-
-/*
- * Appends the words of a command as any shell reads them, without options that have secret values.
- * If the command was not understood and any word could be a secret, only the path is left.
- */
-void history_words(const struct words *words, const struct parsed *parsed, struct bytes *out);
 
 /* Calls add for the newest HISTORY_LINES lines of the file, oldest first. A failure leaves them
  * out. */

@@ -5,6 +5,11 @@
 #include "attributes.h"
 
 #include <stdbool.h>
+#include <stddef.h>
+
+/* The longest command in bytes, of a program with a look and of others. */
+#define INPUT_LOOK_MAX ((size_t)64 * 1024)
+#define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;
 struct shell;
@@ -14,6 +19,7 @@ enum input_result {
 	INPUT_END,
 	INPUT_INTERRUPTED, /* Ctrl-C: what was typed is dropped */
 	INPUT_NO_MEMORY,
+	INPUT_TOO_LONG, /* see exceeded */
 	INPUT_FAILED, /* see failure */
 };
 
@@ -25,18 +31,24 @@ struct input {
 	 */
 	enum input_result (*read)(
 	    struct input *input, const char *prompt, const char *before, struct secret *line);
-	/* Puts a command into the history. It holds no secret. */
+	/* Puts a command into the history of this session. */
 	void (*remember)(struct input *input, const char *line);
+	/* Puts it into that of later sessions. */
+	void (*save)(struct input *input, const char *line);
 	/* Wipes what is left of the lines that were read: there may be a secret in them. False
 	 * when memory ran out, and nothing more can be read. */
 	bool (*forget)(struct input *input);
 	void (*free)(struct input *input);
 	bool shows_prompt;
 	int failure; /* the errno of INPUT_FAILED */
+	size_t exceeded; /* the limit of INPUT_TOO_LONG */
 };
 
-/* Lines of a file descriptor, as they come. NULL when memory runs out. */
-struct input *input_plain(int fd);
+/*
+ * Lines of a file descriptor, as they come. Nothing is read after one of more than max bytes. NULL
+ * when memory runs out.
+ */
+struct input *input_plain(int fd, size_t max);
 /* Lines of the terminal, with editing, completion and history. NULL when that cannot be had. */
 struct input *input_edit(struct shell *shell);
 

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <time.h>
 
 #define MILLISECONDS 1000
@@ -12,16 +13,19 @@
 #define NANOSECONDS 1000000000L
 
 static volatile sig_atomic_t ends_sleep;
-static volatile sig_atomic_t ends_command;
+static volatile sig_atomic_t ends_command; /* the signal */
+static volatile sig_atomic_t is_deferred;
 
 static void end_sleep(int number UNUSED)
 {
 	ends_sleep = 1;
 }
 
-static void end_command(int number UNUSED)
+static void end_command(int number, siginfo_t *info, void *context UNUSED)
 {
-	ends_command = 1;
+	ends_command = number;
+	if (number == SIGINT && info->si_code == SI_KERNEL)
+		is_deferred = 1;
 }
 
 static bool is_interrupted(void *context UNUSED)
@@ -64,7 +68,7 @@ void interrupt_hold(struct ports *ports)
 {
 	static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 	struct sigaction action = {
-	    .sa_handler = end_command, .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
+	    .sa_sigaction = end_command, .sa_flags = (int)(SA_SIGINFO | SA_RESTART | SA_RESETHAND)};
 	struct sigaction before;
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
@@ -73,4 +77,30 @@ void interrupt_hold(struct ports *ports)
 	}
 	ports->is_interrupted = is_interrupted;
 	ports->sleep = sleep_or_end;
+}
+
+void interrupt_defer(void)
+{
+	is_deferred = 1;
+}
+
+bool interrupt_is_deferred(void)
+{
+	return is_deferred != 0;
+}
+
+static void die_of_interrupt(void)
+{
+	const struct sigaction action = {.sa_handler = SIG_DFL};
+
+	sigaction(SIGINT, &action, NULL);
+	(void)raise(SIGINT);
+}
+
+void interrupt_pass_on(int status)
+{
+	/* The program still has to log out, and to close its files. */
+	if ((is_deferred || (ends_command == SIGINT && status != 0)) &&
+	    atexit(die_of_interrupt) != 0)
+		die_of_interrupt();
 }

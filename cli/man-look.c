@@ -51,6 +51,10 @@ void look_man_commands(const struct program *program, struct bytes *out)
 {
 	struct bytes syntax = BYTES_INIT;
 
+	bytes_append_format(out,
+	    ".Pp\nA command or an answer on standard input can have up to %zu bytes.\n"
+	    "A longer line ends the program with an error.\n",
+	    INPUT_LOOK_MAX);
 	if (program->n_commands > 0)
 		bytes_append_text(out, ".Sh COMMANDS\n");
 	for (size_t i = 0; i < program->n_commands; i++) {

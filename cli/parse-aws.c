@@ -158,6 +158,8 @@ static int take_option(struct parser *parser, const struct meaning *meaning, siz
 	parser_clear_value(value);
 	value->given = true;
 	value->at = at;
+	if (!meaning->attached)
+		parser_note_name(parser, option, at);
 	if (!option_takes_value(option)) {
 		if (meaning->attached)
 			return parser_refuse(

@@ -125,7 +125,7 @@ bool parser_may_be_empty(const struct option_spec *option)
 	return option->type == OPTION_SECRET || option->type == OPTION_LIST;
 }
 
-int parser_set_value(struct parser *parser, const struct option_spec *option, struct value *value,
+static int set_value(struct parser *parser, const struct option_spec *option, struct value *value,
     char *word, size_t at)
 {
 	if (!utf8_is_text(word))
@@ -162,4 +162,38 @@ int parser_set_value(struct parser *parser, const struct option_spec *option, st
 		return 0;
 	}
 	return error_raise(parser->err, ERR_INTERNAL, "option type");
+}
+
+static enum value_kind kind_of(const struct option_spec *option, const char *word, bool is_valid)
+{
+	if (option->type == OPTION_SECRET)
+		return VALUE_SECRET;
+	if ((option->flags & OPTION_REST) != 0)
+		return VALUE_UNKNOWN;
+	for (size_t i = 0; i < option->n_choices; i++) {
+		if (choice_matches(option, &option->choices[i], word))
+			return VALUE_CHECKED;
+	}
+	if (is_valid && (option->type == OPTION_U64 || option->type == OPTION_HEX))
+		return VALUE_CHECKED;
+	if (!is_valid || option->type == OPTION_LIST || (option->flags & OPTION_POSITIONAL) != 0)
+		return VALUE_UNNAMED;
+	return VALUE_NAMED;
+}
+
+int parser_set_value(struct parser *parser, const struct option_spec *option, struct value *value,
+    char *word, size_t at)
+{
+	int rc = set_value(parser, option, value, word, at);
+
+	parser->parsed->uses[at] = (struct word_use){
+	    .kind = kind_of(option, word, rc == 0),
+	    .value_at = (size_t)(word - parser->words->at[at]),
+	};
+	return rc;
+}
+
+void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at)
+{
+	parser->parsed->uses[at].kind = option->type == OPTION_SECRET ? VALUE_SECRET : VALUE_CHECKED;
 }

@@ -21,6 +21,8 @@ int parser_refuse(struct parser *parser, enum usage_fault fault, const struct op
 		fault = USAGE_NOT_UTF8;
 		word = NULL;
 	}
+	if (fault == USAGE_UNKNOWN_OPTION)
+		parser->parsed->uses[at].kind = VALUE_UNKNOWN;
 	parser->parsed->usage = (struct usage){
 	    .fault = fault,
 	    .option = option,
@@ -96,6 +98,9 @@ int parser_take_option(struct parser *parser, size_t index, char *attached, size
 	struct value *value = &parser->parsed->args.values[index];
 	bool adds_up = option->type == OPTION_LIST && (option->flags & OPTION_ONE_TOKEN) == 0;
 
+	parser->parsed->uses[at].kind = VALUE_UNKNOWN;
+	if (!attached)
+		parser_note_name(parser, option, at);
 	if (value->given && !adds_up)
 		return parser_refuse(parser, USAGE_REPEATED, option, NULL, at);
 	value->given = true;
@@ -181,6 +186,7 @@ static int take_help(struct parser *parser)
 		word = look_command_word(parser->program, parser->parsed->path, word, &child);
 		if (!table_descend(parser->program, parser->parsed->path, word, joined))
 			return parser_refuse(parser, USAGE_UNKNOWN_COMMAND, NULL, word, parser->i);
+		parser->parsed->uses[parser->i].kind = VALUE_CHECKED;
 		memcpy(parser->parsed->path, joined, sizeof(joined));
 	}
 	return parser_settle(parser, PARSE_HELP);
@@ -305,6 +311,26 @@ static int make_args(struct args *args, const struct command *command, struct er
 	return 0;
 }
 
+/* The words of the path, and those that every command knows. */
+static int note_keywords(struct parser *parser)
+{
+	static const char *const keywords[] = {"--", "-h", "--help", "help"};
+	const struct words *words = parser->words;
+	struct word_use *uses = calloc(words->count + 1, sizeof(*uses));
+
+	if (!uses)
+		return error_raise(parser->err, ERR_MEMORY);
+	for (size_t i = 0; i < words->count; i++) {
+		bool is_known = resolution_has_word(&parser->resolution, i);
+
+		for (size_t j = 0; j < ARRAY_LENGTH(keywords); j++)
+			is_known = is_known || strcmp(words->at[i], keywords[j]) == 0;
+		uses[i].kind = is_known ? VALUE_CHECKED : VALUE_UNKNOWN;
+	}
+	parser->parsed->uses = uses;
+	return 0;
+}
+
 int parse(const struct program *program, const struct words *words, struct parsed *parsed,
     struct error *err)
 {
@@ -317,6 +343,8 @@ int parse(const struct program *program, const struct words *words, struct parse
 	command = parser.resolution.command;
 	memcpy(parsed->path, parser.resolution.path, sizeof(parsed->path));
 	rc = make_args(&parsed->args, command, err);
+	if (rc == 0)
+		rc = note_keywords(&parser);
 	if (rc != 0)
 		return rc;
 	if (command && (command->flags & COMMAND_LATER) != 0)
@@ -345,6 +373,7 @@ void parsed_done(struct parsed *parsed)
 		free(parsed->args.values[i].list);
 	}
 	free(parsed->args.values);
+	free(parsed->uses);
 	bytes_done(&parsed->text);
 	*parsed = (struct parsed){.outcome = PARSE_RUN};
 }

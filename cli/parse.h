@@ -8,6 +8,7 @@
 #include "args.h"
 #include "bytes.h"
 #include "error.h"
+#include "redact.h"
 #include "secret.h"
 #include "table.h"
 
@@ -72,12 +73,19 @@ enum parse_outcome {
 	PARSE_USAGE,
 };
 
+/* What the parser made of one word. */
+struct word_use {
+	enum value_kind kind;
+	size_t value_at; /* where the value begins in a word such as "--label=x" */
+};
+
 struct parsed {
 	enum parse_outcome outcome;
 	char path[TABLE_PATH_MAX];
 	struct args args;   /* of the command at path; without one, args.command is NULL */
 	struct usage usage; /* for PARSE_USAGE */
 	struct bytes text;  /* what usage.word is, when that is no word of the words */
+	struct word_use *uses; /* one for each word; NULL if memory ran out */
 };
 
 /*

@@ -47,6 +47,9 @@ MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
 /* parse-look.c: any word after the path, in a program that has a look. */
 MUST_CHECK int parser_take_look_word(struct parser *parser, char *word, size_t at);
 
+/* Notes that words[at] is the name of the option, without a value. */
+void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
+
 /* Whether the empty word is a value of the option. */
 bool parser_may_be_empty(const struct option_spec *option);
 /* One value of an option; word stands in words[at]. SETTLED, or ERR_MEMORY, ERR_INTERNAL. */

@@ -1,6 +1,7 @@
-/* Lines from a pipe, a file or a here-document: no prompt, any length, no history. */
+/* Lines from a pipe, a file or a here-document: no prompt, no history. */
 #include "input.h"
 
+#include "keyboard.h"
 #include "secret.h"
 
 #include <errno.h>
@@ -12,6 +13,7 @@
 struct plain {
 	struct input input; /* first: the one is the other */
 	int fd;
+	size_t max;
 	size_t at, len; /* what of chunk is not read yet */
 	char chunk[16384];
 };
@@ -50,6 +52,8 @@ static enum input_result plain_read(
 
 	(void)prompt;
 	(void)before;
+	if (input->exceeded != 0)
+		return INPUT_TOO_LONG;
 	while (plain->at < plain->len || fill(plain)) {
 		char *from = plain->chunk + plain->at;
 		const char *end = memchr(from, '\n', plain->len - plain->at);
@@ -61,6 +65,10 @@ static enum input_result plain_read(
 		secret_wipe(from, len);
 		if (rc != 0)
 			return INPUT_NO_MEMORY;
+		if (line->len > plain->max) {
+			input->exceeded = plain->max;
+			return INPUT_TOO_LONG;
+		}
 		plain->at += len + (end ? 1 : 0);
 		if (end)
 			return INPUT_LINE;
@@ -93,7 +101,7 @@ static void plain_free(struct input *input)
 	free(plain);
 }
 
-struct input *input_plain(int fd)
+struct input *input_plain(int fd, size_t max)
 {
 	struct plain *plain = calloc(1, sizeof(*plain));
 
@@ -101,8 +109,10 @@ struct input *input_plain(int fd)
 		return NULL;
 	plain->input = (struct input){.read = plain_read,
 	    .remember = plain_remember,
+	    .save = plain_remember,
 	    .forget = plain_forget,
 	    .free = plain_free};
 	plain->fd = fd;
+	plain->max = isatty(fd) ? TERMINAL_LINE_MAX - 1 : max;
 	return &plain->input;
 }

@@ -4,6 +4,7 @@
 #include "bytes.h"
 #include "complete.h"
 #include "help.h"
+#include "interrupt.h"
 #include "look-private.h"
 #include "man.h"
 #include "output.h"
@@ -157,5 +158,6 @@ int program_main(const struct program *program, void *app, int argc, char **argv
 		words_skip(&words, 1);
 	status = run(&shell, &words);
 	shell_done(&shell);
+	interrupt_pass_on(status);
 	return status;
 }

@@ -1,6 +1,8 @@
 /* Asking on the terminal, with echo turned off for secrets and turned on again whatever happens. */
 #include "prompt.h"
 
+#include "interrupt.h"
+#include "keyboard.h"
 #include "output.h"
 #include "secret.h"
 
@@ -25,6 +27,7 @@ struct asking {
 	struct termios before;
 	struct sigaction handlers[N_SIGNALS];
 	sigset_t mask;
+	bool is_typed_ahead;
 };
 
 static void catch_signal(int number)
@@ -76,7 +79,8 @@ static bool begin(struct asking *asking, bool echo)
 		now.c_lflag &= ~(tcflag_t)ECHO;
 	/* A stopped job would leave the terminal without echo. */
 	now.c_cc[VSUSP] = _POSIX_VDISABLE;
-	tcsetattr(asking->fd, TCSAFLUSH, &now);
+	tcsetattr(asking->fd, TCSADRAIN, &now);
+	asking->is_typed_ahead = keyboard_has_input(asking->fd);
 	return true;
 }
 
@@ -85,8 +89,11 @@ static void end(struct asking *asking)
 	int number = caught;
 
 	tcsetattr(asking->fd, TCSADRAIN, &asking->before);
-	for (size_t i = 0; i < N_SIGNALS; i++)
+	for (size_t i = 0; i < N_SIGNALS; i++) {
 		sigaction(signals[i], &asking->handlers[i], NULL);
+		if (number == SIGINT && signals[i] == SIGINT && asking->handlers[i].sa_handler != SIG_IGN)
+			interrupt_defer();
+	}
 	sigprocmask(SIG_SETMASK, &asking->mask, NULL);
 	close(asking->fd);
 	if (number != 0 && number != SIGINT)
@@ -94,7 +101,7 @@ static void end(struct asking *asking)
 }
 
 /* What read(2) returns, or -1 once a signal was caught. */
-static ssize_t read_chunk(const struct asking *asking, char *chunk, size_t size)
+static ssize_t read_byte(const struct asking *asking, char *byte)
 {
 	struct pollfd pollfd = {.fd = asking->fd, .events = POLLIN};
 
@@ -102,29 +109,44 @@ static ssize_t read_chunk(const struct asking *asking, char *chunk, size_t size)
 		if (errno != EINTR || caught != 0)
 			return -1;
 	}
-	return read(asking->fd, chunk, size);
+	return read(asking->fd, byte, 1);
 }
 
-static enum prompt_result read_answer(const struct asking *asking, struct secret *answer)
+static int append_byte(struct secret *answer, char byte)
+{
+	size_t len = strlen(PASTE_BEGIN);
+	int rc = secret_append(answer, &byte, 1);
+	const char *tail = answer->len >= len ? secret_text(answer) + answer->len - len : "";
+
+	if (rc == 0 && (strcmp(tail, PASTE_BEGIN) == 0 || strcmp(tail, PASTE_END) == 0))
+		rc = secret_resize(answer, answer->len - len);
+	return rc;
+}
+
+/* Byte by byte: lines that were pasted into the line editor come in one piece, and may end in CR. */
+static enum prompt_result read_line(const struct asking *asking, struct secret *answer)
 {
 	for (;;) {
-		char chunk[256];
-		ssize_t n = read_chunk(asking, chunk, sizeof(chunk));
-		const char *end;
-		size_t len;
-		int rc;
+		char byte = '\0';
+		ssize_t n = read_byte(asking, &byte);
 
 		if (n < 0 || (n == 0 && answer->len == 0))
 			return PROMPT_INTERRUPTED;
-		end = memchr(chunk, '\n', (size_t)n);
-		len = end ? (size_t)(end - chunk) : (size_t)n;
-		rc = secret_append(answer, chunk, len);
-		secret_wipe(chunk, sizeof(chunk));
-		if (rc != 0)
+		if (n == 0 || byte == '\n' || byte == '\r')
+			return answer->len < TERMINAL_LINE_MAX ? PROMPT_ANSWERED : PROMPT_TOO_LONG;
+		if (append_byte(answer, byte) != 0)
 			return PROMPT_NO_MEMORY;
-		if (end || n == 0)
-			return PROMPT_ANSWERED;
 	}
+}
+
+/* A pasted CR LF arrives as two line breaks. */
+static enum prompt_result read_answer(const struct asking *asking, struct secret *answer)
+{
+	enum prompt_result result = read_line(asking, answer);
+
+	if (result == PROMPT_ANSWERED && answer->len == 0 && asking->is_typed_ahead)
+		return read_line(asking, answer);
+	return result;
 }
 
 enum prompt_result prompt_ask(const char *text, bool echo, struct secret *answer)

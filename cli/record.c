@@ -5,9 +5,12 @@
 #include "bytes.h"
 #include "command.h"
 #include "error.h"
-#include "history.h"
 #include "parse.h"
+#include "quoted.h"
+#include "redact.h"
 #include "shell.h"
+#include "tokenise.h"
+#include "usage.h"
 
 #include <string.h>
 #include <strings.h>
@@ -18,6 +21,7 @@ void record_begin(struct shell *shell)
 {
 	bytes_clear(&shell->answered);
 	bytes_clear(&shell->refused);
+	shell->is_declined = false;
 }
 
 void record_answer(struct shell *shell, const struct bytes *answer)
@@ -29,11 +33,14 @@ void record_answer(struct shell *shell, const struct bytes *answer)
 		    &shell->answered, answer->data, answer->len < room ? answer->len : room);
 }
 
-/* Its first paragraph says it; the rest is help. */
+/* One paragraph says it: the first, or the one after the frame of AWS CLI. The rest is help. */
 void record_refusal(struct shell *shell, const struct bytes *message)
 {
-	const char *text = bytes_text(message), *end = strstr(text, "\n\n");
+	const char *text = bytes_text(message), *end = strstr(text, USAGE_AWS_FRAME_END);
 
+	if (end)
+		text = end + strlen(USAGE_AWS_FRAME_END);
+	end = strstr(text, "\n\n");
 	if (strncasecmp(text, "error: ", strlen("error: ")) == 0)
 		text += strlen("error: ");
 	bytes_append(
@@ -67,52 +74,102 @@ static bool is_told(const struct parsed *parsed, int rc)
 
 	if (rc != 0 || parsed->outcome == PARSE_USAGE)
 		return true;
-	return parsed->outcome == PARSE_RUN && (command->flags & COMMAND_REPL) == 0;
+	return parsed->outcome == PARSE_RUN && command && (command->flags & COMMAND_REPL) == 0;
 }
 
-static bool takes_any_words(const struct command *command)
+/* Appends the words that may be stored, as any shell reads them. False if one had to be replaced.
+ */
+static bool append_line(struct redaction *redaction, const struct words *words,
+    const struct word_use *uses, struct bytes *line)
 {
-	for (size_t i = 0; i < command->n_options; i++) {
-		if ((command->options[i].flags & OPTION_REST) != 0)
+	bool is_whole = true, is_in_gap = false;
+
+	for (size_t i = 0; i < words->count; i++) {
+		const char *word = words->at[i], *blank = line->len > 0 ? " " : "";
+		bool is_kept;
+
+		if (uses[i].kind == VALUE_SECRET)
+			continue;
+		is_kept = redaction_admit(redaction, uses[i].kind, word + uses[i].value_at);
+		if (is_kept) {
+			bytes_append_text(line, blank);
+			quoted_append_word(line, word);
+		} else if (!is_in_gap || uses[i].value_at > 0) {
+			bytes_append_format(
+			    line, "%s%.*s" REDACTED, blank, (int)uses[i].value_at, word);
+		}
+		is_in_gap = !is_kept;
+		is_whole = is_whole && is_kept;
+	}
+	return is_whole;
+}
+
+static bool is_private(const struct command *command)
+{
+	return command && (command->flags & COMMAND_PRIVATE) != 0;
+}
+
+/* No search for the words finds what a refusal quotes from a file. */
+static bool may_quote_file(const struct args *args, enum error_class class)
+{
+	for (size_t i = 0; i < args->n_values; i++) {
+		const struct value *value = &args->values[i];
+		const char *text = value->text ? value->text : secret_text(&value->secret);
+
+		if (strncmp(text, "file://", strlen("file://")) == 0 &&
+		    (class == CLASS_USAGE || i == args_option(args, "cli-input-json")))
 			return true;
 	}
-	return false;
+	/* A service's refusals never quote a secret member. */
+	return is_private(args->command) && class != CLASS_API;
 }
 
-/* Only a service's refusals never quote a secret. Words that were not read may be secrets, too. */
-static void withhold(const struct parsed *parsed, struct bytes *line, struct said *said)
+static void append_refusal(struct redaction *redaction, const struct args *args, struct bytes *out)
 {
-	said->answer = "";
-	if (said->status != 0 &&
-	    (said->error == ERR_OK || error_class_of(said->error) != CLASS_API))
-		said->refusal = "The message is not kept: it may quote a secret";
-	if (parsed->outcome == PARSE_RUN && said->error != ERR_NOT_SIMULATED &&
-	    !takes_any_words(parsed->args.command))
-		return;
-	bytes_clear(line);
-	bytes_append_format(line, "%s ...", parsed->path);
-	said->line = bytes_text(line);
+	for (size_t i = 0; i < args->n_values; i++)
+		redaction_withhold(redaction, secret_text(&args->values[i].secret));
+	if (may_quote_file(args, error_class_of(redaction->refusal->code)))
+		bytes_append_text(out, REDACTED_MESSAGE);
+	else
+		redaction_append_refusal(redaction, out);
+}
+
+static void tell(struct shell *shell, const struct parsed *parsed, struct said said)
+{
+	struct bytes refusal = BYTES_INIT, guesses = BYTES_INIT;
+
+	if (parsed->outcome == PARSE_RUN)
+		append_guesses(shell->program, parsed, &guesses);
+	if (said.error != ERR_OK || parsed->outcome == PARSE_USAGE)
+		append_refusal(&shell->redaction, &parsed->args, &refusal);
+	said.refusal = bytes_text(&refusal);
+	said.guesses = bytes_text(&guesses);
+	said.answer = bytes_text(&shell->answered);
+	if (is_private(parsed->args.command) ||
+	    (shell->redaction.refusal && redaction_affects(&shell->redaction, said.answer)))
+		said.answer = "";
+	shell->program->record(&shell->context, &said);
+	bytes_done(&guesses);
+	bytes_done(&refusal);
 }
 
 void record_end(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int status, const struct error *err)
 {
-	const struct program *program = shell->program;
-	struct bytes line = BYTES_INIT, guesses = BYTES_INIT;
-	struct said said = {.status = status, .error = err->code};
+	const struct command *command = parsed->args.command;
+	struct redaction *redaction = &shell->redaction;
+	bool is_parsed = parsed->outcome == PARSE_RUN;
+	struct error refusal = *err;
+	struct bytes line = BYTES_INIT;
 
-	if (!program->record || !is_told(parsed, (int)err->code))
-		return;
-	history_words(words, parsed, &line);
-	if (parsed->outcome == PARSE_RUN)
-		append_guesses(program, parsed, &guesses);
-	said.line = bytes_text(&line);
-	said.refusal = err->code != ERR_OK ? err->text : bytes_text(&shell->refused);
-	said.answer = bytes_text(&shell->answered);
-	said.guesses = bytes_text(&guesses);
-	if (parsed->args.command && (parsed->args.command->flags & COMMAND_PRIVATE) != 0)
-		withhold(parsed, &line, &said);
-	program->record(&shell->context, &said);
-	bytes_done(&guesses);
+	if (refusal.code == ERR_OK && (!is_parsed || shell->is_declined))
+		error_raise(&refusal, ERR_USAGE, bytes_text(&shell->refused));
+	redaction->refusal = refusal.code != ERR_OK ? &refusal : NULL;
+	redaction->takes_secret = is_private(command) || (command && table_takes_secret(command));
+	shell->was_understood = parsed->uses && append_line(redaction, words, parsed->uses, &line);
+	if (shell->program->record && is_told(parsed, (int)err->code))
+		tell(shell, parsed,
+		    (struct said){.line = bytes_text(&line), .status = status, .error = err->code});
+	redaction_done(redaction);
 	bytes_done(&line);
 }

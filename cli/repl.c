@@ -2,8 +2,10 @@
 #include "shell.h"
 
 #include "bytes.h"
+#include "confusable.h"
 #include "history.h"
 #include "input.h"
+#include "interrupt.h"
 #include "look-private.h"
 #include "output.h"
 #include "parse.h"
@@ -23,7 +25,7 @@ static struct input *open_input(struct shell *shell)
 
 	if (isatty(STDIN_FILENO) && (isatty(STDOUT_FILENO) || isatty(STDERR_FILENO)))
 		input = input_edit(shell);
-	return input ? input : input_plain(STDIN_FILENO);
+	return input ? input : input_plain(STDIN_FILENO, shell_line_max(shell));
 }
 
 static void current_prompt(struct shell *shell, char *buffer, size_t size)
@@ -53,6 +55,10 @@ static enum input_result read_command(struct shell *shell, struct secret *comman
 		if (result == INPUT_LINE && secret_append(command, line.data, line.len) != 0)
 			result = INPUT_NO_MEMORY;
 		secret_done(&line);
+		if (command->len > shell_line_max(shell)) {
+			shell->input->exceeded = shell_line_max(shell);
+			return INPUT_TOO_LONG;
+		}
 		if (result == INPUT_END && command->len > 0)
 			return INPUT_LINE;
 		if (result != INPUT_LINE || !goes_on)
@@ -102,7 +108,7 @@ static bool misuses_end(const struct words *words)
 	return words->count > 1 && is_end(words->at[0]);
 }
 
-static void refuse_end(const char *word)
+static void refuse_end(const char *word, const struct secret *command)
 {
 	struct bytes message = BYTES_INIT;
 
@@ -110,6 +116,7 @@ static void refuse_end(const char *word)
 	    "error: %s takes no arguments\n\nUsage: %s\n\nFor more information, try '--help'.\n",
 	    word, word);
 	output_message(bytes_text(&message), message.len);
+	confusable_report("the line", secret_text(command));
 	bytes_done(&message);
 }
 
@@ -160,18 +167,18 @@ static int join_lines(const struct secret *command, struct secret *line)
 
 /* What is no entry as it stands may hold a password, of which nothing is to stay. */
 static bool remember(struct shell *shell, const struct secret *command, const struct words *words,
-    const struct parsed *parsed)
+    const struct parsed *parsed, struct bytes *entry)
 {
 	struct secret line = SECRET_INIT;
-	struct bytes entry = BYTES_INIT;
 	bool is_kept = join_lines(command, &line) == 0 &&
-		       history_entry(secret_text(&line), words, parsed, &entry) &&
-		       !bytes_failed(&entry);
-	bool is_whole = is_kept && strcmp(bytes_text(&entry), secret_text(&line)) == 0;
+		       history_entry(secret_text(&line), words, parsed, entry) &&
+		       !bytes_failed(entry);
+	bool is_whole = is_kept && strcmp(bytes_text(entry), secret_text(&line)) == 0;
 
 	if (is_kept)
-		shell->input->remember(shell->input, bytes_text(&entry));
-	bytes_done(&entry);
+		shell->input->remember(shell->input, bytes_text(entry));
+	else
+		bytes_clear(entry);
 	secret_done(&line);
 	return is_whole || forget(shell);
 }
@@ -191,11 +198,15 @@ static void refuse_line(const struct error *error)
 static bool run_words(struct shell *shell, const struct secret *command, const struct words *words)
 {
 	struct error error = ERROR_INIT;
+	struct bytes entry = BYTES_INIT;
 	struct parsed parsed;
 	int rc = parse(shell->program, words, &parsed, &error);
-	bool goes_on = rc == 0 ? remember(shell, command, words, &parsed) : forget(shell);
+	bool goes_on = rc == 0 ? remember(shell, command, words, &parsed, &entry) : forget(shell);
 
 	shell_run(shell, words, &parsed, rc, &error);
+	if (entry.len > 0 && shell->was_understood)
+		shell->input->save(shell->input, bytes_text(&entry));
+	bytes_wipe(&entry);
 	parsed_done(&parsed);
 	return goes_on;
 }
@@ -209,6 +220,7 @@ static bool run_line(struct shell *shell, const struct secret *command)
 
 	if (tokenise(secret_text(command), command->len, &words, &error) != 0) {
 		refuse_line(&error);
+		confusable_report("the line", secret_text(command));
 		return forget(shell);
 	}
 	skip_program_name(shell->program, &words);
@@ -219,7 +231,7 @@ static bool run_line(struct shell *shell, const struct secret *command)
 	else if (asks_about_end(&words))
 		tell_about_end(shell);
 	else if (misuses_end(&words))
-		refuse_end(words.at[0]);
+		refuse_end(words.at[0], command);
 	else if (words.count > 0)
 		goes_on = run_words(shell, command, &words);
 	words_done(&words);
@@ -230,7 +242,7 @@ static int input_failed(struct shell *shell)
 {
 	struct error error = ERROR_INIT;
 
-	error_raise(&error, ERR_INPUT, strerror(shell->input->failure));
+	shell_input_error(shell, &error);
 	return shell_show_error(shell, &error);
 }
 
@@ -243,7 +255,7 @@ int repl_run(struct shell *shell)
 		shell->input = open_input(shell);
 	if (!shell->input)
 		return out_of_memory(shell);
-	while (goes_on) {
+	while (goes_on && !interrupt_is_deferred()) {
 		struct secret command = SECRET_INIT;
 		enum input_result result = read_command(shell, &command);
 
@@ -251,7 +263,7 @@ int repl_run(struct shell *shell)
 			goes_on = run_line(shell, &command);
 		else if (result == INPUT_NO_MEMORY)
 			status = out_of_memory(shell);
-		else if (result == INPUT_FAILED)
+		else if (result == INPUT_FAILED || result == INPUT_TOO_LONG)
 			status = input_failed(shell);
 		goes_on = goes_on && (result == INPUT_LINE || result == INPUT_INTERRUPTED);
 		secret_done(&command);

@@ -121,7 +121,7 @@ static int read_answer(
     struct shell *shell, const char *prompt, struct secret *answer, struct error *err)
 {
 	if (!shell->input)
-		shell->input = input_plain(STDIN_FILENO);
+		shell->input = input_plain(STDIN_FILENO, shell_line_max(shell));
 	switch (shell->input ? look_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
 	case INPUT_LINE:
 		if (answer->len == 0 || answer->data[answer->len - 1] != '\r' ||
@@ -133,7 +133,8 @@ static int read_answer(
 	case INPUT_INTERRUPTED:
 		return error_raise(err, ERR_INTERRUPTED);
 	case INPUT_FAILED:
-		return error_raise(err, ERR_INPUT, strerror(shell->input->failure));
+	case INPUT_TOO_LONG:
+		return shell_input_error(shell, err);
 	case INPUT_NO_MEMORY:
 		break;
 	}
@@ -144,6 +145,7 @@ int reply_ask(struct reply *reply, const char *question, bool hidden, struct sec
     struct error *err)
 {
 	size_t lead = strlen(question);
+	int rc;
 
 	/* The line editor takes no line breaks or tabs in a prompt. */
 	while (lead > 0 && !strchr(LAYOUT, question[lead - 1]))
@@ -153,7 +155,10 @@ int reply_ask(struct reply *reply, const char *question, bool hidden, struct sec
 	secret_done(answer);
 	if (hidden && isatty(STDIN_FILENO))
 		return shell_ask_secret(question + lead, "a pipe", answer, err);
-	return read_answer(reply->shell, question + lead, answer, err);
+	rc = read_answer(reply->shell, question + lead, answer, err);
+	if (rc == 0 && !hidden)
+		shell_note_answer(reply->shell, answer);
+	return rc;
 }
 
 static bool find_choice(const struct question *question, const char *line, size_t *choice)
@@ -183,8 +188,11 @@ int reply_choose(
 		bool is_over = rc != 0 || find_choice(question, secret_text(&line), choice);
 
 		secret_done(&line);
-		if (is_over)
+		if (is_over) {
+			/* The first answer is the one that goes ahead. */
+			reply->shell->is_declined = rc == 0 && *choice > 0;
 			return rc;
+		}
 		bytes_append_text(&reply->body, question->invalid ? question->invalid : "");
 	}
 }

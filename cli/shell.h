@@ -9,6 +9,7 @@
 #include "bytes.h"
 #include "command.h"
 #include "error.h"
+#include "redact.h"
 
 #include <stdbool.h>
 
@@ -26,6 +27,9 @@ struct shell {
 	struct bytes after;  /* what the running command wants to be said behind its answer */
 	/* For record.h: what the running command has answered, and what was said of its words. */
 	struct bytes answered, refused;
+	struct redaction redaction;
+	bool is_declined;    /* the user stopped the running command at a question */
+	bool was_understood; /* every word of the last command may be stored, except its secrets */
 };
 
 void shell_init(struct shell *shell, const struct program *program, void *app);
@@ -50,6 +54,13 @@ void shell_show_first_step(struct shell *shell);
 /* Asks on the terminal, without echo. Errors as context_ask_password. */
 MUST_CHECK int shell_ask_secret(
     const char *text, const char *option, struct secret *answer, struct error *err);
+
+/* The longest command, and the longest answer to a question, in bytes. */
+size_t shell_line_max(const struct shell *shell);
+/* Raises the error of INPUT_FAILED or INPUT_TOO_LONG. */
+int shell_input_error(const struct shell *shell, struct error *err);
+/* For each visible answer to a question: keeps it out of the record, and names odd characters. */
+void shell_note_answer(struct shell *shell, const struct secret *answer);
 
 /* Reads lines and runs them until the session ends; returns the exit status. */
 int repl_run(struct shell *shell);

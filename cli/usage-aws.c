@@ -28,7 +28,7 @@ static void append_frame(const struct program *program, const char *path, struct
 	bytes_append_text(out, "To see help text, you can run:\n\n");
 	bytes_append_format(out, "  %s help\n", program->name);
 	bytes_append_format(out, "  %s %s help\n", program->name, bytes_text(&group));
-	bytes_append_format(out, "  %s %s <operation> help\n\n", program->name, bytes_text(&group));
+	bytes_append_format(out, "  %s %s " USAGE_AWS_FRAME_END, program->name, bytes_text(&group));
 	bytes_done(&group);
 }
 

@@ -89,14 +89,6 @@ void look_append_fault(
 	usage_append_fault(&wording, program, parsed, out);
 }
 
-/* Word processors turn the hyphen of an option into U+2010 to U+2015. */
-static bool has_long_dash(const char *word)
-{
-	const unsigned char *at = (const unsigned char *)word;
-
-	return at && at[0] == 0xe2 && at[1] == 0x80 && at[2] >= 0x90 && at[2] <= 0x95;
-}
-
 /* A single letter is rather the answer to a question than a mistyped command. */
 static bool is_mistyped_command(const struct usage *usage)
 {
@@ -114,10 +106,7 @@ void look_usage(const struct program *program, const struct words *words,
 	bytes_append_text(out, "Error: ");
 	look_append_fault(program, parsed, out);
 	bytes_append_text(out, "\n\n");
-	if (has_long_dash(parsed->usage.word))
-		bytes_append_text(
-		    out, "An option begins with the ASCII hyphen '-', not with a dash.\n");
-	else if (nearest && (is_mistake || is_mistyped_command(&parsed->usage)))
+	if (nearest && (is_mistake || is_mistyped_command(&parsed->usage)))
 		bytes_append_format(out, "Did you mean '%s'?\n", nearest);
 	if (parsed->args.command)
 		look_append_syntax(program, parsed->args.command, out);

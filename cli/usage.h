@@ -14,6 +14,8 @@ struct words;
 
 #define USAGE_EXIT 2
 #define USAGE_EXIT_AWS 252
+/* The end of the help that stands before a refusal of AWS CLI. */
+#define USAGE_AWS_FRAME_END "<operation> help\n\n"
 
 /* Appends the refusal that parsed holds; returns the exit status that belongs to it. */
 int usage_print(const struct program *program, const struct words *words,

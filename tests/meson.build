@@ -70,6 +70,9 @@ endforeach
 test('terminal', python, args: tests / 'terminal' / 'terminal_test.py',
   depends: tested, env: test_env, suite: 'terminal', timeout: 180)
 
+test('pasting', python, args: tests / 'terminal' / 'pasting.py',
+  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
+
 test('next-steps', python, args: tests / 'terminal' / 'next_steps.py',
   depends: tested, env: test_env, suite: 'terminal', timeout: 180)
 

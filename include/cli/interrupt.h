@@ -2,6 +2,8 @@
 #ifndef LOCALHSM_INTERRUPT_H
 #define LOCALHSM_INTERRUPT_H
 
+#include <stdbool.h>
+
 struct ports;
 
 /*
@@ -16,5 +18,15 @@ void interrupt_end_sleep(struct ports *ports);
  * stay ignored.
  */
 void interrupt_hold(struct ports *ports);
+
+/* Notes a Ctrl-C that was caught only to clean up first. */
+void interrupt_defer(void);
+bool interrupt_is_deferred(void);
+/*
+ * After a Ctrl-C that was held or deferred, makes the process die of SIGINT when it exits: only then
+ * does a shell end the calling script. status is that of the command. One that succeeded keeps its
+ * status if the signal came from another process, which then has no script to end.
+ */
+void interrupt_pass_on(int status);
 
 #endif

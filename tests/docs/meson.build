@@ -12,6 +12,7 @@ foreach page, not_run : {
   'docs/twin': 0,
   'docs/performance': 1,
   'docs/sdk3': 0,
+  'docs/sessions': 0,
   'docs/setup': 3,
   'docs/tour': 0,
 }
@@ -19,7 +20,7 @@ foreach page, not_run : {
   run = [files('run.py'), page + '.md', not_run.to_string()]
   test(name, python, args: run + ['bash'], depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
   # Skipped where the shell is not installed. Some pages have nothing to type.
-  foreach shell : page in ['docs/fidelity', 'docs/from-sdk3', 'docs/performance'] ? [] : ['sh', 'zsh']
+  foreach shell : page in ['docs/fidelity', 'docs/from-sdk3', 'docs/performance', 'docs/sessions'] ? [] : ['sh', 'zsh']
     test(name + '-' + shell, python, args: run + [shell], depends: tested, env: test_env,
       suite: ['runbooks', 'long'], timeout: 120)
   endforeach

@@ -39,6 +39,8 @@ test('examples', python, args: files('examples.py'),
   depends: judged, env: table_env, suite: 'table', timeout: 300)
 test('permissions', python, args: [files('permissions.py'), permission_dump],
   depends: judged, env: table_env, suite: 'table', timeout: 120)
+test('misplaced-passwords', python, args: files('misplaced_passwords.py'),
+  depends: judged, env: table_env, suite: 'table', timeout: 180)
 test('coverage', python, args: files('transcripts.py'),
   depends: judged, env: table_env, suite: 'table')
 test('errors', python, args: files('errors.py'),

@@ -5,6 +5,7 @@ what is not shown, and what an interruption leaves."""
 import json
 import os
 import re
+import signal
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
@@ -364,7 +365,7 @@ class SingleCommandTest(QuorumLab):
         screen.expect_text(SIGNED_PATH)
         screen.send(CTRL_C)
         self.assertEqual(screen.answer(), {"error_code": 1, "data": "Interrupted"})
-        self.assertEqual(screen.wait(), 1)
+        self.assertEqual(screen.wait(), -signal.SIGINT)
         self.assertEqual(self.factors("alice"), ([], []))
 
     def test_without_a_terminal_it_fails_at_once(self):

@@ -240,7 +240,7 @@ class EndTest(TerminalLab):
             self.assertFalse(terminal.echoes())
             terminal.send(CTRL_C)
             terminal.expect("Interrupted")
-            self.assertEqual(terminal.wait(), 1)
+            self.assertEqual(terminal.wait(), -signal.SIGINT)
             self.assertTrue(terminal.echoes())
 
     def test_whatever_ends_it_at_a_password_the_echo_comes_back(self):

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""A password in the wrong place reaches no file. The slips are made from the examples in the command tables.
+
+A run tries all slips in sessions, and a sample of those that need a process each. LOCALHSM_TEST_SLIPS=all tries them
+all.
+"""
+
+import os
+import pathlib
+import random
+import re
+import shlex
+
+import tables
+import lab
+from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, PASSWORD
+from terminal import Terminal
+
+SECRET = "Xyzzy-77!"
+SAMPLE = 40
+CMU = ("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
+# These end the session or the estate, or accept any further word as a tag or a host.
+SKIPPED = {"exit", "quit", "destroy", "cloudhsmv2 untag-resource", "remove-tags-from-resource"}
+
+
+def slips(command):
+    """Lists of words, each of which the command must refuse."""
+    words = shlex.split(command.examples[0]["command"].partition(" | ")[0]) if command.examples else command.words
+    yield [*words, "--pasword", SECRET]
+    yield [*words, f"--pasword={SECRET}"]
+    yield [*command.words, f"--{SECRET}"]
+    if not command.positionals() and not command.program.startswith("configure"):
+        yield [*words, SECRET]
+    for option in command.options:
+        flag = next((word for word in words if option["name"] and word.lstrip("-") == option["name"] != word), None)
+        if flag and (option["secret"] or option["choices"]):
+            at = words.index(flag)
+            yield [*words[:at], SECRET, *words[at + 2:]]
+            yield [*words[:at + 1], SECRET, SECRET, *words[at + 2:]]
+
+
+class MisplacedPasswordTest(lab.LabTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.programs = {**tables.programs(), **tables.programs(with_look=True)}
+
+    def begin(self, recipe):
+        self.estate = self.lab.estate(recipe)
+        self.estate.lab_command("set", "journal", "on")
+
+    def slips_of(self, program):
+        return [[SECRET]] + [words for command in self.programs[program][0] if command.path not in SKIPPED
+                             for words in slips(command)]
+
+    def journal(self):
+        return self.estate.lab_command("report").data["commands"][1:]
+
+    def assertNothingStored(self, commands):
+        journal = self.journal()
+        self.assertGreaterEqual(len(journal), commands)
+        self.assertEqual([entry for entry in journal if "xyzzy" in str(entry).lower()], [])
+        for path in pathlib.Path(self.estate.dir).rglob("*"):
+            if path.is_file():
+                self.assertEqual(re.findall(rb"xyzzy.{0,60}", path.read_bytes().lower()), [], path)
+
+    def test_sessions(self):
+        for recipe, start, login in (
+                ("sdk3", ("cloudhsm-cli", "interactive"), LOGIN_ALICE),
+                ("sdk3", ("key_mgmt_util",), f"loginHSM -u CU -s alice -p {PASSWORD}"),
+                ("sdk3", CMU, f"loginHSM CO admin {PASSWORD}"),
+                ("luna", ("lunash",), "hsm login -password so-password")):
+            with self.subTest(program=start[0]):
+                self.begin(recipe)
+                lines = [shlex.join(words) for words in self.slips_of(start[0])]
+                self.estate.run(*start, stdin="\n".join([login, *lines]))
+                self.assertNothingStored(len(lines))
+        self.assertNotIn(SECRET, self.estate.run("lunash", "syslog", "tail", check=True).stdout)
+
+    def test_single_commands(self):
+        self.begin("sdk3")
+        lines = [[program, *words] for program in sorted(self.programs) for words in self.slips_of(program)]
+        if os.environ.get("LOCALHSM_TEST_SLIPS") != "all":
+            lines = random.Random(os.environ.get("LOCALHSM_TEST_SEED", "1")).sample(lines, SAMPLE)
+        for words in lines:
+            self.estate.run(*words, env=ALICE)
+        self.assertNothingStored(len(lines) // 2)
+
+    def test_swapped_with_another_value(self):
+        self.begin("sdk3")
+        for secret in SECRET, "Xyzzy_77", "Xyzzy\t\"xyzzy:\u00e4xyzzy":
+            word = shlex.quote(secret)
+            self.estate.session(f"login --username {word} --role admin --password admin", LOGIN_ADMIN,
+                                f"user create --username {word} --role admin --password bob",
+                                f"user delete --username {word} --role admin", f"key list --filter attr.id=0x01 {word}")
+            self.estate.run(*CMU, stdin=f"loginHSM CO {word} admin\nloginHSM {word} CO admin\n"
+                                        f"loginHSM CO admin {PASSWORD}\ncreateUser CU {word} carol-carol\nn\n")
+            self.estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", secret, "-p", "alice")
+            self.estate.cli("key", "list", env={**ADMIN, "CLOUDHSM_PIN": f"{secret}:admin"})
+            self.estate.cli("key", "list", env={"CLOUDHSM_ROLE": f"admin:{secret}", "CLOUDHSM_PIN": "admin"})
+            self.estate.run("localhsm", "kms", "encrypt", "--key-id", secret, "--plaintext", "AAAA")
+        self.assertNothingStored(36)
+
+    def test_in_documents(self):
+        self.begin("sdk3")
+        self.estate.write("estate.json", '{"clusters": [{"name": "a", "admin-password-env": "Xyzzy"}]}')
+        self.assertIn("Xyzzy", self.estate.run("localhsm", "apply", "estate.json").stdout)
+        os.remove(self.estate.path("estate.json"))
+        for document in '{"Description": ["Xyzzy"]}', '{"KeySpec": "Xyzzy"}':
+            path = self.estate.write("input.json", document)
+            result = self.estate.run("localhsm", "kms", "create-key", "--cli-input-json", "file://" + path)
+            self.assertIn("Xyzzy", result.stderr)
+            os.remove(path)
+        self.assertNothingStored(3)
+
+    def test_history(self):
+        self.begin("sdk3")
+        with Terminal(["cloudhsm-cli", "interactive"], self.estate.environment(), self.estate.work) as terminal:
+            for line in ("key list --password {}", "key list --help {}", "key list --filter attr.label=a {}", "{}",
+                         "login --role admin --username {} --password admin", LOGIN_ALICE, "quit"):
+                terminal.expect("aws-cloudhsm > ")
+                terminal.line(line.format(SECRET))
+            self.assertEqual(terminal.wait(), 0)
+        self.assertEqual(pathlib.Path(self.estate.client, "run", "cloudhsm-cli.history").read_text("utf-8"),
+                         "login --username alice --role crypto-user\n")
+        self.assertNothingStored(5)
+
+    def test_what_was_understood_stays(self):
+        self.begin("sdk3")
+        result = self.estate.session(f"key list --max-items 3 {SECRET}", LOGIN_ADMIN,
+                                     f"user create --username bob --role crypto-user --password {PASSWORD}")
+        self.assertIn(f"unexpected argument '{SECRET}' found", result.stderr)
+        stray, _, twice = self.journal()
+        self.assertEqual((stray["line"], stray["refusal"]),
+                         ("key list --max-items 3 ...", "unexpected argument '...' found"))
+        self.assertEqual((twice["line"], twice["refusal"]),
+                         ("user create --username bob --role crypto-user", result.answers[-1]["data"]))
+
+
+if __name__ == "__main__":
+    lab.main()
