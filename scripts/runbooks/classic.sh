@@ -13,8 +13,10 @@ module=$(realpath -e "${MODULE:-/opt/cloudhsm/lib/libcloudhsm_pkcs11.so}") || {
 # shellcheck source=scripts/runbooks/ckdemo.sh
 . "$(dirname -- "$0")/ckdemo.sh"
 
+# Without --id, pkcs11-tool takes the first key that it finds, which can be the public wrapping key.
 in_cluster() {
-	run pkcs11-tool --module "$module" --login --pin 'alice:Passw0rd!' --mechanism AES-CBC-PAD --iv "$(iv)" "$@" >&2
+	run pkcs11-tool --module "$module" --login --pin 'alice:Passw0rd!' --id "$(printf invoices | hex)" \
+		--mechanism AES-CBC-PAD --iv "$(iv)" "$@" >&2
 }
 
 step 'A cluster, and a Luna whose key has encrypted an invoice'
@@ -34,7 +36,7 @@ sed -E '/^$/d; s/^(CKA_(OUID|FINGERPRINT_SHA[0-9]+)=)[0-9a-f]+$/\1COMPUTED/' dia
 	diff <(cut -d '<' -f 1 <<<"$appendix") - || fail 'the dialogue differs from the appendix'
 
 step 'Steps 6 and 7: unwrap it in the cluster'
-kmu alice unWrapKey -f wrapped.key -w "$private" -m 8 -noheader -l unwrapped_aes -kc 4 -kt 31 >&2
+kmu alice unWrapKey -f wrapped.key -w "$private" -m 8 -noheader -l unwrapped_aes -id invoices -kc 4 -kt 31 >&2
 kmu alice deleteKey -k "$private" >/dev/null
 
 step 'Each side decrypts what the other has encrypted'

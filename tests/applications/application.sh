@@ -44,7 +44,7 @@ openssl_config() {
 		engine_id = pkcs11
 		MODULE_PATH = $MODULE
 		PIN = $PIN
-		init = 0
+		init = 1
 		[req]
 		distinguished_name = dn
 		[dn]
