@@ -36,20 +36,26 @@ static void pad(struct bytes *text, size_t pads)
 	bytes_append(text, "==", pads);
 }
 
-/* Python skips ASCII characters that are not base64, and stops after the padding. */
+/*
+ * AWS CLI skips ASCII characters that are not base64. Depending on its Python, it drops, decodes or
+ * refuses data after the padding. We refuse it, so that what passes here passes with every version.
+ */
 static bool keep_base64(const char *text, struct bytes *kept)
 {
 	size_t pads = 0;
+	bool is_padded = false;
 
 	for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
 		if (*c >= 0x80)
 			return false;
 		if (isalnum(*c) || *c == '+' || *c == '/') {
+			if (is_padded)
+				return false;
 			bytes_append_char(kept, (char)*c);
 			pads = 0;
 		} else if (*c == '=' && kept->len % 4 >= 2 && kept->len % 4 + ++pads == 4) {
 			pad(kept, pads);
-			break;
+			is_padded = true;
 		}
 	}
 	return kept->len % 4 == 0;

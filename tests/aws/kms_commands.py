@@ -30,7 +30,7 @@ SAME = [
     "sign --key-id KEY",
     "decrypt --ciphertext-blob aGk= --encryption-context a=b,c=d",
     "import-key-material --key-id KEY --import-token aGk= --encrypted-key-material aGk= --valid-to 2030-02-30",
-    f"{MAC} --message 'aG!l=x'",
+    f"{MAC} --message 'aG!l=!='",
     f"{MAC} --message hello!",
     f"{MAC} --message ''",
     f"{MAC} --message hello! --cli-binary-format raw-in-base64-out",
@@ -117,6 +117,12 @@ class CommandsTest(unittest.TestCase):
                                  FRAME.sub("", ours.stderr).replace("localhsm:", "aws:").strip())
                 self.assertEqual(out, ours.stdout)
                 self.assertEqual(status, ours.status)
+
+    def test_data_after_base64_padding_is_refused(self):
+        for text in ("aGk=x", "aGk=aGk=", "aQ==aQ=="):
+            result = self.kms(f"{MAC} --message {text}")
+            self.assertEqual((255, ""), (result.status, result.stdout))
+            self.assertIn(f'Invalid base64: "{text}"', result.stderr)
 
     def test_a_list_goes_on_at_its_token(self):
         first = self.answer("list-keys --max-items 1")
