@@ -2,7 +2,8 @@
 
 must_have = get_option('tests') == 'true'
 check = dependency('check', version: '>=0.15', required: must_have)
-python = find_program('python3', required: must_have)
+# The system's Python comes first: it has the modules that scripts/deps installs.
+python = find_program('/usr/bin/python3', 'python3', required: must_have)
 bash = find_program('bash', required: must_have)
 missing = []
 foreach name, found : {'check': check, 'p11-kit-1': p11_kit, 'python3': python, 'bash': bash}
@@ -16,6 +17,7 @@ if missing.length() > 0
 endif
 summary('tests', 'on')
 
+subdir('runner')
 subdir('unit')
 
 program_paths = []

@@ -142,7 +142,7 @@ class Both:
             words.insert(0, "cloudhsmv2")
         work = os.path.join(self.theirs, "work")
         theirs = self.judge.run(words, {
-            "PATH": "/usr/bin:/bin", "LC_ALL": "C.UTF-8", **self.environment(work, variables)}, work)
+            "PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", **self.environment(work, variables)}, work)
         done = self.estate.run("localhsm", *words,
                                env=self.environment(self.estate.work, variables))
         ours = done.status, done.stdout, re.sub(r"\blocalhsm\b", "aws", done.stderr)

@@ -75,9 +75,12 @@ def run(shell, text):
         environment = {name: os.environ[name] for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": home, "LC_ALL": "C.UTF-8"}
         environment |= openssl_directories(top)
-        done = subprocess.run([shell, typed], cwd=work, env=environment, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        printed = done.stdout.decode().replace(home, HOME_OF_THE_PAGE)
+        # Not a pipe: a server that a failed page leaves running would hold it open.
+        with tempfile.TemporaryFile("a+b") as output:
+            subprocess.run([shell, typed], cwd=work, env=environment, stdin=subprocess.DEVNULL, stdout=output,
+                           stderr=subprocess.STDOUT, check=False)
+            output.seek(0)
+            printed = output.read().decode().replace(home, HOME_OF_THE_PAGE)
     found, begin = {}, 0
     for match in re.finditer(rf"\n{END}(\S+) (\d+)\n", printed):
         found[match[1]] = int(match[2]), printed[begin:match.start()].removesuffix("\n")

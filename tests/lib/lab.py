@@ -3,7 +3,7 @@ back between cases, and ways to run commands.
 
 The programs come from LOCALHSM_TEST_PROGRAMS (paths divided by ":"), which meson sets, or from the build
 directory build/ of the tree, and are copied to the bin directory of a prefix of their own. Nothing of the
-caller's environment reaches them.
+caller's environment reaches them, except PATH.
 """
 
 import contextlib
@@ -242,7 +242,7 @@ class Estate:
     def environment(self, *more):
         """No HOME, no locale but C.UTF-8, no terminal, no settings of AWS CLI; more are dictionaries."""
         env = {
-            "PATH": f"{self.lab.bin}:{TOOLS}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+            "PATH": f"{self.lab.bin}:{TOOLS}:{os.environ['PATH']}",
             "LC_ALL": "C.UTF-8",
             "LOCALHSM_HOME": self.home,
             "LOCALHSM_CLIENT": self.client,

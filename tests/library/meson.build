@@ -5,4 +5,4 @@ application = executable('application', 'application.c', c_args: see_base, expor
   dependencies: [cc.find_library('dl', required: false), dependency('threads')])
 
 test('exports', python, args: [files('exports.py'), layers_library, application],
-  env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')
+  env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: ['applications', 'long'])

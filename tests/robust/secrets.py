@@ -129,7 +129,7 @@ class SecretsTest(LabTest):
         self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin",
                         "--password", SECRET, as_user=ADMIN)
 
-    @unittest.skipIf("ASAN_OPTIONS" in os.environ, "a sanitizer keeps what was freed")
+    @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "a sanitizer keeps what was freed")
     def test_a_session_on_a_pipe_forgets_passwords(self):
         self.give_password()
         with lab.LiveSession(self.estate) as session:
@@ -137,7 +137,7 @@ class SecretsTest(LabTest):
                 session.watch(line)
             self.assertForgotten(session.process.pid)
 
-    @unittest.skipIf("ASAN_OPTIONS" in os.environ, "a sanitizer keeps what was freed")
+    @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "a sanitizer keeps what was freed")
     def test_a_session_on_a_terminal_forgets_passwords(self):
         self.give_password()
         with Terminal([self.lab.program("cloudhsm-cli"), "interactive"], self.estate.environment(),

@@ -1,0 +1,8 @@
+# What runs the tests. Meson's --gdb and --wrapper need `--setup unsupervised`.
+
+add_test_setup('supervised', exe_wrapper: [python, '-IS', meson.current_source_dir() / 'supervise.py'], is_default: true)
+add_test_setup('unsupervised')
+
+foreach name, script : {'runner': 'runner_test.py', 'undeclared-packages': 'undeclared.py'}
+  test(name, python, args: ['-B', files(script)], suite: ['runner', 'long'], timeout: 120)
+endforeach

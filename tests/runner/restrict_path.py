@@ -1,0 +1,43 @@
+"""Fills a directory that is to be the whole PATH of the tests, so that they find what they find on a minimal Debian.
+
+usage: restrict_path.py DIRECTORY GROUP...
+
+Programs that these groups of scripts/deps provide become links. Other programs of this machine whose names occur in
+the tests become traps, which record the call for supervise.py: a test fails even if it ignores their status.
+"""
+
+import os
+import re
+import sys
+
+import packages
+
+# Tests look for these, and say what they skip without them.
+OPTIONAL = {"fish", "puttygen", "terraform"}
+TRAP = """#!/bin/sh
+echo "${0##*/}" >>"${0%/*}.calls"
+echo "${0##*/}: not installed by scripts/deps" >&2
+exit 127
+"""
+
+
+def programs_on_path():
+    return {entry.name: os.path.abspath(entry.path)
+            for folder in reversed(os.get_exec_path()) if os.path.isdir(folder) and os.access(folder, os.R_OK)
+            for entry in os.scandir(folder) if os.access(entry.path, os.X_OK) and entry.is_file()}
+
+
+def fill(directory, provided):
+    words = {word for _, text in packages.test_sources() for word in re.findall(r"\w[\w.+-]*", text)}
+    for name, path in programs_on_path().items():
+        place = os.path.join(directory, name)
+        if name in OPTIONAL or provided.has_program(path):
+            os.symlink(path, place)
+        elif name in words:
+            with open(place, "w", encoding="utf-8") as file:
+                file.write(TRAP)
+            os.chmod(place, 0o755)
+
+
+if __name__ == "__main__":
+    fill(sys.argv[1], packages.Provided(sys.argv[2:]))

@@ -1,0 +1,106 @@
+"""Tests the programs that run the tests."""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import packages
+import restrict_path
+import undeclared
+
+HERE = pathlib.Path(__file__).parent
+SUPERVISE = [sys.executable, HERE / "supervise.py", "sh", "-c"]
+# A server in a session of its own, with a worker that ignores SIGTERM and holds the test's standard error open.
+DAEMON = """setsid -f sh -c 'trap "" TERM; sleep 900 & echo $$ $! "$(mktemp)"; wait' | head -n 1"""
+
+
+def supervise(script, **variables):
+    return subprocess.run([*SUPERVISE, script], env=os.environ | variables, capture_output=True, text=True, check=False)
+
+
+class SuperviseTest(unittest.TestCase):
+    def assertCleanedUp(self, line):
+        server, worker, file = line.split()
+        self.assertEqual([], list(filter(os.path.exists, (f"/proc/{server}", f"/proc/{worker}", file))))
+
+    def test_nothing_outlives_a_test(self):
+        for ending, status in {"exit 0": 0, "exit 1": 1, "exit 77": 77, "kill -KILL $$": 137}.items():
+            with self.subTest(ending):
+                done = supervise(f"{DAEMON}; {ending}")
+                self.assertEqual(status, done.returncode)
+                self.assertCleanedUp(done.stdout)
+
+    def test_nothing_outlives_a_timeout(self):
+        with subprocess.Popen([*SUPERVISE, f"{DAEMON}; sleep 900"], stdout=subprocess.PIPE, text=True) as process:
+            line = process.stdout.readline()
+            process.terminate()
+        self.assertEqual(128 + signal.SIGTERM, process.returncode)
+        self.assertCleanedUp(line)
+
+    def test_signals_reach_a_test(self):
+        for number in (signal.SIGPIPE, signal.SIGTERM):
+            self.assertEqual(128 + number, supervise(f"kill -{number:d} $$").returncode)
+
+
+@unittest.skipUnless(shutil.which("dpkg-query"), "this system has no Debian packages")
+class UndeclaredTest(unittest.TestCase):
+    """With only the group build declared: curl and boto3 are installed, but do not belong to it."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.provided = packages.Provided(["build"])
+        cls.path = tempfile.mkdtemp()
+        cls.addClassCleanup(shutil.rmtree, cls.path)
+        restrict_path.fill(cls.path, cls.provided)
+
+    def test_declared_essential_and_implied_programs_run(self):
+        done = supervise("openssl version && sed --version && awk 'BEGIN {}' && ld -v", LOCALHSM_TEST_PATH=self.path)
+        self.assertEqual(0, done.returncode, done.stderr)
+
+    def test_an_undeclared_program_fails_the_test(self):
+        for script in ("curl -V", "! curl -V 2>/dev/null", "curl -V || exit 77", 'env -i PATH="$PATH" curl -V | cat'):
+            with self.subTest(script):
+                done = supervise(script, LOCALHSM_TEST_PATH=self.path)
+                self.assertEqual(1, done.returncode)
+                self.assertIn("the test called curl", done.stderr)
+
+    def test_ways_around_the_path_are_found(self):
+        for line in ("/usr/bin/curl -V", 'run(["/bin/curl"])', "#!/bin/zsh", "-cp a:/usr/share/java/bcpkix.jar",
+                     "import os, boto3", "from boto3.session import Session", "PATH=/usr/bin:$PATH",
+                     '{"PATH": f"{ours}:/usr/bin:/bin"}'):
+            with self.subTest(line):
+                self.assertEqual(1, len(list(undeclared.faults({"test": line}, self.provided))))
+
+    def test_harmless_lines_pass(self):
+        text = '#!/bin/sh\n/usr/bin/openssl\n"$lab"/bin/curl\nimport json\nPATH=$PATH:/usr/sbin\nPATH=$lab/bin:$PATH'
+        self.assertEqual([], list(undeclared.faults({"test": text}, self.provided)))
+
+
+class SummaryTest(unittest.TestCase):
+    def summary(self, *results):
+        lines = [json.dumps(dict(zip(("name", "result", "stdout"), result))) for result in results]
+        done = subprocess.run([sys.executable, HERE / "summary.py"], input="\n".join(lines), capture_output=True,
+                              text=True, check=False)
+        return done.returncode, done.stdout.splitlines()
+
+    def test_skips_are_named(self):
+        self.assertEqual(
+            (0, ["Skipped: a: no root", "Skipped in part: b: 1 case(s): no fish", "1 passed, 0 failed, 1 skipped"]),
+            self.summary(("localhsm:unit / a", "SKIP", "no root\n"), ("b", "OK", "test_x ... skipped 'no fish'\n")))
+
+    def test_a_timeout_is_a_failure(self):
+        self.assertEqual((1, ["Failed: a", "1 passed, 1 failed, 0 skipped"]),
+                         self.summary(("a", "TIMEOUT"), ("b", "OK")))
+
+    def test_no_results_are_a_failure(self):
+        self.assertEqual((1, ["0 passed, 0 failed, 0 skipped"]), self.summary())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,90 @@
+"""Runs one test, and then ends its processes and removes its temporary files, however the test ended.
+
+usage: supervise.py COMMAND...
+
+Meson starts every test through this program. If LOCALHSM_TEST_PATH names a directory made by restrict_path.py, that
+is the test's whole PATH, and the test fails if it calls a trap there.
+"""
+
+import contextlib
+import ctypes
+import os
+import shutil
+import signal
+import sys
+import tempfile
+
+PR_SET_CHILD_SUBREAPER = 36
+STOP_SIGNALS = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM}
+SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
+# By Python, by nohup, or by a shell for its background jobs. The test must not inherit that.
+OFTEN_IGNORED = {signal.SIGPIPE, signal.SIGXFSZ, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT}
+
+
+def adopt_orphans():
+    """Daemons leave the test's process group and session. This makes them our children."""
+    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1)) != 0:
+        raise OSError(ctypes.get_errno(), "prctl")
+
+
+def children():
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/stat", "rb") as file:
+            if int(file.read().rpartition(b")")[2].split()[1]) == os.getpid():
+                yield int(pid)
+
+
+def kill_descendants():
+    """One generation at a time: we adopt the children of each process that we kill."""
+    while generation := list(children()):
+        for pid in generation:
+            os.kill(pid, signal.SIGKILL)
+        for pid in generation:
+            os.waitpid(pid, 0)
+
+
+def wait_for(test):
+    """The test's status as a shell gives it. Orphans that end in the meantime are reaped."""
+    while (number := signal.sigwait(SIGNALS)) not in STOP_SIGNALS:
+        while ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG):
+            if ended.si_pid == test:
+                return ended.si_status + (0 if ended.si_code == os.CLD_EXITED else 128)
+    return 128 + number
+
+
+def run(command):
+    test = os.posix_spawnp(command[0], command, os.environ, setsigmask=(), setsigdef=OFTEN_IGNORED)
+    try:
+        return wait_for(test)
+    finally:
+        kill_descendants()
+
+
+def run_restricted(command, programs, scratch):
+    """Traps write beside the directory through which they were called, so each test gets its own link to it."""
+    link = os.environ["PATH"] = os.path.join(scratch, "path")
+    os.symlink(programs, link)
+    with open(link + ".calls", "w+", encoding="utf-8") as calls:
+        os.fchmod(calls.fileno(), 0o666)
+        status = run(command)
+        undeclared = sorted(set(calls.read().split()))
+    for name in undeclared:
+        print(f"FAILED: the test called {name}, which scripts/deps does not install: add its package", file=sys.stderr)
+    return 1 if undeclared else status
+
+
+def main(command):
+    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
+    adopt_orphans()
+    scratch = os.environ["TMPDIR"] = tempfile.mkdtemp(prefix="t")
+    try:
+        # Some tests act as several users.
+        os.chmod(scratch, 0o1777)
+        programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
+        return run_restricted(command, programs, scratch) if programs else run(command)
+    finally:
+        shutil.rmtree(scratch, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
