@@ -6,6 +6,7 @@ usage: lint_new.py BUILD_DIRECTORY
 """
 
 import concurrent.futures
+import functools
 import json
 import os
 import subprocess
@@ -36,10 +37,17 @@ def compiled(build):
     return {os.path.relpath(path, tree.ROOT) for path in paths} & set(tree.files(".c", folders=tree.C_FOLDERS))
 
 
+@functools.cache
+def workarounds():
+    """Version 19 takes the function names of cert-err33-c for prefixes: `time` matches timer_delete."""
+    version = subprocess.check_output(["clang-tidy", "--version"], encoding="utf-8")
+    return ["--checks=-cert-err33-c"] if "version 19." in version else []
+
+
 def tidy(build, path):
     """clang-tidy counts the warnings of system headers on standard error: only its findings matter."""
-    done = subprocess.run([*TIDY, "-p", build, path], cwd=tree.ROOT, capture_output=True, check=False,
-                          encoding="utf-8")
+    done = subprocess.run([*TIDY, *workarounds(), "-p", build, path], cwd=tree.ROOT, capture_output=True,
+                          check=False, encoding="utf-8")
     if done.stdout.strip():
         return [f"clang-tidy:\n{done.stdout.strip()}"]
     return [f"clang-tidy:\n{done.stderr.strip()}"] if done.returncode else []
