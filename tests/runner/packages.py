@@ -77,8 +77,8 @@ class Provided:
             path = os.path.realpath(path)
         return canonical(path) in self.files
 
-    def has_program(self, path):
-        return os.path.basename(path) in self.programs or self.has_file(path)
+    def has_program(self, name):
+        return name in self.programs or self.has_file(os.path.join("/usr/bin", name))
 
 
 def test_sources():

@@ -31,7 +31,7 @@ def fill(directory, provided):
     words = {word for _, text in packages.test_sources() for word in re.findall(r"\w[\w.+-]*", text)}
     for name, path in programs_on_path().items():
         place = os.path.join(directory, name)
-        if name in OPTIONAL or provided.has_program(path):
+        if name in OPTIONAL or provided.has_program(name):
             os.symlink(path, place)
         elif name in words:
             with open(place, "w", encoding="utf-8") as file:

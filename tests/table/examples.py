@@ -3,6 +3,7 @@
 estate that the manual describes."""
 
 import functools
+import grp
 import os
 import re
 import shlex
@@ -183,6 +184,8 @@ class ExampleTest(LabTest):
                     with self.subTest(example=f"{name} {example['command']}"):
                         estate = self.estate_of(command)
                         text = f"{name} {substitute(estate, example['command'])}"
+                        # Only root can give files to a group of which it is no member.
+                        text = text.replace("www-data", grp.getgrgid(os.getgid()).gr_name)
                         result = estate.shell(text, check=False,
                                               env={"LOCALHSM_ADMIN_PASSWORD": lab.PASSWORD})
                         self.assertEqual(result.status, 0, str(result))

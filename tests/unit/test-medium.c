@@ -44,16 +44,21 @@ static void setup(void)
 	set("first");
 }
 
-static void teardown(void)
+static void run_on_home(const char *program)
 {
 	char command[128];
 
+	(void)snprintf(command, sizeof(command), "%s '%s'", program, home);
+	ck_assert_int_eq(system(command), 0);
+}
+
+static void teardown(void)
+{
 	store_close(store);
 	store = NULL;
 	(void)umount(home);
 	(void)chmod(home, 0700);
-	(void)snprintf(command, sizeof(command), "rm -rf '%s'", home);
-	ck_assert_int_eq(system(command), 0);
+	run_on_home("rm -rf");
 }
 
 static void drop(const char *name)
@@ -68,8 +73,10 @@ static void drop(const char *name)
 /* Root is stopped by a mount alone, which only this process sees; false where there can be none. */
 static bool make_read_only(void)
 {
-	if (geteuid() != 0)
-		return chmod(home, 0500) == 0;
+	if (geteuid() != 0) {
+		run_on_home("chmod -R a-w");
+		return true;
+	}
 	return unshare(CLONE_NEWNS) == 0 &&
 	       mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
 	       mount(home, home, NULL, MS_BIND, NULL) == 0 &&
