@@ -39,7 +39,7 @@ if [ "${address[0]}" = -unix ]; then
 else
 	target=(--connect-to "::${address[1]}" 'https://localhost/data?[1-200]')
 fi
-same answers 200 "$(curl -sSi --noproxy '*' -H 'Connection: close' --no-sessionid --cacert trusted.crt \
+same answers 200 "$(curl -sSi --http1.1 --noproxy '*' -H 'Connection: close' --no-sessionid --cacert trusted.crt \
 	"${target[@]}" | grep -c '200 OK')"
 
 step 'another process deletes a key, and a snapshot brings it back'

@@ -56,7 +56,7 @@ class TerraformTest(EndpointTest):
 
 if __name__ == "__main__":
     if not PLUGINS or not TERRAFORM:
-        print(__doc__)
+        print("It needs Terraform and its AWS provider: see tests/aws/terraform.py.")
         sys.exit(SKIPPED)
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
         print("Terraform runs only in a network namespace without other devices than loopback: see alone.sh.")

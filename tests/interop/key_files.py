@@ -184,7 +184,7 @@ class KeyFilesTest(LabTest):
         """Makes the files; what a program that is not here would make or read is left out, and said."""
         for name, (script, cause, program) in table.items():
             if not shutil.which(program):
-                print(f"{name}: left out, there is no {program}", file=sys.stderr)
+                print(f"{name}: skipped: there is no {program}", file=sys.stderr)
                 continue
             self.estate.shell(script.replace("{}", quote(name)))
             yield name, cause

@@ -27,5 +27,5 @@ java_env = {
 }
 foreach name : ['Services', 'Estates', 'Tools']
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
-    env: java_env, suite: 'applications', timeout: 240)
+    env: java_env, suite: 'applications', timeout: 240, priority: 5)
 endforeach

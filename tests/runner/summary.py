@@ -11,8 +11,8 @@ import re
 import sys
 
 OUTCOMES = {"OK": "passed", "EXPECTEDFAIL": "passed", "SKIP": "skipped"}
-# How unittest reports a case that it skips.
-SKIPPED_CASE = re.compile(r"\.\.\. skipped ['\"](.*)['\"]$", re.M)
+# A case within a test, as unittest reports it and as other tests do.
+SKIPPED_CASE = re.compile(r"(?:\.\.\. skipped|\bskipped:) ['\"]?(.*?)['\"]?$", re.M)
 
 
 def main(lines):

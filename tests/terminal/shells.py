@@ -127,4 +127,4 @@ class FishTest(ShellTest, unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)
