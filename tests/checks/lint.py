@@ -13,8 +13,7 @@ import tree
 
 CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
             "--enable=warning,performance,portability", "--error-exitcode=1",
-            # Flexible tables and designated initialisers are more than it can follow.
-            "--suppress=missingIncludeSystem", "--suppress=internalAstError"]
+            '-DLOCALHSM_VERSION="0"', "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
 
 
 def shell_scripts():

@@ -52,7 +52,8 @@ START_TEST(a_program_of_somebody_else_is_not)
 	FILE *file = fopen(program, "w");
 
 	ck_assert_ptr_nonnull(file);
-	ck_assert(fclose(file) == 0);
+	/* cppcheck-suppress deallocuse ; it takes the macro for a use after the call */
+	ck_assert_int_eq(fclose(file), 0);
 	ck_assert_ptr_null(host_program_prefix());
 }
 END_TEST
