@@ -244,6 +244,8 @@ static void append_node(
 		node = node->children;
 		bytes_append_format(tree, " of %s", type_name(node->type));
 	}
+	if ((node->flags & REPLY_OR_STRING) != 0)
+		bytes_append_text(tree, " or string");
 	bytes_append_text(tree, optional != 0 ? " (optional)\n" : "\n");
 	if (node->type != REPLY_OBJECT)
 		return;

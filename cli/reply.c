@@ -71,6 +71,12 @@ static const struct reply_node *declared_node(struct reply *reply, const char *n
 	return level->node->children;
 }
 
+static bool takes(const struct reply_node *node, enum reply_type type)
+{
+	return node->type == type || (type == REPLY_OBJECT && node->type == REPLY_MAP) ||
+	       (type == REPLY_STRING && (node->flags & REPLY_OR_STRING) != 0);
+}
+
 /* The declared node that comes next, or NULL after a fault. *written is the name in the text. */
 static const struct reply_node *place(
     struct reply *reply, const char *name, enum reply_type type, const char **written)
@@ -83,7 +89,7 @@ static const struct reply_node *place(
 	node = declared_node(reply, name);
 	if (!node)
 		return NULL;
-	if (node->type != type && !(type == REPLY_OBJECT && node->type == REPLY_MAP)) {
+	if (!takes(node, type)) {
 		fault(reply, "has another type in the field", name);
 		return NULL;
 	}

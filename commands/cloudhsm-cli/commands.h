@@ -38,7 +38,7 @@ extern const struct command command_key_delete, command_key_generate_asymmetric_
 extern const struct mistake mistakes[MISTAKES];
 
 /* See struct guess: as many rows as guesses.c has. */
-#define GUESSES 27
+#define GUESSES 29
 extern const struct guess guesses[GUESSES];
 
 /* Sections of the manual page that no table can tell. */

@@ -37,22 +37,27 @@ const struct guess guesses[GUESSES] = {
 	"the bytes of the files that key generate-file writes for private keys"},
     {NULL, NULL, "how Ed25519 keys are printed: their key-type, ec-point and lengths"},
     {NULL, NULL, "what an admin sees in key list, which is the reference and label of every key"},
+    {NULL, NULL,
+	"that a label or an id on which HSMs disagree reads \"inconsistent\", as a flag does"},
     {NULL, NULL, "that an environment variable which is set but empty counts as not set"},
     {"quorum token-sign list", NULL,
 	"that quorum token-sign list wraps its numbers, and the words for the services "
 	"of quorum, cluster and key-management in token files; the number of the "
 	"cluster service in them"},
-    {"quorum token-sign set-quorum-value", NULL,
-	"that a quorum value counts the admins who are registered, and not all admins"},
+    {"quorum token-sign list", NULL,
+	"that minimum-token-count leaves out the HSMs that have no such token"},
+    {"user replicate", NULL,
+	"that user replicate copies the password of the first HSM if those of the source "
+	"differ, and fails if the destination has the user with another password"},
     {"user replicate", NULL,
 	"that user replicate brings no new user where users are made by quorum"},
     {"quorum token-sign generate", NULL,
-	"that a second token for the same admin service is refused while the first is "
-	"active"},
+	"that a user's second token for the service cluster is refused while the first is "
+	"active, as it is for user and quorum"},
     {NULL, NULL,
-	"that an expired token is answered as a missing one, and a token that is not "
-	"this login's as a wrong signature"},
-    {"user change-mfa token-sign", "deregister-mfa",
+	"that an expired token is answered with \"Quorum approval is required\", and a token "
+	"that is not this login's as a wrong signature"},
+    {"user change-password", "deregister-mfa",
 	"that --deregister-mfa and --deregister-quorum can be given with and without "
 	"true or false"},
     {NULL, NULL,
@@ -61,6 +66,7 @@ const struct guess guesses[GUESSES] = {
     {"key unshare", NULL,
 	"that an unshared key must be left with as many users as its quorum wants"},
     {"cluster mtls set-enforcement", NULL,
-	"that HSMs without a trust anchor ask no client for a certificate"},
+	"that HSMs without a trust anchor accept every client certificate, and none under "
+	"enforcement"},
     {"cluster hsm-info", NULL, "make and versions of an hsm2m.medium in cluster hsm-info"},
 };

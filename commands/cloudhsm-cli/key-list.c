@@ -129,7 +129,11 @@ const struct command command_key_list = {
 	"Without --verbose, each key is shown by its key-reference and label alone: add "
 	"--verbose to see other attributes. An answer holds 10 keys unless --max-items says "
 	"otherwise. total_key_count counts every match, returned_key_count those of the page, "
-	"and next_token, absent from the last page, is a string.",
+	"and next_token, absent from the last page, is a string.\n\n"
+	"cluster-coverage is \"full\" if every HSM has the key, \"inconsistent\" if not, and "
+	"\"session\" for a session key. An attribute on which the HSMs disagree reads "
+	"\"inconsistent\": repair it with key set-attribute. So does the key-coverage of a "
+	"sharee whom some HSMs lack: repair it with key share or key unshare.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -30,13 +30,17 @@ static const struct reply_node key_info_fields[] = {
 
 static const struct reply_node attribute_fields[] = {
 #define REST 0
+#define FLAG 0
 #include "key-attributes.def"
+#undef FLAG
 #undef REST
 };
 
 static const struct reply_node listed_attribute_fields[] = {
 #define REST REPLY_OPTIONAL
+#define FLAG (REPLY_OPTIONAL | REPLY_OR_STRING)
 #include "key-attributes.def"
+#undef FLAG
 #undef REST
 };
 
@@ -108,10 +112,21 @@ static void reply_key_info(struct reply *reply, const struct key_view *key)
 	reply_end(reply);
 }
 
+/* Writes the attribute if the HSMs disagree on it, and returns whether it did. */
+static bool reply_inconsistent(
+    struct reply *reply, const struct key_view *key, enum key_attribute attribute)
+{
+	if (!key_view_is_inconsistent(key, attribute))
+		return false;
+	reply_string(reply, key_attribute_name(attribute), "inconsistent");
+	return true;
+}
+
 static void reply_flags(struct reply *reply, const struct key_view *key)
 {
 	for (enum key_attribute i = ATTR_ENCRYPT; i <= ATTR_WRAP_WITH_TRUSTED; i++) {
-		reply_bool(reply, key_attribute_name(i), key_view_flag(key, i));
+		if (!reply_inconsistent(reply, key, i))
+			reply_bool(reply, key_attribute_name(i), key_view_flag(key, i));
 		/* No flag, and in the midst of them all the same. */
 		if (i == ATTR_PRIVATE && key->type == KEY_ML_DSA)
 			reply_string(
@@ -123,8 +138,10 @@ static void reply_attributes(struct reply *reply, const struct key_view *key)
 {
 	reply_object(reply, "attributes");
 	reply_string(reply, "key-type", key_type_name(key->type));
-	reply_string(reply, "label", key->label);
-	reply_bytes_hex(reply, "id", key->id, key->id_len);
+	if (!reply_inconsistent(reply, key, ATTR_LABEL))
+		reply_string(reply, "label", key->label);
+	if (!reply_inconsistent(reply, key, ATTR_ID))
+		reply_bytes_hex(reply, "id", key->id, key->id_len);
 	if (key->has_check_value)
 		reply_bytes_hex(reply, "check-value", key->check_value, sizeof(key->check_value));
 	reply_string(reply, "class", key_class_name(key->class));
@@ -157,7 +174,8 @@ void reply_key_short(struct reply *reply, const char *name, const struct key_vie
 	reply_object(reply, name);
 	reply_key_reference(reply, "key-reference", key->reference);
 	reply_object(reply, "attributes");
-	reply_string(reply, "label", key->label);
+	if (!reply_inconsistent(reply, key, ATTR_LABEL))
+		reply_string(reply, "label", key->label);
 	reply_end(reply);
 	reply_end(reply);
 }

@@ -22,7 +22,7 @@ const struct command command_key_share = {
     .description =
 	"Shares a key with another crypto user, who may then use it, and unwrap with it, as its "
 	"attributes allow, but may not delete, export, wrap, share, unshare or change it. Only the "
-	"owner of a key may share it.\n\n"
+	"owner of a key may share it, with at most 7 users.\n\n"
 	"key list --verbose shows the sharees in shared-users, the newest last. Secret and private "
 	"token keys can be shared; public keys are seen by every crypto user anyway. --role admin "
 	"is accepted by the option and then refused, since admins use no "

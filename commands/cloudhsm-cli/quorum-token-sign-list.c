@@ -68,7 +68,7 @@ static void reply_token(struct reply *reply, const struct quorum_token_view *tok
 		reply_string(reply, "cluster-coverage", coverage_name(token->cluster_coverage));
 	} else {
 		reply_key_reference(reply, "key-reference", token->key_reference);
-		reply_number(reply, "minimum-token-count", token->required);
+		reply_number(reply, "minimum-token-count", token->minimum_count);
 	}
 	reply_end(reply);
 }
@@ -101,8 +101,9 @@ const struct command command_quorum_token_sign_list = {
 	"they were made. Users can use only their own tokens.\n\n"
 	"Of a token for an admin service it says how many approvals the service takes, and how "
 	"many seconds of its life are left; number-of-approvals is always 0, since signatures "
-	"are checked when the operation is carried out. Of a token for a key service it says "
-	"which key it is for, and how many approvals the key takes.",
+	"are checked when the operation is carried out. Tokens for a key service have one entry "
+	"for each user, service and key. Its minimum-token-count is the number of these tokens; "
+	"if the HSMs differ, the lowest.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -60,7 +60,7 @@ const struct command command_user_replicate = {
 	"each with --cluster-id. As a single command, set CLOUDHSM_ROLE and CLOUDHSM_PIN for "
 	"the source, DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN for the "
 	"destination.\n\n"
-	"All HSMs of the source must hold the same of the user: role, lock, password, MFA and "
+	"All HSMs of the source must have the user, and agree on role, lock, MFA and "
 	"quorum. An HSM of the destination that has the same user already is not changed; one "
 	"that has another of that name refuses, and the answer says how many did. Each HSM "
 	"takes the user whole or not at all, and what others took stays. Users cannot go from "

@@ -18,7 +18,10 @@ enum reply_type {
 	REPLY_JSON
 };
 
-enum reply_flag { REPLY_OPTIONAL = 1U << 0 };
+enum reply_flag {
+	REPLY_OPTIONAL = 1U << 0,
+	REPLY_OR_STRING = 1U << 1, /* a string may replace the value */
+};
 
 /* The declared answer: names, order, types. An array or map has one child, the type of its
  * elements. */

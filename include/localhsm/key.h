@@ -20,7 +20,7 @@ struct quorum_approval;
 #define KEY_LABEL_MAX 127                     /* characters, of UTF-8 */
 #define KEY_LABEL_SIZE (4 * KEY_LABEL_MAX + 1) /* bytes, with the final NUL */
 #define KEY_ID_MAX 64 /* bytes */
-#define KEY_SHAREES_MAX 1024
+#define KEY_SHAREES_MAX 7 /* keys that earlier releases stored can have more */
 
 enum key_class { KEY_CLASS_SECRET, KEY_CLASS_PUBLIC, KEY_CLASS_PRIVATE };
 
@@ -119,6 +119,8 @@ struct key_view {
 	size_t n_sharees;
 	unsigned manage_quorum, use_quorum;
 	enum coverage cluster_coverage;
+	/* Bit 1 << ATTR_x for each attribute on which HSMs disagree. The view has one HSM's value. */
+	uint64_t inconsistent;
 
 	enum key_type type;
 	enum key_class class;
@@ -140,6 +142,11 @@ struct key_view {
 static inline bool key_view_flag(const struct key_view *key, enum key_attribute attribute)
 {
 	return (key->flags >> attribute) & 1U;
+}
+static inline bool key_view_is_inconsistent(
+    const struct key_view *key, enum key_attribute attribute)
+{
+	return (key->inconsistent >> attribute) & 1U;
 }
 void key_view_done(struct key_view *key);
 void key_views_free(struct key_view *keys, size_t count);
@@ -398,6 +405,9 @@ MUST_CHECK int key_export_reference_pem(struct connection *connection,
 MUST_CHECK int key_set_attribute(struct connection *connection, const struct key_filter *filter,
     const struct attribute_value *value, const struct quorum_approval *approval,
     struct error *err);
+/* Sets all of them or none. Not for token, and not for a key with a quorum. */
+MUST_CHECK int key_set_attributes(struct connection *connection, const struct key_filter *filter,
+    const struct attribute_list *list, struct error *err);
 MUST_CHECK int key_share(struct connection *connection, const struct key_filter *filter,
     const char *username, enum user_role role, const struct quorum_approval *approval,
     struct error *err);

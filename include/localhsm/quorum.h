@@ -57,13 +57,14 @@ void quorum_approval_free(struct quorum_approval *approval); /* takes NULL */
 MUST_CHECK int quorum_generate(struct connection *connection, enum quorum_service service,
     const struct key_filter *filter, const char *path, struct error *err);
 
-/* A token as the HSMs of the cluster know it. */
+/* The tokens of one user, service and key. An admin service has only one for each user. */
 struct quorum_token_view {
 	char username[USERNAME_MAX + 1];
 	enum quorum_service service;
 	uint64_t key_reference; /* key services */
+	size_t minimum_count;   /* on the HSM that has the fewest, of those that have any */
 	unsigned required;      /* approvals that it takes */
-	uint64_t seconds;       /* left of its life */
+	uint64_t seconds;       /* left of the life of the oldest */
 	enum coverage cluster_coverage;
 };
 /* Active tokens of all users, in the order in which they were made. *tokens is for free(). */

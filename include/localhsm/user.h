@@ -26,7 +26,7 @@ enum user_role {
 };
 
 /* Present on every HSM now in the cluster with the same contents, or not. */
-enum coverage { COVERAGE_FULL, COVERAGE_INCONSISTENT };
+enum coverage { COVERAGE_FULL, COVERAGE_INCONSISTENT, COVERAGE_SESSION };
 
 enum user_lock { USER_UNLOCKED, USER_LOCKED, USER_LOCK_INCONSISTENT };
 
@@ -46,7 +46,7 @@ const char *user_role_name(enum user_role role);
 /* ROLE_ADMIN or ROLE_CRYPTO_USER for the two words a command takes; otherwise ROLE_NONE. */
 enum user_role user_role_from_name(const char *name);
 
-const char *coverage_name(enum coverage coverage); /* "full", "inconsistent" */
+const char *coverage_name(enum coverage coverage); /* "full", "inconsistent", "session" */
 
 /*
  * Writes the lower-case form of a username to out. ERR_USERNAME_LENGTH, ERR_USERNAME_CHARACTER

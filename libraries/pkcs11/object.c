@@ -122,24 +122,40 @@ static CK_RV check_change(const CK_ATTRIBUTE *attribute)
 	return CKR_OK;
 }
 
-static CK_RV change(
-    const struct session *session, CK_OBJECT_HANDLE handle, const CK_ATTRIBUTE *attribute)
+/* If a template names an attribute twice, the last value counts. */
+static const CK_ATTRIBUTE *last_of(
+    const CK_ATTRIBUTE *template, CK_ULONG count, CK_ATTRIBUTE_TYPE type)
 {
-	struct attribute_value value = {.text = "", .binary = BYTES_INIT};
+	while (count-- > 0) {
+		if (template[count].type == type)
+			return &template[count];
+	}
+	return NULL;
+}
+
+static CK_RV change(const struct session *session, CK_OBJECT_HANDLE handle,
+    const CK_ATTRIBUTE *label, const CK_ATTRIBUTE *id)
+{
+	struct attribute_value values[2];
+	struct attribute_list list = {values, 0};
 	struct error err = ERROR_INIT;
-	char label[KEY_LABEL_SIZE] = "";
+	struct bytes binary = BYTES_INIT;
+	char text[KEY_LABEL_SIZE] = "";
 	int rc;
 
-	if (attribute->type == CKA_LABEL) {
-		memcpy(label, attribute->pValue, attribute->ulValueLen);
-		value.attribute = ATTR_LABEL;
-		value.text = label;
-	} else {
-		value.attribute = ATTR_ID;
-		bytes_append(&value.binary, attribute->pValue, attribute->ulValueLen);
+	if (label) {
+		if (label->ulValueLen > 0)
+			memcpy(text, label->pValue, label->ulValueLen);
+		values[list.count++] =
+		    (struct attribute_value){.attribute = ATTR_LABEL, .text = text};
 	}
-	rc = key_set_attribute(session_connection(session), KEY_HANDLE(handle), &value, NULL, &err);
-	bytes_done(&value.binary);
+	if (id) {
+		bytes_append(&binary, id->pValue, id->ulValueLen);
+		values[list.count++] =
+		    (struct attribute_value){.attribute = ATTR_ID, .text = "", .binary = binary};
+	}
+	rc = key_set_attributes(session_connection(session), KEY_HANDLE(handle), &list, &err);
+	bytes_done(&binary);
 	if (rc == 0)
 		return CKR_OK;
 	if (err.code == ERR_KEY_NOT_SINGLE)
@@ -170,9 +186,10 @@ CK_RV object_change(const struct session *session, CK_OBJECT_HANDLE handle,
 	for (CK_ULONG i = 0; i < count && code == CKR_OK; i++)
 		code = check_change(&template[i]);
 	held_forget();
-	for (CK_ULONG i = 0; i < count && code == CKR_OK; i++)
-		code = change(session, handle, &template[i]);
-	return code;
+	if (code != CKR_OK || count == 0)
+		return code;
+	return change(
+	    session, handle, last_of(template, count, CKA_LABEL), last_of(template, count, CKA_ID));
 }
 
 CK_RV object_delete(const struct session *session, CK_OBJECT_HANDLE handle)

@@ -111,9 +111,8 @@ int key_get_public(struct connection *connection, uint64_t handle, struct key_vi
 	key_object_init(&key);
 	rc = select_single(connection, KEY_HANDLE(handle), &selected, err);
 	if (!rc)
-		rc = load_selected(connection, &selected, &key, err);
+		rc = load_with_coverage(connection, &selected, &key, err);
 	if (!rc) {
-		set_coverage(&key.view, selected_coverage(connection, &selected));
 		bytes_append(spki, key.public_material.data, key.public_material.len);
 		rc = bytes_failed(spki) ? error_raise(err, ERR_MEMORY)
 					: key_view_copy(view, &key.view, err);

@@ -11,14 +11,13 @@ static int load_view(struct connection *connection, const struct selected_key *k
     struct key_view *view, struct error *err)
 {
 	struct key_object object;
-	int rc = load_selected(connection, key, &object, err);
+	int rc = load_with_coverage(connection, key, &object, err);
 
 	if (rc)
 		return rc;
 	*view = object.view;
 	memset(&object.view, 0, sizeof(object.view)); /* moved */
 	key_object_done(&object);
-	set_coverage(view, selected_coverage(connection, key));
 	return 0;
 }
 

@@ -159,9 +159,7 @@ static int place(struct connection *connection, struct making *making, struct er
 	if (rc)
 		undo_session_keys(making->holder, making);
 	for (size_t i = 0; !rc && i < making->count; i++)
-		set_coverage(&making->keys[i]->view,
-		    fan_out.only || fan_out.accepted == connection->n_hsms ? COVERAGE_FULL
-									   : COVERAGE_INCONSISTENT);
+		set_coverage(&making->keys[i]->view, fan_out.accepted == connection->n_hsms);
 	return rc;
 }
 

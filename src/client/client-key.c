@@ -8,6 +8,7 @@ struct change {
 	const struct key_filter *filter;
 	struct selected_key key;
 	const struct attribute_value *value;
+	size_t n_values;
 	const struct quorum_approval *approval;
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
@@ -60,9 +61,12 @@ static int change_each(struct connection *connection, struct change *change,
 static int set_attribute_each(struct hsm_link *link, void *context, struct error *err)
 {
 	struct change *change = context;
+	int rc = 0;
 
-	return partition_key_set_attribute(&link->partition, &link->session, change->key.handle,
-	    change->value, change->approval, err);
+	for (size_t i = 0; rc == 0 && i < change->n_values; i++)
+		rc = partition_key_set_attribute(&link->partition, &link->session,
+		    change->key.handle, &change->value[i], change->approval, err);
+	return rc;
 }
 
 /* token=true makes a token key of a session key, which every HSM takes, or none. */
@@ -100,6 +104,19 @@ static int promote(struct connection *connection, struct change *change, struct 
 	return send_change(connection, change, &fan_out, err);
 }
 
+/*
+ * Two attributes can be set only once. The refusal of the HSMs that have the value already must not
+ * keep it from the others, or an inconsistent key could not be repaired.
+ */
+static enum error_code refusal_if_set(const struct attribute_value *value)
+{
+	if (value->attribute == ATTR_EXTRACTABLE && !value->flag)
+		return ERR_ATTRIBUTE_VALUE;
+	if (value->attribute == ATTR_MODIFIABLE && !value->flag)
+		return ERR_KEY_NOT_MODIFIABLE;
+	return ERR_OK;
+}
+
 int key_set_attribute(struct connection *connection, const struct key_filter *filter,
     const struct attribute_value *value, const struct quorum_approval *approval, struct error *err)
 {
@@ -108,9 +125,18 @@ int key_set_attribute(struct connection *connection, const struct key_filter *fi
 	memset(&change, 0, sizeof(change));
 	change.filter = filter;
 	change.value = value;
+	change.n_values = 1;
 	change.approval = approval;
 	if (value->attribute == ATTR_TOKEN)
 		return promote(connection, &change, err);
+	return change_each(connection, &change, set_attribute_each, refusal_if_set(value), err);
+}
+
+int key_set_attributes(struct connection *connection, const struct key_filter *filter,
+    const struct attribute_list *list, struct error *err)
+{
+	struct change change = {.filter = filter, .value = list->values, .n_values = list->count};
+
 	return change_each(connection, &change, set_attribute_each, ERR_OK, err);
 }
 

@@ -305,13 +305,25 @@ MUST_CHECK int begin_use_one(struct connection *connection, const struct key_fil
 struct hsm_link *holder_of(struct connection *connection, const struct selected_key *key);
 struct hsm_link *common_holder(
     struct connection *connection, const struct selected_key *a, const struct selected_key *b);
-enum coverage selected_coverage(
-    const struct connection *connection, const struct selected_key *key);
+size_t count_holders(const struct selected_key *key);
+/* Adds the HSMs that hold the key with attributes that the filter did not match. */
+MUST_CHECK int select_all_holders(struct connection *connection, const struct selected_key *key,
+    struct selected_key *all, struct error *err);
 /* For what goes outside: its public half. */
 MUST_CHECK int load_selected_public(struct connection *connection, const struct selected_key *key,
     struct key_object *object, struct error *err);
 MUST_CHECK int load_selected(struct connection *connection, const struct selected_key *key,
     struct key_object *object, struct error *err);
-void set_coverage(struct key_view *view, enum coverage coverage);
+
+/* client-coverage.c */
+
+/* For a key that is the same on all HSMs that hold it. */
+void set_coverage(struct key_view *view, bool is_everywhere);
+/* For showing a key: with the sharees of all HSMs, and with what is inconsistent marked. */
+MUST_CHECK int load_with_coverage(struct connection *connection, const struct selected_key *key,
+    struct key_object *object, struct error *err);
+/* ERR_KEY_NOT_SYNCHRONIZED for a token key that an HSM lacks, or that HSMs disagree on. */
+MUST_CHECK int check_synchronized(
+    const struct connection *connection, const struct selected_key *key, struct error *err);
 
 #endif

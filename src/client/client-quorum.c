@@ -126,12 +126,11 @@ int quorum_generate(struct connection *connection, enum quorum_service service,
 
 /* Listing */
 
-/* What has been heard of a token so far: HSMs number theirs, and nothing joins them but their
- * order. */
+/* What has been heard so far of the tokens of one user, service and key. */
 struct heard_token {
 	struct quorum_token_view view;
 	size_t holders;
-	size_t at; /* among the tokens of this user, service and key on one HSM */
+	size_t here; /* how many the HSM has that is being asked */
 };
 struct heard_tokens {
 	struct heard_token *tokens;
@@ -144,30 +143,17 @@ static bool is_like(const struct quorum_token_view *view, const struct token_row
 	       strcmp(view->username, row->username) == 0;
 }
 
-static size_t place_among(const struct token_row *rows, size_t index)
-{
-	struct quorum_token_view view = {
-	    .service = rows[index].service, .key_reference = rows[index].handle};
-	size_t place = 0;
-
-	memcpy(view.username, rows[index].username, sizeof(view.username));
-	for (size_t i = 0; i < index; i++)
-		place += is_like(&view, &rows[i]);
-	return place;
-}
-
-static struct heard_token *find_heard(
-    const struct heard_tokens *list, const struct token_row *row, size_t place)
+static struct heard_token *find_heard(const struct heard_tokens *list, const struct token_row *row)
 {
 	for (size_t i = 0; i < list->count; i++) {
-		if (list->tokens[i].at == place && is_like(&list->tokens[i].view, row))
+		if (is_like(&list->tokens[i].view, row))
 			return &list->tokens[i];
 	}
 	return NULL;
 }
 
 static int add_heard(const struct partition *partition, struct heard_tokens *list,
-    const struct token_row *row, size_t place, struct error *err)
+    const struct token_row *row, struct error *err)
 {
 	struct heard_token *grown =
 	    reallocarray(list->tokens, list->count + 1, sizeof(*list->tokens));
@@ -177,12 +163,26 @@ static int add_heard(const struct partition *partition, struct heard_tokens *lis
 		return error_raise(err, ERR_MEMORY);
 	list->tokens = grown;
 	heard = &grown[list->count++];
-	*heard = (struct heard_token){.holders = 1, .at = place};
+	*heard = (struct heard_token){.here = 1};
 	memcpy(heard->view.username, row->username, sizeof(heard->view.username));
 	heard->view.service = row->service;
 	heard->view.key_reference = row->handle;
 	heard->view.seconds = (uint64_t)(partition_token_left(partition, row) / 1000000);
 	return partition_token_required(partition, row, &heard->view.required, err);
+}
+
+/* After the last token of an HSM. */
+static void count_holder(struct heard_tokens *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		struct heard_token *heard = &list->tokens[i];
+
+		if (heard->here == 0)
+			continue;
+		if (heard->holders++ == 0 || heard->here < heard->view.minimum_count)
+			heard->view.minimum_count = heard->here;
+		heard->here = 0;
+	}
 }
 
 static int hear_tokens(const struct hsm_link *link, struct heard_tokens *list, struct error *err)
@@ -192,14 +192,14 @@ static int hear_tokens(const struct hsm_link *link, struct heard_tokens *list, s
 	int rc = partition_token_list(&link->partition, &link->session, &rows, &count, err);
 
 	for (size_t i = 0; !rc && i < count; i++) {
-		size_t place = place_among(rows, i);
-		struct heard_token *heard = find_heard(list, &rows[i], place);
+		struct heard_token *heard = find_heard(list, &rows[i]);
 
 		if (heard)
-			heard->holders++;
+			heard->here++;
 		else
-			rc = add_heard(&link->partition, list, &rows[i], place, err);
+			rc = add_heard(&link->partition, list, &rows[i], err);
 	}
+	count_holder(list);
 	free(rows);
 	return rc;
 }

@@ -19,9 +19,9 @@ static int select_synchronized(struct connection *source, const struct key_filte
 
 	if (rc)
 		return rc;
-	if (selection.count == 1 && selected_coverage(source, &selection.keys[0]) != COVERAGE_FULL)
-		rc = error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
-	else
+	if (selection.count == 1)
+		rc = check_synchronized(source, &selection.keys[0], err);
+	if (rc == 0)
 		rc = use_one(source, &selection, selected, err);
 	selection_done(&selection);
 	return rc;
@@ -138,8 +138,7 @@ int key_replicate(struct connection *source, struct connection *destination,
 	if (!rc) {
 		*view = key.view;
 		memset(&key.view, 0, sizeof(key.view)); /* moved */
-		set_coverage(view, fan_out.accepted == destination->n_hsms ? COVERAGE_FULL
-									   : COVERAGE_INCONSISTENT);
+		set_coverage(view, fan_out.accepted == destination->n_hsms);
 	}
 	key_object_done(&key);
 	return rc;

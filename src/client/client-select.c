@@ -105,7 +105,7 @@ void selection_done(struct selection *selection)
 	memset(selection, 0, sizeof(*selection));
 }
 
-static size_t count_holders(const struct selected_key *key)
+size_t count_holders(const struct selected_key *key)
 {
 	size_t count = 0;
 
@@ -136,9 +136,14 @@ struct hsm_link *common_holder(
 
 int check_usable(struct connection *connection, const struct selected_key *key, struct error *err)
 {
-	if (key->version == 0 || !connection_checks_availability(connection) ||
-	    count_holders(key) >= AVAILABILITY_MINIMUM)
+	struct selected_key all;
+	int rc;
+
+	if (key->version == 0 || !connection_checks_availability(connection))
 		return 0;
+	rc = select_all_holders(connection, key, &all, err);
+	if (rc != 0 || count_holders(&all) >= AVAILABILITY_MINIMUM)
+		return rc;
 	ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::key",
 	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be"
 	    " available on at least 2 HSMs before being used.",
@@ -215,12 +220,13 @@ int begin_use_one(struct connection *connection, const struct key_filter *filter
 	return rc;
 }
 
-enum coverage selected_coverage(const struct connection *connection, const struct selected_key *key)
+int select_all_holders(struct connection *connection, const struct selected_key *key,
+    struct selected_key *all, struct error *err)
 {
-	if (key->version == 0)
-		return COVERAGE_FULL; /* a session key is where it belongs: on one HSM */
-	return count_holders(key) == connection->n_hsms && !key->differs ? COVERAGE_FULL
-									 : COVERAGE_INCONSISTENT;
+	*all = *key;
+	if (key->version == 0 || count_holders(key) == connection->n_links)
+		return 0;
+	return select_single(connection, KEY_HANDLE(key->handle), all, err);
 }
 
 int load_selected(struct connection *connection, const struct selected_key *key,
@@ -238,14 +244,6 @@ int load_selected_public(struct connection *connection, const struct selected_ke
 
 	return partition_key_load_public(
 	    &link->partition, &link->session, key->handle, object, err);
-}
-
-void set_coverage(struct key_view *view, enum coverage coverage)
-{
-	view->cluster_coverage = coverage;
-	view->owner_coverage = coverage;
-	for (size_t i = 0; i < view->n_sharees; i++)
-		view->sharees[i].coverage = coverage;
 }
 
 int select_holder(

@@ -10,6 +10,7 @@ struct extraction {
 	enum user_role role;
 	struct user_copy copy;
 	size_t holders;
+	bool passwords_differ;
 };
 
 static int extract_link(struct hsm_link *link, struct extraction *extraction, struct error *err)
@@ -25,8 +26,10 @@ static int extract_link(struct hsm_link *link, struct extraction *extraction, st
 		*err = answer;
 	} else if (extraction->holders++ == 0) {
 		extraction->copy = copy;
-	} else if (!partition_user_equal(&extraction->copy, &copy)) {
+	} else if (!partition_user_consistent(&extraction->copy, &copy)) {
 		rc = error_raise(err, ERR_USER_INCONSISTENT);
+	} else if (!partition_user_equal(&extraction->copy, &copy)) {
+		extraction->passwords_differ = true;
 	}
 	secret_wipe(&copy, sizeof(copy));
 	return rc;
@@ -134,6 +137,17 @@ static int insert(struct connection *destination, const struct user_copy *copy,
 	return 0;
 }
 
+static void warn_of_passwords(struct connection *source, const char *name)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_format(&text,
+	    "The HSMs of the source may have different passwords for %s. The copy has that of %s. "
+	    "To be sure of the password, run 'user change-password' on both clusters.",
+	    name, source->links[0].hsm.hsm_id);
+	connection_warn(source, &text);
+}
+
 int user_replicate(struct connection *source, struct connection *destination, const char *username,
     enum user_role role, struct user_view *user, struct error *err)
 {
@@ -149,6 +163,8 @@ int user_replicate(struct connection *source, struct connection *destination, co
 	extraction.copy.row.failures = 0;
 	if (!rc)
 		rc = insert(destination, &extraction.copy, user, err);
+	if (rc == 0 && extraction.passwords_differ)
+		warn_of_passwords(source, name);
 	secret_wipe(&extraction, sizeof(extraction));
 	return rc;
 }

@@ -1,6 +1,8 @@
 /* Users of a cluster: what its HSMs say of them taken together, and changes sent to each HSM. */
 #include "client-private.h"
 
+#include "crypto.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -175,13 +177,42 @@ static int create_each(struct hsm_link *link, void *context, struct error *err)
 	    &request->verifier, request->approval, err);
 }
 
+/*
+ * A user whom some HSMs have already keeps the salt. A repair with the same password then leaves
+ * the same record on all HSMs, and backups and comparisons find no difference.
+ */
+static int hash_first_password(struct connection *connection, struct user_request *request,
+    const struct secret *password, struct error *err)
+{
+	struct password_verifier *verifier = &request->verifier;
+	struct store *store = connection->client->store;
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && verifier->cost == 0 && i < connection->n_links; i++)
+		rc = partition_user_salt(
+		    &connection->links[i].partition, request->name, request->role, verifier, err);
+	store_end_read(store);
+	if (rc != 0)
+		return rc;
+	if (verifier->cost == 0)
+		return client_verifier(connection->client, password, verifier, err);
+	return crypto_password_verifier(
+	    password, verifier->salt, verifier->cost, verifier->hash, err);
+}
+
 int user_create(struct connection *connection, const char *username, enum user_role role,
     const struct secret *password, const struct quorum_approval *approval, struct error *err)
 {
 	const struct fan_out fan_out = {.each = create_each, .absent = ERR_USER_EXISTS};
 	struct user_request request;
-	int rc = user_request_init(connection, &request, username, role, password, err);
+	int rc = user_request_init(connection, &request, username, role, NULL, err);
 
+	if (rc == 0)
+		rc = user_password_check(password, err);
+	if (rc == 0)
+		rc = hash_first_password(connection, &request, password, err);
 	request.approval = approval;
 	return rc ? rc : ask_each_hsm(connection, &request, fan_out, err);
 }

@@ -268,13 +268,21 @@ static const char **sorted_sharees(const struct key_view *key)
 
 static int share(struct key_pair *pair, struct key_difference *difference, struct error *err)
 {
+	int rc;
+
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
 		difference->reason =
 		    "The user is not a crypto user on every HSM of the destination";
 		return 0;
 	}
+	rc = partition_look_share(&pair->changed, difference->member, err);
+	if (rc == ERR_SHARE_LIMIT) {
+		error_clear(err);
+		difference->reason = error_text(ERR_SHARE_LIMIT);
+		return 0;
+	}
 	difference->fix = FIX_KEY_SHARE;
-	return key_object_add_sharee(&pair->changed, difference->member, err);
+	return rc;
 }
 
 /* The key's quorum may want as many users as there are. */
@@ -305,19 +313,31 @@ static int tell_sharee(
 	return rc == 0 ? tell(pair, &difference, err) : rc;
 }
 
-/* NULL ends both. */
+/* Skips the names that the key is shared with. NULL ends the list. */
+static const char *const *skip_shared(const char *const *names, const struct key_object *key)
+{
+	while (*names && key_object_is_shared_with(key, *names))
+		names++;
+	return names;
+}
+
+/* In the order of the names, except that a key without room for a sharee is unshared first. */
 static int walk_sharees(
     struct key_pair *pair, const char *const *a, const char *const *b, struct error *err)
 {
 	int rc = 0;
 
-	while (rc == 0 && (*a || *b)) {
-		int order = !*a ? 1 : !*b ? -1 : strcmp(*a, *b);
+	while (rc == 0) {
+		bool has_room = pair->changed.view.n_sharees < KEY_SHAREES_MAX;
 
-		if (order != 0)
-			rc = tell_sharee(pair, order < 0 ? *a : *b, order < 0, err);
-		a += order <= 0;
-		b += order >= 0;
+		a = skip_shared(a, pair->b);
+		b = skip_shared(b, pair->a);
+		if (*a && (!*b || (has_room && strcmp(*a, *b) < 0)))
+			rc = tell_sharee(pair, *a++, true, err);
+		else if (*b)
+			rc = tell_sharee(pair, *b++, false, err);
+		else
+			break;
 	}
 	return rc;
 }

@@ -42,22 +42,28 @@ static int add_keys(
 }
 
 /* Makes one of those that several HSMs hold. */
-static void join(struct held_keys *held)
+static int join(const struct partition *hsms, struct held_keys *held, struct error *err)
 {
 	size_t n = 0;
+	int rc = 0;
 
-	for (size_t i = 0; i < held->count; i++) {
+	for (size_t i = 0; rc == 0 && i < held->count; i++) {
 		const struct held_key *next = &held->keys[i];
 		struct held_key *last = n > 0 ? &held->keys[n - 1] : NULL;
+		bool same = true;
 
 		if (!last || last->handle != next->handle) {
 			held->keys[n++] = *next;
 			continue;
 		}
 		last->holders++;
-		last->differs = last->differs || last->version != next->version;
+		if (last->version != next->version)
+			rc = partition_look_same_key(
+			    &hsms[last->first], &hsms[next->first], next->handle, &same, err);
+		last->differs = last->differs || !same;
 	}
 	held->count = n;
+	return rc;
 }
 
 int held_keys_list(
@@ -70,8 +76,7 @@ int held_keys_list(
 	if (rc != 0)
 		return rc;
 	qsort(held->keys, held->count, sizeof(*held->keys), by_handle);
-	join(held);
-	return 0;
+	return join(hsms, held, err);
 }
 
 typedef int visit_fn(const struct held_pair *pair, struct error *err);

@@ -75,7 +75,7 @@ static int find_attributes(enum hsm_type hsm, const struct declared_key *key,
 	for (size_t i = 0; rc == 0 && i < half->attributes.count; i++) {
 		const struct attribute_value *value = &half->attributes.values[i];
 
-		if (has_value(view, value))
+		if (has_value(view, value) && !key_view_is_inconsistent(view, value->attribute))
 			continue;
 		half->to_set |= UINT32_C(1) << i;
 		rc = check_attribute(hsm, key, half, view, value, err);
@@ -83,20 +83,32 @@ static int find_attributes(enum hsm_type hsm, const struct declared_key *key,
 	return rc;
 }
 
-static bool is_shared(const struct key_view *view, const char *username)
+static const struct key_sharee *find_sharee(const struct key_view *view, const char *username)
 {
 	for (size_t i = 0; i < view->n_sharees; i++) {
 		if (strcmp(view->sharees[i].username, username) == 0)
-			return true;
+			return &view->sharees[i];
 	}
-	return false;
+	return NULL;
 }
 
-/* The key may be shared with others, too. */
-static void find_sharees(struct declared_key *key, const struct key_view *view)
+/* The key may be shared with others, too. A share that some HSMs lack is made again. */
+static int find_sharees(struct declared_key *key, const struct key_view *view, struct error *err)
 {
-	for (size_t i = 0; view->class != KEY_CLASS_PUBLIC && i < key->n_sharees; i++)
-		key->sharees[i].is_missing = !is_shared(view, key->sharees[i].username);
+	size_t added = 0;
+
+	for (size_t i = 0; view->class != KEY_CLASS_PUBLIC && i < key->n_sharees; i++) {
+		const struct key_sharee *sharee = find_sharee(view, key->sharees[i].username);
+
+		key->sharees[i].is_missing = !sharee || sharee->coverage != view->cluster_coverage;
+		added += !sharee;
+	}
+	if (added == 0 || view->n_sharees + added <= KEY_SHAREES_MAX)
+		return 0;
+	return place_refuse_member(&key->place, "shared-with", err,
+	    "the key would be shared with %zu users, and the limit is %d: unshare it with "
+	    "others first",
+	    view->n_sharees + added, KEY_SHAREES_MAX);
 }
 
 /* A change of a key with a quorum takes approvals, which nobody has given. */
@@ -129,10 +141,9 @@ static int take_half(enum hsm_type hsm, struct declared_key *key, struct declare
 		rc = check_quorum(key, view, err);
 	if (rc == 0)
 		rc = find_attributes(hsm, key, half, view, err);
-	if (rc != 0)
-		return rc;
-	find_sharees(key, view);
-	return check_approval(key, half, view, err);
+	if (rc == 0)
+		rc = find_sharees(key, view, err);
+	return rc == 0 ? check_approval(key, half, view, err) : rc;
 }
 
 static int take_view(

@@ -113,6 +113,19 @@ static int check_sharees(const struct pair *pair, struct error *err)
 	return 0;
 }
 
+static int check_share_limit(const struct pair *pair, struct error *err)
+{
+	size_t count = pair->other->n_sharees;
+
+	for (size_t i = 0; i < pair->key->n_sharees; i++)
+		count += !has_sharee(pair->other, pair->key->sharees[i].username);
+	if (count <= KEY_SHAREES_MAX)
+		return 0;
+	return place_refuse_member(&pair->key->place, "shared-with", err,
+	    "with its sharees in %s, the key would be shared with %zu users, and the limit is %d",
+	    pair->source->name, count, KEY_SHAREES_MAX);
+}
+
 /* Attributes */
 
 static const struct attribute_value *find_value(
@@ -172,6 +185,8 @@ static int check_pair(const struct pair *pair, struct error *err)
 		rc = check_quorum(pair, err);
 	if (rc == 0)
 		rc = check_sharees(pair, err);
+	if (rc == 0)
+		rc = check_share_limit(pair, err);
 	for (size_t i = 0; rc == 0 && i < pair->key->n_halves; i++)
 		rc = check_attributes(pair, i, err);
 	return rc;

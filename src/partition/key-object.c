@@ -199,6 +199,35 @@ int key_object_write(const struct key_object *key, struct secret *plain, struct 
 	return good ? 0 : error_raise(err, ERR_MEMORY);
 }
 
+static bool has_same_sharees(const struct key_object *a, const struct key_object *b)
+{
+	for (size_t i = 0; i < a->view.n_sharees; i++) {
+		if (!key_object_is_shared_with(b, a->view.sharees[i].username))
+			return false;
+	}
+	return a->view.n_sharees == b->view.n_sharees;
+}
+
+int key_object_equal(
+    const struct key_object *a, const struct key_object *b, bool *equal, struct error *err)
+{
+	struct secret first = SECRET_INIT, second = SECRET_INIT;
+	struct key_object reordered = *b; /* owns nothing */
+	int rc;
+
+	*equal = false;
+	if (!has_same_sharees(a, b))
+		return 0;
+	reordered.view.sharees = a->view.sharees;
+	rc = key_object_write(a, &first, err);
+	if (rc == 0)
+		rc = key_object_write(&reordered, &second, err);
+	*equal = rc == 0 && secret_equal(&first, &second);
+	secret_done(&first);
+	secret_done(&second);
+	return rc;
+}
+
 static void get_fixed(struct bytes_reader *in, void *out, size_t size)
 {
 	size_t len = 0;
@@ -235,12 +264,15 @@ static void get_bytes(struct bytes_reader *in, struct bytes *out)
 }
 
 /* False when memory runs out. */
+/* Earlier releases shared a key with any number of the users of an HSM. */
+#define STORED_SHAREES_MAX 1024
+
 static bool get_sharees(struct bytes_reader *in, struct key_object *key)
 {
 	uint32_t count = bytes_read_u32(in);
 	char name[USERNAME_MAX + 1];
 
-	if (count > KEY_SHAREES_MAX)
+	if (count > STORED_SHAREES_MAX)
 		in->failed = true;
 	for (uint32_t i = 0; !in->failed && i < count; i++) {
 		memset(name, 0, sizeof(name));

@@ -47,4 +47,8 @@ MUST_CHECK int key_object_add_sharee(
     struct key_object *key, const char *username, struct error *err);
 void key_object_remove_sharee(struct key_object *key, const char *username);
 
+/* Compares everything but the order of the sharees, which differs after a share was repaired. */
+MUST_CHECK int key_object_equal(
+    const struct key_object *a, const struct key_object *b, bool *equal, struct error *err);
+
 #endif

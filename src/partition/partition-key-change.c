@@ -92,6 +92,13 @@ int partition_key_promote(struct partition *partition, struct partition_session 
 	return rc != 0 ? rc : partition_session_room_save(partition, session, err);
 }
 
+int partition_look_share(struct key_object *key, const char *username, struct error *err)
+{
+	if (key->view.n_sharees >= KEY_SHAREES_MAX)
+		return error_raise(err, ERR_SHARE_LIMIT);
+	return key_object_add_sharee(key, username, err);
+}
+
 int partition_key_share(struct partition *partition, struct partition_session *session,
     uint64_t handle, const char *username, enum user_role role,
     const struct quorum_approval *approval, struct error *err)
@@ -103,7 +110,7 @@ int partition_key_share(struct partition *partition, struct partition_session *s
 		return rc;
 	rc = partition_check_sharee(partition, &key, username, role, err);
 	if (rc == 0)
-		rc = key_object_add_sharee(&key, username, err);
+		rc = partition_look_share(&key, username, err);
 	if (rc == 0)
 		rc = partition_token_key_save(partition, &key, err);
 	if (rc == 0)

@@ -54,21 +54,29 @@ static int invent_parameters(const struct partition *partition, const char *name
 	return rc != 0 ? rc : partition_password_cost(partition->store, &parameters->cost, err);
 }
 
-int partition_login_parameters(const struct partition *partition, const char *name,
-    enum user_role role, struct password_verifier *parameters, struct error *err)
+int partition_user_salt(const struct partition *partition, const char *name, enum user_role role,
+    struct password_verifier *parameters, struct error *err)
 {
 	struct user_row user;
 	bool found = false;
 	int rc = store_user_get(partition->store, partition->row.id, name, &user, &found, err);
 
 	memset(parameters, 0, sizeof(*parameters));
-	if (rc != 0)
-		return rc;
-	if (!found || user.role != role || !user.verifier.cost)
-		return invent_parameters(partition, name, parameters, err);
-	*parameters = user.verifier;
-	secret_wipe(parameters->hash, sizeof(parameters->hash));
-	return 0;
+	if (rc == 0 && found && user.role == role) {
+		*parameters = user.verifier;
+		secret_wipe(parameters->hash, sizeof(parameters->hash));
+	}
+	return rc;
+}
+
+int partition_login_parameters(const struct partition *partition, const char *name,
+    enum user_role role, struct password_verifier *parameters, struct error *err)
+{
+	int rc = partition_user_salt(partition, name, role, parameters, err);
+
+	if (rc == 0 && parameters->cost == 0)
+		rc = invent_parameters(partition, name, parameters, err);
+	return rc;
 }
 
 static int count_failure(struct partition *partition, struct user_row *user, struct error *err)

@@ -23,3 +23,20 @@ int partition_look_set_attribute(const struct partition *partition, struct key_o
 	return key_rules_set(partition,
 	    value->attribute == ATTR_TRUSTED ? ROLE_ADMIN : ROLE_CRYPTO_USER, key, value, err);
 }
+
+int partition_look_same_key(const struct partition *a, const struct partition *b, uint64_t handle,
+    bool *same, struct error *err)
+{
+	struct key_object first, second;
+	int rc = partition_token_key_load(a, handle, &first, err);
+
+	if (rc != 0)
+		return rc;
+	rc = partition_token_key_load(b, handle, &second, err);
+	if (rc == 0) {
+		rc = key_object_equal(&first, &second, same, err);
+		key_object_done(&second);
+	}
+	key_object_done(&first);
+	return rc;
+}

@@ -24,20 +24,6 @@ int partition_extract_masked(struct partition *partition, const struct partition
 	return rc;
 }
 
-static int same_key_stands(
-    const struct key_object *key, const struct key_object *standing, bool *same, struct error *err)
-{
-	struct secret a = SECRET_INIT, b = SECRET_INIT;
-	int rc = key_object_write(key, &a, err);
-
-	if (rc == 0)
-		rc = key_object_write(standing, &b, err);
-	*same = rc == 0 && secret_equal(&a, &b);
-	secret_done(&a);
-	secret_done(&b);
-	return rc;
-}
-
 /* The handle is free, or the very same key stands there already: then there is nothing to write. */
 static int check_place(const struct partition *partition, const struct key_object *key,
     bool *stands, struct error *err)
@@ -52,7 +38,7 @@ static int check_place(const struct partition *partition, const struct key_objec
 	}
 	if (rc != 0)
 		return rc;
-	rc = same_key_stands(key, &standing, stands, err);
+	rc = key_object_equal(key, &standing, stands, err);
 	key_object_done(&standing);
 	if (rc == 0 && !*stands)
 		rc = error_raise(err, ERR_KEY_EXISTS);

@@ -25,20 +25,34 @@ int partition_user_extracted(struct partition *partition, const struct partition
 	return partition_audit(partition, session, &entry, err);
 }
 
-bool partition_same_user(const struct user_row *a, const struct user_row *b)
+static bool same_attributes(const struct user_row *a, const struct user_row *b)
 {
 	return strcmp(a->name, b->name) == 0 && a->role == b->role && a->mfa == b->mfa &&
 	       a->quorum == b->quorum && a->public_key_len == b->public_key_len &&
-	       memcmp(a->public_key, b->public_key, a->public_key_len) == 0 &&
-	       a->verifier.cost == b->verifier.cost &&
+	       memcmp(a->public_key, b->public_key, a->public_key_len) == 0;
+}
+
+static bool same_password(const struct user_row *a, const struct user_row *b)
+{
+	return a->verifier.cost == b->verifier.cost &&
 	       memcmp(a->verifier.salt, b->verifier.salt, sizeof(a->verifier.salt)) == 0 &&
 	       memcmp(a->verifier.hash, b->verifier.hash, sizeof(a->verifier.hash)) == 0;
 }
 
+bool partition_same_user(const struct user_row *a, const struct user_row *b)
+{
+	return same_attributes(a, b) && same_password(a, b);
+}
+
+bool partition_user_consistent(const struct user_copy *a, const struct user_copy *b)
+{
+	return same_attributes(&a->row, &b->row) &&
+	       partition_user_is_locked(&a->row) == partition_user_is_locked(&b->row);
+}
+
 bool partition_user_equal(const struct user_copy *a, const struct user_copy *b)
 {
-	return partition_same_user(&a->row, &b->row) &&
-	       partition_user_is_locked(&a->row) == partition_user_is_locked(&b->row);
+	return partition_user_consistent(a, b) && same_password(&a->row, &b->row);
 }
 
 /* The command takes no approval: where users are made by quorum, it makes none. */

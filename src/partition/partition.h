@@ -186,7 +186,12 @@ MUST_CHECK int partition_user_extract(const struct partition *partition,
 /* Writes down that the copy has left the HSM. */
 MUST_CHECK int partition_user_extracted(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, struct error *err);
-/* Whether two HSMs hold the same of a user, lock-out included. */
+/* The salt and the cost of a user's password, without the hash. The cost is 0 if there is none. */
+MUST_CHECK int partition_user_salt(const struct partition *partition, const char *name,
+    enum user_role role, struct password_verifier *parameters, struct error *err);
+/* Whether two HSMs agree on what user list shows of a user: role, lock, MFA and quorum. */
+bool partition_user_consistent(const struct user_copy *a, const struct user_copy *b);
+/* Whether they also have the same record of the password. */
 bool partition_user_equal(const struct user_copy *a, const struct user_copy *b);
 /*
  * ERR_CLUSTERS_UNRELATED, ERR_POLICY from a newer HSM type, ERR_USER_EXISTS with anything but the
@@ -494,6 +499,12 @@ MUST_CHECK int partition_count_keys(const struct partition *partition,
 /* partition_key_set_attribute, of the owner, or of an admin where it is for them. Changes key. */
 MUST_CHECK int partition_look_set_attribute(const struct partition *partition,
     struct key_object *key, const struct attribute_value *value, struct error *err);
+/* Whether two HSMs that hold a token key agree on it, by key_object_equal. */
+MUST_CHECK int partition_look_same_key(const struct partition *a, const struct partition *b,
+    uint64_t handle, bool *same, struct error *err);
+/* partition_key_share, but for who the user is. Changes key. ERR_SHARE_LIMIT. */
+MUST_CHECK int partition_look_share(
+    struct key_object *key, const char *username, struct error *err);
 /* partition_key_unshare. Changes key. */
 MUST_CHECK int partition_look_unshare(
     struct key_object *key, const char *username, struct error *err);

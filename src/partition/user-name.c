@@ -37,7 +37,13 @@ enum user_role user_role_from_name(const char *name)
 
 const char *coverage_name(enum coverage coverage)
 {
-	return coverage == COVERAGE_FULL ? "full" : "inconsistent";
+	static const char *const names[] = {
+	    [COVERAGE_FULL] = "full",
+	    [COVERAGE_INCONSISTENT] = "inconsistent",
+	    [COVERAGE_SESSION] = "session",
+	};
+
+	return names[coverage];
 }
 
 /* One character of UTF-8 as it is to be shown in an error. */

@@ -157,6 +157,15 @@ class SessionTest(unittest.TestCase):
         fixed = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.MODIFIABLE: False})
         self.assertEqual(0x1b, user.ask("C_SetAttributeValue", fixed, ck.template({ck.LABEL: "x"}), 1))
 
+    def test_an_id_that_the_hsm_refuses_leaves_the_label(self):
+        self.start("hsm1")
+        user = self.user()
+        for token in False, True:
+            key = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before", ck.TOKEN: token})
+            both = ck.template({ck.LABEL: "after", ck.ID: b"1"})
+            self.assertEqual(0x13, user.ask("C_SetAttributeValue", key, both, 2))
+            self.assertEqual(b"before", user.get(key, ck.LABEL))
+
     def test_sessions_that_only_read(self):
         self.start()
         user, reader = self.user(), self.module.open(ck.SERIAL_SESSION)

@@ -95,7 +95,7 @@ class Key:
                              "shared-users": [person(name) for name in self.sharees],
                              "key-quorum-values": {"manage-key-quorum-value": 0,
                                                    "use-key-quorum-value": 0},
-                             "cluster-coverage": "full"},
+                             "cluster-coverage": "full" if self.flags["token"] else "session"},
                 "attributes": {**self.fixed, **self.flags, "label": self.label, "id": self.id}}
 
 

@@ -1,6 +1,6 @@
 # Crowds, kills, full disks, edited state, full HSMs, and long walks through commands.
 
-foreach name : ['altered', 'declared', 'faults', 'filters', 'gone', 'one_key', 'outputs', 'pages', 'seen']
+foreach name : ['altered', 'declared', 'faults', 'filters', 'gone', 'one_key', 'outputs', 'pages', 'repairs', 'seen']
   test(name.replace('_', '-'), python, args: files(name + '.py'),
     depends: tested, env: test_env, suite: 'robust', timeout: 180)
 endforeach

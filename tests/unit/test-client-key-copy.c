@@ -170,7 +170,7 @@ START_TEST(another_key_under_its_reference_stays_and_is_counted)
 	set_fault(fourth.hsm_id, false);
 	refuse(copy(), ERR_KEY_REPLICATE_FAILED, "Key replicate failed on 1 of 3 connections");
 	ck_assert_uint_eq(there(&coverage), 1);
-	ck_assert_int_eq(coverage, COVERAGE_INCONSISTENT);
+	ck_assert_int_eq(coverage, COVERAGE_FULL);
 	/* What was changed alike everywhere is the same key again. */
 	set_attribute(destination, "encrypt=false");
 	succeed(copy_key("attr.label=k", &coverage));

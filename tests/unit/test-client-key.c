@@ -39,7 +39,7 @@ static int make_session_aes(const char *label)
 	int rc = key_generate_aes(connection, &template, 16, &key, &err);
 
 	if (!rc) {
-		ck_assert_int_eq(key.cluster_coverage, COVERAGE_FULL);
+		ck_assert_int_eq(key.cluster_coverage, COVERAGE_SESSION);
 		key_view_done(&key);
 	}
 	return rc;

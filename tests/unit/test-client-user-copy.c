@@ -112,14 +112,13 @@ START_TEST(a_user_who_is_missing_on_one_hsm_of_the_source_is_not_copied)
 }
 END_TEST
 
-START_TEST(a_user_who_differs_in_the_source_is_not_copied)
+START_TEST(passwords_in_the_source_are_not_compared)
 {
 	set_fault(second.hsm_id, true);
 	succeed(user_change_password(connection, "erin", ROLE_CRYPTO_USER, &password, NULL, &err));
 	set_fault(second.hsm_id, false);
-	refuse(copy_erin(), ERR_USER_INCONSISTENT, "inconsistent across the cluster");
-	succeed(user_change_password(connection, "erin", ROLE_CRYPTO_USER, &password, NULL, &err));
 	succeed(copy_erin());
+	ck_assert_int_eq(there("erin").role, ROLE_CRYPTO_USER);
 }
 END_TEST
 
@@ -249,7 +248,7 @@ int main(void)
 	tcase_add_test(tests, another_user_of_that_name_stays_and_is_counted);
 	tcase_add_test(tests, another_role_is_another_user);
 	tcase_add_test(tests, a_user_who_is_missing_on_one_hsm_of_the_source_is_not_copied);
-	tcase_add_test(tests, a_user_who_differs_in_the_source_is_not_copied);
+	tcase_add_test(tests, passwords_in_the_source_are_not_compared);
 	tcase_add_test(tests, a_source_that_is_not_all_there_tells_nothing_for_sure);
 	tcase_add_test(tests, an_hsm_of_the_clone_that_is_away_lacks_the_user);
 	tcase_add_test(tests, wrong_passwords_of_the_source_are_not_counted_in_the_clone);

@@ -134,7 +134,7 @@ END_TEST
 
 START_TEST(eight_may_have_to_approve_and_nine_may_not)
 {
-	static const char *const people[] = {"u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8"};
+	static const char *const people[] = {"u1", "u2", "u3", "u4", "u5", "u6", "u7"};
 	struct key_template template = {.label = "k",
 	    .share_with = people,
 	    .n_share_with = ARRAY_LENGTH(people),

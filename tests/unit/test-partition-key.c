@@ -1,6 +1,7 @@
 /* Keys of one HSM: who finds, shares and deletes them, their stored form, policy, room, clones. */
 #include "key-words.h"
 #include "partition-fixture.h"
+#include "partition-private.h"
 
 #define DAY_2026_09_01 INT64_C(1788220800)
 
@@ -37,6 +38,25 @@ START_TEST(a_sharee_uses_and_changes_nothing)
 	succeed(unshare(&alice, key, "bob"));
 	refuse(unshare(&alice, key, "bob"), ERR_SHARE_NOT_SHARED);
 	refuse(partition_key_load(&hsm, &bob, key, &object, &err), ERR_KEY_NOT_SINGLE);
+}
+END_TEST
+
+START_TEST(a_stored_key_with_too_many_sharees_works_and_takes_no_more)
+{
+	uint64_t key = make_aes(&alice, 100, false);
+	struct key_object object = load(&alice, key);
+
+	for (char name[] = "u0"; object.view.n_sharees < KEY_SHAREES_MAX; name[1]++)
+		succeed(key_object_add_sharee(&object, name, &err));
+	succeed(key_object_add_sharee(&object, "bob", &err));
+	succeed(partition_token_key_save(&hsm, &object, &err));
+	key_object_done(&object);
+	succeed(set_one(&alice, key, "encrypt=true"));
+	object = load(&bob, key);
+	ck_assert_uint_eq(object.view.n_sharees, KEY_SHAREES_MAX + 1);
+	key_object_done(&object);
+	succeed(unshare(&alice, key, "bob"));
+	refuse(share(&alice, key, "bob"), ERR_SHARE_LIMIT);
 }
 END_TEST
 
@@ -765,6 +785,7 @@ int main(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, a_sharee_uses_and_changes_nothing);
+	tcase_add_test(tcase, a_stored_key_with_too_many_sharees_works_and_takes_no_more);
 	tcase_add_test(tcase, public_keys_are_seen_by_all_and_shared_with_none);
 	tcase_add_test(tcase, a_key_that_is_not_destroyable_stays);
 	tcase_add_test(tcase, session_keys_are_the_sessions_own);

@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Keys and users on which HSMs disagree: what the lists show, and the repairs of AWS's guide. The limit of sharees."""
+
+import contextlib
+import json
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
+
+import lab
+import recipes
+import signing
+from lab import ADMIN, ALICE, PASSWORD
+
+USERS = [f"u{number}" for number in range(8)]
+KEY = ("--filter", "attr.class=secret-key")
+AES = ("generate-symmetric", "aes", "--key-length-bytes", "16", "--label")
+BOTH = {**ADMIN, **{f"DESTINATION_{name}": value for name, value in ADMIN.items()}}
+
+
+def make_estate(estate):
+    """A cluster of three HSMs with a key of alice's, and a clone without the key."""
+    recipes.fast(estate)
+    estate.up("source", "--hsms", "3")
+    estate.make_users("alice", *USERS)
+    estate.up("clone", "--source-backup-id", estate.newest_backup())
+    estate.ask("key", *AES, "k", "--cluster-id", estate.clusters["source"], as_user=ALICE)
+
+
+CLONES = signing.recipe("repairs", make_estate)
+
+
+def user(name):
+    return "--username", name, "--role", "crypto-user"
+
+
+class ClonesTest(signing.SharedLab):
+    def setUp(self):
+        self.estate = self.lab.estate(CLONES)
+        self.source = self.estate.clusters["source"]
+        self.route = ("--source-cluster-id", self.source, "--destination-cluster-id", self.estate.clusters["clone"])
+
+    @contextlib.contextmanager
+    def without_hsm(self, index=0):
+        hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.source}",
+                                      "--query", f"Clusters[0].Hsms[{index}].HsmId").answer
+        self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
+        yield
+        self.estate.lab_command("fault", "clear", "--hsm-id", hsm)
+
+    def key(self, *words, check=True):
+        return self.estate.cli("key", *words, "--cluster-id", self.source, as_user=ALICE, check=check)
+
+    def listed(self, *conditions):
+        key, = self.key("list", "--verbose", *KEY, *conditions).data["matched_keys"]
+        return key
+
+    def replicate(self, noun, *words, check=True):
+        return self.estate.cli(noun, "replicate", *words, *self.route, as_user=BOTH, check=check)
+
+    def differences(self):
+        return self.estate.run("localhsm", "compare", *self.route).data["differences"]
+
+
+class RepairTest(ClonesTest):
+    def check_repair(self, *repairs):
+        self.assertRefused(self.replicate("key", *KEY, check=False),
+                           "The selected key is not synchronized throughout the cluster")
+        for words in repairs:
+            self.key(*words)
+        self.assertNotIn("inconsistent", json.dumps(self.listed()))
+        self.replicate("key", *KEY)
+        self.assertEqual(self.differences(), [])
+
+    def test_attributes(self):
+        values = {"label": "new", "id": "0x01", "extractable": "false", "sign": "false"}
+        changes = [("set-attribute", *KEY, "--name", name, "--value", value) for name, value in values.items()]
+        with self.without_hsm():
+            for words in changes:
+                self.key(*words)
+        for conditions in (), ("attr.label=k",), ("attr.sign=false",):
+            key = self.listed(*conditions)
+            self.assertEqual({name for name, value in key["attributes"].items() if value == "inconsistent"}, {*values})
+            self.assertNotIn("inconsistent", json.dumps(key["key-info"]))
+        # Only one HSM knows the key by its old label.
+        self.check_repair(("set-attribute", "--filter", "attr.label=k", "--name", "label", "--value", "new"),
+                          *changes[1:])
+
+    def test_modifiable(self):
+        words = ("set-attribute", *KEY, "--name", "modifiable", "--value", "false")
+        with self.without_hsm(2):
+            self.key(*words)
+        self.check_repair(words)
+        self.assertRefused(self.key(*words, check=False))
+
+    def test_shares_that_arrive_in_another_order(self):
+        share, unshare = ("share", *KEY, *user("u1")), ("unshare", *KEY, *user("u0"))
+        self.key("share", *KEY, *user("u0"))
+        with self.without_hsm():
+            self.key(*share)
+            self.key(*unshare)
+        self.key("share", *KEY, *user("u2"))
+        self.assertEqual({one["username"]: one["key-coverage"] for one in self.listed()["key-info"]["shared-users"]},
+                         {"u0": "inconsistent", "u1": "inconsistent", "u2": "full"})
+        self.check_repair(share, unshare)
+
+    def repair_user(self, password):
+        with self.without_hsm():
+            self.estate.make_users("carol", cluster=self.source)
+        self.assertRefused(self.replicate("user", *user("carol"), check=False),
+                           "Specified user is inconsistent across the cluster")
+        self.estate.ask("user", "create", *user("carol"), "--password", password, "--cluster-id", self.source,
+                        as_user=ADMIN)
+        return self.replicate("user", *user("carol")).stderr
+
+    def test_user(self):
+        self.assertEqual(self.repair_user(PASSWORD), "")
+        self.assertNotIn("carol", json.dumps(self.differences()))
+
+    def test_user_with_another_password(self):
+        self.assertIn("may have different passwords for carol", self.repair_user("An0ther-one"))
+
+    def test_tokens_are_counted_on_the_hsm_with_the_fewest(self):
+        generate = "quorum token-sign generate --service key-usage --filter attr.label=k --token token"
+        with lab.LiveSession(self.estate, "--cluster-id", self.source) as session:
+            session.must(lab.LOGIN_ALICE)
+            with self.without_hsm(1):
+                session.must(generate)
+            for count in 1, 2:
+                session.must(generate)
+                token, = session.must("quorum token-sign list")["tokens"]
+                self.assertEqual(token["minimum-token-count"], count)
+
+
+class ShareLimitTest(ClonesTest):
+    REFUSAL = "Key is shared with the maximum number of users"
+
+    def test_new_key(self):
+        self.assertRefused(self.key(*AES, "many", "--share-crypto-users", *USERS, check=False), self.REFUSAL)
+
+    def test_compare_makes_room_first(self):
+        for name in USERS[1:]:
+            self.key("share", *KEY, *user(name))
+        self.assertRefused(self.key("share", *KEY, *user("u0"), check=False), self.REFUSAL)
+        self.replicate("key", *KEY)
+        self.key("unshare", *KEY, *user("u7"))
+        self.key("share", *KEY, *user("u0"))
+        self.assertRegex(json.dumps(self.differences()), "key unshare .*u7.*key share .*u0")
+
+    def apply(self, sharees):
+        self.estate.write("estate.json", json.dumps({"clusters": [{
+            "name": "new", "admin-password": PASSWORD,
+            "users": [{"username": name, "role": "crypto-user", "password": PASSWORD} for name in ("alice", *USERS)],
+            "keys": [{"key-type": "aes", "label": "k", "owner": "alice", "key-length-bytes": 16,
+                      "shared-with": sharees}]}]}))
+        return self.estate.run("localhsm", "apply", "estate.json")
+
+    def test_apply(self):
+        self.estate.lab_command("set", "quota-hsms", "--number", "7")
+        self.assertRegex(str(self.apply(USERS)), "shared-with.*7")
+        made = self.apply(USERS[:7])
+        self.assertEqual(made.status, 0, made)
+        self.assertIn("would be shared with 8 users", str(self.apply(USERS[7:])))
+
+
+if __name__ == "__main__":
+    lab.main()
