@@ -159,6 +159,14 @@ class CryptoTest(EndpointTest):
         self.refused("ValidationException", "Value '1025' at 'numberOfBytes' failed to satisfy constraint: Member must "
                      "have value less than or equal to 1024", self.kms.generate_random, NumberOfBytes=1025)
 
+    def test_a_recipient_gets_no_plaintext(self):
+        key, _ = self.make(KeySpec="ECC_NIST_P256", KeyUsage="KEY_AGREEMENT")
+        for words in (("generate-random", "--number-of-bytes", "1"),
+                      ("derive-shared-secret", "--key-id", key, "--key-agreement-algorithm", "ECDH",
+                       "--public-key", "AA==")):
+            self.assertIn("UnsupportedOperationException",
+                          self.estate.run("localhsm", "kms", *words, "--recipient", "{}").stderr)
+
     def test_shared_secrets(self):
         key, _ = self.make(KeySpec="ECC_NIST_P384", KeyUsage="KEY_AGREEMENT")
 

@@ -109,6 +109,7 @@ static const struct api_shape n_bytes = {.type = JSON_NUMBER, .min = 1, .max = 1
 static const struct api_member random_members[] = {
     {"NumberOfBytes", &n_bytes, false},
     {"CustomKeyStoreId", &kms_any_text, false},
+    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
 };
 
 static int generate_random(
@@ -118,6 +119,8 @@ static int generate_random(
 	struct secret bytes = SECRET_INIT;
 	int rc;
 
+	if (input_value(input, "Recipient"))
+		return kms_refuse_missing("Recipient is", err);
 	if (count == 0)
 		return error_raisef(
 		    err, ERR_API_INVALID_REQUEST, "%s", "NumberOfBytes is required.");

@@ -247,6 +247,7 @@ static const struct api_member derive_members[] = {
     {"KeyAgreementAlgorithm", &agreement, true},
     {"PublicKey", &public_key, true},
     KMS_USE_MEMBERS,
+    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
 };
 
 /* The x coordinate of the shared point. */
@@ -281,6 +282,8 @@ static int derive_secret(
 	struct kms_key key = {.public_key = BYTES_INIT};
 	int rc = input_blob(input, "PublicKey", &peer, err);
 
+	if (rc == 0 && input_value(input, "Recipient"))
+		rc = kms_refuse_missing("Recipient is", err);
 	if (rc == 0)
 		rc = kms_open_key(estate, input_text(input, "KeyId"), &use, &key, &material, err);
 	if (rc == 0)
