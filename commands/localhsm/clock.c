@@ -152,11 +152,10 @@ const struct command command_clock_set = {
     .description =
 	"Sets the clock of the estate, which goes on from there. The next command carries out "
 	"what has become due. Setting the clock back undoes nothing and extends no lifetime: "
-	"whatever is in progress keeps the time that it has left, and backups keep their age, so "
-	"that their times of creation are shown earlier. The same holds if the clock of the "
-	"machine is set back. Only certificates go by the date alone: one that has expired is "
-	"valid "
-	"again on an earlier day.\n\n" WHAT_IT_RULES,
+	"whatever is in progress keeps the time that it has left, and backups keep their age. "
+	"Dates that were shown stay as they are, so a deletion can come before its date. The same "
+	"holds if the clock of the machine is set back. Only certificates go by the date alone: "
+	"one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -191,7 +190,7 @@ const struct command command_clock_reset = {
     .description =
 	"Sets the clock of the estate to that of the machine, as in a new estate. If the "
 	"estate was ahead, its time goes back. That undoes nothing: whatever is in progress "
-	"keeps the time that it has left.\n\n" WHAT_IT_RULES,
+	"keeps the time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

@@ -111,8 +111,9 @@ static int delete_one(
 	if (rc != 0)
 		return rc;
 	row->state = BACKUP_PENDING_DELETION;
-	row->deleted = store_lived(estate->store) + PENDING;
-	rc = store_task_put(estate->store, TASK_BACKUP_PURGED, row->backup_id, row->deleted, err);
+	rc = store_stamp(estate->store, PENDING, &row->deleted, err);
+	if (rc == 0)
+		rc = store_task_put(estate->store, TASK_BACKUP_PURGED, row->backup_id, row->deleted, err);
 	return rc == 0 ? store_policy_remove(estate->store, row->backup_id, err) : rc;
 }
 
@@ -189,7 +190,6 @@ static int make_copy(struct estate *estate, const struct backup_row *row, const 
 	int rc;
 
 	*copy = *row;
-	copy->copied = store_lived(estate->store);
 	copy->never_expires = false;
 	memcpy(copy->source_backup, row->backup_id, sizeof(row->backup_id));
 	memcpy(copy->source_cluster, row->cluster_id, sizeof(row->cluster_id));
@@ -197,6 +197,8 @@ static int make_copy(struct estate *estate, const struct backup_row *row, const 
 	memset(copy->region, 0, sizeof(copy->region));
 	memcpy(copy->region, region, strlen(region));
 	rc = estate_new_id(estate, "backup-", copy->backup_id, err);
+	if (rc == 0)
+		rc = store_stamp(estate->store, 0, &copy->copied, err);
 	if (rc == 0)
 		rc = estate_lag(estate, LAG_BACKUP, &lasts, err);
 	copy->state = lasts > 0 ? BACKUP_CREATE_IN_PROGRESS : BACKUP_READY;

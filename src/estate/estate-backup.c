@@ -48,12 +48,11 @@ static int make_row(struct estate *estate, const struct cluster_row *cluster, in
 int estate_take_backup(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct backup_row *backup, struct error *err)
 {
-	struct backup_row row = {
-	    .created = store_lived(estate->store),
-	    .mode = cluster->mode,
-	};
-	int rc = make_row(estate, cluster, partition, &row, err);
+	struct backup_row row = {.mode = cluster->mode};
+	int rc = store_stamp(estate->store, 0, &row.created, err);
 
+	if (rc == 0)
+		rc = make_row(estate, cluster, partition, &row, err);
 	if (rc == 0)
 		rc = store_backup_put(estate->store, &row, err);
 	if (rc == 0)
@@ -137,12 +136,15 @@ int estate_backup_ready(struct estate *estate, const char *backup_id, struct err
 int estate_purge_backup(struct estate *estate, struct backup_row *row, struct error *err)
 {
 	int64_t partition = row->partition;
-	int rc;
+	int rc = 0;
 
+	/* A pending deletion has shown its date already. */
+	if (row->state != BACKUP_PENDING_DELETION)
+		rc = store_stamp(estate->store, 0, &row->deleted, err);
 	row->state = BACKUP_DELETED;
-	row->deleted = store_lived(estate->store);
 	row->partition = 0;
-	rc = store_backup_put(estate->store, row, err);
+	if (rc == 0)
+		rc = store_backup_put(estate->store, row, err);
 	if (rc == 0)
 		rc = drop_frozen(estate, partition, err);
 	if (rc == 0)

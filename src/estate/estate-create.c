@@ -149,10 +149,11 @@ static int make_row(struct estate *estate, const struct create_cluster_request *
 
 	*row = (struct cluster_row){
 	    .state = CLUSTER_CREATE_IN_PROGRESS,
-	    .created = store_lived(estate->store),
 	    .retention_days = RETENTION_DAYS_DEFAULT,
 	};
-	rc = choose_type(estate, request, &row->type, err);
+	rc = store_stamp(estate->store, 0, &row->created, err);
+	if (rc == 0)
+		rc = choose_type(estate, request, &row->type, err);
 	if (rc == 0)
 		rc = choose_mode(request, row->type, &row->mode, err);
 	if (rc == 0)

@@ -68,9 +68,10 @@ int estate_begin_migration(struct estate *estate, struct cluster_row *cluster, s
 		    "what some of them know: %s. Repair them first: 'user create' brings a user "
 		    "to every HSM, 'user change-password' makes them the same.",
 		    cluster->cluster_id, estate->whole->frozen.left_out);
+	if (rc == 0)
+		rc = store_stamp(estate->store, ROLLBACK_WINDOW, &cluster->rollback_until, err);
 	if (rc != 0)
 		return rc;
-	cluster->rollback_until = store_lived(estate->store) + ROLLBACK_WINDOW;
 	memcpy(cluster->rollback_backup, backup.backup_id, sizeof(backup.backup_id));
 	rc = limit_all(estate, cluster->cluster_id, true, err);
 	return rc == 0 ? enter(estate, cluster, CLUSTER_MODIFY_IN_PROGRESS, err) : rc;

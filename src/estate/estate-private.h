@@ -143,6 +143,8 @@ MUST_CHECK int estate_cluster_expiry(
     struct estate *estate, const char *cluster_id, struct error *err);
 MUST_CHECK int estate_cluster_sync(
     struct estate *estate, const char *cluster_id, struct error *err);
+MUST_CHECK int estate_kms_key_due(
+    struct estate *estate, const char *resource_id, struct error *err);
 MUST_CHECK int estate_cluster_modified(
     struct estate *estate, const char *cluster_id, struct error *err);
 MUST_CHECK int estate_hsm_snapshot(struct estate *estate, const char *hsm_id, struct error *err);

@@ -5,17 +5,11 @@
 #include "estate-private.h"
 
 #include "error.h"
-#include "kms.h"
 #include "partition.h"
 #include "ports.h"
 
 /* Carries out one task of the resource, which may have gone: then there is nothing to do. */
 typedef int task_fn(struct estate *estate, const char *resource_id, struct error *err);
-
-static int key_of_kms(struct estate *estate, const char *resource_id, struct error *err)
-{
-	return kms_key_due(estate->store, resource_id, err);
-}
 
 static task_fn *const tasks[TASK_KINDS] = {
     [TASK_CLUSTER_CREATED] = estate_cluster_created,
@@ -32,7 +26,7 @@ static task_fn *const tasks[TASK_KINDS] = {
     [TASK_HSM_REPLACED] = estate_hsm_replaced,
     [TASK_BACKUP_READY] = estate_backup_ready,
     [TASK_BACKUP_PURGED] = estate_backup_purged,
-    [TASK_KMS_KEY] = key_of_kms,
+    [TASK_KMS_KEY] = estate_kms_key_due,
 };
 
 /* The event is only a call; whether the cluster is activated, its HSM says. */

@@ -328,11 +328,9 @@ static int add_hsms(struct making *making, struct error *err)
 }
 
 /* A time that the estate's clock shows, as rows have it. */
-static int64_t lived_of(struct estate *estate, int64_t shown)
+static int stamp(struct store *store, int64_t shown, int64_t *lived, struct error *err)
 {
-	int64_t now = store_lived(estate->store);
-
-	return shown > 0 ? shown + now - store_now(estate->store) : now;
+	return store_stamp(store, shown > 0 ? shown - store_now(store) : 0, lived, err);
 }
 
 /* Backups: what they held is not known, so they hold what the cluster does. */
@@ -344,7 +342,6 @@ static int add_backups(struct making *making, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < shape->n_backups; i++) {
 		struct backup_row row = {.state = BACKUP_READY,
-		    .created = lived_of(estate, shape->backups[i].created),
 		    .type = making->row.type,
 		    .mode = making->row.mode,
 		    .never_expires = shape->backups[i].never_expires};
@@ -354,6 +351,8 @@ static int add_backups(struct making *making, struct error *err)
 		memcpy(row.region, making->row.region, sizeof(row.region));
 		rc = estate_freeze(
 		    estate, &making->row, making->partition.row.id, &row.partition, err);
+		if (rc == 0)
+			rc = stamp(estate->store, shape->backups[i].created, &row.created, err);
 		if (rc == 0)
 			rc = store_backup_put(estate->store, &row, err);
 	}
@@ -417,7 +416,8 @@ static int make_row(
 	row->type = shape->type;
 	row->mode = shape->mode;
 	row->state = CLUSTER_ACTIVE;
-	row->created = lived_of(estate, shape->created);
+	if (rc == 0)
+		rc = stamp(estate->store, shape->created, &row->created, err);
 	row->retention_days =
 	    shape->retention_days ? shape->retention_days : RETENTION_DAYS_DEFAULT;
 	if (rc == 0 && row->cluster_id[0] == '\0') {

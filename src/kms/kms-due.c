@@ -17,13 +17,14 @@
 
 int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
 {
-	const struct kms_material template = {
-	    .rotated = store_lived(store), .on_demand = on_demand};
+	struct kms_material template = {.on_demand = on_demand};
 	struct secret plain = SECRET_INIT;
 	int rc = secret_resize(&plain, KMS_SYMMETRIC_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
 		rc = ports_random(store_ports(store), plain.data, plain.len, err);
+	if (rc == 0)
+		rc = store_stamp(store, 0, &template.rotated, err);
 	if (rc == 0)
 		rc = kms_material_add(store, key, &plain, &template, err);
 	secret_done(&plain);
@@ -105,25 +106,26 @@ static int expire(struct store *store, struct kms_key *key, int64_t now, struct 
 	return rc;
 }
 
-static int carry_out(struct store *store, struct kms_key *key, struct error *err)
+static int expire_and_rotate(struct store *store, struct kms_key *key, struct error *err)
 {
 	int64_t now = store_lived(store);
 	int rc = 0;
 
-	if (key->deletion != 0 && key->deletion <= now)
-		return delete_key(store, key, err);
 	if (key->origin == KMS_ORIGIN_EXTERNAL)
 		rc = expire(store, key, now, err);
 	if (rc == 0 && key->next_rotation != 0 && key->next_rotation <= now && key->deletion == 0) {
 		/* A key that is disabled, or has waited for long, rotates once. */
 		if (!key->is_disabled)
 			rc = kms_rotate(store, key, false, err);
-		key->next_rotation = now + (int64_t)key->rotation_days * KMS_DAY;
+		if (rc == 0)
+			rc = store_stamp(
+			    store, (int64_t)key->rotation_days * KMS_DAY, &key->next_rotation, err);
 	}
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
 
-int kms_key_due(struct store *store, const char *resource_id, struct error *err)
+int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *deleted,
+    void *context, struct error *err)
 {
 	struct kms_key key;
 	bool found = false;
@@ -136,7 +138,13 @@ int kms_key_due(struct store *store, const char *resource_id, struct error *err)
 		rc = kms_key_at(store, number, &key, &found, err);
 	if (rc != 0 || !found)
 		return rc;
-	rc = carry_out(store, &key, err);
+	if (key.deletion != 0 && key.deletion <= store_lived(store)) {
+		rc = delete_key(store, &key, err);
+		if (rc == 0 && key.key_store[0] != '\0')
+			rc = deleted(context, &key, err);
+	} else {
+		rc = expire_and_rotate(store, &key, err);
+	}
 	kms_key_done(&key);
 	return rc;
 }

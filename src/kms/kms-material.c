@@ -247,8 +247,9 @@ int kms_material_pending(struct store *store, const struct kms_key *key,
 int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
+	int rc = store_stamp(store, 0, &material->rotated, err);
+
 	material->is_pending = false;
 	material->on_demand = true;
-	material->rotated = store_lived(store);
-	return put_current(store, key, material, err);
+	return rc == 0 ? put_current(store, key, material, err) : rc;
 }

@@ -164,6 +164,35 @@ MUST_CHECK int kms_material_promote(
 MUST_CHECK int kms_grant_find(struct store *store, const struct kms_key *key,
     const struct bytes *terms, struct kms_row *grant, bool *found, struct error *err);
 
+/* kms-key-store.c */
+
+/* Stored by these numbers. */
+enum key_store_state {
+	KEY_STORE_DISCONNECTED,
+	KEY_STORE_CONNECTED,
+	KEY_STORE_FAILED,
+	KEY_STORE_STATES
+};
+
+struct key_store {
+	int64_t number; /* of its row; 0: it is not stored yet */
+	char region[REGION_MAX + 1];
+	char id[KMS_STORE_ID_LEN + 1];
+	char name[257];
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	enum key_store_state state;
+	char error[48]; /* why it has failed: "INVALID_CREDENTIALS" */
+	int64_t created;
+	struct bytes password; /* of kmsuser, sealed */
+};
+void key_store_done(struct key_store *row);
+MUST_CHECK int key_store_put(struct store *store, struct key_store *row, struct error *err);
+MUST_CHECK int key_store_decode(
+    const struct kms_row *raw, struct key_store *row, struct error *err);
+/* *row is the caller's. */
+MUST_CHECK int key_store_get(struct store *store, const char *region, const char *id,
+    struct key_store *row, bool *found, struct error *err);
+
 /* kms-event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err);
@@ -175,7 +204,10 @@ MUST_CHECK int kms_rotate(
     struct store *store, struct kms_key *key, bool on_demand, struct error *err);
 /* Puts the task for the first thing that falls due for the key, or none. */
 MUST_CHECK int kms_expect(struct store *store, const struct kms_key *key, struct error *err);
+/* Called after a key of a key store was deleted, for its material in the cluster. */
+typedef int kms_deleted_fn(void *context, const struct kms_key *key, struct error *err);
 /* The task: deletes the key, rotates it, or lets material expire. */
-MUST_CHECK int kms_key_due(struct store *store, const char *resource_id, struct error *err);
+MUST_CHECK int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *deleted,
+    void *context, struct error *err);
 
 #endif

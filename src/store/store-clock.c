@@ -163,6 +163,8 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 	int rc = store_clock_offset(store, &before, err);
 
 	if (!rc)
+		rc = date_freeze_default(store, err);
+	if (!rc)
 		rc = read_mark(store, &mark, &found, err);
 	if (rc)
 		return rc;
@@ -199,10 +201,8 @@ int64_t store_lived(struct store *store)
 	return store->now + store->behind;
 }
 
-int64_t store_shown(struct store *store, int64_t lived)
+int64_t clock_total_setback(struct store *store)
 {
-	if (lived == 0)
-		return 0;
 	look(store);
-	return lived - store->behind;
+	return store->clock.mark.back;
 }

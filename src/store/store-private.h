@@ -81,6 +81,12 @@ void mark_skip(struct store *store, int64_t before);
 
 /* store-clock.c: at the beginning and the end of each transaction. */
 void clock_forget(struct store *store);
+/* How far the estate's clock was set back in all. Earlier releases showed all dates with this skew.
+ */
+int64_t clock_total_setback(struct store *store);
+
+/* store-date.c: stores the default skew of dates, unless the estate has one. */
+MUST_CHECK int date_freeze_default(struct store *store, struct error *err);
 
 /*
  * store-mac.c: rows that are believed only under their MAC. The fields are appended to data (with

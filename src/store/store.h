@@ -134,8 +134,6 @@ MUST_CHECK int store_clock_set_offset(struct store *store, int64_t offset, struc
  * clock. Certificates, logs and dates of the service go by store_now.
  */
 int64_t store_lived(struct store *store);
-/* Such a time as the estate's clock shows it; 0, for what has not been, stays 0. */
-int64_t store_shown(struct store *store, int64_t lived);
 /*
  * What store_lived answers from here on in this transaction, and store_now with it, for carrying
  * out what fell due earlier; INT64_MIN: the time that it is.
@@ -144,6 +142,16 @@ void store_pretend_lived(struct store *store, int64_t lived);
 /* Writes down how late it is, for who comes later and finds the clock set back. In a write
  * transaction, before anything in it asks for the time. */
 MUST_CHECK int store_clock_watch(struct store *store, struct error *err);
+
+/* store-date.c */
+
+/*
+ * A time of store_lived for a row whose date users see: now, plus ahead microseconds. In a write
+ * transaction.
+ */
+MUST_CHECK int store_stamp(struct store *store, int64_t ahead, int64_t *lived, struct error *err);
+/* The date of such a time, by store_now as it was then. It never changes. 0 stays 0. */
+int64_t store_shown(struct store *store, int64_t lived);
 
 /* Seals data of the estate's own (a cluster's private key); purpose keeps blobs from changing
  * places. */

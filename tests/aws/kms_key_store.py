@@ -144,6 +144,20 @@ class KeyStoreTest(EndpointTest):
         self.connect(store)
         self.refused("KMSInvalidStateException", f"{arn} is unavailable: ", self.kms.encrypt, KeyId=key, Plaintext=b"x")
 
+    def test_deletion_removes_the_material_while_connected(self):
+        store = self.make_store()
+        self.connect(store)
+        arns = []
+        for days in 7, 9:
+            key, arn = self.make_key(store)
+            self.kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=days)
+            arns.append(arn)
+        self.pass_time("8d")
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.pass_time("2d")
+        labels = [key["attributes"]["label"] for key in self.in_cluster(store, "list")["matched_keys"]]
+        self.assertEqual([False, True], [arn in labels for arn in arns])
+
     def test_stores_that_cannot_be(self):
         make = self.make_store
         self.refused("CloudHsmClusterNotFoundException", "", make, CloudHsmClusterId="cluster-aaaaaaaaaaa")
@@ -173,7 +187,7 @@ class KeyStoreTest(EndpointTest):
             self.estate.run("configure-cli", "remove-cluster", "--cluster-id", cluster, check=True)
 
     def test_without_the_user(self):
-        # What was a key of KMS stays in the cluster, and a user who has keys cannot go.
+        # Keys that were deleted while disconnected stay in the cluster, and a user who has keys cannot go.
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"kmsuser:{PASSWORD}"}
         for key in self.estate.cli("key", "list", as_user=user, check=True).data["matched_keys"]:
             self.estate.cli("key", "delete", "--filter", f"key-reference={key['key-reference']}", as_user=user,

@@ -37,6 +37,9 @@ if get_option('b_sanitize') == 'none'
     depends: tested, env: test_env, suite: 'robust', timeout: 300, priority: 10)
   test('short-of-memory', python, args: [files('short_of_memory.py'), breaker],
     depends: tested, env: test_env, suite: 'robust', timeout: 180)
+  test('key-store-writes', python, args: [files('key_store_writes.py'), breaker],
+    depends: tested, env: test_env, suite: 'robust', timeout: 180)
+  test('dates', python, args: files('dates.py'), depends: tested, env: test_env, suite: 'robust', timeout: 180)
   breaking = [breaker]
 endif
 

@@ -73,8 +73,8 @@ START_TEST(finding_gives_every_handle_in_order)
 		ck_assert(i == 0 || handles[i - 1] < handles[i]);
 		succeed(key_get(connection, KEY_HANDLE(handles[i]), &key, &err));
 		ck_assert_uint_eq(key.reference, handles[i]);
-		ck_assert_int_eq(key.cluster_coverage,
-		    key.type == KEY_EC ? COVERAGE_SESSION : COVERAGE_FULL);
+		ck_assert_int_eq(
+		    key.cluster_coverage, key.type == KEY_EC ? COVERAGE_SESSION : COVERAGE_FULL);
 		key_view_done(&key);
 	}
 	free(handles);

@@ -154,7 +154,8 @@ START_TEST(a_machine_whose_clock_goes_back_gives_no_more_time)
 	ck_assert_int_eq(state_of(first.cluster_id), CLUSTER_ACTIVE);
 	machine.now -= 20 * HOUR;
 	view = describe(first.cluster_id);
-	ck_assert_int_eq(view.rollback_expiration, machine.now + HOUR);
+	/* The date stays, although only an hour is left. */
+	ck_assert_int_eq(view.rollback_expiration, machine.now + 21 * HOUR);
 	cluster_view_done(&view);
 	machine.now += HOUR;
 	machine.uptime += HOUR;

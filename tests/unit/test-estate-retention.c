@@ -256,9 +256,10 @@ START_TEST(a_clock_that_is_set_back_keeps_no_backup_longer)
 	machine.now += 3 * DAY;
 	ck_assert_uint_eq(count_backups(hsm.cluster_id), 7);
 	views = backups_of(hsm.cluster_id, &count);
+	/* The first four were made before the clock was set back, and keep their dates. */
 	for (size_t i = 0; i < count; i++)
-		ck_assert_int_eq(
-		    views[i].created, machine.now - 100 * DAY - (int64_t)(count - 1 - i) * DAY);
+		ck_assert_int_eq(views[i].created,
+		    machine.now - (i < 4 ? 0 : 100 * DAY) - (int64_t)(count - 1 - i) * DAY);
 	backup_views_free(views, count);
 }
 END_TEST

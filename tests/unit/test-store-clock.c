@@ -94,8 +94,7 @@ START_TEST(the_estates_clock_is_set_back)
 	set_offset(-YEAR);
 	pass(HOUR);
 	ck_assert_int_eq(store_lived(store), begin + YEAR + 2 * HOUR);
-	/* What came about an hour ago shows as that. */
-	ck_assert_int_eq(store_shown(store, begin + YEAR + HOUR), store_now(store) - HOUR);
+	ck_assert_int_eq(store_shown(store, begin + YEAR), begin + YEAR);
 	ck_assert_int_eq(store_shown(store, 0), 0);
 	/* Forward, time passes, as it does always. */
 	set_offset(0);
@@ -210,6 +209,53 @@ START_TEST(a_clock_is_not_set_back_for_ever)
 }
 END_TEST
 
+static int64_t stamp(int64_t ahead)
+{
+	int64_t lived = 0;
+
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	succeed(store_clock_watch(store, &err));
+	succeed(store_stamp(store, ahead, &lived, &err));
+	succeed(store_commit(store, &err));
+	return lived;
+}
+
+/* No uptime passes, so clients with different clocks meet at one time of store_lived. */
+START_TEST(dates_never_move)
+{
+	static const int64_t errors[] = {0, 2 * HOUR, 0, -HOUR, 2 * HOUR};
+	static const int64_t offsets[] = {0, YEAR, 0, -YEAR};
+	static const int64_t aheads[] = {0, 2 * HOUR, -YEAR};
+	const int64_t begin = machine.now;
+	int64_t lived[60], dates[60];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(lived); i++) {
+		int64_t ahead = aheads[i % 3];
+
+		machine.now = begin + errors[i % 5];
+		set_offset(offsets[i / 15]);
+		dates[i] = store_now(store) + ahead;
+		lived[i] = stamp(ahead);
+		ck_assert(ahead <= 0 || lived[i] <= store_lived(store) + ahead);
+		for (size_t j = 0; j <= i; j++)
+			ck_assert_int_eq(store_shown(store, lived[j]), dates[j]);
+	}
+}
+END_TEST
+
+START_TEST(an_estate_that_an_earlier_release_set_back_keeps_its_dates)
+{
+	const int64_t begin = machine.now;
+
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	succeed(store_setting_set(store, "clock-mark", "3600000000 0 0 0", &err));
+	succeed(store_commit(store, &err));
+	ck_assert_int_eq(store_shown(store, begin), begin - HOUR);
+	set_offset(-YEAR);
+	ck_assert_int_eq(store_shown(store, begin), begin - HOUR);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("store-clock");
@@ -225,6 +271,8 @@ int main(void)
 	tcase_add_test(tests, without_an_uptime_lives_wait_for_the_clock);
 	tcase_add_test(tests, what_fell_due_earlier_is_done_as_of_then);
 	tcase_add_test(tests, a_clock_is_not_set_back_for_ever);
+	tcase_add_test(tests, dates_never_move);
+	tcase_add_test(tests, an_estate_that_an_earlier_release_set_back_keeps_its_dates);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

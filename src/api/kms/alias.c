@@ -60,8 +60,11 @@ static int get_alias(
 static int put_alias(struct estate *estate, struct kms_row *row, int64_t created,
     const struct kms_key *key, struct error *err)
 {
-	int64_t now = store_lived(estate_store(estate));
+	int64_t now = 0;
+	int rc = store_stamp(estate_store(estate), 0, &now, err);
 
+	if (rc != 0)
+		return rc;
 	bytes_clear(&row->record);
 	bytes_append_u64(&row->record, (uint64_t)(created ? created : now));
 	bytes_append_u64(&row->record, (uint64_t)now);

@@ -94,14 +94,17 @@ static int add(struct store *store, const struct kms_key *key, const struct byte
 	struct kms_row row = {.kind = KMS_GRANT, .owner = key->number, .record = BYTES_INIT};
 	struct bytes hex = BYTES_INIT;
 	unsigned char chance[ID_BYTES];
+	int64_t now = 0;
 	int rc = ports_random(store_ports(store), chance, sizeof(chance), err);
 
+	if (rc == 0)
+		rc = store_stamp(store, 0, &now, err);
 	if (rc != 0)
 		return rc;
 	bytes_append_hex(&hex, chance, sizeof(chance));
 	memcpy(row.region, key->region, sizeof(row.region));
 	(void)snprintf(row.name, sizeof(row.name), "%s", bytes_text(&hex));
-	bytes_append_u64(&row.record, (uint64_t)store_lived(store));
+	bytes_append_u64(&row.record, (uint64_t)now);
 	bytes_append(&row.record, text->data, text->len);
 	rc = bytes_failed(&hex) ? error_raise(err, ERR_MEMORY) : store_kms_put(store, &row, err);
 	memcpy(id, row.name, sizeof(row.name));

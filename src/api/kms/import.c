@@ -54,7 +54,7 @@ static int check_wrapping(const struct kms_key *key, const char *name, const cha
 }
 
 static int find_for_import(struct estate *estate, const struct json *input, struct kms_key *key,
-    int64_t *now, struct error *err)
+    int64_t *lived, int64_t *date, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	int rc = store_begin_read(store, err);
@@ -66,7 +66,8 @@ static int find_for_import(struct estate *estate, const struct json *input, stru
 		rc = kms_check_origin(key, KMS_ORIGIN_EXTERNAL, err);
 	if (rc == 0)
 		rc = kms_check_state(key, KMS_CHANGE, err);
-	*now = store_lived(store);
+	*lived = store_lived(store);
+	*date = store_now(store);
 	store_end_read(store);
 	return rc;
 }
@@ -79,8 +80,8 @@ static int get_parameters(
 	struct bytes public_key = BYTES_INIT, sealed = BYTES_INIT;
 	struct import_token token = {.private_key = SECRET_INIT};
 	struct kms_key key = {.public_key = BYTES_INIT};
-	int64_t now = 0;
-	int rc = find_for_import(estate, input, &key, &now, err);
+	int64_t lived = 0, date = 0;
+	int rc = find_for_import(estate, input, &key, &lived, &date, err);
 
 	if (rc == 0)
 		rc = check_wrapping(
@@ -89,14 +90,14 @@ static int get_parameters(
 		rc = crypto_generate_rsa(strtoull(spec + strlen("RSA_"), NULL, 10), 65537,
 		    &token.private_key, &public_key, err);
 	memcpy(token.key_id, key.id, sizeof(token.key_id));
-	token.expires = now + TOKEN_LIFE;
+	token.expires = lived + TOKEN_LIFE;
 	if (rc == 0)
 		rc = import_token_seal(store, &token, &sealed, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		kms_put_blob(answer, "ImportToken", sealed.data, sealed.len);
 		kms_put_blob(answer, "PublicKey", public_key.data, public_key.len);
-		kms_put_time(answer, "ParametersValidTo", store, token.expires);
+		kms_put_date(answer, "ParametersValidTo", date + TOKEN_LIFE);
 	}
 	secret_done(&token.private_key);
 	bytes_done(&public_key);
@@ -149,8 +150,7 @@ static int read_expiry(
 	if (!(left > 0 && left <= (double)EXPIRY_MAX))
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "The validTo date must be in the future, and at most 365 days from now");
-	*expires = store_lived(store) + (int64_t)left;
-	return 0;
+	return store_stamp(store, (int64_t)left, expires, err);
 }
 
 static int refuse_material(const char *expected, const struct kms_key *key, struct error *err)

@@ -80,10 +80,10 @@ static int schedule_deletion(
 		    "PendingWindowInDays must be between %d and %d", WINDOW_MIN, WINDOW_MAX);
 	days = days != 0 ? days : WINDOW_MAX;
 	rc = kms_begin(estate, input, KMS_CHANGE, &key, err);
-	if (rc == 0) {
-		key.deletion = store_lived(store) + (int64_t)days * KMS_DAY;
+	if (rc == 0)
+		rc = store_stamp(store, (int64_t)days * KMS_DAY, &key.deletion, err);
+	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
-	}
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		kms_put_time(answer, "DeletionDate", store, key.deletion);

@@ -232,6 +232,7 @@ int key_store_connect(
 	struct error reason = ERROR_INIT;
 	struct link *link = NULL;
 	int rc = open_link(estate, row, &link, &reason);
+	bool is_reached = rc == 0;
 
 	key_store_disconnect(estate, row->id); /* if another process has ended an earlier login */
 	error[0] = '\0';
@@ -251,7 +252,12 @@ int key_store_connect(
 		    rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR");
 	if (link)
 		link_free(link);
-	return 0;
+	/* A failed write says nothing about the cluster, and may have come after the new password.
+	 */
+	if (rc == 0 || !is_reached || !error_is_fault((enum error_code)rc))
+		return 0;
+	*err = reason;
+	return rc;
 }
 
 /* Keys */
@@ -304,6 +310,31 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 	return rc;
 }
 
+static int connection_for_new_key(struct estate *estate, const struct key_store *row,
+    const struct kms_key *key, struct connection **connection, struct error *err)
+{
+	struct error reason = ERROR_INIT;
+
+	if (row->state != KEY_STORE_CONNECTED)
+		return error_raisef(
+		    err, ERR_KMS_STORE_STATE, "The custom key store %s is not connected.", row->id);
+	return get_connection(estate, row, connection, &reason) == 0 ? 0
+								     : refuse(key, &reason, err);
+}
+
+int key_store_login(
+    struct estate *estate, const char *id, const struct kms_key *key, struct error *err)
+{
+	struct connection *connection = NULL;
+	struct key_store row;
+	int rc = key_store_read(estate, id, &row, err);
+
+	if (rc == 0)
+		rc = connection_for_new_key(estate, &row, key, &connection, err);
+	key_store_done(&row);
+	return rc;
+}
+
 int key_store_make_key(
     struct estate *estate, const struct key_store *row, struct kms_key *key, struct error *err)
 {
@@ -317,42 +348,18 @@ int key_store_make_key(
 	struct key_view made;
 	char arn[KMS_ARN_SIZE];
 	struct key_template template = {.attributes = &attributes};
-	int rc = get_connection(estate, row, &connection, &reason);
+	int rc = connection_for_new_key(estate, row, key, &connection, err);
 
+	if (rc != 0)
+		return rc;
 	kms_arn(key, arn);
 	template.label = arn;
-	if (rc == 0)
-		rc = key_generate_aes(connection, &template, KMS_SYMMETRIC_LEN, &made, &reason);
-	if (rc != 0)
+	if (key_generate_aes(connection, &template, KMS_SYMMETRIC_LEN, &made, &reason) != 0)
 		return refuse(key, &reason, err);
+	memcpy(key->key_store, row->id, sizeof(key->key_store));
 	key->handle = made.reference;
 	key_view_done(&made);
 	return 0;
-}
-
-void key_store_delete_key(
-    struct estate *estate, const struct key_store *row, const struct kms_key *key)
-{
-	struct connection *connection = NULL;
-	struct error reason = ERROR_INIT;
-
-	if (get_connection(estate, row, &connection, &reason) != 0 ||
-	    key_delete(connection, KEY_HANDLE(key->handle), &reason) != 0)
-		ports_log(store_ports(estate_store(estate)), LOG_LEVEL_WARN, "kms",
-		    "A key that was not used stays in %s: %s", row->cluster_id, reason.text);
-}
-
-static int find_store(
-    struct estate *estate, const struct kms_key *key, struct key_store *row, struct error *err)
-{
-	int rc = store_begin_read(estate_store(estate), err);
-
-	*row = (struct key_store){.password = BYTES_INIT};
-	if (rc != 0)
-		return rc;
-	rc = key_store_find(estate, key->key_store, row, err);
-	store_end_read(estate_store(estate));
-	return rc;
 }
 
 int key_store_crypt(struct estate *estate, const struct kms_key *key, bool encrypts,
@@ -365,7 +372,7 @@ int key_store_crypt(struct estate *estate, const struct kms_key *key, bool encry
 	struct key_store row;
 	struct key_use *use = NULL;
 	struct cipher *cipher = NULL;
-	int rc = find_store(estate, key, &row, err);
+	int rc = key_store_read(estate, key->key_store, &row, err);
 
 	if (rc != 0)
 		return rc;

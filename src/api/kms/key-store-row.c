@@ -1,4 +1,4 @@
-/* Key stores as rows of the estate. */
+/* The key stores of a region: finding and changing them, and their passwords. */
 #include "key-store.h"
 
 #include "error.h"
@@ -9,89 +9,20 @@
 
 #define PURPOSE_MAX 64
 
-void key_store_done(struct key_store *row)
-{
-	bytes_done(&row->password);
-}
-
-static void append_text(struct bytes *record, const char *text)
-{
-	bytes_append_blob(record, text, strlen(text));
-}
-
-int key_store_put(struct store *store, struct key_store *row, struct error *err)
-{
-	struct kms_row raw = {.number = row->number, .kind = KMS_KEY_STORE, .record = BYTES_INIT};
-	int rc;
-
-	memcpy(raw.region, row->region, sizeof(raw.region));
-	memcpy(raw.name, row->id, sizeof(row->id));
-	append_text(&raw.record, row->name);
-	append_text(&raw.record, row->cluster_id);
-	bytes_append_u32(&raw.record, (uint32_t)row->state);
-	append_text(&raw.record, row->error);
-	bytes_append_u64(&raw.record, (uint64_t)row->created);
-	bytes_append_blob(&raw.record, row->password.data, row->password.len);
-	rc = store_kms_put(store, &raw, err);
-	row->number = raw.number;
-	kms_row_done(&raw);
-	return rc;
-}
-
-static void read_text(struct bytes_reader *reader, char *text, size_t size)
-{
-	size_t len = 0;
-	const unsigned char *data = bytes_read_blob(reader, &len);
-
-	if (len >= size)
-		reader->failed = true;
-	else if (len > 0)
-		memcpy(text, data, len);
-}
-
-static int read_row(const struct kms_row *raw, struct key_store *row, struct error *err)
-{
-	struct bytes_reader reader;
-	const unsigned char *password;
-	size_t len = 0;
-
-	*row = (struct key_store){.number = raw->number, .password = BYTES_INIT};
-	memcpy(row->region, raw->region, sizeof(row->region));
-	(void)snprintf(row->id, sizeof(row->id), "%.*s", KMS_STORE_ID_LEN, raw->name);
-	bytes_reader_init(&reader, raw->record.data, raw->record.len);
-	read_text(&reader, row->name, sizeof(row->name));
-	read_text(&reader, row->cluster_id, sizeof(row->cluster_id));
-	row->state = (enum key_store_state)bytes_read_u32(&reader);
-	read_text(&reader, row->error, sizeof(row->error));
-	row->created = (int64_t)bytes_read_u64(&reader);
-	password = bytes_read_blob(&reader, &len);
-	if (reader.failed || row->state >= KEY_STORE_STATES)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
-	bytes_append(&row->password, password, len);
-	return bytes_failed(&row->password) ? error_raise(err, ERR_MEMORY) : 0;
-}
-
 int key_store_find(struct estate *estate, const char *id, struct key_store *row, struct error *err)
 {
-	struct kms_row raw;
 	bool found = false;
-	int rc = store_kms_get(estate_store(estate), KMS_KEY_STORE, estate_chosen_region(estate),
-	    id, &raw, &found, err);
+	int rc =
+	    key_store_get(estate_store(estate), estate_chosen_region(estate), id, row, &found, err);
 
-	*row = (struct key_store){.password = BYTES_INIT};
-	if (rc != 0)
+	if (rc != 0 || found)
 		return rc;
-	if (!found)
-		return error_raisef(
-		    err, ERR_KMS_STORE_MISSING, "There is no custom key store %s.", id);
-	rc = read_row(&raw, row, err);
-	kms_row_done(&raw);
-	return rc;
+	return error_raisef(err, ERR_KMS_STORE_MISSING, "There is no custom key store %s.", id);
 }
 
 static int read_item(const struct kms_row *raw, void *item, struct error *err)
 {
-	return read_row(raw, item, err);
+	return key_store_decode(raw, item, err);
 }
 
 static void item_done(void *item)
@@ -140,4 +71,32 @@ int key_store_unseal(
 
 	purpose_of(row, purpose);
 	return store_unseal(store, purpose, row->password.data, row->password.len, password, err);
+}
+
+int key_store_read(struct estate *estate, const char *id, struct key_store *row, struct error *err)
+{
+	int rc = store_begin_read(estate_store(estate), err);
+
+	*row = (struct key_store){.password = BYTES_INIT};
+	if (rc != 0)
+		return rc;
+	rc = key_store_find(estate, id, row, err);
+	store_end_read(estate_store(estate));
+	return rc;
+}
+
+int key_store_change(struct estate *estate, const char *id, key_store_change_fn *change,
+    void *context, struct error *err)
+{
+	bool is_nested = store_is_bundling(estate_store(estate));
+	struct key_store row;
+	int rc = is_nested ? 0 : estate_bundle_begin(estate, err);
+
+	if (rc != 0)
+		return rc;
+	rc = key_store_read(estate, id, &row, err);
+	if (rc == 0)
+		rc = change(estate, &row, context, err);
+	key_store_done(&row);
+	return is_nested ? rc : estate_bundle_end(estate, rc, err);
 }

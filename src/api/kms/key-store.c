@@ -117,7 +117,8 @@ static int create_row(
 		memcpy(row->region, cluster.region, sizeof(row->region));
 		memcpy(row->cluster_id, cluster.cluster_id, sizeof(row->cluster_id));
 		(void)snprintf(row->name, sizeof(row->name), "%s", name);
-		row->created = store_lived(store);
+		if (rc == 0)
+			rc = store_stamp(store, 0, &row->created, err);
 		if (rc == 0)
 			rc = set_password(store, input, row, err);
 		if (rc == 0)
@@ -156,19 +157,6 @@ static int create_store(
 
 static const struct api_member id_members[] = {{"CustomKeyStoreId", &store_id, true}};
 
-static int read_store(
-    struct estate *estate, const struct json *input, struct key_store *row, struct error *err)
-{
-	int rc = store_begin_read(estate_store(estate), err);
-
-	*row = (struct key_store){.password = BYTES_INIT};
-	if (rc != 0)
-		return rc;
-	rc = key_store_find(estate, input_text(input, "CustomKeyStoreId"), row, err);
-	store_end_read(estate_store(estate));
-	return rc;
-}
-
 static int write_store(struct estate *estate, struct key_store *row, struct error *err)
 {
 	int rc = store_begin(estate_store(estate), STORE_FLUSH, err);
@@ -186,41 +174,52 @@ static int refuse_state(const struct key_store *row, struct error *err)
 	    states[row->state]);
 }
 
+/* context: a bool, which is set if a login is tried. */
+static int connect_row(
+    struct estate *estate, struct key_store *row, void *context, struct error *err)
+{
+	bool *tried_login = context;
+	int rc;
+
+	if (row->state != KEY_STORE_DISCONNECTED)
+		return row->state == KEY_STORE_FAILED ? refuse_state(row, err) : 0;
+	*tried_login = true;
+	rc = key_store_connect(estate, row, row->error, err);
+	row->state = row->error[0] == '\0' ? KEY_STORE_CONNECTED : KEY_STORE_FAILED;
+	return rc == 0 ? write_store(estate, row, err) : rc;
+}
+
 static int connect_store(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	struct key_store row;
-	int rc = read_store(estate, input, &row, err);
+	const char *id = input_text(input, "CustomKeyStoreId");
+	bool tried_login = false;
+	int rc = key_store_change(estate, id, connect_row, &tried_login, err);
 
-	if (rc == 0 && row.state == KEY_STORE_FAILED)
-		rc = refuse_state(&row, err);
-	if (rc == 0 && row.state == KEY_STORE_DISCONNECTED) {
-		rc = key_store_connect(estate, &row, row.error, err);
-		row.state = row.error[0] == '\0' ? KEY_STORE_CONNECTED : KEY_STORE_FAILED;
-		if (rc == 0)
-			rc = write_store(estate, &row, err);
-	}
-	key_store_done(&row);
+	/* The login was undone with the rest. */
+	if (rc != 0 && tried_login)
+		key_store_disconnect(estate, id);
 	return rc;
+}
+
+static int disconnect_row(
+    struct estate *estate, struct key_store *row, void *context UNUSED, struct error *err)
+{
+	int rc = 0;
+
+	key_store_disconnect(estate, row->id);
+	if (row->state == KEY_STORE_CONNECTED)
+		rc = key_store_end_logins(estate, row, err);
+	row->state = KEY_STORE_DISCONNECTED;
+	row->error[0] = '\0';
+	return rc == 0 ? write_store(estate, row, err) : rc;
 }
 
 static int disconnect_store(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	struct key_store row;
-	int rc = read_store(estate, input, &row, err);
-
-	if (rc == 0)
-		key_store_disconnect(estate, row.id);
-	if (rc == 0 && row.state == KEY_STORE_CONNECTED)
-		rc = key_store_end_logins(estate, &row, err);
-	if (rc == 0) {
-		row.state = KEY_STORE_DISCONNECTED;
-		row.error[0] = '\0';
-		rc = write_store(estate, &row, err);
-	}
-	key_store_done(&row);
-	return rc;
+	return key_store_change(
+	    estate, input_text(input, "CustomKeyStoreId"), disconnect_row, NULL, err);
 }
 
 /* UpdateCustomKeyStore */

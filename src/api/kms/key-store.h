@@ -14,27 +14,6 @@
 
 struct cluster_row;
 
-/* Stored by these numbers. */
-enum key_store_state {
-	KEY_STORE_DISCONNECTED,
-	KEY_STORE_CONNECTED,
-	KEY_STORE_FAILED,
-	KEY_STORE_STATES
-};
-
-struct key_store {
-	int64_t number; /* of its row; 0: it is not stored yet */
-	char region[REGION_MAX + 1];
-	char id[KMS_STORE_ID_LEN + 1];
-	char name[257];
-	char cluster_id[RESOURCE_ID_MAX + 1];
-	enum key_store_state state;
-	char error[48]; /* why it has failed: "INVALID_CREDENTIALS" */
-	int64_t created;
-	struct bytes password; /* of kmsuser, sealed */
-};
-void key_store_done(struct key_store *row);
-
 /* key-store-cluster.c: in a transaction, with the service's exceptions */
 
 /* A cluster that can have a key store. *row is the caller's. */
@@ -49,7 +28,6 @@ MUST_CHECK int key_store_check_relation(struct estate *estate, const struct key_
 
 /* key-store-row.c: in a transaction */
 
-MUST_CHECK int key_store_put(struct store *store, struct key_store *row, struct error *err);
 /* CustomKeyStoreNotFoundException. *row is the caller's. */
 MUST_CHECK int key_store_find(
     struct estate *estate, const char *id, struct key_store *row, struct error *err);
@@ -61,6 +39,20 @@ MUST_CHECK int key_store_seal(
     struct store *store, struct key_store *row, const struct secret *password, struct error *err);
 MUST_CHECK int key_store_unseal(
     struct store *store, const struct key_store *row, struct secret *password, struct error *err);
+
+/* key-store-row.c: outside of a transaction */
+
+/* As key_store_find. *row is the caller's, also on failure. */
+MUST_CHECK int key_store_read(
+    struct estate *estate, const char *id, struct key_store *row, struct error *err);
+typedef int key_store_change_fn(
+    struct estate *estate, struct key_store *row, void *context, struct error *err);
+/*
+ * Calls change with the key store in a bundle, so that KMS and the cluster change together or not
+ * at all. A caller that has a bundle open must undo it after a failure.
+ */
+MUST_CHECK int key_store_change(struct estate *estate, const char *id, key_store_change_fn *change,
+    void *context, struct error *err);
 
 /*
  * key-store-link.c: what is done in the cluster, outside of a transaction. Logins stay with the
@@ -75,11 +67,15 @@ void key_store_disconnect(struct estate *estate, const char *id);
 /* Ends the logins that other processes, such as a server, hold for a connected store. */
 MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
-/* An AES key that cannot leave the cluster. KMSInvalidStateException, here and below. */
+/*
+ * Logs in for making the key, unless this process has a login. CustomKeyStoreInvalidStateException
+ * if the store is not connected. KMSInvalidStateException, here and below.
+ */
+MUST_CHECK int key_store_login(
+    struct estate *estate, const char *id, const struct kms_key *key, struct error *err);
+/* An AES key that cannot leave the cluster. */
 MUST_CHECK int key_store_make_key(
     struct estate *estate, const struct key_store *row, struct kms_key *key, struct error *err);
-void key_store_delete_key(
-    struct estate *estate, const struct key_store *row, const struct kms_key *key);
 /* AES-GCM: IV, ciphertext and tag, one after the other. */
 MUST_CHECK int key_store_crypt(struct estate *estate, const struct kms_key *key, bool encrypts,
     const struct bytes *aad, const void *data, size_t len, struct bytes *out, struct error *err);

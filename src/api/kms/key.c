@@ -116,10 +116,10 @@ static int put_key(struct store *store, const struct json *input, struct kms_key
     const struct secret *material, struct error *err)
 {
 	const char *policy = input_text(input, "Policy");
-	int rc;
+	int rc = store_stamp(store, 0, &key->created, err);
 
-	key->created = store_lived(store);
-	rc = kms_key_put(store, key, err);
+	if (rc == 0)
+		rc = kms_key_put(store, key, err);
 	if (rc == 0 && material->len > 0)
 		rc = kms_material_add(store, key, material, NULL, err);
 	if (rc == 0 && key->key_store[0] != '\0')
@@ -131,55 +131,55 @@ static int put_key(struct store *store, const struct json *input, struct kms_key
 	return rc == 0 && policy ? store_policy_put(store, key->id, policy, err) : rc;
 }
 
-/* The material, before the key of KMS that it is for. */
-static int make_in_cluster(struct estate *estate, const struct json *input, struct kms_key *key,
-    struct key_store *row, struct error *err)
+struct creation {
+	const struct json *input;
+	struct json_writer *answer;
+	struct kms_key key;
+	struct secret material;
+};
+
+static int save_key(struct estate *estate, struct creation *creation, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	int rc = store_begin_read(store, err);
+	int rc = store_begin(store, STORE_FLUSH, err);
 
 	if (rc != 0)
 		return rc;
-	rc = key_store_find(estate, input_text(input, "CustomKeyStoreId"), row, err);
-	store_end_read(store);
-	if (rc == 0 && row->state != KEY_STORE_CONNECTED)
-		rc = error_raisef(
-		    err, ERR_KMS_STORE_STATE, "The custom key store %s is not connected.", row->id);
+	rc = put_key(store, creation->input, &creation->key, &creation->material, err);
 	if (rc == 0)
-		rc = key_store_make_key(estate, row, key, err);
-	if (rc == 0)
-		memcpy(key->key_store, row->id, sizeof(key->key_store));
-	return rc;
+		rc = kms_put_metadata(creation->answer, estate, &creation->key, err);
+	return kms_end(estate, rc, NULL, err);
+}
+
+static int save_in_cluster(
+    struct estate *estate, struct key_store *row, void *context, struct error *err)
+{
+	struct creation *creation = context;
+	int rc = key_store_make_key(estate, row, &creation->key, err);
+
+	return rc == 0 ? save_key(estate, creation, err) : rc;
 }
 
 static int create_key(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	struct store *store = estate_store(estate);
-	struct kms_key key = {.public_key = BYTES_INIT};
-	struct secret material = SECRET_INIT;
-	struct key_store row = {.password = BYTES_INIT};
-	int rc = read_key(estate, input, &key, err);
+	const char *key_store = input_text(input, "CustomKeyStoreId");
+	struct creation creation = {input, answer, {.public_key = BYTES_INIT}, SECRET_INIT};
+	struct kms_key *key = &creation.key;
+	int rc = read_key(estate, input, key, err);
 
-	/* Before others have to wait for the estate. */
-	if (rc == 0 && key.origin == KMS_ORIGIN_AWS_KMS)
-		rc = kms_generate(store, key.spec, &material, &key.public_key, err);
-	if (rc == 0 && key.origin == KMS_ORIGIN_AWS_CLOUDHSM)
-		rc = make_in_cluster(estate, input, &key, &row, err);
+	/* The slow work comes before others have to wait for the estate. */
+	if (rc == 0 && key->origin == KMS_ORIGIN_AWS_KMS)
+		rc = kms_generate(
+		    estate_store(estate), key->spec, &creation.material, &key->public_key, err);
+	if (rc == 0 && key_store)
+		rc = key_store_login(estate, key_store, key, err);
 	if (rc == 0)
-		rc = store_begin(store, STORE_FLUSH, err);
-	if (rc == 0) {
-		rc = put_key(store, input, &key, &material, err);
-		if (rc == 0)
-			rc = kms_put_metadata(answer, estate, &key, err);
-		rc = kms_end(estate, rc, NULL, err);
-	}
-	/* Nobody would ever use it. */
-	if (rc != 0 && key.key_store[0] != '\0')
-		key_store_delete_key(estate, &row, &key);
-	key_store_done(&row);
-	secret_done(&material);
-	kms_key_done(&key);
+		rc = key_store
+			 ? key_store_change(estate, key_store, save_in_cluster, &creation, err)
+			 : save_key(estate, &creation, err);
+	secret_done(&creation.material);
+	kms_key_done(key);
 	return rc;
 }
 

@@ -29,14 +29,19 @@ void kms_put_number(struct json_writer *answer, const char *name, uint64_t value
 	json_write_raw(answer, name, text);
 }
 
-void kms_put_time(struct json_writer *answer, const char *name, struct store *store, int64_t lived)
+void kms_put_date(struct json_writer *answer, const char *name, int64_t date)
 {
-	int64_t milliseconds = store_shown(store, lived) / 1000;
+	int64_t milliseconds = date / 1000;
 	char text[32];
 
 	(void)snprintf(
 	    text, sizeof(text), "%" PRId64 ".%03" PRId64, milliseconds / 1000, milliseconds % 1000);
 	json_write_raw(answer, name, text);
+}
+
+void kms_put_time(struct json_writer *answer, const char *name, struct store *store, int64_t lived)
+{
+	kms_put_date(answer, name, store_shown(store, lived));
 }
 
 void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key)

@@ -37,11 +37,12 @@ static int set_rotation(
 		rc = check_kind(&key, false, err);
 	if (rc == 0)
 		rc = kms_check_state(&key, KMS_ROTATE, err);
-	if (rc == 0) {
-		key.rotation_days = days;
-		key.next_rotation = days ? store_lived(store) + (int64_t)days * KMS_DAY : 0;
+	key.rotation_days = days;
+	key.next_rotation = 0;
+	if (rc == 0 && days > 0)
+		rc = store_stamp(store, (int64_t)days * KMS_DAY, &key.next_rotation, err);
+	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
-	}
 	return kms_end(estate, rc, &key, err);
 }
 

@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""A date is right when it is first shown, and stays the same whatever happens to the clocks."""
+
+import datetime
+import os
+import re
+import sys
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
+
+import lab
+from clock import clock_of, set_clock
+
+DAY = 86400
+
+
+class DatesTest(lab.LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("hsm1")
+
+    def ask(self, line, **more):
+        return self.estate.lab_command(*line.split(), **more).stdout.strip()
+
+    def dates(self, line, **more):
+        return dict(re.findall(r'"(\w+)": "(\d{4}-\d\d-\d\dT[^"]+)"', self.ask(line, **more)))
+
+    def wrong_clock(self, seconds):
+        path = self.estate.path(f"clock{seconds}")
+        set_clock(path, seconds)
+        return clock_of(path)
+
+    def make_resources(self):
+        """Commands that show dates, each with how many days its dates are ahead."""
+        key, doomed = (self.ask("kms create-key --query KeyMetadata.KeyId --output text") for _ in range(2))
+        cluster = self.estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
+        self.ask(f"cloudhsmv2 modify-cluster --cluster-id {cluster} --hsm-type hsm2m.medium")
+        backup = self.ask("cloudhsmv2 describe-backups --query Backups[0].BackupId --output text")
+        for line in (f"kms create-alias --alias-name alias/a --target-key-id {key}",
+                     f"kms create-grant --key-id {key} --grantee-principal arn:aws:iam::111122223333:role/r "
+                     "--operations Encrypt",
+                     f"kms enable-key-rotation --key-id {key}",
+                     f"kms rotate-key-on-demand --key-id {key}",
+                     f"kms schedule-key-deletion --key-id {doomed}",
+                     f"cloudhsmv2 copy-backup-to-region --backup-id {backup} --destination-region eu-west-1",
+                     f"cloudhsmv2 delete-backup --backup-id {backup}"):
+            self.ask(line)
+        return {
+            f"kms describe-key --key-id {doomed}": {"CreationDate": 0, "DeletionDate": 30},
+            f"kms list-aliases --key-id {key}": {"CreationDate": 0, "LastUpdatedDate": 0},
+            f"kms list-grants --key-id {key}": {"CreationDate": 0},
+            f"kms get-key-rotation-status --key-id {key}": {"NextRotationDate": 365},
+            f"kms list-key-rotations --key-id {key}": {"RotationDate": 0},
+            f"cloudhsmv2 describe-clusters --filters clusterIds={cluster}":
+                {"CreateTimestamp": 0, "HsmTypeRollbackExpiration": 1},
+            f"cloudhsmv2 describe-backups --filters backupIds={backup}": {"CreateTimestamp": 0, "DeleteTimestamp": 7},
+            "cloudhsmv2 describe-backups --region eu-west-1": {"CreateTimestamp": 0, "CopyTimestamp": 0},
+        }
+
+    def check_dates(self):
+        began = time.time()
+        expected = self.make_resources()
+        shown = {line: self.dates(line) for line in expected}
+        for line, members in expected.items():
+            for member, days in members.items():
+                made = datetime.datetime.fromisoformat(shown[line][member]).timestamp() - days * DAY
+                self.assertTrue(began - 1 <= made <= time.time(), (line, member, shown[line]))
+        for env in self.wrong_clock(7200), self.wrong_clock(-DAY), {}:
+            self.assertEqual({line: self.dates(line, env=env) for line in shown}, shown)
+        for line in ("clock advance --by 1h", "clock reset", "clock set --time 2020-01-01", "snapshot save saved",
+                     "snapshot load --replace saved"):
+            self.ask(line)
+        self.assertEqual({line: self.dates(line) for line in shown}, shown)
+
+    def test_in_a_new_estate(self):
+        self.check_dates()
+
+    def test_after_clocks_were_set_back(self):
+        self.ask("clock advance --by 3h", env=self.wrong_clock(3600))
+        self.ask("clock reset")
+        self.check_dates()
+
+
+if __name__ == "__main__":
+    lab.main()
