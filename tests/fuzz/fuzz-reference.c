@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
+#include <stdlib.h>
 #ifdef ENGINE_PATH
 #include <openssl/engine.h>
 #endif
@@ -27,6 +28,7 @@ static const char *const public_files[] = {"rsa.pub", "ec.pub", "ed.pub"};
 static EVP_PKEY *public_keys[ARRAY_LENGTH(public_files)];
 /* OpenSSL without the provider. */
 static OSSL_LIB_CTX *software;
+static OSSL_PROVIDER *default_provider, *provider;
 
 static EVP_PKEY *read_private_key(OSSL_LIB_CTX *library)
 {
@@ -114,6 +116,12 @@ static bool sign_with_engine(EVP_PKEY *key, struct signature *signature)
 }
 #endif
 
+static void unload(void)
+{
+	OSSL_PROVIDER_unload(provider);
+	OSSL_PROVIDER_unload(default_provider);
+}
+
 void fuzz_setup(void)
 {
 	software = OSSL_LIB_CTX_new();
@@ -124,8 +132,9 @@ void fuzz_setup(void)
 		REQUIRE(public_keys[i], public_files[i]);
 		BIO_free(file);
 	}
-	REQUIRE(OSSL_PROVIDER_load(NULL, "default") && OSSL_PROVIDER_load(NULL, PROVIDER_PATH),
-	    PROVIDER_PATH);
+	default_provider = OSSL_PROVIDER_load(NULL, "default");
+	provider = OSSL_PROVIDER_load(NULL, PROVIDER_PATH);
+	REQUIRE(default_provider && provider && atexit(unload) == 0, PROVIDER_PATH);
 #ifdef ENGINE_PATH
 	engine = ENGINE_by_id("dynamic");
 	REQUIRE(engine && ENGINE_ctrl_cmd_string(engine, "SO_PATH", ENGINE_PATH, 0) &&

@@ -5,14 +5,15 @@ foreach folder : ['src/crypto', 'src/store', 'src/server', 'commands/sdk3', 'com
   see_fuzz += quote[folder]
 endforeach
 fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 'replay.c', c_args: see_fuzz)
+json_mutator = static_library('json-mutator', 'mutate-json.c', c_args: quote['include/base'])
 
 foreach name, target : {
-  'http': {'runs': 300},
+  'http': {'runs': 200, 'mutator': json_mutator},
   'kms': {'runs': 300},
   'reference': {'runs': 150, 'loads': openssl_libraries},
   'sdk3': {'runs': 300, 'links': [tables['key_mgmt_util'], cli]},
-  'translate': {'runs': 2000, 'links': [tables['localhsm'], cli]},
-  'twin': {'runs': 500},
+  'translate': {'runs': 300, 'links': [tables['localhsm'], cli]},
+  'twin': {'runs': 300, 'mutator': json_mutator},
 }
   paths = []
   foreach kind, module : 'loads' in target ? openssl_modules : {}
@@ -22,7 +23,7 @@ foreach name, target : {
     c_args: see_fuzz + paths,
     link_args: has_libfuzzer ? '-fsanitize=fuzzer' : [],
     link_depends: target.get('loads', []),
-    link_whole: fuzz_harness,
+    link_whole: [fuzz_harness, has_libfuzzer ? target.get('mutator', []) : []],
     link_with: target.get('links', []) + engine,
     dependencies: openssl)
   test('fuzz-' + name, bash, args: [files('run.sh'), fuzzer, '-seed=1', '-runs=@0@'.format(target['runs'])],

@@ -31,4 +31,4 @@ export LOCALHSM_TEST_FUZZING=1 UBSAN_OPTIONS="${UBSAN_OPTIONS:-halt_on_error=1:p
 cd "$dir/work"
 # With programs of this size, the entropic schedule takes half of the time.
 "$program" -artifact_prefix="$program-" -close_fd_mask=3 -max_len=8192 -timeout=60 -reload=0 -print_final_stats=1 \
-	-entropic=0 -print_funcs=0 "$@" "$corpus" "$here/seeds/$target" </dev/null
+	-entropic=0 -mutate_depth=2 -print_funcs=0 "$@" "$corpus" "$here/seeds/$target" </dev/null
