@@ -11,6 +11,8 @@ import sys
 
 import tree
 
+# Input for the fuzzers, which is odd on purpose.
+FUZZ_SEEDS = os.path.join(tree.ROOT, "tests", "fuzz", "seeds")
 CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
             "--enable=warning,performance,portability", "--error-exitcode=1",
             '-DLOCALHSM_VERSION="0"', "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
@@ -19,6 +21,8 @@ CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr"
 def shell_scripts():
     for folder in ("scripts", ".ci", "libraries", "tests"):
         for path, _, names in os.walk(os.path.join(tree.ROOT, folder)):
+            if path.startswith(FUZZ_SEEDS):
+                continue
             for name in names:
                 whole = os.path.join(path, name)
                 with open(whole, "rb") as file:
