@@ -3,6 +3,7 @@
 
 #include "app.h"
 #include "args.h"
+#include "interrupt.h"
 #include "reply-nodes.h"
 #include "reply.h"
 #include "roles.h"
@@ -33,10 +34,12 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	const struct app *app = context->app;
+	struct app *app = context->app;
 	const char *group = args_text(args, OPT_GROUP);
-	int rc = host_set_group(&app->host, group, err);
+	int rc;
 
+	interrupt_hold(&app->host.ports);
+	rc = host_set_group(&app->host, group, err);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
@@ -56,6 +59,8 @@ const struct command command_set_access = {
 	"do all that the owner can: read and change the whole estate.\n\n"
 	"Members must set LOCALHSM_HOME, and need search permission (x) on every directory above "
 	"the estate. To write to it yourself, be a member, too.\n\n"
+	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
+	"estate: run it again.\n\n"
 	"If there is no estate, it is made.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

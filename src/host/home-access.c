@@ -1,6 +1,13 @@
-/* Lets a group of the machine's users into an estate, or nobody but its owner. */
+/*
+ * Lets a group of the machine's users into an estate, or nobody but its owner.
+ *
+ * The mode of estate.key decides who can use an estate, and a key that a group can read is refused
+ * unless its directory is shared. So the key is closed first and opened last: wherever the process
+ * is killed, the owner can go on. After a failure, the steps are undone in reverse order.
+ */
 #include "home-private.h"
 
+#include "array.h"
 #include "error.h"
 #include "files.h"
 
@@ -14,97 +21,193 @@
 #include <unistd.h>
 
 #define NOBODY ((gid_t)-1)
+#define GROUP_BITS ((mode_t)(S_IRWXG | S_ISGID))
+
+struct rights {
+	uid_t user;
+	gid_t group;
+	mode_t mode;
+};
+
+struct step {
+	char *path;
+	struct rights before;
+};
+
+struct change {
+	gid_t group;
+	uid_t owner;        /* of the estate's directory */
+	struct step *steps; /* those that were begun */
+	size_t n_steps;
+};
 
 static int refuse(const char *path, struct error *err)
 {
-	return error_raisef(err, ERR_LAB,
-	    "The group of %s cannot be changed: %s. Be a member of the group and the owner of the "
-	    "estate, or use sudo -E",
-	    path, strerror(errno));
+	return error_raise(err, ERR_ACCESS, path, strerror(errno));
 }
 
-/* One file or directory: links are left alone. */
-static int change(const char *path, gid_t group, struct error *err)
+static struct rights rights_of(const struct stat *status)
 {
-	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	struct stat status;
-	mode_t mode;
-	int rc = 0;
-
-	if (fd < 0)
-		return errno == ENOENT || errno == ELOOP ? 0 : refuse(path, err);
-	if (fstat(fd, &status) != 0) {
-		rc = refuse(path, err);
-		goto out;
-	}
-	mode = status.st_mode & (S_IRWXU | S_IRWXO);
-	if (group != NOBODY)
-		mode |= (status.st_mode & S_IRWXU) >> 3 | (S_ISDIR(status.st_mode) ? S_ISGID : 0);
-	/* The group of before gets nothing on the way. */
-	if ((group != NOBODY && fchmod(fd, mode & ~(mode_t)(S_IRWXG | S_ISGID)) != 0) ||
-	    (group != NOBODY && fchown(fd, (uid_t)-1, group) != 0) || fchmod(fd, mode) != 0)
-		rc = refuse(path, err);
-out:
-	close(fd);
-	return rc;
+	return (struct rights){status->st_uid, status->st_gid, status->st_mode & ALLPERMS};
 }
 
-static int change_in(const char *dir, const char *name, gid_t group, struct error *err)
+static bool has_rights(const struct stat *status, struct rights rights)
+{
+	return status->st_uid == rights.user && status->st_gid == rights.group &&
+	       (status->st_mode & ALLPERMS) == rights.mode;
+}
+
+static struct rights wanted_rights(const struct change *change, const struct stat *status)
+{
+	struct rights rights = rights_of(status);
+	mode_t shared = S_ISDIR(status->st_mode) ? S_ISGID : S_IWGRP;
+
+	rights.mode &= ~GROUP_BITS;
+	if (change->group != NOBODY) {
+		rights.group = change->group;
+		rights.mode |=
+		    (rights.mode & S_IRWXU) >> 3 | (S_ISDIR(status->st_mode) ? S_ISGID : 0);
+	}
+	/* The owner could use a member's file only through the group. */
+	if (geteuid() == 0 && change->owner != 0 && (status->st_mode & shared))
+		rights.user = change->owner;
+	return rights;
+}
+
+/* By path: closing a descriptor of the database would drop the process's locks. Sets errno. */
+static bool set_rights(const char *path, struct rights rights)
+{
+	struct stat status;
+
+	if (lstat(path, &status) != 0)
+		return false;
+	if (has_rights(&status, rights))
+		return true;
+	if (lchown(path, rights.user, rights.group) != 0 ||
+	    fchmodat(AT_FDCWD, path, rights.mode, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    lstat(path, &status) != 0)
+		return false;
+	/* For a user outside the group, the kernel drops S_ISGID and reports success. */
+	errno = EPERM;
+	return has_rights(&status, rights);
+}
+
+/* Leaves links alone. A file that is not vital may stay with a member: its directory is closed. */
+static int change_file(struct change *change, const char *path, bool is_vital, struct error *err)
+{
+	struct stat status;
+	struct step *steps;
+	char *copy;
+
+	if (lstat(path, &status) != 0)
+		return errno == ENOENT ? 0 : refuse(path, err);
+	if (!S_ISREG(status.st_mode) && !(is_vital && S_ISDIR(status.st_mode)))
+		return 0;
+	if (!is_vital && change->group == NOBODY && geteuid() != 0 && status.st_uid != geteuid())
+		return 0;
+	copy = strdup(path);
+	steps = copy ? array_add(change->steps, &change->n_steps, sizeof(*steps)) : NULL;
+	if (!steps) {
+		free(copy);
+		return error_raise(err, ERR_MEMORY);
+	}
+	change->steps = steps;
+	steps[change->n_steps - 1] = (struct step){copy, rights_of(&status)};
+	if (set_rights(path, wanted_rights(change, &status)) || errno == ENOENT)
+		return 0;
+	return refuse(path, err);
+}
+
+static int change_in(
+    struct change *change, const char *dir, const char *name, bool is_vital, struct error *err)
 {
 	char *path = path_join(dir, name);
-	int rc = path ? change(path, group, err) : error_raise(err, ERR_MEMORY);
+	int rc = path ? change_file(change, path, is_vital, err) : error_raise(err, ERR_MEMORY);
 
 	free(path);
 	return rc;
 }
 
-/* All files of a directory of ours, and then the directory. */
-static int change_all(const char *dir, gid_t group, struct error *err)
+/* All files of a directory, and then the directory. */
+static int change_all(struct change *change, const char *dir, struct error *err)
 {
 	DIR *open_dir = opendir(dir);
-	struct dirent *entry;
+	const struct dirent *entry;
 	int rc = 0;
 
 	if (!open_dir)
 		return errno == ENOENT ? 0 : refuse(dir, err);
-	while (rc == 0 && (entry = readdir(open_dir))) {
-		if (entry->d_type == DT_REG)
-			rc = change_in(dir, entry->d_name, group, err);
-	}
+	while (rc == 0 && (entry = readdir(open_dir)))
+		rc = change_in(change, dir, entry->d_name, false, err);
 	closedir(open_dir);
-	return rc == 0 ? change(dir, group, err) : rc;
+	return rc == 0 ? change_file(change, dir, true, err) : rc;
 }
 
-static int find_group(const char *name, gid_t *group, struct error *err)
+static int change_client(struct change *change, const char *client, struct error *err)
 {
-	const struct group *found = getgrnam(name);
+	static const char *const names[] = {"etc", "run"};
+	int rc = 0;
 
-	if (!found)
-		return error_raisef(
-		    err, ERR_LAB, "There is no group %s on this machine: see getent group", name);
-	*group = found->gr_gid;
-	return 0;
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
+		char *dir = path_join(client, names[i]);
+
+		rc = dir ? change_all(change, dir, err) : error_raise(err, ERR_MEMORY);
+		free(dir);
+	}
+	return rc == 0 ? change_in(change, client, "", true, err) : rc;
+}
+
+/* The name "" stands for the directory itself, even if its path is a link. */
+static int change_home(
+    struct change *change, const struct home *home, gid_t group, struct error *err)
+{
+	static const char *const files[] = {
+	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.lock"};
+	struct stat status;
+	int rc = 0;
+
+	if (stat(home->estate, &status) != 0)
+		return refuse(home->estate, err);
+	change->owner = status.st_uid;
+	change->group = NOBODY;
+	/* A group that keeps its access goes on working meanwhile. */
+	if (status.st_gid != group)
+		rc = change_in(change, home->estate, "estate.key", true, err);
+	change->group = group;
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++)
+		rc = change_in(change, home->estate, files[i], false, err);
+	/* A client host that all users share is open to them anyway. */
+	if (rc == 0 && !home_is_shared(home))
+		rc = change_client(change, home->client, err);
+	if (rc == 0)
+		rc = change_in(change, home->estate, "", true, err);
+	return rc == 0 ? change_in(change, home->estate, "estate.key", true, err) : rc;
+}
+
+/* Stops at a failure, which leaves what a kill would. */
+static bool undo(const struct change *change)
+{
+	for (size_t i = change->n_steps; i-- > 0;) {
+		if (!set_rights(change->steps[i].path, change->steps[i].before) && errno != ENOENT)
+			return false;
+	}
+	return true;
 }
 
 int host_set_group(const struct host *host, const char *name, struct error *err)
 {
-	static const char *const files[] = {
-	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
-	const struct home *home = &host->home;
-	gid_t group = NOBODY;
-	int rc = name ? find_group(name, &group, err) : 0;
+	const struct group *group = name ? getgrnam(name) : NULL;
+	struct change change = {.steps = NULL};
+	int rc;
 
-	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++)
-		rc = change_in(home->estate, files[i], group, err);
-	/* A client host that all users share is open to them anyway. */
-	for (size_t i = 0; rc == 0 && !home_is_shared(home) && i < 2; i++) {
-		char *dir = path_join(home->client, i == 0 ? "etc" : "run");
-
-		rc = dir ? change_all(dir, group, err) : error_raise(err, ERR_MEMORY);
-		free(dir);
-	}
-	if (rc == 0 && !home_is_shared(home))
-		rc = change(home->client, group, err);
-	/* Last, so that nobody comes in before all is as it should be. */
-	return rc == 0 ? change(home->estate, group, err) : rc;
+	if (name && !group)
+		return error_raisef(
+		    err, ERR_LAB, "There is no group %s on this machine: see getent group", name);
+	rc = change_home(&change, &host->home, group ? group->gr_gid : NOBODY, err);
+	if (rc != 0 && !undo(&change))
+		error_drop_promise(err);
+	for (size_t i = 0; i < change.n_steps; i++)
+		free(change.steps[i].path);
+	free(change.steps);
+	return rc;
 }

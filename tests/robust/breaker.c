@@ -73,6 +73,7 @@ enum kind {
 	KIND_PLACE = 'p', /* data in the place of other data */
 	KIND_NAME = 'n',  /* makes or changes one */
 	KIND_FLUSH = 's',
+	KIND_MODE = 'm',
 	KIND_FREE = 'f', /* gives space back */
 };
 
@@ -177,6 +178,15 @@ int ftruncate(int fd, off_t length)
 	if (!next)
 		find(LARGE("ftruncate"), &next);
 	return breaks(length == 0 ? KIND_FREE : KIND_DATA) ? -1 : next(fd, length);
+}
+
+int fchmodat(int dir, const char *path, mode_t mode, int flags)
+{
+	static int (*next)(int, const char *, mode_t, int);
+
+	if (!next)
+		find("fchmodat", &next);
+	return breaks(KIND_MODE) ? -1 : next(dir, path, mode, flags);
 }
 
 int rename(const char *from, const char *to)

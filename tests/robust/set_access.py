@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""A 'set access' that fails changes nothing, and one that is killed leaves the estate to its owner.
+
+usage: set_access.py BREAKER
+"""
+
+import grp
+import os
+import shutil
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
+
+import lab
+
+BREAKER = sys.argv.pop(1)
+SKIPPED = 77
+OWNER, MEMBER = 1234, 1235
+GROUP, OTHER_GROUP, FOREIGN_GROUP = (group.gr_name for group in grp.getgrall()[1:4])
+OPEN, MOVE, CLOSE = (f"localhsm set access {words}"
+                     for words in (f"--group {GROUP}", f"--group {OTHER_GROUP}", "--owner-only"))
+USE = "cloudhsm-cli user list"
+
+
+class SetAccessTest(lab.LabTest):
+
+    def setUp(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.estate.shell(f"{USE} && chmod -R a+rX {self.lab.prefix} && chmod a+rx . .. {self.lab.dir} && "
+                          f"chown -R {OWNER}:{OWNER} ..")
+
+    def run_as(self, user, command, check=True):
+        groups = f"{GROUP},{OTHER_GROUP}" if user == OWNER else GROUP
+        return self.estate.shell(f"setpriv --reuid {user} --regid {user} --groups {groups} env {command}; exit $?",
+                                 check=check)
+
+    def rights(self):
+        """Without the files that come and go."""
+        return self.estate.shell("find ../home ../client ! -name 'estate.db-*' ! -name 'cloudhsm-cli.log*' "
+                                 "-printf '%p %U %G %m\\n' | sort").stdout
+
+    def assertFailsWhole(self, command, path):
+        before = self.rights()
+        self.assertRegex(self.run_as(OWNER, command, check=False).data, f"{path} cannot be .*Nothing was changed")
+        self.assertEqual(self.rights(), before)
+        self.run_as(OWNER, USE)
+
+    def test_failure_to_open(self):
+        self.estate.shell("touch ../client/run/roots.log")
+        self.assertFailsWhole(OPEN, "roots.log")
+
+    def test_failure_to_move_or_close(self):
+        self.run_as(OWNER, OPEN)
+        self.estate.shell("chown 0 ../client/run")
+        self.assertFailsWhole(MOVE, "run")
+        self.assertFailsWhole(CLOSE, "run")
+        self.run_as(MEMBER, USE)
+
+    def test_owner_outside_the_group(self):
+        self.estate.shell(f"chgrp -R {FOREIGN_GROUP} ..")
+        self.assertFailsWhole(f"localhsm set access --group {FOREIGN_GROUP}", "etc")
+
+    def test_files_of_members(self):
+        for closer, command in ((OWNER, "touch ../client/run/members.log"), (0, "configure-cli --log-level warn")):
+            self.run_as(OWNER, OPEN)
+            self.run_as(MEMBER, f"sh -c 'umask 007; {command}'")
+            self.run_as(closer, CLOSE)
+            self.run_as(OWNER, USE)
+            self.assertEqual(self.run_as(MEMBER, USE, check=False).status, 1)
+
+    def test_kill_at_each_step(self):
+        breaker = f"LD_PRELOAD={shutil.copy(BREAKER, self.estate.work)}"
+        for before, command in ((CLOSE, OPEN), (OPEN, MOVE), (OPEN, CLOSE)):
+            self.run_as(OWNER, before)
+            self.run_as(OWNER, f"{breaker} BREAK_TRACE=trace {command}")
+            wanted = self.rights()
+            steps = [number for number, kind in enumerate(self.estate.read("trace").decode(), 1) if kind == "m"]
+            self.assertGreater(len(steps), 8)
+            for step in steps:
+                with self.subTest(command=command, step=step):
+                    self.run_as(OWNER, before)
+                    killed = self.run_as(OWNER, f"{breaker} BREAK_WITH=kill BREAK_AT={step} {command}", check=False)
+                    self.assertEqual(killed.status, 137)
+                    self.run_as(OWNER, f"sh -c '{USE} && {command}'")
+                    self.assertEqual(self.rights(), wanted)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("Only root can act as several users.")
+        sys.exit(SKIPPED)
+    lab.main()
