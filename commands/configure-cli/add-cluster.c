@@ -4,14 +4,12 @@
 #include "args.h"
 #include "config.h"
 #include "error.h"
-#include "files.h"
 #include "estate.h"
 #include "naming.h"
 #include "offer.h"
 #include "options.h"
 #include "pem.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum option {
@@ -76,20 +74,6 @@ static int name_first(struct app *app, const char *cluster_id, bool *named, stru
 	return rc;
 }
 
-/* Where localhsm up has written the CA certificate of this cluster, for the caller to free; NULL:
- * the cluster has the one of the first, or another. */
-static char *find_ca_file(const struct app *app, const char *cluster_id)
-{
-	char name[64], *path;
-
-	(void)snprintf(name, sizeof(name), CONFIG_CA_FILE_OF, cluster_id);
-	path = path_join(config_client_dir(app->host.config), name);
-	if (path && file_exists(path))
-		return path;
-	free(path);
-	return NULL;
-}
-
 static int add(struct app *app, const struct args *args, bool *named, struct error *err)
 {
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
@@ -101,7 +85,7 @@ static int add(struct app *app, const struct args *args, bool *named, struct err
 	if (rc != 0)
 		return rc;
 	rc = name_first(app, cluster_id, named, err);
-	found = given ? NULL : find_ca_file(app, cluster_id);
+	found = given ? NULL : host_find_ca_file(&app->host, cluster_id);
 	if (rc == 0)
 		rc = config_add_cluster(app->host.config, cluster_id, servers_list(&servers),
 		    servers.count, found ? found : given, err);

@@ -7,6 +7,7 @@
 #include "error.h"
 #include "estate.h"
 #include "journal-entry.h"
+#include "snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +43,23 @@ int app_save(struct app *app, struct error *err)
 		    "sudo. For a client of your own, begin with '%s --cluster-id "
 		    "<CLUSTER ID>' or 'localhsm up'.",
 		    app->name);
+	return rc;
+}
+
+int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err)
+{
+	const struct host *host = &app->host;
+	const char *old_id = config_cluster_id(host->config, 0);
+	bool is_cli = !host->program || strcmp(host->program, CONFIG_CLI) == 0, exists = true;
+	char *path;
+	int rc = old_id[0] ? estate_has_cluster(host->estate, old_id, &exists, err) : 0;
+
+	if (rc != 0 || (is_cli && exists) || !config_has_standard_ca_file(host->config, 0))
+		return rc;
+	path = host_find_ca_file(host, cluster_id);
+	if (path)
+		rc = config_set_ca_file(host->config, 0, path, err);
+	free(path);
 	return rc;
 }
 

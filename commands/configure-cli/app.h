@@ -22,6 +22,12 @@ int app_prepare(struct command_context *context, const struct command *command,
 void app_record(struct command_context *context, const struct said *said);
 
 MUST_CHECK int app_save(struct app *app, struct error *err);
+/*
+ * Before the only cluster is replaced: takes the CA file that localhsm wrote for the new one, unless
+ * the user has named a file. configure-cli does so only if the old cluster is gone. Otherwise
+ * cloudhsm-cli fails to connect as on the service, and its hint names the file.
+ */
+MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 
 /* configure.c: whether its options say which cluster is meant. */
 bool configure_names_cluster(const struct args *args);

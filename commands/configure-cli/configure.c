@@ -240,8 +240,10 @@ static int set_cluster(struct app *app, const struct args *args, struct error *e
 	rc = servers_find(app, cluster_id, args_text(args, OPT_REGION), &servers, err);
 	if (rc != 0)
 		return rc;
-	rc = config_set_cluster(
-	    app->host.config, cluster_id, servers_list(&servers), servers.count, err);
+	rc = app_choose_ca_file(app, cluster_id, err);
+	if (rc == 0)
+		rc = config_set_cluster(
+		    app->host.config, cluster_id, servers_list(&servers), servers.count, err);
 	servers_done(&servers);
 	return rc;
 }
@@ -319,10 +321,8 @@ static int run_for_one(struct command_context *context, const struct args *args,
 		return error_raise(err, ERR_MANY_CLUSTERS);
 	while (rc == 0 && chosen && config_cluster_count(config) > 1) {
 		size_t other = strcmp(config_cluster_id(config, 0), chosen) == 0 ? 1 : 0;
-		char *id = strdup(config_cluster_id(config, other));
 
-		rc = id ? config_remove_cluster(config, id, err) : error_raise(err, ERR_MEMORY);
-		free(id);
+		rc = config_remove_cluster_at(config, other, err);
 	}
 	return rc == 0 ? run(context, args, reply, err) : rc;
 }

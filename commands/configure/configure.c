@@ -2,7 +2,6 @@
 #include "table.h"
 
 #include "args.h"
-#include "bytes.h"
 #include "config-sdk3.h"
 #include "estate.h"
 #include "host.h"
@@ -158,13 +157,9 @@ static int find_peers(struct host *host, struct peers *peers, struct error *err)
 /* 'localhsm up' gives each further cluster a CA file of its own. */
 static char *ca_file_of(const struct host *host, const char *cluster_id)
 {
-	struct bytes path = BYTES_INIT;
+	char *path = host_find_ca_file(host, cluster_id);
 
-	bytes_append_format(&path, "%s/" CONFIG_CA_FILE_OF, host->home.client, cluster_id);
-	if (file_exists(bytes_text(&path)))
-		return bytes_detach(&path, NULL);
-	bytes_done(&path);
-	return path_join(host->home.client, CONFIG_CA_FILE);
+	return path ? path : path_join(host->home.client, CONFIG_CA_FILE);
 }
 
 static int save_servers(const struct host *host, const struct peers *peers, bool only_cmu,

@@ -72,11 +72,41 @@ static int make_room(struct host *host, struct error *err)
 	return rc == 0 ? host_save_config(host, err) : rc;
 }
 
+static int begin_renewal(struct app *app, struct error *err)
+{
+	struct lab lab;
+	int rc = host_open_estate(&app->host, false, err);
+
+	if (rc != 0 && rc != ERR_ESTATE_MISSING)
+		return rc;
+	error_clear(err);
+	lab = app_lab(app);
+	app->renewal.is_own_host = home_is_own(&app->host.home);
+	return renewal_begin(&lab, &app->renewal, err);
+}
+
+/* The clusters exist by now, so a failure is only a warning. */
+static void finish_renewal(struct command_context *context, struct app *app)
+{
+	const struct lab lab = app_lab(app);
+	struct error error = ERROR_INIT;
+
+	if (renewal_finish(&lab, &app->renewal, &error) != 0) {
+		error_drop_promise(&error);
+		error_prefix(&error, "A configuration still names a cluster that is gone, until you "
+				     "run its configure program");
+		context_warn_after(context, error.text);
+	}
+	app->renewal = (struct renewal){.stale = 0};
+}
+
 int app_edit_config(struct app *app, struct error *err)
 {
 	int rc = host_edit_config(&app->host, err);
 
-	return rc == 0 ? make_room(&app->host, err) : rc;
+	if (rc == 0)
+		rc = make_room(&app->host, err);
+	return rc == 0 ? begin_renewal(app, err) : rc;
 }
 
 struct lab app_lab(const struct app *app)
@@ -132,6 +162,7 @@ void app_finish(struct command_context *context, const struct command *command U
 {
 	struct app *app = context->app;
 
+	finish_renewal(context, app);
 	aws_settings_done(&app->aws);
 }
 

@@ -7,6 +7,7 @@
 #include "command.h"
 #include "host.h"
 #include "lab.h"
+#include "renewal.h"
 #include "secret.h"
 
 #include <stdbool.h>
@@ -16,6 +17,7 @@ struct error;
 struct app {
 	struct host host;   /* closed after each command */
 	bool is_unrecorded; /* the command only reads the journal */
+	struct renewal renewal;
 	/* LOCALHSM_ADMIN_PASSWORD; empty when it is not set. */
 	struct secret admin_password;
 	struct aws_settings
@@ -26,7 +28,10 @@ struct app {
 MUST_CHECK int app_init(struct app *app, struct error *err);
 void app_done(struct app *app);
 
-/* Opens the configuration to change it, with room for one more cluster. */
+/*
+ * Opens the configuration to add clusters. They replace those that are gone: in the configurations of
+ * libraries and old tools too, when the command finishes.
+ */
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
 /* For the functions of the lab: the estate is open, and the configuration is being edited. */

@@ -120,7 +120,7 @@ static void list_configured(struct app *app, struct ids *ids)
 /* They stand in the configuration no more. */
 static int take_out(struct app *app, const struct ids *ids, struct error *err)
 {
-	int rc = app_edit_config(app, err);
+	int rc = host_edit_config(&app->host, err);
 
 	for (size_t i = 0; rc == 0 && i < ids->count; i++) {
 		rc = config_remove_cluster(app->host.config, ids->at[i], err);
@@ -180,11 +180,13 @@ const struct command command_destroy = {
 	"lost. Other files in the directory stay, and so does the directory. Sessions that "
 	"have the estate open get an error at their next command. An estate that cannot be "
 	"opened any more can be removed, too.\n\n"
-	"The clusters are also removed from the configuration of the client host. Other "
+	"The clusters are also removed from the configuration of cloudhsm-cli. Other "
 	"clusters in that configuration stay, and so do CA files, logs and the history. A "
 	"server that was set by its address alone stays, too: configure-cli -a sets "
 	"another.\n\n"
-	"After that, localhsm up begins with an empty estate.",
+	"After that, localhsm up begins with an empty estate. Its cluster takes over "
+	"customerCA.crt and the configurations of the libraries and of Client SDK 3, unless "
+	"the CA certificate is your own.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -60,5 +60,6 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"machine stopped. The next command finishes that.\n"
 	"etc/cloudhsm-cli.cfg\tThe configuration of the client host. up adds its cluster to it.\n"
 	"etc/customerCA.crt\tThe CA certificate of the first cluster that up makes for a client "
-	"host. The names of further CA certificates contain the id of their cluster."},
+	"host. The names of further CA certificates contain the id of their cluster.\n"
+	"etc/customerCA-previous.crt\tWhat customerCA.crt held before its cluster was gone."},
 };

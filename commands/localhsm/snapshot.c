@@ -87,6 +87,7 @@ static bool configure_client_host(struct command_context *context)
 	bool done = false;
 	int rc = host_open_estate(&app->host, false, &error);
 
+	app->renewal.is_loaded = true;
 	if (rc == 0)
 		rc = client_host_configure(context, app, &done, &error);
 	if (rc != 0) {
@@ -169,7 +170,9 @@ const struct command command_snapshot_load = {
 	"the old estate is left: save it first.\n\n"
 	"The file has no configuration of a client host. If this client host has none yet, it "
 	"is configured for the clusters of the file, as localhsm up would do it, and the "
-	"answer has the path as config. An existing configuration is not changed; if it does "
+	"answer has the path as config. So is one whose clusters have the same ids in the "
+	"file but other CAs, as twins do. Any other configuration is not changed; "
+	"if it does "
 	"not fit the clusters of the file, a warning prints the commands that make it fit.",
     .options = load_options,
     .n_options = ARRAY_LENGTH(load_options),

@@ -30,5 +30,8 @@ struct sdk3_settings {
 /* Changes the files that the settings belong to, or none. ERR_SDK3_CONFIG, ERR_CONFIG_WRITE. */
 MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err);
+/* The same for a caller that holds the lock of config_edit. */
+MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
+    const struct sdk3_settings *settings, const struct file_owner *owner, struct error *err);
 
 #endif

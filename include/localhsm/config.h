@@ -25,6 +25,14 @@ struct config;
  * 'localhsm up' gives to those of further clusters, by cluster id. */
 #define CONFIG_CA_FILE "etc/customerCA.crt"
 #define CONFIG_CA_FILE_OF "etc/customerCA-%s.crt"
+/* What CONFIG_CA_FILE held before its clusters were gone. */
+#define CONFIG_CA_FILE_PREVIOUS "etc/customerCA-previous.crt"
+#define CONFIG_CA_FILE_MAX ((size_t)1024 * 1024)
+
+/* The path of CONFIG_CA_FILE_OF, for the caller to free; NULL when memory runs out. */
+char *config_ca_file_of(const char *client_dir, const char *cluster_id);
+/* The path of CONFIG_CA_FILE_OF or CONFIG_CA_FILE, whichever holds the anchor; otherwise NULL. */
+char *config_find_ca_file(const char *client_dir, const char *cluster_id, const char *anchor);
 
 /*
  * Whose configuration it is: the files are etc/cloudhsm-<program>.cfg and run/cloudhsm-<program>.log. Functions
@@ -101,6 +109,10 @@ MUST_CHECK int config_draft(const struct config *config, const struct file_owner
 size_t config_cluster_count(const struct config *config);
 const char *config_cluster_id(const struct config *config, size_t cluster);
 const char *config_ca_file(const struct config *config, size_t cluster);
+/* Whether that is CONFIG_CA_FILE or a CONFIG_CA_FILE_OF, not a path that the user chose. */
+bool config_has_standard_ca_file(const struct config *config, size_t cluster);
+/* The index of the cluster with that id, or the number of clusters. */
+size_t config_find_cluster(const struct config *config, const char *cluster_id);
 bool config_key_availability_check(const struct config *config, size_t cluster); /* default true */
 /* Whether ECDSA may sign with a hash that is weaker than the key in FIPS mode; default false. */
 bool config_ecdsa_weak_hash(const struct config *config, size_t cluster);
@@ -159,6 +171,13 @@ MUST_CHECK int config_add_cluster(struct config *config, const char *cluster_id,
 /* The last one makes room for that of the template. ERR_CLUSTER_UNKNOWN. */
 MUST_CHECK int config_remove_cluster(struct config *config, const char *cluster_id,
     struct error *err);
+MUST_CHECK int config_remove_cluster_at(struct config *config, size_t index, struct error *err);
+/*
+ * Gives a cluster the id, servers and CA file of one in another configuration. It keeps its options,
+ * and loses its certificate for mTLS if the id changes.
+ */
+MUST_CHECK int config_copy_cluster(struct config *config, size_t cluster, const struct config *source,
+    size_t source_cluster, struct error *err);
 
 /* Single settings of a cluster (by index), stored under the names of the file format. */
 MUST_CHECK int config_set_ca_file(struct config *config, size_t cluster, const char *path,

@@ -303,6 +303,11 @@ MUST_CHECK int estate_quotas(
  */
 MUST_CHECK int estate_sign_csr(struct estate *estate, const char *csr, struct bytes *ca_certificate,
     struct bytes *cluster_certificate, struct error *err);
+/* Whether the text is a CA certificate of estate_sign_csr, and nothing else. */
+bool estate_is_lab_ca(const char *pem);
+/* Whether it is the trust anchor of a cluster, in any region, that has not been deleted. */
+MUST_CHECK int estate_uses_ca(
+    struct estate *estate, const char *pem, bool *is_used, struct error *err);
 /* The trust anchor that a cluster was initialised with; what customerCA.crt holds. */
 MUST_CHECK int estate_trust_anchor(struct estate *estate, const char *cluster_id,
     struct bytes *pem, struct error *err);

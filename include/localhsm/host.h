@@ -62,6 +62,8 @@ struct home {
 const struct file_owner *home_owner(const struct home *home);
 /* Whether the client host is the one that all users share. */
 bool home_is_shared(const struct home *home);
+/* Whether it is the one in the estate's directory. */
+bool home_is_own(const struct home *home);
 /* Who owns files that are created on the client host, except its logs, which home_owner owns. */
 const struct file_owner *home_client_owner(const struct home *home);
 
@@ -126,10 +128,17 @@ MUST_CHECK int host_open_sdk3(struct host *host, const char *file, struct error 
 MUST_CHECK int host_edit_config(struct host *host, struct error *err);
 /* Errors as config_save. */
 MUST_CHECK int host_save_config(const struct host *host, struct error *err);
+/* After host_find: whether the client host is the estate's own, and the estate was destroyed. */
+bool host_is_orphaned(struct host *host);
+/*
+ * The CA file that the client host has for a cluster of the estate, for the caller to free; NULL if
+ * none is known.
+ */
+char *host_find_ca_file(const struct host *host, const char *cluster_id);
 
 /*
  * Lets the members of a group use the estate and its client host, after host_find; NULL: nobody but
- * the owner. New files are then the group's, too. ERR_LAB.
+ * the owner. New files are then the group's, too. ERR_ACCESS; ERR_LAB for an unknown group.
  */
 MUST_CHECK int host_set_group(const struct host *host, const char *name, struct error *err);
 

@@ -5,15 +5,12 @@
 #include "client-private.h"
 
 #include "bytes.h"
-#include "files.h"
 #include "quoted.h"
 #include "store-estate.h"
 #include "store-partition.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define CA_FILE_MAX ((size_t)64 * 1024)
 
 /* A cluster of the estate, as far as advice speaks of it. */
 struct known {
@@ -156,39 +153,18 @@ static void advise_disconnected(struct connection *connection, struct error *err
 	topology_cluster_done(&cluster);
 }
 
-static bool holds(const char *path, const char *text)
-{
-	struct bytes contents = BYTES_INIT;
-	struct error ignored = ERROR_INIT;
-	bool same = file_read_regular(path, CA_FILE_MAX, &contents, &ignored) == 0 &&
-		    strcmp(bytes_text(&contents), text) == 0;
-
-	bytes_done(&contents);
-	return same;
-}
-
 /* The file in which 'localhsm up' left the CA of a cluster on this client host; NULL if there is
  * none. */
 static char *find_ca_file(const struct client *client, const char *cluster_id)
 {
-	char *paths[] = {NULL, NULL}, *found = NULL;
-	struct bytes name = BYTES_INIT;
+	const char *dir = config_client_dir(client->config);
 	struct cluster_row row;
 	bool known = false;
+	char *found;
 
 	if (store_cluster_get(client->store, cluster_id, &row, &known, NULL) || !known)
 		return NULL;
-
-	bytes_append_format(&name, CONFIG_CA_FILE_OF, cluster_id);
-	paths[0] = path_join(config_client_dir(client->config), CONFIG_CA_FILE);
-	paths[1] = path_join(config_client_dir(client->config), bytes_text(&name));
-	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
-		if (!found && paths[i] && row.trust_anchor && holds(paths[i], row.trust_anchor))
-			found = paths[i];
-		else
-			free(paths[i]);
-	}
-	bytes_done(&name);
+	found = row.trust_anchor ? config_find_ca_file(dir, cluster_id, row.trust_anchor) : NULL;
 	cluster_row_done(&row);
 	return found;
 }

@@ -119,8 +119,7 @@ int config_set_cluster(struct config *config, const char *cluster_id, const char
 	return set_only_cluster(config, cluster_id, hostnames, count, NULL, err);
 }
 
-/* The index of the cluster with that id, or the number of clusters. */
-static size_t find_cluster(const struct config *config, const char *cluster_id)
+size_t config_find_cluster(const struct config *config, const char *cluster_id)
 {
 	size_t i = 0;
 
@@ -132,7 +131,7 @@ static size_t find_cluster(const struct config *config, const char *cluster_id)
 
 static int check_addition(const struct config *config, const char *cluster_id, struct error *err)
 {
-	if (find_cluster(config, cluster_id) < config_cluster_count(config))
+	if (config_find_cluster(config, cluster_id) < config_cluster_count(config))
 		return error_raise(err, ERR_CONFIG_DUPLICATE, cluster_id);
 	/* The template's only cluster stands for none. */
 	if (config_is_template(config))
@@ -182,18 +181,39 @@ static int refuse_absent(const struct config *config, const char *cluster_id, st
 
 int config_remove_cluster(struct config *config, const char *cluster_id, struct error *err)
 {
-	size_t index = find_cluster(config, cluster_id);
-	struct draft draft;
-	bool whole;
+	size_t index = config_find_cluster(config, cluster_id);
 
 	if (cluster_id[0] == '\0' || index == config_cluster_count(config))
 		return refuse_absent(config, cluster_id, err);
-	draft = draft_of(config, index);
-	whole = draft.clusters != NULL;
+	return config_remove_cluster_at(config, index, err);
+}
+
+int config_remove_cluster_at(struct config *config, size_t index, struct error *err)
+{
+	struct draft draft = draft_of(config, index);
+	bool whole = draft.clusters != NULL;
+
 	if (whole)
 		json_remove_at(draft.clusters, index);
 	if (whole && json_count(draft.clusters) == 0)
 		whole = json_append(draft.clusters, config_cluster_template(config));
+	return draft_commit(config, &draft, whole, err);
+}
+
+int config_copy_cluster(struct config *config, size_t cluster, const struct config *source,
+    size_t source_cluster, struct error *err)
+{
+	const char *id = config_cluster_id(source, source_cluster);
+	const struct json *servers = json_member(config_cluster(source, source_cluster), "servers");
+	struct draft draft = draft_of(config, cluster);
+	bool whole = set_text(draft.cluster, "cluster_id", id) &&
+		     set_text(draft.cluster, "hsm_ca_file", config_ca_file(source, source_cluster)) &&
+		     json_set(draft.cluster, "servers", json_copy(servers));
+
+	if (whole && strcmp(id, config_cluster_id(config, cluster)) != 0) {
+		json_remove(draft.cluster, "client_cert_hsm_tls_path");
+		json_remove(draft.cluster, "client_key_hsm_tls_path");
+	}
 	return draft_commit(config, &draft, whole, err);
 }
 

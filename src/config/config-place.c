@@ -6,6 +6,7 @@
 #include "error.h"
 #include "files.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,6 +80,55 @@ const char *config_ca_file(const struct config *config, size_t cluster)
 	    file_exists(config->other_ca))
 		return config->other_ca;
 	return path;
+}
+
+bool config_has_standard_ca_file(const struct config *config, size_t cluster)
+{
+	const char *path = config_ca_file(config, cluster);
+	size_t len = strlen(config->client_dir);
+
+	if (strncmp(path, config->client_dir, len) != 0)
+		return false;
+	path += len + strspn(path + len, "/");
+	return strcmp(path, CONFIG_CA_FILE) == 0 ||
+	       fnmatch("etc/customerCA-cluster-*.crt", path, FNM_PATHNAME) == 0;
+}
+
+char *config_ca_file_of(const char *client_dir, const char *cluster_id)
+{
+	struct bytes name = BYTES_INIT;
+	char *path;
+
+	bytes_append_format(&name, CONFIG_CA_FILE_OF, cluster_id);
+	path = bytes_failed(&name) ? NULL : path_join(client_dir, bytes_text(&name));
+	bytes_done(&name);
+	return path;
+}
+
+static bool holds(const char *path, const char *text)
+{
+	struct bytes contents = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	bool same = file_read_regular(path, CONFIG_CA_FILE_MAX, &contents, &ignored) == 0 &&
+		    strcmp(bytes_text(&contents), text) == 0;
+
+	bytes_done(&contents);
+	return same;
+}
+
+char *config_find_ca_file(const char *client_dir, const char *cluster_id, const char *anchor)
+{
+	char *paths[] = {
+	    config_ca_file_of(client_dir, cluster_id), path_join(client_dir, CONFIG_CA_FILE)};
+	char *found = NULL;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
+		if (!found && paths[i] && holds(paths[i], anchor))
+			found = paths[i];
+		else
+			free(paths[i]);
+	}
+	return found;
 }
 
 const char *config_other_log(const struct config *config)

@@ -134,17 +134,16 @@ static int prepare(struct change *change, bool is_client, const struct sdk3_sett
 	return rc;
 }
 
-int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
+int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err)
 {
 	struct change changes[] = {{path_join(client_dir, CONFIG_SDK3_CLIENT)},
 	    {path_join(client_dir, CONFIG_SDK3_SERVERS)}};
-	struct config *lock = NULL;
-	int rc = config_lock(client_dir, owner, &lock, err);
+	int rc = 0;
 
-	if (rc == 0 && (settings->address || settings->certificate))
+	if (settings->address || settings->certificate)
 		rc = prepare(&changes[0], true, settings, owner, err);
-	if (rc == 0)
+	if (rc == 0 && (settings->servers || settings->certificate))
 		rc = prepare(&changes[1], false, settings, owner, err);
 	for (size_t i = 0; i < ARRAY_LENGTH(changes); i++) {
 		if (rc == 0 && changes[i].draft)
@@ -154,6 +153,17 @@ int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settin
 		bytes_done(&changes[i].text);
 		free(changes[i].path);
 	}
+	return rc;
+}
+
+int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err)
+{
+	struct config *lock = NULL;
+	int rc = config_lock(client_dir, owner, &lock, err);
+
+	if (rc == 0)
+		rc = config_write_sdk3_locked(client_dir, settings, owner, err);
 	config_free(lock);
 	return rc;
 }

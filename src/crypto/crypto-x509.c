@@ -1,6 +1,7 @@
 /* Makes certificates: the cluster's request, a lab's own CA, and what that CA signs. */
 #include "crypto.h"
 
+#include "bytes.h"
 #include "crypto-certificate.h"
 #include "crypto-internal.h"
 #include "error.h"
@@ -8,6 +9,7 @@
 #include <limits.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <string.h>
 #include <time.h>
 
 #define CERTIFICATE_KEY_BITS 2048
@@ -138,6 +140,23 @@ int crypto_root_ca(const struct secret *private_material, const char *common_nam
 	X509_free(root);
 	EVP_PKEY_free(key);
 	return rc;
+}
+
+bool crypto_is_root_ca(const char *pem, const char *common_name)
+{
+	X509 *certificate = certificate_read(pem);
+	X509_NAME *name = X509_NAME_new();
+	struct error ignored = ERROR_INIT;
+	struct bytes written = BYTES_INIT;
+	bool is_same = certificate && name && add_name(name, "CN", common_name) &&
+		       X509_NAME_cmp(name, X509_get_subject_name(certificate)) == 0 &&
+		       certificate_write(certificate, &written, &ignored) == 0 &&
+		       strcmp(pem, bytes_text(&written)) == 0;
+
+	bytes_done(&written);
+	X509_NAME_free(name);
+	X509_free(certificate);
+	return is_same;
 }
 
 static bool sign_leaf(

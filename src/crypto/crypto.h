@@ -354,6 +354,8 @@ MUST_CHECK int crypto_csr(const struct secret *private_material, const char *org
  */
 MUST_CHECK int crypto_root_ca(const struct secret *private_material, const char *common_name,
     int64_t now, unsigned days, struct bytes *certificate, struct error *err);
+/* Whether the text is one certificate with only that common name, exactly as crypto_root_ca writes. */
+bool crypto_is_root_ca(const char *pem, const char *common_name);
 /* Signs a CSR with a CA; ERR_CERTIFICATE_INVALID when the CSR's own signature does not verify. */
 MUST_CHECK int crypto_sign_csr(const char *csr, const char *ca_certificate,
     const struct secret *ca_key, int64_t now, unsigned days, struct bytes *certificate,

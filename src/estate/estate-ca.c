@@ -6,9 +6,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define MICROSECONDS 1000000
 #define HARDWARE_DAYS 3652
+#define CA_NAME "localhsm customer CA"
 #define CA_DAYS 3652
 #define SERIAL_BYTES 8
 #define COMMON_NAME_MAX 64 /* RFC 5280, appendix A: ub-common-name */
@@ -159,7 +161,7 @@ int estate_sign_csr(struct estate *estate, const char *csr, struct bytes *ca_cer
 	int rc = crypto_certificate_key(&key, err);
 
 	if (rc == 0)
-		rc = crypto_root_ca(&key, "localhsm customer CA", now, CA_DAYS, &ca, err);
+		rc = crypto_root_ca(&key, CA_NAME, now, CA_DAYS, &ca, err);
 	if (rc == 0)
 		rc = crypto_sign_csr(csr, bytes_text(&ca), &key, now, CA_DAYS, &cluster, err);
 	if (rc == 0) {
@@ -173,6 +175,31 @@ int estate_sign_csr(struct estate *estate, const char *csr, struct bytes *ca_cer
 	/* Nobody needs the key again: a cluster is initialised once. */
 	secret_done(&key);
 	return rc;
+}
+
+bool estate_is_lab_ca(const char *pem)
+{
+	return crypto_is_root_ca(pem, CA_NAME);
+}
+
+int estate_uses_ca(struct estate *estate, const char *pem, bool *is_used, struct error *err)
+{
+	struct cluster_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_begin_read(estate->store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_cluster_list(estate->store, &rows, &count, err);
+	store_end_read(estate->store);
+	if (rc != 0)
+		return rc;
+	*is_used = false;
+	for (size_t i = 0; i < count && !*is_used; i++)
+		*is_used = rows[i].state != CLUSTER_DELETED && rows[i].trust_anchor &&
+			   strcmp(rows[i].trust_anchor, pem) == 0;
+	cluster_rows_free(rows, count);
+	return 0;
 }
 
 int estate_trust_anchor(

@@ -74,7 +74,7 @@ static struct rights wanted_rights(const struct change *change, const struct sta
 	return rights;
 }
 
-/* By path: closing a descriptor of the database would drop the process's locks. Sets errno. */
+/* Follows no link that a member may have put there. Sets errno. */
 static bool set_rights(const char *path, struct rights rights)
 {
 	struct stat status;
@@ -112,7 +112,8 @@ static int change_file(struct change *change, const char *path, bool is_vital, s
 		return error_raise(err, ERR_MEMORY);
 	}
 	change->steps = steps;
-	steps[change->n_steps - 1] = (struct step){copy, rights_of(&status)};
+	steps[change->n_steps - 1].path = copy;
+	steps[change->n_steps - 1].before = rights_of(&status);
 	if (set_rights(path, wanted_rights(change, &status)) || errno == ENOENT)
 		return 0;
 	return refuse(path, err);

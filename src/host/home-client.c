@@ -87,6 +87,11 @@ bool home_is_shared(const struct home *home)
 	return home->prefix && strcmp(home->prefix, home->client) == 0;
 }
 
+bool home_is_own(const struct home *home)
+{
+	return strcmp(home->own, home->client) == 0;
+}
+
 const struct file_owner *home_client_owner(const struct home *home)
 {
 	return home_is_shared(home) ? &home->everybody : home_owner(home);
@@ -96,7 +101,7 @@ int home_complete(const struct home *home, struct config *config, struct error *
 {
 	if (home_is_shared(home))
 		return config_set_fallbacks(config, NULL, home->own, err);
-	if (home->prefix && strcmp(home->own, home->client) == 0)
+	if (home->prefix && home_is_own(home))
 		return config_set_fallbacks(config, home->prefix, NULL, err);
 	return 0;
 }

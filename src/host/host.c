@@ -1,6 +1,7 @@
 /* Opens what a front end needs, in order, and explains why something cannot be opened. */
 #include "home-private.h"
 
+#include "bytes.h"
 #include "client.h"
 #include "config-sdk3.h"
 #include "config.h"
@@ -9,6 +10,7 @@
 #include "journal.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 void host_init(struct host *host, host_prefix_fn *find_prefix)
@@ -77,6 +79,14 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 	return rc;
 }
 
+bool host_is_orphaned(struct host *host)
+{
+	struct error ignored = ERROR_INIT;
+
+	return home_is_own(&host->home) &&
+	       host_open_estate(host, false, &ignored) == ERR_ESTATE_MISSING;
+}
+
 void host_begin_entry(struct host *host)
 {
 	struct error ignored = ERROR_INIT;
@@ -114,6 +124,23 @@ int host_edit_config(struct host *host, struct error *err)
 int host_save_config(const struct host *host, struct error *err)
 {
 	return config_save(host->config, home_client_owner(&host->home), err);
+}
+
+char *host_find_ca_file(const struct host *host, const char *cluster_id)
+{
+	struct error ignored = ERROR_INIT;
+	struct bytes anchor = BYTES_INIT;
+	char *path = NULL;
+
+	if (host->estate && estate_trust_anchor(host->estate, cluster_id, &anchor, &ignored) == 0)
+		path = config_find_ca_file(host->home.client, cluster_id, bytes_text(&anchor));
+	bytes_done(&anchor);
+	if (!path)
+		path = config_ca_file_of(host->home.client, cluster_id);
+	if (path && file_exists(path))
+		return path;
+	free(path);
+	return NULL;
 }
 
 static int load_config(struct host *host, const char *file, struct error *err)

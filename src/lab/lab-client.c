@@ -16,11 +16,7 @@
 
 static bool is_configured(const struct config *config, const char *cluster_id)
 {
-	for (size_t i = 0; i < config_cluster_count(config); i++) {
-		if (strcmp(config_cluster_id(config, i), cluster_id) == 0)
-			return true;
-	}
-	return false;
+	return config_find_cluster(config, cluster_id) < config_cluster_count(config);
 }
 
 int lab_check_config(const struct config *config, struct error *err)
@@ -42,17 +38,14 @@ int lab_check_config(const struct config *config, struct error *err)
 static int name_ca_file(const struct job *job, char **path, struct error *err)
 {
 	const char *dir = config_client_dir(job->lab->config);
-	char name[64];
 
 	*path = job->is_first ? path_join(dir, CONFIG_CA_FILE) : NULL;
 	if (*path && file_exists(*path)) {
 		free(*path);
 		*path = NULL;
 	}
-	if (!*path) {
-		(void)snprintf(name, sizeof(name), CONFIG_CA_FILE_OF, job->cluster_id);
-		*path = path_join(dir, name);
-	}
+	if (!*path)
+		*path = config_ca_file_of(dir, job->cluster_id);
 	return *path ? 0 : error_raise(err, ERR_MEMORY);
 }
 

@@ -17,29 +17,31 @@ foreach page, not_run : {
   'docs/tour': 0,
 }
   name = 'page-' + page.split('/')[-1].to_lower()
-  run = [files('run.py'), page + '.md', not_run.to_string()]
-  test(name, python, args: run + ['bash'], depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
+  run = [page + '.md', not_run.to_string()]
+  test(name, python, args: [files('run.py'), run, 'bash'], depends: tested, env: test_env,
+    suite: 'runbooks', timeout: 120)
   # Skipped where the shell is not installed. Some pages have nothing to type.
   foreach shell : page in ['docs/fidelity', 'docs/from-sdk3', 'docs/performance', 'docs/sessions'] ? [] : ['sh', 'zsh']
-    test(name + '-' + shell, python, args: run + [shell], depends: tested, env: test_env,
+    runner = files(shell == 'sh' ? 'used_home.py' : 'run.py')
+    test(name + '-' + shell, python, args: [runner, run, shell], depends: tested, env: test_env,
       suite: ['runbooks', 'long'], timeout: 120)
   endforeach
 endforeach
 
 # The same of the page that needs the library, which other programs load.
 if get_option('b_sanitize') == 'none'
-  test('page-applications', python, args: [files('run.py'), 'docs/applications' + '.md', '5', 'bash'],
+  test('page-applications', python, args: [files('used_home.py'), 'docs/applications' + '.md', '5', 'bash'],
     depends: [tested, openssl_tested], env: openssl_env, suite: 'runbooks', timeout: 120)
 endif
 
 if tests_java
-  test('page-java', python, args: [files('run.py'), 'docs/java' + '.md', '4', 'bash'],
+  test('page-java', python, args: [files('used_home.py'), 'docs/java' + '.md', '4', 'bash'],
     depends: [programs, jce], env: java_env, suite: 'runbooks', timeout: 120)
 endif
 
 # AWS CLI must not find a way out.
 test('page-aws', find_program('sh'),
-  args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('run.py'), 'docs/aws' + '.md', '0', 'bash'],
+  args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('used_home.py'), 'docs/aws' + '.md', '0', 'bash'],
   depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
 
 test('check-pages', python, args: [files('links.py'), meson.project_build_root() / 'man'],

@@ -139,7 +139,7 @@ def faults_of(blocks, found, rest):
                 yield f"{block.place}: $ {command}\nstatus {status}, and the page does not show why\n"
 
 
-def main(page, not_run, shell="bash"):
+def main(page, not_run, shell="bash", prologue=""):
     if not shutil.which(shell):
         print(f"{shell} is not installed")
         return SKIPPED
@@ -153,7 +153,7 @@ def main(page, not_run, shell="bash"):
     if left != int(not_run):
         faults.append(f"{page}: {left} blocks are marked as not run, and tests/docs/meson.build says {not_run}")
     if not faults and to_run:
-        faults += faults_of(to_run, *run(shell, script(to_run)))
+        faults += faults_of(to_run, *run(shell, prologue + script(to_run)))
     for fault in faults:
         print(fault)
     print(f"{page}: {len(to_run)} blocks run by {shell}, {left} not run, {len(faults)} fault(s)")

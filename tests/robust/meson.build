@@ -21,6 +21,7 @@ foreach name : ['alone', 'approvals', 'capacity', 'guessing', 'fixing', 'followi
     depends: tested, env: test_env, suite: ['robust', 'long'], timeout: 300, priority: 10)
 endforeach
 
+test('renewal', python, args: files('renewal.py'), depends: tested, env: test_env, suite: 'robust', timeout: 180)
 test('collect', python, args: files('collect.py'), depends: tested, env: test_env, suite: ['robust', 'long'], timeout: 300)
 
 test('crowd', python, args: files('crowd.py'),
@@ -40,6 +41,8 @@ if get_option('b_sanitize') == 'none'
   test('key-store-writes', python, args: [files('key_store_writes.py'), breaker],
     depends: tested, env: test_env, suite: 'robust', timeout: 180)
   test('dates', python, args: files('dates.py'), depends: tested, env: test_env, suite: 'robust', timeout: 180)
+  test('set-access', python, args: [files('set_access.py'), breaker],
+    depends: tested, env: test_env, suite: 'robust', timeout: 180)
   breaking = [breaker]
 endif
 

@@ -41,7 +41,9 @@ class SetAccessTest(lab.LabTest):
 
     def assertFailsWhole(self, command, path):
         before = self.rights()
-        self.assertRegex(self.run_as(OWNER, command, check=False).data, f"{path} cannot be .*Nothing was changed")
+        refused = self.run_as(OWNER, command, check=False)
+        self.assertRegex(refused.data, f"^The access to .*/{path} cannot be changed")
+        self.assertIn(". Be its owner and a member of the group, or use sudo -E. Nothing was changed", refused.data)
         self.assertEqual(self.rights(), before)
         self.run_as(OWNER, USE)
 

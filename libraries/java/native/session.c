@@ -19,14 +19,15 @@ static char *find_prefix(void)
 	return file_exists(JAVA_PREFIX "/bin/localhsm") ? strdup(JAVA_PREFIX) : NULL;
 }
 
-/* Gives whether the client host has a cloudhsm-jce.cfg. */
+/* Gives whether the client host has a cloudhsm-jce.cfg that did not outlive its estate. */
 int run_is_configured(struct call *call)
 {
 	struct host host;
 
 	host_init(&host, find_prefix);
 	bytes_append_u64(call->answer, host_find(&host, HOME_READ, &call->err) == 0 &&
-					   config_exists_for(CONFIG_JCE, host.home.client));
+					   config_exists_for(CONFIG_JCE, host.home.client) &&
+					   !host_is_orphaned(&host));
 	host_close(&host);
 	return 0;
 }

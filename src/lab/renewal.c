@@ -1,0 +1,259 @@
+/* Passes a client host from clusters that are gone to new ones. */
+#include "renewal.h"
+
+#include "bytes.h"
+#include "config-sdk3.h"
+#include "error.h"
+#include "files.h"
+#include "lab.h"
+#include "snapshot.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* The configurations beside that of cloudhsm-cli: a library's, or a file of Client SDK 3. */
+static const struct tool {
+	const char *library, *sdk3_file;
+	bool has_all_servers;
+} tools[] = {
+    {.library = CONFIG_PKCS11},
+    {.library = CONFIG_JCE},
+    {.library = CONFIG_DYN},
+    {.library = CONFIG_OPENSSL_PROVIDER},
+    {.sdk3_file = CONFIG_SDK3_CLIENT},
+    {.sdk3_file = CONFIG_SDK3_SERVERS, .has_all_servers = true},
+};
+
+/* NULL unless the tool has a valid file of its own. */
+static struct config *load(const struct lab *lab, const struct tool *tool)
+{
+	const char *dir = config_client_dir(lab->config);
+	char *path = tool->sdk3_file ? path_join(dir, tool->sdk3_file) : NULL;
+	struct error ignored = ERROR_INIT;
+	struct config *config = NULL;
+	int rc = 0;
+
+	if (tool->library && config_exists_for(tool->library, dir))
+		rc = config_load_for(tool->library, dir, &config, &ignored);
+	else if (path && file_exists(path))
+		rc = config_load_sdk3(dir, tool->has_all_servers ? path : NULL, &config, &ignored);
+	free(path);
+	return rc == 0 ? config : NULL;
+}
+
+/* The id of a configured cluster, looked up by its addresses if need be; "" if that finds none. */
+static int identify(const struct lab *lab, const struct config *config, size_t cluster,
+    char id[RESOURCE_ID_MAX + 1], struct error *err)
+{
+	int rc = 0;
+
+	(void)snprintf(id, RESOURCE_ID_MAX + 1, "%s", config_cluster_id(config, cluster));
+	for (size_t i = 0; rc == 0 && !id[0] && i < config_server_count(config, cluster); i++)
+		rc = estate_cluster_at(lab->estate, config_server(config, cluster, i), id, err);
+	return rc;
+}
+
+/* What is stale. If that cannot be told, it is not. */
+
+/* Whether the file is missing, or holds a CA that the lab made and the estate (if any) does not
+ * use. */
+static bool is_ca_stale(struct estate *estate, const char *path)
+{
+	struct error ignored = ERROR_INIT;
+	struct bytes pem = BYTES_INIT;
+	struct stat status;
+	bool is_stale, is_used = false;
+
+	if (lstat(path, &status) != 0)
+		return errno == ENOENT;
+	is_stale = S_ISREG(status.st_mode) &&
+		   file_read_regular(path, CONFIG_CA_FILE_MAX, &pem, &ignored) == 0 &&
+		   estate_is_lab_ca(bytes_text(&pem));
+	if (is_stale && estate)
+		is_stale = estate_uses_ca(estate, bytes_text(&pem), &is_used, &ignored) == 0;
+	bytes_done(&pem);
+	return is_stale && !is_used;
+}
+
+static bool is_gone(const struct lab *lab, const struct config *config, size_t cluster)
+{
+	struct error ignored = ERROR_INIT;
+	char id[RESOURCE_ID_MAX + 1];
+	bool exists = false;
+
+	return !lab->estate ||
+	       (identify(lab, config, cluster, id, &ignored) == 0 &&
+		   estate_has_cluster(lab->estate, id, &exists, &ignored) == 0 && !exists);
+}
+
+static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewal,
+    const struct config *config, size_t cluster)
+{
+	const char *ca_file = config_ca_file(config, cluster);
+	bool has_id = config_cluster_id(config, cluster)[0] != '\0';
+
+	if (!config_has_standard_ca_file(config, cluster))
+		return false;
+	/* Without an id, a CA that is in use shows that only the HSM is gone. */
+	if (is_gone(lab, config, cluster))
+		return is_ca_stale(has_id ? NULL : lab->estate, ca_file);
+	return renewal->is_loaded && (!has_id || file_exists(ca_file)) &&
+	       is_ca_stale(lab->estate, ca_file);
+}
+
+static bool is_config_stale(
+    const struct lab *lab, const struct renewal *renewal, const struct config *config)
+{
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		if (!is_cluster_stale(lab, renewal, config, i))
+			return false;
+	}
+	return true;
+}
+
+static bool has_unknown_cluster(const struct lab *lab)
+{
+	struct error ignored = ERROR_INIT;
+	bool is_known = lab->estate != NULL;
+
+	for (size_t i = 0; is_known && i < config_cluster_count(lab->config); i++) {
+		const char *id = config_cluster_id(lab->config, i);
+
+		if (estate_knows_cluster(lab->estate, id, &is_known, &ignored) != 0)
+			return true;
+	}
+	return !is_known;
+}
+
+/* It is kept, because a backup of a deleted cluster may need it. */
+static int retire_ca_file(const struct lab *lab, struct error *err)
+{
+	char *path = path_join(config_client_dir(lab->config), CONFIG_CA_FILE);
+	char *previous = path_join(config_client_dir(lab->config), CONFIG_CA_FILE_PREVIOUS);
+	int rc = 0;
+
+	if (!path || !previous)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (file_exists(path) && is_ca_stale(lab->estate, path) &&
+		 is_ca_stale(NULL, previous) && rename(path, previous) != 0)
+		rc = error_raise(err, ERR_CONFIG_WRITE, path, strerror(errno));
+	free(path);
+	free(previous);
+	return rc;
+}
+
+int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err)
+{
+	/* The next snapshot may bring unknown clusters back. */
+	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
+	int rc = 0;
+
+	if ((drops_unknown || !has_unknown_cluster(lab)) &&
+	    is_config_stale(lab, renewal, lab->config)) {
+		while (rc == 0 && !config_is_template(lab->config))
+			rc = config_remove_cluster_at(lab->config, 0, err);
+	}
+	if (rc != 0 || !config_is_template(lab->config))
+		return rc;
+	for (size_t i = 0; i < ARRAY_LENGTH(tools); i++) {
+		struct config *config = load(lab, &tools[i]);
+
+		if (config && is_config_stale(lab, renewal, config))
+			renewal->stale |= 1U << i;
+		config_free(config);
+	}
+	return retire_ca_file(lab, err);
+}
+
+/* The new clusters, which are those of cloudhsm-cli */
+
+/* Finds the one with the id or an address of an old cluster. Without one, *index is 0. */
+static bool find_successor(const struct lab *lab, const struct config *config, size_t cluster,
+    const struct config *cli, size_t *index)
+{
+	struct error ignored = ERROR_INIT;
+	char id[RESOURCE_ID_MAX + 1];
+
+	if (identify(lab, config, cluster, id, &ignored) == 0) {
+		*index = config_find_cluster(cli, id);
+		if (*index < config_cluster_count(cli))
+			return true;
+	}
+	*index = 0;
+	return false;
+}
+
+static int renew_library(
+    const struct lab *lab, struct config *config, const struct config *cli, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = config_cluster_count(config); rc == 0 && i-- > 0;) {
+		size_t successor;
+
+		if (find_successor(lab, config, i, cli, &successor) ||
+		    config_cluster_count(config) == 1)
+			rc = config_copy_cluster(config, i, cli, successor, err);
+		else
+			rc = config_remove_cluster_at(config, i, err);
+	}
+	return rc == 0 ? config_save(config, lab->owner, err) : rc;
+}
+
+static int renew_sdk3(const struct lab *lab, const struct tool *tool, const struct config *config,
+    const struct config *cli, struct error *err)
+{
+	struct sdk3_settings settings = {NULL};
+	const char **servers;
+	size_t successor;
+	int rc;
+
+	(void)find_successor(lab, config, 0, cli, &successor);
+	settings.ca_file = config_ca_file(cli, successor);
+	settings.n_servers = config_server_count(cli, successor);
+	servers = calloc(settings.n_servers + 1, sizeof(*servers));
+	if (!servers)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < settings.n_servers; i++)
+		servers[i] = config_server(cli, successor, i);
+	if (tool->has_all_servers)
+		settings.servers = servers;
+	else
+		settings.address = servers[0];
+	rc = config_write_sdk3_locked(config_client_dir(cli), &settings, lab->owner, err);
+	free(servers);
+	return rc;
+}
+
+static int renew(
+    const struct lab *lab, const struct tool *tool, const struct config *cli, struct error *err)
+{
+	struct config *config = load(lab, tool);
+	int rc = 0;
+
+	if (config)
+		rc = tool->library ? renew_library(lab, config, cli, err)
+				   : renew_sdk3(lab, tool, config, cli, err);
+	config_free(config);
+	return rc;
+}
+
+int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct error *err)
+{
+	struct error ignored = ERROR_INIT;
+	struct config *cli = NULL;
+	int rc = 0;
+
+	/* After a failure, lab->config may have clusters that were not made. */
+	if (renewal->stale == 0 || config_load(config_client_dir(lab->config), &cli, &ignored) != 0)
+		return 0;
+	for (size_t i = 0; i < ARRAY_LENGTH(tools) && !is_gone(lab, cli, 0); i++) {
+		if ((renewal->stale & 1U << i) && renew(lab, &tools[i], cli, err) != 0)
+			rc = err->code;
+	}
+	config_free(cli);
+	return rc;
+}
