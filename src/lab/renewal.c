@@ -151,7 +151,8 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
 	int rc = 0;
 
-	if ((drops_unknown || !has_unknown_cluster(lab)) &&
+	/* A deleted cluster stays: a script removes it next, as it would on the service. */
+	if (drops_unknown && has_unknown_cluster(lab) &&
 	    is_config_stale(lab, renewal, lab->config)) {
 		while (rc == 0 && !config_is_template(lab->config))
 			rc = config_remove_cluster_at(lab->config, 0, err);

@@ -83,6 +83,7 @@ class RenewalTest(LabTest):
         where = ("--cluster-id", self.estate.clusters["old"])
         self.estate.lab_command("cloudhsmv2", "delete-hsm", *where, "--eni-ip", "10.0.1.4")
         self.estate.lab_command("cloudhsmv2", "delete-cluster", *where)
+        self.estate.run("configure-cli", "remove-cluster", *where, check=True)
         self.estate.up("new")
         self.assertRenewed()
 
