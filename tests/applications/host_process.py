@@ -168,6 +168,14 @@ class HostProcessTest(lab.LabTest):
         self.assertIn("has closed the files of the estate", "".join(log.read_text() for log in logs))
 
     @application
+    def test_a_login_after_everything_was_closed_locks_no_other_file(self):
+        module = ck.Module(MODULE)
+        module.call("C_Initialize", None)
+        session = module.open()
+        with self.own_files():
+            self.assertRaises(ck.Refused, session.login, lab.ALICE["CLOUDHSM_PIN"])
+
+    @application
     def test_a_child_without_fork_handlers_leaves_the_locks_of_its_parent(self):
         def child():
             self.assertRaises(ck.Refused, make_key, session)
@@ -268,6 +276,12 @@ class HostProcessTest(lab.LabTest):
             for _ in range(ROUNDS):
                 in_child(lambda: self.assertEqual(self.open_files(), []))
         self.assert_still_works(session)
+
+    def test_a_read_only_database_is_refused_with_the_cause(self):
+        os.chmod(self.database, 0o400)
+        unprivileged = ("setpriv", "--bounding-set", "-dac_override") if os.geteuid() == 0 else ()
+        done = self.estate.run(*unprivileged, "cloudhsm-cli", "key", "list", env=lab.ALICE)
+        self.assertIn("Permission denied. Nothing was changed", done.stdout + done.stderr)
 
     def signer(self, kind):
         """Loads the engine or the provider. Returns a function that signs with a key of the HSM."""

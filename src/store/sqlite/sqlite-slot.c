@@ -8,12 +8,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 
 /* After the largest file that SQLite makes, and after the bytes that it locks. */
 #define SLOT_BASE (INT64_C(1) << 50)
 
 int db_slot_take(struct db *db, int64_t *taken, struct error *err)
 {
+	if (db->vfs.read_only_cause != 0)
+		return error_raise(
+		    err, ERR_ESTATE_WRITE, db->home, strerror(db->vfs.read_only_cause));
 	while (!db->slot) {
 		uint64_t random = 0;
 		int rc = ports_random(db->ports, &random, sizeof(random), err);

@@ -65,6 +65,7 @@ static int vfs_open(
 		*file = (struct vfs_file){.vfs = vfs, .descriptor = &vfs->database};
 		vfs->path = path;
 		vfs->database = open_file(path, 0, 0, &is_read_only);
+		vfs->read_only_cause = is_read_only ? errno : 0;
 	} else if (flags & SQLITE_OPEN_WAL) {
 		*file = (struct vfs_file){.vfs = vfs, .descriptor = &vfs->wal, .may_be_new = true};
 		vfs->wal = vfs_open_beside(vfs, path, &is_read_only);

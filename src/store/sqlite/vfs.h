@@ -34,7 +34,8 @@ struct vfs {
 	bool skips_locks; /* set before vfs_connect, for a medium that nobody can write */
 	const char *path; /* of the database */
 	struct descriptor *database, *wal;
-	int lock_level; /* of the database: SQLITE_LOCK_… */
+	int read_only_cause; /* errno, if the database could not be opened for writing */
+	int lock_level;      /* of the database: SQLITE_LOCK_… */
 	struct vfs_shm shm;
 	int refused_fd; /* the last lock that another connection held */
 	off_t refused_byte;
