@@ -41,6 +41,24 @@ bool ec_is_reference(const EC_KEY *key, uint64_t *number)
 	       !has_matching_public_key(key);
 }
 
+ECDSA_SIG *ec_sign_in_hsm(const EC_KEY *key, uint64_t number, const unsigned char *hash, int len)
+{
+	struct error err = ERROR_INIT;
+	struct reference reference = {.number = number};
+	ECDSA_SIG *signature = NULL;
+	unsigned char *point = NULL;
+	size_t point_len;
+	int rc;
+
+	point_len = EC_KEY_key2buf(key, POINT_CONVERSION_UNCOMPRESSED, &point, NULL);
+	rc = point_len > 0 ? reference_set_public(&reference, point, point_len, &err)
+			   : error_raise(&err, ERR_KEY_NUMBERS, "the public point is missing");
+	OPENSSL_free(point);
+	if (rc == 0)
+		rc = hsm_sign_ecdsa(&reference, hash, (size_t)len, &signature, &err);
+	return hsm_result(rc, &err) ? signature : NULL;
+}
+
 static ECDSA_SIG *sign(
     const unsigned char *hash, int len, const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key)
 {
@@ -66,8 +84,7 @@ static int agree(unsigned char **secret, size_t *len, const EC_POINT *peer, cons
 EC_KEY_METHOD *ec_method_with(ecdsa_sign_fn *replacement, ecdsa_sign_fn **replaced)
 {
 	EC_KEY_METHOD *method = EC_KEY_METHOD_new(EC_KEY_get_default_method());
-	int (*sign_as_der)(int, const unsigned char *, int, unsigned char *, unsigned *,
-	    const BIGNUM *, const BIGNUM *, EC_KEY *);
+	ecdsa_sign_der_fn *sign_as_der;
 	int (*set_up)(EC_KEY *, BN_CTX *, BIGNUM **, BIGNUM **);
 
 	if (!method)
@@ -93,4 +110,12 @@ bool ec_guard_install(void)
 
 	pthread_once(&once, install);
 	return guard != NULL;
+}
+
+void ec_guard_intercept(ecdsa_sign_der_fn *replacement, ecdsa_sign_der_fn **replaced)
+{
+	int (*set_up)(EC_KEY *, BN_CTX *, BIGNUM **, BIGNUM **);
+
+	EC_KEY_METHOD_get_sign(guard, replaced, &set_up, NULL);
+	EC_KEY_METHOD_set_sign(guard, replacement, set_up, sign);
 }

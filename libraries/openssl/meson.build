@@ -6,7 +6,7 @@ openssl_shared = static_library('openssl-shared', 'ec-guard.c', 'hsm.c', 'login.
 
 openssl_kinds = {
   'provider': ['ossl-modules', files('provider.c', 'provider-cipher.c', 'provider-decoder.c', 'provider-exchange.c',
-    'provider-key.c', 'provider-operation.c', 'provider-request.c', 'provider-signature.c')],
+    'provider-key.c', 'provider-legacy.c', 'provider-operation.c', 'provider-request.c', 'provider-signature.c')],
 }
 if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', dependencies: openssl) and cc.has_function(
     'ENGINE_set_RSA', dependencies: openssl)

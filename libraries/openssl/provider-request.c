@@ -39,7 +39,7 @@ int request_check(const OSSL_PARAM *params, struct error *err)
 	return 0;
 }
 
-static int find_hash(const char *name, enum hash_function *hash, struct error *err)
+int request_find_hash(const char *name, enum hash_function *hash, struct error *err)
 {
 	static const int numbers[HASH_FUNCTIONS] = {
 	    NID_sha1, NID_sha224, NID_sha256, NID_sha384, NID_sha512};
@@ -92,7 +92,7 @@ static int choose_pss(const struct settings *settings, size_t modulus_len,
     struct sign_parameters *sign, struct error *err)
 {
 	size_t hash_len = digest_length(sign->hash);
-	int rc = find_hash(settings->mgf, &sign->mgf, err);
+	int rc = request_find_hash(settings->mgf, &sign->mgf, err);
 
 	if (rc == 0 && sign->mgf != sign->hash)
 		return hsm_unsupported(err, "PSS with two hash functions", "the same one for MGF1");
@@ -145,7 +145,7 @@ int request_signature(const struct operation *operation, const unsigned char *da
 	    operation, SIGNATURE(kind, get_ctx_params, GET_CTX_PARAMS), &settings, err);
 
 	if (rc == 0 && settings.hash[0] != '\0')
-		rc = find_hash(settings.hash, &request.wanted.sign.hash, err);
+		rc = request_find_hash(settings.hash, &request.wanted.sign.hash, err);
 	if (rc != 0)
 		return rc;
 	if (kind == KIND_EC)
@@ -198,12 +198,12 @@ static int decrypt_premaster(const struct reference *key, const struct request *
 
 static int choose_oaep(const struct settings *settings, struct request *request, struct error *err)
 {
-	int rc = find_hash(settings->hash, &request->cipher.hash, err);
+	int rc = request_find_hash(settings->hash, &request->cipher.hash, err);
 
 	request->wanted.cipher = CIPHER_RSA_OAEP;
 	if (rc == 0 && settings->has_label)
 		rc = hsm_unsupported(err, "OAEP with a label", "an empty one");
-	return rc == 0 ? find_hash(settings->mgf, &request->cipher.mgf, err) : rc;
+	return rc == 0 ? request_find_hash(settings->mgf, &request->cipher.mgf, err) : rc;
 }
 
 int request_decryption(const struct operation *operation, const unsigned char *data, size_t len,

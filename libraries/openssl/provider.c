@@ -106,6 +106,7 @@ static void prepare(void)
 	guest_leave(before);
 	if (!default_provider)
 		return;
+	legacy_keys_accept();
 	software.provider = OSSL_PROVIDER_get0_provider_ctx(default_provider);
 	for (size_t kind = 0; kind < KINDS; kind++) {
 		const OSSL_ALGORITHM *keys = find_in_software(OSSL_OP_KEYMGMT, kind_names[kind]);

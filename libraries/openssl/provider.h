@@ -117,5 +117,10 @@ MUST_CHECK int request_decryption(const struct operation *operation, const unsig
     size_t len, unsigned char *out, size_t *out_len, struct error *err);
 /* Refuses parameters of a signature that the HSM would not follow. */
 MUST_CHECK int request_check(const OSSL_PARAM *params, struct error *err);
+/* Refuses a hash function that the HSM does not sign with. */
+MUST_CHECK int request_find_hash(const char *name, enum hash_function *hash, struct error *err);
+
+/* provider-legacy.c: call it once, after ec_guard_install. */
+void legacy_keys_accept(void);
 
 #endif

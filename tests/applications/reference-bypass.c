@@ -60,6 +60,18 @@ static const char *sign_with_ec_key(EVP_PKEY *key)
 	return ok ? verify(signature, len) : "error";
 }
 
+static const char *sign_with_wrapped_ec_key(EVP_PKEY *key)
+{
+	EC_KEY *legacy = EVP_PKEY_get1_EC_KEY(key);
+	EVP_PKEY *wrapper = EVP_PKEY_new();
+	const char *result =
+	    legacy && EVP_PKEY_set1_EC_KEY(wrapper, legacy) ? sign(wrapper) : "error";
+
+	EVP_PKEY_free(wrapper);
+	EC_KEY_free(legacy);
+	return result;
+}
+
 static const char *sign_with_rsa(EVP_PKEY *key)
 {
 	RSA *legacy = EVP_PKEY_get1_RSA(key);
@@ -147,6 +159,7 @@ static void try_file(const char *path)
 	    {"EC", "sign", sign},
 	    {"EC", "legacy", sign_with_ec_key},
 	    {"EC", "agree", agree},
+	    {"EC", "wrapped", sign_with_wrapped_ec_key},
 	    {"RSA", "sign", sign},
 	    {"RSA", "legacy", sign_with_rsa},
 	    {"RSA", "decrypt", decrypt},

@@ -75,8 +75,11 @@ for order in default,cloudhsm cloudhsm,default; do
 		    public_key.verify(signature, b"data", scheme)
 	END
 done
+
+step 'an EC_KEY signs only inside an EVP_PKEY, and only if the provider is preferred'
+never_wrong 'sign=good legacy=error agree=error wrapped=good'
 query provider=default
-never_wrong 'ec.key sign=error' '--encoding cloudhsm-reference-pem'
+never_wrong 'ec.key sign=error legacy=error agree=error wrapped=error' '--encoding cloudhsm-reference-pem'
 says 'sign=good legacy=good agree=good' use short
 
 step 'both libraries'

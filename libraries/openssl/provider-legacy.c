@@ -1,0 +1,54 @@
+/*
+ * An EC_KEY inside an EVP_PKEY. OpenSSL passes such a key to a provider only if it has the built-in
+ * method, which the guard has replaced. So the guard signs if this provider would have got the key.
+ */
+#define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
+
+#include "provider.h"
+
+#include "ec-guard.h"
+
+#include <openssl/provider.h>
+
+static ecdsa_sign_der_fn *sign_guarded;
+
+static bool is_preferred_provider(void)
+{
+	const char *name = NULL;
+	OSSL_PARAM asked[] = {
+	    OSSL_PARAM_utf8_ptr(OSSL_PROV_PARAM_NAME, (void *)&name, 0), OSSL_PARAM_END};
+	EVP_SIGNATURE *ecdsa = EVP_SIGNATURE_fetch(NULL, "ECDSA", NULL);
+	bool is_ours = ecdsa &&
+		       OSSL_PROVIDER_get_params(EVP_SIGNATURE_get0_provider(ecdsa), asked) &&
+		       name == front_end.name;
+
+	EVP_SIGNATURE_free(ecdsa);
+	return is_ours;
+}
+
+/* EVP names the hash function in type. The default provider and most applications pass 0. */
+static int sign(int type, const unsigned char *hash, int len, unsigned char *der, unsigned *der_len,
+    const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key)
+{
+	const EVP_MD *digest = type == NID_undef ? NULL : EVP_get_digestbynid(type);
+	struct error err = ERROR_INIT;
+	enum hash_function function;
+	ECDSA_SIG *signature = NULL;
+	uint64_t number;
+	int written;
+
+	if (!digest || !der || EC_KEY_get0_engine(key) || !ec_is_reference(key, &number) ||
+	    !is_preferred_provider())
+		return sign_guarded(type, hash, len, der, der_len, inverse, r, key);
+	if (hsm_result(request_find_hash(EVP_MD_get0_name(digest), &function, &err), &err))
+		signature = ec_sign_in_hsm(key, number, hash, len);
+	written = signature ? i2d_ECDSA_SIG(signature, &der) : 0;
+	ECDSA_SIG_free(signature);
+	*der_len = written > 0 ? (unsigned)written : 0;
+	return written > 0;
+}
+
+void legacy_keys_accept(void)
+{
+	ec_guard_intercept(sign, &sign_guarded);
+}
