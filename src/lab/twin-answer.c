@@ -34,6 +34,15 @@ static const struct {
     {{"user", "quorum"}, twin_take_quorum},
 };
 
+/* CI services mask words that equal a secret, and converters mark what they cannot decode. */
+static void check_label(struct twin_source *source, const struct json *entry)
+{
+	const char *label = twin_text(json_member(entry, "attributes"), "label");
+
+	if (strstr(label, "***") || strstr(label, "[MASKED]") || strstr(label, "\xef\xbf\xbd"))
+		twin_report(source, FINDING_MASKED, 0);
+}
+
 static bool take_entry(struct twin_source *source, const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(entries); i++) {
@@ -44,6 +53,7 @@ static bool take_entry(struct twin_source *source, const struct json *object)
 		cluster = source->reader->clusters_only ? NULL : twin_source_cluster(source);
 		if (cluster)
 			entries[i].take(source->twin, cluster, object);
+		check_label(source, object);
 		return true;
 	}
 	return false;

@@ -26,6 +26,10 @@ static const struct {
     [FINDING_UNKNOWN_JSON] = {false, "JSON that is no known list was skipped"},
     [FINDING_UNEVEN_WRAP] = {true, "strings are broken across lines of different widths. They were "
 				   "joined, but may have lost spaces or gained other text"},
+    [FINDING_WRAPPED_VALUE] = {false, "a value has several lines; a terminal is presumed to have "
+				      "wrapped it, and they were joined"},
+    [FINDING_MASKED] = {false, "a label has ***, [MASKED] or U+FFFD, so a log may have replaced a "
+			       "part of it; it was taken as it is"},
     [FINDING_WINDOWS_1252] = {false, "it has text that is not Unicode; Windows-1252 is presumed"},
     [FINDING_ZONE] = {false,
 	"text output does not show the zone of a subnet without an HSM; the next zone is presumed"},

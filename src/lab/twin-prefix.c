@@ -63,14 +63,24 @@ static void strip_known(struct twin_lines *lines, const regex_t *known)
 	}
 }
 
+/* What follows a number and the blanks that align it. NULL if text has none at its start. */
+static const char *skip_number(const char *text)
+{
+	text = twin_skip_blanks(text);
+	return isdigit((unsigned char)*text) ? text + strspn(text, TWIN_DIGITS) : NULL;
+}
+
 /* What follows prefix in line, where numbers may differ. NULL if line begins otherwise. */
 static const char *skip_similar(const char *line, const char *prefix)
 {
 	line = twin_skip_blanks(line);
 	while (*prefix != '\0') {
-		if (isdigit((unsigned char)*prefix) && isdigit((unsigned char)*line)) {
-			prefix += strspn(prefix, TWIN_DIGITS);
-			line += strspn(line, TWIN_DIGITS);
+		const char *prefix_rest = skip_number(prefix);
+		const char *line_rest = prefix_rest ? skip_number(line) : NULL;
+
+		if (line_rest) {
+			prefix = prefix_rest;
+			line = line_rest;
 		} else if (*prefix++ != *line++) {
 			return NULL;
 		}
@@ -85,7 +95,8 @@ static void learn(const char *line, const char *next, char prefix[PREFIX_MAX])
 	size_t len = strcspn(start, "{\"");
 	char candidate[PREFIX_MAX];
 
-	if (len == 0 || len >= PREFIX_MAX || strcmp(start + len, "{") != 0)
+	if (len == 0 || len >= PREFIX_MAX || start[len] != '{' ||
+	    twin_trimmed_length(start + len) > 1)
 		return;
 	memcpy(candidate, start, len);
 	candidate[len] = '\0';

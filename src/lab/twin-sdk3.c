@@ -3,6 +3,7 @@
 
 #include "json.h"
 #include "sdk3-numbers.h"
+#include "utf8.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -10,7 +11,8 @@
 #include <strings.h>
 
 #define WORDS_MAX 24
-#define ROW_MAX 512 /* bytes of a command, or of a row of listUsers */
+#define ROW_MAX 512    /* bytes of a command, or of a row of listUsers */
+#define COLUMNS_MIN 30 /* of a terminal */
 #define USER_MANAGEMENT_SERVICE 3
 #define QUORUM_SERVICE 4
 
@@ -121,6 +123,7 @@ static void end_value(struct twin_source *source)
 	parser->attribute = NULL;
 	parser->value_lines = 0;
 	bytes_done(&parser->value);
+	bytes_done(&parser->overflow);
 }
 
 static void end_users(struct twin *twin, const struct twin_cluster *cluster, uint64_t count)
@@ -304,20 +307,48 @@ static bool read_key_info(struct sdk3_answer *answer, const char *text)
 	return read_heading(text, "also, shared to following", &answer->count);
 }
 
+/* Whether a line may be the next part of a value that filled all lines before it. */
+static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
+{
+	const size_t width = utf8_count(bytes_text(&parser->value), parser->value.len);
+
+	return width >= COLUMNS_MIN && !strstr(text, "OBJ_ATTR_") &&
+	       utf8_count(text, twin_trimmed_length(text)) <= width &&
+	       parser->overflow.len < ROW_MAX && twin_trimmed_length(text) > 0 &&
+	       utf8_count(bytes_text(&parser->overflow), parser->overflow.len) % width == 0;
+}
+
+/* Only a further attribute of the same answer shows that those lines were no prompt or heading. */
+static void join_overflow(struct twin_source *source, const char *next_attribute, size_t line)
+{
+	struct sdk3_parser *parser = source->sdk3;
+
+	if (bytes_failed(&parser->overflow))
+		source->twin->no_memory = true;
+	if (parser->overflow.len == 0 || strcmp(parser->attribute, next_attribute) == 0 ||
+	    json_member(parser->answer.attributes, next_attribute))
+		return;
+	bytes_append(&parser->value, parser->overflow.data, parser->overflow.len);
+	twin_report(source, FINDING_WRAPPED_VALUE, line - 1);
+}
+
 static bool read_value(struct twin_source *source, const char *text)
 {
 	struct sdk3_parser *parser = source->sdk3;
+	const size_t len = parser->is_padded ? twin_trimmed_length(text) : strlen(text);
 	bool continues = parser->attribute &&
 			 strcmp(parser->attribute, key_attribute_name(ATTR_MODULUS)) == 0 &&
 			 consists_of(text, TWIN_DIGITS "abcdefABCDEF ");
 
 	if (!parser->attribute || (parser->value_lines > 0 && !continues)) {
-		end_value(source);
+		if (parser->attribute && may_be_overflow(parser, text))
+			bytes_append(&parser->overflow, text, len);
+		else
+			end_value(source);
 		return false;
 	}
 	parser->value_lines++;
-	bytes_append(
-	    &parser->value, text, parser->is_padded ? twin_trimmed_length(text) : strlen(text));
+	bytes_append(&parser->value, text, len);
 	return true;
 }
 
@@ -336,6 +367,7 @@ static bool read_attribute_name(struct twin_source *source, const char *text, si
 	if (!row || row->attribute == ATTR_COUNT)
 		return false;
 	name = key_attribute_name(row->attribute);
+	join_overflow(source, name, line);
 	/* The line of an empty value may have been dropped. */
 	parser->value_lines++;
 	end_value(source);

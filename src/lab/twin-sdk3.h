@@ -47,7 +47,8 @@ struct sdk3_parser {
 	const char *attribute;       /* whose value is being read, or NULL */
 	size_t value_lines;
 	bool is_padded; /* blanks follow its name, so those after its value are not part of it */
-	struct bytes value; /* of that attribute, or the beginning of a row of listUsers */
+	struct bytes value;    /* of that attribute, or the beginning of a row of listUsers */
+	struct bytes overflow; /* lines after the value, which a terminal may have wrapped */
 };
 
 /* twin-sdk3.c: returns whether the line is a part of an answer. */

@@ -35,6 +35,14 @@ def script(text):
              coloured(text)).replace("\n", "\r\n") + '\nScript done [COMMAND_EXIT_CODE="0"]\n')
 
 
+def recalled(edit):
+    """Each getAttribute as a line editor shows it when the user changes the handle of an earlier one."""
+    return lambda text: re.sub(
+        r"(?<=aws-cloudhsm>getAttribute )(\d+)( \d+)",
+        lambda typed: f"77{typed[2]}" + edit.format(handle=typed[1], width=len(typed[1]), rest=typed[2],
+                                                    back="\b" * (2 + len(typed[2]))), text)
+
+
 def appended(*encodings):
     return lambda text: b"".join(each.encode(encodings[number % len(encodings)])
                                  for number, each in enumerate(re.split(r"(?m)^(?=\{)", text)[1:]))
@@ -93,6 +101,8 @@ WHOLE = {
     "mail": prefixed("> "),
     "cat-n": prefixed("{number:6}\t"),
     "own-prefix": prefixed("10.0.0.1 <{number}> out: "),
+    "aligned-prefix": prefixed("[{number:5}] "),
+    "padded-prefix": lambda text: prefixed("bastion: ")(LOGS["padded"](text)),
     "web-page": lambda text: text.replace("  ", "\u00a0 "),
     "mixed": appended("utf-8", "utf-16", "cp1252", "utf-16-le", "utf-8-sig"),
     "compact": lambda text: "".join(json.dumps(each, separators=(",", ":")) for each in answers(text)),

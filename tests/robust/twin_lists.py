@@ -162,6 +162,10 @@ class Lists(LabTest):
             "kmu": kmu,
             "file-names": {**by_name, "log": re.sub("getAttribute.*", "", kmu["alice.log"] + kmu["bob.log"])},
             "other-ids": {"log": re.sub(r"(?m)(?<= )4(?= +CU| 0$|$)", "9", cmu).replace("found 9", "found 4")},
+            "libedit": {"log": saving.recalled("\r\033[27G{handle}{rest}\033[K{back}")(cmu)},
+            "readline": {"log": saving.recalled("{back}\033[2P\033[{width}@{handle}")(cmu)},
+            "insert-mode": {"log": saving.recalled("\r\033[28C\033[2D\033[4h{handle}\033[4l\033[2P")(cmu)},
+            "long-label": {"log": re.sub("(Schl.{26})", "\\1\n", cmu)},
         }, {
             "only-handles": ({"log": officer}, "no file has its attributes"),
             "no-commands": ({"log": re.sub("aws-cloudhsm>.*", "", cmu)}, "which key"),
@@ -231,6 +235,10 @@ class Lists(LabTest):
         signed = estate.ask("crypto", "sign", *ecdsa, green, "--key-filter", "attr.label=priv", as_user=ALICE)
         estate.ask("crypto", "verify", *ecdsa, blue, "--signature", signed["signature"],
                    "--key-filter", "attr.label=pub", as_user=ALICE)
+
+    def test_masked_label(self):
+        _, result = self.twin({"log": self.text.replace('"lent"', '"***"')})
+        self.assertIn("a log may have replaced a part of it", result.stdout)
 
     def test_des3_keys_have_parity(self):
         estate, _ = self.twin({"clusters": lists.clusters(), "keys": [
