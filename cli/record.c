@@ -77,8 +77,7 @@ static bool is_told(const struct parsed *parsed, int rc)
 	return parsed->outcome == PARSE_RUN && command && (command->flags & COMMAND_REPL) == 0;
 }
 
-/* Appends the words that may be stored, as any shell reads them. False if one had to be replaced.
- */
+/* Appends the words that may be stored, as any shell reads them. False if one was replaced. */
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)
 {
@@ -106,7 +105,15 @@ static bool append_line(struct redaction *redaction, const struct words *words,
 
 static bool is_private(const struct command *command)
 {
-	return command && (command->flags & COMMAND_PRIVATE) != 0;
+	return command && (command->flags & (COMMAND_PRIVATE | COMMAND_PRIVATE_INPUT)) != 0;
+}
+
+static bool may_keep_answer(
+    const struct redaction *redaction, const struct command *command, const char *answer)
+{
+	if (redaction->refusal)
+		return !is_private(command) && !redaction_affects(redaction, answer);
+	return !command || (command->flags & COMMAND_PRIVATE) == 0;
 }
 
 /* No search for the words finds what a refusal quotes from a file. */
@@ -145,8 +152,7 @@ static void tell(struct shell *shell, const struct parsed *parsed, struct said s
 	said.refusal = bytes_text(&refusal);
 	said.guesses = bytes_text(&guesses);
 	said.answer = bytes_text(&shell->answered);
-	if (is_private(parsed->args.command) ||
-	    (shell->redaction.refusal && redaction_affects(&shell->redaction, said.answer)))
+	if (!may_keep_answer(&shell->redaction, parsed->args.command, said.answer))
 		said.answer = "";
 	shell->program->record(&shell->context, &said);
 	bytes_done(&guesses);

@@ -283,6 +283,6 @@ const struct command command_apply = {
     .style = ANSWER_CLOUDHSM,
     .progress = "Looking at what is there",
     /* Needs nothing beforehand: the file is looked at before anything is opened. */
-    .flags = COMMAND_PRIVATE,
+    .flags = COMMAND_PRIVATE_INPUT,
     .run = run,
 };

@@ -1,7 +1,7 @@
 /*
  * What one command declares. Parsing, checks, help, completion, man pages and tests are all derived
- * from, or tested against, this one entry. The shell knows no HSM word: everything of the trade is in
- * the tables of commands/.
+ * from, or tested against, this one entry. The shell knows no HSM word: everything of the trade is
+ * in the tables of commands/.
  */
 #ifndef LOCALHSM_COMMAND_H
 #define LOCALHSM_COMMAND_H
@@ -33,21 +33,24 @@ enum option_type {
 
 enum option_flag {
 	OPTION_REQUIRED = 1U << 0,
-	OPTION_HIDDEN = 1U << 1,   /* accepted, not in help */
-	OPTION_LATER = 1U << 2,    /* known, refused with ERR_NOT_SIMULATED; shown in help as such */
+	OPTION_HIDDEN = 1U << 1, /* accepted, not in help */
+	OPTION_LATER = 1U << 2,  /* known, refused with ERR_NOT_SIMULATED; shown in help as such */
 	OPTION_ANY_CASE = 1U << 3, /* choices match in either case */
-	OPTION_ONE_TOKEN = 1U << 4, /* LIST whose words are given after one flag only: repeats refused */
+	OPTION_ONE_TOKEN =
+	    1U << 4, /* LIST whose words are given after one flag only: repeats refused */
 	OPTION_IN_USAGE = 1U << 5,  /* not required, and named in the usage line all the same */
 	OPTION_ANYWHERE = 1U << 6,  /* may stand between the words of the path, too, as soon as that
 				       can still lead to the command */
 	OPTION_NOT_EMPTY = 1U << 7, /* STRING that an empty word is no value of */
-	OPTION_ONE_WORD = 1U << 8,  /* LIST in the modelled tool, which takes one word all the same */
-	OPTION_BARE = 1U << 9,      /* ENUM that stands for its first choice without a value */
-	/* No option at all but a word by itself, shown as "<FILE>": it has a metavar and neither name nor
-	 * letter, takes one value and is required. Several take the words in the order of the table;
-	 * behind "--" those that begin with a hyphen, too. */
+	OPTION_ONE_WORD =
+	    1U << 8,           /* LIST in the modelled tool, which takes one word all the same */
+	OPTION_BARE = 1U << 9, /* ENUM that stands for its first choice without a value */
+	/* No option at all but a word by itself, shown as "<FILE>": it has a metavar and neither
+	 * name nor letter, takes one value and is required. Several take the words in the order of
+	 * the table; behind "--" those that begin with a hyphen, too. */
 	OPTION_POSITIONAL = 1U << 10,
-	OPTION_SUFFICES = 1U << 11, /* with it no other option is required; of an ENUM, with its first choice */
+	OPTION_SUFFICES =
+	    1U << 11, /* with it no other option is required; of an ENUM, with its first choice */
 	OPTION_REST = 1U << 12, /* positional LIST that takes all remaining words, or none */
 };
 
@@ -59,26 +62,29 @@ struct option_choice {
 };
 
 /* Candidates for a live completion: calls add for each that begins with word. */
-typedef void option_complete_fn(void *app, const char *word,
-    void (*add)(void *to, const char *candidate), void *to);
+typedef void option_complete_fn(
+    void *app, const char *word, void (*add)(void *to, const char *candidate), void *to);
 
 struct option_spec {
-	const char *name;    /* without "--"; NULL for one that has only a short name, or none */
-	char short_name;     /* or 0 */
+	const char *name; /* without "--"; NULL for one that has only a short name, or none */
+	char short_name;  /* or 0 */
 	enum option_type type;
 	const char *metavar; /* "USERNAME"; NULL: the name in capitals with _ */
 	const char *help;    /* sentence without full stop */
 	const struct option_choice *choices;
 	size_t n_choices;
-	/* Further values that are known and refused with ERR_NOT_SIMULATED, NULL-terminated; or NULL. */
+	/* Further values that are known and refused with ERR_NOT_SIMULATED, NULL-terminated; or
+	 * NULL. */
 	const char *const *later_choices;
-	uint64_t min, max;   /* OPTION_U64, inclusive */
-	uint64_t step;       /* of an OPTION_U64 that counts from min in steps; 0: every number */
-	const char *numbers; /* which numbers those are, for a refusal, as help has it; NULL: min to max */
+	uint64_t min, max; /* OPTION_U64, inclusive */
+	uint64_t step;     /* of an OPTION_U64 that counts from min in steps; 0: every number */
+	const char
+	    *numbers; /* which numbers those are, for a refusal, as help has it; NULL: min to max */
 	unsigned flags;
-	unsigned one_of;     /* options of one command with the same number ≠ 0: exactly one is given */
-	unsigned together;   /* options with the same number ≠ 0: all or none */
-	const char *default_text; /* shown in help as [default: …]; the command itself supplies it */
+	unsigned one_of; /* options of one command with the same number ≠ 0: exactly one is given */
+	unsigned together; /* options with the same number ≠ 0: all or none */
+	const char
+	    *default_text; /* shown in help as [default: …]; the command itself supplies it */
 	option_complete_fn *complete;
 };
 
@@ -94,12 +100,12 @@ struct example {
  */
 enum answer_style {
 	ANSWER_CLOUDHSM, /* {"error_code": 0, "data": …}, two-space indent */
-	/* As AWS CLI v2: bare JSON, four-space indent; nothing if nothing was filled. Of an option that
-	 * is given more than once the last counts, and a beginning of its name will do. */
+	/* As AWS CLI v2: bare JSON, four-space indent; nothing if nothing was filled. Of an option
+	 * that is given more than once the last counts, and a beginning of its name will do. */
 	ANSWER_AWS,
-	ANSWER_TABLE,    /* rows of an array of objects on a terminal, else as ANSWER_CLOUDHSM */
-	ANSWER_SILENT,   /* nothing on success */
-	ANSWER_LINES,    /* lines of text: see reply_print in look.h */
+	ANSWER_TABLE,  /* rows of an array of objects on a terminal, else as ANSWER_CLOUDHSM */
+	ANSWER_SILENT, /* nothing on success */
+	ANSWER_LINES,  /* lines of text: see reply_print in look.h */
 };
 
 #define CONTEXT_HINT_MAX 200
@@ -115,8 +121,10 @@ enum command_flag {
 	COMMAND_HIDDEN = 1U << 0, /* not in help, completion or man pages */
 	COMMAND_LATER = 1U << 1,  /* known, refused with ERR_NOT_SIMULATED */
 	COMMAND_REPL = 1U << 2,   /* starts the REPL: run prepares, then the shell reads lines */
-	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value. */
+	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value.
+	 */
 	COMMAND_PRIVATE = 1U << 3,
+	COMMAND_PRIVATE_INPUT = 1U << 6, /* the same, but only when it is refused */
 	/* For programs that have a look: */
 	COMMAND_LEADS = 1U << 4, /* among the program's arguments, another command may follow it */
 	COMMAND_HELP = 1U << 5,  /* shows the help of the words that follow it; has no run */
@@ -138,7 +146,8 @@ struct command {
 	/* What it is doing, for a person who waits longer than a second at a terminal: "Saving the
 	 * estate". Static, and ASCII. NULL: it is never that slow. */
 	const char *progress;
-	/* What this command hands to a check or run that it shares with others: args_data() returns it. */
+	/* What this command hands to a check or run that it shares with others: args_data() returns
+	 * it. */
 	const void *data;
 	/* Checks that lie across options, before anything is opened. ERR_USAGE. May be NULL. */
 	int (*check)(const struct args *args, struct error *err);
@@ -150,12 +159,14 @@ struct command {
 struct command_group {
 	const char *path;
 	const char *summary;
-	const char *description; /* of a group that has one man page for all its commands; or NULL */
+	const char
+	    *description; /* of a group that has one man page for all its commands; or NULL */
 };
 
 /*
- * Words that people try and that do not exist, with what they meant. They give a refusal its tip, and
- * refuse nothing by themselves. words is what the line begins with ("cluster info"), what was refused
+ * Words that people try and that do not exist, with what they meant. They give a refusal its tip,
+ * and refuse nothing by themselves. words is what the line begins with ("cluster info"), what was
+ * refused
  * ("--key-size", or with its value "--role co"), or both ("key wrap --filter").
  */
 struct mistake {
@@ -164,8 +175,8 @@ struct mistake {
 };
 
 /*
- * A section of the program's man page, such as ENVIRONMENT or FILES. text is paragraphs divided by an
- * empty line; a line "term<TAB>what it is" is an entry of a list.
+ * A section of the program's man page, such as ENVIRONMENT or FILES. text is paragraphs divided by
+ * an empty line; a line "term<TAB>what it is" is an entry of a list.
  */
 struct manual_section {
 	const char *title, *text;
@@ -196,12 +207,12 @@ struct program {
 	const char *name;    /* "cloudhsm-cli" */
 	const char *version; /* what --version prints, without newline */
 	/*
-	 * What this program is, for one that stands in for another and answers as that does: said on
-	 * standard error with --version and --help, and as a session begins on a terminal. A sentence
-	 * without full stop, or NULL.
+	 * What this program is, for one that stands in for another and answers as that does: said
+	 * on standard error with --version and --help, and as a session begins on a terminal. A
+	 * sentence without full stop, or NULL.
 	 */
 	const char *notice;
-	const char *about;   /* one line for --help */
+	const char *about; /* one line for --help */
 	/* How to begin, in the help above the commands: lines as typed, of other programs too. */
 	const struct example *start;
 	size_t n_start;
@@ -215,29 +226,32 @@ struct program {
 	const struct look *look; /* NULL: that of cloudhsm-cli */
 
 	/*
-	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers where no
-	 * --output says it, or NULL. Called when the arguments are right, before prepare. May be NULL.
+	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers
+	 * where no
+	 * --output says it, or NULL. Called when the arguments are right, before prepare. May be
+	 * NULL.
 	 */
-	int (*settings)(struct command_context *context, const struct args *args, const char **output,
-	    struct error *err);
+	int (*settings)(struct command_context *context, const struct args *args,
+	    const char **output, struct error *err);
 	/* Satisfies command->needs and checks ->roles. Called after the arguments are right. */
 	int (*prepare)(struct command_context *context, const struct command *command,
 	    const struct args *args, struct error *err);
 	/* Called after run, whatever came of prepare and run. May be NULL. */
 	void (*finish)(struct command_context *context, const struct command *command);
 	/*
-	 * Called after each command, with what it said; not after help, nor for a session, whose lines
-	 * come one by one. May be NULL.
+	 * Called after each command, with what it said; not after help, nor for a session, whose
+	 * lines come one by one. May be NULL.
 	 */
 	void (*record)(struct command_context *context, const struct said *said);
 	/* The REPL's prompt now, written to buffer. NULL: repl_prompt. */
 	void (*prompt)(void *app, char *buffer, size_t size);
 	/* File for the REPL's history, or NULL for none. May be NULL. */
 	const char *(*history_path)(void *app);
-	/* The service's name for an error of CLASS_API. NULL, or a NULL answer: the error's own name. */
+	/* The service's name for an error of CLASS_API. NULL, or a NULL answer: the error's own
+	 * name. */
 	const char *(*exception_name)(const char *path, enum error_code code);
-	/* What must be done before any command can work, below the help at a terminal; NULL: nothing.
-	 * May be NULL. */
+	/* What must be done before any command can work, below the help at a terminal; NULL:
+	 * nothing. May be NULL. */
 	const char *(*first_step)(void *app);
 	/* Sections of the man page that the tables cannot tell, in their order. */
 	const struct manual_section *manual;
@@ -263,8 +277,8 @@ const char *option_metavar(const struct option_spec *option, char *buffer, size_
  * arrays without exactly one child, commands without summary, description, run or (unless hidden)
  * examples, one_of groups of one. Returns their number.
  */
-size_t program_faults(const struct program *program, void (*report)(void *to, const char *fault),
-    void *to);
+size_t program_faults(
+    const struct program *program, void (*report)(void *to, const char *fault), void *to);
 
 /*
  * For a command that needs a password that no option gave. Asks on the terminal, without echo, once
@@ -275,11 +289,11 @@ MUST_CHECK int context_ask_password(struct command_context *context, bool confir
     const char *option, struct secret *password, struct error *err);
 /*
  * The next line of the session's input, after prompt; a single command, which never reads standard
- * input, asks on the terminal. The caller frees line. ERR_INTERRUPTED at end of input and on Ctrl-C,
- * ERR_PATH_NO_TERMINAL without a terminal: what is asked for so are paths.
+ * input, asks on the terminal. The caller frees line. ERR_INTERRUPTED at end of input and on
+ * Ctrl-C, ERR_PATH_NO_TERMINAL without a terminal: what is asked for so are paths.
  */
-MUST_CHECK int context_ask_line(struct command_context *context, const char *prompt, char **line,
-    struct error *err);
+MUST_CHECK int context_ask_line(
+    struct command_context *context, const char *prompt, char **line, struct error *err);
 /* Text on standard output at once, while the command goes on. ERR_OUTPUT. */
 MUST_CHECK int context_print(struct command_context *context, const char *text, struct error *err);
 /* One line on stderr; hint only when stderr is a terminal. */

@@ -10,6 +10,7 @@
 
 #define WITHHELD_MAX 16384
 #define EXAMINED_MAX 256
+#define SHORTEST_PASSWORD 7
 #define IDENTIFIER_MAX 512
 /* A match of this length counts inside a longer word, and for the start of a longer value. */
 #define DISTINCT_LENGTH 7
@@ -26,10 +27,12 @@ static const char *const identifiers[] = {
     "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$",
     "^[a-z]{2}(-gov)?-(central|north|south|east|west)+-[0-9][a-z]?$",
     "^(arn:aws[a-z-]*:|alias/|fileb?://)[^ ]+$",
-    "^(attr\\.(label|id|class|key-type)|key-reference)=",
+    "^attr\\.label=",
+    "^((attr\\.)?id|key-reference)=0x[0-9a-fA-F]*$",
+    "^attr\\.(class|key-type)=([a-z0-9]{0,6}|(secret|public|private)-key|generic-secret)$",
     "^[a-z.-]+=(true|false)$",
     "^(hsm[0-9]m?\\.[a-z]+|(NON_)?FIPS|CO|CU)$",
-    "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|token|txt)$",
+    "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|snapshot|token|txt)$",
 };
 
 /* What a refusal tells about the free text of its command. */
@@ -78,6 +81,15 @@ static bool is_identifier(const char *value)
 		regfree(&form);
 	}
 	return matches;
+}
+
+static bool is_short_word(const char *value)
+{
+	size_t len = 0;
+
+	while (isalnum((unsigned char)value[len]) || value[len] == '_')
+		len++;
+	return len < SHORTEST_PASSWORD && value[len] == '\0';
 }
 
 /* The length of the value up to the first character that a message may split it at, or escape. */
@@ -156,7 +168,7 @@ static bool is_understood(struct redaction *redaction, bool is_named, const char
 
 	if (++redaction->n_examined > EXAMINED_MAX || strlen(value) > WITHHELD_MAX)
 		return false;
-	if (verdict == NAME_EXISTS || is_identifier(value))
+	if (verdict == NAME_EXISTS || (is_named && is_short_word(value)) || is_identifier(value))
 		return true;
 	if (verdict != NO_VERDICT || !is_named || redaction->takes_secret)
 		return false;

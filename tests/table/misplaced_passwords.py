@@ -136,6 +136,19 @@ class MisplacedPasswordTest(lab.LabTest):
         self.assertEqual((twice["line"], twice["refusal"]),
                          ("user create --username bob --role crypto-user", result.answers[-1]["data"]))
 
+    def test_ordinary_refusals_and_apply_stay(self):
+        self.begin("sdk3")
+        create = "user create --username carol --role crypto-user"
+        generate = "key generate-symmetric aes --label key --key-length-bytes 33"
+        self.estate.session(f"{create} --password {SECRET}", generate, f"key list --filter attr.class={SECRET}")
+        self.estate.write("estate.json", '{"kms": {"keys": [{"aliases": ["alias/a"]}]}}')
+        applied = self.estate.lab_command("apply", "estate.json")
+        journal = self.journal()
+        self.assertEqual([entry["line"] for entry in journal[:2]], [create, generate])
+        self.assertIn("--key-length-bytes", journal[1]["refusal"])
+        self.assertEqual(journal[3]["answer"], applied.stdout)
+        self.assertNothingStored(4)
+
 
 if __name__ == "__main__":
     lab.main()
