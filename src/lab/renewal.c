@@ -253,7 +253,7 @@ int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct 
 		return 0;
 	for (size_t i = 0; i < ARRAY_LENGTH(tools) && !is_gone(lab, cli, 0); i++) {
 		if ((renewal->stale & 1U << i) && renew(lab, &tools[i], cli, err) != 0)
-			rc = err->code;
+			rc = (int)err->code;
 	}
 	config_free(cli);
 	return rc;
