@@ -128,7 +128,7 @@ MUST_CHECK int host_open_sdk3(struct host *host, const char *file, struct error 
 MUST_CHECK int host_edit_config(struct host *host, struct error *err);
 /* Errors as config_save. */
 MUST_CHECK int host_save_config(const struct host *host, struct error *err);
-/* After host_find: whether the client host is the estate's own, and the estate was destroyed. */
+/* After host_find: whether the estate's own client host names a cluster, and the estate is gone. */
 bool host_is_orphaned(struct host *host);
 /*
  * The CA file that the client host has for a cluster of the estate, for the caller to free; NULL if

@@ -79,14 +79,6 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 	return rc;
 }
 
-bool host_is_orphaned(struct host *host)
-{
-	struct error ignored = ERROR_INIT;
-
-	return home_is_own(&host->home) &&
-	       host_open_estate(host, false, &ignored) == ERR_ESTATE_MISSING;
-}
-
 void host_begin_entry(struct host *host)
 {
 	struct error ignored = ERROR_INIT;
@@ -157,6 +149,15 @@ static int load_config(struct host *host, const char *file, struct error *err)
 	else
 		config_free(config);
 	return rc;
+}
+
+bool host_is_orphaned(struct host *host)
+{
+	struct error ignored = ERROR_INIT;
+
+	return home_is_own(&host->home) &&
+	       host_open_estate(host, false, &ignored) == ERR_ESTATE_MISSING &&
+	       load_config(host, NULL, &ignored) == 0 && !config_is_template(host->config);
 }
 
 static void open_log(struct host *host, const char **warning)

@@ -59,6 +59,8 @@ KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto ve
 
 # What may be said of an example that leads to several clusters.
 SEVERAL = re.compile(r"\A(Warning: There are \d+ clusters in the configuration now\..*\n(  --cluster-id \S+\n){2,})?\Z")
+# The example lists show only the label of one key.
+ONE_GAP = r"\AWarning: The twin is incomplete: it has 1 gap\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 
 
 class ExampleTest(LabTest):
@@ -189,7 +191,7 @@ class ExampleTest(LabTest):
                         result = estate.shell(text, check=False,
                                               env={"LOCALHSM_ADMIN_PASSWORD": lab.PASSWORD})
                         self.assertEqual(result.status, 0, str(result))
-                        self.assertRegex(result.stderr, SEVERAL)
+                        self.assertRegex(result.stderr, ONE_GAP if command.path == "twin" else SEVERAL)
 
 
 def asks_for_password(command, text):

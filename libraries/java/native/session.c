@@ -25,6 +25,7 @@ int run_is_configured(struct call *call)
 	struct host host;
 
 	host_init(&host, find_prefix);
+	host.program = CONFIG_JCE;
 	bytes_append_u64(call->answer, host_find(&host, HOME_READ, &call->err) == 0 &&
 					   config_exists_for(CONFIG_JCE, host.home.client) &&
 					   !host_is_orphaned(&host));
