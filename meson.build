@@ -39,47 +39,65 @@ add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,
     '-Wl,-z,noexecstack'),
   language: 'c')
 
+# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
+has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
+unsanitized = {'override_options': ['b_sanitize=none']}
+if has_libfuzzer
+  coverage = 'inline-8bit-counters,pc-table,trace-cmp'
+  add_project_arguments('-fsanitize-coverage=' + coverage, language: 'c')
+  unsanitized += {'c_args': '-fno-sanitize-coverage=' + coverage}
+endif
+
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
 microhttpd = dependency('libmicrohttpd')
+libm = cc.find_library('m', required: false)
+threads = dependency('threads')
 
-# A layer sees the headers that are named here and no other header of ours: each folder is on the
-# path of quoted includes only (-iquote), so that a forbidden include does not compile.
+# Our headers are included by their paths: "base/error.h", "store/db.h", "commands/common/roles.h".
 root = meson.current_source_dir()
-quote = {}
-foreach folder : [
-    'include/base', 'include/json', 'include/localhsm', 'include/cli', 'include/pkcs11', 'libraries/pkcs11',
-    'src/crypto', 'src/json', 'src/store', 'src/store/sqlite', 'src/partition', 'src/topology', 'src/kms', 'src/luna', 'src/config',
-    'src/client', 'src/estate', 'src/api', 'src/api/cloudhsm', 'src/api/cloudhsmv2', 'src/api/kms', 'src/server', 'src/lab', 'src/host', 'cli', 'commands/common',
-    'commands/sdk3', 'commands/translate']
-  quote += {folder: ['-iquote', root / folder]}
+add_project_arguments('-iquote' + root / 'include', '-iquote' + root / 'src', '-iquote' + root, language: 'c')
+# Otherwise a header such as time.h would hide the system's.
+layer = {'implicit_include_directories': false}
+
+# Folders of commands. A program comes after those whose tables it uses.
+program_folders = [
+  'ckdemo',
+  'cloudhsm',
+  'cloudhsm-cli',
+  'cloudhsm_mgmt_util',
+  'cmu',
+  'configure',
+  'configure-cli',
+  'configure-dyn',
+  'configure-jce',
+  'configure-openssl-provider',
+  'configure-pkcs11',
+  'key_mgmt_util',
+  'localhsm',
+  'lunash',
+]
+program_names = []
+foreach folder : program_folders
+  program_names += folder.split('/')[-1]
 endforeach
 
-# Each program has a folder of its name in commands.
-configure_libraries = ['configure-dyn', 'configure-jce', 'configure-openssl-provider', 'configure-pkcs11']
-sdk3_tools = ['cloudhsm_mgmt_util', 'key_mgmt_util']
-program_names = ['ckdemo', 'cloudhsm-cli', 'configure', 'configure-cli'] + configure_libraries + sdk3_tools + ['localhsm']
-program_names += ['lunash']
-program_names += ['cloudhsm', 'cmu']
-foreach name : program_names
-  quote += {'commands' / name: ['-iquote', root / 'commands' / name]}
-endforeach
-
-see_base = quote['include/base']
-# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
-has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
-if has_libfuzzer
-  see_base += '-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp'
-endif
-see_engine = see_base + quote['include/json'] + quote['include/localhsm']
-see_command = see_engine + quote['include/cli'] + quote['commands/common']
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
 
 subdir('src')
 subdir('cli')
 subdir('commands')
+
+# At the top of the build directory: under commands/, folders have these names.
+programs = []
+program_named = {}
+foreach name : program_names
+  programs += executable(name, mains[name], c_args: version, link_with: [tables[name], cli] + engine, install: true)
+  program_named += {name: programs[-1]}
+endforeach
+
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')
 subdir('libraries')
 subdir('man')

@@ -2,16 +2,16 @@
  * The shell's side of reply.h: an answer is made before a command runs, filled by it, and finished
  * when it is done.
  */
-#ifndef LOCALHSM_ANSWER_H
-#define LOCALHSM_ANSWER_H
+#ifndef LOCALHSM_CLI_ANSWER_H
+#define LOCALHSM_CLI_ANSWER_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "command.h"
-#include "error.h"
-#include "json-writer.h"
-#include "reply.h"
-#include "table.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "cli/reply.h"
+#include "cli/table.h"
+#include "json/json-writer.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* What a command sees of its parsed words. */
-#include "args.h"
+#include "cli/args.h"
 
-#include "look.h"
-#include "parse.h"
+#include "cli/look.h"
+#include "cli/parse.h"
 
 #include <limits.h>
 #include <string.h>

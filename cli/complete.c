@@ -1,13 +1,13 @@
 /* Completion, for the session's Tab key and for the shells of the system. */
-#include "complete.h"
+#include "cli/complete.h"
 
-#include "array.h"
-#include "bytes.h"
-#include "look-private.h"
-#include "quoted.h"
-#include "resolve.h"
-#include "table.h"
-#include "tokenise.h"
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/quoted.h"
+#include "cli/look-private.h"
+#include "cli/resolve.h"
+#include "cli/table.h"
+#include "cli/tokenise.h"
 
 #include <dirent.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* What may stand where the cursor is: command words, options, values. */
-#ifndef LOCALHSM_COMPLETE_H
-#define LOCALHSM_COMPLETE_H
+#ifndef LOCALHSM_CLI_COMPLETE_H
+#define LOCALHSM_CLI_COMPLETE_H
 
-#include "command.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 #include <stddef.h>

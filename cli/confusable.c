@@ -1,11 +1,11 @@
 /* Names the pasted character that may have made a command fail. */
-#include "confusable.h"
+#include "cli/confusable.h"
 
-#include "bytes.h"
-#include "output.h"
-#include "parse.h"
-#include "tokenise.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "cli/output.h"
+#include "cli/parse.h"
+#include "cli/tokenise.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Characters that pages and editors put into commands, and that users cannot see or tell apart. */
-#ifndef LOCALHSM_CONFUSABLE_H
-#define LOCALHSM_CONFUSABLE_H
+#ifndef LOCALHSM_CLI_CONFUSABLE_H
+#define LOCALHSM_CLI_CONFUSABLE_H
 
 #include <stdbool.h>
 

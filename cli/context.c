@@ -1,16 +1,16 @@
 /* What a running command may ask of the shell: a password, a line, a word to the user. */
-#include "command.h"
+#include "cli/command.h"
 
-#include "bytes.h"
-#include "confusable.h"
-#include "input.h"
-#include "keyboard.h"
-#include "output.h"
-#include "progress.h"
-#include "prompt.h"
-#include "secret.h"
-#include "shell.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "base/visible.h"
+#include "cli/confusable.h"
+#include "cli/input.h"
+#include "cli/keyboard.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/prompt.h"
+#include "cli/shell.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,19 +1,19 @@
 /* One command from its parsed words to its exit status, the same for a session and a single
  * command. */
-#include "shell.h"
+#include "cli/shell.h"
 
-#include "answer.h"
-#include "confusable.h"
-#include "help.h"
-#include "look-private.h"
-#include "output.h"
-#include "parse.h"
-#include "progress.h"
-#include "record.h"
-#include "render-aws.h"
-#include "render.h"
-#include "tokenise.h"
-#include "usage.h"
+#include "cli/answer.h"
+#include "cli/confusable.h"
+#include "cli/help.h"
+#include "cli/look-private.h"
+#include "cli/output.h"
+#include "cli/parse.h"
+#include "cli/progress.h"
+#include "cli/record.h"
+#include "cli/render-aws.h"
+#include "cli/render.h"
+#include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,15 +1,15 @@
 /* Lines of a terminal: libedit's editing, with completion, history, and a Ctrl-C that clears. */
-#include "input.h"
+#include "cli/input.h"
 
-#include "bytes.h"
-#include "complete.h"
-#include "history.h"
-#include "keyboard.h"
-#include "secret.h"
-#include "shell.h"
-#include "text.h"
-#include "tokenise.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "base/visible.h"
+#include "cli/complete.h"
+#include "cli/history.h"
+#include "cli/keyboard.h"
+#include "cli/shell.h"
+#include "cli/text.h"
+#include "cli/tokenise.h"
 
 #include <errno.h>
 #include <fcntl.h>

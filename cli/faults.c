@@ -1,11 +1,11 @@
 /* What is wrong with a program's tables: all of it, so that a test can show all of it. */
-#include "answer.h"
-#include "bytes.h"
-#include "command.h"
-#include "parse.h"
-#include "resolve.h"
-#include "table.h"
-#include "tokenise.h"
+#include "base/bytes.h"
+#include "cli/answer.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/resolve.h"
+#include "cli/table.h"
+#include "cli/tokenise.h"
 
 #include <stdarg.h>
 #include <stdio.h>

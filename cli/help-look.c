@@ -1,7 +1,7 @@
 /* The help of a program that has a look: "Syntax:", "Where:", and the list of commands. */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "text.h"
+#include "cli/text.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Help texts. */
-#include "help.h"
+#include "cli/help.h"
 
-#include "bytes.h"
-#include "look-private.h"
-#include "text.h"
+#include "base/bytes.h"
+#include "cli/look-private.h"
+#include "cli/text.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Help at every level, from the table, in the shape of the modelled tool's. */
-#ifndef LOCALHSM_HELP_H
-#define LOCALHSM_HELP_H
+#ifndef LOCALHSM_CLI_HELP_H
+#define LOCALHSM_CLI_HELP_H
 
-#include "table.h"
+#include "cli/table.h"
 
 #include <stdbool.h>
 

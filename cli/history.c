@@ -1,13 +1,13 @@
 /* The history file, and what of a line may go there. */
-#include "history.h"
+#include "cli/history.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
-#include "output.h"
-#include "parse.h"
-#include "quoted.h"
-#include "tokenise.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+#include "cli/output.h"
+#include "cli/parse.h"
+#include "cli/tokenise.h"
 
 #include <fcntl.h>
 #include <string.h>

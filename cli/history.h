@@ -2,10 +2,10 @@
  * The commands of earlier sessions: one a line in a file that only its owner can read. What could
  * be a secret never gets there.
  */
-#ifndef LOCALHSM_HISTORY_H
-#define LOCALHSM_HISTORY_H
+#ifndef LOCALHSM_CLI_HISTORY_H
+#define LOCALHSM_CLI_HISTORY_H
 
-#include "command.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 

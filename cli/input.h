@@ -1,8 +1,8 @@
 /* Where the lines of a session come from: an edited line on a terminal, or plain lines. */
-#ifndef LOCALHSM_INPUT_H
-#define LOCALHSM_INPUT_H
+#ifndef LOCALHSM_CLI_INPUT_H
+#define LOCALHSM_CLI_INPUT_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

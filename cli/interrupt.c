@@ -1,7 +1,7 @@
 /* The only place where signals reach the engine: it asks the ports that are set here. */
-#include "interrupt.h"
+#include "cli/interrupt.h"
 
-#include "ports.h"
+#include "base/ports.h"
 
 #include <errno.h>
 #include <signal.h>

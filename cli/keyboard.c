@@ -1,8 +1,8 @@
 /* Decodes the input of a terminal, and tells pasted text from editing keys. */
-#include "keyboard.h"
+#include "cli/keyboard.h"
 
-#include "secret.h"
-#include "utf8.h"
+#include "base/secret.h"
+#include "base/utf8.h"
 
 #include <poll.h>
 #include <string.h>

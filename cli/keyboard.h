@@ -3,10 +3,10 @@
  * keys, and no byte may get lost. Text counts as pasted if more input waits after it, or if the
  * terminal brackets it. Nothing is read beyond the end of a line: that is for the next reader.
  */
-#ifndef LOCALHSM_KEYBOARD_H
-#define LOCALHSM_KEYBOARD_H
+#ifndef LOCALHSM_CLI_KEYBOARD_H
+#define LOCALHSM_CLI_KEYBOARD_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

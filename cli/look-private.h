@@ -1,10 +1,10 @@
 /* The shell's side of look.h. */
-#ifndef LOCALHSM_LOOK_PRIVATE_H
-#define LOCALHSM_LOOK_PRIVATE_H
+#ifndef LOCALHSM_CLI_LOOK_PRIVATE_H
+#define LOCALHSM_CLI_LOOK_PRIVATE_H
 
-#include "input.h"
-#include "look.h"
-#include "parse.h"
+#include "cli/input.h"
+#include "cli/look.h"
+#include "cli/parse.h"
 
 /* parse-look.c */
 

@@ -1,10 +1,10 @@
 /* Man page sections of one command. */
-#include "man-command.h"
+#include "cli/man-command.h"
 
-#include "bytes.h"
-#include "man-text.h"
-#include "table.h"
-#include "text.h"
+#include "base/bytes.h"
+#include "cli/man-text.h"
+#include "cli/table.h"
+#include "cli/text.h"
 
 #include <ctype.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 /* The sections that a man page has of one command, for its own page or for that of a program. */
-#ifndef LOCALHSM_MAN_COMMAND_H
-#define LOCALHSM_MAN_COMMAND_H
+#ifndef LOCALHSM_CLI_MAN_COMMAND_H
+#define LOCALHSM_CLI_MAN_COMMAND_H
 
-#include "command.h"
+#include "cli/command.h"
 
 struct bytes;
 

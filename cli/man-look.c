@@ -1,7 +1,7 @@
 /* A program that has a look describes all its commands on its own man page. */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "man-text.h"
+#include "cli/man-text.h"
 
 static void append_macro(const char *macro, const char *argument, struct bytes *out)
 {

@@ -1,8 +1,8 @@
 /* mdoc(7) text. */
-#include "man-text.h"
+#include "cli/man-text.h"
 
-#include "bytes.h"
-#include "text.h"
+#include "base/bytes.h"
+#include "cli/text.h"
 
 #include <ctype.h>
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* The parts of an mdoc page that know no table: text, escaped and broken as mdoc wants it. */
-#ifndef LOCALHSM_MAN_TEXT_H
-#define LOCALHSM_MAN_TEXT_H
+#ifndef LOCALHSM_CLI_MAN_TEXT_H
+#define LOCALHSM_CLI_MAN_TEXT_H
 
 struct bytes;
 

@@ -1,11 +1,11 @@
 /* Whole man pages. */
-#include "man.h"
+#include "cli/man.h"
 
-#include "bytes.h"
-#include "look-private.h"
-#include "man-command.h"
-#include "man-text.h"
-#include "table.h"
+#include "base/bytes.h"
+#include "cli/look-private.h"
+#include "cli/man-command.h"
+#include "cli/man-text.h"
+#include "cli/table.h"
 
 #include <ctype.h>
 #include <stdbool.h>

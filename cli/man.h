@@ -1,9 +1,9 @@
 /* Man pages in mdoc, from the tables. */
-#ifndef LOCALHSM_MAN_H
-#define LOCALHSM_MAN_H
+#ifndef LOCALHSM_CLI_MAN_H
+#define LOCALHSM_CLI_MAN_H
 
-#include "attributes.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
 
 #include <stddef.h>
 

@@ -1,8 +1,8 @@
 /* What may have been meant by words that were refused. */
-#include "usage.h"
+#include "cli/usage.h"
 
-#include "names.h"
-#include "tokenise.h"
+#include "base/names.h"
+#include "cli/tokenise.h"
 
 #include <stdio.h>
 #include <stdlib.h>

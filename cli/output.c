@@ -1,8 +1,8 @@
 /* The last step of every answer. */
-#include "output.h"
+#include "cli/output.h"
 
-#include "bytes.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/visible.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Writing to standard output and standard error, past stdio: whole texts, and no failure unseen. */
-#ifndef LOCALHSM_OUTPUT_H
-#define LOCALHSM_OUTPUT_H
+#ifndef LOCALHSM_CLI_OUTPUT_H
+#define LOCALHSM_CLI_OUTPUT_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stddef.h>
 

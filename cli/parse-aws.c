@@ -3,9 +3,9 @@
  * operation has come first, any beginning of a name will do that only one option has, and of an
  * option that is given more than once the last counts.
  */
-#include "parser.h"
+#include "cli/parser.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* What must be given, and what must or must not be given together. */
-#include "parse.h"
+#include "cli/parse.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 static bool find_conflict(const struct args *args, struct usage *usage)
 {

@@ -1,8 +1,8 @@
 /* What a look changes in the grammar: single dashes, short command words, two commands in a line.
  */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "parser.h"
+#include "cli/parser.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,8 +1,8 @@
 /* The values of options: numbers, choices, hexadecimal digits, lists, secrets. */
-#include "parser.h"
+#include "cli/parser.h"
 
-#include "array.h"
-#include "utf8.h"
+#include "base/array.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,9 +1,9 @@
 /* The parser of words: which options there are, and which words are their values. */
-#include "parse.h"
+#include "cli/parse.h"
 
-#include "look-private.h"
-#include "parser.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "cli/look-private.h"
+#include "cli/parser.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,15 +2,15 @@
  * Words become a command and its arguments, or a refusal that says which word is wrong. Nothing is
  * written here: usage.h puts a refusal into words.
  */
-#ifndef LOCALHSM_PARSE_H
-#define LOCALHSM_PARSE_H
+#ifndef LOCALHSM_CLI_PARSE_H
+#define LOCALHSM_CLI_PARSE_H
 
-#include "args.h"
-#include "bytes.h"
-#include "error.h"
-#include "redact.h"
-#include "secret.h"
-#include "table.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/redact.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "cli/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,13 +1,13 @@
 /* What the files of the parser share: where it stands, and how a word is refused. */
-#ifndef LOCALHSM_PARSER_H
-#define LOCALHSM_PARSER_H
+#ifndef LOCALHSM_CLI_PARSER_H
+#define LOCALHSM_CLI_PARSER_H
 
-#include "attributes.h"
-#include "command.h"
-#include "parse.h"
-#include "resolve.h"
-#include "tokenise.h"
-#include "usage.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/resolve.h"
+#include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <stdbool.h>
 #include <stddef.h>

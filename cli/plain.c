@@ -1,8 +1,8 @@
 /* Lines from a pipe, a file or a here-document: no prompt, no history. */
-#include "input.h"
+#include "cli/input.h"
 
-#include "keyboard.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/keyboard.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,17 +1,17 @@
 /* From argv to an exit status: a single command, a session, or one of the shell's own words. */
-#include "command.h"
+#include "cli/command.h"
 
-#include "bytes.h"
-#include "complete.h"
-#include "help.h"
-#include "interrupt.h"
-#include "look-private.h"
-#include "man.h"
-#include "output.h"
-#include "parse.h"
-#include "shell.h"
-#include "tokenise.h"
-#include "usage.h"
+#include "base/bytes.h"
+#include "cli/complete.h"
+#include "cli/help.h"
+#include "cli/interrupt.h"
+#include "cli/look-private.h"
+#include "cli/man.h"
+#include "cli/output.h"
+#include "cli/parse.h"
+#include "cli/shell.h"
+#include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <locale.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
  * The line is drawn by a timer's signal, for what takes long may be one call of a library. The
  * handler calls only what POSIX lets a handler call, and ioctl, which is a bare system call here.
  */
-#include "progress.h"
+#include "cli/progress.h"
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <errno.h>
 #include <poll.h>

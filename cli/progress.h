@@ -3,8 +3,8 @@
  * second, only where standard error is a terminal and this program is in its foreground, and it is
  * wiped before anything else is written there.
  */
-#ifndef LOCALHSM_PROGRESS_H
-#define LOCALHSM_PROGRESS_H
+#ifndef LOCALHSM_CLI_PROGRESS_H
+#define LOCALHSM_CLI_PROGRESS_H
 
 #include <stddef.h>
 

@@ -1,10 +1,10 @@
 /* Asking on the terminal, with echo turned off for secrets and turned on again whatever happens. */
-#include "prompt.h"
+#include "cli/prompt.h"
 
-#include "interrupt.h"
-#include "keyboard.h"
-#include "output.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/interrupt.h"
+#include "cli/keyboard.h"
+#include "cli/output.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Questions on the controlling terminal, whatever standard input and output are. */
-#ifndef LOCALHSM_PROMPT_H
-#define LOCALHSM_PROMPT_H
+#ifndef LOCALHSM_CLI_PROMPT_H
+#define LOCALHSM_CLI_PROMPT_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

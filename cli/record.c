@@ -1,16 +1,16 @@
 /* Keeps what a command said until it is over. */
-#include "record.h"
+#include "cli/record.h"
 
-#include "args.h"
-#include "bytes.h"
-#include "command.h"
-#include "error.h"
-#include "parse.h"
-#include "quoted.h"
-#include "redact.h"
-#include "shell.h"
-#include "tokenise.h"
-#include "usage.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
+#include "base/redact.h"
+#include "cli/args.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/shell.h"
+#include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <string.h>
 #include <strings.h>

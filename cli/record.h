@@ -1,6 +1,6 @@
 /* What commands said, for a program that writes it down: see struct said. */
-#ifndef LOCALHSM_RECORD_H
-#define LOCALHSM_RECORD_H
+#ifndef LOCALHSM_CLI_RECORD_H
+#define LOCALHSM_CLI_RECORD_H
 
 struct bytes;
 struct error;

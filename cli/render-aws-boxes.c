@@ -1,11 +1,11 @@
 /* Puts an answer into boxes as AWS CLI does: one for each object and list, those within others set
  * in. */
-#include "render-aws-boxes.h"
+#include "cli/render-aws-boxes.h"
 
-#include "array.h"
-#include "bytes.h"
-#include "json-query.h"
-#include "json.h"
+#include "base/array.h"
+#include "base/bytes.h"
+#include "json/json-query.h"
+#include "json/json.h"
 
 #include <math.h>
 #include <stdio.h>

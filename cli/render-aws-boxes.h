@@ -1,8 +1,8 @@
 /* The boxes that AWS CLI's --output table draws: what stands in each, before its width is known. */
-#ifndef LOCALHSM_RENDER_AWS_BOXES_H
-#define LOCALHSM_RENDER_AWS_BOXES_H
+#ifndef LOCALHSM_CLI_RENDER_AWS_BOXES_H
+#define LOCALHSM_CLI_RENDER_AWS_BOXES_H
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>

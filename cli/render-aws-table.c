@@ -2,11 +2,11 @@
  * AWS CLI's --output table. The widths and where a text stands in its cell follow its own
  * arithmetic, down to the column that it leaves over.
  */
-#include "render-aws.h"
+#include "cli/render-aws.h"
 
-#include "bytes.h"
-#include "render-aws-boxes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "cli/render-aws-boxes.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -20,7 +20,7 @@
 static size_t width_of(const char *text)
 {
 	static const unsigned wide[][2] = {
-#include "wide.def"
+#include "cli/wide.def"
 	};
 	size_t width = 0, left = strlen(text);
 

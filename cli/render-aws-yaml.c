@@ -2,11 +2,11 @@
  * AWS CLI's --output yaml: block style with members in the order of their names. Which texts get
  * quotes, and where long ones are broken, is as libyaml has it, which AWS CLI writes with.
  */
-#include "render-aws.h"
+#include "cli/render-aws.h"
 
-#include "bytes.h"
-#include "json.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "json/json.h"
 
 #include <regex.h>
 #include <stdbool.h>

@@ -1,12 +1,12 @@
 /* Answers in the forms of AWS CLI: --query first, and where it came by pages, page by page. */
-#include "render-aws.h"
+#include "cli/render-aws.h"
 
-#include "answer.h"
-#include "args.h"
-#include "json-query.h"
-#include "json.h"
-#include "parse.h"
-#include "visible.h"
+#include "base/visible.h"
+#include "cli/answer.h"
+#include "cli/args.h"
+#include "cli/parse.h"
+#include "json/json-query.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Answers as AWS CLI v2 writes them, in each of its forms. */
-#ifndef LOCALHSM_RENDER_AWS_H
-#define LOCALHSM_RENDER_AWS_H
+#ifndef LOCALHSM_CLI_RENDER_AWS_H
+#define LOCALHSM_CLI_RENDER_AWS_H
 
-#include "attributes.h"
-#include "error.h"
-#include "table.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "cli/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,15 +1,15 @@
 /* Answers and errors as text. */
-#include "render.h"
+#include "cli/render.h"
 
-#include "answer.h"
-#include "args.h"
-#include "json-query.h"
-#include "json.h"
-#include "parse.h"
-#include "render-aws.h"
-#include "rows.h"
-#include "text.h"
-#include "visible.h"
+#include "base/visible.h"
+#include "cli/answer.h"
+#include "cli/args.h"
+#include "cli/parse.h"
+#include "cli/render-aws.h"
+#include "cli/rows.h"
+#include "cli/text.h"
+#include "json/json-query.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

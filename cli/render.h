@@ -1,10 +1,10 @@
 /* The text of an answer or an error, in the form that a command's style and its options ask for. */
-#ifndef LOCALHSM_RENDER_H
-#define LOCALHSM_RENDER_H
+#ifndef LOCALHSM_CLI_RENDER_H
+#define LOCALHSM_CLI_RENDER_H
 
-#include "attributes.h"
-#include "command.h"
-#include "error.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 

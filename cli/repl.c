@@ -1,17 +1,17 @@
 /* The session: lines become commands, until quit, exit or the end of input. */
-#include "shell.h"
+#include "cli/shell.h"
 
-#include "bytes.h"
-#include "confusable.h"
-#include "history.h"
-#include "input.h"
-#include "interrupt.h"
-#include "look-private.h"
-#include "output.h"
-#include "parse.h"
-#include "secret.h"
-#include "tokenise.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "base/visible.h"
+#include "cli/confusable.h"
+#include "cli/history.h"
+#include "cli/input.h"
+#include "cli/interrupt.h"
+#include "cli/look-private.h"
+#include "cli/output.h"
+#include "cli/parse.h"
+#include "cli/tokenise.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Answers that are lines of text, and the questions between those lines. */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "answer.h"
-#include "output.h"
-#include "shell.h"
-#include "visible.h"
+#include "base/visible.h"
+#include "cli/answer.h"
+#include "cli/output.h"
+#include "cli/shell.h"
 
 #include <stdarg.h>
 #include <stdio.h>

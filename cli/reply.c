@@ -1,9 +1,9 @@
 /* Answers: what a command fills in is held against what it declared, and written as it comes. */
-#include "reply.h"
+#include "cli/reply.h"
 
-#include "answer.h"
-#include "array.h"
-#include "json.h"
+#include "base/array.h"
+#include "cli/answer.h"
+#include "json/json.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* From words to a command. */
-#include "resolve.h"
+#include "cli/resolve.h"
 
-#include "look-private.h"
-#include "tokenise.h"
+#include "cli/look-private.h"
+#include "cli/tokenise.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -3,10 +3,10 @@
  * them: "login --username u --role admin mfa-token-sign --token f" names "login mfa-token-sign". So
  * may options of the command that the path leads to, if they are OPTION_ANYWHERE.
  */
-#ifndef LOCALHSM_RESOLVE_H
-#define LOCALHSM_RESOLVE_H
+#ifndef LOCALHSM_CLI_RESOLVE_H
+#define LOCALHSM_CLI_RESOLVE_H
 
-#include "table.h"
+#include "cli/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>

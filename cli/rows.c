@@ -1,11 +1,11 @@
 /* Aligned rows. */
-#include "rows.h"
+#include "cli/rows.h"
 
-#include "array.h"
-#include "bytes.h"
-#include "json.h"
-#include "text.h"
-#include "visible.h"
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/visible.h"
+#include "cli/text.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <stdbool.h>

@@ -2,14 +2,14 @@
  * The shell of one run of a program, and what its parts call of each other. Words come from argv or
  * from the lines of a session; from there on there is one way for both.
  */
-#ifndef LOCALHSM_SHELL_H
-#define LOCALHSM_SHELL_H
+#ifndef LOCALHSM_CLI_SHELL_H
+#define LOCALHSM_CLI_SHELL_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "command.h"
-#include "error.h"
-#include "redact.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/redact.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /* Looking things up in a program's tables. */
-#include "table.h"
+#include "cli/table.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include <ctype.h>
 #include <stdio.h>

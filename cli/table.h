@@ -2,10 +2,10 @@
  * What the shell asks of a program's tables: commands by path, the words that may follow a path,
  * and the options of a command together with those that the shell adds for its answer style.
  */
-#ifndef LOCALHSM_TABLE_H
-#define LOCALHSM_TABLE_H
+#ifndef LOCALHSM_CLI_TABLE_H
+#define LOCALHSM_CLI_TABLE_H
 
-#include "command.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 #include <stddef.h>

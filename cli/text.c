@@ -1,8 +1,8 @@
 /* Plain text, wrapped. */
-#include "text.h"
+#include "cli/text.h"
 
-#include "bytes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Plain text for a terminal: 80 columns, words whole, characters of UTF-8 counted as one column. */
-#ifndef LOCALHSM_TEXT_H
-#define LOCALHSM_TEXT_H
+#ifndef LOCALHSM_CLI_TEXT_H
+#define LOCALHSM_CLI_TEXT_H
 
 #include <stddef.h>
 

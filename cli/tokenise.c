@@ -1,9 +1,9 @@
 /* The lexer of typed lines. */
-#include "tokenise.h"
+#include "cli/tokenise.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "quoted.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
 
 #include <stdlib.h>
 #include <string.h>

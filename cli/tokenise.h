@@ -4,11 +4,11 @@
  * elsewhere \ takes the next character as it is. A \ at the end of a line (LF or CR LF) counts as
  * one blank, but in '…' and $'…'. # is a character like any other.
  */
-#ifndef LOCALHSM_TOKENISE_H
-#define LOCALHSM_TOKENISE_H
+#ifndef LOCALHSM_CLI_TOKENISE_H
+#define LOCALHSM_CLI_TOKENISE_H
 
-#include "attributes.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
 
 #include <stdbool.h>
 #include <stddef.h>

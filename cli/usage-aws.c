@@ -1,9 +1,9 @@
 /* Refusals as AWS CLI writes them, with the nearest right word added. */
-#include "usage.h"
+#include "cli/usage.h"
 
-#include "bytes.h"
-#include "text.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/visible.h"
+#include "cli/text.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Usage errors of a program that has a look. They quote no word that may be a password. */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "usage.h"
-#include "visible.h"
+#include "base/visible.h"
+#include "cli/usage.h"
 
 #include <string.h>
 

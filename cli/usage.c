@@ -1,12 +1,12 @@
 /* Refusals in the shape of the modelled tool's. */
-#include "usage.h"
+#include "cli/usage.h"
 
-#include "bytes.h"
-#include "help.h"
-#include "look-private.h"
-#include "text.h"
-#include "tokenise.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/visible.h"
+#include "cli/help.h"
+#include "cli/look-private.h"
+#include "cli/text.h"
+#include "cli/tokenise.h"
 
 #include <string.h>
 

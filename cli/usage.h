@@ -2,10 +2,10 @@
  * A refusal of the words in words, for standard error: what is wrong, a tip, how it is meant. No
  * text ever holds the value of an OPTION_SECRET.
  */
-#ifndef LOCALHSM_USAGE_H
-#define LOCALHSM_USAGE_H
+#ifndef LOCALHSM_CLI_USAGE_H
+#define LOCALHSM_CLI_USAGE_H
 
-#include "parse.h"
+#include "cli/parse.h"
 
 #include <stdbool.h>
 

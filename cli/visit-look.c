@@ -1,8 +1,8 @@
 /* Parses commands that stand in a script, for a caller that does not run them. */
-#include "look-private.h"
+#include "cli/look-private.h"
 
-#include "resolve.h"
-#include "tokenise.h"
+#include "cli/resolve.h"
+#include "cli/tokenise.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -78,8 +78,7 @@ foreach name : program_names
     files += page + '.1'
   endforeach
   printer = executable('print-pages-' + name, 'print-pages.c',
-    c_args: see_base + quote['include/cli'] + see_program[name] + quote['cli']
-      + ['-DPROGRAM=' + name.underscorify()],
+    c_args: ['-DPROGRAM=' + name.underscorify()],
     link_with: [tables[name], cli] + engine)
   man_pages += custom_target('man-' + name,
     output: files,
@@ -100,8 +99,7 @@ endforeach
 
 man_pages += custom_target('man-errors',
   output: 'localhsm-errors.7',
-  command: executable('print-errors', 'print-errors.c',
-    c_args: see_base + quote['include/cli'] + quote['cli'], link_with: [cli, json, base]),
+  command: executable('print-errors', 'print-errors.c', link_with: [cli, json, base]),
   capture: true,
   install: true,
   install_dir: get_option('mandir') / 'man7')
@@ -109,8 +107,6 @@ man_pages += custom_target('man-errors',
 man_pages += custom_target('man-policy',
   output: 'localhsm-policy.7',
   command: executable('print-policy', 'print-policy.c',
-    c_args: see_engine + quote['cli'] + quote['include/cli'] + quote['src/crypto']
-      + quote['src/store'] + quote['src/partition'],
     link_with: [cli, partition, crypto, base]),
   capture: true,
   install: true,
@@ -119,8 +115,7 @@ man_pages += custom_target('man-policy',
 man_pages += custom_target('man-permissions',
   output: 'localhsm-permissions.7',
   command: executable('print-permissions', 'print-permissions.c',
-    c_args: see_engine + quote['include/cli'] + quote['commands/cloudhsm-cli'] + quote['cli']
-      + quote['src/partition'] + ['-DPROGRAM=cloudhsm_cli'],
+    c_args: ['-DPROGRAM=cloudhsm_cli'],
     link_with: [tables['cloudhsm-cli'], cli] + engine),
   capture: true,
   install: true,

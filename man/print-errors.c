@@ -1,8 +1,8 @@
 /* Prints localhsm-errors(7) in mdoc, from the list of errors. */
-#include "bytes.h"
-#include "error.h"
-#include "man-text.h"
-#include "man.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/man-text.h"
+#include "cli/man.h"
 
 #include <stdio.h>
 

@@ -4,10 +4,10 @@
  * The names are those that the build installs; a page too many or too few is an error, so that
  * build and table cannot part.
  */
-#include "bytes.h"
-#include "command.h"
-#include "man.h"
-#include "table.h"
+#include "base/bytes.h"
+#include "cli/command.h"
+#include "cli/man.h"
+#include "commands/programs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* Prints localhsm-permissions(7) in mdoc, from the table of who may do what in an HSM. */
-#include "bytes.h"
-#include "command.h"
-#include "error.h"
-#include "man-text.h"
-#include "man.h"
-#include "permission.h"
-#include "table.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "cli/man-text.h"
+#include "cli/man.h"
+#include "commands/programs.h"
+#include "partition/permission.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Prints localhsm-policy(7) in mdoc, from the tables of what HSM types and modes allow. */
-#include "bytes.h"
-#include "crypto.h"
-#include "key.h"
-#include "man-text.h"
-#include "man.h"
-#include "policy.h"
+#include "base/bytes.h"
+#include "cli/man-text.h"
+#include "cli/man.h"
+#include "crypto/crypto.h"
+#include "localhsm/key.h"
+#include "partition/policy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Questions. A wrong answer is never shown: it may be a PIN of a script that is out of step. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <errno.h>
 #include <inttypes.h>

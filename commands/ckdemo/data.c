@@ -1,5 +1,5 @@
 /* Entries that encrypt, sign and hash. Results go to files with fixed names. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <string.h>
 

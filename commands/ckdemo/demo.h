@@ -2,12 +2,12 @@
  * The state of ckdemo, and the entries of its menu. An entry asks all its questions before it does
  * anything, so that a script stays in step after a refusal.
  */
-#ifndef LOCALHSM_DEMO_H
-#define LOCALHSM_DEMO_H
+#ifndef LOCALHSM_COMMANDS_CKDEMO_DEMO_H
+#define LOCALHSM_COMMANDS_CKDEMO_DEMO_H
 
-#include "host.h"
-#include "look.h"
-#include "luna-object.h"
+#include "cli/look.h"
+#include "localhsm/host.h"
+#include "localhsm/luna-object.h"
 
 #define DEMO_SESSIONS 64
 

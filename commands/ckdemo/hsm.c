@@ -1,5 +1,5 @@
 /* Entries that administer and test the HSM. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <string.h>
 

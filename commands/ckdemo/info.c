@@ -1,5 +1,5 @@
 /* Entries that describe slots, tokens, sessions and mechanisms. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

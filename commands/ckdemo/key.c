@@ -1,5 +1,5 @@
 /* Entries that generate, wrap, unwrap and derive keys. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* ckdemo: the PKCS #11 functions of a Luna HSM, as a menu. */
-#include "demo.h"
-#include "table.h"
+#include "commands/ckdemo/demo.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

@@ -1,5 +1,5 @@
 /* The menus of mechanisms. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* The main menu, and the status line after each entry. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
-#include "estate.h"
+#include "localhsm/estate.h"
 
 #define COLUMNS 3
 

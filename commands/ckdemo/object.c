@@ -1,5 +1,5 @@
 /* Entries that create, find, show, change and destroy objects. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 #include <inttypes.h>
 

@@ -1,5 +1,5 @@
 /* Entries for sessions, logins and PINs. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 void ask_session(struct demo *demo)
 {

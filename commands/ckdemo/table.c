@@ -1,8 +1,8 @@
 /* The program ckdemo, and its manual. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "demo.h"
-#include "journal-entry.h"
+#include "commands/ckdemo/demo.h"
+#include "commands/common/journal-entry.h"
 
 static const struct command start = {
     .path = "",

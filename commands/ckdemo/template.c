@@ -1,5 +1,5 @@
 /* Shows attributes, and lets the user edit a template. */
-#include "demo.h"
+#include "commands/ckdemo/demo.h"
 
 enum edit { EDIT_ACCEPT, EDIT_ADD, EDIT_REMOVE };
 

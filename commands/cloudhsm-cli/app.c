@@ -2,19 +2,19 @@
  * Gets ready what a command needs: the configuration, the estate, the connections and, in
  * single-command mode, the login of the preset credentials.
  */
-#include "app.h"
+#include "commands/cloudhsm-cli/app.h"
 
-#include "args.h"
-#include "bytes.h"
-#include "client.h"
-#include "command.h"
-#include "config.h"
-#include "credentials.h"
-#include "error.h"
-#include "files.h"
-#include "interrupt.h"
-#include "journal-entry.h"
-#include "roles.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "cli/args.h"
+#include "cli/command.h"
+#include "cli/interrupt.h"
+#include "commands/cloudhsm-cli/credentials.h"
+#include "commands/common/journal-entry.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 #include <string.h>

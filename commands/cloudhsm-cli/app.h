@@ -1,9 +1,9 @@
 /* What cloudhsm-cli holds between its commands, and the hooks by which the shell keeps it ready. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_APP_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_APP_H
 
-#include "attributes.h"
-#include "host.h"
+#include "base/attributes.h"
+#include "localhsm/host.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,14 +1,14 @@
 /* cluster activate */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "client.h"
-#include "hsm-rules.h"
-#include "options.h"
-#include "reply.h"
-#include "roles.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/hsm-rules.h"
 
 enum option { OPT_CLUSTER_ID, OPT_PASSWORD };
 

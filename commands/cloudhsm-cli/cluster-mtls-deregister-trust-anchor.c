@@ -1,16 +1,16 @@
 /* cluster mtls deregister-trust-anchor */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "cluster-mtls-reply.h"
-#include "error.h"
-#include "mtls.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/cluster-mtls-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/mtls.h"
+#include "localhsm/quorum.h"
 
 #include <errno.h>
 #include <limits.h>

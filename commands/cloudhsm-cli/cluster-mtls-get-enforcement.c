@@ -1,13 +1,13 @@
 /* cluster mtls get-enforcement */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "cluster-mtls-reply.h"
-#include "mtls.h"
-#include "options.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/cluster-mtls-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/mtls.h"
 
 static const struct option_spec options[] = {CLUSTER_ID_OPTION};
 

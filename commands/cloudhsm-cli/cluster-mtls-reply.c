@@ -1,8 +1,8 @@
 /* Fills in a trust anchor. */
-#include "cluster-mtls-reply.h"
+#include "commands/cloudhsm-cli/cluster-mtls-reply.h"
 
-#include "mtls.h"
-#include "reply.h"
+#include "cli/reply.h"
+#include "localhsm/mtls.h"
 
 const struct reply_node anchor_fields[ANCHOR_FIELDS] = {
     {.name = "certificate-reference", .type = REPLY_STRING},

@@ -1,8 +1,8 @@
 /* How a trust anchor is printed. */
-#ifndef LOCALHSM_CLUSTER_MTLS_REPLY_H
-#define LOCALHSM_CLUSTER_MTLS_REPLY_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CLUSTER_MTLS_REPLY_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CLUSTER_MTLS_REPLY_H
 
-#include "command.h"
+#include "cli/command.h"
 
 struct mtls_anchor;
 struct reply;

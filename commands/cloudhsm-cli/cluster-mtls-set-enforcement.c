@@ -1,15 +1,15 @@
 /* cluster mtls set-enforcement */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "cluster-mtls-reply.h"
-#include "mtls.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/cluster-mtls-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/mtls.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_LEVEL, OPT_APPROVAL };
 

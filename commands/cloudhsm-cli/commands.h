@@ -1,8 +1,8 @@
 /* Every command of cloudhsm-cli, each in the file of its name, and what else the table joins. */
-#ifndef LOCALHSM_COMMANDS_H
-#define LOCALHSM_COMMANDS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMMANDS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMMANDS_H
 
-#include "command.h"
+#include "cli/command.h"
 
 extern const struct command command_interactive;
 extern const struct command command_login, command_login_mfa_token_sign, command_logout;

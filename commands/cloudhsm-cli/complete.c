@@ -1,13 +1,13 @@
 /* Offers clusters, users, labels and attributes to the shell's completion. */
-#include "complete.h"
+#include "commands/cloudhsm-cli/complete.h"
 
-#include "app.h"
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "key.h"
-#include "offer.h"
-#include "user.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/common/offer.h"
+#include "localhsm/config.h"
+#include "localhsm/key.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Live completions: what the configuration and the cluster of the session hold right now. */
-#ifndef LOCALHSM_CLI_COMPLETE_H
-#define LOCALHSM_CLI_COMPLETE_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMPLETE_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMPLETE_H
 
-#include "command.h"
+#include "cli/command.h"
 
 /* Clusters of the configuration. */
 option_complete_fn complete_cluster_id;

@@ -1,7 +1,7 @@
 /* Reads the credentials that a script has put into the environment. */
-#include "credentials.h"
+#include "commands/cloudhsm-cli/credentials.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

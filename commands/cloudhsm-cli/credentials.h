@@ -1,10 +1,10 @@
 /* The credentials that the environment presets for a single command. */
-#ifndef LOCALHSM_CREDENTIALS_H
-#define LOCALHSM_CREDENTIALS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CREDENTIALS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CREDENTIALS_H
 
-#include "attributes.h"
-#include "secret.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "localhsm/user.h"
 
 struct error;
 

@@ -1,7 +1,7 @@
 /* The values of the options of single signature mechanisms. */
-#include "crypto-mechanism.h"
+#include "commands/cloudhsm-cli/crypto-mechanism.h"
 
-#include "args.h"
+#include "cli/args.h"
 
 /* AWS KMS has the same words in capitals, and writes the last of them EXTERNAL_MU. */
 const struct option_choice digest_choices[DATA_TYPE_CHOICES] = {

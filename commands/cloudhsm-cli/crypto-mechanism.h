@@ -1,11 +1,11 @@
 /* The options of single mechanisms, which crypto sign and crypto verify share, and their values. */
-#ifndef LOCALHSM_CRYPTO_MECHANISM_H
-#define LOCALHSM_CRYPTO_MECHANISM_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_MECHANISM_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_MECHANISM_H
 
-#include "attributes.h"
-#include "command.h"
-#include "key-options.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "localhsm/key.h"
 
 #include <stdint.h>
 

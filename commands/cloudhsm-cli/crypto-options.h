@@ -1,8 +1,8 @@
 /* Options that crypto sign and crypto verify share, each declared once: where the data is. */
-#ifndef LOCALHSM_CRYPTO_OPTIONS_H
-#define LOCALHSM_CRYPTO_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_OPTIONS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_OPTIONS_H
 
-#include "command.h"
+#include "cli/command.h"
 
 #include <stddef.h>
 

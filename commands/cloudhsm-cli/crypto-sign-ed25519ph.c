@@ -1,8 +1,8 @@
 /* crypto sign ed25519ph */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "crypto-sign.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/crypto-sign.h"
+#include "commands/common/roles.h"
 
 static const struct option_spec options[] = {
     CRYPTO_SIGN_OPTIONS,

@@ -1,13 +1,13 @@
 /* Signs with a private key, by whatever mechanism, and answers the signature. */
-#include "crypto-sign.h"
+#include "commands/cloudhsm-cli/crypto-sign.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "key-reply.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
+#include "base/bytes.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/common/reply-nodes.h"
+#include "localhsm/quorum.h"
 
 static const struct reply_node fields[] = {
     {.name = "key-reference", .type = REPLY_STRING},

@@ -1,12 +1,12 @@
 /* What the commands that sign share: all but the mechanism and its options. */
-#ifndef LOCALHSM_CRYPTO_SIGN_H
-#define LOCALHSM_CRYPTO_SIGN_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_SIGN_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_SIGN_H
 
-#include "attributes.h"
-#include "command.h"
-#include "crypto-mechanism.h"
-#include "crypto-options.h"
-#include "options.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/crypto-mechanism.h"
+#include "commands/cloudhsm-cli/crypto-options.h"
+#include "commands/cloudhsm-cli/options.h"
 
 struct args;
 

@@ -1,9 +1,9 @@
 /* crypto verify rsa-pkcs */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "crypto-verify.h"
-#include "key-reply.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/crypto-verify.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/common/roles.h"
 
 static const struct option_spec options[] = {
     CRYPTO_VERIFY_OPTIONS,

@@ -1,10 +1,10 @@
 /* Verifies a signature with a public key, by whatever mechanism. */
-#include "crypto-verify.h"
+#include "commands/cloudhsm-cli/crypto-verify.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "key-reply.h"
+#include "base/bytes.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
 
 /* The longest signature, of ML-DSA-87, has 4627 bytes. */
 #define SIGNATURE_MAX ((size_t)64 * 1024)

@@ -1,6 +1,6 @@
 /* What cloudhsm-cli only guesses of the service: its man page and the reports of localhsm list it.
  */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
 const struct guess guesses[GUESSES] = {
     {NULL, NULL,

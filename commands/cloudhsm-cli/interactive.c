@@ -1,11 +1,11 @@
 /* interactive: the session that reads command after command. */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "error.h"
-#include "options.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
 
 enum option { OPT_CLUSTER_ID, OPT_CONFIG };
 

@@ -1,10 +1,10 @@
 /* key generate-asymmetric-pair ml-dsa */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "args.h"
-#include "key-pair.h"
-#include "key-reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/key-pair.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/common/roles.h"
 
 enum ml_dsa_option { OPT_MLDSA_ALGORITHM = OPT_OWN, ML_DSA_OPTIONS = 1 };
 

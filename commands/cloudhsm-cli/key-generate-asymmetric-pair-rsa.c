@@ -1,11 +1,11 @@
 /* key generate-asymmetric-pair rsa */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "args.h"
-#include "hsm-rules.h"
-#include "key-pair.h"
-#include "key-reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/key-pair.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
 
 enum rsa_option { OPT_MODULUS_SIZE_BITS = OPT_OWN, OPT_PUBLIC_EXPONENT, RSA_OPTIONS = 2 };
 

@@ -1,16 +1,16 @@
 /* key generate-file */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "files.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "reference-warning.h"
-#include "roles.h"
+#include "base/bytes.h"
+#include "base/files.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reference-warning.h"
+#include "commands/common/roles.h"
+#include "localhsm/key.h"
 
 /* What it holds is public: a reference is of no use without a login. */
 #define FILE_MODE 0644

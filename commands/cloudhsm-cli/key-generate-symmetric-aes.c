@@ -1,13 +1,13 @@
 /* key generate-symmetric aes */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "hsm-rules.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key-symmetric.h"
-#include "key.h"
-#include "options.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/key-symmetric.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key.h"
 
 static const struct option_spec options[] =
     KEY_SYMMETRIC_OPTIONS("AES key", AES_BYTES_MIN, AES_BYTES_MAX, AES_BYTES_STEP, AES_BYTES_TEXT);

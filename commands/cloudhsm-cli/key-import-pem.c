@@ -1,17 +1,17 @@
 /* key import pem */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "files.h"
-#include "hsm-rules.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "roles.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/files.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key.h"
 
 /* A public key of 4096 bits is 800 bytes of PEM; a bundle of certificates is told from it by us. */
 #define PEM_MAX ((size_t)64 * 1024)

@@ -1,16 +1,16 @@
 /* key list */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "client.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/key.h"
 
 #include <inttypes.h>
 

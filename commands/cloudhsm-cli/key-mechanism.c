@@ -1,7 +1,7 @@
 /* The values of the options of single mechanisms. */
-#include "key-mechanism.h"
+#include "commands/cloudhsm-cli/key-mechanism.h"
 
-#include "args.h"
+#include "cli/args.h"
 
 static const enum mechanism_family families[WRAP_MECHANISMS] = {
     [WRAP_AES_GCM] = FAMILY_GCM,

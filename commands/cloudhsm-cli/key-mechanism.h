@@ -1,12 +1,12 @@
 /* The options of single mechanisms, which key wrap and key unwrap share, and their values. */
-#ifndef LOCALHSM_KEY_MECHANISM_H
-#define LOCALHSM_KEY_MECHANISM_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_MECHANISM_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_MECHANISM_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "command.h"
-#include "key-options.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "localhsm/key.h"
 
 struct args;
 struct error;

@@ -1,10 +1,10 @@
 /* The values of shared key options. */
-#include "key-options.h"
+#include "commands/cloudhsm-cli/key-options.h"
 
-#include "args.h"
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "cli/args.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /* Options that several key commands share, each declared once, and their values. */
-#ifndef LOCALHSM_KEY_OPTIONS_H
-#define LOCALHSM_KEY_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_OPTIONS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_OPTIONS_H
 
-#include "attributes.h"
-#include "command.h"
-#include "complete.h"
-#include "hsm-rules.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/complete.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key.h"
 
 struct args;
 struct error;

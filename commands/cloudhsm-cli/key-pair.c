@@ -1,9 +1,9 @@
 /* Generates a key pair, of whatever type, as its options ask for it. */
-#include "key-pair.h"
+#include "commands/cloudhsm-cli/key-pair.h"
 
-#include "app.h"
-#include "args.h"
-#include "key-reply.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
 
 int key_pair_check(const struct args *args, struct error *err)
 {

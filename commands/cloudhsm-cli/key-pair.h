@@ -1,12 +1,12 @@
 /* What the commands that generate a key pair share: all but what the pair is made from. */
-#ifndef LOCALHSM_KEY_PAIR_H
-#define LOCALHSM_KEY_PAIR_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_PAIR_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_PAIR_H
 
-#include "attributes.h"
-#include "command.h"
-#include "key-options.h"
-#include "key.h"
-#include "options.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "localhsm/key.h"
 
 struct args;
 struct connection;

@@ -1,13 +1,13 @@
 /* key replicate */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/key.h"
 
 enum option { OPT_FILTER, OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID };
 

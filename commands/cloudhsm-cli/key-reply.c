@@ -1,8 +1,8 @@
 /* Prints keys in the order of fields that scripts and samples of the service show. */
-#include "key-reply.h"
+#include "commands/cloudhsm-cli/key-reply.h"
 
-#include "key.h"
-#include "reply.h"
+#include "cli/reply.h"
+#include "localhsm/key.h"
 
 #include <inttypes.h>
 
@@ -31,7 +31,7 @@ static const struct reply_node key_info_fields[] = {
 static const struct reply_node attribute_fields[] = {
 #define REST 0
 #define FLAG 0
-#include "key-attributes.def"
+#include "commands/cloudhsm-cli/key-attributes.def"
 #undef FLAG
 #undef REST
 };
@@ -39,7 +39,7 @@ static const struct reply_node attribute_fields[] = {
 static const struct reply_node listed_attribute_fields[] = {
 #define REST REPLY_OPTIONAL
 #define FLAG (REPLY_OPTIONAL | REPLY_OR_STRING)
-#include "key-attributes.def"
+#include "commands/cloudhsm-cli/key-attributes.def"
 #undef FLAG
 #undef REST
 };

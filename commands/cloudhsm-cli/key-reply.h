@@ -1,9 +1,9 @@
 /* How a key is printed: the declared tree that commands share, and filling it. */
-#ifndef LOCALHSM_KEY_REPLY_H
-#define LOCALHSM_KEY_REPLY_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_REPLY_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_REPLY_H
 
-#include "command.h"
-#include "reply-nodes.h"
+#include "cli/command.h"
+#include "commands/common/reply-nodes.h"
 
 #include <stdint.h>
 

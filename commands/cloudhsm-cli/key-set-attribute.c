@@ -1,16 +1,16 @@
 /* key set-attribute */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "error.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "quorum.h"
-#include "roles.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/key.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_FILTER, OPT_NAME, OPT_VALUE, OPT_APPROVAL };
 

@@ -1,13 +1,13 @@
 /* Changes whom a key is shared with. */
-#include "key-sharing.h"
+#include "commands/cloudhsm-cli/key-sharing.h"
 
-#include "app.h"
-#include "args.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
-#include "options.h"
-#include "quorum.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "localhsm/key.h"
+#include "localhsm/quorum.h"
 
 int key_sharing_check(const struct args *args, struct error *err)
 {

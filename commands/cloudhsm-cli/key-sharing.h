@@ -1,10 +1,10 @@
 /* What key share and key unshare have in common: all but which of the two is done. */
-#ifndef LOCALHSM_KEY_SHARING_H
-#define LOCALHSM_KEY_SHARING_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_SHARING_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_SHARING_H
 
-#include "attributes.h"
-#include "command.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "localhsm/user.h"
 
 struct args;
 struct connection;

@@ -1,11 +1,11 @@
 /* Generates a symmetric key of whatever type. */
-#include "key-symmetric.h"
+#include "commands/cloudhsm-cli/key-symmetric.h"
 
-#include "app.h"
-#include "args.h"
-#include "key-options.h"
-#include "key-reply.h"
-#include "key.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "localhsm/key.h"
 
 int key_symmetric_check(const struct args *args, struct error *err)
 {

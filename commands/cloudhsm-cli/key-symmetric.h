@@ -1,9 +1,9 @@
 /* What the commands that generate a symmetric key share: all but the type of the key. */
-#ifndef LOCALHSM_KEY_SYMMETRIC_H
-#define LOCALHSM_KEY_SYMMETRIC_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_SYMMETRIC_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_SYMMETRIC_H
 
-#include "attributes.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
 
 #include <stdint.h>
 

@@ -1,12 +1,12 @@
 /* key unshare */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "key-options.h"
-#include "key-reply.h"
-#include "key-sharing.h"
-#include "key.h"
-#include "options.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/key-sharing.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/key.h"
 
 static const struct option_spec options[] =
     KEY_SHARING_OPTIONS("the key to unshare", "Username of the user whom the key is shared with");

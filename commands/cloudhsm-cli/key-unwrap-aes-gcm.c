@@ -1,11 +1,11 @@
 /* key unwrap aes-gcm */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "args.h"
-#include "error.h"
-#include "key-reply.h"
-#include "key-unwrap.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/key-unwrap.h"
+#include "commands/common/roles.h"
 
 #include <string.h>
 

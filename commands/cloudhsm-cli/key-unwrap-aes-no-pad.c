@@ -1,9 +1,9 @@
 /* key unwrap aes-no-pad */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "key-reply.h"
-#include "key-unwrap.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/key-unwrap.h"
+#include "commands/common/roles.h"
 
 static const struct option_spec options[] = {
     KEY_UNWRAP_OPTIONS("the AES key", 0),

@@ -1,10 +1,10 @@
 /* Unwraps a key, by whatever mechanism, from a file or from an option. */
-#include "key-unwrap.h"
+#include "commands/cloudhsm-cli/key-unwrap.h"
 
-#include "app.h"
-#include "args.h"
-#include "key-reply.h"
-#include "quorum.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "localhsm/quorum.h"
 
 /* A wrapped RSA-4096 private key has less than 3 KiB. */
 #define WRAPPED_MAX ((size_t)64 * 1024)

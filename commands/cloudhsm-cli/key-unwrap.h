@@ -1,11 +1,11 @@
 /* What the commands that unwrap a key share: all but the mechanism and its options. */
-#ifndef LOCALHSM_KEY_UNWRAP_H
-#define LOCALHSM_KEY_UNWRAP_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_UNWRAP_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_UNWRAP_H
 
-#include "attributes.h"
-#include "command.h"
-#include "key-mechanism.h"
-#include "options.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/key-mechanism.h"
+#include "commands/cloudhsm-cli/options.h"
 
 struct args;
 

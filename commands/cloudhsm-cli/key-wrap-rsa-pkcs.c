@@ -1,8 +1,8 @@
 /* key wrap rsa-pkcs */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "key-wrap.h"
-#include "roles.h"
+#include "commands/cloudhsm-cli/key-wrap.h"
+#include "commands/common/roles.h"
 
 static const struct option_spec options[] = {
     KEY_WRAP_OPTIONS("the RSA public key"),

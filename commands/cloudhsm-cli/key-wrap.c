@@ -1,14 +1,14 @@
 /* Wraps a key, by whatever mechanism, into the answer or into a file. */
-#include "key-wrap.h"
+#include "commands/cloudhsm-cli/key-wrap.h"
 
-#include "app.h"
-#include "args.h"
-#include "error.h"
-#include "files.h"
-#include "key-reply.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/common/reply-nodes.h"
+#include "localhsm/quorum.h"
 
 /* What it holds is of use to nobody without the unwrapping key, but nobody else's business either.
  */

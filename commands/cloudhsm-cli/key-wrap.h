@@ -1,11 +1,11 @@
 /* What the commands that wrap a key share: all but the mechanism and its options. */
-#ifndef LOCALHSM_KEY_WRAP_H
-#define LOCALHSM_KEY_WRAP_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_WRAP_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_WRAP_H
 
-#include "attributes.h"
-#include "command.h"
-#include "key-mechanism.h"
-#include "options.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/key-mechanism.h"
+#include "commands/cloudhsm-cli/options.h"
 
 struct args;
 

@@ -1,16 +1,16 @@
 /* login, and the form of it with a second factor. */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "client.h"
-#include "error.h"
-#include "mfa.h"
-#include "options.h"
-#include "roles.h"
-#include "secret.h"
-#include "signed-token.h"
-#include "user-reply.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/signed-token.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/mfa.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
 /* logout */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "client.h"
-#include "options.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
 
 static const struct option_spec options[] = {CLUSTER_ID_OPTION};
 

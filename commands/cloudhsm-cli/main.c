@@ -1,8 +1,8 @@
 /* cloudhsm-cli: operates the users and keys of the clusters that its client host is configured for.
  */
-#include "app.h"
-#include "command.h"
-#include "table.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

@@ -1,7 +1,7 @@
 /* What the manual page of cloudhsm-cli says that no table can tell. */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "hsm-rules.h"
+#include "localhsm/hsm-rules.h"
 
 static const char description[] =
     "Manages users and keys of AWS CloudHSM clusters that localhsm simulates on this "

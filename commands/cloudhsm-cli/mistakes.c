@@ -2,7 +2,7 @@
  * Words that people try and that do not exist. The first that matches gives a refusal its tip, so
  * the special stand before the general.
  */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
 static const char login_form[] = "login --username X --role admin";
 static const char token_keys[] = "--session for a session key; without it a key is a token key";

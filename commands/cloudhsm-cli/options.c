@@ -1,10 +1,10 @@
 /* The values of shared options. */
-#include "options.h"
+#include "commands/cloudhsm-cli/options.h"
 
-#include "args.h"
-#include "error.h"
-#include "quorum.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "localhsm/quorum.h"
 
 const struct option_choice role_choices[ROLE_CHOICES] = {
     {.value = "crypto-user", .help = "A CryptoUser has the ability to manage and use keys"},

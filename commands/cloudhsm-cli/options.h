@@ -2,13 +2,13 @@
  * Options that several commands share, each declared once: initialisers for their entries of
  * struct option_spec.
  */
-#ifndef LOCALHSM_OPTIONS_H
-#define LOCALHSM_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_OPTIONS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_OPTIONS_H
 
-#include "attributes.h"
-#include "command.h"
-#include "complete.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/complete.h"
+#include "localhsm/user.h"
 
 struct args;
 struct error;

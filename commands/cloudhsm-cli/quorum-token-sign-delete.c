@@ -1,12 +1,12 @@
 /* quorum token-sign delete */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_SCOPE };
 enum scope { SCOPE_USER, SCOPE_ALL };

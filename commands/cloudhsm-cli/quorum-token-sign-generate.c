@@ -1,16 +1,16 @@
 /* quorum token-sign generate */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "client.h"
-#include "error.h"
-#include "key-options.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-options.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_SERVICE, OPT_TOKEN, OPT_FILTER };
 

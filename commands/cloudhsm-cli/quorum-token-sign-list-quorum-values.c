@@ -1,12 +1,12 @@
 /* quorum token-sign list-quorum-values */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/quorum.h"
 
 static const struct option_spec options[] = {CLUSTER_ID_OPTION};
 

@@ -1,13 +1,13 @@
 /* quorum token-sign list */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "key-reply.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key-reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/quorum.h"
 
 #include <stdlib.h>
 

@@ -1,13 +1,13 @@
 /* quorum token-sign set-quorum-value */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "hsm-rules.h"
-#include "options.h"
-#include "quorum.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_SERVICE, OPT_VALUE, OPT_APPROVAL };
 

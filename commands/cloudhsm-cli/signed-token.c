@@ -1,7 +1,7 @@
 /* Asks where the signed form of a token file is. */
-#include "signed-token.h"
+#include "commands/cloudhsm-cli/signed-token.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

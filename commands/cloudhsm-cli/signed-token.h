@@ -1,9 +1,9 @@
 /* Asks where the signed form of a token file is, as the flows of a second factor do. */
-#ifndef LOCALHSM_SIGNED_TOKEN_H
-#define LOCALHSM_SIGNED_TOKEN_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_SIGNED_TOKEN_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_SIGNED_TOKEN_H
 
-#include "attributes.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
 
 /*
  * *path is for the caller to free: what was answered, or unsigned_path for an empty line. Errors as

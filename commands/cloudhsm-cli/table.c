@@ -1,8 +1,8 @@
 /* cloudhsm-cli: its commands, in the order of its help. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
-#include "commands.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/commands.h"
 
 static const struct command *const commands[] = {
     &command_cluster_activate,

@@ -1,16 +1,16 @@
 /* user change-mfa token-sign */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "mfa.h"
-#include "options.h"
-#include "quorum.h"
-#include "roles.h"
-#include "secret.h"
-#include "signed-token.h"
-#include "user-reply.h"
-#include "user.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/signed-token.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/mfa.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdlib.h>
 

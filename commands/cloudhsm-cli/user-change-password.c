@@ -1,13 +1,13 @@
 /* user change-password */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "args.h"
-#include "hsm-rules.h"
-#include "options.h"
-#include "roles.h"
-#include "user-password.h"
-#include "user-reply.h"
-#include "user.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-password.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/user.h"
 
 enum option { OPT_DEREGISTER_MFA = USER_PASSWORD_COUNT, OPT_DEREGISTER_QUORUM };
 

@@ -1,13 +1,13 @@
 /* user change-quorum token-sign register */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "client.h"
-#include "options.h"
-#include "quorum.h"
-#include "roles.h"
-#include "user-reply.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/client.h"
+#include "localhsm/quorum.h"
 
 enum option { OPT_CLUSTER_ID, OPT_PUBLIC_KEY, OPT_SIGNED_TOKEN };
 

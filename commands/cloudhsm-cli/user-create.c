@@ -1,12 +1,12 @@
 /* user create */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "hsm-rules.h"
-#include "options.h"
-#include "roles.h"
-#include "user-password.h"
-#include "user-reply.h"
-#include "user.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-password.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/user.h"
 
 static const struct option_spec options[] = {
     USER_PASSWORD_OPTIONS("Username of the new user: " USERNAME_TEXT " letters, digits and _"),

@@ -1,13 +1,13 @@
 /* user delete */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "options.h"
-#include "quorum.h"
-#include "roles.h"
-#include "user-reply.h"
-#include "user.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/roles.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 enum option { OPT_CLUSTER_ID, OPT_USERNAME, OPT_ROLE, OPT_APPROVAL };
 

@@ -1,13 +1,13 @@
 /* user list */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "options.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
-#include "user-reply.h"
-#include "user.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/user.h"
 
 #include <stdlib.h>
 

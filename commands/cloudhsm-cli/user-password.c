@@ -1,12 +1,12 @@
 /* Gives a user a password, be the user new or not. */
-#include "user-password.h"
+#include "commands/cloudhsm-cli/user-password.h"
 
-#include "app.h"
-#include "args.h"
-#include "options.h"
-#include "quorum.h"
-#include "secret.h"
-#include "user-reply.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "localhsm/quorum.h"
 
 int user_password_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)

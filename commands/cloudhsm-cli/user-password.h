@@ -1,10 +1,10 @@
 /* What the commands that give a user a password share: all but whether the user is new. */
-#ifndef LOCALHSM_USER_PASSWORD_H
-#define LOCALHSM_USER_PASSWORD_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_PASSWORD_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_PASSWORD_H
 
-#include "attributes.h"
-#include "command.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "localhsm/user.h"
 
 struct args;
 struct connection;

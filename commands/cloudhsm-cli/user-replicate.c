@@ -1,14 +1,14 @@
 /* user replicate */
-#include "commands.h"
+#include "commands/cloudhsm-cli/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "options.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
-#include "user-reply.h"
-#include "user.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "localhsm/user.h"
 
 enum option { OPT_USERNAME, OPT_ROLE, OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID };
 

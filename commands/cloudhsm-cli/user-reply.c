@@ -1,8 +1,8 @@
 /* Fills in one user: name and role, or all that is known. */
-#include "user-reply.h"
+#include "commands/cloudhsm-cli/user-reply.h"
 
-#include "reply-nodes.h"
-#include "reply.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
 
 static const struct reply_node fields[] = {
     {.name = "username", .type = REPLY_STRING},

@@ -1,9 +1,9 @@
 /* The answer of the commands that act on one user: its name and role. */
-#ifndef LOCALHSM_USER_REPLY_H
-#define LOCALHSM_USER_REPLY_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_REPLY_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_REPLY_H
 
-#include "command.h"
-#include "user.h"
+#include "cli/command.h"
+#include "localhsm/user.h"
 
 extern const struct reply_node user_reply;
 

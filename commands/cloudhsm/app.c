@@ -1,8 +1,8 @@
 /* What happens around each command of cloudhsm: its warning, its answer and its record. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
-#include "bytes.h"
-#include "journal-entry.h"
+#include "base/bytes.h"
+#include "commands/common/journal-entry.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* The state of cloudhsm, and what its commands share. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_APP_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_APP_H
 
-#include "estate.h"
-#include "host.h"
-#include "json.h"
-#include "look.h"
-#include "luna-group.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/look.h"
+#include "json/json.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
+#include "localhsm/luna-group.h"
 
 struct tool {
 	struct host host;

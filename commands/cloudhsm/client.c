@@ -1,5 +1,5 @@
 /* Gives clients access to HA partition groups, and writes their configuration. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * group, so objects go both ways. Logins come before the bundle, which would undo the count of
  * failures.
  */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* cloudhsm: the CLI tools of CloudHSM Classic. */
-#include "app.h"
-#include "table.h"
+#include "commands/cloudhsm/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

@@ -1,5 +1,5 @@
 /* Initializes HSMs, and adds them to HA partition groups or removes them. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The commands that make one call of the API, and print its answer. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
-#include "utf8.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Calls the Classic API, and finds what its ARNs stand for. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
-#include "api-model.h"
-#include "api.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
 
 #include <stdlib.h>
 

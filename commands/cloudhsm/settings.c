@@ -1,8 +1,8 @@
 /* The values of options: from the command line, or else from the file of --conf_file. */
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
-#include "args.h"
-#include "ini.h"
+#include "cli/args.h"
+#include "commands/common/ini.h"
 
 #include <ctype.h>
 

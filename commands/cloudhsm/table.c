@@ -1,7 +1,7 @@
 /* cloudhsm: its commands and its manual. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
+#include "commands/cloudhsm/app.h"
 
 #define TOOLS_VERSION "3.0.0"
 

@@ -1,5 +1,5 @@
 /* The next step after a refusal, where the engine's own hint names commands of cloudhsm-cli. */
-#include "app.h"
+#include "commands/cloudhsm_mgmt_util/app.h"
 
 static const struct {
 	enum error_code code;

@@ -1,5 +1,5 @@
 /* The servers of a session of cloudhsm_mgmt_util. */
-#include "app.h"
+#include "commands/cloudhsm_mgmt_util/app.h"
 
 #include <inttypes.h>
 #include <stdio.h>

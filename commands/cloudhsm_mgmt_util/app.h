@@ -1,12 +1,12 @@
 /* The state of cloudhsm_mgmt_util, and how a command goes to one server after the other. */
-#ifndef LOCALHSM_CMU_APP_H
-#define LOCALHSM_CMU_APP_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_MGMT_UTIL_APP_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_MGMT_UTIL_APP_H
 
-#include "args.h"
-#include "bytes.h"
-#include "roles.h"
-#include "sdk3-hsm.h"
-#include "sdk3.h"
+#include "base/bytes.h"
+#include "cli/args.h"
+#include "commands/common/roles.h"
+#include "commands/sdk3/sdk3-hsm.h"
+#include "commands/sdk3/sdk3.h"
 
 #define CMU_PORT 2225U
 #define CMU_PROMPT "aws-cloudhsm>"

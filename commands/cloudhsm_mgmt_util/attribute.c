@@ -1,7 +1,7 @@
 /* getAttribute, setAttribute and listAttributes. */
-#include "commands.h"
-#include "sdk3-key.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
+#include "commands/sdk3/sdk3-key.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* The commands of cloudhsm_mgmt_util, and the parts that their entries share. */
-#ifndef LOCALHSM_CMU_COMMANDS_H
-#define LOCALHSM_CMU_COMMANDS_H
+#ifndef LOCALHSM_COMMANDS_CLOUDHSM_MGMT_UTIL_COMMANDS_H
+#define LOCALHSM_COMMANDS_CLOUDHSM_MGMT_UTIL_COMMANDS_H
 
-#include "app.h"
+#include "commands/cloudhsm_mgmt_util/app.h"
 
 #define CMU_ENTRY(name, explanation, line)                                                         \
 	.path = (name), .style = ANSWER_LINES,                                                     \

@@ -1,7 +1,7 @@
 /* A command goes to one server after the other: the banner before, and the questions between. */
-#include "app.h"
+#include "commands/cloudhsm_mgmt_util/app.h"
 
-#include "files.h"
+#include "base/files.h"
 
 int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err)
 {

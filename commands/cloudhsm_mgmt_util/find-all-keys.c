@@ -1,6 +1,6 @@
 /* findAllKeys: the keys of one user, and a hash by which servers can be compared. */
-#include "commands.h"
-#include "digest.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
+#include "localhsm/digest.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

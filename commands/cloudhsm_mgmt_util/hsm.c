@@ -1,5 +1,5 @@
 /* getHSMInfo, getPartitionInfo and getCert. */
-#include "commands.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 struct subject {
 	const char *name;

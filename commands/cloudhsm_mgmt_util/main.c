@@ -1,6 +1,6 @@
 /* cloudhsm_mgmt_util: the tool of Client SDK 3 for users. */
-#include "app.h"
-#include "table.h"
+#include "commands/cloudhsm_mgmt_util/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

@@ -1,6 +1,6 @@
 /* loginHSM, createUser and changePswd: the commands that take a password and a second factor. */
-#include "commands.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 #include <stdlib.h>
 

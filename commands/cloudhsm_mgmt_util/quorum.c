@@ -1,5 +1,5 @@
 /* registerQuorumPubKey, setMValue and getMValue: the setup of a quorum of COs. */
-#include "commands.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 enum { OPT_TYPE, OPT_NAME, OPT_TOKEN, OPT_SIGNATURE, OPT_PUBLIC_KEY };
 

@@ -1,6 +1,6 @@
 /* The start and the end of a session, and the commands about its servers. */
-#include "commands.h"
-#include "config.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
+#include "localhsm/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>

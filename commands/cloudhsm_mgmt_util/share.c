@@ -1,6 +1,6 @@
 /* getKeyInfo and shareKey: who can use a key. */
-#include "commands.h"
-#include "sdk3-key.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
+#include "commands/sdk3/sdk3-key.h"
 
 enum { INFO_K, INFO_HANDLE, INFO_FILE };
 

@@ -1,6 +1,6 @@
 /* syncKey and syncUser: copies from one server to another that is its clone. */
-#include "commands.h"
-#include "key.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
+#include "localhsm/key.h"
 
 enum { OPT_OBJECT, OPT_DESTINATION };
 

@@ -1,7 +1,7 @@
 /* cloudhsm_mgmt_util: its look, its commands in the order of its help, and its guesses. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "commands.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 static const struct command *const commands[] = {&sdk3_help, &cmu_quit, &cmu_server, &cmu_exit,
     &cmu_info, &cmu_enable_e2e, &cmu_get_hsm_info, &cmu_get_partition_info, &cmu_get_cert,

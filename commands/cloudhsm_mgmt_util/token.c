@@ -1,6 +1,6 @@
 /* getToken, approveToken, listTokens and delToken. */
-#include "commands.h"
-#include "files.h"
+#include "base/files.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 enum { OPT_SERVICE, OPT_NAME, OPT_FILE };
 

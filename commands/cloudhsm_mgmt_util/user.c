@@ -1,5 +1,5 @@
 /* logoutHSM, deleteUser and listUsers. */
-#include "commands.h"
+#include "commands/cloudhsm_mgmt_util/commands.h"
 
 #include <stdlib.h>
 

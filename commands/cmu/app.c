@@ -1,8 +1,8 @@
 /* Runs a command of cmu: the choice of a token, the login, and the HSM's code for a refusal. */
-#include "app.h"
+#include "commands/cmu/app.h"
 
-#include "estate.h"
-#include "journal-entry.h"
+#include "commands/common/journal-entry.h"
+#include "localhsm/estate.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* The state of cmu, and what its commands share. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_CMU_APP_H
+#define LOCALHSM_COMMANDS_CMU_APP_H
 
-#include "args.h"
-#include "host.h"
-#include "look.h"
-#include "luna-object.h"
+#include "cli/args.h"
+#include "cli/look.h"
+#include "localhsm/host.h"
+#include "localhsm/luna-object.h"
 
 struct cmu_call {
 	struct host host;

@@ -1,8 +1,8 @@
 /* Attributes as cmu reads and writes them: CKA_KEY_TYPE is keytype, in either case. */
-#include "app.h"
+#include "commands/cmu/app.h"
 
-#include "bytes.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/visible.h"
 
 #include <ctype.h>
 #include <inttypes.h>

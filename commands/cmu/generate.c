@@ -1,5 +1,5 @@
 /* generatekeypair. */
-#include "app.h"
+#include "commands/cmu/app.h"
 
 static const struct option_choice exponents[] = {{"3"}, {"17"}, {"65537"}};
 static const char *const exponent_bytes[] = {"\x03", "\x11", "\x01\x00\x01"};

@@ -1,6 +1,6 @@
 /* cmu: the certificate management utility of the Luna client. */
-#include "app.h"
-#include "table.h"
+#include "commands/cmu/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

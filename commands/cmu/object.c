@@ -1,7 +1,7 @@
 /* list, getattribute, setattribute and delete. */
-#include "app.h"
+#include "commands/cmu/app.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct listing {
 	struct cmu_columns columns;

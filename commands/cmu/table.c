@@ -1,7 +1,7 @@
 /* cmu: its commands and its manual. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
+#include "commands/cmu/app.h"
 
 static const struct command help = {
     .path = "help",

@@ -1,7 +1,7 @@
 /* import and export: certificates and public keys in files. */
-#include "app.h"
+#include "commands/cmu/app.h"
 
-#include "x509-parts.h"
+#include "localhsm/x509-parts.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Expands what a shell would, for paths that no shell has seen. */
-#include "aws-path.h"
+#include "commands/common/aws-path.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include <ctype.h>
 #include <pwd.h>

@@ -1,11 +1,11 @@
 /* Reads the environment and the INI files of AWS CLI, as Python's configparser does. */
-#include "aws-settings.h"
+#include "commands/common/aws-settings.h"
 
-#include "aws-path.h"
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
-#include "ini.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "commands/common/aws-path.h"
+#include "commands/common/ini.h"
 
 #include <ctype.h>
 #include <stdbool.h>

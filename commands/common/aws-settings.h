@@ -3,10 +3,10 @@
  * programs that reads the environment and the files of AWS CLI, and no credential among what is in
  * them.
  */
-#ifndef LOCALHSM_AWS_SETTINGS_H
-#define LOCALHSM_AWS_SETTINGS_H
+#ifndef LOCALHSM_COMMANDS_COMMON_AWS_SETTINGS_H
+#define LOCALHSM_COMMANDS_COMMON_AWS_SETTINGS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

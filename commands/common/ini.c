@@ -1,7 +1,7 @@
 /* Divides an INI file into sections, options and continued values. */
-#include "ini.h"
+#include "commands/common/ini.h"
 
-#include "utf8.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* INI files, as Python's configparser reads them. */
-#ifndef LOCALHSM_INI_H
-#define LOCALHSM_INI_H
+#ifndef LOCALHSM_COMMANDS_COMMON_INI_H
+#define LOCALHSM_COMMANDS_COMMON_INI_H
 
 #include <stdbool.h>
 #include <stddef.h>

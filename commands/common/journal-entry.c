@@ -1,10 +1,10 @@
 /* Hands what a command said to the journal. */
-#include "journal-entry.h"
+#include "commands/common/journal-entry.h"
 
-#include "command.h"
-#include "error.h"
-#include "host.h"
-#include "journal.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "localhsm/host.h"
+#include "localhsm/journal.h"
 
 #include <stdio.h>
 

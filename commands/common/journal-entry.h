@@ -1,6 +1,6 @@
 /* What a command said goes into the journal of the estate. */
-#ifndef LOCALHSM_JOURNAL_ENTRY_H
-#define LOCALHSM_JOURNAL_ENTRY_H
+#ifndef LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
+#define LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
 
 struct command_context;
 struct host;

@@ -1,9 +1,9 @@
 /* Gives a cluster that was configured by address its id. An address is of one HSM of the estate. */
-#include "naming.h"
+#include "commands/common/naming.h"
 
-#include "config.h"
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Gives a cluster that was configured by address its id: without one it can stand beside no other.
  */
-#ifndef LOCALHSM_NAMING_H
-#define LOCALHSM_NAMING_H
+#ifndef LOCALHSM_COMMANDS_COMMON_NAMING_H
+#define LOCALHSM_COMMANDS_COMMON_NAMING_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

@@ -1,10 +1,10 @@
 /* Looks up places in the estate, whatever the program has open. */
-#include "offer-place.h"
+#include "commands/common/offer-place.h"
 
-#include "aws-settings.h"
-#include "error.h"
-#include "estate.h"
-#include "host.h"
+#include "base/error.h"
+#include "commands/common/aws-settings.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
 
 #include <stdlib.h>
 

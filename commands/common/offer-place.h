@@ -1,8 +1,8 @@
 /* Completions that say where something is: regions, and what the chosen one has. */
-#ifndef LOCALHSM_OFFER_PLACE_H
-#define LOCALHSM_OFFER_PLACE_H
+#ifndef LOCALHSM_COMMANDS_COMMON_OFFER_PLACE_H
+#define LOCALHSM_COMMANDS_COMMON_OFFER_PLACE_H
 
-#include "command.h"
+#include "cli/command.h"
 
 option_complete_fn offer_regions;
 /* Of the region that AWS CLI would choose: completion does not see the line's own --region. */

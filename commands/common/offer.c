@@ -1,10 +1,10 @@
 /* Looks for ids by itself, whatever the program has open. */
-#include "offer.h"
+#include "commands/common/offer.h"
 
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "host.h"
+#include "base/error.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
 
 static void offer(enum estate_resource resource, estate_offer_fn *add, void *to)
 {

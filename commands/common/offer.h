@@ -1,8 +1,8 @@
 /* Completions that an estate or a configuration gives. Without one there are none. */
-#ifndef LOCALHSM_OFFER_H
-#define LOCALHSM_OFFER_H
+#ifndef LOCALHSM_COMMANDS_COMMON_OFFER_H
+#define LOCALHSM_COMMANDS_COMMON_OFFER_H
 
-#include "command.h"
+#include "cli/command.h"
 
 option_complete_fn offer_clusters, offer_hsms, offer_backups;
 /* Clusters and backups. */

@@ -1,6 +1,6 @@
 /* What a command says after it has written a reference PEM. */
-#ifndef LOCALHSM_REFERENCE_WARNING_H
-#define LOCALHSM_REFERENCE_WARNING_H
+#ifndef LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H
+#define LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H
 
 #define REFERENCE_PEM_WARNING                                                                      \
 	"Without the CloudHSM engine or provider, a program may make invalid signatures with "     \

@@ -1,9 +1,9 @@
 /* Initialisers for the nodes of declared answers that have others below them. */
-#ifndef LOCALHSM_REPLY_NODES_H
-#define LOCALHSM_REPLY_NODES_H
+#ifndef LOCALHSM_COMMANDS_COMMON_REPLY_NODES_H
+#define LOCALHSM_COMMANDS_COMMON_REPLY_NODES_H
 
-#include "attributes.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
 
 /* An object with the fields of an array; "" for the root and for the elements of a list. */
 #define OBJECT_NODE(node_name, fields)                                                             \

@@ -1,6 +1,6 @@
 /* Bits of struct command's needs and roles, as the programs over the engine use them. */
-#ifndef LOCALHSM_ROLES_H
-#define LOCALHSM_ROLES_H
+#ifndef LOCALHSM_COMMANDS_COMMON_ROLES_H
+#define LOCALHSM_COMMANDS_COMMON_ROLES_H
 
 enum command_needs {
 	NEEDS_ESTATE = 1U << 0,  /* app->host.estate is open */

@@ -1,14 +1,14 @@
 /* configure-cli add-cluster: one more cluster in the configuration. */
-#include "app.h"
+#include "commands/configure-cli/app.h"
 
-#include "args.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "naming.h"
-#include "offer.h"
-#include "options.h"
-#include "pem.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "commands/common/naming.h"
+#include "commands/common/offer.h"
+#include "commands/configure-cli/options.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/pem.h"
 
 #include <stdlib.h>
 

@@ -1,13 +1,13 @@
 /* Programs that write configurations: the hooks around a command, and its question to the estate.
  */
-#include "app.h"
+#include "commands/configure-cli/app.h"
 
-#include "aws-settings.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "journal-entry.h"
-#include "snapshot.h"
+#include "base/error.h"
+#include "commands/common/aws-settings.h"
+#include "commands/common/journal-entry.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>

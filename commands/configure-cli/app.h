@@ -1,10 +1,10 @@
 /* The programs that write configurations: what their commands share. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_APP_H
+#define LOCALHSM_COMMANDS_CONFIGURE_CLI_APP_H
 
-#include "attributes.h"
-#include "command.h"
-#include "host.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "localhsm/host.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* What the tables of the programs that configure a library share. program: see config.h. */
-#ifndef LOCALHSM_LIBRARY_H
-#define LOCALHSM_LIBRARY_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_LIBRARY_H
+#define LOCALHSM_COMMANDS_CONFIGURE_CLI_LIBRARY_H
 
-#include "app.h"
-#include "config.h"
+#include "commands/configure-cli/app.h"
+#include "localhsm/config.h"
 
 #define LIBRARY_ENVIRONMENT                                                                        \
 	"LOCALHSM_CLIENT, LOCALHSM_HOME\tAs for configure-cli(1).\n"                               \

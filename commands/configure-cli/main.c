@@ -1,6 +1,6 @@
 /* configure-cli: writes the configuration of a client host. */
-#include "app.h"
-#include "table.h"
+#include "commands/configure-cli/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

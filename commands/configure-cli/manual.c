@@ -1,5 +1,5 @@
 /* configure-cli: what its manual page says beside the tables. */
-#include "app.h"
+#include "commands/configure-cli/app.h"
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT",

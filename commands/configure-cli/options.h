@@ -1,9 +1,9 @@
 /* Options that configure-cli takes with and without add-cluster. */
-#ifndef LOCALHSM_OPTIONS_H
-#define LOCALHSM_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_OPTIONS_H
+#define LOCALHSM_COMMANDS_CONFIGURE_CLI_OPTIONS_H
 
-#include "command.h"
-#include "offer-place.h"
+#include "cli/command.h"
+#include "commands/common/offer-place.h"
 
 /* Groups of options that are given together. */
 enum together { MTLS = 1, TUNNEL };

@@ -1,9 +1,9 @@
 /* configure-cli remove-cluster: one cluster less in the configuration. */
-#include "app.h"
+#include "commands/configure-cli/app.h"
 
-#include "args.h"
-#include "config.h"
-#include "offer.h"
+#include "cli/args.h"
+#include "commands/common/offer.h"
+#include "localhsm/config.h"
 
 enum option { OPT_CLUSTER_ID };
 

@@ -1,7 +1,7 @@
 /* configure-openssl-provider: writes the configuration of the OpenSSL provider on a client host. */
-#include "app.h"
-#include "config.h"
-#include "table.h"
+#include "commands/configure-cli/app.h"
+#include "commands/programs.h"
+#include "localhsm/config.h"
 
 int main(int argc, char **argv)
 {

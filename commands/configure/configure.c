@@ -1,11 +1,11 @@
 /* configure: writes the configuration of key_mgmt_util and cloudhsm_mgmt_util. */
-#include "table.h"
+#include "commands/configure/configure.h"
 
-#include "args.h"
-#include "config-sdk3.h"
-#include "estate.h"
-#include "host.h"
-#include "look.h"
+#include "cli/args.h"
+#include "cli/look.h"
+#include "localhsm/config-sdk3.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>

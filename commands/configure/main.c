@@ -1,7 +1,7 @@
 /* configure: writes the configuration of the tools of Client SDK 3 on a client host. */
-#include "command.h"
-#include "host.h"
-#include "table.h"
+#include "cli/command.h"
+#include "commands/programs.h"
+#include "localhsm/host.h"
 
 int main(int argc, char **argv)
 {

@@ -1,9 +1,10 @@
 /* configure: its command and its man page. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "config-sdk3.h"
-#include "journal-entry.h"
-#include "sdk3.h"
+#include "commands/configure/configure.h"
+#include "commands/common/journal-entry.h"
+#include "commands/sdk3/sdk3.h"
+#include "localhsm/config-sdk3.h"
 
 static const struct command *const commands[] = {&configure_command};
 

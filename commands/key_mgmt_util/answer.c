@@ -1,8 +1,8 @@
 /* The lines that most answers have: what a call returned, and the state of each HSM. */
-#include "app.h"
+#include "commands/key_mgmt_util/app.h"
 
-#include "client.h"
-#include "key-sdk3.h"
+#include "localhsm/client.h"
+#include "localhsm/key-sdk3.h"
 
 /* Later builds of the tool word these two lines differently. */
 #define NODES_HEAD "Cluster Error Status\n"

@@ -1,7 +1,7 @@
 /* Opens what a command of key_mgmt_util needs, and checks who is logged in. */
-#include "app.h"
+#include "commands/key_mgmt_util/app.h"
 
-#include "client.h"
+#include "localhsm/client.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
 /* The state of key_mgmt_util, and what all its commands use. */
-#ifndef LOCALHSM_KMU_APP_H
-#define LOCALHSM_KMU_APP_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_APP_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_APP_H
 
-#include "args.h"
-#include "key.h"
-#include "quorum.h"
-#include "sdk3.h"
+#include "cli/args.h"
+#include "commands/sdk3/sdk3.h"
+#include "localhsm/key.h"
+#include "localhsm/quorum.h"
 
 #define KMU_FILE_MAX ((size_t)1024 * 1024)
 

@@ -1,9 +1,9 @@
 /* getAttribute, setAttribute and listAttributes. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "options.h"
-#include "sdk3-key.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "commands/key_mgmt_util/options.h"
+#include "commands/sdk3/sdk3-key.h"
 
 #include <string.h>
 

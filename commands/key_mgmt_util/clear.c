@@ -1,12 +1,12 @@
 /* Keys and data that are in clear on the client host, and travel under an AES key. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "files.h"
-#include "held-token.h"
-#include "key-sdk3.h"
-#include "new-key.h"
-#include "secret.h"
-#include "wrap.h"
+#include "base/files.h"
+#include "base/secret.h"
+#include "commands/key_mgmt_util/new-key.h"
+#include "commands/key_mgmt_util/wrap.h"
+#include "localhsm/held-token.h"
+#include "localhsm/key-sdk3.h"
 
 #define DATA_MAX 4095 /* bytes that aesWrapUnwrap takes */
 #define BYTES_IN_ROW 8

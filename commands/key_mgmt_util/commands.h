@@ -1,8 +1,8 @@
 /* The commands of key_mgmt_util. */
-#ifndef LOCALHSM_KMU_COMMANDS_H
-#define LOCALHSM_KMU_COMMANDS_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_COMMANDS_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_COMMANDS_H
 
-#include "command.h"
+#include "cli/command.h"
 
 extern const struct command kmu_aes_wrap;
 extern const struct command kmu_approve_token;

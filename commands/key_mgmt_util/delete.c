@@ -1,7 +1,7 @@
 /* deleteKey. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "options.h"
+#include "commands/key_mgmt_util/options.h"
 
 static int delete_key(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)

@@ -1,7 +1,7 @@
 /* Error2String. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "options.h"
+#include "commands/key_mgmt_util/options.h"
 
 #include <stdlib.h>
 #include <strings.h>

@@ -1,9 +1,9 @@
 /* findKey, findSingleKey and getKeyInfo. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "key-sdk3.h"
-#include "options.h"
-#include "sdk3-key.h"
+#include "commands/key_mgmt_util/options.h"
+#include "commands/sdk3/sdk3-key.h"
+#include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* getHSMInfo, getPartitionInfo, listUsers and getCert: what the first HSM reports. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "options.h"
-#include "sdk3-hsm.h"
+#include "commands/key_mgmt_util/options.h"
+#include "commands/sdk3/sdk3-hsm.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /* loginHSM, logoutHSM and loginStatus. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "client.h"
-#include "hsm-user.h"
-#include "options.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "commands/key_mgmt_util/options.h"
+#include "localhsm/client.h"
+#include "localhsm/hsm-user.h"
 
 static int login(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)

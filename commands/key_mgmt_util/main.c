@@ -1,6 +1,6 @@
 /* key_mgmt_util: the tool of Client SDK 3 for keys. */
-#include "app.h"
-#include "table.h"
+#include "commands/key_mgmt_util/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

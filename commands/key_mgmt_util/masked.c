@@ -1,8 +1,8 @@
 /* extractMaskedObject and insertMaskedObject. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "key-sdk3.h"
-#include "new-key.h"
+#include "commands/key_mgmt_util/new-key.h"
+#include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
 

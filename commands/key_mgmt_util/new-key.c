@@ -1,9 +1,9 @@
 /* Turns the options of a command into the template of a new key. */
-#include "new-key.h"
+#include "commands/key_mgmt_util/new-key.h"
 
-#include "config.h"
-#include "held-token.h"
-#include "key-sdk3.h"
+#include "localhsm/config.h"
+#include "localhsm/held-token.h"
+#include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
 #include <string.h>

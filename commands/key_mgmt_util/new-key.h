@@ -1,8 +1,8 @@
 /* What all commands share that make a key. */
-#ifndef LOCALHSM_KMU_NEW_KEY_H
-#define LOCALHSM_KMU_NEW_KEY_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_NEW_KEY_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_NEW_KEY_H
 
-#include "options.h"
+#include "commands/key_mgmt_util/options.h"
 
 /* Starts as zeros, is never copied, and ends with kmu_new_key_done. */
 struct new_key {

@@ -1,10 +1,10 @@
 /* Reads the values of options, and the files that they name. */
-#include "options.h"
+#include "commands/key_mgmt_util/options.h"
 
-#include "array.h"
-#include "files.h"
-#include "hsm-user.h"
-#include "sdk3-key.h"
+#include "base/array.h"
+#include "base/files.h"
+#include "commands/sdk3/sdk3-key.h"
+#include "localhsm/hsm-user.h"
 
 #include <stdlib.h>
 #include <string.h>

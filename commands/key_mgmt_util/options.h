@@ -1,8 +1,8 @@
 /* Parts of command entries that several commands share, and reading options by their names. */
-#ifndef LOCALHSM_KMU_OPTIONS_H
-#define LOCALHSM_KMU_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_OPTIONS_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_OPTIONS_H
 
-#include "app.h"
+#include "commands/key_mgmt_util/app.h"
 
 /* clang-format off */
 #define OPTIONS(table) .options = (table), .n_options = ARRAY_LENGTH(table)

@@ -1,11 +1,11 @@
 /* Files without secrets: public keys, and references to private keys. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "key-numbers.h"
-#include "key-sdk3.h"
-#include "new-key.h"
-#include "reference-warning.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "commands/common/reference-warning.h"
+#include "commands/key_mgmt_util/new-key.h"
+#include "localhsm/key-numbers.h"
+#include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
 

@@ -1,10 +1,10 @@
 /* sign and verify. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "digest.h"
-#include "files.h"
-#include "held-token.h"
-#include "options.h"
+#include "base/files.h"
+#include "commands/key_mgmt_util/options.h"
+#include "localhsm/digest.h"
+#include "localhsm/held-token.h"
 
 #define MESSAGE_MAX ((size_t)1024 * 1024 * 1024)
 

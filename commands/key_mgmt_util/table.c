@@ -1,8 +1,8 @@
 /* key_mgmt_util: its look, and its commands in the order of its help. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
-#include "commands.h"
+#include "commands/key_mgmt_util/app.h"
+#include "commands/key_mgmt_util/commands.h"
 
 /* kmu_prepare has connected. */
 static int run_start(struct command_context *context UNUSED, const struct args *args UNUSED,

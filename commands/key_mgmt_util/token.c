@@ -1,9 +1,9 @@
 /* getToken, delToken, approveToken and listTokens, for keys that have a quorum. */
-#include "commands.h"
+#include "commands/key_mgmt_util/commands.h"
 
-#include "files.h"
-#include "options.h"
-#include "sdk3-hsm.h"
+#include "base/files.h"
+#include "commands/key_mgmt_util/options.h"
+#include "commands/sdk3/sdk3-hsm.h"
 
 static int make_token(struct connection *connection, const struct args *args,
     struct file_draft *file, struct held_token *token, struct error *err)

@@ -2,10 +2,10 @@
  * The header has a mark with its version, the key's class, type and flags; then the IV of GCM, the
  * id and the label, each after its length; and zeros. Numbers are big endian.
  */
-#include "wrap-header.h"
+#include "commands/key_mgmt_util/wrap-header.h"
 
-#include "error.h"
-#include "sdk3-key.h"
+#include "base/error.h"
+#include "commands/sdk3/sdk3-key.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* The header that wrapKey puts before a wrapped key. Only its length is that of the real tool. */
-#ifndef LOCALHSM_KMU_WRAP_HEADER_H
-#define LOCALHSM_KMU_WRAP_HEADER_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_WRAP_HEADER_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_WRAP_HEADER_H
 
-#include "attributes.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
 
 #define WRAP_HEADER_LEN 267
 

@@ -1,11 +1,11 @@
 /* wrapKey and unWrapKey. */
-#include "wrap.h"
+#include "commands/key_mgmt_util/wrap.h"
 
-#include "commands.h"
-#include "files.h"
-#include "held-token.h"
-#include "new-key.h"
-#include "wrap-header.h"
+#include "base/files.h"
+#include "commands/key_mgmt_util/commands.h"
+#include "commands/key_mgmt_util/new-key.h"
+#include "commands/key_mgmt_util/wrap-header.h"
+#include "localhsm/held-token.h"
 
 static const struct option_choice mechanism_choices[] = {
     {"4", "AES_KEY_WRAP_PAD_PKCS5"},

@@ -1,8 +1,8 @@
 /* What wrapKey shares with the commands that export keys in clear. */
-#ifndef LOCALHSM_KMU_WRAP_H
-#define LOCALHSM_KMU_WRAP_H
+#ifndef LOCALHSM_COMMANDS_KEY_MGMT_UTIL_WRAP_H
+#define LOCALHSM_COMMANDS_KEY_MGMT_UTIL_WRAP_H
 
-#include "options.h"
+#include "commands/key_mgmt_util/options.h"
 
 #define IV_OPTION TEXT_OPTION("i", "IV", "the IV of AES key wrap: 16 hexadecimal digits", 0)
 

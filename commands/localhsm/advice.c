@@ -1,14 +1,14 @@
 /* The next steps after up, apply and snapshot load, with the ids and paths that are really there.
  */
-#include "advice.h"
+#include "commands/localhsm/advice.h"
 
-#include "bytes.h"
-#include "command.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "quoted.h"
-#include "snapshot.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
+#include "cli/command.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/snapshot.h"
 
 #include <string.h>
 

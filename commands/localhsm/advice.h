@@ -1,8 +1,8 @@
 /* What a person has to know once clusters have come into the configuration of the client host. */
-#ifndef LOCALHSM_ADVICE_H
-#define LOCALHSM_ADVICE_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_ADVICE_H
+#define LOCALHSM_COMMANDS_LOCALHSM_ADVICE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,16 +1,16 @@
 /* api-log: the calls of the control plane, as CloudTrail records them. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "api-model.h"
-#include "api.h"
-#include "app.h"
-#include "args.h"
-#include "aws-answer.h"
-#include "json.h"
-#include "error.h"
-#include "lab-time.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/aws-answer.h"
+#include "commands/localhsm/lab-time.h"
+#include "json/json.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /* localhsm: gets ready what a command needs, the configuration before the estate. */
-#include "app.h"
+#include "commands/localhsm/app.h"
 
-#include "args.h"
-#include "commands.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "journal-entry.h"
-#include "naming.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "commands/common/journal-entry.h"
+#include "commands/common/naming.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/commands.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 #include <unistd.h>

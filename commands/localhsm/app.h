@@ -1,14 +1,14 @@
 /* localhsm: what its commands share. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_APP_H
+#define LOCALHSM_COMMANDS_LOCALHSM_APP_H
 
-#include "attributes.h"
-#include "aws-settings.h"
-#include "command.h"
-#include "host.h"
-#include "lab.h"
-#include "renewal.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "cli/command.h"
+#include "commands/common/aws-settings.h"
+#include "localhsm/host.h"
+#include "localhsm/lab.h"
+#include "localhsm/renewal.h"
 
 #include <stdbool.h>
 

@@ -1,16 +1,16 @@
 /* apply: an estate as a file declares it. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "advice.h"
-#include "app.h"
-#include "args.h"
-#include "config.h"
-#include "error.h"
-#include "interrupt.h"
-#include "lab.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/advice.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/config.h"
+#include "localhsm/lab.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,17 +1,17 @@
 /* audit-log: what the HSMs of a cluster wrote down of management commands. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "audit.h"
-#include "bytes.h"
-#include "error.h"
-#include "offer.h"
-#include "quorum.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/visible.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/offer.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/audit.h"
+#include "localhsm/quorum.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

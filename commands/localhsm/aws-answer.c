@@ -1,9 +1,9 @@
 /* Fills a command's answer with what the API has answered. */
-#include "aws-answer.h"
+#include "commands/localhsm/aws-answer.h"
 
-#include "bytes.h"
-#include "json.h"
-#include "reply.h"
+#include "base/bytes.h"
+#include "cli/reply.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Answers of the API as AWS CLI shows them. */
-#ifndef LOCALHSM_AWS_ANSWER_H
-#define LOCALHSM_AWS_ANSWER_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_ANSWER_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_ANSWER_H
 
-#include "command.h"
+#include "cli/command.h"
 
 struct json;
 struct reply;

@@ -1,19 +1,19 @@
 /* Calls operations, and gathers the pages of lists. */
-#include "aws-call.h"
+#include "commands/localhsm/aws-call.h"
 
-#include "api-model.h"
-#include "api.h"
-#include "app.h"
-#include "args.h"
-#include "aws-answer.h"
-#include "aws-input.h"
-#include "aws-paging.h"
-#include "aws-skeleton.h"
-#include "bytes.h"
-#include "error.h"
-#include "estate.h"
-#include "files.h"
-#include "reply.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/aws-answer.h"
+#include "commands/localhsm/aws-input.h"
+#include "commands/localhsm/aws-paging.h"
+#include "commands/localhsm/aws-skeleton.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

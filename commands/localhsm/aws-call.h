@@ -2,13 +2,13 @@
  * Operations of AWS's services as commands: options become the members of a call's input, and
  * the members of its answer the command's. A command is its words and the operation's name.
  */
-#ifndef LOCALHSM_AWS_CALL_H
-#define LOCALHSM_AWS_CALL_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_CALL_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_CALL_H
 
-#include "api-model.h"
-#include "attributes.h"
-#include "aws-paging.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
+#include "commands/localhsm/aws-paging.h"
+#include "localhsm/api-model.h"
 
 struct args;
 struct error;

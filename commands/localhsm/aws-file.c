@@ -1,11 +1,11 @@
 /* Reads values of options out of files. */
-#include "aws-file.h"
+#include "commands/localhsm/aws-file.h"
 
-#include "aws-path.h"
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/utf8.h"
+#include "commands/common/aws-path.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,9 +1,9 @@
 /* Values that AWS CLI takes out of files: file:// and the path of a text, fileb:// and that of
  * bytes. */
-#ifndef LOCALHSM_AWS_FILE_H
-#define LOCALHSM_AWS_FILE_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_FILE_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_FILE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 struct bytes;
 struct error;

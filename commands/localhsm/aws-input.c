@@ -1,15 +1,15 @@
 /* Makes the input of a call out of options, by the shape of each member. */
-#include "aws-input.h"
+#include "commands/localhsm/aws-input.h"
 
-#include "args.h"
-#include "aws-file.h"
-#include "aws-python.h"
-#include "aws-shorthand.h"
-#include "aws-value.h"
-#include "bytes.h"
-#include "json.h"
-#include "error.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "commands/localhsm/aws-file.h"
+#include "commands/localhsm/aws-python.h"
+#include "commands/localhsm/aws-shorthand.h"
+#include "commands/localhsm/aws-value.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Options, and --cli-input-json, as the input of a call. */
-#ifndef LOCALHSM_AWS_INPUT_H
-#define LOCALHSM_AWS_INPUT_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_INPUT_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_INPUT_H
 
-#include "api-model.h"
-#include "attributes.h"
+#include "base/attributes.h"
+#include "localhsm/api-model.h"
 
 #include <stdbool.h>
 

@@ -1,11 +1,11 @@
 /* Options that AWS CLI has at every operation. Where they choose a service, there is but one here.
  */
-#ifndef LOCALHSM_AWS_OPTIONS_H
-#define LOCALHSM_AWS_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
 
-#include "aws-skeleton.h"
-#include "offer-place.h"
-#include "offer.h"
+#include "commands/common/offer-place.h"
+#include "commands/common/offer.h"
+#include "commands/localhsm/aws-skeleton.h"
 
 #define REGION_OPTION                                                                              \
 	{                                                                                          \

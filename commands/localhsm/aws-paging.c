@@ -1,10 +1,10 @@
 /* Keeps count of the pages of a list. */
-#include "aws-paging.h"
+#include "commands/localhsm/aws-paging.h"
 
-#include "args.h"
-#include "bytes.h"
-#include "error.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "json/json.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
  * Lists as AWS CLI fetches them: page by page until there is no more or --max-items are there; or
  * with --no-paginate, --max-results or --next-token one page of the service, as it comes.
  */
-#ifndef LOCALHSM_AWS_PAGING_H
-#define LOCALHSM_AWS_PAGING_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_PAGING_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_PAGING_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* Shows JSON as Python does. */
-#include "aws-python.h"
+#include "commands/localhsm/aws-python.h"
 
-#include "bytes.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <string.h>

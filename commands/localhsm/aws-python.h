@@ -1,6 +1,6 @@
 /* Values as Python, in which AWS CLI is written, names and shows them in errors. */
-#ifndef LOCALHSM_AWS_PYTHON_H
-#define LOCALHSM_AWS_PYTHON_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
 
 #include <stdbool.h>
 

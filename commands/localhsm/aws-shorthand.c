@@ -3,13 +3,13 @@
  * value without quotes ends at a comma, and what follows is its next element unless it has a "=" in
  * it.
  */
-#include "aws-shorthand.h"
+#include "commands/localhsm/aws-shorthand.h"
 
-#include "aws-file.h"
-#include "bytes.h"
-#include "json.h"
-#include "error.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/utf8.h"
+#include "commands/localhsm/aws-file.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

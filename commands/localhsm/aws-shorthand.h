@@ -2,10 +2,10 @@
  * The shorthand in which AWS CLI takes structures and maps: Key=team,Value=payments, or with lists
  * clusterIds=a,b,states=[ACTIVE], or nested a={b=c}.
  */
-#ifndef LOCALHSM_AWS_SHORTHAND_H
-#define LOCALHSM_AWS_SHORTHAND_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_SHORTHAND_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_SHORTHAND_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

@@ -1,10 +1,10 @@
 /* Samples of inputs and answers, out of the tables that say what they consist of. */
-#include "aws-skeleton.h"
+#include "commands/localhsm/aws-skeleton.h"
 
-#include "api-model.h"
-#include "args.h"
-#include "error.h"
-#include "reply.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "localhsm/api-model.h"
 
 #include <string.h>
 

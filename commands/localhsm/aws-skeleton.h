@@ -1,9 +1,9 @@
 /* --generate-cli-skeleton: what calls and answers of an operation look like, without any call. */
-#ifndef LOCALHSM_AWS_SKELETON_H
-#define LOCALHSM_AWS_SKELETON_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_SKELETON_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_SKELETON_H
 
-#include "attributes.h"
-#include "command.h"
+#include "base/attributes.h"
+#include "cli/command.h"
 
 #include <stdbool.h>
 

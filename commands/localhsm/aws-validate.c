@@ -1,10 +1,10 @@
 /* Holds an input to the API's model as AWS CLI does before it calls: all that is wrong is said at
  * once. */
-#include "aws-input.h"
+#include "commands/localhsm/aws-input.h"
 
-#include "aws-python.h"
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "commands/localhsm/aws-python.h"
 
 #include <string.h>
 

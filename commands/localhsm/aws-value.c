@@ -1,9 +1,9 @@
 /* Reads blobs and times as AWS CLI v2 does. */
-#include "aws-value.h"
+#include "commands/localhsm/aws-value.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <stdlib.h>

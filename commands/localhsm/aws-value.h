@@ -1,8 +1,8 @@
 /* Blobs and times: from what the user types to what the protocol carries. */
-#ifndef LOCALHSM_AWS_VALUE_H
-#define LOCALHSM_AWS_VALUE_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_VALUE_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_VALUE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,15 +1,15 @@
 /* Fits a client host to the clusters of an estate, or says what does. */
-#include "client-host.h"
+#include "commands/localhsm/client-host.h"
 
-#include "advice.h"
-#include "app.h"
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "lab.h"
-#include "estate.h"
-#include "quoted.h"
-#include "snapshot.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
+#include "commands/localhsm/advice.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/lab.h"
+#include "localhsm/snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The client host of an estate that came as a whole, from a snapshot. */
-#ifndef LOCALHSM_CLIENT_HOST_H
-#define LOCALHSM_CLIENT_HOST_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
+#define LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

@@ -1,14 +1,14 @@
 /* clock show, set, advance, reset: the time that the estate takes it to be. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "error.h"
-#include "estate.h"
-#include "lab-time.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/lab-time.h"
+#include "localhsm/estate.h"
 
 static const struct reply_node members[] = {
     {.name = "time", .type = REPLY_STRING},

@@ -1,9 +1,9 @@
 /* cloudhsmv2 restore-backup: RestoreBackup. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "aws-call.h"
-#include "aws-options.h"
-#include "roles.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/aws-call.h"
+#include "commands/localhsm/aws-options.h"
 
 static const struct option_spec options[] = {
     BACKUP_ID_OPTION("Backup that is restored"),

@@ -1,8 +1,8 @@
 /* A cluster with its HSMs, as up and status show it. */
-#include "cluster-reply.h"
+#include "commands/localhsm/cluster-reply.h"
 
-#include "estate.h"
-#include "reply.h"
+#include "cli/reply.h"
+#include "localhsm/estate.h"
 
 static const struct reply_node hsm_fields[] = {
     {.name = "hsm-id", .type = REPLY_STRING},

@@ -1,8 +1,8 @@
 /* A cluster with its HSMs, as up and status show it. */
-#ifndef LOCALHSM_CLUSTER_REPLY_H
-#define LOCALHSM_CLUSTER_REPLY_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
+#define LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
 
-#include "reply-nodes.h"
+#include "commands/common/reply-nodes.h"
 
 struct cluster_view;
 struct reply;

@@ -1,8 +1,8 @@
 /* Every command of localhsm, each in the file of its name, and what else the table joins. */
-#ifndef LOCALHSM_COMMANDS_H
-#define LOCALHSM_COMMANDS_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_COMMANDS_H
+#define LOCALHSM_COMMANDS_LOCALHSM_COMMANDS_H
 
-#include "command.h"
+#include "cli/command.h"
 
 extern const struct command command_up, command_apply, command_status, command_audit_log,
     command_compare, command_api_log, command_twin, command_report, command_serve, command_metrics,
@@ -18,7 +18,7 @@ extern const struct command command_set_password_cost_fast, command_set_password
 extern const struct command command_set_quota_clusters, command_set_quota_hsms,
     command_set_quota_hsms_per_cluster;
 #define OPERATION(symbol, name) extern const struct command command_cloudhsmv2_##symbol;
-#include "cloudhsmv2.def"
+#include "localhsm/cloudhsmv2.def"
 #undef OPERATION
 
 /* Sections of the manual page that no table can tell. */

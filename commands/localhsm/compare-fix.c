@@ -1,8 +1,8 @@
 /* Writes the command that fixes a difference between two clusters. */
-#include "compare-fix.h"
+#include "commands/localhsm/compare-fix.h"
 
-#include "bytes.h"
-#include "quoted.h"
+#include "base/bytes.h"
+#include "base/quoted.h"
 
 static void put_user(struct bytes *line, const char *command, const struct difference *difference)
 {

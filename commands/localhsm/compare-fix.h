@@ -1,8 +1,8 @@
 /* The command that fixes a difference between two clusters, as it is typed. */
-#ifndef LOCALHSM_COMPARE_FIX_H
-#define LOCALHSM_COMPARE_FIX_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_COMPARE_FIX_H
+#define LOCALHSM_COMMANDS_LOCALHSM_COMPARE_FIX_H
 
-#include "compare.h"
+#include "localhsm/compare.h"
 
 struct bytes;
 

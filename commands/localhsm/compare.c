@@ -1,20 +1,20 @@
 /* compare: what differs between two clusters. */
-#include "compare.h"
+#include "localhsm/compare.h"
 
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "bytes.h"
-#include "compare-fix.h"
-#include "config.h"
-#include "error.h"
-#include "interrupt.h"
-#include "offer.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
-#include "snapshot.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/offer.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/compare-fix.h"
+#include "localhsm/config.h"
+#include "localhsm/snapshot.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /* Derives the name, the options and the help of a command from an operation of AWS. */
-#include "derived-command.h"
+#include "commands/localhsm/derived-command.h"
 
-#include "aws-answer.h"
-#include "aws-call.h"
-#include "aws-input.h"
-#include "aws-options.h"
-#include "aws-settings.h"
-#include "roles.h"
+#include "commands/common/aws-settings.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/aws-answer.h"
+#include "commands/localhsm/aws-call.h"
+#include "commands/localhsm/aws-input.h"
+#include "commands/localhsm/aws-options.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The command of an operation of AWS, derived from the model. */
-#ifndef LOCALHSM_DERIVED_COMMAND_H
-#define LOCALHSM_DERIVED_COMMAND_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_DERIVED_COMMAND_H
+#define LOCALHSM_COMMANDS_LOCALHSM_DERIVED_COMMAND_H
 
-#include "api-model.h"
-#include "command.h"
+#include "cli/command.h"
+#include "localhsm/api-model.h"
 
 /* A service whose commands are derived, and the texts that its model lacks. */
 struct derived_service {

@@ -1,9 +1,9 @@
 /* Adds a command for each operation of KMS and of CloudHSM Classic to the tables of the program. */
-#include "derived-group.h"
+#include "commands/localhsm/derived-group.h"
 
-#include "api-model.h"
-#include "command.h"
-#include "derived-command.h"
+#include "cli/command.h"
+#include "commands/localhsm/derived-command.h"
+#include "localhsm/api-model.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* localhsm kms and localhsm cloudhsm: groups whose commands are derived when the program starts. */
-#ifndef LOCALHSM_DERIVED_GROUP_H
-#define LOCALHSM_DERIVED_GROUP_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_DERIVED_GROUP_H
+#define LOCALHSM_COMMANDS_LOCALHSM_DERIVED_GROUP_H
 
 struct program;
 

@@ -1,15 +1,15 @@
 /* destroy: the end of an estate, and of what the client host's configuration says of it. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "snapshot.h"
+#include "localhsm/snapshot.h"
 
-#include "app.h"
-#include "args.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "reply-nodes.h"
-#include "reply.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,17 +1,17 @@
 /* fault set, list, clear: trouble for HSMs, made on purpose. */
-#include "fault.h"
+#include "localhsm/fault.h"
 
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "error.h"
-#include "estate.h"
-#include "lab-luna.h"
-#include "offer.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/offer.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/estate.h"
+#include "localhsm/lab-luna.h"
 
 #include <inttypes.h>
 #include <stdio.h>

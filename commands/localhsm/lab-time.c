@@ -1,5 +1,5 @@
 /* Times and spans of time as the lab's commands read and print them. */
-#include "lab-time.h"
+#include "commands/localhsm/lab-time.h"
 
 #include <stdbool.h>
 #include <string.h>

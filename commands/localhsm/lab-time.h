@@ -1,8 +1,8 @@
 /* Times and spans of time as the lab's commands read and print them. */
-#ifndef LOCALHSM_LAB_TIME_H
-#define LOCALHSM_LAB_TIME_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_LAB_TIME_H
+#define LOCALHSM_COMMANDS_LOCALHSM_LAB_TIME_H
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdint.h>
 

@@ -1,13 +1,13 @@
 /* Names the clusters that cannot be used as they are. */
-#include "leftover.h"
+#include "commands/localhsm/leftover.h"
 
-#include "app.h"
-#include "bytes.h"
-#include "client-host.h"
-#include "command.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/client-host.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Clusters that somebody began and did not finish, or that this client host does not know. */
-#ifndef LOCALHSM_LEFTOVER_H
-#define LOCALHSM_LEFTOVER_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
+#define LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 
 struct app;
 struct command_context;

@@ -1,7 +1,7 @@
 /* Luna appliances in the answers of up and status. */
-#include "luna-reply.h"
+#include "commands/localhsm/luna-reply.h"
 
-#include "reply.h"
+#include "cli/reply.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* Luna appliances in the answers of up and status. */
-#ifndef LOCALHSM_LUNA_REPLY_H
-#define LOCALHSM_LUNA_REPLY_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_LUNA_REPLY_H
+#define LOCALHSM_COMMANDS_LOCALHSM_LUNA_REPLY_H
 
-#include "luna.h"
-#include "reply-nodes.h"
+#include "commands/common/reply-nodes.h"
+#include "localhsm/luna.h"
 
 struct reply;
 

@@ -1,8 +1,8 @@
 /* localhsm: the world around the HSMs, as the owner of the lab runs it. */
-#include "app.h"
-#include "error.h"
-#include "derived-group.h"
-#include "table.h"
+#include "base/error.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/derived-group.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

@@ -1,5 +1,5 @@
 /* localhsm: what its manual page says beside the tables. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT",

@@ -1,11 +1,11 @@
 /* metrics: what Amazon CloudWatch shows of HSMs. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "bytes.h"
-#include "hsm-metrics.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/bytes.h"
+#include "cli/reply.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/hsm-metrics.h"
 
 static const struct example examples[] = {
     {"Print the metrics of all HSMs", "metrics"},

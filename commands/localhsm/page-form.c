@@ -1,8 +1,8 @@
 /* The three forms of a document: how text becomes safe in each, and what stands around it. */
-#include "page.h"
+#include "commands/localhsm/page.h"
 
-#include "utf8.h"
-#include "visible.h"
+#include "base/utf8.h"
+#include "base/visible.h"
 
 #include <string.h>
 

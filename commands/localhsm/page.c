@@ -1,9 +1,9 @@
 /* Collects blocks of a document, and the cells of tables, whose columns can only then be measured.
  */
-#include "page.h"
+#include "commands/localhsm/page.h"
 
-#include "array.h"
-#include "utf8.h"
+#include "base/array.h"
+#include "base/utf8.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -4,11 +4,11 @@
  *
  * A block is filled by page_say and page_quote, and ended by page_end_block.
  */
-#ifndef LOCALHSM_PAGE_H
-#define LOCALHSM_PAGE_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_PAGE_H
+#define LOCALHSM_COMMANDS_LOCALHSM_PAGE_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

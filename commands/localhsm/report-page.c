@@ -1,8 +1,8 @@
 /* The report as a document. */
-#include "report.h"
+#include "commands/localhsm/report.h"
 
-#include "error.h"
-#include "lab-time.h"
+#include "base/error.h"
+#include "commands/localhsm/lab-time.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,17 +1,17 @@
 /* report: what was done in the estate since its journal began, and what it means for the real
  * service. */
-#include "report.h"
+#include "commands/localhsm/report.h"
 
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "array.h"
-#include "error.h"
-#include "lab-time.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/lab-time.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* What the files of report share. */
-#ifndef LOCALHSM_REPORT_H
-#define LOCALHSM_REPORT_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_REPORT_H
+#define LOCALHSM_COMMANDS_LOCALHSM_REPORT_H
 
-#include "attributes.h"
-#include "journal.h"
-#include "page.h"
+#include "base/attributes.h"
+#include "commands/localhsm/page.h"
+#include "localhsm/journal.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,16 +1,16 @@
 /* serve: an endpoint for AWS CLI, SDKs and Terraform. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "aws-settings.h"
-#include "bytes.h"
-#include "error.h"
-#include "interrupt.h"
-#include "ports.h"
-#include "reply.h"
-#include "roles.h"
-#include "server.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/aws-settings.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/server.h"
 
 #include <stdio.h>
 

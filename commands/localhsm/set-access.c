@@ -1,12 +1,12 @@
 /* set access: who else on this machine may use the estate. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "interrupt.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
 
 enum option { OPT_GROUP, OPT_OWNER };
 

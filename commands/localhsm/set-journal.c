@@ -1,12 +1,12 @@
 /* set journal: whether the estate keeps a journal of what is run in it. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "error.h"
-#include "journal.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/journal.h"
 
 static const struct reply_node members[] = {{.name = "journal", .type = REPLY_STRING}};
 

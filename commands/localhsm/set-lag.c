@@ -1,12 +1,12 @@
 /* set lag: whether the control plane takes its time. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "error.h"
-#include "estate.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/estate.h"
 
 static const struct reply_node members[] = {{.name = "lag", .type = REPLY_STRING}};
 

@@ -1,14 +1,14 @@
 /* set quota-…: how many clusters and HSMs an account may have. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "error.h"
-#include "estate.h"
-#include "hsm-rules.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/estate.h"
+#include "localhsm/hsm-rules.h"
 
 #include <stdio.h>
 

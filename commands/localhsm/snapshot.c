@@ -1,17 +1,17 @@
 /* snapshot save and load: the whole estate as one file, and back. */
-#include "snapshot.h"
+#include "localhsm/snapshot.h"
 
-#include "advice.h"
-#include "app.h"
-#include "args.h"
-#include "client-host.h"
-#include "commands.h"
-#include "config.h"
-#include "error.h"
-#include "interrupt.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/advice.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/client-host.h"
+#include "commands/localhsm/commands.h"
+#include "localhsm/config.h"
 
 enum option { OPT_FILE, OPT_REPLACE };
 

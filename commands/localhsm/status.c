@@ -1,18 +1,18 @@
 /* status: what there is in the estate, at a glance. */
-#include "commands.h"
+#include "commands/localhsm/commands.h"
 
-#include "app.h"
-#include "args.h"
-#include "aws-settings.h"
-#include "cluster-reply.h"
-#include "error.h"
-#include "estate.h"
-#include "leftover.h"
-#include "luna-reply.h"
-#include "offer-place.h"
-#include "reply-nodes.h"
-#include "reply.h"
-#include "roles.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/aws-settings.h"
+#include "commands/common/offer-place.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-reply.h"
+#include "commands/localhsm/leftover.h"
+#include "commands/localhsm/luna-reply.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* localhsm: its commands, in the order of its help. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
-#include "aws-call.h"
-#include "commands.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/aws-call.h"
+#include "commands/localhsm/commands.h"
 
 static const struct command *const commands[] = {
     &command_up,
@@ -38,7 +38,7 @@ static const struct command *const commands[] = {
     &command_set_quota_hsms,
     &command_set_quota_hsms_per_cluster,
 #define OPERATION(symbol, name) &command_cloudhsmv2_##symbol,
-#include "cloudhsmv2.def"
+#include "localhsm/cloudhsmv2.def"
 #undef OPERATION
 };
 

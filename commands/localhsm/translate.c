@@ -1,12 +1,12 @@
 /* translate: shows the commands of cloudhsm-cli for those of the tools of Client SDK 3. */
-#include "translate.h"
+#include "commands/translate/translate.h"
 
-#include "args.h"
-#include "command.h"
-#include "commands.h"
-#include "quoted.h"
-#include "secret.h"
-#include "visible.h"
+#include "base/quoted.h"
+#include "base/secret.h"
+#include "base/visible.h"
+#include "cli/args.h"
+#include "cli/command.h"
+#include "commands/localhsm/commands.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* up --hsm-type luna: appliances of CloudHSM Classic, ready for use. */
-#include "up-luna.h"
+#include "commands/localhsm/up-luna.h"
 
-#include "app.h"
-#include "args.h"
-#include "estate.h"
-#include "hsm-rules.h"
-#include "lab-luna.h"
-#include "luna-reply.h"
-#include "reply.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/luna-reply.h"
+#include "localhsm/estate.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/lab-luna.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* up --hsm-type luna. */
-#ifndef LOCALHSM_UP_LUNA_H
-#define LOCALHSM_UP_LUNA_H
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_UP_LUNA_H
+#define LOCALHSM_COMMANDS_LOCALHSM_UP_LUNA_H
 
-#include "command.h"
+#include "cli/command.h"
 
 #define UP_LUNA_DOMAIN "localhsm"
 

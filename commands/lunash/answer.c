@@ -1,5 +1,5 @@
 /* The last lines of each answer: the verdict, and "Command Result". */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 /* Whether the running command has zeroized the HSM. */
 static bool has_zeroized(const struct lunash_app *app)

@@ -1,8 +1,8 @@
 /* Finds the appliance and the partition of a command, and checks the login. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
-#include "estate.h"
-#include "journal-entry.h"
+#include "commands/common/journal-entry.h"
+#include "localhsm/estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* The state of lunash, and what its commands share. */
-#ifndef LOCALHSM_APP_H
-#define LOCALHSM_APP_H
+#ifndef LOCALHSM_COMMANDS_LUNASH_APP_H
+#define LOCALHSM_COMMANDS_LUNASH_APP_H
 
-#include "args.h"
-#include "host.h"
-#include "look.h"
-#include "luna.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "cli/look.h"
+#include "localhsm/host.h"
+#include "localhsm/luna.h"
 
 enum lunash_need {
 	LUNASH_APPLIANCE = 1U << 0,

@@ -1,5 +1,5 @@
 /* The questions of lunash: passwords, domains, and 'proceed'. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #include <stdarg.h>
 #include <stdio.h>

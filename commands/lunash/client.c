@@ -1,5 +1,5 @@
 /* The commands for clients and their partitions. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>

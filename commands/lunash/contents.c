@@ -1,7 +1,7 @@
 /* partition showContents. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
-#include "luna-object.h"
+#include "localhsm/luna-object.h"
 
 #include <inttypes.h>
 #include <string.h>

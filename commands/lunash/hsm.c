@@ -1,5 +1,5 @@
 /* hsm init, factoryReset, update firmware and firmware rollback. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 static int ask_credentials(struct lunash_app *app, struct error *err)
 {

@@ -1,6 +1,6 @@
 /* lunash: the shell of a Luna SA appliance. */
-#include "app.h"
-#include "table.h"
+#include "commands/lunash/app.h"
+#include "commands/programs.h"
 
 int main(int argc, char **argv)
 {

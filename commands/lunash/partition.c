@@ -1,5 +1,5 @@
 /* partition create, delete, clear and resize. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #define SIZE_OPTIONS(group)                                                                        \
 	{.name = "size",                                                                           \

@@ -1,5 +1,5 @@
 /* Logins, and the passwords of all roles. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #define OLD_OPTION SECRET_OPTION("oldpw", "current password")
 #define NEW_OPTION SECRET_OPTION("newpw", "new password")

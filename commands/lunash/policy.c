@@ -1,5 +1,5 @@
 /* showPolicies and changePolicy, of the HSM and of a partition. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #include <inttypes.h>
 #include <stdio.h>

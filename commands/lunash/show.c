@@ -1,5 +1,5 @@
 /* hsm show, partition list and partition show. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* syslog tail and syslog cleanup. */
-#include "app.h"
+#include "commands/lunash/app.h"
 
-#include "hsm-rules.h"
+#include "localhsm/hsm-rules.h"
 
 #include <stdlib.h>
 #include <string.h>

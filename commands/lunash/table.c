@@ -1,7 +1,7 @@
 /* lunash: its look, its commands, and its manual. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "app.h"
+#include "commands/lunash/app.h"
 
 static int greet(struct command_context *context UNUSED, const struct args *args UNUSED,
     struct reply *reply, struct error *err UNUSED)

@@ -1,5 +1,5 @@
 /* The return codes of an HSM in Client SDK 3, and the errors of the engine that cause them. */
-#include "sdk3.h"
+#include "commands/sdk3/sdk3.h"
 
 #define CAUSES(...) ((const enum error_code[]){__VA_ARGS__, ERR_OK})
 #define HSM_ERROR "HSM Error"

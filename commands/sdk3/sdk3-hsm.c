@@ -1,8 +1,8 @@
 /* What both tools of Client SDK 3 print about an HSM. */
-#include "sdk3-hsm.h"
+#include "commands/sdk3/sdk3-hsm.h"
 
-#include "files.h"
-#include "hsm-rules.h"
+#include "base/files.h"
+#include "localhsm/hsm-rules.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* HSMs, their certificates and their tokens, as both tools of Client SDK 3 show them. */
-#ifndef LOCALHSM_SDK3_HSM_H
-#define LOCALHSM_SDK3_HSM_H
+#ifndef LOCALHSM_COMMANDS_SDK3_SDK3_HSM_H
+#define LOCALHSM_COMMANDS_SDK3_SDK3_HSM_H
 
-#include "held-token.h"
-#include "hsm-user.h"
-#include "hsm.h"
-#include "look.h"
+#include "cli/look.h"
+#include "localhsm/held-token.h"
+#include "localhsm/hsm-user.h"
+#include "localhsm/hsm.h"
 
 const char *sdk3_user_type(const struct hsm_user *user); /* "PCO", "CU" */
 const char *sdk3_yes_no(bool value);

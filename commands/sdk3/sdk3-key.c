@@ -1,10 +1,10 @@
 /* The OBJ_ATTR attributes of keys, and the users of a key. */
-#include "sdk3-key.h"
+#include "commands/sdk3/sdk3-key.h"
 
-#include "error.h"
-#include "hsm-user.h"
-#include "key-numbers.h"
-#include "visible.h"
+#include "base/error.h"
+#include "base/visible.h"
+#include "localhsm/hsm-user.h"
+#include "localhsm/key-numbers.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* Keys as both tools of Client SDK 3 show them. A handle is the key's reference, in decimal. */
-#ifndef LOCALHSM_SDK3_KEY_H
-#define LOCALHSM_SDK3_KEY_H
+#ifndef LOCALHSM_COMMANDS_SDK3_SDK3_KEY_H
+#define LOCALHSM_COMMANDS_SDK3_SDK3_KEY_H
 
-#include "attributes.h"
-#include "key.h"
-#include "sdk3-numbers.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
+#include "localhsm/sdk3-numbers.h"
 
 /* Appends the answer of listAttributes: a heading, and the attributes that have all of flags. */
 void sdk3_attributes_list(unsigned flags, struct bytes *out);

@@ -1,5 +1,5 @@
 /* Quorum services and tokens, as both tools of Client SDK 3 print them. */
-#include "sdk3-hsm.h"
+#include "commands/sdk3/sdk3-hsm.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The state of a tool of Client SDK 3, and the hooks that both tools use. */
-#include "sdk3.h"
+#include "commands/sdk3/sdk3.h"
 
-#include "bytes.h"
-#include "interrupt.h"
-#include "journal-entry.h"
+#include "base/bytes.h"
+#include "cli/interrupt.h"
+#include "commands/common/journal-entry.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* What key_mgmt_util and cloudhsm_mgmt_util, the tools of Client SDK 3, have in common. */
-#ifndef LOCALHSM_SDK3_H
-#define LOCALHSM_SDK3_H
+#ifndef LOCALHSM_COMMANDS_SDK3_SDK3_H
+#define LOCALHSM_COMMANDS_SDK3_SDK3_H
 
-#include "host.h"
-#include "look.h"
-#include "user.h"
+#include "cli/look.h"
+#include "localhsm/host.h"
+#include "localhsm/user.h"
 
 #define SDK3_VERSION "3.4.4"
 #define SDK3_NOTICE                                                                                \

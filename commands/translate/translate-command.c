@@ -1,16 +1,14 @@
 /* Finds the rule for a parsed command, and fills in its pattern. */
-#include "translate-rule.h"
+#include "commands/translate/translate-rule.h"
 
-#include "args.h"
+#include "cli/args.h"
+#include "commands/programs.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #define NAME_MAX_LENGTH 32
-
-/* Their tables, whose headers have the same name. */
-extern const struct program key_mgmt_util, cloudhsm_mgmt_util;
 
 struct filling {
 	struct step *step;

@@ -1,7 +1,7 @@
 /* Prints docs/from-sdk3.md: the example of each rule, and what translate makes of it. */
-#include "translate.h"
+#include "commands/translate/translate.h"
 
-#include "translate-rule.h"
+#include "commands/translate/translate-rule.h"
 
 static const char head[] =
     "# From Client SDK 3 to cloudhsm-cli\n\n"

@@ -1,9 +1,9 @@
 /* The rules of translate, and how one is applied to a command. */
-#ifndef LOCALHSM_TRANSLATE_RULE_H
-#define LOCALHSM_TRANSLATE_RULE_H
+#ifndef LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_RULE_H
+#define LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_RULE_H
 
-#include "look.h"
-#include "translate.h"
+#include "cli/look.h"
+#include "commands/translate/translate.h"
 
 enum tool { KMU = 1U << 0, CMU = 1U << 1 };
 

@@ -1,5 +1,5 @@
 /* What each command of key_mgmt_util and cloudhsm_mgmt_util is in cloudhsm-cli. */
-#include "translate-rule.h"
+#include "commands/translate/translate-rule.h"
 
 #define BOTH (KMU | CMU)
 #define OPEN true

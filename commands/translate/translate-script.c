@@ -1,8 +1,8 @@
 /* Goes through a script, and replaces the commands of the old tools where they stand. */
-#include "translate.h"
+#include "commands/translate/translate.h"
 
-#include "translate-rule.h"
-#include "translate-words.h"
+#include "commands/translate/translate-rule.h"
+#include "commands/translate/translate-words.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Converts values of the old tools: handles, numbers for names, user ids, files. */
-#include "translate-rule.h"
+#include "commands/translate/translate-rule.h"
 
-#include "files.h"
-#include "user.h"
+#include "base/files.h"
+#include "localhsm/user.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* As much of the shell's grammar as it takes to find a command and its end. */
-#include "translate-words.h"
+#include "commands/translate/translate-words.h"
 
-#include "attributes.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
 
 #include <stdlib.h>
 #include <string.h>

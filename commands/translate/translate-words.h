@@ -1,6 +1,6 @@
 /* Finds the words of a command in a script. They keep their quotes and variables. */
-#ifndef LOCALHSM_TRANSLATE_WORDS_H
-#define LOCALHSM_TRANSLATE_WORDS_H
+#ifndef LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_WORDS_H
+#define LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_WORDS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* Turns commands of key_mgmt_util and cloudhsm_mgmt_util into those of cloudhsm-cli. */
-#ifndef LOCALHSM_TRANSLATE_H
-#define LOCALHSM_TRANSLATE_H
+#ifndef LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_H
+#define LOCALHSM_COMMANDS_TRANSLATE_TRANSLATE_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct translation {
 	const char *users; /* names by id: "3=alice,4=bob"; or NULL */

@@ -1,8 +1,8 @@
 /* Arrays that grow by one item at a time. */
-#ifndef LOCALHSM_ARRAY_H
-#define LOCALHSM_ARRAY_H
+#ifndef LOCALHSM_BASE_ARRAY_H
+#define LOCALHSM_BASE_ARRAY_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stddef.h>
 

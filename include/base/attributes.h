@@ -1,6 +1,6 @@
 /* Compiler attributes that every layer uses, under names that say what they mean. */
-#ifndef LOCALHSM_ATTRIBUTES_H
-#define LOCALHSM_ATTRIBUTES_H
+#ifndef LOCALHSM_BASE_ATTRIBUTES_H
+#define LOCALHSM_BASE_ATTRIBUTES_H
 
 /* The caller must look at the result. */
 #define MUST_CHECK __attribute__((warn_unused_result))

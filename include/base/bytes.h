@@ -5,10 +5,10 @@
  * the failure and ignores further appends: check once, at the end, with bytes_failed. For secrets
  * use struct secret.
  */
-#ifndef LOCALHSM_BYTES_H
-#define LOCALHSM_BYTES_H
+#ifndef LOCALHSM_BASE_BYTES_H
+#define LOCALHSM_BASE_BYTES_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,10 +6,10 @@
  * - A number that now belongs to another file is neither used nor closed.
  * - Closing keeps the POSIX locks that other code in the process holds on the same file.
  */
-#ifndef LOCALHSM_DESCRIPTOR_H
-#define LOCALHSM_DESCRIPTOR_H
+#ifndef LOCALHSM_BASE_DESCRIPTOR_H
+#define LOCALHSM_BASE_DESCRIPTOR_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <sys/types.h>

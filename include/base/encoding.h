@@ -2,11 +2,11 @@
  * Texts as programs save them, read as UTF-8: with a byte-order mark or without, as UTF-16, which
  * Windows and PowerShell write, and as UTF-32.
  */
-#ifndef LOCALHSM_ENCODING_H
-#define LOCALHSM_ENCODING_H
+#ifndef LOCALHSM_BASE_ENCODING_H
+#define LOCALHSM_BASE_ENCODING_H
 
-#include "attributes.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
 
 #include <stddef.h>
 

@@ -5,10 +5,10 @@
  * that can fail returns 0 or an enum error_code and, on failure only, fills the caller's struct
  * error. Context is added where it is known, and the error is shown once, by the shell.
  */
-#ifndef LOCALHSM_ERROR_H
-#define LOCALHSM_ERROR_H
+#ifndef LOCALHSM_BASE_ERROR_H
+#define LOCALHSM_BASE_ERROR_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ enum error_code {
 	ERR_OK = 0,
 #define ERROR(number, name, class, text, hint) ERR_##name = (number),
 #define GUESS ERROR
-#include "errors.def"
+#include "base/errors.def"
 #undef GUESS
 #undef ERROR
 };

@@ -1,8 +1,8 @@
 /* Whole files: read with a limit, written all or not at all. */
-#ifndef LOCALHSM_FILES_H
-#define LOCALHSM_FILES_H
+#ifndef LOCALHSM_BASE_FILES_H
+#define LOCALHSM_BASE_FILES_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* File locks: taking them, waiting for them, and finding the process that holds one. */
-#ifndef LOCALHSM_LOCKS_H
-#define LOCALHSM_LOCKS_H
+#ifndef LOCALHSM_BASE_LOCKS_H
+#define LOCALHSM_BASE_LOCKS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stdint.h>

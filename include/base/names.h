@@ -1,6 +1,6 @@
 /* Finding the word that was meant: names that are near to a misspelt one. */
-#ifndef LOCALHSM_NAMES_H
-#define LOCALHSM_NAMES_H
+#ifndef LOCALHSM_BASE_NAMES_H
+#define LOCALHSM_BASE_NAMES_H
 
 #include <stddef.h>
 

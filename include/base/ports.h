@@ -4,10 +4,10 @@
  * Nothing in src/ asks the machine for them by itself. The programs pass the real ones; unit tests
  * pass fixed ones.
  */
-#ifndef LOCALHSM_PORTS_H
-#define LOCALHSM_PORTS_H
+#ifndef LOCALHSM_BASE_PORTS_H
+#define LOCALHSM_BASE_PORTS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,11 +4,11 @@
  * must not show as it is (utf8_is_unsafe, and bytes that are no UTF-8) is written as $'\xHH', which
  * all three read alike. dash, and other shells that are POSIX and no more, have no $'…'.
  */
-#ifndef LOCALHSM_QUOTED_H
-#define LOCALHSM_QUOTED_H
+#ifndef LOCALHSM_BASE_QUOTED_H
+#define LOCALHSM_BASE_QUOTED_H
 
-#include "attributes.h"
-#include "utf8.h"
+#include "base/attributes.h"
+#include "base/utf8.h"
 
 #include <stdbool.h>
 #include <stddef.h>

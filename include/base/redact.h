@@ -2,11 +2,11 @@
  * The rule for everything that records input: what was not understood is not stored, because it may
  * be a misplaced password. A refusal is stored without it. SECURITY.md has the rule for users.
  */
-#ifndef LOCALHSM_REDACT_H
-#define LOCALHSM_REDACT_H
+#ifndef LOCALHSM_BASE_REDACT_H
+#define LOCALHSM_BASE_REDACT_H
 
-#include "error.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
 
 #include <stdbool.h>
 #include <stddef.h>

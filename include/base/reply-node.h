@@ -1,6 +1,6 @@
 /* What an answer consists of, as those who give it declare it for those who show it. */
-#ifndef LOCALHSM_REPLY_NODE_H
-#define LOCALHSM_REPLY_NODE_H
+#ifndef LOCALHSM_BASE_REPLY_NODE_H
+#define LOCALHSM_BASE_REPLY_NODE_H
 
 #include <stddef.h>
 

@@ -3,10 +3,10 @@
  *
  * The bytes are wiped when the secret is freed, shrunk or moved, and compared in constant time.
  */
-#ifndef LOCALHSM_SECRET_H
-#define LOCALHSM_SECRET_H
+#ifndef LOCALHSM_BASE_SECRET_H
+#define LOCALHSM_BASE_SECRET_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* Long contents, read in pieces so that they are never in memory as a whole. */
-#ifndef LOCALHSM_SOURCE_H
-#define LOCALHSM_SOURCE_H
+#ifndef LOCALHSM_BASE_SOURCE_H
+#define LOCALHSM_BASE_SOURCE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stddef.h>
 #include <stdint.h>

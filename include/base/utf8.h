@@ -1,6 +1,6 @@
 /* Telling characters of UTF-8 (RFC 3629) from bytes that are none. */
-#ifndef LOCALHSM_UTF8_H
-#define LOCALHSM_UTF8_H
+#ifndef LOCALHSM_BASE_UTF8_H
+#define LOCALHSM_BASE_UTF8_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,8 +3,8 @@
  * unsafe (utf8_is_unsafe) is written as in a Rust string, \u{202e}, and a byte that is no character
  * as U+FFFD. Whoever prints such text does it with this, or as JSON, which has escapes of its own.
  */
-#ifndef LOCALHSM_VISIBLE_H
-#define LOCALHSM_VISIBLE_H
+#ifndef LOCALHSM_BASE_VISIBLE_H
+#define LOCALHSM_BASE_VISIBLE_H
 
 #include <stddef.h>
 

@@ -2,10 +2,10 @@
  * The parsed words of one command. Options are indexed by an enum of the command's file, in the order
  * of its option table.
  */
-#ifndef LOCALHSM_ARGS_H
-#define LOCALHSM_ARGS_H
+#ifndef LOCALHSM_CLI_ARGS_H
+#define LOCALHSM_CLI_ARGS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

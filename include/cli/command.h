@@ -3,12 +3,12 @@
  * from, or tested against, this one entry. The shell knows no HSM word: everything of the trade is
  * in the tables of commands/.
  */
-#ifndef LOCALHSM_COMMAND_H
-#define LOCALHSM_COMMAND_H
+#ifndef LOCALHSM_CLI_COMMAND_H
+#define LOCALHSM_CLI_COMMAND_H
 
-#include "attributes.h"
-#include "reply-node.h"
-#include "error.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/reply-node.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Interrupts by the user (Ctrl-C, or a request to end), passed to the engine through its ports. */
-#ifndef LOCALHSM_INTERRUPT_H
-#define LOCALHSM_INTERRUPT_H
+#ifndef LOCALHSM_CLI_INTERRUPT_H
+#define LOCALHSM_CLI_INTERRUPT_H
 
 #include <stdbool.h>
 

@@ -8,10 +8,10 @@
  * - Questions are part of the answer. The user answers them on standard input, in single commands
  *   too.
  */
-#ifndef LOCALHSM_LOOK_H
-#define LOCALHSM_LOOK_H
+#ifndef LOCALHSM_CLI_LOOK_H
+#define LOCALHSM_CLI_LOOK_H
 
-#include "command.h"
+#include "cli/command.h"
 
 enum look_grammar {
 	LOOK_PREFIXES = 1U << 0, /* a unique beginning of a command's word is enough: listU */

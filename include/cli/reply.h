@@ -6,10 +6,10 @@
  * name is NULL for the root and for elements of an array. reply_object opens objects and maps; names
  * within a map are the caller's own.
  */
-#ifndef LOCALHSM_REPLY_H
-#define LOCALHSM_REPLY_H
+#ifndef LOCALHSM_CLI_REPLY_H
+#define LOCALHSM_CLI_REPLY_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -10,11 +10,11 @@
  *	    {"options", JSON_OBJECT, 0, offsetof(struct server, options)},
  *	};
  */
-#ifndef LOCALHSM_JSON_OBJECT_H
-#define LOCALHSM_JSON_OBJECT_H
+#ifndef LOCALHSM_JSON_JSON_OBJECT_H
+#define LOCALHSM_JSON_JSON_OBJECT_H
 
-#include "attributes.h"
-#include "json.h"
+#include "base/attributes.h"
+#include "json/json.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,10 +2,10 @@
  * JSON as trees: reading, changing and printing, with members in their order and numbers as they
  * were written. Only src/json knows cJSON.
  */
-#ifndef LOCALHSM_JSON_H
-#define LOCALHSM_JSON_H
+#ifndef LOCALHSM_JSON_JSON_H
+#define LOCALHSM_JSON_JSON_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_API_KMS_H
 #define LOCALHSM_API_KMS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 struct bytes;
 struct error;

@@ -5,10 +5,10 @@
 #ifndef LOCALHSM_API_MODEL_H
 #define LOCALHSM_API_MODEL_H
 
-#include "attributes.h"
-#include "error.h"
-#include "json-object.h"
-#include "reply-node.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/reply-node.h"
+#include "json/json-object.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -96,7 +96,7 @@ extern const struct api_service api_cloudhsm, api_cloudhsmv2, api_kms;
 
 /* The answers of cloudhsmv2's operations, for tables of commands; some have none. */
 #define OPERATION(symbol, name) extern const struct reply_node cloudhsmv2_##symbol##_answer;
-#include "cloudhsmv2.def"
+#include "localhsm/cloudhsmv2.def"
 #undef OPERATION
 
 /* NULL if the service has no operation of that name. */

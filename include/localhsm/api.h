@@ -7,8 +7,8 @@
 #ifndef LOCALHSM_API_H
 #define LOCALHSM_API_H
 
-#include "attributes.h"
-#include "error.h"
+#include "base/attributes.h"
+#include "base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -13,10 +13,10 @@
 #ifndef LOCALHSM_APPLICATION_H
 #define LOCALHSM_APPLICATION_H
 
-#include "attributes.h"
-#include "client.h"
-#include "host.h"
-#include "use-cache.h"
+#include "base/attributes.h"
+#include "localhsm/client.h"
+#include "localhsm/host.h"
+#include "localhsm/use-cache.h"
 
 #include <pthread.h>
 

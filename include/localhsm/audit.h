@@ -5,10 +5,10 @@
 #ifndef LOCALHSM_AUDIT_H
 #define LOCALHSM_AUDIT_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "quorum.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

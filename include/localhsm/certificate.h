@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_CERTIFICATE_H
 #define LOCALHSM_CERTIFICATE_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -5,9 +5,9 @@
 #ifndef LOCALHSM_CIPHER_H
 #define LOCALHSM_CIPHER_H
 
-#include "attributes.h"
-#include "key.h"
-#include "use.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
+#include "localhsm/use.h"
 
 #include <stdbool.h>
 #include <stddef.h>

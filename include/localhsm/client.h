@@ -8,8 +8,8 @@
 #ifndef LOCALHSM_CLIENT_H
 #define LOCALHSM_CLIENT_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_COMPARE_H
 #define LOCALHSM_COMPARE_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

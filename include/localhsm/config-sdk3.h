@@ -6,7 +6,7 @@
 #ifndef LOCALHSM_CONFIG_SDK3_H
 #define LOCALHSM_CONFIG_SDK3_H
 
-#include "config.h"
+#include "localhsm/config.h"
 
 #define CONFIG_SDK3_CLIENT "etc/cloudhsm_client.cfg"
 #define CONFIG_SDK3_SERVERS "etc/cloudhsm_mgmt_util.cfg"

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_CONFIG_H
 #define LOCALHSM_CONFIG_H
 
-#include "attributes.h"
-#include "ports.h"
+#include "base/attributes.h"
+#include "base/ports.h"
 
 #include <stdbool.h>
 #include <stddef.h>

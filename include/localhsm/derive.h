@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_DERIVE_H
 #define LOCALHSM_DERIVE_H
 
-#include "attributes.h"
-#include "cipher.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/cipher.h"
+#include "localhsm/key.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,8 +3,8 @@
 #ifndef LOCALHSM_DIGEST_H
 #define LOCALHSM_DIGEST_H
 
-#include "attributes.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
 
 #include <stddef.h>
 

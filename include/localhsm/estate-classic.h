@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_ESTATE_CLASSIC_H
 #define LOCALHSM_ESTATE_CLASSIC_H
 
-#include "estate.h"
+#include "localhsm/estate.h"
 
 /* The microseconds that it takes to delete an HSM, or to set one up. Inside a transaction. */
 MUST_CHECK int estate_classic_lag(

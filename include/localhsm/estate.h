@@ -9,8 +9,8 @@
 #ifndef LOCALHSM_ESTATE_H
 #define LOCALHSM_ESTATE_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

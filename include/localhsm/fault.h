@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_FAULT_H
 #define LOCALHSM_FAULT_H
 
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
 
 #include <stddef.h>
 

@@ -7,7 +7,7 @@
 #ifndef LOCALHSM_GUEST_H
 #define LOCALHSM_GUEST_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 struct error;
 

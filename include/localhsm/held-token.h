@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_HELD_TOKEN_H
 #define LOCALHSM_HELD_TOKEN_H
 
-#include "attributes.h"
-#include "quorum.h"
+#include "base/attributes.h"
+#include "localhsm/quorum.h"
 
 #include <stddef.h>
 #include <stdint.h>

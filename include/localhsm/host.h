@@ -15,9 +15,9 @@
 #ifndef LOCALHSM_HOST_H
 #define LOCALHSM_HOST_H
 
-#include "attributes.h"
-#include "files.h"
-#include "ports.h"
+#include "base/attributes.h"
+#include "base/files.h"
+#include "base/ports.h"
 
 #include <stdbool.h>
 

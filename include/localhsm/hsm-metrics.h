@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_HSM_METRICS_H
 #define LOCALHSM_HSM_METRICS_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 struct bytes;
 struct error;

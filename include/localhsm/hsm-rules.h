@@ -5,11 +5,11 @@
 #ifndef LOCALHSM_HSM_RULES_H
 #define LOCALHSM_HSM_RULES_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "key.h"
-#include "quorum.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
+#include "localhsm/key.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,8 +2,8 @@
 #ifndef LOCALHSM_HSM_USER_H
 #define LOCALHSM_HSM_USER_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,10 +2,10 @@
 #ifndef LOCALHSM_HSM_H
 #define LOCALHSM_HSM_H
 
-#include "attributes.h"
-#include "client.h"
-#include "estate.h"
-#include "quorum.h"
+#include "base/attributes.h"
+#include "localhsm/client.h"
+#include "localhsm/estate.h"
+#include "localhsm/quorum.h"
 
 #include <stdint.h>
 

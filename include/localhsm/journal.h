@@ -6,10 +6,10 @@
 #ifndef LOCALHSM_JOURNAL_H
 #define LOCALHSM_JOURNAL_H
 
-#include "attributes.h"
-#include "error.h"
-#include "estate.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

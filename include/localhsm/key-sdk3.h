@@ -2,8 +2,8 @@
 #ifndef LOCALHSM_KEY_SDK3_H
 #define LOCALHSM_KEY_SDK3_H
 
-#include "attributes.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
 
 struct secret;
 

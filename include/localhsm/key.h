@@ -5,9 +5,9 @@
 #ifndef LOCALHSM_KEY_H
 #define LOCALHSM_KEY_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

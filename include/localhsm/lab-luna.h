@@ -2,8 +2,8 @@
 #ifndef LOCALHSM_LAB_LUNA_H
 #define LOCALHSM_LAB_LUNA_H
 
-#include "fault.h"
-#include "luna.h"
+#include "localhsm/fault.h"
+#include "localhsm/luna.h"
 
 struct estate;
 struct ports;

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_LAB_H
 #define LOCALHSM_LAB_H
 
-#include "attributes.h"
-#include "estate.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -6,8 +6,8 @@
 #ifndef LOCALHSM_LUNA_GROUP_H
 #define LOCALHSM_LUNA_GROUP_H
 
-#include "attributes.h"
-#include "luna.h"
+#include "base/attributes.h"
+#include "localhsm/luna.h"
 
 #define LUNA_GROUP_MAX 16
 

@@ -5,15 +5,15 @@
 #ifndef LOCALHSM_LUNA_OBJECT_H
 #define LOCALHSM_LUNA_OBJECT_H
 
-#include "attributes.h"
-#include "cipher.h"
-#include "key.h"
-#include "luna.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "localhsm/cipher.h"
+#include "localhsm/key.h"
+#include "localhsm/luna.h"
 
 enum luna_code {
 #define RETURN(name, number) LUNA_CKR_##name,
-#include "luna-returns.def"
+#include "localhsm/luna-returns.def"
 #undef RETURN
 };
 /* Raises ERR_LUNA_REFUSED. */
@@ -30,7 +30,7 @@ const struct luna_return *luna_return_of(const struct error *err);
 
 enum luna_attribute {
 #define ATTRIBUTE(name, kind, objects, change) LUNA_##name,
-#include "luna-attributes.def"
+#include "localhsm/luna-attributes.def"
 #undef ATTRIBUTE
 	LUNA_ATTRIBUTES
 };

@@ -8,7 +8,7 @@
 #ifndef LOCALHSM_LUNA_H
 #define LOCALHSM_LUNA_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,8 +7,8 @@
 #ifndef LOCALHSM_MFA_H
 #define LOCALHSM_MFA_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_MTLS_H
 #define LOCALHSM_MTLS_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stddef.h>
 

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_PEM_H
 #define LOCALHSM_PEM_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stddef.h>
 

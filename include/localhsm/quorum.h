@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_QUORUM_H
 #define LOCALHSM_QUORUM_H
 
-#include "attributes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 #ifndef LOCALHSM_RENEWAL_H
 #define LOCALHSM_RENEWAL_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 

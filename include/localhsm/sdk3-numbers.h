@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_SDK3_NUMBERS_H
 #define LOCALHSM_SDK3_NUMBERS_H
 
-#include "key.h"
+#include "localhsm/key.h"
 
 #define SDK3_ATTRIBUTE_ALL 512
 

@@ -6,7 +6,7 @@
 #ifndef LOCALHSM_SERVER_H
 #define LOCALHSM_SERVER_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdint.h>
 

@@ -9,7 +9,7 @@
 #ifndef LOCALHSM_SNAPSHOT_H
 #define LOCALHSM_SNAPSHOT_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

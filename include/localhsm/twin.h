@@ -6,13 +6,13 @@
 #ifndef LOCALHSM_TWIN_H
 #define LOCALHSM_TWIN_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "estate.h"
-#include "key.h"
-#include "quorum.h"
-#include "secret.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "localhsm/estate.h"
+#include "localhsm/key.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

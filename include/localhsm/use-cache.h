@@ -5,9 +5,9 @@
 #ifndef LOCALHSM_USE_CACHE_H
 #define LOCALHSM_USE_CACHE_H
 
-#include "attributes.h"
-#include "cipher.h"
-#include "use.h"
+#include "base/attributes.h"
+#include "localhsm/cipher.h"
+#include "localhsm/use.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_USE_H
 #define LOCALHSM_USE_H
 
-#include "attributes.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_USER_H
 #define LOCALHSM_USER_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

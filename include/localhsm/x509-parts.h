@@ -2,8 +2,8 @@
 #ifndef LOCALHSM_X509_PARTS_H
 #define LOCALHSM_X509_PARTS_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 struct error;
 

@@ -19,7 +19,7 @@ java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : 
 jce_native = shared_module('cloudhsm_jce',
   'native/argument.c', 'native/call.c', 'native/entry.c', 'native/find.c', 'native/make.c', 'native/scratch.c',
   'native/session.c', 'native/test-estate.c', 'native/use-key.c',
-  c_args: see_engine + see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
+  c_args: see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: dependency('threads'),
   link_with: engine,
   install: true)

@@ -1,9 +1,9 @@
 /* Keeps OpenSSL from using an EC reference as a private key: see ec-guard.h. */
 #define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
 
-#include "ec-guard.h"
+#include "libraries/openssl/ec-guard.h"
 
-#include "hsm.h"
+#include "libraries/openssl/hsm.h"
 
 #include <pthread.h>
 

@@ -4,10 +4,10 @@
  * refuses these operations. It is the default EC_KEY_METHOD of the process, which both the default
  * provider and functions such as ECDSA_sign call.
  */
-#ifndef LOCALHSM_EC_GUARD_H
-#define LOCALHSM_EC_GUARD_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_EC_GUARD_H
+#define LOCALHSM_LIBRARIES_OPENSSL_EC_GUARD_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <openssl/ec.h>
 #include <stdbool.h>

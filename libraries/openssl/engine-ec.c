@@ -1,7 +1,7 @@
 /* The engine's method for EC keys. It inherits the refusal of ECDH from the guard. */
-#include "engine.h"
+#include "libraries/openssl/engine.h"
 
-#include "ec-guard.h"
+#include "libraries/openssl/ec-guard.h"
 
 static ecdsa_sign_fn *sign_in_software;
 

@@ -1,8 +1,8 @@
 /* The engine's method for RSA keys. OpenSSL pads for PSS and for TLS itself, and asks for raw RSA.
  */
-#include "engine.h"
+#include "libraries/openssl/engine.h"
 
-#include "hsm.h"
+#include "libraries/openssl/hsm.h"
 
 static bool is_reference(const RSA *key, uint64_t *number)
 {

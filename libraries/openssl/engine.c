@@ -1,9 +1,9 @@
 /* The dynamic engine "cloudhsm". Like AWS's, it loads no keys by name. */
-#include "engine.h"
+#include "libraries/openssl/engine.h"
 
-#include "config.h"
-#include "ec-guard.h"
-#include "hsm.h"
+#include "libraries/openssl/ec-guard.h"
+#include "libraries/openssl/hsm.h"
+#include "localhsm/config.h"
 
 #include <openssl/engine.h>
 #include <pthread.h>

@@ -3,8 +3,8 @@
  * those inside the simulated HSM too. So each method first hands real keys to OpenSSL, without a
  * lock.
  */
-#ifndef LOCALHSM_ENGINE_H
-#define LOCALHSM_ENGINE_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H
+#define LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H
 
 /* OpenSSL 3 has deprecated all that an engine is made of. */
 #define OPENSSL_SUPPRESS_DEPRECATED

@@ -1,9 +1,9 @@
 /* The connection of this process, and the requests that go through it. */
-#include "hsm.h"
+#include "libraries/openssl/hsm.h"
 
-#include "application.h"
-#include "guest.h"
-#include "login.h"
+#include "libraries/openssl/login.h"
+#include "localhsm/application.h"
+#include "localhsm/guest.h"
 
 #include <errno.h>
 #include <fcntl.h>

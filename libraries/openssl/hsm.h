@@ -2,13 +2,13 @@
  * What the engine and the provider ask of the cluster. Each process connects and logs in when it
  * first needs to. Any thread may call these functions.
  */
-#ifndef LOCALHSM_HSM_H
-#define LOCALHSM_HSM_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_HSM_H
+#define LOCALHSM_LIBRARIES_OPENSSL_HSM_H
 
-#include "attributes.h"
-#include "error.h"
-#include "reference.h"
-#include "use-cache.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "libraries/openssl/reference.h"
+#include "localhsm/use-cache.h"
 
 #include <openssl/ec.h>
 

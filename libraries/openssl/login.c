@@ -2,12 +2,12 @@
  * Logs in with CLOUDHSM_PIN. A few wrong passwords lock a user, and a server has many workers and
  * handshakes. So a process and its children log in one at a time, and remember a refusal together.
  */
-#include "login.h"
+#include "libraries/openssl/login.h"
 
-#include "client.h"
-#include "digest.h"
-#include "error.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "localhsm/client.h"
+#include "localhsm/digest.h"
 
 #include <errno.h>
 #include <pthread.h>

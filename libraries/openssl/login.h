@@ -1,8 +1,8 @@
 /* The login with the credentials of the environment. */
-#ifndef LOCALHSM_LOGIN_H
-#define LOCALHSM_LOGIN_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_LOGIN_H
+#define LOCALHSM_LIBRARIES_OPENSSL_LOGIN_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 struct connection;
 struct error;

@@ -1,5 +1,5 @@
 /* The provider's RSA encryption: see provider-asym_cipher(7). */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
 static void *new_cipher(void *provider UNUSED)
 {

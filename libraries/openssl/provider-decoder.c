@@ -3,9 +3,9 @@
  * provider-decoder(7). A decoder that finds something else succeeds without a result, and OpenSSL
  * asks the next one.
  */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
-#include "guest.h"
+#include "localhsm/guest.h"
 
 #include <openssl/asn1t.h>
 #include <openssl/core_object.h>

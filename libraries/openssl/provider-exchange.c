@@ -2,7 +2,7 @@
  * The provider's ECDH: see provider-keyexch(7). It is here to refuse keys of the HSM. The default
  * provider would take a reference for the private number, and compute a wrong secret.
  */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
 #define KEYEXCH(name, NAME)                                                                        \
 	OSSL_FUNC_keyexch_##name(&software.keyexch[KIND_EC][OSSL_FUNC_KEYEXCH_##NAME])

@@ -1,5 +1,5 @@
 /* The provider's keys: see provider-keymgmt(7). */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
 #include <stdlib.h>
 

@@ -4,9 +4,9 @@
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
 
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
-#include "ec-guard.h"
+#include "libraries/openssl/ec-guard.h"
 
 #include <openssl/provider.h>
 

@@ -1,5 +1,5 @@
 /* The state of an operation of the provider. */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Turns the parameters that the software has collected into a request to the HSM. */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
-#include "secret.h"
+#include "base/secret.h"
 
 #include <openssl/rand.h>
 #include <openssl/rsa.h>

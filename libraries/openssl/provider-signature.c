@@ -1,5 +1,5 @@
 /* The provider's signatures: see provider-signature(7). The software verifies. */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
 /* From OpenSSL 3.4. They are called through the types of older functions with the same arguments.
  */

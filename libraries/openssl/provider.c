@@ -1,9 +1,9 @@
 /* The provider "cloudhsm": its entry point, and the algorithms that it offers. */
-#include "provider.h"
+#include "libraries/openssl/provider.h"
 
-#include "config.h"
-#include "ec-guard.h"
-#include "guest.h"
+#include "libraries/openssl/ec-guard.h"
+#include "localhsm/config.h"
+#include "localhsm/guest.h"
 
 #include <openssl/provider.h>
 #include <pthread.h>

@@ -3,10 +3,10 @@
  * kind, real ones too. So each of its objects wraps one of the default provider, called "software",
  * which does everything except the private operation of a key in the HSM.
  */
-#ifndef LOCALHSM_PROVIDER_H
-#define LOCALHSM_PROVIDER_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_PROVIDER_H
+#define LOCALHSM_LIBRARIES_OPENSSL_PROVIDER_H
 
-#include "hsm.h"
+#include "libraries/openssl/hsm.h"
 
 #include <openssl/core_dispatch.h>
 #include <openssl/core_names.h>

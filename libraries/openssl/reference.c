@@ -2,13 +2,13 @@
  * Finds the key that a file stands for. The public half decides: in another cluster the same number
  * may belong to another key, and a key that was unwrapped has a new number.
  */
-#include "reference.h"
+#include "libraries/openssl/reference.h"
 
-#include "application.h"
-#include "error.h"
-#include "guest.h"
-#include "hsm.h"
-#include "key-numbers.h"
+#include "base/error.h"
+#include "libraries/openssl/hsm.h"
+#include "localhsm/application.h"
+#include "localhsm/guest.h"
+#include "localhsm/key-numbers.h"
 
 #include <inttypes.h>
 #include <openssl/bn.h>

@@ -1,10 +1,10 @@
 /* What a key file says of a private key in the HSM, and which key that is. */
-#ifndef LOCALHSM_REFERENCE_H
-#define LOCALHSM_REFERENCE_H
+#ifndef LOCALHSM_LIBRARIES_OPENSSL_REFERENCE_H
+#define LOCALHSM_LIBRARIES_OPENSSL_REFERENCE_H
 
-#include "attributes.h"
-#include "digest.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/digest.h"
+#include "localhsm/key.h"
 
 #include <openssl/types.h>
 

@@ -2,8 +2,8 @@
  * What is read of a key. Which kinds of keys have an attribute is a word of letters: e and E for EC
  * private and public keys, r and R for RSA, m and M for ML-DSA, a AES, d 3DES, g generic secrets.
  */
-#include "attribute.h"
-#include "key-numbers.h"
+#include "libraries/pkcs11/attribute.h"
+#include "localhsm/key-numbers.h"
 
 #include <string.h>
 

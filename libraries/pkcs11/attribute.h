@@ -1,9 +1,9 @@
 /* Attributes of keys, as PKCS #11 has them. */
-#ifndef LOCALHSM_PKCS11_ATTRIBUTE_H
-#define LOCALHSM_PKCS11_ATTRIBUTE_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_ATTRIBUTE_H
+#define LOCALHSM_LIBRARIES_PKCS11_ATTRIBUTE_H
 
-#include "bytes.h"
-#include "module.h"
+#include "base/bytes.h"
+#include "libraries/pkcs11/module.h"
 
 /*
  * Appends the value. CKR_ATTRIBUTE_TYPE_INVALID if a key of this kind has no such attribute,

@@ -1,5 +1,5 @@
 /* The lock, and the frame of each exported function. */
-#include "call.h"
+#include "libraries/pkcs11/call.h"
 
 #include <pthread.h>
 

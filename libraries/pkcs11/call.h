@@ -2,12 +2,12 @@
  * What each exported function begins and ends with: OpenSSL's context, the lock, the module or a
  * session of it, and a line in the log for a failure.
  */
-#ifndef LOCALHSM_PKCS11_CALL_H
-#define LOCALHSM_PKCS11_CALL_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_CALL_H
+#define LOCALHSM_LIBRARIES_PKCS11_CALL_H
 
-#include "guest.h"
-#include "lock.h"
-#include "module.h"
+#include "libraries/pkcs11/lock.h"
+#include "libraries/pkcs11/module.h"
+#include "localhsm/guest.h"
 
 /* Whether C_Initialize was called, in this process. */
 bool call_is_open(void);

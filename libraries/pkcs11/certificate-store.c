@@ -2,10 +2,10 @@
  * Certificates as objects. The estate keeps what the application gave, as pairs of a type and a
  * value; the rest is the same for all.
  */
-#include "certificate-store.h"
+#include "libraries/pkcs11/certificate-store.h"
 
-#include "config.h"
-#include "digest.h"
+#include "localhsm/config.h"
+#include "localhsm/digest.h"
 
 #include <string.h>
 

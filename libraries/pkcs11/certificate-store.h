@@ -1,10 +1,10 @@
 /* Certificates as objects of PKCS #11, where the configuration has them. */
-#ifndef LOCALHSM_PKCS11_CERTIFICATE_STORE_H
-#define LOCALHSM_PKCS11_CERTIFICATE_STORE_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_CERTIFICATE_STORE_H
+#define LOCALHSM_LIBRARIES_PKCS11_CERTIFICATE_STORE_H
 
-#include "bytes.h"
-#include "module.h"
-#include "template.h"
+#include "base/bytes.h"
+#include "libraries/pkcs11/module.h"
+#include "libraries/pkcs11/template.h"
 
 /* Handles of keys are below this. */
 #define FIRST_CERTIFICATE (UINT64_C(1) << 32)

@@ -1,9 +1,9 @@
 /* Encrypting and decrypting. */
-#include "crypt.h"
+#include "libraries/pkcs11/crypt.h"
 
-#include "bytes.h"
-#include "lock.h"
-#include "mechanism.h"
+#include "base/bytes.h"
+#include "libraries/pkcs11/lock.h"
+#include "libraries/pkcs11/mechanism.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Encrypting and decrypting in a session. */
-#ifndef LOCALHSM_PKCS11_CRYPT_H
-#define LOCALHSM_PKCS11_CRYPT_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_CRYPT_H
+#define LOCALHSM_LIBRARIES_PKCS11_CRYPT_H
 
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 /* purpose: KEY_TO_ENCRYPT or KEY_TO_DECRYPT, here and below. */
 CK_RV crypt_init(struct session *session, enum key_purpose purpose, const CK_MECHANISM *given,

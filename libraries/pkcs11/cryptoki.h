@@ -1,6 +1,6 @@
 /* PKCS #11 2.40, from p11-kit, whose header defines macros with common names. */
-#ifndef LOCALHSM_PKCS11_CRYPTOKI_H
-#define LOCALHSM_PKCS11_CRYPTOKI_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_CRYPTOKI_H
+#define LOCALHSM_LIBRARIES_PKCS11_CRYPTOKI_H
 
 #include <p11-kit/pkcs11.h>
 
@@ -23,6 +23,6 @@
 #undef string_data_len
 #undef tag_bits
 
-#include "cloudhsm_pkcs11_vendor_defs.h"
+#include "pkcs11/cloudhsm_pkcs11_vendor_defs.h"
 
 #endif

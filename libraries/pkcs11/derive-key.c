@@ -1,11 +1,11 @@
 /* Keys that are derived: from an agreement on a curve, or with a counter. */
-#include "template.h"
+#include "libraries/pkcs11/template.h"
 
-#include "attribute.h"
-#include "bytes.h"
-#include "config.h"
-#include "derive.h"
-#include "mechanism.h"
+#include "base/bytes.h"
+#include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/mechanism.h"
+#include "localhsm/config.h"
+#include "localhsm/derive.h"
 
 #include <string.h>
 

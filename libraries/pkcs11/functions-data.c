@@ -1,7 +1,7 @@
 /* The functions that do something to a message. */
-#include "call.h"
-#include "crypt.h"
-#include "sign.h"
+#include "libraries/pkcs11/call.h"
+#include "libraries/pkcs11/crypt.h"
+#include "libraries/pkcs11/sign.h"
 
 /* Encrypting */
 

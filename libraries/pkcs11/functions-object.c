@@ -1,7 +1,7 @@
 /* The functions that find, read, make and delete objects. */
-#include "attribute.h"
-#include "call.h"
-#include "template.h"
+#include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/call.h"
+#include "libraries/pkcs11/template.h"
 
 /* Objects */
 

@@ -1,6 +1,6 @@
 /* The functions that are about the library, its slots and sessions. */
-#include "call.h"
-#include "mechanism.h"
+#include "libraries/pkcs11/call.h"
+#include "libraries/pkcs11/mechanism.h"
 
 /* The module */
 

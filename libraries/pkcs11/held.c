@@ -2,7 +2,7 @@
  * Keys that stay open from one use to the next, until anybody has changed anything: see
  * module_refresh. Then the HSM says again whether a key may be used.
  */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 void held_forget(void)
 {

@@ -1,5 +1,5 @@
 /* The table of functions that applications get. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 static CK_FUNCTION_LIST functions = {
     .version = {2, 40},

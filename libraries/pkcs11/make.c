@@ -1,5 +1,5 @@
 /* New keys: generated, or from the application's numbers. */
-#include "template.h"
+#include "libraries/pkcs11/template.h"
 
 /* What the HSM does not take of the template has one code; all else is as everywhere. */
 static CK_RV code_of_making(const struct error *err)

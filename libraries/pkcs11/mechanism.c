@@ -1,5 +1,5 @@
 /* The table of mechanisms. */
-#include "mechanism.h"
+#include "libraries/pkcs11/mechanism.h"
 
 #define RSA_MIN 2048
 #define RSA_MAX 4096

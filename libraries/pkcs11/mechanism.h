@@ -1,9 +1,9 @@
 /* The mechanisms: what C_GetMechanismInfo says of each, and how the engine does it. */
-#ifndef LOCALHSM_PKCS11_MECHANISM_H
-#define LOCALHSM_PKCS11_MECHANISM_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_MECHANISM_H
+#define LOCALHSM_LIBRARIES_PKCS11_MECHANISM_H
 
-#include "cipher.h"
-#include "module.h"
+#include "libraries/pkcs11/module.h"
+#include "localhsm/cipher.h"
 
 /* What a mechanism can be used for, whatever it reports. */
 enum {

@@ -1,10 +1,10 @@
 /* What C_Initialize opens and C_Finalize closes. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
-#include "client.h"
-#include "config.h"
-#include "files.h"
-#include "ports.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 #include <string.h>

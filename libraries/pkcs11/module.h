@@ -3,19 +3,19 @@
  *
  * Each call of the application holds the module's lock, except while a key is being used.
  */
-#ifndef LOCALHSM_PKCS11_MODULE_H
-#define LOCALHSM_PKCS11_MODULE_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_MODULE_H
+#define LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 
-#include "attributes.h"
-#include "certificate.h"
-#include "cipher.h"
-#include "client.h"
-#include "cryptoki.h"
-#include "digest.h"
-#include "error.h"
-#include "host.h"
-#include "key.h"
-#include "use-cache.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "libraries/pkcs11/cryptoki.h"
+#include "localhsm/certificate.h"
+#include "localhsm/cipher.h"
+#include "localhsm/client.h"
+#include "localhsm/digest.h"
+#include "localhsm/host.h"
+#include "localhsm/key.h"
+#include "localhsm/use-cache.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* Finding keys, reading their attributes, and deleting them. */
-#include "attribute.h"
-#include "client.h"
-#include "certificate-store.h"
-#include "template.h"
+#include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/certificate-store.h"
+#include "libraries/pkcs11/template.h"
+#include "localhsm/client.h"
 
 #include <stdlib.h>
 #include <string.h>

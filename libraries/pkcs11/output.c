@@ -1,5 +1,5 @@
 /* Buffers of the application. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 #include <string.h>
 

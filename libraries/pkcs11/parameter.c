@@ -1,5 +1,5 @@
 /* Parameters of mechanisms, as applications give them. */
-#include "mechanism.h"
+#include "libraries/pkcs11/mechanism.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* The functions that the real library has not: they are there and refuse. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 #define REFUSE(name, code, ...)                                                                    \
 	EXPORTED CK_RV name(__VA_ARGS__)                                                           \

@@ -1,7 +1,7 @@
 /* What an application is told of each error: see the table. All else is CKR_FUNCTION_FAILED. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
-#include "ports.h"
+#include "base/ports.h"
 
 static const struct {
 	enum error_code error;

@@ -1,8 +1,8 @@
 /* Sessions, and the login that all sessions of a slot share. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
-#include "client.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "localhsm/client.h"
 
 #include <stdlib.h>
 #include <string.h>

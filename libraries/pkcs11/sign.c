@@ -2,12 +2,12 @@
  * Signing, verifying and hashing. A message is hashed here, and the key is used without the
  * module's lock, so that threads do not wait for each other.
  */
-#include "sign.h"
+#include "libraries/pkcs11/sign.h"
 
-#include "bytes.h"
-#include "lock.h"
-#include "mechanism.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "libraries/pkcs11/lock.h"
+#include "libraries/pkcs11/mechanism.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Signing, verifying and hashing in a session. */
-#ifndef LOCALHSM_PKCS11_SIGN_H
-#define LOCALHSM_PKCS11_SIGN_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_SIGN_H
+#define LOCALHSM_LIBRARIES_PKCS11_SIGN_H
 
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
 /* purpose: KEY_TO_SIGN or KEY_TO_VERIFY. */
 CK_RV operation_sign_init(struct session *session, enum key_purpose purpose,

@@ -1,7 +1,7 @@
 /* Slots and tokens: each cluster of the configuration is one. */
-#include "module.h"
+#include "libraries/pkcs11/module.h"
 
-#include "client.h"
+#include "localhsm/client.h"
 
 #include <stdlib.h>
 #include <string.h>

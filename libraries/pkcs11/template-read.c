@@ -2,9 +2,9 @@
  * Templates of wrapping keys, as applications read them: an array of attributes within an
  * attribute. The application gives the array first, and then the places that its elements point to.
  */
-#include "template.h"
+#include "libraries/pkcs11/template.h"
 
-#include "attribute.h"
+#include "libraries/pkcs11/attribute.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Reads templates of new keys. */
-#include "template.h"
+#include "libraries/pkcs11/template.h"
 
-#include "attribute.h"
-#include "bytes.h"
+#include "base/bytes.h"
+#include "libraries/pkcs11/attribute.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Templates of new keys: what the application wants, as the engine takes it. */
-#ifndef LOCALHSM_PKCS11_TEMPLATE_H
-#define LOCALHSM_PKCS11_TEMPLATE_H
+#ifndef LOCALHSM_LIBRARIES_PKCS11_TEMPLATE_H
+#define LOCALHSM_LIBRARIES_PKCS11_TEMPLATE_H
 
-#include "attribute.h"
-#include "key-numbers.h"
-#include "module.h"
+#include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/module.h"
+#include "localhsm/key-numbers.h"
 
 #define TEMPLATE_FLAGS_MAX 24
 

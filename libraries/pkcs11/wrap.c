@@ -1,8 +1,8 @@
 /* Keys leave the HSM under a wrapping key, and come in by unwrapping. */
-#include "template.h"
+#include "libraries/pkcs11/template.h"
 
-#include "config.h"
-#include "mechanism.h"
+#include "libraries/pkcs11/mechanism.h"
+#include "localhsm/config.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* What the files of the API share; nobody else sees it. */
-#ifndef LOCALHSM_API_PRIVATE_H
-#define LOCALHSM_API_PRIVATE_H
+#ifndef LOCALHSM_API_API_PRIVATE_H
+#define LOCALHSM_API_API_PRIVATE_H
 
-#include "api-model.h"
-#include "api.h"
-#include "attributes.h"
-#include "json-writer.h"
+#include "base/attributes.h"
+#include "json/json-writer.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
 
 #include <stdbool.h>
 #include <stddef.h>

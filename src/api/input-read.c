@@ -1,9 +1,9 @@
 /* Reads members of inputs that have been checked. */
-#include "api-private.h"
+#include "api/api-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
 
 #include <stdlib.h>
 #include <string.h>

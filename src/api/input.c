@@ -1,9 +1,9 @@
 /* Holds inputs of operations to the model. */
-#include "api-private.h"
+#include "api/api-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <math.h>

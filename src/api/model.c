@@ -1,5 +1,5 @@
 /* Looks up what the model of a service says. */
-#include "api-model.h"
+#include "localhsm/api-model.h"
 
 #include <regex.h>
 #include <string.h>

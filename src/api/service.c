@@ -1,9 +1,9 @@
 /* Calls of operations by their names, and what goes before and after each. */
-#include "api-private.h"
+#include "api/api-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "estate.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* The part of a request that the record of calls may keep: see redact.h. */
-#include "api-private.h"
+#include "api/api-private.h"
 
-#include "json.h"
-#include "redact.h"
+#include "base/redact.h"
+#include "json/json.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Reads the record of calls again. */
-#include "api.h"
+#include "localhsm/api.h"
 
-#include "estate.h"
-#include "json.h"
-#include "store-estate.h"
+#include "json/json.h"
+#include "localhsm/estate.h"
+#include "store/store-estate.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -2,15 +2,15 @@
  * The record of calls, in the format of CloudTrail. All that cannot be known of a caller who has no
  * account is that of an IAM user in AWS's documentation.
  */
-#include "api-private.h"
+#include "api/api-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "json.h"
-#include "ports.h"
-#include "redact.h"
-#include "resource.h"
-#include "store-estate.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "base/redact.h"
+#include "json/json.h"
+#include "localhsm/resource.h"
+#include "store/store-estate.h"
 
 #include <ctype.h>
 #include <stdio.h>

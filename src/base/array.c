@@ -1,5 +1,5 @@
 /* Arrays that grow by one item at a time. */
-#include "array.h"
+#include "base/array.h"
 
 #include <stdint.h>
 #include <stdlib.h>

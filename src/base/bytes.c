@@ -1,7 +1,7 @@
 /* Byte buffers: growing, integers and blobs, hex and base64. */
-#include "bytes.h"
+#include "base/bytes.h"
 
-#include "secret.h"
+#include "base/secret.h"
 
 #include <limits.h>
 #include <stdarg.h>

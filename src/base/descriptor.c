@@ -1,8 +1,8 @@
 /* The list of descriptors that stay open, and the fork handlers that close them in a child. */
-#include "descriptor.h"
+#include "base/descriptor.h"
 
-#include "files-private.h"
-#include "locks.h"
+#include "base/files-private.h"
+#include "base/locks.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Texts in the encodings that programs save them in. */
-#include "encoding.h"
+#include "base/encoding.h"
 
-#include "utf8.h"
+#include "base/utf8.h"
 
 #include <stdbool.h>
 #include <stdint.h>

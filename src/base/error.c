@@ -1,5 +1,5 @@
 /* Errors: the list of errors.def as a table, and the texts that are made from it. */
-#include "error.h"
+#include "base/error.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@ struct entry {
 static const struct entry entries[] = {
 #define ERROR(number, name, class, text, hint) {ERR_##name, class, #name, text, hint, false},
 #define GUESS(number, name, class, text, hint) {ERR_##name, class, #name, text, hint, true},
-#include "errors.def"
+#include "base/errors.def"
 #undef GUESS
 #undef ERROR
 };

@@ -1,8 +1,8 @@
 /* What reading and writing of files share; inside this layer only. */
-#ifndef LOCALHSM_FILES_PRIVATE_H
-#define LOCALHSM_FILES_PRIVATE_H
+#ifndef LOCALHSM_BASE_FILES_PRIVATE_H
+#define LOCALHSM_BASE_FILES_PRIVATE_H
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdint.h>
 #include <sys/types.h>

@@ -2,13 +2,13 @@
  * Whole files, read with a limit, and long ones in pieces; pipes, too, where somebody names what is
  * to be read.
  */
-#include "files.h"
+#include "base/files.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "files-private.h"
-#include "secret.h"
-#include "source.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files-private.h"
+#include "base/secret.h"
+#include "base/source.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Why a directory cannot be used: which one on the way to it is closed to this user. */
-#include "files.h"
+#include "base/files.h"
 
-#include "error.h"
-#include "files-private.h"
+#include "base/error.h"
+#include "base/files-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
  * Files that wait beside the one whose place they take. Each is locked as long as its process
  * lives, so that what a killed one has left can be told, and removed.
  */
-#include "files-private.h"
+#include "base/files-private.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* Whole files, written all or not at all: first made, without a place, and then put there. */
-#include "files.h"
+#include "base/files.h"
 
-#include "error.h"
-#include "files-private.h"
+#include "base/error.h"
+#include "base/files-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

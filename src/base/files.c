@@ -1,8 +1,8 @@
 /* Paths, directories and locks; files-read.c and files-write.c have whole files. */
-#include "files.h"
+#include "base/files.h"
 
-#include "error.h"
-#include "files-private.h"
+#include "base/error.h"
+#include "base/files-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 /* Finds the holders of file locks in /proc. */
-#include "locks.h"
+#include "base/locks.h"
 
-#include "bytes.h"
-#include "files-private.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/files-private.h"
+#include "base/visible.h"
 
 #include <dirent.h>
 #include <errno.h>

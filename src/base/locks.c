@@ -1,5 +1,5 @@
 /* Taking file locks, and waiting for them. */
-#include "locks.h"
+#include "base/locks.h"
 
 #include <errno.h>
 #include <fcntl.h>

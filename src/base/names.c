@@ -1,5 +1,5 @@
 /* Finding the word that was meant. */
-#include "names.h"
+#include "base/names.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Ports: formatting a line for the log. */
-#include "ports.h"
+#include "base/ports.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Quotes text for a shell, and reads the escapes of such quotes. */
-#include "quoted.h"
+#include "base/quoted.h"
 
-#include "bytes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
 
 #include <stdarg.h>
 #include <stdint.h>

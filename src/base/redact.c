@@ -1,8 +1,8 @@
 /* Decides which values may be stored, and takes the others out of messages. */
-#include "redact.h"
+#include "base/redact.h"
 
-#include "bytes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <regex.h>

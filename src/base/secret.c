@@ -1,7 +1,7 @@
 /* Secrets: memory that is wiped before it is given back. */
-#include "secret.h"
+#include "base/secret.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Passing long contents on, piece by piece. */
-#include "source.h"
+#include "base/source.h"
 
-#include "error.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
 
 /* Few calls, and nothing that counts in memory. */
 #define PIECE ((size_t)256 * 1024)

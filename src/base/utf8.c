@@ -1,7 +1,7 @@
 /* Characters of UTF-8. */
-#include "utf8.h"
+#include "base/utf8.h"
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <string.h>
 

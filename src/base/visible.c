@@ -1,8 +1,8 @@
 /* Escapes what text of users must not do to a terminal or a log. */
-#include "visible.h"
+#include "base/visible.h"
 
-#include "bytes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
 
 #include <inttypes.h>
 #include <string.h>

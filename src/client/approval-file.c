@@ -1,9 +1,9 @@
 /* Approval files of Client SDK 3: lines of "name = value;" in a fixed order, and comments. */
-#include "held-token.h"
+#include "localhsm/held-token.h"
 
-#include "approval.h"
-#include "error.h"
-#include "files.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "partition/approval.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The file in which Client SDK 3 asks for a second factor, and gets the answer. */
-#include "authdata.h"
+#include "client/authdata.h"
 
-#include "client-private.h"
-#include "files.h"
-#include "json-object.h"
+#include "base/files.h"
+#include "client/client-private.h"
+#include "json/json-object.h"
 
 #include <stdio.h>
 #include <stdlib.h>

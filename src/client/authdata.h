@@ -1,9 +1,9 @@
 /* A signed file of two-factor authentication, after it is read. */
-#ifndef LOCALHSM_AUTHDATA_H
-#define LOCALHSM_AUTHDATA_H
+#ifndef LOCALHSM_CLIENT_AUTHDATA_H
+#define LOCALHSM_CLIENT_AUTHDATA_H
 
-#include "hsm-user.h"
-#include "token-file.h"
+#include "client/token-file.h"
+#include "localhsm/hsm-user.h"
 
 struct authdata {
 	struct token_proofs proofs;

@@ -1,7 +1,7 @@
 /* Certificates that applications keep in a cluster: on each HSM, the same. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "certificate.h"
+#include "localhsm/certificate.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* A key as the whole cluster has it: which HSMs hold it, and what they disagree on. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Files that are made of a key: its public half, or what stands for its private half. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "key-numbers.h"
+#include "crypto/crypto.h"
+#include "localhsm/key-numbers.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Finding keys: pages of them for a person, handles for a program, and one key by itself. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "key-conditions.h"
+#include "partition/key-conditions.h"
 
 #include <stddef.h>
 #include <stdlib.h>

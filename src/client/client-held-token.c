@@ -1,8 +1,8 @@
 /* Requests about the tokens that HSMs hold for the tools of Client SDK 3. */
-#include "held-token.h"
+#include "localhsm/held-token.h"
 
-#include "client-private.h"
-#include "partition-held-token.h"
+#include "client/client-private.h"
+#include "partition/partition-held-token.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Passwords and public keys of users, as the tools of Client SDK 3 set them. */
-#include "authdata.h"
-#include "client-private.h"
-#include "files.h"
-#include "held-token.h"
-#include "utf8.h"
+#include "base/files.h"
+#include "base/utf8.h"
+#include "client/authdata.h"
+#include "client/client-private.h"
+#include "localhsm/held-token.h"
 
 #include <stdlib.h>
 #include <string.h>

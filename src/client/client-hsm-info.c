@@ -1,5 +1,5 @@
 /* What an HSM says of itself: model, versions, mode. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* The users of one HSM, by their ids. */
-#include "hsm-user.h"
+#include "localhsm/hsm-user.h"
 
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Connections to a single HSM, and what one HSM reports about itself. */
-#include "hsm.h"
+#include "localhsm/hsm.h"
 
-#include "client-private.h"
-#include "store-estate.h"
+#include "client/client-private.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Keys that come and go in clear, and keys that are derived from others. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "derive.h"
-#include "key-numbers.h"
+#include "crypto/crypto.h"
+#include "localhsm/derive.h"
+#include "localhsm/key-numbers.h"
 
 static int kind_of(enum key_type type, enum key_class class, const struct key_numbers *numbers,
     const struct bytes *spki, struct key_kind *kind, struct error *err)

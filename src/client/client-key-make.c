@@ -2,9 +2,9 @@
  * Keys that come into being: generated, imported. What is slow happens first; then one short
  * transaction gives the finished keys to every HSM or, if they are session keys, to one.
  */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Keys that exist: changing, sharing, deleting. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <string.h>
 

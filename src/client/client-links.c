@@ -1,5 +1,5 @@
 /* The HSMs of a connection: which there are, which take the client, and what is known of each. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,12 +2,12 @@
  * Logins to a cluster: one password, hashed once for HSMs that hold the same verifier, offered to
  * one HSM first and, when that one accepts, to the others.
  */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "redact.h"
-#include "store-estate.h"
-#include "token-file.h"
+#include "base/redact.h"
+#include "client/token-file.h"
+#include "crypto/crypto.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Masked objects: whole keys in files that only a cluster and its clones can open. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "key-sdk3.h"
+#include "localhsm/key-sdk3.h"
 
 struct masking {
 	uint64_t handle;

@@ -1,9 +1,9 @@
 /* A second factor over all HSMs of a cluster: each asks for a signature of its own. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "bytes.h"
-#include "mfa.h"
-#include "token-file.h"
+#include "base/bytes.h"
+#include "client/token-file.h"
+#include "localhsm/mfa.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Trust anchors and enforcement of mutual TLS over all HSMs of a cluster. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "mtls.h"
+#include "base/bytes.h"
+#include "crypto/crypto.h"
+#include "localhsm/mtls.h"
 
 #include <stdlib.h>
 #include <string.h>

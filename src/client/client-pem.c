@@ -1,12 +1,12 @@
 /* Files with certificates and private keys that options name. */
-#include "pem.h"
+#include "localhsm/pem.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
-#include "files.h"
-#include "mtls.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "localhsm/mtls.h"
 
 #include <string.h>
 #include <sys/stat.h>

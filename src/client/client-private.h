@@ -1,17 +1,17 @@
 /* Inside the client: connections, their links to HSMs, and how a request goes to each of them. */
-#ifndef LOCALHSM_CLIENT_PRIVATE_H
-#define LOCALHSM_CLIENT_PRIVATE_H
+#ifndef LOCALHSM_CLIENT_CLIENT_PRIVATE_H
+#define LOCALHSM_CLIENT_CLIENT_PRIVATE_H
 
-#include "attributes.h"
-#include "client.h"
-#include "config.h"
-#include "error.h"
-#include "key-object.h"
-#include "partition.h"
-#include "ports.h"
-#include "secret.h"
-#include "store.h"
-#include "topology.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "base/secret.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "partition/key-object.h"
+#include "partition/partition.h"
+#include "store/store.h"
+#include "topology/topology.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* Quorum over all HSMs of a cluster: tokens, which each HSM makes for itself, values, and keys. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "hsm-rules.h"
-#include "token-file.h"
+#include "client/token-file.h"
+#include "crypto/crypto.h"
+#include "localhsm/hsm-rules.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* What a person is told when a login or a change has not come to every HSM of the cluster. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>

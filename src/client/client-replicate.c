@@ -1,5 +1,5 @@
 /* Copying a key between clusters that are clones of each other. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Requests to the HSMs of a connection: reading what they hold, and a write to each of them. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 int connection_begin_read(struct connection *connection, struct error *err)
 {

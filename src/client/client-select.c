@@ -1,5 +1,5 @@
 /* Which keys a filter selects over all HSMs of a connection, and whether they may be used. */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Using a key, on one HSM that holds it. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "cipher.h"
-#include "crypto.h"
+#include "crypto/crypto.h"
+#include "localhsm/cipher.h"
 
 /* What the modelled client leaves in its log where the answer says little. */
 static void log_weak_hash(

@@ -2,12 +2,12 @@
  * What helps when no connection comes about. The texts of the service name no cause; here the
  * estate can be asked for it, and for a next step that works.
  */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "bytes.h"
-#include "quoted.h"
-#include "store-estate.h"
-#include "store-partition.h"
+#include "base/bytes.h"
+#include "base/quoted.h"
+#include "store/store-estate.h"
+#include "store/store-partition.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Users of a cluster: what its HSMs say of them taken together, and changes sent to each HSM. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

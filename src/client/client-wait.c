@@ -1,6 +1,6 @@
 /* Waiting, outside of transactions: for HSMs that answer late, and until there are enough of them.
  */
-#include "client-private.h"
+#include "client/client-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

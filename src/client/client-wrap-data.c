@@ -1,8 +1,8 @@
 /* Wraps and unwraps data of the client host under an AES key. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "key-sdk3.h"
+#include "crypto/crypto.h"
+#include "localhsm/key-sdk3.h"
 
 struct request {
 	const struct data_wrapping *wrapping;

@@ -1,8 +1,8 @@
 /* Wrapping, where an HSM holds both keys, and unwrapping, which makes a key on each HSM. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "crypto.h"
-#include "key-conditions.h"
+#include "crypto/crypto.h"
+#include "partition/key-conditions.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Clients and connections: from the configuration to the HSMs that answer. */
-#include "client-private.h"
+#include "client/client-private.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/files.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

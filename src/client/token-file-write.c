@@ -1,10 +1,10 @@
 /* Writes token files: what HSMs want signed. */
-#include "token-file.h"
+#include "client/token-file.h"
 
-#include "error.h"
-#include "files.h"
-#include "json.h"
-#include "partition.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "json/json.h"
+#include "partition/partition.h"
 
 #include <inttypes.h>
 #include <stdio.h>

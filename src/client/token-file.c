@@ -1,12 +1,12 @@
 /* Reads token files that come back from those who sign. Nothing in them is believed. */
-#include "token-file.h"
+#include "client/token-file.h"
 
-#include "approval.h"
-#include "error.h"
-#include "files.h"
-#include "hsm-rules.h"
-#include "json-object.h"
-#include "partition.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "json/json-object.h"
+#include "localhsm/hsm-rules.h"
+#include "partition/approval.h"
+#include "partition/partition.h"
 
 #include <stdlib.h>
 #include <string.h>

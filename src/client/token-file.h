@@ -2,13 +2,13 @@
  * Token files, format 2.0: what HSMs want signed, and the signatures that users put into them.
  * Errors: ERR_FILE_READ, ERR_TOKEN_FILE with path and reason, ERR_FILE_WRITE.
  */
-#ifndef LOCALHSM_TOKEN_FILE_H
-#define LOCALHSM_TOKEN_FILE_H
+#ifndef LOCALHSM_CLIENT_TOKEN_FILE_H
+#define LOCALHSM_CLIENT_TOKEN_FILE_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "crypto.h"
-#include "quorum.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "crypto/crypto.h"
+#include "localhsm/quorum.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* Keys that stay open from one use to the next. */
-#include "use-cache.h"
+#include "localhsm/use-cache.h"
 
 static bool is_same(const struct key_wanted *a, const struct key_wanted *b)
 {

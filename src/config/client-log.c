@@ -2,13 +2,13 @@
  * The client's log: lines appended to a file that is named by the time, or written to standard
  * error. A log that cannot be written costs its lines and nothing else.
  */
-#include "config.h"
+#include "localhsm/config.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "descriptor.h"
-#include "files.h"
-#include "visible.h"
+#include "base/bytes.h"
+#include "base/descriptor.h"
+#include "base/files.h"
+#include "base/visible.h"
+#include "config/config-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

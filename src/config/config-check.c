@@ -1,10 +1,10 @@
 /* What a configuration file must look like: tables of the known keys, and the walk through a tree.
  */
-#include "config-private.h"
+#include "config/config-private.h"
 
-#include "config.h"
-#include "error.h"
-#include "json-object.h"
+#include "base/error.h"
+#include "json/json-object.h"
+#include "localhsm/config.h"
 
 #include <inttypes.h>
 #include <stdio.h>

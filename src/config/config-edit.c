@@ -2,13 +2,13 @@
  * Changes to the configuration. Each is made on a copy of the tree, which takes the tree's place
  * once it is whole and has passed the check.
  */
-#include "config.h"
+#include "localhsm/config.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "error.h"
-#include "files.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/config-private.h"
+#include "json/json.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* The configuration file as a whole: read, made from the shipped template, written. */
-#include "config.h"
+#include "localhsm/config.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "error.h"
-#include "files.h"
-#include "json.h"
-#include "locks.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/locks.h"
+#include "config/config-private.h"
+#include "json/json.h"
 
 #include <errno.h>
 #include <fcntl.h>

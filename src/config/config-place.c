@@ -1,10 +1,10 @@
 /* What stands on a client host, and what of another one on the same machine stands in for it. */
-#include "config.h"
+#include "localhsm/config.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "error.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/config-private.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

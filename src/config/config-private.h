@@ -1,8 +1,8 @@
 /* What the files of the configuration share; nobody else sees it. */
-#ifndef LOCALHSM_CONFIG_PRIVATE_H
-#define LOCALHSM_CONFIG_PRIVATE_H
+#ifndef LOCALHSM_CONFIG_CONFIG_PRIVATE_H
+#define LOCALHSM_CONFIG_CONFIG_PRIVATE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,11 +1,11 @@
 /* Changes the configuration files of Client SDK 3, and keeps what else they hold. */
-#include "config-sdk3.h"
+#include "localhsm/config-sdk3.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "error.h"
-#include "files.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/config-private.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 #include <string.h>

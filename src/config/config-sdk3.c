@@ -1,11 +1,11 @@
 /* Reads the configuration files of Client SDK 3 into the form that the client knows. */
-#include "config-sdk3.h"
+#include "localhsm/config-sdk3.h"
 
-#include "bytes.h"
-#include "config-private.h"
-#include "error.h"
-#include "files.h"
-#include "json-object.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/config-private.h"
+#include "json/json-object.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The configuration of a client host: what the client reads from it. */
-#include "config.h"
+#include "localhsm/config.h"
 
-#include "config-private.h"
-#include "json.h"
+#include "config/config-private.h"
+#include "json/json.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Reads, writes and verifies certificates, for the files that have rules about them. */
-#include "crypto-certificate.h"
+#include "crypto/crypto-certificate.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/pem.h>

@@ -1,8 +1,8 @@
 /* What the files about certificates share: reading, writing and verifying them. */
-#ifndef LOCALHSM_CRYPTO_CERTIFICATE_H
-#define LOCALHSM_CRYPTO_CERTIFICATE_H
+#ifndef LOCALHSM_CRYPTO_CRYPTO_CERTIFICATE_H
+#define LOCALHSM_CRYPTO_CRYPTO_CERTIFICATE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>

@@ -1,8 +1,8 @@
 /* Which keys are ours: types, curves and sizes, and that a key's numbers belong together. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/bn.h>
 #include <openssl/core_names.h>

@@ -1,9 +1,9 @@
 /* Ciphers: keys that are open, at work on one message each. */
-#include "crypto-use.h"
+#include "crypto/crypto-use.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <limits.h>
 #include <openssl/core_names.h>

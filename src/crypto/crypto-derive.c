@@ -1,11 +1,11 @@
 /* Deriving secret keys: agreement on a curve, and a counter that runs through a function. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "crypto-use.h"
-#include "derive.h"
-#include "error.h"
-#include "key-numbers.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/crypto-use.h"
+#include "localhsm/derive.h"
+#include "localhsm/key-numbers.h"
 
 #include <openssl/core_names.h>
 #include <openssl/kdf.h>

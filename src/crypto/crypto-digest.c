@@ -1,9 +1,9 @@
 /* Hashes for applications. */
-#include "digest.h"
+#include "localhsm/digest.h"
 
-#include "crypto-internal.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/crypto.h"
 
 #include <openssl/evp.h>
 

@@ -1,8 +1,8 @@
 /* The two forms of ECDSA signatures: r ‖ s, as HSMs give them, and DER (RFC 3279, 2.2.3). */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/bn.h>
 #include <openssl/ec.h>

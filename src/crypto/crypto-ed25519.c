@@ -2,7 +2,7 @@
  * Which bytes are a public key of Ed25519: OpenSSL takes any. Under bytes that are no point no
  * signature verifies, and under a point of small order one signature verifies many messages.
  */
-#include "crypto-internal.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/bn.h>
 #include <string.h>

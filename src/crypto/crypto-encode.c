@@ -1,9 +1,9 @@
 /* Writing DER elements (X.690) and PEM blocks (RFC 7468). */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/pem.h>

@@ -7,7 +7,7 @@
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* ERR_get_state */
 
-#include "crypto-internal.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/err.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* AES-GCM over buffers, for what the store seals and for wrapped keys. */
-#include "crypto-internal.h"
+#include "crypto/crypto-internal.h"
 
 #include <string.h>
 

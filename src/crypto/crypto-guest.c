@@ -1,9 +1,9 @@
 /* OpenSSL for libraries in other people's processes: see guest.h. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
-#include "guest.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
+#include "localhsm/guest.h"
 
 #include <openssl/crypto.h>
 

@@ -1,9 +1,9 @@
 /* What the files of this layer share: starting OpenSSL, its errors, its key objects. */
-#ifndef LOCALHSM_CRYPTO_INTERNAL_H
-#define LOCALHSM_CRYPTO_INTERNAL_H
+#ifndef LOCALHSM_CRYPTO_CRYPTO_INTERNAL_H
+#define LOCALHSM_CRYPTO_CRYPTO_INTERNAL_H
 
-#include "attributes.h"
-#include "key.h"
+#include "base/attributes.h"
+#include "localhsm/key.h"
 
 #include <openssl/evp.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 /* Key material: generating pairs, and their encodings. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/core_names.h>

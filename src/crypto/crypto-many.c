@@ -1,8 +1,8 @@
 /* Many keys at once, on all processors. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "error.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,5 +1,5 @@
 /* ML-DSA (FIPS 204): whether the library has it, and what tells its three parameter sets apart. */
-#include "crypto-internal.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/objects.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Certificates of clients, and the trust anchors that HSMs verify them by. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-certificate.h"
-#include "crypto-internal.h"
-#include "error.h"
-#include "key-file.h"
+#include "base/error.h"
+#include "crypto/crypto-certificate.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/key-file.h"
 
 #include <openssl/pem.h>
 

@@ -1,9 +1,9 @@
 /* Keys from their numbers: they are written as PKCS#8 or SubjectPublicKeyInfo, and checked as what
  * comes from a file. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/bn.h>
 #include <openssl/rsa.h>

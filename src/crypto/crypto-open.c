@@ -4,10 +4,10 @@
  * encoding, so that it never stands for another. Whether it may still be used is for the callers to
  * know.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/crypto.h>
 #include <pthread.h>

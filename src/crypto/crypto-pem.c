@@ -1,10 +1,10 @@
 /* Keys and certificates out of the files that people bring, and which public keys are ours. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-certificate.h"
-#include "crypto-internal.h"
-#include "error.h"
-#include "key-file.h"
+#include "base/error.h"
+#include "crypto/crypto-certificate.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/key-file.h"
 
 #include <openssl/core_names.h>
 #include <openssl/pem.h>

@@ -13,10 +13,10 @@
  * follows a key within privateKey it passes over. All this is seen to here, and OpenSSL is given
  * the rest.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/x509.h>

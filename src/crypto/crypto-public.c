@@ -1,8 +1,8 @@
 /* What is printed of keys: public numbers, lengths, check values. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/bn.h>

@@ -18,10 +18,10 @@
  *       reference  INTEGER,
  *       publicKey  SubjectPublicKeyInfo }   -- RFC 5280, 4.1
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/objects.h>
 #include <openssl/pem.h>

@@ -1,8 +1,8 @@
 /* What may be signed: whether the library can do it, and that data is what it is said to be. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/params.h>
 #include <stdio.h>

@@ -5,10 +5,10 @@
  * data and a digest take one way. A signature that does not verify is ERR_SIGNATURE, whatever is
  * wrong with it.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/ec.h>
 #include <openssl/params.h>

@@ -1,9 +1,9 @@
 /* Keys that are opened once, and used by several threads. */
-#include "crypto-use.h"
+#include "crypto/crypto-use.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "use.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/use.h"
 
 #include <stdlib.h>
 

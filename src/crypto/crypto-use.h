@@ -1,10 +1,10 @@
 /* A key that is open to be used: see use.h. */
-#ifndef LOCALHSM_CRYPTO_USE_H
-#define LOCALHSM_CRYPTO_USE_H
+#ifndef LOCALHSM_CRYPTO_CRYPTO_USE_H
+#define LOCALHSM_CRYPTO_CRYPTO_USE_H
 
-#include "cipher.h"
-#include "crypto-internal.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "crypto/crypto-internal.h"
+#include "localhsm/cipher.h"
 
 #include <stdatomic.h>
 

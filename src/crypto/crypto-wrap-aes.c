@@ -4,10 +4,10 @@
  * Unwrapping fails in one way only, ERR_UNWRAP_FAILED: whoever sends altered data learns nothing of
  * what was wrong with it.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <stdio.h>

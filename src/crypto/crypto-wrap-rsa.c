@@ -5,10 +5,10 @@
  * PKCS#1 v1.5 an attacker needs no more (Bleichenbacher 1998): it is there because HSMs have it,
  * and not to be used for anything new.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <openssl/params.h>
 #include <openssl/rsa.h>

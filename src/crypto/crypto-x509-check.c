@@ -1,9 +1,9 @@
 /* The rules for a cluster's certificates: the signed one and its trust anchor. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-certificate.h"
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-certificate.h"
+#include "crypto/crypto-internal.h"
 
 #include <string.h>
 

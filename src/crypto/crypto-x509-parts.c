@@ -1,10 +1,10 @@
 /* Reads certificates and public keys as PEM or DER, and writes them as PEM. */
-#include "x509-parts.h"
+#include "localhsm/x509-parts.h"
 
-#include "crypto-certificate.h"
-#include "crypto-internal.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-certificate.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/crypto.h"
 
 #include <openssl/pem.h>
 #include <string.h>

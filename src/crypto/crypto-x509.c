@@ -1,10 +1,10 @@
 /* Makes certificates: the cluster's request, a lab's own CA, and what that CA signs. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "bytes.h"
-#include "crypto-certificate.h"
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "crypto/crypto-certificate.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/pem.h>

@@ -1,8 +1,8 @@
 /* Chance, MACs, password verifiers, sealing; starting OpenSSL and reporting its errors. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "crypto-internal.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto-internal.h"
 
 #include <limits.h>
 #include <openssl/core_names.h>

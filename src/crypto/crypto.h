@@ -7,17 +7,17 @@
  * (RFC 9881); public keys as DER SubjectPublicKeyInfo (RFC 5280).
  * All calls return 0 or an enum error_code with err filled (err is never NULL).
  */
-#ifndef LOCALHSM_CRYPTO_H
-#define LOCALHSM_CRYPTO_H
+#ifndef LOCALHSM_CRYPTO_CRYPTO_H
+#define LOCALHSM_CRYPTO_CRYPTO_H
 
-#include "attributes.h"
-#include "cipher.h"
-#include "derive.h"
-#include "key-numbers.h"
-#include "key-sdk3.h"
-#include "bytes.h"
-#include "key.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "localhsm/cipher.h"
+#include "localhsm/derive.h"
+#include "localhsm/key-numbers.h"
+#include "localhsm/key-sdk3.h"
+#include "localhsm/key.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* The causes that users are told, and the commands that help. Each command is run by tests. */
-#include "key-advice.h"
+#include "crypto/key-advice.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "quoted.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
 
 #include <stdbool.h>
 #include <stdio.h>

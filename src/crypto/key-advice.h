@@ -1,9 +1,9 @@
 /* What is said of a file that does not hold what is wanted: what it holds, and what turns it into
  * that. */
-#ifndef LOCALHSM_KEY_ADVICE_H
-#define LOCALHSM_KEY_ADVICE_H
+#ifndef LOCALHSM_CRYPTO_KEY_ADVICE_H
+#define LOCALHSM_CRYPTO_KEY_ADVICE_H
 
-#include "key-piece.h"
+#include "crypto/key-piece.h"
 
 enum wanted { WANTED_PUBLIC, WANTED_CERTIFICATE, WANTED_PRIVATE };
 

@@ -1,9 +1,9 @@
 /* Takes files apart into keys and certificates. */
-#include "key-file.h"
+#include "crypto/key-file.h"
 
-#include "array.h"
-#include "crypto-internal.h"
-#include "key-text.h"
+#include "base/array.h"
+#include "crypto/crypto-internal.h"
+#include "crypto/key-text.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -2,13 +2,13 @@
  * The one place that reads files with keys and certificates: every PEM block of them, whatever it
  * is labelled as, told by its content.
  */
-#ifndef LOCALHSM_KEY_FILE_H
-#define LOCALHSM_KEY_FILE_H
+#ifndef LOCALHSM_CRYPTO_KEY_FILE_H
+#define LOCALHSM_CRYPTO_KEY_FILE_H
 
-#include "attributes.h"
-#include "key-advice.h"
-#include "key-piece.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "crypto/key-advice.h"
+#include "crypto/key-piece.h"
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>

@@ -1,8 +1,8 @@
 /* Tells what a piece of a key file is by the elements that it begins with, or by its first words.
  */
-#include "key-piece.h"
+#include "crypto/key-piece.h"
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <limits.h>
 #include <openssl/asn1.h>

@@ -1,6 +1,6 @@
 /* What a piece of a key file is, told by its content: labels and names of files are often wrong. */
-#ifndef LOCALHSM_KEY_PIECE_H
-#define LOCALHSM_KEY_PIECE_H
+#ifndef LOCALHSM_CRYPTO_KEY_PIECE_H
+#define LOCALHSM_CRYPTO_KEY_PIECE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* Makes plain ASCII of text in which keys and certificates come, and finds the PEM blocks in it. */
-#include "key-text.h"
+#include "crypto/key-text.h"
 
-#include "encoding.h"
-#include "utf8.h"
+#include "base/encoding.h"
+#include "base/utf8.h"
 
 #include <limits.h>
 #include <openssl/evp.h>

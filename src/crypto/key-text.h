@@ -3,11 +3,11 @@
  * line, out of a JSON string or a web page. It becomes ASCII, and PEM blocks (RFC 7468) are found
  * in it wherever they stand.
  */
-#ifndef LOCALHSM_KEY_TEXT_H
-#define LOCALHSM_KEY_TEXT_H
+#ifndef LOCALHSM_CRYPTO_KEY_TEXT_H
+#define LOCALHSM_CRYPTO_KEY_TEXT_H
 
-#include "attributes.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/secret.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* The audit logs of a cluster's HSMs, as they are shown. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "audit-names.h"
-#include "error.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "partition/audit-names.h"
+#include "store/store-audit.h"
 
 #include <stdlib.h>
 #include <string.h>

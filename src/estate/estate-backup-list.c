@@ -1,8 +1,8 @@
 /* DescribeBackups: the list of backups, as the API shows them. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "resource.h"
+#include "base/error.h"
+#include "localhsm/resource.h"
 
 #include <stdio.h>
 #include <stdlib.h>

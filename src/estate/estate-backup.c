@@ -1,8 +1,8 @@
 /* Backups: partitions that are frozen, and what falls due in their life. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
+#include "base/error.h"
+#include "partition/partition.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Certificates: what a cluster's first HSM brings with it, and what `localhsm up` needs of a CA. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "crypto.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <stdio.h>
 #include <stdlib.h>

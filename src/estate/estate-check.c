@@ -1,15 +1,15 @@
 /* Whether all that an estate holds is what was written there, and what that is. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "ports.h"
-#include "snapshot.h"
-#include "store-audit.h"
-#include "store-journal.h"
-#include "store-kms.h"
-#include "store-luna.h"
-#include "store-snapshot.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/snapshot.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
+#include "store/store-journal.h"
+#include "store/store-kms.h"
+#include "store/store-luna.h"
+#include "store/store-snapshot.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* The estate's clock is the machine's and an offset: whoever rehearses sets it, and it goes on from
  * there. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdint.h>
 

@@ -1,8 +1,8 @@
 /* The states of a cluster, and what falls due in its life: made, claimed, activated, gone. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
+#include "base/error.h"
+#include "partition/partition.h"
 
 #include <string.h>
 

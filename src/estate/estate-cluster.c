@@ -1,7 +1,7 @@
 /* DescribeClusters and DeleteCluster, and finding the cluster that an operation names. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * Whether commands about keys would work. The HSMs are asked, by the rules that they keep to when
  * the command is run, and as they will be by then.
  */
-#include "error.h"
-#include "estate-compare.h"
+#include "base/error.h"
+#include "estate/estate-compare.h"
 
 #include <string.h>
 

@@ -2,10 +2,10 @@
  * One token key of two clusters that are compared, and the command that is next. It is opened only
  * if it is not one version on all HSMs.
  */
-#include "array.h"
-#include "error.h"
-#include "estate-compare.h"
-#include "secret.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "estate/estate-compare.h"
 
 #include <stdlib.h>
 #include <string.h>

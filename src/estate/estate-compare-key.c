@@ -1,7 +1,7 @@
 /* Comparing two keys of one reference, which stand on two clusters. */
-#include "error.h"
-#include "estate-compare.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "estate/estate-compare.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* The token keys of two clusters that are compared: which there are, and each beside the other's.
  */
-#include "error.h"
-#include "estate-compare.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "estate/estate-compare.h"
 
 #include <stdlib.h>
 #include <string.h>

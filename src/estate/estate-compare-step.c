@@ -1,6 +1,6 @@
 /* Which command about a user is next, on the way to making two clusters the same. */
-#include "error.h"
-#include "estate-compare.h"
+#include "base/error.h"
+#include "estate/estate-compare.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Comparing the users of two clusters. */
-#include "error.h"
-#include "estate-compare.h"
+#include "base/error.h"
+#include "estate/estate-compare.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The users of two clusters that are compared: lists of them, and what two records have in common.
  */
-#include "error.h"
-#include "estate-compare.h"
-#include "secret.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "estate/estate-compare.h"
 
 #include <stdlib.h>
 #include <string.h>

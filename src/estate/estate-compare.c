@@ -1,10 +1,10 @@
 /* Comparing two clusters: which they are, their quorum values, and the list of what is found. */
-#include "estate-compare.h"
+#include "estate/estate-compare.h"
 
-#include "array.h"
-#include "error.h"
-#include "estate-private.h"
-#include "quorum.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "estate/estate-private.h"
+#include "localhsm/quorum.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* What the files that compare two clusters share. */
-#ifndef LOCALHSM_ESTATE_COMPARE_H
-#define LOCALHSM_ESTATE_COMPARE_H
+#ifndef LOCALHSM_ESTATE_ESTATE_COMPARE_H
+#define LOCALHSM_ESTATE_ESTATE_COMPARE_H
 
-#include "attributes.h"
-#include "compare.h"
-#include "error.h"
-#include "partition.h"
-#include "quorum.h"
-#include "topology.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "localhsm/compare.h"
+#include "localhsm/quorum.h"
+#include "partition/partition.h"
+#include "topology/topology.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* CreateCluster: what may be asked for, and the cluster that comes of it. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

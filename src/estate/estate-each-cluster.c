@@ -1,5 +1,5 @@
 /* Visits the clusters of a region, page by page. */
-#include "estate.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 

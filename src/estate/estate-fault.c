@@ -1,9 +1,9 @@
 /* Faults of HSMs are set, listed and cleared. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "fault.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "localhsm/fault.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* What a cluster holds, frozen: an HSM may lack what the others have. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "partition/partition.h"
 
 #include <stdio.h>
 #include <stdlib.h>

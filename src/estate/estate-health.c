@@ -2,11 +2,11 @@
  * HSMs that broke, or were tampered with: what the control plane says of them, and the HSM that
  * takes their place.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
 
 #include <stdlib.h>
 #include <string.h>

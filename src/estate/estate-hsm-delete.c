@@ -1,7 +1,7 @@
 /* DeleteHsm: which HSM is meant, and the beginning of its end. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* What falls due in the life of an HSM: filled from a snapshot, serving, gone. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "fault.h"
-#include "partition.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "localhsm/fault.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* CreateHsm: an HSM that is asked for, and begins. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* New identifiers, in the alphabets that the API's patterns allow. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
 
 #include <string.h>
 

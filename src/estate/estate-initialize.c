@@ -1,9 +1,9 @@
 /* InitializeCluster: the customer's CA claims a cluster by signing its certificate. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,13 +3,13 @@
  * delete the material: that stays if the store is not connected, and on HSMs that refuse or are out
  * of reach.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "api-kms.h"
-#include "error.h"
-#include "kms.h"
-#include "partition.h"
-#include "topology.h"
+#include "base/error.h"
+#include "kms/kms.h"
+#include "localhsm/api-kms.h"
+#include "partition/partition.h"
+#include "topology/topology.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* How long what the control plane does takes: no time, unless the setting lag says realistic. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "estate-classic.h"
+#include "base/error.h"
+#include "localhsm/estate-classic.h"
 
 #include <stdlib.h>
 #include <string.h>

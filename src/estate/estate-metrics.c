@@ -1,11 +1,11 @@
 /* The metrics of HSMs: what each of them holds, and who is connected. */
-#include "hsm-metrics.h"
+#include "localhsm/hsm-metrics.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "estate-private.h"
-#include "hsm-rules.h"
-#include "store-partition.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "estate/estate-private.h"
+#include "localhsm/hsm-rules.h"
+#include "store/store-partition.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

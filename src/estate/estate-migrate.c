@@ -3,11 +3,11 @@
  * its address, while the cluster takes few changes. A rollback goes the same way, from the backup
  * that was taken first; it is begun by an operator, or by an HSM that breaks.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "fault.h"
-#include "partition.h"
+#include "base/error.h"
+#include "localhsm/fault.h"
+#include "partition/partition.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* ModifyCluster: another retention of backups, or another type of HSM. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

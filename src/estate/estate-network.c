@@ -2,9 +2,9 @@
  * The VPC of each region: one subnet in each of three zones, and the addresses of the HSMs in them.
  * Ids are the same in every estate, so that a runbook can name them.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

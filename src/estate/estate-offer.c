@@ -1,5 +1,5 @@
 /* The ids of what there is, for completion. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
 #include <stdlib.h>
 

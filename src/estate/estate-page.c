@@ -2,9 +2,9 @@
  * Filters and paging of the lists. A token names the last item of the page before it, so that it
  * stays good while items come and go. Callers treat it as opaque.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <errno.h>
 #include <inttypes.h>

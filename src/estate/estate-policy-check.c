@@ -1,8 +1,8 @@
 /* What a resource policy may say: the grammar of IAM, as far as a backup can have it. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "json-object.h"
+#include "base/error.h"
+#include "json/json-object.h"
 
 #include <stdlib.h>
 #include <string.h>

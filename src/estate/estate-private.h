@@ -1,14 +1,14 @@
 /* What the files of the estate share; nobody else sees it. */
-#ifndef LOCALHSM_ESTATE_PRIVATE_H
-#define LOCALHSM_ESTATE_PRIVATE_H
+#ifndef LOCALHSM_ESTATE_ESTATE_PRIVATE_H
+#define LOCALHSM_ESTATE_ESTATE_PRIVATE_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "estate.h"
-#include "hsm-rules.h"
-#include "secret.h"
-#include "store-estate.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "localhsm/estate.h"
+#include "localhsm/hsm-rules.h"
+#include "store/store-estate.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* Quotas of clusters and HSMs: those of an account are a region's. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Clusters made from backups: which backup may become which cluster, and what it hands down. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "policy.h"
-#include "store-partition.h"
+#include "base/error.h"
+#include "partition/policy.h"
+#include "store/store-partition.h"
 
 #include <stdlib.h>
 #include <string.h>

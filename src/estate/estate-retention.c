@@ -1,8 +1,8 @@
 /* Periodic backups, and how long backups are kept: all but the last, as the cluster's policy says.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The lab's settings: what they are called, and what they may be set to. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "bytes.h"
+#include "base/bytes.h"
+#include "base/error.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
  * The strings of a request against the shapes of the API's model (cloudhsmv2, 2017-04-28), with the
  * sentences that AWS's services have for a member that does not fit.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <regex.h>
 #include <stdio.h>

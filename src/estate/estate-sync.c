@@ -1,9 +1,9 @@
 /* The synchronisation of token keys among the HSMs of a cluster, which goes on by itself. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "store-partition.h"
+#include "base/error.h"
+#include "partition/partition.h"
+#include "store/store-partition.h"
 
 #include <stdlib.h>
 

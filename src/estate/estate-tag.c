@@ -1,8 +1,8 @@
 /* Tags of clusters and backups: ListTags, TagResource, UntagResource. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "resource.h"
+#include "base/error.h"
+#include "localhsm/resource.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,11 +2,11 @@
  * Settling: what partitions left behind, and what fell due by the estate's clock, each as of the
  * time at which it did.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "partition.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "partition/partition.h"
 
 /* Carries out one task of the resource, which may have gone: then there is nothing to do. */
 typedef int task_fn(struct estate *estate, const char *resource_id, struct error *err);

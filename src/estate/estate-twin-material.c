@@ -1,10 +1,10 @@
 /* New key material for a twin: keys that are one key on the real clusters are one here. */
-#include "twin.h"
+#include "localhsm/twin.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "estate-private.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "estate/estate-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 /* Clusters that are like real ones: written as a whole, with the ids and addresses that lists show.
  */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
-#include "partition.h"
-#include "ports.h"
-#include "store-audit.h"
-#include "twin.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "localhsm/twin.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

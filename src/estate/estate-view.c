@@ -1,8 +1,8 @@
 /* Rows of the store as the API shows them. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
-#include "store-partition.h"
+#include "base/error.h"
+#include "store/store-partition.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The estate as a whole: opened, closed, settled, and set up. */
-#include "estate-private.h"
+#include "estate/estate-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,11 +2,11 @@
  * How many keys of each kind each user has, and what clusters have: kept when a journal begins, and
  * compared with what there is later.
  */
-#include "journal-private.h"
+#include "estate/journal-private.h"
 
-#include "array.h"
-#include "error.h"
-#include "estate-compare.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "estate/estate-compare.h"
 
 #include <inttypes.h>
 #include <stdio.h>

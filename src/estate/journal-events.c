@@ -2,15 +2,15 @@
  * What has changed since a journal began, by the audit logs of the HSMs and the notes of the
  * control plane. Each HSM writes down what it took: here that is one change.
  */
-#include "journal-private.h"
+#include "estate/journal-private.h"
 
-#include "array.h"
-#include "audit-names.h"
-#include "error.h"
-#include "quorum.h"
-#include "store-audit.h"
-#include "store-journal.h"
-#include "store-partition.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "localhsm/quorum.h"
+#include "partition/audit-names.h"
+#include "store/store-audit.h"
+#include "store/store-journal.h"
+#include "store/store-partition.h"
 
 #include <inttypes.h>
 #include <stdio.h>

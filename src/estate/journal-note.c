@@ -1,8 +1,8 @@
 /* What the control plane changes, as the journal notes it and reads it again. */
-#include "journal-private.h"
+#include "estate/journal-private.h"
 
-#include "error.h"
-#include "store-journal.h"
+#include "base/error.h"
+#include "store/store-journal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* What the files of the journal share. */
-#ifndef LOCALHSM_JOURNAL_PRIVATE_H
-#define LOCALHSM_JOURNAL_PRIVATE_H
+#ifndef LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
+#define LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
 
-#include "attributes.h"
-#include "estate-private.h"
-#include "journal.h"
+#include "base/attributes.h"
+#include "estate/estate-private.h"
+#include "localhsm/journal.h"
 
 struct note_row;
 

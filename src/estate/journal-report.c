@@ -1,9 +1,9 @@
 /* What a journal says: its commands with what each changed, and what that comes to. */
-#include "journal-private.h"
+#include "estate/journal-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "store-journal.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "store/store-journal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* The journal is begun, written and ended. */
-#include "journal-private.h"
+#include "estate/journal-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "store-journal.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "store/store-journal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* A snapshot that is looked at: loaded beside the estate, and removed again. */
-#include "snapshot.h"
+#include "localhsm/snapshot.h"
 
-#include "error.h"
-#include "estate.h"
-#include "files.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <unistd.h>

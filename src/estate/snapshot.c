@@ -1,16 +1,16 @@
 /* A whole estate as one file, and its end: the file's form, and what is checked before it is
  * believed. */
-#include "snapshot.h"
+#include "localhsm/snapshot.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
-#include "estate-private.h"
-#include "files.h"
-#include "ports.h"
-#include "secret.h"
-#include "source.h"
-#include "store-snapshot.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "base/secret.h"
+#include "base/source.h"
+#include "crypto/crypto.h"
+#include "estate/estate-private.h"
+#include "store/store-snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>

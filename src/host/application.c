@@ -1,5 +1,5 @@
 /* The connection of an application to one cluster, shared by all its threads. */
-#include "application.h"
+#include "localhsm/application.h"
 
 #include <stdlib.h>
 

@@ -5,11 +5,11 @@
  * unless its directory is shared. So the key is closed first and opened last: wherever the process
  * is killed, the owner can go on. After a failure, the steps are undone in reverse order.
  */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "array.h"
-#include "error.h"
-#include "files.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "base/files.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* Chooses the client host: the one that all users of the machine share, or the user's own. */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "config.h"
-#include "error.h"
+#include "base/error.h"
+#include "localhsm/config.h"
 
 #include <errno.h>
 #include <fcntl.h>

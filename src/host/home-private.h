@@ -1,9 +1,9 @@
 /* Finds where files are, for host.c; and what the files that do so share. */
-#ifndef LOCALHSM_HOME_PRIVATE_H
-#define LOCALHSM_HOME_PRIVATE_H
+#ifndef LOCALHSM_HOST_HOME_PRIVATE_H
+#define LOCALHSM_HOST_HOME_PRIVATE_H
 
-#include "attributes.h"
-#include "host.h"
+#include "base/attributes.h"
+#include "localhsm/host.h"
 
 struct config;
 struct error;

@@ -3,12 +3,12 @@
  * use the wrong one without a word. The process of sudo still has the environment that it was
  * called with.
  */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "quoted.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
+#include "base/secret.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Finds the estate and who owns its files, from the environment. */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <errno.h>
 #include <limits.h>

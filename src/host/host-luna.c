@@ -1,5 +1,5 @@
 /* Which client of Luna appliances this process is. */
-#include "luna.h"
+#include "localhsm/luna.h"
 
 #include <stdlib.h>
 

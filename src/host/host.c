@@ -1,13 +1,13 @@
 /* Opens what a front end needs, in order, and explains why something cannot be opened. */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "bytes.h"
-#include "client.h"
-#include "config-sdk3.h"
-#include "config.h"
-#include "error.h"
-#include "estate.h"
-#include "journal.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/client.h"
+#include "localhsm/config-sdk3.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/journal.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The machine as the engine's ports: its clocks, its waiting, and OpenSSL's randomness. */
-#include "host.h"
+#include "localhsm/host.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* Finds the prefix of a front end from where it lies. */
-#include "host.h"
+#include "localhsm/host.h"
 
 #include <dlfcn.h>
 #include <limits.h>

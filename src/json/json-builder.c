@@ -1,8 +1,8 @@
 /* Trees of what a writer is given. */
-#include "json-builder.h"
+#include "json/json-builder.h"
 
-#include "bytes.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
 
 #include <cjson/cJSON.h>
 #include <stdlib.h>

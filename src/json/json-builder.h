@@ -1,9 +1,9 @@
 /* The writer's other half: makes a tree of what it is given. For json-writer.c. */
-#ifndef LOCALHSM_JSON_BUILDER_H
-#define LOCALHSM_JSON_BUILDER_H
+#ifndef LOCALHSM_JSON_JSON_BUILDER_H
+#define LOCALHSM_JSON_JSON_BUILDER_H
 
-#include "json-writer.h"
-#include "json.h"
+#include "json/json-writer.h"
+#include "json/json.h"
 
 #include <stddef.h>
 

@@ -4,10 +4,10 @@
  * Every value is a tree of its own, to be freed, and NULL is the language's null: projections drop
  * it, and a part that is not there is null. NULL is the value of what failed, too.
  */
-#ifndef LOCALHSM_JSON_EVALUATION_H
-#define LOCALHSM_JSON_EVALUATION_H
+#ifndef LOCALHSM_JSON_JSON_EVALUATION_H
+#define LOCALHSM_JSON_JSON_EVALUATION_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

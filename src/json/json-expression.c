@@ -4,12 +4,12 @@
  * What stands behind a projection applies to each of its elements, up to the first operator that
  * binds less than BIND_PROJECTION (jmespath.org, "projections").
  */
-#include "json-expression.h"
+#include "json/json-expression.h"
 
-#include "json-function.h"
-#include "json-node.h"
-#include "json-parser.h"
-#include "json.h"
+#include "json/json-function.h"
+#include "json/json-node.h"
+#include "json/json-parser.h"
+#include "json/json.h"
 
 #define DEPTH_MAX 64
 

@@ -1,8 +1,8 @@
 /* Expressions of the query language, parsed; inside this floor only. */
-#ifndef LOCALHSM_JSON_EXPRESSION_H
-#define LOCALHSM_JSON_EXPRESSION_H
+#ifndef LOCALHSM_JSON_JSON_EXPRESSION_H
+#define LOCALHSM_JSON_JSON_EXPRESSION_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,12 +1,12 @@
 /* Functions of queries that compare the elements of an array: sort, sort_by, max, max_by, min,
  * min_by. */
-#include "json-functions.h"
+#include "json/json-functions.h"
 
-#include "json-evaluation.h"
-#include "json-expression.h"
-#include "json-function.h"
-#include "json-value.h"
-#include "json.h"
+#include "json/json-evaluation.h"
+#include "json/json-expression.h"
+#include "json/json-function.h"
+#include "json/json-value.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 

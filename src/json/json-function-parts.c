@@ -1,13 +1,13 @@
 /* Functions of queries that take values apart or put them together. */
-#include "json-functions.h"
+#include "json/json-functions.h"
 
-#include "bytes.h"
-#include "json-evaluation.h"
-#include "json-expression.h"
-#include "json-function.h"
-#include "json-value.h"
-#include "json.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "json/json-evaluation.h"
+#include "json/json-expression.h"
+#include "json/json-function.h"
+#include "json/json-value.h"
+#include "json/json.h"
 
 #include <string.h>
 

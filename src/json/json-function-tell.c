@@ -1,11 +1,11 @@
 /* Functions of queries that tell something of values: numbers, texts, types. */
-#include "json-functions.h"
+#include "json/json-functions.h"
 
-#include "json-evaluation.h"
-#include "json-expression.h"
-#include "json-function.h"
-#include "json-value.h"
-#include "json.h"
+#include "json/json-evaluation.h"
+#include "json/json-expression.h"
+#include "json/json-function.h"
+#include "json/json-value.h"
+#include "json/json.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,12 +1,12 @@
 /* Calls of functions in queries: which there are, and what they take. */
-#include "json-function.h"
+#include "json/json-function.h"
 
-#include "bytes.h"
-#include "json-evaluation.h"
-#include "json-expression.h"
-#include "json-functions.h"
-#include "json-value.h"
-#include "names.h"
+#include "base/bytes.h"
+#include "base/names.h"
+#include "json/json-evaluation.h"
+#include "json/json-expression.h"
+#include "json/json-functions.h"
+#include "json/json-value.h"
 
 #include <stdlib.h>
 #include <string.h>

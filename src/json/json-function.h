@@ -1,10 +1,10 @@
 /* The functions of the query language (jmespath.org, "built-in functions"); inside this floor only.
  */
-#ifndef LOCALHSM_JSON_FUNCTION_H
-#define LOCALHSM_JSON_FUNCTION_H
+#ifndef LOCALHSM_JSON_JSON_FUNCTION_H
+#define LOCALHSM_JSON_JSON_FUNCTION_H
 
-#include "attributes.h"
-#include "json.h"
+#include "base/attributes.h"
+#include "json/json.h"
 
 #include <stdbool.h>
 #include <stddef.h>

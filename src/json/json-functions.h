@@ -1,6 +1,6 @@
 /* Each function of the query language; inside this floor only. See struct json_function. */
-#ifndef LOCALHSM_JSON_FUNCTIONS_H
-#define LOCALHSM_JSON_FUNCTIONS_H
+#ifndef LOCALHSM_JSON_JSON_FUNCTIONS_H
+#define LOCALHSM_JSON_JSON_FUNCTIONS_H
 
 struct json;
 struct json_call;

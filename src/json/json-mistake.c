@@ -2,10 +2,10 @@
  * The cause of a mistake in a JSON text, as its author knows it: a comma too many, a comment,
  * quotes of a word processor, another encoding, another format.
  */
-#include "json-mistake.h"
+#include "json/json-mistake.h"
 
-#include "attributes.h"
-#include "utf8.h"
+#include "base/attributes.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <stdbool.h>

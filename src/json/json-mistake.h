@@ -1,6 +1,6 @@
 /* What is wrong with a text that is no JSON, and where; inside this floor only. */
-#ifndef LOCALHSM_JSON_MISTAKE_H
-#define LOCALHSM_JSON_MISTAKE_H
+#ifndef LOCALHSM_JSON_JSON_MISTAKE_H
+#define LOCALHSM_JSON_JSON_MISTAKE_H
 
 #include <stddef.h>
 

@@ -1,8 +1,8 @@
 /* Makes and frees the nodes of parsed query expressions. */
-#include "json-node.h"
+#include "json/json-node.h"
 
-#include "json-parser.h"
-#include "json.h"
+#include "json/json-parser.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 #include <string.h>

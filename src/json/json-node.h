@@ -1,8 +1,8 @@
 /* The nodes of a parsed query expression, as its parser makes them; inside this floor only. */
-#ifndef LOCALHSM_JSON_NODE_H
-#define LOCALHSM_JSON_NODE_H
+#ifndef LOCALHSM_JSON_JSON_NODE_H
+#define LOCALHSM_JSON_JSON_NODE_H
 
-#include "json-expression.h"
+#include "json/json-expression.h"
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* Reads objects by tables of their members. */
-#include "json-object.h"
+#include "json/json-object.h"
 
 #include <string.h>
 

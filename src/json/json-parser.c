@@ -1,7 +1,7 @@
 /* The words of query expressions. */
-#include "json-parser.h"
+#include "json/json-parser.h"
 
-#include "json.h"
+#include "json/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

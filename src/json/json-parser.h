@@ -1,9 +1,9 @@
 /* The state of reading a query expression, and its words; inside this floor only. */
-#ifndef LOCALHSM_JSON_PARSER_H
-#define LOCALHSM_JSON_PARSER_H
+#ifndef LOCALHSM_JSON_JSON_PARSER_H
+#define LOCALHSM_JSON_JSON_PARSER_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* Prints JSON trees. */
-#include "json.h"
+#include "json/json.h"
 
-#include "json-writer.h"
+#include "json/json-writer.h"
 
 #include <cjson/cJSON.h>
 #include <math.h>

@@ -1,11 +1,11 @@
 /* Evaluation of query expressions over a tree. */
-#include "json-query.h"
+#include "json/json-query.h"
 
-#include "json-evaluation.h"
-#include "json-expression.h"
-#include "json-function.h"
-#include "json-value.h"
-#include "json.h"
+#include "json/json-evaluation.h"
+#include "json/json-expression.h"
+#include "json/json-function.h"
+#include "json/json-value.h"
+#include "json/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

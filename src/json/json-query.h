@@ -4,10 +4,10 @@
  * a string, both as AWS CLI has it. What is no function, and what a function cannot take, is
  * refused; so is a query that would make far more of the answer than there is.
  */
-#ifndef LOCALHSM_JSON_QUERY_H
-#define LOCALHSM_JSON_QUERY_H
+#ifndef LOCALHSM_JSON_JSON_QUERY_H
+#define LOCALHSM_JSON_JSON_QUERY_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,11 +2,11 @@
  * Reading of JSON: the text is made UTF-8 (encoding.h) and checked (json-scan.h), then cJSON makes
  * the tree that json.c works with.
  */
-#include "json.h"
+#include "json/json.h"
 
-#include "encoding.h"
-#include "json-mistake.h"
-#include "json-scan.h"
+#include "base/encoding.h"
+#include "json/json-mistake.h"
+#include "json/json-scan.h"
 
 #include <cjson/cJSON.h>
 #include <ctype.h>

@@ -4,10 +4,10 @@
  * cJSON takes more than RFC 8259 allows (leading zeros, raw controls in strings, bytes that are not
  * UTF-8) and says little of what it refuses, so each text goes through here first.
  */
-#include "json-scan.h"
+#include "json/json-scan.h"
 
-#include "json-mistake.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json-mistake.h"
 
 #include <ctype.h>
 #include <math.h>

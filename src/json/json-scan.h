@@ -1,8 +1,8 @@
 /* Strict checking of a JSON text, with the place of what is wrong; inside this floor only. */
-#ifndef LOCALHSM_JSON_SCAN_H
-#define LOCALHSM_JSON_SCAN_H
+#ifndef LOCALHSM_JSON_JSON_SCAN_H
+#define LOCALHSM_JSON_JSON_SCAN_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,10 +2,10 @@
  * AWS CLI's --output text: a line for the scalars of an object, tabs between them, then a line or
  * more for each of its other members, with the member's name in capitals before it.
  */
-#include "json-query.h"
+#include "json/json-query.h"
 
-#include "bytes.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "json/json.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Truth, equality, order and length in the query language. */
-#include "json-value.h"
+#include "json/json-value.h"
 
-#include "utf8.h"
+#include "base/utf8.h"
 
 #include <math.h>
 #include <string.h>

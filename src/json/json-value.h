@@ -1,9 +1,9 @@
 /* What the query language says of values; inside this floor only. NULL is null. */
-#ifndef LOCALHSM_JSON_VALUE_H
-#define LOCALHSM_JSON_VALUE_H
+#ifndef LOCALHSM_JSON_JSON_VALUE_H
+#define LOCALHSM_JSON_JSON_VALUE_H
 
-#include "attributes.h"
-#include "json.h"
+#include "base/attributes.h"
+#include "json/json.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* Writing JSON as it comes: commas, line breaks, indent, escapes. */
-#include "json-writer.h"
+#include "json/json-writer.h"
 
-#include "bytes.h"
-#include "json-builder.h"
-#include "utf8.h"
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "json/json-builder.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,8 +5,8 @@
  * non-ASCII characters stand as they are; controls are escaped, U+007F to U+009F too: a terminal
  * would obey them. Strings must be UTF-8; bytes that are not become U+FFFD, in a tree as well.
  */
-#ifndef LOCALHSM_JSON_WRITER_H
-#define LOCALHSM_JSON_WRITER_H
+#ifndef LOCALHSM_JSON_JSON_WRITER_H
+#define LOCALHSM_JSON_JSON_WRITER_H
 
 #include <stdbool.h>
 #include <stddef.h>

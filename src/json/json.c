@@ -1,7 +1,7 @@
 /* JSON trees over cJSON. */
-#include "json.h"
+#include "json/json.h"
 
-#include "secret.h"
+#include "base/secret.h"
 
 #include <cjson/cJSON.h>
 #include <math.h>

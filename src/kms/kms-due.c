@@ -1,10 +1,10 @@
 /* What falls due for keys: deletion, rotation, and the expiry of what was imported. */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "ports.h"
-#include "store-estate.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "store/store-estate.h"
+#include "store/store-kms.h"
 
 #include <inttypes.h>
 #include <stdio.h>

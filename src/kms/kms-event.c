@@ -1,10 +1,10 @@
 /* CloudTrail's records of what KMS does without a call. No value in them is a text of users. */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "ports.h"
-#include "resource.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/resource.h"
+#include "store/store-estate.h"
 
 #include <time.h>
 

@@ -6,10 +6,10 @@
  * enters the grants that are newer than the last entry: versions without the index may share the
  * estate.
  */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "store/store-kms.h"
 
 #include <string.h>
 

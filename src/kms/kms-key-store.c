@@ -1,8 +1,8 @@
 /* Key stores as rows of the store. */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "store/store-kms.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Keys as rows of the store. */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "resource.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "localhsm/resource.h"
+#include "store/store-kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

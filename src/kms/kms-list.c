@@ -1,8 +1,8 @@
 /* Lists of rows, as the structs that they stand for. */
-#include "kms.h"
+#include "kms/kms.h"
 
-#include "error.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "store/store-kms.h"
 
 #include <stdlib.h>
 

@@ -5,14 +5,14 @@
  * All calls are made within a transaction of the store, and return 0 or an enum error_code with err
  * filled. Times are of store_lived; 0: there is none.
  */
-#ifndef LOCALHSM_KMS_H
-#define LOCALHSM_KMS_H
+#ifndef LOCALHSM_KMS_KMS_H
+#define LOCALHSM_KMS_KMS_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "estate.h"
-#include "secret.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "localhsm/estate.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

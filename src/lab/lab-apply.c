@@ -1,10 +1,10 @@
 /* Applies a plan, and keeps the report of what was done. */
-#include "lab-make.h"
+#include "lab/lab-make.h"
 
-#include "error.h"
-#include "lab-find.h"
-#include "lab-kms.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "lab/lab-find.h"
+#include "lab/lab-kms.h"
 
 #include <stdlib.h>
 

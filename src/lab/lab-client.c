@@ -1,11 +1,11 @@
 /* What a client host needs for a cluster: its CA file, and its place in the configuration. */
-#include "lab-private.h"
+#include "lab/lab-private.h"
 
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "files.h"
-#include "quoted.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+#include "localhsm/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,13 +1,13 @@
 /* Makes a cluster ready for use, as one change of the estate. */
-#include "lab-private.h"
+#include "lab/lab-private.h"
 
-#include "bytes.h"
-#include "client.h"
-#include "config.h"
-#include "error.h"
-#include "files.h"
-#include "ports.h"
-#include "user.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "localhsm/user.h"
 
 #include <stdio.h>
 #include <stdlib.h>

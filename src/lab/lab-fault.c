@@ -1,8 +1,8 @@
 /* Sends a fault to a Luna appliance, or to the HSM of a cluster. */
-#include "lab-luna.h"
+#include "localhsm/lab-luna.h"
 
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* Finds the keys of a declared cluster, and what of them is to be changed. */
-#include "lab-find.h"
+#include "lab/lab-find.h"
 
-#include "error.h"
-#include "hsm-rules.h"
+#include "base/error.h"
+#include "localhsm/hsm-rules.h"
 
 #include <inttypes.h>
 #include <string.h>

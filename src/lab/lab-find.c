@@ -1,9 +1,9 @@
 /* Finds the clusters of a declared estate, and their users. */
-#include "lab-find.h"
+#include "lab/lab-find.h"
 
-#include "client.h"
-#include "error.h"
-#include "lab-kms.h"
+#include "base/error.h"
+#include "lab/lab-kms.h"
+#include "localhsm/client.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Finding what exists already of a plan, and checking that the rest can be made. */
-#ifndef LOCALHSM_LAB_FIND_H
-#define LOCALHSM_LAB_FIND_H
+#ifndef LOCALHSM_LAB_LAB_FIND_H
+#define LOCALHSM_LAB_LAB_FIND_H
 
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
 struct client;
 struct connection;

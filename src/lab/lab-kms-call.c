@@ -1,8 +1,8 @@
 /* Calls KMS for a place in a document, and reads its answers. */
-#include "lab-kms.h"
+#include "lab/lab-kms.h"
 
-#include "api-model.h"
-#include "api.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Makes a KMS key as a document declares it, or changes the one that has its aliases. */
-#include "lab-kms.h"
+#include "lab/lab-kms.h"
 
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Finds, makes and connects the key stores of a document. */
-#include "lab-kms.h"
+#include "lab/lab-kms.h"
 
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
 
 /* Finding */
 

@@ -1,8 +1,8 @@
 /* The order of the work on key stores and KMS keys, its bundles, and its report. */
-#include "lab-kms.h"
+#include "lab/lab-kms.h"
 
-#include "error.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,11 +2,11 @@
  * The member kms of a document. The lab calls KMS as any client does. To find what KMS refuses
  * before anything is changed, it rehearses the calls in bundles that it undoes.
  */
-#ifndef LOCALHSM_LAB_KMS_H
-#define LOCALHSM_LAB_KMS_H
+#ifndef LOCALHSM_LAB_LAB_KMS_H
+#define LOCALHSM_LAB_LAB_KMS_H
 
-#include "api-kms.h"
-#include "lab-make.h"
+#include "lab/lab-make.h"
+#include "localhsm/api-kms.h"
 
 #define PLAN_KMS_NAME_SIZE 160 /* of an id or ARN */
 

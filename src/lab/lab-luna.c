@@ -1,15 +1,15 @@
 /* Makes Luna appliances that are ready for use. */
-#include "lab-luna.h"
+#include "localhsm/lab-luna.h"
 
-#include "api-model.h"
-#include "api.h"
-#include "bytes.h"
-#include "error.h"
-#include "estate.h"
-#include "json.h"
-#include "lab-kms.h"
-#include "ports.h"
-#include "resource.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "json/json.h"
+#include "lab/lab-kms.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "localhsm/estate.h"
+#include "localhsm/resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Makes the keys of a declared cluster, and changes those that differ. */
-#include "lab-make.h"
+#include "lab/lab-make.h"
 
-#include "client.h"
-#include "error.h"
-#include "lab-find.h"
+#include "base/error.h"
+#include "lab/lab-find.h"
+#include "localhsm/client.h"
 
 #include <stdlib.h>
 #include <string.h>

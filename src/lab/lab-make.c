@@ -1,10 +1,10 @@
 /* Makes the clusters, users and quorum values that a plan declares, and has its keys made. */
-#include "lab-make.h"
+#include "lab/lab-make.h"
 
-#include "client.h"
-#include "config.h"
-#include "error.h"
-#include "lab-find.h"
+#include "base/error.h"
+#include "lab/lab-find.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 #include <string.h>

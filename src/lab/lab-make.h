@@ -1,8 +1,8 @@
 /* Making and changing what the estate lacks of a plan. */
-#ifndef LOCALHSM_LAB_MAKE_H
-#define LOCALHSM_LAB_MAKE_H
+#ifndef LOCALHSM_LAB_LAB_MAKE_H
+#define LOCALHSM_LAB_LAB_MAKE_H
 
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
 struct client;
 struct connection;

@@ -1,9 +1,9 @@
 /* Reads objects strictly, and names the place of what is wrong with them. */
-#include "lab-place.h"
+#include "lab/lab-place.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "names.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/names.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

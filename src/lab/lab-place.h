@@ -1,9 +1,9 @@
 /* Where a value is in a document, for refusals: "line 9, clusters[0].users[2].role". */
-#ifndef LOCALHSM_LAB_PLACE_H
-#define LOCALHSM_LAB_PLACE_H
+#ifndef LOCALHSM_LAB_LAB_PLACE_H
+#define LOCALHSM_LAB_LAB_PLACE_H
 
-#include "attributes.h"
-#include "json-object.h"
+#include "base/attributes.h"
+#include "json/json-object.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,15 +1,15 @@
 /* What a document declares (as it was read), and what of it exists already (as it was found). */
-#ifndef LOCALHSM_LAB_PLAN_H
-#define LOCALHSM_LAB_PLAN_H
+#ifndef LOCALHSM_LAB_LAB_PLAN_H
+#define LOCALHSM_LAB_LAB_PLAN_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "key.h"
-#include "lab-place.h"
-#include "lab.h"
-#include "quorum.h"
-#include "secret.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "lab/lab-place.h"
+#include "localhsm/estate.h"
+#include "localhsm/key.h"
+#include "localhsm/lab.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,10 +1,10 @@
 /* What the files that make a cluster share. */
-#ifndef LOCALHSM_LAB_PRIVATE_H
-#define LOCALHSM_LAB_PRIVATE_H
+#ifndef LOCALHSM_LAB_LAB_PRIVATE_H
+#define LOCALHSM_LAB_LAB_PRIVATE_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "lab.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "localhsm/lab.h"
 
 #include <stdbool.h>
 #include <stddef.h>

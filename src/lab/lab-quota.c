@@ -1,7 +1,7 @@
 /* Whether the quotas allow one more cluster, and which command makes them do so. */
-#include "lab-private.h"
+#include "lab/lab-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <inttypes.h>
 

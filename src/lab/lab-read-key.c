@@ -1,9 +1,9 @@
 /* Reads a key of a declared estate. */
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
-#include "error.h"
-#include "hsm-rules.h"
-#include "utf8.h"
+#include "base/error.h"
+#include "base/utf8.h"
+#include "localhsm/hsm-rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Reads the member kms of a document. KMS itself judges the values later. */
-#include "lab-kms.h"
+#include "lab/lab-kms.h"
 
-#include "api-model.h"
-#include "bytes.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/files.h"
+#include "localhsm/api-model.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Checks that the HSMs of a declared cluster can hold its users and keys. */
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
-#include "hsm-rules.h"
+#include "localhsm/hsm-rules.h"
 
 #include <inttypes.h>
 

@@ -1,8 +1,8 @@
 /* Checks keys that a declared cluster has from its source: what a copy cannot be is refused. */
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
-#include "error.h"
-#include "hsm-rules.h"
+#include "base/error.h"
+#include "localhsm/hsm-rules.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Reads a declared estate: clusters and users. */
-#include "lab-plan.h"
+#include "lab/lab-plan.h"
 
-#include "error.h"
-#include "files.h"
-#include "hsm-rules.h"
-#include "lab-kms.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "lab/lab-kms.h"
+#include "localhsm/hsm-rules.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Removes a cluster that was never made ready. */
-#include "lab-private.h"
+#include "lab/lab-private.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdio.h>
 

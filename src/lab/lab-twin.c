@@ -1,14 +1,14 @@
 /* Writes a twin into the estate and the configuration of the client host, as one change. */
-#include "lab.h"
+#include "localhsm/lab.h"
 
-#include "array.h"
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "files.h"
-#include "lab-private.h"
-#include "ports.h"
-#include "twin-private.h"
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "lab/lab-private.h"
+#include "lab/twin-private.h"
+#include "localhsm/config.h"
 
 #include <inttypes.h>
 #include <stdio.h>

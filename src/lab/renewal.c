@@ -1,12 +1,12 @@
 /* Passes a client host from clusters that are gone to new ones. */
-#include "renewal.h"
+#include "localhsm/renewal.h"
 
-#include "bytes.h"
-#include "config-sdk3.h"
-#include "error.h"
-#include "files.h"
-#include "lab.h"
-#include "snapshot.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "localhsm/config-sdk3.h"
+#include "localhsm/lab.h"
+#include "localhsm/snapshot.h"
 
 #include <errno.h>
 #include <stdio.h>

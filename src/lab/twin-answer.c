@@ -1,7 +1,7 @@
 /* Recognises lists and their entries by their members, at any depth of a JSON value. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "json.h"
+#include "json/json.h"
 
 #include <strings.h>
 

@@ -1,7 +1,7 @@
 /* Clusters, HSMs and backups, as the control plane describes them. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "json.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  * keys, and each page has their number. So the user's list is whole if that many of the known keys
  * are visible to the user, whatever the order, overlap and files of the pages.
  */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

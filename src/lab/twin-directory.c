@@ -1,8 +1,8 @@
 /* Loads the files of a directory of lists, and names each entry that it leaves out. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "error.h"
-#include "files.h"
+#include "base/error.h"
+#include "base/files.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* Converts a file to UTF-8 line by line, because programs append to it in their own encodings. */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
-#include "encoding.h"
-#include "utf8.h"
+#include "base/encoding.h"
+#include "base/utf8.h"
 
 struct encoding {
 	size_t size;      /* of a code unit */

@@ -1,7 +1,7 @@
 /* Passes one file through the readers of all formats, and names what they could not use. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "twin-sdk3.h"
+#include "lab/twin-sdk3.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Members of lists, in the forms that different versions of the clients give them. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "json.h"
+#include "json/json.h"
 
 #include <errno.h>
 #include <stdlib.h>

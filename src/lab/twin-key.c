@@ -1,9 +1,9 @@
 /* Keys, as `key list --verbose` prints them. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "hsm-rules.h"
-#include "json.h"
-#include "key-numbers.h"
+#include "json/json.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key-numbers.h"
 
 static const char inconsistent[] = "inconsistent";
 

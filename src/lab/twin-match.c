@@ -1,5 +1,5 @@
 /* Finds which clusters are clones, and which keys have the same material. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Passwords of the users of a twin. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "array.h"
-#include "error.h"
-#include "files.h"
-#include "user.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "localhsm/user.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Removes the times and names that logs put before each line. */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
 #include <ctype.h>
 

@@ -1,7 +1,7 @@
 /* Adds what a cluster needs and its lists do not show, each with a note. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "hsm-rules.h"
+#include "localhsm/hsm-rules.h"
 
 static void presume_user(struct twin *twin, struct twin_cluster *cluster, const char *username,
     enum user_role role, const char *reason)

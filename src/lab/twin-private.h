@@ -2,12 +2,12 @@
  * What the files that read lists of real clusters share. Their functions do not fail: bad input
  * becomes a note, and a lack of memory sets no_memory of the twin.
  */
-#ifndef LOCALHSM_TWIN_PRIVATE_H
-#define LOCALHSM_TWIN_PRIVATE_H
+#ifndef LOCALHSM_LAB_TWIN_PRIVATE_H
+#define LOCALHSM_LAB_TWIN_PRIVATE_H
 
-#include "attributes.h"
-#include "twin-text.h"
-#include "twin.h"
+#include "base/attributes.h"
+#include "lab/twin-text.h"
+#include "localhsm/twin.h"
 
 #include <stdbool.h>
 #include <stddef.h>

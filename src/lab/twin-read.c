@@ -1,8 +1,8 @@
 /* Reads files into a twin, step by step. Nothing here touches the disk or an estate. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "error.h"
-#include "twin-sdk3.h"
+#include "base/error.h"
+#include "lab/twin-sdk3.h"
 
 /* A page does not say which token it answers, so only a missing last page is certain. */
 static void check_paging(struct twin *twin, const struct twin_paging *paging, const char *command)

@@ -2,9 +2,9 @@
  * Rebuilds the answers of describe-clusters and describe-backups from --output text. Its columns
  * have no names, and depend on the version of AWS CLI, so each value is known by its form.
  */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
-#include "json.h"
+#include "json/json.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
  * Finds JSON among other text. It follows the grammar to tell which lines belong to a JSON text,
  * and gives those to the parser without their line breaks, which undoes a terminal's wrapping.
  */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
-#include "json.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json.h"
 
 #include <ctype.h>
 

@@ -1,9 +1,9 @@
 /* Joins the answers of Client SDK 3 about each key into the object that `key list` would print. */
-#include "twin-sdk3.h"
+#include "lab/twin-sdk3.h"
 
-#include "json.h"
-#include "sdk3-numbers.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/sdk3-numbers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Splits the output of the tools of Client SDK 3 into answers, and takes their users. */
-#include "twin-sdk3.h"
+#include "lab/twin-sdk3.h"
 
-#include "json.h"
-#include "sdk3-numbers.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/sdk3-numbers.h"
 
 #include <ctype.h>
 #include <stdio.h>

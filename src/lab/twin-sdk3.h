@@ -2,10 +2,10 @@
  * Reads what key_mgmt_util and cloudhsm_mgmt_util print. A key is spread over several answers,
  * and none of them has its handle: that is in the command, or in the name of the file.
  */
-#ifndef LOCALHSM_TWIN_SDK3_H
-#define LOCALHSM_TWIN_SDK3_H
+#ifndef LOCALHSM_LAB_TWIN_SDK3_H
+#define LOCALHSM_LAB_TWIN_SDK3_H
 
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
 #include <limits.h>
 

@@ -2,9 +2,9 @@
  * Splits the log of a terminal into lines. It replays the controls (ECMA-48) with which line
  * editors change a recalled command, and drops all others.
  */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
-#include "array.h"
+#include "base/array.h"
 
 #include <stdlib.h>
 

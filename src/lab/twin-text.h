@@ -2,11 +2,11 @@
  * Finds the answers of programs in text that people saved. These functions know formats, and
  * nothing about twins. Each takes linear time.
  */
-#ifndef LOCALHSM_TWIN_TEXT_H
-#define LOCALHSM_TWIN_TEXT_H
+#ifndef LOCALHSM_LAB_TWIN_TEXT_H
+#define LOCALHSM_LAB_TWIN_TEXT_H
 
-#include "attributes.h"
-#include "bytes.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
 
 #include <regex.h>
 #include <stdbool.h>

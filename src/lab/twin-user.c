@@ -1,9 +1,9 @@
 /* Users, policies and trust anchors, as cloudhsm-cli lists them. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "error.h"
-#include "hsm-rules.h"
-#include "json.h"
+#include "base/error.h"
+#include "json/json.h"
+#include "localhsm/hsm-rules.h"
 
 #include <strings.h>
 

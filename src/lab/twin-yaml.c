@@ -2,10 +2,10 @@
  * The YAML that AWS CLI writes: block mappings, block sequences, and plain or quoted scalars.
  * A document begins and ends among other lines, where a full YAML parser would refuse the file.
  */
-#include "twin-text.h"
+#include "lab/twin-text.h"
 
-#include "json.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* A twin in memory: its notes, its arrays and its end. */
-#include "twin-private.h"
+#include "lab/twin-private.h"
 
-#include "array.h"
-#include "twin-sdk3.h"
+#include "base/array.h"
+#include "lab/twin-sdk3.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Appliances as their provider sees them: added, found, moved, broken and removed. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <inttypes.h>
 #include <stdio.h>

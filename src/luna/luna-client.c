@@ -1,7 +1,7 @@
 /* The clients that an appliance knows, and the partitions that each of them sees. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
-#include "array.h"
+#include "base/array.h"
 
 #include <stdio.h>
 #include <stdlib.h>

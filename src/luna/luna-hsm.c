@@ -1,5 +1,5 @@
 /* The HSM of an appliance: initialized and zeroized, its policies and its firmware. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The partitions of an HSM, and how they share its storage. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <inttypes.h>
 #include <stdio.h>

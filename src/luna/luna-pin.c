@@ -1,9 +1,9 @@
 /* The passwords of the four roles: how they are set and checked, and what failures lead to. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
-#include "crypto.h"
-#include "partition.h"
-#include "ports.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "partition/partition.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What an HSM allows: the policies that localhsm enforces, names, and firmware versions. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <inttypes.h>
 #include <string.h>

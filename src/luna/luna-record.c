@@ -1,5 +1,5 @@
 /* Writes and reads the records of appliances and partitions. New members go to the end. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <inttypes.h>
 #include <stdio.h>

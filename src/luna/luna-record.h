@@ -1,11 +1,11 @@
 /* Appliances and partitions as they are stored, and how they are changed. */
-#ifndef LOCALHSM_LUNA_RECORD_H
-#define LOCALHSM_LUNA_RECORD_H
+#ifndef LOCALHSM_LUNA_LUNA_RECORD_H
+#define LOCALHSM_LUNA_LUNA_RECORD_H
 
-#include "bytes.h"
-#include "error.h"
-#include "luna.h"
-#include "store-luna.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/luna.h"
+#include "store/store-luna.h"
 
 /* A partition's serial number is its appliance's times this, plus a number of its own. */
 #define LUNA_SERIAL_SPAN 1000

@@ -1,5 +1,5 @@
 /* The syslog of an appliance. It outlives the contents of the HSM. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* A transaction with one appliance: loads it, checks who asks, saves it, and logs the change. */
-#include "luna-record.h"
+#include "luna/luna-record.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Cloning: the only way by which a private key gets into another partition. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <inttypes.h>
 

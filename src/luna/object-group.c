@@ -1,5 +1,5 @@
 /* HA groups and their members. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <inttypes.h>
 #include <stdio.h>

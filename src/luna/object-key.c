@@ -1,7 +1,7 @@
 /* New objects: generated keys, and objects that are created from their values. */
-#include "object.h"
+#include "luna/object.h"
 
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #define FIPS_EXPONENT_MIN 65537
 

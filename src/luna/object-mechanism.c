@@ -1,5 +1,5 @@
 /* The mechanisms and key types of a Luna HSM, and those that its FIPS policy takes away. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Objects as rows of the store. The name of a row is the object's number. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The return codes of Luna's library, and the errors that they stand for. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 
 static const struct luna_return returns[] = {
 #define RETURN(name, number) {"CKR_" #name, number},
-#include "luna-returns.def"
+#include "localhsm/luna-returns.def"
 #undef RETURN
 };
 

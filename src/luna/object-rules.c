@@ -1,5 +1,5 @@
 /* Which attributes an object has, when they can be set, and how much room it takes. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <string.h>
 
@@ -42,7 +42,7 @@ static const struct {
 	enum change change;
 } rules[] = {
 #define ATTRIBUTE(name, kind, objects, change) {#name, LUNA_IS_##kind, objects, change},
-#include "luna-attributes.def"
+#include "localhsm/luna-attributes.def"
 #undef ATTRIBUTE
 };
 

@@ -1,5 +1,5 @@
 /* Slots, sessions and logins. A session treats a single partition as a group of one. */
-#include "object.h"
+#include "luna/object.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Sets of attributes. */
-#include "object.h"
+#include "luna/object.h"
 
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include <string.h>
 

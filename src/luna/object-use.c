@@ -1,8 +1,8 @@
 /* Operations on data: encrypting, signing and hashing. */
-#include "object.h"
+#include "luna/object.h"
 
-#include "crypto.h"
-#include "digest.h"
+#include "crypto/crypto.h"
+#include "localhsm/digest.h"
 
 #include <inttypes.h>
 #include <string.h>

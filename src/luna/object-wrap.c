@@ -1,7 +1,7 @@
 /* Keys under other keys: wrapping, unwrapping and deriving. */
-#include "object.h"
+#include "luna/object.h"
 
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 static int check_leaving(
     const struct luna_session *session, const struct luna_template *key, struct error *err)

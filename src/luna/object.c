@@ -1,8 +1,8 @@
 /* The objects that a session sees. A change goes to each member of its slot. */
-#include "object.h"
+#include "luna/object.h"
 
-#include "array.h"
-#include "digest.h"
+#include "base/array.h"
+#include "localhsm/digest.h"
 
 #include <inttypes.h>
 

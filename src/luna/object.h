@@ -1,11 +1,11 @@
 /* What the files about Luna's objects share. */
-#ifndef LOCALHSM_OBJECT_H
-#define LOCALHSM_OBJECT_H
+#ifndef LOCALHSM_LUNA_OBJECT_H
+#define LOCALHSM_LUNA_OBJECT_H
 
-#include "error.h"
-#include "luna-group.h"
-#include "luna-object.h"
-#include "store-luna.h"
+#include "base/error.h"
+#include "localhsm/luna-group.h"
+#include "localhsm/luna-object.h"
+#include "store/store-luna.h"
 
 /* Begins as zeros, and ends with luna_object_done. */
 struct luna_object {

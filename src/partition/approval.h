@@ -1,10 +1,10 @@
 /* What approves a request that a quorum guards: a token, and who has signed it. */
-#ifndef LOCALHSM_APPROVAL_H
-#define LOCALHSM_APPROVAL_H
+#ifndef LOCALHSM_PARTITION_APPROVAL_H
+#define LOCALHSM_PARTITION_APPROVAL_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "localhsm/user.h"
 
 #include <stddef.h>
 

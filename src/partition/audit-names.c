@@ -1,5 +1,5 @@
 /* The names that CloudHSM's audit log has for opcodes, responses, users and kinds of entries. */
-#include "audit-names.h"
+#include "partition/audit-names.h"
 
 /*
  * Where the number of an opcode is not known, only its name is printed. Names that begin with

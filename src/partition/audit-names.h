@@ -1,9 +1,9 @@
 /* What an HSM writes down of management commands: CloudHSM's opcodes and responses. */
-#ifndef LOCALHSM_AUDIT_NAMES_H
-#define LOCALHSM_AUDIT_NAMES_H
+#ifndef LOCALHSM_PARTITION_AUDIT_NAMES_H
+#define LOCALHSM_PARTITION_AUDIT_NAMES_H
 
-#include "attributes.h"
-#include "audit.h"
+#include "base/attributes.h"
+#include "localhsm/audit.h"
 
 /* Stored by these numbers: new ones go to the end. */
 enum audit_opcode {

@@ -1,5 +1,5 @@
 /* The words of the API for HSM types, modes and states. */
-#include "estate.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

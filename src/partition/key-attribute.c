@@ -1,8 +1,8 @@
 /* Names, kinds and values of key attributes, and the `name=value` words of the --attributes family.
  */
-#include "error.h"
-#include "key-words.h"
-#include "names.h"
+#include "base/error.h"
+#include "base/names.h"
+#include "partition/key-words.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Templates of wrapping keys: see the header. */
-#include "key-conditions.h"
+#include "partition/key-conditions.h"
 
-#include "array.h"
-#include "error.h"
+#include "base/array.h"
+#include "base/error.h"
 
 #include <string.h>
 

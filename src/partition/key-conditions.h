@@ -2,11 +2,11 @@
  * Templates of a wrapping key: what a key must be to be wrapped under it, and what keys are that it
  * unwraps. They stay in the key as bytes.
  */
-#ifndef LOCALHSM_KEY_CONDITIONS_H
-#define LOCALHSM_KEY_CONDITIONS_H
+#ifndef LOCALHSM_PARTITION_KEY_CONDITIONS_H
+#define LOCALHSM_PARTITION_KEY_CONDITIONS_H
 
-#include "attributes.h"
-#include "key-object.h"
+#include "base/attributes.h"
+#include "partition/key-object.h"
 
 #include <stdbool.h>
 

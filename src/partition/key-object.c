@@ -1,8 +1,8 @@
 /* A key inside an HSM: its material and what is derived from it, and its one serialised form. */
-#include "key-object.h"
+#include "partition/key-object.h"
 
-#include "crypto.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,13 +2,13 @@
  * A key inside an HSM: what is printed of it, and its material. Serialised as a whole into a sealed
  * key version.
  */
-#ifndef LOCALHSM_KEY_OBJECT_H
-#define LOCALHSM_KEY_OBJECT_H
+#ifndef LOCALHSM_PARTITION_KEY_OBJECT_H
+#define LOCALHSM_PARTITION_KEY_OBJECT_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "key.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "localhsm/key.h"
 
 struct error;
 

@@ -2,11 +2,11 @@
  * Which attribute may have which value, at creation and afterwards: CloudHSM's attribute table as
  * data, with the few rules that depend on class, HSM type or the value before.
  */
-#include "key-rules.h"
+#include "partition/key-rules.h"
 
-#include "error.h"
-#include "policy.h"
-#include "utf8.h"
+#include "base/error.h"
+#include "base/utf8.h"
+#include "partition/policy.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Which attribute may have which value: at creation, and by set-attribute. */
-#ifndef LOCALHSM_KEY_RULES_H
-#define LOCALHSM_KEY_RULES_H
+#ifndef LOCALHSM_PARTITION_KEY_RULES_H
+#define LOCALHSM_PARTITION_KEY_RULES_H
 
-#include "attributes.h"
-#include "key-object.h"
-#include "partition.h"
+#include "base/attributes.h"
+#include "partition/key-object.h"
+#include "partition/partition.h"
 
 struct error;
 

@@ -1,7 +1,7 @@
 /* Life cycle of what callers are handed of keys. */
-#include "error.h"
-#include "key-object.h"
-#include "key.h"
+#include "base/error.h"
+#include "localhsm/key.h"
+#include "partition/key-object.h"
 
 #include <stdlib.h>
 #include <string.h>

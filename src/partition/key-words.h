@@ -1,9 +1,9 @@
 /* The words that attributes with words for values take: one table, for printing, reading, advising.
  */
-#ifndef LOCALHSM_KEY_WORDS_H
-#define LOCALHSM_KEY_WORDS_H
+#ifndef LOCALHSM_PARTITION_KEY_WORDS_H
+#define LOCALHSM_PARTITION_KEY_WORDS_H
 
-#include "key.h"
+#include "localhsm/key.h"
 
 #include <stddef.h>
 

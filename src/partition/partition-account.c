@@ -1,5 +1,5 @@
 /* The requests of Client SDK 3 about users: each sets a password and a second factor together. */
-#include "partition-private.h"
+#include "partition/partition-private.h"
 
 static int check_role(enum user_role role, const struct mfa_request *request, struct error *err)
 {

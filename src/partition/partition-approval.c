@@ -1,9 +1,9 @@
 /* Is a request approved? The token must be this session's, and each signature that of another user.
  */
-#include "crypto.h"
-#include "error.h"
-#include "partition-held-token.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/partition-held-token.h"
+#include "partition/partition-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

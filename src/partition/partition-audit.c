@@ -1,7 +1,7 @@
 /* Writes down management commands, in the transaction of what they did. */
-#include "error.h"
-#include "partition-private.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
+#include "store/store-audit.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Certificates that applications keep in an HSM: anybody may, where the HSM type has them. */
-#include "partition-private.h"
-#include "store-certificate.h"
+#include "partition/partition-private.h"
+#include "store/store-certificate.h"
 
 int partition_certificate_list(const struct partition *partition, struct certificate **certificates,
     size_t *count, struct error *err)

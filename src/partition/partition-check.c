@@ -1,7 +1,7 @@
 /* Whether all that a partition holds is what was written there. */
-#include "error.h"
-#include "partition-private.h"
-#include "store-held-token.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
+#include "store/store-held-token.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* Encrypting, decrypting, message authentication codes, deriving keys: who may, and with which
  * keys. */
-#include "cipher.h"
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/cipher.h"
+#include "partition/partition-private.h"
 
 #include <stdio.h>
 

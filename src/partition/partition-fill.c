@@ -2,9 +2,9 @@
  * An HSM that is to be like one elsewhere, of which only lists are known. What hardware and mode
  * allow holds; nobody is asked for permission, as when an HSM is filled from a backup.
  */
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

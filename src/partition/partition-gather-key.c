@@ -1,8 +1,8 @@
 /* The keys of all HSMs of a cluster, each as the HSM has it that was told last of it. */
-#include "partition-gather.h"
+#include "partition/partition-gather.h"
 
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 

@@ -2,10 +2,10 @@
  * The policies of all HSMs of a cluster: the highest quorum values, so that nobody gets round them
  * on a new HSM, and trust anchors with their enforcement, as the HSM has them that was told last.
  */
-#include "partition-gather.h"
+#include "partition/partition-gather.h"
 
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,11 +5,11 @@
  * Where changes of users take approvals, an HSM that has missed this lets one admin make others
  * alone. There, what becomes of admins is what most HSMs say, and if they are divided, the first.
  */
-#include "partition-gather.h"
+#include "partition/partition-gather.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "partition-private.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

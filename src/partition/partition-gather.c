@@ -1,8 +1,8 @@
 /* Which HSM of a cluster is to be copied, and what the copy takes from the others. */
-#include "partition-gather.h"
+#include "partition/partition-gather.h"
 
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

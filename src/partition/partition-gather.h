@@ -3,11 +3,11 @@
  * Each may have missed something while it was out of reach: the audit logs tell which was told
  * last.
  */
-#ifndef LOCALHSM_PARTITION_GATHER_H
-#define LOCALHSM_PARTITION_GATHER_H
+#ifndef LOCALHSM_PARTITION_PARTITION_GATHER_H
+#define LOCALHSM_PARTITION_PARTITION_GATHER_H
 
-#include "partition.h"
-#include "store-audit.h"
+#include "partition/partition.h"
+#include "store/store-audit.h"
 
 struct gathering {
 	const struct partition *members; /* the first is the one that into is a copy of */

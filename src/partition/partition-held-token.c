@@ -1,7 +1,7 @@
 /* Tokens that one HSM holds for a user until they are approved and used. */
-#include "partition-held-token.h"
+#include "partition/partition-held-token.h"
 
-#include "partition-private.h"
+#include "partition/partition-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

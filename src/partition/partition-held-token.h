@@ -1,10 +1,10 @@
 /* Tokens that one HSM holds with their approvers. held-token.h describes the requests. */
-#ifndef LOCALHSM_PARTITION_HELD_TOKEN_H
-#define LOCALHSM_PARTITION_HELD_TOKEN_H
+#ifndef LOCALHSM_PARTITION_PARTITION_HELD_TOKEN_H
+#define LOCALHSM_PARTITION_PARTITION_HELD_TOKEN_H
 
-#include "attributes.h"
-#include "partition.h"
-#include "store-held-token.h"
+#include "base/attributes.h"
+#include "partition/partition.h"
+#include "store/store-held-token.h"
 
 /* The caller sets username, service and handle of row->token. */
 MUST_CHECK int partition_held_get(struct partition *partition,

@@ -1,7 +1,7 @@
 /* Keys of one HSM are changed, shared and deleted, by who may. */
-#include "error.h"
-#include "key-rules.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/key-rules.h"
+#include "partition/partition-private.h"
 
 /* Changes made to a copy; the session's key or the stored one takes them whole. */
 static int save_changed(struct partition *partition, struct partition_session *session,

@@ -1,9 +1,9 @@
 /* Keys come into one HSM: what may be asked for, whether there is room, and taking them in. */
-#include "array.h"
-#include "error.h"
-#include "key-conditions.h"
-#include "key-rules.h"
-#include "partition-private.h"
+#include "base/array.h"
+#include "base/error.h"
+#include "partition/key-conditions.h"
+#include "partition/key-rules.h"
+#include "partition/partition-private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

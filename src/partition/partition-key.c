@@ -1,6 +1,6 @@
 /* Keys of one HSM: who sees them, how they are stored, and finding them. */
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

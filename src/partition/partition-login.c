@@ -1,9 +1,9 @@
 /* Logins at one HSM: verifying a password, counting failures, living and dead sessions. */
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

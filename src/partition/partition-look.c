@@ -1,7 +1,7 @@
 /* What an HSM holds, looked at from outside as no user can: for the lab alone. */
-#include "error.h"
-#include "key-rules.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/key-rules.h"
+#include "partition/partition-private.h"
 
 int partition_look_keys(
     const struct partition *partition, struct key_ref **refs, size_t *count, struct error *err)

@@ -1,6 +1,6 @@
 /* Keys move between clones of one HSM as masked objects: whole, and never in the clear. */
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Mutual TLS at one HSM: trust anchors, whom it takes, and whether it takes others. */
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Asks the rules of permission.c for a session: who is it, and how does it stand to what it asks
  * about? */
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <string.h>
 

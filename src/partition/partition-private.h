@@ -1,13 +1,13 @@
 /* What the files of the partition share. */
-#ifndef LOCALHSM_PARTITION_PRIVATE_H
-#define LOCALHSM_PARTITION_PRIVATE_H
+#ifndef LOCALHSM_PARTITION_PARTITION_PRIVATE_H
+#define LOCALHSM_PARTITION_PARTITION_PRIVATE_H
 
-#include "attributes.h"
-#include "audit-names.h"
-#include "error.h"
-#include "partition.h"
-#include "permission.h"
-#include "policy.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "partition/audit-names.h"
+#include "partition/partition.h"
+#include "partition/permission.h"
+#include "partition/policy.h"
 
 /* ERR_USER_UNKNOWN when there is no such user in that role. */
 MUST_CHECK int partition_user_find(const struct partition *partition, const char *name,

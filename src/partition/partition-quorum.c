@@ -1,8 +1,8 @@
 /* Quorum at one HSM: the values of its services, and the tokens that it hands out. */
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <stdlib.h>
 #include <string.h>

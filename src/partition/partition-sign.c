@@ -1,7 +1,7 @@
 /* Signing with a private key and verifying with a public one: who may, and which keys. */
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <stdio.h>
 

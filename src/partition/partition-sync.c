@@ -1,7 +1,7 @@
 /* Token keys that one HSM of a cluster lacks come from another, without a client. */
-#include "error.h"
-#include "partition-private.h"
-#include "store-audit.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
+#include "store/store-audit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Users move between clones of one HSM: whole, with the hash of the password and the public key. */
-#include "error.h"
-#include "partition-private.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Public keys of users: whoever registers one proves to have the private half. One serves both
  * uses. */
-#include "crypto.h"
-#include "error.h"
-#include "partition-private.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "partition/partition-private.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Users of one HSM: who may make, delete and change them. */
-#include "error.h"
-#include "partition-private.h"
-#include "policy.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "partition/partition-private.h"
+#include "partition/policy.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Keys leave an HSM under a wrapping key, and enter it by unwrapping: who may, and which keys. */
-#include "crypto.h"
-#include "error.h"
-#include "key-conditions.h"
-#include "partition-private.h"
-#include "wrap-mechanism.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/key-conditions.h"
+#include "partition/partition-private.h"
+#include "partition/wrap-mechanism.h"
 
 #include <stdio.h>
 

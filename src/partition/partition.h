@@ -4,22 +4,22 @@
  * Only client and estate include this header: nobody else writes a partition. All calls run inside
  * a transaction of the store; writes inside a part (store_part_begin) of one.
  */
-#ifndef LOCALHSM_PARTITION_H
-#define LOCALHSM_PARTITION_H
+#ifndef LOCALHSM_PARTITION_PARTITION_H
+#define LOCALHSM_PARTITION_PARTITION_H
 
-#include "approval.h"
-#include "attributes.h"
-#include "certificate.h"
-#include "cipher.h"
-#include "derive.h"
-#include "estate.h"
-#include "key.h"
-#include "key-object.h"
-#include "key-sdk3.h"
-#include "store-partition.h"
-#include "store-quorum.h"
-#include "use.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/certificate.h"
+#include "localhsm/cipher.h"
+#include "localhsm/derive.h"
+#include "localhsm/estate.h"
+#include "localhsm/key-sdk3.h"
+#include "localhsm/key.h"
+#include "localhsm/use.h"
+#include "localhsm/user.h"
+#include "partition/approval.h"
+#include "partition/key-object.h"
+#include "store/store-partition.h"
+#include "store/store-quorum.h"
 
 struct bytes;
 struct error;

@@ -1,5 +1,5 @@
 /* Who may do what in an HSM: data, not branches. */
-#include "permission.h"
+#include "partition/permission.h"
 
 #include <string.h>
 

@@ -2,13 +2,13 @@
  * Who may do what in an HSM, and which quorum guards it: one table, read by every rule and printed
  * by localhsm-permissions(7).
  */
-#ifndef LOCALHSM_PERMISSION_H
-#define LOCALHSM_PERMISSION_H
+#ifndef LOCALHSM_PARTITION_PERMISSION_H
+#define LOCALHSM_PARTITION_PERMISSION_H
 
-#include "attributes.h"
-#include "error.h"
-#include "quorum.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* What each HSM type and mode allows, and since when: data, not branches. */
-#include "policy.h"
+#include "partition/policy.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <inttypes.h>
 #include <stdio.h>

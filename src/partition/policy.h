@@ -1,11 +1,11 @@
 /* What an HSM type and mode allows, and since when: one table, read by every rule. */
-#ifndef LOCALHSM_POLICY_H
-#define LOCALHSM_POLICY_H
+#ifndef LOCALHSM_PARTITION_POLICY_H
+#define LOCALHSM_PARTITION_POLICY_H
 
-#include "attributes.h"
-#include "hsm-rules.h"
-#include "key.h"
-#include "store-partition.h"
+#include "base/attributes.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key.h"
+#include "store/store-partition.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* The numbers and names that Client SDK 3 has for attributes, classes, types and curves. */
-#include "sdk3-numbers.h"
+#include "localhsm/sdk3-numbers.h"
 
 #include <string.h>
 

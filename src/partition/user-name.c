@@ -1,9 +1,9 @@
 /* What usernames, passwords and roles look like. */
-#include "user.h"
+#include "localhsm/user.h"
 
-#include "error.h"
-#include "secret.h"
-#include "utf8.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <string.h>

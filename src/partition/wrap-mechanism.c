@@ -1,9 +1,9 @@
 /* The table of wrap mechanisms, and what fits each of them to its algorithm. */
-#include "wrap-mechanism.h"
+#include "partition/wrap-mechanism.h"
 
-#include "cipher.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/cipher.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* The mechanisms that keys are wrapped by: which key each takes, and what does the work. */
-#ifndef LOCALHSM_WRAP_MECHANISM_H
-#define LOCALHSM_WRAP_MECHANISM_H
+#ifndef LOCALHSM_PARTITION_WRAP_MECHANISM_H
+#define LOCALHSM_PARTITION_WRAP_MECHANISM_H
 
-#include "attributes.h"
-#include "key-object.h"
-#include "policy.h"
+#include "base/attributes.h"
+#include "partition/key-object.h"
+#include "partition/policy.h"
 
 struct error;
 

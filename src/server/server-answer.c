@@ -1,13 +1,13 @@
 /* What a request asks for, and what it gets. */
-#include "server-private.h"
+#include "server/server-private.h"
 
-#include "api-model.h"
-#include "api.h"
-#include "error.h"
-#include "estate.h"
-#include "host.h"
-#include "json.h"
-#include "hsm-metrics.h"
+#include "base/error.h"
+#include "json/json.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
+#include "localhsm/hsm-metrics.h"
 
 #include <microhttpd.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Requests and answers, apart from the connections that carry them. */
-#ifndef LOCALHSM_SERVER_PRIVATE_H
-#define LOCALHSM_SERVER_PRIVATE_H
+#ifndef LOCALHSM_SERVER_SERVER_PRIVATE_H
+#define LOCALHSM_SERVER_SERVER_PRIVATE_H
 
-#include "bytes.h"
-#include "ports.h"
+#include "base/bytes.h"
+#include "base/ports.h"
 
 #include <stdbool.h>
 #include <stddef.h>

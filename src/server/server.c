@@ -1,9 +1,9 @@
 /* Connections: who may connect, how much may come, and how long that may take. */
-#include "server.h"
+#include "localhsm/server.h"
 
-#include "error.h"
-#include "host.h"
-#include "server-private.h"
+#include "base/error.h"
+#include "localhsm/host.h"
+#include "server/server-private.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

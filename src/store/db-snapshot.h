@@ -1,10 +1,10 @@
 /* The driver's part in snapshots: an estate taken out as bytes, checked, put in another one's
  * place, and removed. */
-#ifndef LOCALHSM_DB_SNAPSHOT_H
-#define LOCALHSM_DB_SNAPSHOT_H
+#ifndef LOCALHSM_STORE_DB_SNAPSHOT_H
+#define LOCALHSM_STORE_DB_SNAPSHOT_H
 
-#include "attributes.h"
-#include "db.h"
+#include "base/attributes.h"
+#include "store/db.h"
 
 #include <stdbool.h>
 #include <stddef.h>

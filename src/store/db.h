@@ -8,10 +8,10 @@
  *
  * Functions that can fail return 0 or an enum error_code with err filled.
  */
-#ifndef LOCALHSM_DB_H
-#define LOCALHSM_DB_H
+#ifndef LOCALHSM_STORE_DB_H
+#define LOCALHSM_STORE_DB_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* Rows of the control plane's calls, in the order in which they were made. */
-#include "bytes.h"
-#include "store-estate.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-estate.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* The last that each HSM wrote down of users and of keys: whoever was told later knows better. */
-#include "store-audit.h"
+#include "store/store-audit.h"
 
-#include "store-private.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 

@@ -1,9 +1,9 @@
 /* Rows of audit logs: adding one costs an insert, and no search. */
-#include "store-audit.h"
+#include "store/store-audit.h"
 
-#include "bytes.h"
-#include "store-estate.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-estate.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* Rows of the HSMs' audit logs, each under a MAC. Nothing removes them: a log outlives its HSM. */
-#ifndef LOCALHSM_STORE_AUDIT_H
-#define LOCALHSM_STORE_AUDIT_H
+#ifndef LOCALHSM_STORE_STORE_AUDIT_H
+#define LOCALHSM_STORE_STORE_AUDIT_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "store.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
+#include "localhsm/user.h"
+#include "store/store.h"
 
 struct audit_row {
 	int64_t number; /* output: the later, the higher, whichever the log */

@@ -1,8 +1,8 @@
 /* Rows of certificates that applications keep in an HSM. */
-#include "store-certificate.h"
+#include "store/store-certificate.h"
 
-#include "bytes.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 #include <stdlib.h>

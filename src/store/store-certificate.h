@@ -1,10 +1,10 @@
 /* Rows of certificates that applications keep in an HSM. Each carries a MAC. */
-#ifndef LOCALHSM_STORE_CERTIFICATE_H
-#define LOCALHSM_STORE_CERTIFICATE_H
+#ifndef LOCALHSM_STORE_STORE_CERTIFICATE_H
+#define LOCALHSM_STORE_STORE_CERTIFICATE_H
 
-#include "attributes.h"
-#include "certificate.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "localhsm/certificate.h"
+#include "store/store.h"
 
 #include <stddef.h>
 #include <stdint.h>

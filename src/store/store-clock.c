@@ -3,7 +3,7 @@
  * counts lives: it goes on with the first, and never back, so that nothing lives longer than it
  * would have.
  */
-#include "store-private.h"
+#include "store/store-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

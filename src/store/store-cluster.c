@@ -1,7 +1,7 @@
 /* Rows of clusters. */
-#include "bytes.h"
-#include "store-estate.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-estate.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 #include <string.h>

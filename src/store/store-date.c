@@ -7,7 +7,7 @@
  * One setting holds the estate's default skew, which never changes. A time that was made with
  * another skew has a setting of its own. An estate whose clocks were never set back has none.
  */
-#include "store-private.h"
+#include "store/store-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* The key of an estate: read or made, split into one key a purpose, and told from a wrong one. */
-#include "bytes.h"
-#include "crypto.h"
-#include "quoted.h"
-#include "secret.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "base/quoted.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "store/store-private.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* Rows of what the control plane knows: clusters, HSMs, backups, subnets, tags, faults, events. */
-#ifndef LOCALHSM_STORE_ESTATE_H
-#define LOCALHSM_STORE_ESTATE_H
+#ifndef LOCALHSM_STORE_STORE_ESTATE_H
+#define LOCALHSM_STORE_STORE_ESTATE_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
+#include "store/store.h"
 
 /* Where everything is that was made before there were regions. */
 #define STORE_REGION_DEFAULT "us-east-1"

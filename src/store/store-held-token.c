@@ -1,8 +1,8 @@
 /* Rows of tokens that an HSM holds with their approvers. */
-#include "store-held-token.h"
+#include "store/store-held-token.h"
 
-#include "bytes.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-private.h"
 
 #include <string.h>
 

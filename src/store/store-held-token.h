@@ -1,10 +1,10 @@
 /* Rows of tokens that an HSM holds with their approvers. Each has a MAC, and goes with its user. */
-#ifndef LOCALHSM_STORE_HELD_TOKEN_H
-#define LOCALHSM_STORE_HELD_TOKEN_H
+#ifndef LOCALHSM_STORE_STORE_HELD_TOKEN_H
+#define LOCALHSM_STORE_STORE_HELD_TOKEN_H
 
-#include "attributes.h"
-#include "held-token.h"
-#include "store-quorum.h"
+#include "base/attributes.h"
+#include "localhsm/held-token.h"
+#include "store/store-quorum.h"
 
 struct held_token_row {
 	struct token_row token; /* id is the number that users see; there is no login */

@@ -1,8 +1,8 @@
 /* Rows of the journal. */
-#include "store-journal.h"
+#include "store/store-journal.h"
 
-#include "bytes.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* Rows of the journal, under a MAC: what each command said and answered, and notes of changes. */
-#ifndef LOCALHSM_STORE_JOURNAL_H
-#define LOCALHSM_STORE_JOURNAL_H
+#ifndef LOCALHSM_STORE_STORE_JOURNAL_H
+#define LOCALHSM_STORE_STORE_JOURNAL_H
 
-#include "attributes.h"
-#include "journal.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "localhsm/journal.h"
+#include "store/store.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  * so the counts are kept: changes by this process are added to them, and they are dropped when
  * another process has committed anything, and when this one takes anything back.
  */
-#include "store-partition.h"
-#include "store-private.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 

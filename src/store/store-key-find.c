@@ -1,6 +1,6 @@
 /* Finding keys of a partition by their columns, and by comparison with another partition. */
-#include "store-partition.h"
-#include "store-private.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Key versions: each is sealed once, and shared by all partitions that hold the same key. */
-#include "bytes.h"
-#include "crypto.h"
-#include "secret.h"
-#include "store-partition.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 /* What is authenticated with a version: its purpose and its digest, which tie the row together. */
 struct version_tag {

@@ -1,8 +1,8 @@
 /* Rows of keys: each says that a partition holds a version, and has the columns that are searched.
  */
-#include "secret.h"
-#include "store-partition.h"
-#include "store-private.h"
+#include "base/secret.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Rows of what KMS holds. */
-#include "store-kms.h"
+#include "store/store-kms.h"
 
-#include "store-private.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 

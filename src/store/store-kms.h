@@ -1,11 +1,11 @@
 /* Rows of what KMS holds. What a record says, the layer kms knows. Each row carries a MAC. */
-#ifndef LOCALHSM_STORE_KMS_H
-#define LOCALHSM_STORE_KMS_H
+#ifndef LOCALHSM_STORE_STORE_KMS_H
+#define LOCALHSM_STORE_STORE_KMS_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "estate.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "localhsm/estate.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

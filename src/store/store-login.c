@@ -1,6 +1,6 @@
 /* Rows of logins. A login is alive as long as the process that made it: see db_slot_alive. */
-#include "store-partition.h"
-#include "store-private.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 #include <stdlib.h>

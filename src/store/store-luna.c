@@ -1,8 +1,8 @@
 /* Rows of CloudHSM Classic. */
-#include "store-luna.h"
+#include "store/store-luna.h"
 
-#include "bytes.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,12 +2,12 @@
  * Rows of CloudHSM Classic. They form trees: a row is removed with its owner. Each record is sealed
  * together with the other columns, so a row that was edited or moved is ERR_ESTATE_ALTERED.
  */
-#ifndef LOCALHSM_STORE_LUNA_H
-#define LOCALHSM_STORE_LUNA_H
+#ifndef LOCALHSM_STORE_STORE_LUNA_H
+#define LOCALHSM_STORE_STORE_LUNA_H
 
-#include "attributes.h"
-#include "secret.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

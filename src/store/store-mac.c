@@ -1,7 +1,7 @@
 /* Rows that are believed only under their MAC: which fields, each table's own file says. */
-#include "bytes.h"
-#include "secret.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "store/store-private.h"
 
 #include <stdio.h>
 #include <string.h>

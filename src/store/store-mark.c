@@ -1,7 +1,7 @@
 /* Whether the estate has changed, for those who would read the same rows again. */
-#include "store.h"
+#include "store/store.h"
 
-#include "store-private.h"
+#include "store/store-private.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Rows of subnets, of the subnets that clusters span, and of tags. */
-#include "store-estate.h"
-#include "store-private.h"
+#include "store/store-estate.h"
+#include "store/store-private.h"
 
 int store_subnet_put(struct store *store, const char *subnet_id, const char *zone, const char *cidr,
     struct error *err)

@@ -1,6 +1,6 @@
 /* Opening and closing a store: the database and the estate's key, which belong together. */
-#include "secret.h"
-#include "store-private.h"
+#include "base/secret.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Rows of partitions: adding, reading under their MAC, copying what one holds into another. */
-#include "store-partition.h"
+#include "store/store-partition.h"
 
-#include "bytes.h"
-#include "store-certificate.h"
-#include "store-private.h"
-#include "store-quorum.h"
+#include "base/bytes.h"
+#include "store/store-certificate.h"
+#include "store/store-private.h"
+#include "store/store-quorum.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,16 +5,16 @@
  * A key is an immutable version, sealed once; a partition holds thin rows that point to versions
  * and carry the columns that are searched by. Partition and user rows carry a MAC.
  */
-#ifndef LOCALHSM_STORE_PARTITION_H
-#define LOCALHSM_STORE_PARTITION_H
+#ifndef LOCALHSM_STORE_STORE_PARTITION_H
+#define LOCALHSM_STORE_STORE_PARTITION_H
 
-#include "attributes.h"
-#include "estate.h"
-#include "key.h"
-#include "mtls.h"
-#include "quorum.h"
-#include "store.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
+#include "localhsm/key.h"
+#include "localhsm/mtls.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
+#include "store/store.h"
 
 struct partition_row {
 	int64_t id;

@@ -1,15 +1,15 @@
 /* Inside the store: its handle, and what its files share. Statements go to the driver: see db.h. */
-#ifndef LOCALHSM_STORE_PRIVATE_H
-#define LOCALHSM_STORE_PRIVATE_H
+#ifndef LOCALHSM_STORE_STORE_PRIVATE_H
+#define LOCALHSM_STORE_STORE_PRIVATE_H
 
-#include "attributes.h"
-#include "crypto.h"
-#include "db.h"
-#include "error.h"
-#include "files.h"
-#include "key.h"
-#include "ports.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "localhsm/key.h"
+#include "store/db.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

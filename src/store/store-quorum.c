@@ -1,8 +1,8 @@
 /* Rows of quorum tokens and of trust anchors. */
-#include "store-quorum.h"
+#include "store/store-quorum.h"
 
-#include "bytes.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "store/store-private.h"
 
 #include <limits.h>
 #include <stdlib.h>

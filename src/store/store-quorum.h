@@ -1,13 +1,13 @@
 /* Rows of what a quorum and mutual TLS need in an HSM: tokens, trust anchors. Each carries a MAC.
  */
-#ifndef LOCALHSM_STORE_QUORUM_H
-#define LOCALHSM_STORE_QUORUM_H
+#ifndef LOCALHSM_STORE_STORE_QUORUM_H
+#define LOCALHSM_STORE_STORE_QUORUM_H
 
-#include "attributes.h"
-#include "mtls.h"
-#include "quorum.h"
-#include "store.h"
-#include "user.h"
+#include "base/attributes.h"
+#include "localhsm/mtls.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
+#include "store/store.h"
 
 /* What an HSM writes into a token file of each of its tokens; the partition knows the layout. */
 #define TOKEN_RECORD_LEN 80

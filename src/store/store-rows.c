@@ -1,7 +1,7 @@
 /* Rows as the store reads them: columns that are checked, and whole results as arrays. */
-#include "store-private.h"
+#include "store/store-private.h"
 
-#include "array.h"
+#include "base/array.h"
 
 #include <stdlib.h>
 #include <string.h>

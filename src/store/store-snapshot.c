@@ -1,9 +1,9 @@
 /* Taking an estate out as bytes, and what the store can check of one by itself. */
-#include "store-snapshot.h"
+#include "store/store-snapshot.h"
 
-#include "db-snapshot.h"
-#include "secret.h"
-#include "store-private.h"
+#include "base/secret.h"
+#include "store/db-snapshot.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 

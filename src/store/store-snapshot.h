@@ -6,11 +6,11 @@
  * change at once for everybody, because a directory "estate.new" within the home, which is renamed
  * to that name when it is whole, takes their place before anybody opens or changes anything.
  */
-#ifndef LOCALHSM_STORE_SNAPSHOT_H
-#define LOCALHSM_STORE_SNAPSHOT_H
+#ifndef LOCALHSM_STORE_STORE_SNAPSHOT_H
+#define LOCALHSM_STORE_STORE_SNAPSHOT_H
 
-#include "attributes.h"
-#include "store.h"
+#include "base/attributes.h"
+#include "store/store.h"
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
 /* Rows of tasks: what falls due when, by the estate's clock. */
-#include "store-estate.h"
-#include "store-private.h"
+#include "store/store-estate.h"
+#include "store/store-private.h"
 
 #define TASK_COLUMNS "id, due, kind, resource_id"
 

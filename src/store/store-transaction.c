@@ -1,7 +1,7 @@
 /* Transactions: one at a time, and several that become one. */
-#include "store.h"
+#include "store/store.h"
 
-#include "store-private.h"
+#include "store/store-private.h"
 
 static bool is_due(struct store *store)
 {

@@ -1,8 +1,8 @@
 /* Rows of users, each under a MAC that covers everything a login depends on. */
-#include "bytes.h"
-#include "redact.h"
-#include "store-partition.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "base/redact.h"
+#include "store/store-partition.h"
+#include "store/store-private.h"
 
 #include <stdlib.h>
 #include <string.h>

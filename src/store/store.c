@@ -1,10 +1,10 @@
 /* What an open store does for everybody: settings, sealing. */
-#include "store.h"
+#include "store/store.h"
 
-#include "bytes.h"
-#include "crypto.h"
-#include "secret.h"
-#include "store-private.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "store/store-private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

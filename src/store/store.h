@@ -8,10 +8,10 @@
  * All calls return 0 or an enum error_code with err filled. A row that was edited from outside is
  * ERR_ESTATE_ALTERED.
  */
-#ifndef LOCALHSM_STORE_H
-#define LOCALHSM_STORE_H
+#ifndef LOCALHSM_STORE_STORE_H
+#define LOCALHSM_STORE_STORE_H
 
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* The words for faults, in commands and in the store. */
-#include "fault.h"
+#include "localhsm/fault.h"
 
 static const char *const names[FAULT_KINDS] = {
     [FAULT_UNREACHABLE] = "unreachable",

@@ -1,9 +1,9 @@
 /* Finds the cluster that a client asks for, and which of its HSMs can be reached. */
-#include "topology.h"
+#include "topology/topology.h"
 
-#include "error.h"
-#include "fault.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "localhsm/fault.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

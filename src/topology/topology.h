@@ -2,11 +2,11 @@
  * Topology: which clusters and HSMs there are and how they can be reached. Read-only; the client
  * and the estate look at it, the estate changes it through the store.
  */
-#ifndef LOCALHSM_TOPOLOGY_H
-#define LOCALHSM_TOPOLOGY_H
+#ifndef LOCALHSM_TOPOLOGY_TOPOLOGY_H
+#define LOCALHSM_TOPOLOGY_TOPOLOGY_H
 
-#include "attributes.h"
-#include "estate.h"
+#include "base/attributes.h"
+#include "localhsm/estate.h"
 
 struct error;
 struct store;

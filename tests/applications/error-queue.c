@@ -6,7 +6,7 @@
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
-#include "cryptoki.h"
+#include "libraries/pkcs11/cryptoki.h"
 
 #include <dlfcn.h>
 #include <openssl/engine.h>

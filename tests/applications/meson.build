@@ -12,7 +12,6 @@ static_library('vendor', 'vendor.c', include_directories: include_directories('.
   dependencies: p11_kit.partial_dependency(compile_args: true, includes: true))
 
 walk = executable('walk', 'walk.c',
-  c_args: quote['include/pkcs11'] + quote['libraries/pkcs11'],
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true), cc.find_library('dl', required: false),
     dependency('threads')])
 walk_env = environment({
@@ -51,7 +50,7 @@ if 'engine' in openssl_modules and get_option('b_sanitize') == 'none'
 endif
 if 'engine' in openssl_modules
   foreach name : ['error-queue', 'reference-bypass']
-    helper = executable(name, name + '.c', c_args: quote['include/pkcs11'] + quote['libraries/pkcs11'],
+    helper = executable(name, name + '.c',
       dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
         cc.find_library('dl', required: false)])
     test(name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')], depends: openssl_tested,

@@ -177,7 +177,7 @@ class SessionTest(unittest.TestCase):
 
     def test_the_mapping_of_aes_key_wrap(self):
         self.start()
-        program = os.path.join(os.path.dirname(MODULE), "..", "commands", "configure-pkcs11")
+        program = os.path.join(os.path.dirname(MODULE), "..", "..", "configure-pkcs11")
         user = self.user()
         keys = {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.WRAP: True, ck.EXTRACTABLE: True}
         wrapping, payload = user.generate(AES_KEY_GEN, keys), user.generate(AES_KEY_GEN, keys)
@@ -192,7 +192,7 @@ class SessionTest(unittest.TestCase):
     def test_a_second_cluster(self):
         self.start()
         self.module.call("C_Finalize", None)
-        program = os.path.join(os.path.dirname(MODULE), "..", "commands", "configure-pkcs11")
+        program = os.path.join(os.path.dirname(MODULE), "..", "..", "configure-pkcs11")
         subprocess.run([program, "--log-level", "info"], check=True)
         second = self.estate.lab_command("up", "--admin-password", PASSWORD).data["cluster-id"]
         subprocess.run([program, "add-cluster", "--cluster-id", second], check=True)

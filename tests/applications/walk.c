@@ -5,7 +5,7 @@
  *
  * usage: walk MODULE PIN SEED STEPS THREADS
  */
-#include "cryptoki.h"
+#include "libraries/pkcs11/cryptoki.h"
 
 #include <dlfcn.h>
 #include <pthread.h>

@@ -4,13 +4,13 @@
  * "TrentService.". A refusal is the exception's name and its message, each on a line of its own,
  * and status 1.
  */
-#include "api-model.h"
-#include "api.h"
-#include "bytes.h"
-#include "error.h"
-#include "estate.h"
-#include "host.h"
-#include "ports.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
 
 #include <stdio.h>
 #include <string.h>

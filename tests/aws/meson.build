@@ -1,6 +1,6 @@
 # AWS CLI judges how localhsm cloudhsmv2 reads and writes. Its module belongs to the system's own Python.
 
-api_call = executable('api-call', 'api-call.c', c_args: see_engine, link_with: engine)
+api_call = executable('api-call', 'api-call.c', link_with: engine)
 
 aws_env = environment({
   'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),

@@ -3,9 +3,9 @@
 beside = executable('beside', 'beside.c',
   dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
     cc.find_library('dl', required: false), dependency('threads')],
-  override_options: ['b_sanitize=none'])
+  kwargs: unsanitized)
 
-requests = executable('requests', 'requests.c', override_options: ['b_sanitize=none'])
+requests = executable('requests', 'requests.c', kwargs: unsanitized)
 
 bench_env = environment({
   'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),

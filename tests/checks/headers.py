@@ -15,10 +15,8 @@ STANDARD = ["-std=c11", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror", "-fsynta
 
 
 def compile_faults(compiler, path):
-    """Compiles a file with the headers that its layer may see."""
     layer = os.path.dirname(path)
-    folders = sorted(tree.SEES.get(layer, set()) | {layer})
-    quotes = [word for folder in folders
+    quotes = [word for folder in tree.INCLUDE_PATH
               for word in ("-iquote", os.path.join(tree.ROOT, folder))]
     if layer == "libraries/pkcs11":
         quotes += subprocess.run(["pkg-config", "--cflags", "p11-kit-1"], capture_output=True, check=True,

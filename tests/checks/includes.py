@@ -1,51 +1,42 @@
 #!/usr/bin/env python3
-"""Checks that each layer includes only what its place in the house allows."""
+"""Checks that each layer includes only what layers.py allows."""
 
 import os
 import sys
 
+import layers
 import tree
 
-# System headers that one layer alone may include.
-RESERVED = {
-    "openssl/": "src/crypto",
-    "sqlite3.h": "src/store/sqlite",
-    "cjson/": "src/json",
-    "histedit.h": "cli",
-    "editline/": "cli",
-}
-# They implement interfaces of OpenSSL.
-OPENSSL_PLUG_INS = ("libraries/openssl", "openssl/")
+
+def matches(name, folders):
+    paths = {os.path.normpath(os.path.join(folder, name)) for folder in folders}
+    return {path for path in paths if os.path.isfile(os.path.join(tree.ROOT, path))}
 
 
-def folder_of_header(name, near):
-    """The layer of a header of ours, which stands on the path by its flat name."""
-    for folder in (near, *sorted(tree.SEES[near]), *tree.SEES):
-        if os.path.exists(os.path.join(tree.ROOT, folder, name)):
-            return folder
-    return None
+def faults_of_ours(path, name):
+    layer, found = layers.layer_of(path), matches(name, tree.INCLUDE_PATH)
+    if not found:
+        yield f'{path}: "{name}" is not the path of a header of ours'
+    elif len(found | matches(name, [os.path.dirname(path)])) > 1:
+        yield f'{path}: "{name}" can mean several headers'
+    elif layers.layer_of(found.pop()) not in layers.visible_from(layer):
+        yield f'{path}: {layer} may not include "{name}"'
 
 
 def faults_of(path):
-    layer = os.path.dirname(path)
-    if layer not in tree.SEES:
-        yield f"{path}: this folder is no layer: give it its place in tests/checks/tree.py"
+    layer = layers.layer_of(path)
+    if not layer:
+        yield f"{path}: this folder is no layer: give it a row in tests/checks/layers.py"
         return
     included = tree.includes(path)
     for form, name in included:
         if form == '"':
-            home = folder_of_header(name, layer)
-            if home is None:
-                yield f'{path}: "{name}" is not a header of ours'
-            elif home != layer and home not in tree.SEES[layer]:
-                yield f'{path}: {layer} may not see "{name}" of {home}'
-            continue
-        for start, owner in RESERVED.items():
-            if name.startswith(start) and layer != owner and (layer, start) != OPENSSL_PLUG_INS:
-                yield f"{path}: <{name}> belongs to {owner}"
-    own = os.path.basename(path)[:-2] + ".h"
-    names = [name for _, name in included]
-    if path.endswith(".c") and own in names and names[0] != own:
+            yield from faults_of_ours(path, name)
+        for start, owners in layers.RESERVED.items():
+            if name.startswith(start) and layer not in owners:
+                yield f"{path}: <{name}> belongs to {owners[0]}"
+    own = path.removeprefix("src/")[:-2] + ".h"
+    if path.endswith(".c") and own in [name for _, name in included[1:]]:
         yield f'{path}: its own header, "{own}", does not come first'
 
 

@@ -45,7 +45,7 @@ def lint_pages(directory):
 
 
 def main(man_directory):
-    includes = [f"-I{folder}" for folder in tree.SEES if not folder.startswith("commands/")]
+    includes = [f"-I{folder}" for folder in tree.INCLUDE_PATH]
     faults = list(run("shellcheck", "--external-sources", *sorted(shell_scripts())))
     faults += lint_pages(man_directory)
     faults += run(*CPPCHECK, *includes, "src", "cli")

@@ -1,59 +1,11 @@
-"""The tree's C files, and which layer each belongs to."""
+"""The tree's C files."""
 
-import glob
 import os
 import re
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
-PROGRAM_FOLDERS = sorted(os.path.dirname(main) for main in glob.glob("commands/*/main.c", root_dir=ROOT))
-
-# What each layer may see, lowest first. A folder sees itself.
-ENGINE = {"include/base", "include/json", "include/localhsm"}
-COMMAND_SEES = {"include/base", "include/json", "include/localhsm", "include/cli", "commands/common"}
-SEES = {
-    "include/base": set(),
-    "include/json": {"include/base"},
-    "include/localhsm": {"include/base", "include/json"},
-    "include/cli": {"include/base"},
-    "src/base": {"include/base"},
-    "src/crypto": {"include/base", "include/localhsm"},
-    "src/json": {"include/base", "include/json"},
-    "src/store": {"include/base", "include/localhsm", "src/crypto"},
-    "src/store/sqlite": {"include/base", "include/localhsm", "src/store"},
-    "src/partition": {"include/base", "include/localhsm", "src/crypto", "src/store"},
-    "src/topology": {"include/base", "include/localhsm", "src/store"},
-    "src/config": {"include/base", "include/json", "include/localhsm"},
-    "src/client": {"include/base", "include/json", "include/localhsm", "src/crypto", "src/store",
-                   "src/partition", "src/topology"},
-    "src/kms": {"include/base", "include/localhsm", "src/crypto", "src/store"},
-    "src/luna": {"include/base", "include/localhsm", "src/crypto", "src/store", "src/partition"},
-    "src/estate": {"include/base", "include/json", "include/localhsm", "src/crypto", "src/store",
-                   "src/partition", "src/topology", "src/kms"},
-    "src/api": {"include/base", "include/json", "include/localhsm", "src/json", "src/store"},
-    "src/api/cloudhsm": {"include/base", "include/json", "include/localhsm", "src/json", "src/crypto", "src/store",
-                         "src/api"},
-    "src/api/cloudhsmv2": {"include/base", "include/json", "include/localhsm", "src/json", "src/api"},
-    "src/api/kms": {"include/base", "include/json", "include/localhsm", "src/json", "src/crypto", "src/store",
-                    "src/kms", "src/api"},
-    "src/server": {"include/base", "include/json", "include/localhsm"},
-    "src/lab": {"include/base", "include/json", "include/localhsm"},
-    "src/host": {"include/base", "include/localhsm", "src/crypto"},
-    "cli": {"include/base", "include/cli", "include/json", "src/json"},
-    "commands/common": {"include/base", "include/json", "include/localhsm", "include/cli"},
-    **{folder: COMMAND_SEES | ({"commands/configure-cli"} if "/configure-" in folder else set())
-       for folder in PROGRAM_FOLDERS},
-    "commands/localhsm": COMMAND_SEES | {"commands/translate"},
-    "commands/translate": COMMAND_SEES,
-    "commands/sdk3": COMMAND_SEES,
-    **{f"commands/{name}": COMMAND_SEES | {"commands/sdk3"}
-       for name in ("cloudhsm_mgmt_util", "configure", "key_mgmt_util")},
-    "libraries/openssl": ENGINE,
-    "include/pkcs11": set(),
-    "libraries/java/native": ENGINE,
-    "libraries/pkcs11": ENGINE | {"include/pkcs11"},
-}
-
-
+# Where the build looks for our headers.
+INCLUDE_PATH = ("include", "src", ".")
 C_FOLDERS = ("include", "src", "cli", "commands", "libraries", "man", "tests")
 
 

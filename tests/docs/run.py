@@ -66,7 +66,7 @@ def run(shell, text):
         programs, home, work = (os.path.join(top, name) for name in ("bin", "home", "work"))
         for folder in (programs, home, work):
             os.mkdir(folder)
-        for program in lab.built("LOCALHSM_TEST_PROGRAMS", "commands/{}"):
+        for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, programs)
         text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
         typed = os.path.join(top, "typed")

@@ -5,10 +5,10 @@
  */
 #include "fuzz.h"
 
-#include "api.h"
-#include "json.h"
-#include "server-private.h"
-#include "utf8.h"
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/api.h"
+#include "server/server-private.h"
 
 #include <stdio.h>
 #include <string.h>

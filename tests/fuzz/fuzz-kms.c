@@ -1,11 +1,11 @@
 /* Ciphertexts, tokens and key material for KMS. The first line of an input names its form. */
 #include "fuzz.h"
 
-#include "api-model.h"
-#include "api.h"
-#include "crypto.h"
-#include "json.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "json/json.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
 
 #include <string.h>
 

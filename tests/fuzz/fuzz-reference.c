@@ -5,7 +5,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "fuzz.h"
 
-#include "key-sdk3.h"
+#include "localhsm/key-sdk3.h"
 
 #include <openssl/core_names.h>
 #include <openssl/err.h>

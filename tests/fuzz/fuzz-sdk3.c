@@ -1,9 +1,9 @@
 /* Files for the tools of Client SDK 3. The first line of an input names its form. */
 #include "fuzz.h"
 
-#include "app.h"
-#include "config-sdk3.h"
-#include "table.h"
+#include "commands/key_mgmt_util/app.h"
+#include "commands/programs.h"
+#include "localhsm/config-sdk3.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Scripts and sessions for localhsm translate. */
 #include "fuzz.h"
 
-#include "translate.h"
+#include "commands/translate/translate.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Connects a target to libFuzzer, and keeps its estate the same for each input. */
 #include "fuzz.h"
 
-#include "estate.h"
+#include "base/secret.h"
+#include "localhsm/estate.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "secret.h"
-#include "store.h"
 
 #include <stdio.h>
 #include <stdlib.h>

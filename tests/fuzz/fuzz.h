@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_FUZZ_H
 #define LOCALHSM_FUZZ_H
 
-#include "bytes.h"
-#include "error.h"
-#include "host.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/host.h"
 
 #include <stdbool.h>
 

@@ -1,11 +1,8 @@
 # Fuzz targets: libFuzzer programs under clang's AddressSanitizer. In other builds they replay their seeds.
 
-see_fuzz = see_command + version + ['-iquote', tests / 'unit']
-foreach folder : ['src/crypto', 'src/store', 'src/server', 'commands/sdk3', 'commands/translate', 'commands/key_mgmt_util']
-  see_fuzz += quote[folder]
-endforeach
+see_fuzz = version + ['-iquote', tests / 'unit']
 fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 'replay.c', c_args: see_fuzz)
-json_mutator = static_library('json-mutator', 'mutate-json.c', c_args: quote['include/base'])
+json_mutator = static_library('json-mutator', 'mutate-json.c')
 
 foreach name, target : {
   'http': {'runs': 200, 'mutator': json_mutator},

@@ -2,7 +2,7 @@
  * A mutator for inputs that contain JSON. Most random changes break the syntax and reach only the
  * parser, so this one usually changes a single string or number and keeps the rest.
  */
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 # Programs of others judge: see README.md.
 
 # The strangers share nothing with the programs, so they are not instrumented as those are.
-evp = executable('evp', 'evp.c', dependencies: [openssl], override_options: ['b_sanitize=none'])
+evp = executable('evp', 'evp.c', dependencies: [openssl], kwargs: unsanitized)
 softhsm = executable('softhsm', 'softhsm.c',
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true),
     cc.find_library('dl', required: false)],
-  override_options: ['b_sanitize=none'])
+  kwargs: unsanitized)
 
 interop_env = environment({
   'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),

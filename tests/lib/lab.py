@@ -113,7 +113,7 @@ class Lab:
         self.bin = os.path.join(self.prefix, "bin")
         self.estates = {}
         os.makedirs(self.bin)
-        for program in built("LOCALHSM_TEST_PROGRAMS", "commands/{}"):
+        for program in built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, self.bin)
 
     def __enter__(self):

@@ -7,7 +7,7 @@
  * The engine and this program both have a path_join, and this program exports its own, as programs
  * that take plug-ins do. Each must call the one that it was built with.
  */
-#include "attributes.h"
+#include "base/attributes.h"
 
 #include <dlfcn.h>
 #include <pthread.h>

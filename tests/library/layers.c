@@ -1,6 +1,6 @@
 /* A shared library made of the whole engine, as a PKCS #11 module is. It opens an estate. */
-#include "error.h"
-#include "host.h"
+#include "base/error.h"
+#include "localhsm/host.h"
 
 #include <string.h>
 

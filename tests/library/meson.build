@@ -1,7 +1,7 @@
 # The engine as a shared library: what it exports, and whether it gets along with the program that loads it.
 
-layers_library = shared_library('layers', 'layers.c', c_args: see_engine, link_whole: engine)
-application = executable('application', 'application.c', c_args: see_base, export_dynamic: true,
+layers_library = shared_library('layers', 'layers.c', link_whole: engine)
+application = executable('application', 'application.c', export_dynamic: true,
   dependencies: [cc.find_library('dl', required: false), dependency('threads')])
 
 test('exports', python, args: [files('exports.py'), layers_library, application],

@@ -1,6 +1,6 @@
 # The shell of the tools of Client SDK 3, their configuration, and translate.
 
-look_toy = executable('look-toy', 'look-toy.c', c_args: see_base + quote['include/cli'], link_with: [cli, json, base])
+look_toy = executable('look-toy', 'look-toy.c', link_with: [cli, json, base])
 
 test('sdk3-look', python, args: [files('look.py'), look_toy],
   depends: judged, env: table_env, suite: 'terminal', timeout: 180)

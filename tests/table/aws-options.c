@@ -3,10 +3,10 @@
  * declares its answer, and an option of the right type for each member of its input, which is
  * required where the member is.
  */
-#include "api-model.h"
-#include "aws-input.h"
-#include "command.h"
-#include "table.h"
+#include "cli/command.h"
+#include "commands/localhsm/aws-input.h"
+#include "commands/programs.h"
+#include "localhsm/api-model.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,11 +2,10 @@
 
 dumps = []
 dump_paths = []
-foreach name : program_sources.keys()
+foreach name : program_names
   foreach tool : ['faults', 'dump']
     built = executable('table-' + tool + '-' + name, 'table-' + tool + '.c',
-      c_args: see_base + quote['include/cli'] + quote['include/json'] + quote['src/json'] + quote['commands' / name]
-        + ['-DPROGRAM=' + name.underscorify()],
+      c_args: ['-DPROGRAM=' + name.underscorify()],
       link_with: [tables[name], cli] + engine)
     if tool == 'faults'
       test('faults-' + name, built, suite: ['table', 'quick'])
@@ -17,13 +16,11 @@ foreach name : program_sources.keys()
   endforeach
 endforeach
 
-test('aws-options', executable('aws-options', 'aws-options.c',
-    c_args: see_command + quote['commands/localhsm'], link_with: [tables['localhsm'], cli] + engine),
+test('aws-options', executable('aws-options', 'aws-options.c', link_with: [tables['localhsm'], cli] + engine),
   suite: ['table', 'quick'])
 
 permission_dump = executable('permission-dump', 'permission-dump.c',
-  c_args: see_engine + quote['include/cli'] + quote['src/partition']
-    + quote['commands/cloudhsm-cli'] + ['-DPROGRAM=cloudhsm_cli'],
+  c_args: ['-DPROGRAM=cloudhsm_cli'],
   link_with: [tables['cloudhsm-cli'], cli] + engine)
 
 table_env = environment({

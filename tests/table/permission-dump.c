@@ -3,11 +3,11 @@
  * HSM: "command (what) | role | yes", with the quorum that guards it and
  * whether limited-write mode refuses it, or the name of the refusal.
  */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "command.h"
-#include "error.h"
-#include "permission.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "partition/permission.h"
 
 #include <stdio.h>
 

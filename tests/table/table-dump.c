@@ -1,10 +1,10 @@
 /* Prints the commands of one program's tables as one JSON document, for the tests. PROGRAM names
  * the program. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "bytes.h"
-#include "command.h"
-#include "json-writer.h"
+#include "base/bytes.h"
+#include "cli/command.h"
+#include "json/json-writer.h"
 
 #include <stdio.h>
 #include <string.h>

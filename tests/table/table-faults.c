@@ -1,7 +1,7 @@
 /* Lists every fault of one program's tables, and fails if there is one. PROGRAM names the program. */
-#include "table.h"
+#include "commands/programs.h"
 
-#include "command.h"
+#include "cli/command.h"
 
 #include <stdio.h>
 

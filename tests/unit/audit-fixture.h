@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_AUDIT_FIXTURE_H
 #define LOCALHSM_AUDIT_FIXTURE_H
 
-#include "audit-names.h"
+#include "partition/audit-names.h"
+#include "store/store-audit.h"
 #include "quorum-fixture.h"
-#include "store-audit.h"
 
 #define IN_2030 INT64_C(1893456000)
 

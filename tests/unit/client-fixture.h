@@ -5,13 +5,13 @@
 #ifndef LOCALHSM_CLIENT_FIXTURE_H
 #define LOCALHSM_CLIENT_FIXTURE_H
 
-#include "client.h"
-#include "config.h"
+#include "base/files.h"
+#include "base/secret.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "localhsm/key.h"
+#include "localhsm/user.h"
 #include "estate-fixture.h"
-#include "files.h"
-#include "key.h"
-#include "secret.h"
-#include "user.h"
 
 #include <sqlite3.h>
 

@@ -5,8 +5,8 @@
 #ifndef LOCALHSM_CLIENT_QUORUM_FIXTURE_H
 #define LOCALHSM_CLIENT_QUORUM_FIXTURE_H
 
+#include "localhsm/quorum.h"
 #include "client-fixture.h"
-#include "quorum.h"
 #include "user-signing.h"
 
 /* Whose key is which. */

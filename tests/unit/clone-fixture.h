@@ -3,8 +3,8 @@
 #ifndef LOCALHSM_CLONE_FIXTURE_H
 #define LOCALHSM_CLONE_FIXTURE_H
 
+#include "store/store.h"
 #include "client-fixture.h"
-#include "store.h"
 
 /* The clone, and its HSMs. */
 static struct connection *destination;

@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_CRYPTO_FIXTURE_H
 #define LOCALHSM_CRYPTO_FIXTURE_H
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 #include "unit.h"
 
 #include <string.h>

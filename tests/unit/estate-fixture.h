@@ -5,11 +5,11 @@
 #ifndef LOCALHSM_ESTATE_FIXTURE_H
 #define LOCALHSM_ESTATE_FIXTURE_H
 
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "partition/partition.h"
+#include "store/store-estate.h"
 #include "fixed-ports.h"
-#include "partition.h"
-#include "store-estate.h"
 #include "unit.h"
 
 #include <dirent.h>

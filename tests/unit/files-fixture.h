@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_FILES_FIXTURE_H
 #define LOCALHSM_FILES_FIXTURE_H
 
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
 #include "unit.h"
 
 #include <dirent.h>

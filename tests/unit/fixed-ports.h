@@ -5,7 +5,7 @@
 #ifndef LOCALHSM_FIXED_PORTS_H
 #define LOCALHSM_FIXED_PORTS_H
 
-#include "ports.h"
+#include "base/ports.h"
 
 #include <stdbool.h>
 #include <stddef.h>

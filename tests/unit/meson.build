@@ -7,7 +7,7 @@ unit_tests = {}
 
 foreach name : ['array', 'bytes', 'encoding', 'error', 'files', 'files-draft', 'files-refused', 'names', 'quoted',
     'secret', 'utf8', 'visible']
-  unit_tests += {name: {'libs': [base], 'see': see_base}}
+  unit_tests += {name: {'libs': [base]}}
 endforeach
 
 foreach name : ['crypto', 'crypto-key', 'crypto-memory', 'crypto-ml-dsa', 'crypto-mtls', 'crypto-pem',
@@ -16,7 +16,6 @@ foreach name : ['crypto', 'crypto-key', 'crypto-memory', 'crypto-ml-dsa', 'crypt
     'key-file']
   unit_tests += {name: {
     'libs': [crypto, base],
-    'see': see_engine + quote['src/crypto'],
     'needs': [openssl],
   }}
 endforeach
@@ -24,7 +23,6 @@ endforeach
 foreach name : ['json', 'json-object', 'json-query', 'json-read']
   unit_tests += {name: {
     'libs': [json, base],
-    'see': see_base + quote['include/json'] + quote['src/json'],
     'needs': [cjson],
   }}
 endforeach
@@ -32,7 +30,6 @@ endforeach
 foreach name : ['medium', 'store', 'store-clock', 'store-key-count', 'store-locks', 'transaction']
   unit_tests += {name: {
     'libs': [store, crypto, base],
-    'see': see_engine + quote['src/store'],
     'needs': [sqlite],
   }}
 endforeach
@@ -43,7 +40,6 @@ foreach name : ['audit-quorum', 'partition', 'partition-approval', 'partition-at
     'policy']
   unit_tests += {name: {
     'libs': [partition, store, crypto, base],
-    'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'],
   }}
 endforeach
 
@@ -51,26 +47,22 @@ foreach name : ['estate', 'estate-backup', 'estate-join', 'estate-migrate', 'est
     'estate-retention', 'estate-tag', 'estate-walk']
   unit_tests += {name: {
     'libs': [estate, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine + quote['src/store'] + quote['src/partition'],
     'needs': [sqlite],
   }}
 endforeach
 
 unit_tests += {'luna-appliance': {
   'libs': [luna, partition, store, crypto, base],
-  'see': see_engine + quote['src/store'],
 }}
 
 unit_tests += {'snapshot': {
   'libs': [estate, topology, partition, kms, store, json, crypto, base],
-  'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'],
   'needs': [sqlite],
 }}
 
 unit_tests += {
   'compare': {
     'libs': [estate, topology, partition, kms, store, crypto, base],
-    'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'],
     'needs': [sqlite],
   },
 }
@@ -78,14 +70,12 @@ unit_tests += {
 foreach name : ['api', 'api-call']
   unit_tests += {name: {
     'libs': [api, luna, estate, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine + quote['src/json'] + quote['src/store'] + quote['src/partition'],
     'needs': [sqlite, cjson, dependency('threads')],
   }}
 endforeach
 
 unit_tests += {'api-kms': {
   'libs': [api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
-  'see': see_engine + quote['src/store'] + quote['src/partition'],
   'needs': [sqlite],
 }}
 
@@ -94,7 +84,6 @@ foreach name : ['client', 'client-change', 'client-crypto', 'client-gather', 'cl
     'client-quorum', 'client-topology', 'client-user-copy', 'client-wait']
   unit_tests += {name: {
     'libs': [client, config, estate, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition'],
     'needs': [sqlite],
   }}
 endforeach
@@ -102,44 +91,38 @@ endforeach
 unit_tests += {
   'lab': {
     'libs': [lab, api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine,
   },
   'estate-schema': {
     'libs': [lab, api, luna, client, config, estate, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine + quote['src/lab'] + ['-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json')],
+    'c_args': ['-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json')],
   },
 }
 
 foreach name : ['token-file', 'token-proof']
   unit_tests += {name: {
     'libs': [client, config, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine + quote['src/crypto'] + quote['src/store'] + quote['src/partition']
-      + quote['src/client'],
   }}
 endforeach
 
 foreach name : ['client-log', 'config']
   unit_tests += {name: {
     'libs': [config, json, base],
-    'see': see_engine,
     'needs': [cjson],
   }}
 endforeach
 
 unit_tests += {
-  'home': {'libs': [host, config, json, crypto, base], 'see': see_engine + quote['src/host']},
+  'home': {'libs': [host, config, json, crypto, base]},
   'host': {
     'libs': [host, client, estate, config, topology, partition, kms, store, json, crypto, base],
-    'see': see_engine,
   },
-  'program': {'libs': [base], 'see': see_engine},
+  'program': {'libs': [base]},
 }
 
 foreach name : ['complete', 'faults', 'help', 'man', 'parse', 'reply', 'tokenise']
   unit_tests += {name: {
     'sources': files('toy.c'),
     'libs': [cli, json, base],
-    'see': see_base + quote['include/cli'] + quote['include/json'] + quote['src/json'] + quote['cli'],
     'needs': [cjson, libedit],
   }}
 endforeach
@@ -147,7 +130,7 @@ endforeach
 foreach name, unit : unit_tests
   test(name,
     executable('test-' + name, 'test-' + name + '.c', unit.get('sources', []),
-      c_args: unit['see'] + ['-iquote', meson.current_source_dir()],
+      c_args: unit.get('c_args', []),
       link_with: unit['libs'],
       dependencies: unit.get('needs', []) + [check]),
     # A loaded machine under a sanitizer is slow; a hang is a hang at any length.

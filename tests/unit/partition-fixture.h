@@ -5,14 +5,14 @@
 #ifndef LOCALHSM_PARTITION_FIXTURE_H
 #define LOCALHSM_PARTITION_FIXTURE_H
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "partition/key-object.h"
+#include "partition/partition.h"
+#include "store/store-estate.h"
 #include "fixed-ports.h"
-#include "key-object.h"
-#include "partition.h"
-#include "secret.h"
-#include "store-estate.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Calls with trees, each about a region of its own, one after the other and at once. */
-#include "api.h"
+#include "json/json.h"
+#include "localhsm/api.h"
 #include "estate-fixture.h"
-#include "json.h"
 
 #include <pthread.h>
 

@@ -1,9 +1,9 @@
 /* What answers of kms say that older clients leave out, and the index of grants. */
-#include "api.h"
-#include "api-model.h"
+#include "json/json.h"
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "store/store-kms.h"
 #include "estate-fixture.h"
-#include "json.h"
-#include "store-kms.h"
 
 #include <stdarg.h>
 

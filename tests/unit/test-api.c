@@ -1,8 +1,8 @@
 /* The API: operations by name, JSON in and out, and the record of calls. */
-#include "api.h"
+#include "json/json.h"
+#include "localhsm/api.h"
+#include "localhsm/resource.h"
 #include "estate-fixture.h"
-#include "json.h"
-#include "resource.h"
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -1,5 +1,5 @@
 /* Byte buffers: growing, texts, integers, and what the readers refuse. */
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include "unit.h"
 

@@ -2,8 +2,8 @@
  * What changes under a command: HSMs and logins that went since it connected, and changes of keys
  * that are undone because an HSM or the store fails.
  */
+#include "crypto/crypto.h"
 #include "client-fixture.h"
-#include "crypto.h"
 
 /* Without client_connect, from which on a command may wait for its input as long as it likes. */
 

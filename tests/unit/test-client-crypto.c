@@ -1,6 +1,6 @@
 /* Keys are used over the HSMs of a cluster: wrapped, unwrapped, signed and verified with. */
+#include "crypto/crypto.h"
 #include "client-fixture.h"
-#include "crypto.h"
 
 /* Wrapping */
 

@@ -1,8 +1,8 @@
 /* An HSM that joins holds what the HSMs of its cluster do together, whichever of them missed what.
  */
+#include "localhsm/mtls.h"
 #include "client-quorum-fixture.h"
 #include "mtls-certificates.h"
-#include "mtls.h"
 
 /* The certificates were made in 2026 and last for a hundred years. */
 #define IN_2030 (INT64_C(1893456000) * SECOND)

@@ -2,8 +2,8 @@
  * Keys over the HSMs of a cluster: where session keys lie and when they go, room on each HSM,
  * pages, commands that want one key, files of keys, and what the client lets in.
  */
+#include "crypto/crypto.h"
 #include "client-fixture.h"
-#include "crypto.h"
 
 /* An HSM gets more keys, of nobody whom a test knows; they are counted and never opened. */
 static void fill(const struct hsm_view *hsm, enum key_class class, unsigned keys)

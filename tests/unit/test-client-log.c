@@ -1,9 +1,9 @@
 /* The client's log: the line, the levels, the names that rotation makes, and a log that cannot be.
  */
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "localhsm/config.h"
 #include "unit.h"
 
 #include <dirent.h>

@@ -1,8 +1,8 @@
 /* Mutual TLS over the HSMs of a cluster: trust anchors, enforcement, and the client's own
  * certificate. */
+#include "localhsm/mtls.h"
 #include "client-quorum-fixture.h"
 #include "mtls-certificates.h"
-#include "mtls.h"
 
 /* The certificates were made in 2026 and last for a hundred years. */
 #define IN_2030 INT64_C(1893456000)

@@ -1,8 +1,8 @@
 /* HSMs go, come, and are replaced under a session that is open all the while. */
+#include "localhsm/fault.h"
+#include "localhsm/quorum.h"
+#include "store/store.h"
 #include "client-fixture.h"
-#include "fault.h"
-#include "quorum.h"
-#include "store.h"
 
 static struct key_page list(void)
 {

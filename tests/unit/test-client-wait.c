@@ -1,8 +1,8 @@
 /* The client waits: for slow HSMs, and for enough of them where the estate lags as the service
  * does. */
+#include "localhsm/fault.h"
+#include "store/store.h"
 #include "client-fixture.h"
-#include "fault.h"
-#include "store.h"
 
 #define SECONDS 1000 /* in milliseconds */
 

@@ -1,11 +1,11 @@
 /* Completion, and what of a line goes into the history. */
-#include "complete.h"
+#include "cli/complete.h"
 
-#include "bytes.h"
-#include "error.h"
-#include "history.h"
-#include "parse.h"
-#include "tokenise.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/history.h"
+#include "cli/parse.h"
+#include "cli/tokenise.h"
 #include "toy.h"
 #include "unit.h"
 

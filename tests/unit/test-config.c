@@ -1,8 +1,8 @@
 /* The configuration of a client host: what is read, what is refused, what an edit leaves alone. */
-#include "bytes.h"
-#include "config.h"
-#include "error.h"
-#include "files.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "localhsm/config.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Key material: lengths and encodings, check values, and what is no key of ours. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 #include "odd-keys.h"

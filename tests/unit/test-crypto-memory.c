@@ -2,7 +2,7 @@
  * Memory that runs out inside OpenSSL: told as that, never as a wrong signature or file, and what a
  * call fills is filled on success only.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "rsa-vectors.h"
 #include "sign-fixture.h"

@@ -2,7 +2,7 @@
  * ML-DSA: keys and signatures where the library has it; where it has not, that every way to it is
  * refused by name.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 #include "ml-dsa-vector.h"

@@ -1,9 +1,9 @@
 /* Mutual TLS: which trust anchors there can be, whose key is whose, and which clients are let in.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
+#include "base/error.h"
 #include "certificates.h"
-#include "error.h"
 #include "mtls-certificates.h"
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* Public keys in PEM: every shape that is taken, and what is said of files that are not. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 

@@ -1,5 +1,5 @@
 /* PKCS#8 (RFC 5958) of private keys: its two versions, and a public key beside the private one. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 

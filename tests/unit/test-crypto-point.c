@@ -1,9 +1,9 @@
 /* Points on curves, which are given bare or in a DER OCTET STRING: the two begin alike. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "derive.h"
-#include "error.h"
-#include "key-numbers.h"
+#include "base/error.h"
+#include "localhsm/derive.h"
+#include "localhsm/key-numbers.h"
 #include "unit.h"
 
 #include <string.h>

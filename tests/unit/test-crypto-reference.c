@@ -1,5 +1,5 @@
 /* Files that stand for a private key: software takes them, and nothing secret is in them. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 #include "rsa-vectors.h"

@@ -1,5 +1,5 @@
 /* What may be signed: data of each kind, whole and not, and how strong hashes and curves are. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 

@@ -1,5 +1,5 @@
 /* ECDSA: known answers, round trips, and that nothing altered verifies. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "sign-fixture.h"
 

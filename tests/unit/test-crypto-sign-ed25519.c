@@ -1,5 +1,5 @@
 /* Ed25519 and Ed25519ph: known answers, limits, and the libraries that they need. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "sign-fixture.h"
 

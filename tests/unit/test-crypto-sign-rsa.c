@@ -1,5 +1,5 @@
 /* RSASSA-PKCS1-v1_5 and RSASSA-PSS: known answers, round trips, lengths of the salt. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "rsa-vectors.h"
 #include "sign-fixture.h"

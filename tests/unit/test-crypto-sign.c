@@ -1,5 +1,5 @@
 /* Signatures: each mechanism takes the keys of its own type. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "rsa-vectors.h"
 #include "sign-fixture.h"

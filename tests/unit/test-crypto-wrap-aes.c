@@ -1,5 +1,5 @@
 /* Key wrapping under AES: known answers, round trips, and that nothing altered is unwrapped. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 

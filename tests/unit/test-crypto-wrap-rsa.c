@@ -1,5 +1,5 @@
 /* Key wrapping under RSA: known answers, round trips, and that nothing altered is unwrapped. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "crypto-fixture.h"
 #include "rsa-vectors.h"

@@ -1,8 +1,8 @@
 /* Certificates: what we make keeps our own rules, and each rule refuses what breaks it. */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
+#include "base/error.h"
 #include "certificates.h"
-#include "error.h"
 #include "unit.h"
 
 #include <string.h>

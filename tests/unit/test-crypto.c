@@ -1,8 +1,8 @@
 /* Digests, MACs, password verifiers and seals: known answers, and that nothing altered is opened.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
-#include "error.h"
+#include "base/error.h"
 #include "unit.h"
 
 #include <string.h>

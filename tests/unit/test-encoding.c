@@ -1,5 +1,5 @@
 /* Texts in the encodings that editors, Windows and PowerShell save them in. */
-#include "encoding.h"
+#include "base/encoding.h"
 
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* Errors: the texts that are made from the list, and that the list itself stays as it is. */
-#include "error.h"
+#include "base/error.h"
 
 #include "unit.h"
 

@@ -2,7 +2,7 @@
  */
 #include "estate-fixture.h"
 
-#include "fault.h"
+#include "localhsm/fault.h"
 
 #define MINUTE (60 * SECOND)
 #define HOUR (60 * MINUTE)

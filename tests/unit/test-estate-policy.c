@@ -1,6 +1,6 @@
 /* The estate: resource policies of backups. */
+#include "localhsm/resource.h"
 #include "estate-fixture.h"
-#include "resource.h"
 
 static char backup_id[RESOURCE_ID_MAX + 1], arn[160];
 

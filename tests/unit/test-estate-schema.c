@@ -1,11 +1,11 @@
 /* Compares the numbers in estate.schema.json with the rules that localhsm apply goes by. */
-#include "api-kms.h"
-#include "bytes.h"
-#include "error.h"
-#include "files.h"
-#include "hsm-rules.h"
-#include "json.h"
-#include "lab-plan.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "json/json.h"
+#include "lab/lab-plan.h"
+#include "localhsm/api-kms.h"
+#include "localhsm/hsm-rules.h"
 #include "unit.h"
 
 #include <stdio.h>

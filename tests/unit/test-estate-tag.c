@@ -1,6 +1,6 @@
 /* The estate: tags of clusters and backups. */
+#include "localhsm/resource.h"
 #include "estate-fixture.h"
-#include "resource.h"
 
 static char cluster_id[RESOURCE_ID_MAX + 1];
 

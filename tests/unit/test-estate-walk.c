@@ -5,7 +5,7 @@
  */
 #include "estate-fixture.h"
 
-#include "fault.h"
+#include "localhsm/fault.h"
 
 #include <sqlite3.h>
 #include <time.h>

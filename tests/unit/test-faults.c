@@ -1,7 +1,7 @@
 /* program_faults: a good table has none, and each fault of a bad one is found. */
-#include "command.h"
+#include "cli/command.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "toy.h"
 #include "unit.h"
 

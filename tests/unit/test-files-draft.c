@@ -1,7 +1,7 @@
 /* Files that wait to take their place, and what killed processes leave of them. */
-#include "files.h"
+#include "base/files.h"
 
-#include "error.h"
+#include "base/error.h"
 #include "files-fixture.h"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Directories of another user: the error names the one that is closed, and whose it is. */
-#include "files.h"
+#include "base/files.h"
 
-#include "error.h"
+#include "base/error.h"
 #include "files-fixture.h"
 
 #include <errno.h>

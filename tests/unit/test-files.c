@@ -1,10 +1,10 @@
 /* Whole files: limits, links, devices, and that a failed write leaves what was there. */
-#include "files.h"
+#include "base/files.h"
 
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
 #include "files-fixture.h"
-#include "secret.h"
 
 #include <fcntl.h>
 #include <sched.h>

@@ -1,8 +1,8 @@
 /* Help: its shape, and that it fits the terminal. */
-#include "help.h"
+#include "cli/help.h"
 
-#include "bytes.h"
-#include "text.h"
+#include "base/bytes.h"
+#include "cli/text.h"
 #include "toy.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* Where the estate and the client host are, for all variables of the environment and under sudo. */
-#include "home-private.h"
+#include "host/home-private.h"
 
-#include "error.h"
+#include "base/error.h"
 #include "unit.h"
 
 #include <pwd.h>

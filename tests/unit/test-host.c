@@ -1,8 +1,8 @@
 /* What a front end opens: an estate, and a client with its configuration and its log. */
-#include "host.h"
+#include "localhsm/host.h"
 
-#include "config.h"
-#include "error.h"
+#include "base/error.h"
+#include "localhsm/config.h"
 #include "unit.h"
 
 #include <ftw.h>

@@ -1,7 +1,7 @@
 /* Objects read by tables of their members: what goes where, and which faults are reported. */
-#include "json-object.h"
+#include "json/json-object.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "unit.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Queries: each operator and its binding, what is refused, and the text output. */
-#include "json-query.h"
+#include "json/json-query.h"
 
-#include "bytes.h"
-#include "json.h"
+#include "base/bytes.h"
+#include "json/json.h"
 #include "unit.h"
 
 #include <string.h>

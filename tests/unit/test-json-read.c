@@ -1,7 +1,7 @@
 /* Reading of JSON: as people save it, and what is refused, with its place, cause and remedy. */
-#include "json.h"
+#include "json/json.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "unit.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* JSON trees: what is read, changing, and writing it again. */
-#include "json.h"
+#include "json/json.h"
 
-#include "bytes.h"
-#include "json-writer.h"
+#include "base/bytes.h"
+#include "json/json-writer.h"
 #include "unit.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /* Files with keys and certificates: what is taken of them, and the exact words about what is not.
  */
-#include "crypto.h"
+#include "crypto/crypto.h"
 
 #include "certificates.h"
 #include "crypto-fixture.h"

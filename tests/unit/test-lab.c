@@ -1,10 +1,10 @@
 /* Whole estates, made by calls of the library alone. */
-#include "config.h"
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "json/json.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/lab.h"
 #include "fixed-ports.h"
-#include "json.h"
-#include "lab.h"
 #include "unit.h"
 
 #include <stdio.h>

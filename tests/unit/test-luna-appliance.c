@@ -1,11 +1,11 @@
 /* Luna appliances: slots, domains, storage, cloning, and what is removed with what. */
-#include "error.h"
+#include "base/error.h"
+#include "localhsm/luna-group.h"
+#include "localhsm/luna-object.h"
+#include "localhsm/luna.h"
+#include "store/store-luna.h"
+#include "store/store-snapshot.h"
 #include "fixed-ports.h"
-#include "luna-group.h"
-#include "luna-object.h"
-#include "luna.h"
-#include "store-luna.h"
-#include "store-snapshot.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Man pages: what stands in them, and that roff takes no text for a request. */
-#include "man.h"
+#include "cli/man.h"
 
-#include "bytes.h"
-#include "man-text.h"
+#include "base/bytes.h"
+#include "cli/man-text.h"
 #include "toy.h"
 #include "unit.h"
 

@@ -1,8 +1,8 @@
 /* Estates on media that cannot be written, and on file systems that share no memory. */
-#include "error.h"
-#include "files.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "store.h"
 #include "unit.h"
 
 #include <dlfcn.h>

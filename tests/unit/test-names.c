@@ -1,7 +1,7 @@
 /* The nearest name: what is taken for a slip, and what isn't. */
-#include "names.h"
+#include "base/names.h"
 
-#include "attributes.h"
+#include "base/attributes.h"
 #include "unit.h"
 
 #include <string.h>

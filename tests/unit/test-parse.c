@@ -1,12 +1,12 @@
 /* The parser, and what it says about words that it refuses. */
-#include "parse.h"
+#include "cli/parse.h"
 
-#include "bytes.h"
-#include "resolve.h"
-#include "tokenise.h"
+#include "base/bytes.h"
+#include "cli/resolve.h"
+#include "cli/tokenise.h"
+#include "cli/usage.h"
 #include "toy.h"
 #include "unit.h"
-#include "usage.h"
 
 #include <stdio.h>
 #include <string.h>

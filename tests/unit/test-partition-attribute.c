@@ -1,5 +1,5 @@
 /* Attributes of keys: defaults, what creation takes, what may be changed afterwards and by whom. */
-#include "hsm-rules.h"
+#include "localhsm/hsm-rules.h"
 #include "partition-fixture.h"
 
 static struct key_object prepared(

@@ -1,8 +1,8 @@
 /* Mutual TLS at one HSM: its trust anchors, whom it takes, who sets that; and what copies have of
  * it. */
+#include "store/store-audit.h"
 #include "mtls-certificates.h"
 #include "quorum-fixture.h"
-#include "store-audit.h"
 
 /* The certificates were made in 2026 and last for a hundred years. */
 #define IN_2030 INT64_C(1893456000)

@@ -4,7 +4,7 @@
 /* Replaces the option of the build: a different one for each test. */
 static char client_prefix[PATH_MAX];
 #define CLIENT_PREFIX client_prefix
-#include "../../src/host/program.c" /* NOLINT(bugprone-suspicious-include) */
+#include "host/program.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "unit.h"
 

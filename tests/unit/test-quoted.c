@@ -1,7 +1,7 @@
 /* Words of commands that are printed to be run, as bash and zsh read them. */
-#include "quoted.h"
+#include "base/quoted.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "unit.h"
 
 #include <stdio.h>

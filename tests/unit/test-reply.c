@@ -1,9 +1,9 @@
 /* Answers: rendered as they are filled, held against what was declared, shown in each form. */
-#include "answer.h"
-#include "render.h"
-#include "rows.h"
+#include "cli/answer.h"
+#include "cli/render.h"
+#include "cli/rows.h"
 
-#include "json.h"
+#include "json/json.h"
 #include "toy.h"
 #include "unit.h"
 

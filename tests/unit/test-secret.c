@@ -1,7 +1,7 @@
 /* Secrets: what they hold, that it is wiped, and how they are compared. */
-#include "secret.h"
+#include "base/secret.h"
 
-#include "error.h"
+#include "base/error.h"
 #include "unit.h"
 
 #include <stdint.h>

@@ -1,11 +1,11 @@
 /* Snapshots: what is saved is loaded, anything else is refused, and what is open notices. */
-#include "snapshot.h"
+#include "localhsm/snapshot.h"
 
-#include "bytes.h"
-#include "crypto.h"
+#include "base/bytes.h"
+#include "base/files.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
 #include "estate-fixture.h"
-#include "files.h"
-#include "secret.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>

@@ -1,7 +1,7 @@
 /* The clock that counts lives: wherever the other clocks are set, it goes on, and does not leap. */
-#include "error.h"
+#include "base/error.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "store.h"
 #include "unit.h"
 
 #include <stdio.h>

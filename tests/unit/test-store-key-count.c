@@ -1,9 +1,9 @@
 /* The counts of an HSM's keys, which the store keeps: they follow every change, also one of another
  * process. */
-#include "error.h"
+#include "base/error.h"
+#include "store/store-partition.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "store-partition.h"
-#include "store.h"
 #include "unit.h"
 
 #include <stdio.h>

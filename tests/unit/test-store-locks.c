@@ -1,8 +1,8 @@
 /* The store beside other holders of its locks: other stores, and SQLite with its own VFS. */
+#include "base/locks.h"
+#include "store/store.h"
 #include "files-fixture.h"
 #include "fixed-ports.h"
-#include "locks.h"
-#include "store.h"
 
 #include <fcntl.h>
 #include <signal.h>

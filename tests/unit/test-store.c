@@ -1,16 +1,16 @@
 /* The store: transactions, MACs, sealed versions, indexes, and logins that die with their process.
  */
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "base/source.h"
+#include "store/store-audit.h"
+#include "store/store-estate.h"
+#include "store/store-partition.h"
+#include "store/store-quorum.h"
+#include "store/store-snapshot.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "secret.h"
-#include "source.h"
-#include "store-audit.h"
-#include "store-estate.h"
-#include "store-partition.h"
-#include "store-quorum.h"
-#include "store-snapshot.h"
-#include "store.h"
 #include "unit.h"
 
 #include <signal.h>

@@ -2,7 +2,7 @@
  */
 #include "token-fixture.h"
 
-#include "approval.h"
+#include "partition/approval.h"
 
 static struct quorum_approval *read_approval(void)
 {

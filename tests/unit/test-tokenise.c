@@ -1,8 +1,8 @@
 /* The lexer: words, quotes, escapes, line breaks, and lines that nobody would type. */
-#include "tokenise.h"
+#include "cli/tokenise.h"
 
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
 #include "unit.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Transactions of the store: several that become one, and a disk that does not keep what it is
  * given. */
-#include "attributes.h"
-#include "error.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "store/store.h"
 #include "fixed-ports.h"
-#include "store.h"
 #include "unit.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Text of users, as terminals and logs show it. */
-#include "visible.h"
+#include "base/visible.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "unit.h"
 
 #include <string.h>

@@ -2,10 +2,10 @@
 #ifndef LOCALHSM_TOKEN_FIXTURE_H
 #define LOCALHSM_TOKEN_FIXTURE_H
 
-#include "error.h"
-#include "files.h"
-#include "store-quorum.h"
-#include "token-file.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "client/token-file.h"
+#include "store/store-quorum.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* The tables of the toy. */
 #include "toy.h"
 
-#include "args.h"
-#include "reply.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "cli/reply.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_TESTS_TOY_H
 #define LOCALHSM_TESTS_TOY_H
 
-#include "command.h"
+#include "cli/command.h"
 
 /* "echo": one option of each type, told back. */
 enum toy_echo {

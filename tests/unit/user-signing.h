@@ -2,10 +2,10 @@
 #ifndef LOCALHSM_USER_SIGNING_H
 #define LOCALHSM_USER_SIGNING_H
 
-#include "bytes.h"
-#include "crypto.h"
-#include "error.h"
-#include "secret.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
 #include "unit.h"
 #include "user-keys.h"
 

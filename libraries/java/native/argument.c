@@ -1,5 +1,5 @@
 /* Reads the arguments of a call. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
 #include <string.h>
 

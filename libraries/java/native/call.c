@@ -1,7 +1,7 @@
 /* The table of operations, and what goes before and after each. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "guest.h"
+#include "localhsm/guest.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -5,14 +5,14 @@
  * that ends with NUL, and a list is a number and so many texts. localhsm.internal.Native is the
  * other side.
  */
-#ifndef LOCALHSM_JAVA_CALL_H
-#define LOCALHSM_JAVA_CALL_H
+#ifndef LOCALHSM_LIBRARIES_JAVA_NATIVE_CALL_H
+#define LOCALHSM_LIBRARIES_JAVA_NATIVE_CALL_H
 
-#include "application.h"
-#include "attributes.h"
-#include "bytes.h"
-#include "error.h"
-#include "key-numbers.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/application.h"
+#include "localhsm/key-numbers.h"
 
 #include <stdbool.h>
 #include <stddef.h>

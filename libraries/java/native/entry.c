@@ -1,8 +1,8 @@
 /* The one native method. It calls the JVM only while it holds no lock. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "guest.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "localhsm/guest.h"
 
 #include <jni.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Finds keys, and reads, keeps or deletes them. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "config.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 

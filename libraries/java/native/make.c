@@ -1,8 +1,8 @@
 /* Makes keys, and wraps them. Operations that make one take its template last, and give the key. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "derive.h"
-#include "hsm-rules.h"
+#include "localhsm/derive.h"
+#include "localhsm/hsm-rules.h"
 
 #include <string.h>
 

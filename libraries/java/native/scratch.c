@@ -2,9 +2,9 @@
  * Temporary directories that end with the process. Their owner holds a lock on them. The kernel
  * drops it when the process is killed, and the next process removes what has no lock.
  */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "descriptor.h"
+#include "base/descriptor.h"
 
 #include <dirent.h>
 #include <errno.h>

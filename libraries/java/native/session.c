@@ -1,8 +1,8 @@
 /* Sessions: one connection and one login for each provider object. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "config.h"
-#include "secret.h"
+#include "base/secret.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* Makes and changes the estate of a unit test. Each operation takes its directory first. */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "config.h"
-#include "fault.h"
-#include "lab.h"
-#include "secret.h"
-#include "snapshot.h"
+#include "base/secret.h"
+#include "localhsm/config.h"
+#include "localhsm/fault.h"
+#include "localhsm/lab.h"
+#include "localhsm/snapshot.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -2,9 +2,9 @@
  * Uses keys on whole messages, without the lock of the session. A request that ends after the key
  * only asks whether the key may be used so.
  */
-#include "call.h"
+#include "libraries/java/native/call.h"
 
-#include "secret.h"
+#include "base/secret.h"
 
 static int open_key(struct call *call, struct key_wanted *wanted, struct key_use **use)
 {

@@ -1,13 +1,13 @@
 /* What the operations of CloudHSM Classic share. */
-#ifndef LOCALHSM_CLASSIC_API_H
-#define LOCALHSM_CLASSIC_API_H
+#ifndef LOCALHSM_API_CLOUDHSM_CLASSIC_API_H
+#define LOCALHSM_API_CLOUDHSM_CLASSIC_API_H
 
-#include "api-private.h"
-#include "estate-classic.h"
-#include "estate.h"
-#include "json.h"
-#include "luna-group.h"
-#include "store-luna.h"
+#include "api/api-private.h"
+#include "json/json.h"
+#include "localhsm/estate-classic.h"
+#include "localhsm/estate.h"
+#include "localhsm/luna-group.h"
+#include "store/store-luna.h"
 
 /* An HSM, an HA partition group or a client. The name of its row is its ARN. */
 struct classic_resource {

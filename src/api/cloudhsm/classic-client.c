@@ -1,7 +1,7 @@
 /* The service's records of Luna clients. Registering one with an appliance is up to the tools. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
-#include "x509-parts.h"
+#include "localhsm/x509-parts.h"
 
 #include <ctype.h>
 #include <string.h>

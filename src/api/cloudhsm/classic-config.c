@@ -1,7 +1,7 @@
 /* GetConfig: the Chrystoki.conf of a client, and the certificates of its appliances. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #include <inttypes.h>
 #include <string.h>

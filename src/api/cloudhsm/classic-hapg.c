@@ -1,5 +1,5 @@
 /* HA partition groups. Each has a group of luna-group.h, which holds its label and its members. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
 #include <inttypes.h>
 #include <stdio.h>

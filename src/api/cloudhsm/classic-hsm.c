@@ -1,8 +1,8 @@
 /* CreateHsm, ModifyHsm and DeleteHsm. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
-#include "bytes.h"
-#include "crypto.h"
+#include "base/bytes.h"
+#include "crypto/crypto.h"
 
 #include <time.h>
 

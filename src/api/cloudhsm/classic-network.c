@@ -2,7 +2,7 @@
  * The regions, zones and addresses of CloudHSM Classic. Its API refuses the long ids of the
  * estate's subnets, so every short id counts as a subnet, and its last digit decides the zone.
  */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Keeps the resources of the Classic API in the store, each as one JSON object. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
-#include "bytes.h"
-#include "ports.h"
-#include "resource.h"
+#include "base/bytes.h"
+#include "base/ports.h"
+#include "localhsm/resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>

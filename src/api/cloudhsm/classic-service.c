@@ -1,6 +1,6 @@
 /* The service cloudhsm (2014-05-30): its operations, their transaction, and its names for errors.
  */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
 int classic_run(
     struct classic_call *call, enum luna_access access, int (*step)(struct classic_call *call))

@@ -1,5 +1,5 @@
 /* The status of an HSM, which follows from the clock and its appliance, and what shows it. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Tags of CloudHSM Classic, which only HSMs have. */
-#include "classic-api.h"
+#include "api/cloudhsm/classic-api.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,7 +1,7 @@
 /* The service: its operations, and its names for errors. */
-#include "cloudhsmv2.h"
+#include "api/cloudhsmv2/cloudhsmv2.h"
 
-#include "error.h"
+#include "base/error.h"
 
 static const struct {
 	enum error_code code;

@@ -1,11 +1,11 @@
 /* What the operations of cloudhsmv2 share. */
-#ifndef LOCALHSM_CLOUDHSMV2_H
-#define LOCALHSM_CLOUDHSMV2_H
+#ifndef LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
+#define LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
 
-#include "api-private.h"
-#include "attributes.h"
-#include "estate.h"
-#include "json-writer.h"
+#include "api/api-private.h"
+#include "base/attributes.h"
+#include "json/json-writer.h"
+#include "localhsm/estate.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* Operations on clusters. */
-#include "cloudhsmv2.h"
+#include "api/cloudhsmv2/cloudhsmv2.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * Clusters, HSMs, backups and tags as the service answers them. Members stand in the order in which
  * AWS CLI prints them; those that have no value are left out.
  */
-#include "cloudhsmv2.h"
+#include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Operations on tags and resource policies. */
-#include "resource.h"
+#include "localhsm/resource.h"
 
-#include "cloudhsmv2.h"
-#include "error.h"
+#include "api/cloudhsmv2/cloudhsmv2.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* Shapes of members that several operations have, and how those are read that are no plain texts.
  */
-#include "cloudhsmv2.h"
+#include "api/cloudhsmv2/cloudhsmv2.h"
 
-#include "bytes.h"
-#include "error.h"
+#include "base/bytes.h"
+#include "base/error.h"
 
 #include <stdlib.h>
 #include <string.h>

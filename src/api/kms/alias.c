@@ -1,9 +1,9 @@
 /* Other names for keys. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "store/store-kms.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Data keys: for callers who encrypt by themselves, and keep them encrypted under a key of KMS. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Encrypting and decrypting, with both kinds of keys. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

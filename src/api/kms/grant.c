@@ -1,12 +1,12 @@
 /* Grants: they are kept, and nobody needs one. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "json.h"
-#include "ports.h"
-#include "resource.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "json/json.h"
+#include "localhsm/estate.h"
+#include "localhsm/resource.h"
+#include "store/store-kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Import tokens, and what is wrapped for them. */
-#include "import-token.h"
+#include "api/kms/import-token.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <string.h>
 

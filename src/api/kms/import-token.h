@@ -2,13 +2,13 @@
  * Import tokens: what GetParametersForImport gives with a public key, and ImportKeyMaterial takes
  * back. Each has the private half, sealed.
  */
-#ifndef LOCALHSM_IMPORT_TOKEN_H
-#define LOCALHSM_IMPORT_TOKEN_H
+#ifndef LOCALHSM_API_KMS_IMPORT_TOKEN_H
+#define LOCALHSM_API_KMS_IMPORT_TOKEN_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "kms.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "kms/kms.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,10 +1,10 @@
 /* The caller's part of an import: wraps key material for KMS. */
-#include "api-kms.h"
+#include "localhsm/api-kms.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "import-token.h"
-#include "kms-api.h"
+#include "api/kms/import-token.h"
+#include "api/kms/kms-api.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <string.h>
 

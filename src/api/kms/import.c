@@ -3,12 +3,12 @@
  * key, and a token that has its private half, sealed: nothing is kept, and nothing has to be
  * cleaned up.
  */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "estate.h"
-#include "import-token.h"
+#include "api/kms/import-token.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

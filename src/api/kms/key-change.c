@@ -1,8 +1,8 @@
 /* Keys: what is switched, described anew and deleted. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Which clusters can have a key store. */
-#include "key-store.h"
+#include "api/kms/key-store.h"
 
-#include "api-kms.h"
-#include "crypto.h"
-#include "error.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/api-kms.h"
+#include "store/store-estate.h"
 
 #include <stdlib.h>
 #include <string.h>

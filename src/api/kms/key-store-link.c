@@ -1,16 +1,16 @@
 /* KMS as a client of clusters: as kmsuser, it makes keys there and uses them. */
-#include "key-store.h"
+#include "api/kms/key-store.h"
 
-#include "api-kms.h"
-#include "cipher.h"
-#include "client.h"
-#include "config.h"
-#include "error.h"
-#include "key.h"
-#include "kms-api.h"
-#include "ports.h"
-#include "store-estate.h"
-#include "store-partition.h"
+#include "api/kms/kms-api.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/api-kms.h"
+#include "localhsm/cipher.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "localhsm/key.h"
+#include "store/store-estate.h"
+#include "store/store-partition.h"
 
 #include <stdio.h>
 #include <stdlib.h>

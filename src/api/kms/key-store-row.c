@@ -1,8 +1,8 @@
 /* The key stores of a region: finding and changing them, and their passwords. */
-#include "key-store.h"
+#include "api/kms/key-store.h"
 
-#include "error.h"
-#include "store-kms.h"
+#include "base/error.h"
+#include "store/store-kms.h"
 
 #include <stdio.h>
 #include <string.h>

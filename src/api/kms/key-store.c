@@ -1,13 +1,13 @@
 /* Key stores in clusters: making, connecting, changing, describing and deleting them. */
-#include "key-store.h"
+#include "api/kms/key-store.h"
 
-#include "api-kms.h"
-#include "crypto.h"
-#include "error.h"
-#include "kms-api.h"
-#include "ports.h"
-#include "store-estate.h"
-#include "store-kms.h"
+#include "api/kms/kms-api.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "localhsm/api-kms.h"
+#include "store/store-estate.h"
+#include "store/store-kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* Key stores: clusters that keep the material of keys of KMS. */
-#ifndef LOCALHSM_KEY_STORE_H
-#define LOCALHSM_KEY_STORE_H
+#ifndef LOCALHSM_API_KMS_KEY_STORE_H
+#define LOCALHSM_API_KMS_KEY_STORE_H
 
-#include "attributes.h"
-#include "bytes.h"
-#include "estate.h"
-#include "kms.h"
-#include "secret.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "kms/kms.h"
+#include "localhsm/estate.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,11 +1,11 @@
 /* Keys: making, describing and listing them. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "key-store.h"
-#include "ports.h"
-#include "store-estate.h"
+#include "api/kms/key-store.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/estate.h"
+#include "store/store-estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

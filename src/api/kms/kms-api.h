@@ -1,14 +1,14 @@
 /* What the operations of kms share. */
-#ifndef LOCALHSM_KMS_API_H
-#define LOCALHSM_KMS_API_H
+#ifndef LOCALHSM_API_KMS_KMS_API_H
+#define LOCALHSM_API_KMS_KMS_API_H
 
-#include "api-private.h"
-#include "attributes.h"
-#include "bytes.h"
-#include "json-writer.h"
-#include "key.h"
-#include "kms.h"
-#include "secret.h"
+#include "api/api-private.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "json/json-writer.h"
+#include "kms/kms.h"
+#include "localhsm/key.h"
 
 #include <stdbool.h>
 #include <stddef.h>

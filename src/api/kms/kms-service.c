@@ -1,7 +1,7 @@
 /* The service: its operations, those that it does not have here, and its names for errors. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
+#include "base/error.h"
 
 #include <string.h>
 

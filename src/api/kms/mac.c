@@ -1,10 +1,10 @@
 /* Codes that authenticate messages, and random bytes. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "estate.h"
-#include "ports.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "localhsm/estate.h"
 
 static const struct api_shape algorithm = {.type = JSON_STRING,
     .words = (const char *const[]){

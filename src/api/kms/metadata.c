@@ -1,10 +1,10 @@
 /* What answers consist of. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "key-store.h"
-#include "resource.h"
+#include "api/kms/key-store.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "localhsm/resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>

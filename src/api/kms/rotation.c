@@ -1,8 +1,8 @@
 /* Rotation: a symmetric key gets new material, and goes on decrypting with the old. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
 
 #include <string.h>
 

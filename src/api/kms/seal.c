@@ -11,11 +11,11 @@
  *
  * All that stands before the IV is authenticated, and so is the encryption context.
  */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "key-store.h"
+#include "api/kms/key-store.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>

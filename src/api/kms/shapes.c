@@ -1,5 +1,5 @@
 /* Shapes of members that several operations have. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
 #define SMALL 4096
 #define LARGE 6144

@@ -1,10 +1,10 @@
 /* Signatures, public keys, and secrets that two sides share. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "digest.h"
-#include "error.h"
-#include "estate.h"
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "localhsm/digest.h"
+#include "localhsm/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

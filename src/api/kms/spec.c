@@ -1,10 +1,10 @@
 /* The keys that there are: how each is made, and what it can do. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "crypto.h"
-#include "error.h"
-#include "ports.h"
-#include "store.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "store/store.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Tags of keys. */
-#include "kms-api.h"
+#include "api/kms/kms-api.h"
 
-#include "error.h"
-#include "estate.h"
-#include "resource.h"
-#include "store-estate.h"
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "localhsm/resource.h"
+#include "store/store-estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * copied, reads all of it, and writes after its end. So it is emptied, too, where nobody reads in
  * it.
  */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
 /* About forty logins: one of them waits for the disk. */
 #define FRAMES_MAX 256

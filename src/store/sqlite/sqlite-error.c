@@ -1,5 +1,5 @@
 /* Results of SQLite as errors of localhsm. */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The database as a whole: its pages, and what SQLite can check of them. */
-#include "db-snapshot.h"
-#include "source.h"
-#include "sqlite-private.h"
+#include "base/source.h"
+#include "store/db-snapshot.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <stdio.h>
 #include <string.h>

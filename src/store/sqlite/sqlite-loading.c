@@ -1,8 +1,8 @@
 /* Loading an estate beside the one that is there, until it is complete and takes its place. */
-#include "db-snapshot.h"
-#include "secret.h"
-#include "source.h"
-#include "sqlite-private.h"
+#include "base/secret.h"
+#include "base/source.h"
+#include "store/db-snapshot.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The queue of writers: one file lock, held by who writes. Also the wait for SQLite's own locks. */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
-#include "descriptor.h"
+#include "base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>

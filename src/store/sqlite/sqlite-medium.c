@@ -1,7 +1,7 @@
 /* Opening an estate where nothing can be written, and SQLite cannot make the files that it wants.
  */
-#include "bytes.h"
-#include "sqlite-private.h"
+#include "base/bytes.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <errno.h>
 #include <stdlib.h>

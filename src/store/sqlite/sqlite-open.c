@@ -1,7 +1,7 @@
 /* Opening and closing an estate's database, and making it where there is none. */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
-#include "descriptor.h"
+#include "base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>

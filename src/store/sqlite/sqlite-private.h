@@ -1,14 +1,14 @@
 /* Inside the SQLite driver: its handle, and what its files share. */
-#ifndef LOCALHSM_SQLITE_PRIVATE_H
-#define LOCALHSM_SQLITE_PRIVATE_H
+#ifndef LOCALHSM_STORE_SQLITE_SQLITE_PRIVATE_H
+#define LOCALHSM_STORE_SQLITE_SQLITE_PRIVATE_H
 
-#include "attributes.h"
-#include "db.h"
-#include "error.h"
-#include "files.h"
-#include "locks.h"
-#include "ports.h"
-#include "vfs.h"
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/locks.h"
+#include "base/ports.h"
+#include "store/db.h"
+#include "store/sqlite/vfs.h"
 
 #include <sqlite3.h>
 #include <stdbool.h>

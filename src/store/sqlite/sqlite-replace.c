@@ -1,6 +1,6 @@
 /* Putting an estate that was loaded in the place of the one that is there, and removing one. */
-#include "db-snapshot.h"
-#include "sqlite-private.h"
+#include "store/db-snapshot.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <dirent.h>
 #include <errno.h>

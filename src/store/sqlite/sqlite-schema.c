@@ -1,6 +1,6 @@
 /* The schema, and how a database of an older version becomes one of this version. */
-#include "sqlite-private.h"
-#include "store-estate.h"
+#include "store/sqlite/sqlite-private.h"
+#include "store/store-estate.h"
 
 #include <stdio.h>
 

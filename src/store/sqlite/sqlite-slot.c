@@ -2,9 +2,9 @@
  * Life signs of processes: each locks a byte far after the end of the database file, and the kernel
  * releases the lock however the process ends. Nobody removes that file without ending the estate.
  */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
-#include "descriptor.h"
+#include "base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>

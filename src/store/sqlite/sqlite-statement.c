@@ -1,6 +1,6 @@
 /* Statements: prepared once and kept, bound by a format, read column by column. */
-#include "bytes.h"
-#include "sqlite-private.h"
+#include "base/bytes.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <stdarg.h>
 #include <stdio.h>

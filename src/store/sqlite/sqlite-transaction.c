@@ -1,5 +1,5 @@
 /* Transactions of SQLite, and what is done when the disk refuses a commit. */
-#include "sqlite-private.h"
+#include "store/sqlite/sqlite-private.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* The VFS: reads, writes and flushes the database and its log. */
-#include "vfs-private.h"
+#include "store/sqlite/vfs-private.h"
 
-#include "files.h"
+#include "base/files.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The VFS: SQLite's five lock levels, on the bytes that its file format reserves for them. */
-#include "vfs-private.h"
+#include "store/sqlite/vfs-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 /* What the files of the VFS share. Functions return SQLite's results, and leave errno for it. */
-#ifndef LOCALHSM_VFS_PRIVATE_H
-#define LOCALHSM_VFS_PRIVATE_H
+#ifndef LOCALHSM_STORE_SQLITE_VFS_PRIVATE_H
+#define LOCALHSM_STORE_SQLITE_VFS_PRIVATE_H
 
-#include "descriptor.h"
-#include "vfs.h"
+#include "base/descriptor.h"
+#include "store/sqlite/vfs.h"
 
 /* The database or its log. */
 struct vfs_file {

@@ -1,7 +1,7 @@
 /* The VFS: the index of the log, which all connections map, and its locks. */
-#include "vfs-private.h"
+#include "store/sqlite/vfs-private.h"
 
-#include "array.h"
+#include "base/array.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* The VFS: opens a connection and its files. */
-#include "vfs-private.h"
+#include "store/sqlite/vfs-private.h"
 
 #include <errno.h>
 #include <fcntl.h>

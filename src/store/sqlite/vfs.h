@@ -6,10 +6,10 @@
  * same bytes. They conflict with POSIX locks, so sqlite3 and earlier releases can work beside us.
  * Its files are lasting descriptors (descriptor.h). Temporary files are left to SQLite's VFS.
  */
-#ifndef LOCALHSM_VFS_H
-#define LOCALHSM_VFS_H
+#ifndef LOCALHSM_STORE_SQLITE_VFS_H
+#define LOCALHSM_STORE_SQLITE_VFS_H
 
-#include "locks.h"
+#include "base/locks.h"
 
 #include <sqlite3.h>
 #include <stdbool.h>

@@ -1,0 +1,19 @@
+# The commands of cloudhsm_mgmt_util.
+
+sources = files(
+  'advice.c',
+  'app.c',
+  'attribute.c',
+  'each.c',
+  'find-all-keys.c',
+  'hsm.c',
+  'password.c',
+  'quorum.c',
+  'session.c',
+  'share.c',
+  'sync.c',
+  'table.c',
+  'token.c',
+  'user.c',
+)
+uses = [sdk3]

@@ -1,9 +1,0 @@
-/* The tables of cloudhsm_mgmt_util, for its main and for the tests. */
-#ifndef LOCALHSM_TABLE_H
-#define LOCALHSM_TABLE_H
-
-struct program;
-
-extern const struct program cloudhsm_mgmt_util;
-
-#endif

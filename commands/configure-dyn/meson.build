@@ -1,0 +1,6 @@
+# The commands of configure-dyn.
+
+sources = files(
+  'table.c',
+)
+uses = [tables['configure-cli']]

@@ -1,0 +1,6 @@
+# The commands of configure-jce.
+
+sources = files(
+  'table.c',
+)
+uses = [tables['configure-cli']]

@@ -1,0 +1,7 @@
+# The commands of configure.
+
+sources = files(
+  'configure.c',
+  'table.c',
+)
+uses = [sdk3]

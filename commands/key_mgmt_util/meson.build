@@ -1,0 +1,24 @@
+# The commands of key_mgmt_util.
+
+sources = files(
+  'answer.c',
+  'app.c',
+  'attribute.c',
+  'clear.c',
+  'delete.c',
+  'error-text.c',
+  'find.c',
+  'generate.c',
+  'hsm.c',
+  'login.c',
+  'masked.c',
+  'new-key.c',
+  'options.c',
+  'public.c',
+  'sign.c',
+  'table.c',
+  'token.c',
+  'wrap.c',
+  'wrap-header.c',
+)
+uses = [sdk3]

@@ -1,0 +1,17 @@
+# The commands of lunash.
+
+sources = files(
+  'answer.c',
+  'app.c',
+  'ask.c',
+  'client.c',
+  'contents.c',
+  'hsm.c',
+  'partition.c',
+  'password.c',
+  'policy.c',
+  'show.c',
+  'syslog.c',
+  'table.c',
+)
+uses = []

@@ -1,0 +1,22 @@
+/* The table of each program, for its main, its man pages and the tests. */
+#ifndef LOCALHSM_COMMANDS_PROGRAMS_H
+#define LOCALHSM_COMMANDS_PROGRAMS_H
+
+struct program;
+
+extern const struct program ckdemo;
+extern const struct program cloudhsm;
+extern const struct program cloudhsm_cli;
+extern const struct program cloudhsm_mgmt_util;
+extern const struct program cmu;
+extern const struct program configure;
+extern const struct program configure_cli;
+extern const struct program configure_dyn;
+extern const struct program configure_jce;
+extern const struct program configure_openssl_provider;
+extern const struct program configure_pkcs11;
+extern const struct program key_mgmt_util;
+extern const struct program localhsm;
+extern const struct program lunash;
+
+#endif

@@ -1,0 +1,25 @@
+# Errors, secrets, buffers, files and ports. Uses only libc.
+
+sources = files(
+  'array.c',
+  'bytes.c',
+  'descriptor.c',
+  'encoding.c',
+  'error.c',
+  'files.c',
+  'files-read.c',
+  'files-refused.c',
+  'files-temporary.c',
+  'files-write.c',
+  'locks.c',
+  'locks-holder.c',
+  'names.c',
+  'ports.c',
+  'quoted.c',
+  'redact.c',
+  'secret.c',
+  'source.c',
+  'utf8.c',
+  'visible.c',
+)
+base = static_library('base', sources, dependencies: threads, kwargs: layer)

@@ -1,0 +1,14 @@
+# Finds files, provides the ports, and opens what a front end needs.
+
+sources = files(
+  'application.c',
+  'home.c',
+  'home-access.c',
+  'home-client.c',
+  'home-sudo.c',
+  'host.c',
+  'host-luna.c',
+  'machine.c',
+  'program.c',
+)
+host = static_library('host', sources, c_args: client_prefix, kwargs: layer)

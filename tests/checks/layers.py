@@ -1,0 +1,77 @@
+"""The layers of the product, and what each may include."""
+
+import os
+
+# Each folder may include itself and the folders listed for it. A folder without a row belongs to the nearest one above
+# it. A row inside another one, such as src/store/sqlite, may also include that one and all that it may.
+ENGINE = ["include/base", "include/localhsm"]
+WITH_JSON = ENGINE + ["include/json"]
+STORAGE = ["src/crypto", "src/store"]
+LAYERS = {
+    "include/base": [],
+    "include/json": ["include/base"],
+    "include/localhsm": ["include/base", "include/json"],
+    "include/cli": ["include/base"],
+    "include/pkcs11": [],
+    "src/base": ["include/base"],
+    "src/crypto": ENGINE,
+    "src/json": ["include/base", "include/json"],
+    "src/store": ENGINE + ["src/crypto"],
+    "src/store/sqlite": [],
+    "src/partition": ENGINE + STORAGE,
+    "src/topology": ENGINE + ["src/store"],
+    "src/config": WITH_JSON,
+    "src/kms": ENGINE + STORAGE,
+    "src/luna": ENGINE + STORAGE + ["src/partition"],
+    "src/client": WITH_JSON + STORAGE + ["src/partition", "src/topology"],
+    "src/estate": WITH_JSON + STORAGE + ["src/partition", "src/topology", "src/kms"],
+    "src/api": WITH_JSON + ["src/json", "src/store"],
+    "src/api/cloudhsm": ["src/crypto"],
+    "src/api/cloudhsmv2": [],
+    "src/api/kms": ["src/crypto", "src/kms"],
+    "src/lab": WITH_JSON,
+    "src/host": ENGINE + ["src/crypto"],
+    "src/server": WITH_JSON,
+    "cli": ["include/base", "include/cli", "include/json", "src/json"],
+    "commands": WITH_JSON + ["include/cli", "commands/common"],
+    "commands/common": [],
+    "commands/sdk3": [],
+    "commands/translate": [],
+    "commands/ckdemo": [],
+    "commands/cloudhsm": [],
+    "commands/cloudhsm-cli": [],
+    "commands/cloudhsm_mgmt_util": ["commands/sdk3"],
+    "commands/cmu": [],
+    "commands/configure": ["commands/sdk3"],
+    "commands/configure-cli": [],
+    "commands/configure-dyn": ["commands/configure-cli"],
+    "commands/configure-jce": ["commands/configure-cli"],
+    "commands/configure-openssl-provider": ["commands/configure-cli"],
+    "commands/configure-pkcs11": ["commands/configure-cli"],
+    "commands/key_mgmt_util": ["commands/sdk3"],
+    "commands/localhsm": ["commands/translate"],
+    "commands/lunash": [],
+    "libraries/java": WITH_JSON,
+    "libraries/openssl": WITH_JSON,
+    "libraries/pkcs11": WITH_JSON + ["include/pkcs11"],
+}
+
+# Headers of other libraries, and the only layers that may include them.
+RESERVED = {
+    "openssl/": ["src/crypto", "libraries/openssl"],
+    "sqlite3.h": ["src/store/sqlite"],
+    "cjson/": ["src/json"],
+    "microhttpd.h": ["src/server"],
+    "histedit.h": ["cli"],
+    "editline/": ["cli"],
+}
+
+
+def layer_of(path):
+    """The nearest folder above the path that has a row; "" if there is none."""
+    folder = os.path.dirname(path)
+    return folder if not folder or folder in LAYERS else layer_of(folder)
+
+
+def visible_from(layer):
+    return {layer, *LAYERS[layer]} | visible_from(layer_of(layer)) if layer else set()
