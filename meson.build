@@ -64,20 +64,20 @@ layer = {'implicit_include_directories': false}
 
 # Folders of commands. A program comes after those whose tables it uses.
 program_folders = [
-  'ckdemo',
-  'cloudhsm',
+  'classic/ckdemo',
+  'classic/cloudhsm',
+  'classic/cmu',
+  'classic/lunash',
   'cloudhsm-cli',
-  'cloudhsm_mgmt_util',
-  'cmu',
-  'configure',
   'configure-cli',
   'configure-dyn',
   'configure-jce',
   'configure-openssl-provider',
   'configure-pkcs11',
-  'key_mgmt_util',
+  'sdk3/cloudhsm_mgmt_util',
+  'sdk3/configure',
+  'sdk3/key_mgmt_util',
   'localhsm',
-  'lunash',
 ]
 program_names = []
 foreach folder : program_folders

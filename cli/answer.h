@@ -11,7 +11,7 @@
 #include "cli/command.h"
 #include "cli/reply.h"
 #include "cli/table.h"
-#include "json/json-writer.h"
+#include "json/writer.h"
 
 #include <stdbool.h>
 #include <stddef.h>

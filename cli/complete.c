@@ -4,8 +4,8 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/quoted.h"
-#include "cli/look-private.h"
 #include "cli/resolve.h"
+#include "cli/style/lines/private.h"
 #include "cli/table.h"
 #include "cli/tokenise.h"
 

@@ -2,7 +2,7 @@
 #include "cli/help.h"
 
 #include "base/bytes.h"
-#include "cli/look-private.h"
+#include "cli/style/lines/private.h"
 #include "cli/text.h"
 
 #include <string.h>

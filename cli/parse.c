@@ -2,8 +2,8 @@
 #include "cli/parse.h"
 
 #include "base/utf8.h"
-#include "cli/look-private.h"
 #include "cli/parser.h"
+#include "cli/style/lines/private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -44,7 +44,7 @@ MUST_CHECK int parser_take_none(
 MUST_CHECK int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at);
 /* A word that is neither an option nor an option's value nor a part of the path. */
 MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
-/* parse-look.c: any word after the path, in a program that has a look. */
+/* style/lines/parse.c: any word after the path, in a program that has a look. */
 MUST_CHECK int parser_take_look_word(struct parser *parser, char *word, size_t at);
 
 /* Notes that words[at] is the name of the option, without a value. */
@@ -60,7 +60,7 @@ MUST_CHECK int parser_set_value(struct parser *parser, const struct option_spec 
 void parser_clear_value(struct value *value);
 
 /*
- * parse-aws.c: word, which is words[at] and no part of the path, of a command of ANSWER_AWS; and
+ * style/aws/parse.c: word, which is words[at] and no part of the path, of a command of ANSWER_AWS; and
  * what is to be said when there are no more. 0, SETTLED, or an error.
  */
 MUST_CHECK int parser_take_aws_word(struct parser *parser, char *word, size_t at);

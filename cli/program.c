@@ -5,11 +5,11 @@
 #include "cli/complete.h"
 #include "cli/help.h"
 #include "cli/interrupt.h"
-#include "cli/look-private.h"
-#include "cli/man.h"
+#include "cli/man/man.h"
 #include "cli/output.h"
 #include "cli/parse.h"
 #include "cli/shell.h"
+#include "cli/style/lines/private.h"
 #include "cli/tokenise.h"
 #include "cli/usage.h"
 

@@ -5,11 +5,11 @@
 #include "cli/answer.h"
 #include "cli/args.h"
 #include "cli/parse.h"
-#include "cli/render-aws.h"
 #include "cli/rows.h"
+#include "cli/style/aws/render.h"
 #include "cli/text.h"
-#include "json/json-query.h"
 #include "json/json.h"
+#include "json/query/query.h"
 
 #include <stdio.h>
 #include <stdlib.h>

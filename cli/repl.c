@@ -8,9 +8,9 @@
 #include "cli/history.h"
 #include "cli/input.h"
 #include "cli/interrupt.h"
-#include "cli/look-private.h"
 #include "cli/output.h"
 #include "cli/parse.h"
+#include "cli/style/lines/private.h"
 #include "cli/tokenise.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* From words to a command. */
 #include "cli/resolve.h"
 
-#include "cli/look-private.h"
+#include "cli/style/lines/private.h"
 #include "cli/tokenise.h"
 
 #include <ctype.h>

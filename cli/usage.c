@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/visible.h"
 #include "cli/help.h"
-#include "cli/look-private.h"
+#include "cli/style/lines/private.h"
 #include "cli/text.h"
 #include "cli/tokenise.h"
 

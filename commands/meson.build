@@ -12,7 +12,6 @@ endforeach
 
 subdir('common')
 subdir('sdk3')
-subdir('translate')
 
 # The tables are libraries without the mains, for the man pages and the tests too.
 tables = {}

@@ -1,8 +1,8 @@
 /* Prints localhsm-errors(7) in mdoc, from the list of errors. */
 #include "base/bytes.h"
 #include "base/error.h"
-#include "cli/man-text.h"
-#include "cli/man.h"
+#include "cli/man/man.h"
+#include "cli/man/text.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
  */
 #include "base/bytes.h"
 #include "cli/command.h"
-#include "cli/man.h"
+#include "cli/man/man.h"
 #include "commands/programs.h"
 
 #include <stdio.h>

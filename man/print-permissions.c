@@ -2,10 +2,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "cli/command.h"
-#include "cli/man-text.h"
-#include "cli/man.h"
+#include "cli/man/man.h"
+#include "cli/man/text.h"
 #include "commands/programs.h"
-#include "partition/permission.h"
+#include "partition/rules/permission.h"
 
 #include <stdio.h>
 #include <string.h>

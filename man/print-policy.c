@@ -1,10 +1,10 @@
 /* Prints localhsm-policy(7) in mdoc, from the tables of what HSM types and modes allow. */
 #include "base/bytes.h"
-#include "cli/man-text.h"
-#include "cli/man.h"
+#include "cli/man/man.h"
+#include "cli/man/text.h"
 #include "crypto/crypto.h"
 #include "localhsm/key.h"
-#include "partition/policy.h"
+#include "partition/rules/policy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/cloudhsm-cli/signed-token.h"
-#include "commands/cloudhsm-cli/user-reply.h"
+#include "commands/cloudhsm-cli/user/reply.h"
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
 #include "localhsm/mfa.h"

@@ -6,7 +6,7 @@
 #include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/aws-answer.h"
+#include "commands/localhsm/aws/answer.h"
 #include "commands/localhsm/lab-time.h"
 #include "json/json.h"
 #include "localhsm/api-model.h"

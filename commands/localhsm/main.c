@@ -1,7 +1,7 @@
 /* localhsm: the world around the HSMs, as the owner of the lab runs it. */
 #include "base/error.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/derived-group.h"
+#include "commands/localhsm/aws/derived-group.h"
 #include "commands/programs.h"
 
 int main(int argc, char **argv)

@@ -2,7 +2,7 @@
 #include "commands/programs.h"
 
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/aws-call.h"
+#include "commands/localhsm/aws/call.h"
 #include "commands/localhsm/commands.h"
 
 static const struct command *const commands[] = {

@@ -2,9 +2,9 @@
 
 sources = files(
   'code.c',
+  'hsm.c',
+  'key.c',
   'sdk3.c',
-  'sdk3-hsm.c',
-  'sdk3-key.c',
-  'sdk3-token.c',
+  'token.c',
 )
 sdk3 = static_library('commands-sdk3', sources, c_args: version, kwargs: layer)

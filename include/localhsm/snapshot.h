@@ -44,7 +44,7 @@ MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     struct error *err);
 
 /*
- * snapshot-look.c: opens the estate in a snapshot, in a directory of its own within home.
+ * estate/snapshot/inspect.c: opens the estate in a snapshot, in a directory of its own within home.
  * snapshot_look_close takes NULL, closes the estate and removes the directory. Errors as
  * snapshot_load and estate_open.
  */

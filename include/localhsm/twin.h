@@ -123,7 +123,7 @@ struct twin_materials {
 void twin_materials_done(struct twin_materials *materials);
 
 /*
- * estate-twin-material.c: makes the material of all keys, and RSA keys for the users who have one
+ * estate/twin/material.c: makes the material of all keys, and RSA keys for the users who have one
  * registered, which get their numbers. All processors work. ERR_INTERRUPTED.
  */
 MUST_CHECK int estate_make_materials(
@@ -140,7 +140,7 @@ struct twin_refusals {
 };
 
 /*
- * estate-twin.c: adds the cluster with its HSMs and backups, in the chosen region. clone_of is a
+ * estate/twin/twin.c: adds the cluster with its HSMs and backups, in the chosen region. clone_of is a
  * cluster of the same lineage that was added before, or NULL. A cluster without an id gets one.
  * Keys that the HSMs refuse are left out, and reported to refusals. ERR_LAB if the cluster exists.
  */

@@ -1,5 +1,5 @@
 /*
- * Reads the files of `key generate-file`, which crypto-reference.c describes: see
+ * Reads the files of `key generate-file`, which crypto/keyfile/reference.c describes: see
  * provider-decoder(7). A decoder that finds something else succeeds without a result, and OpenSSL
  * asks the next one.
  */

@@ -1,5 +1,5 @@
 /* Reads members of inputs that have been checked. */
-#include "api/api-private.h"
+#include "api/private.h"
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
 /* Holds inputs of operations to the model. */
-#include "api/api-private.h"
+#include "api/private.h"
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
 /* Calls of operations by their names, and what goes before and after each. */
-#include "api/api-private.h"
+#include "api/private.h"
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
 /* The part of a request that the record of calls may keep: see redact.h. */
-#include "api/api-private.h"
+#include "api/private.h"
 
 #include "base/redact.h"
 #include "json/json.h"

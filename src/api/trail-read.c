@@ -3,7 +3,7 @@
 
 #include "json/json.h"
 #include "localhsm/estate.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

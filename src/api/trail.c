@@ -2,7 +2,7 @@
  * The record of calls, in the format of CloudTrail. All that cannot be known of a caller who has no
  * account is that of an IAM user in AWS's documentation.
  */
-#include "api/api-private.h"
+#include "api/private.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -10,7 +10,7 @@
 #include "base/redact.h"
 #include "json/json.h"
 #include "localhsm/resource.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <ctype.h>
 #include <stdio.h>

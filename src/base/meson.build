@@ -6,11 +6,6 @@ sources = files(
   'descriptor.c',
   'encoding.c',
   'error.c',
-  'files.c',
-  'files-read.c',
-  'files-refused.c',
-  'files-temporary.c',
-  'files-write.c',
   'locks.c',
   'locks-holder.c',
   'names.c',
@@ -21,5 +16,10 @@ sources = files(
   'source.c',
   'utf8.c',
   'visible.c',
+  'files/files.c',
+  'files/read.c',
+  'files/refused.c',
+  'files/temporary.c',
+  'files/write.c',
 )
 base = static_library('base', sources, dependencies: threads, kwargs: layer)

@@ -1,5 +1,5 @@
 /* Clients and connections: from the configuration to the HSMs that answer. */
-#include "client/client-private.h"
+#include "client/private.h"
 
 #include "base/bytes.h"
 #include "base/files.h"

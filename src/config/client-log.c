@@ -8,7 +8,7 @@
 #include "base/descriptor.h"
 #include "base/files.h"
 #include "base/visible.h"
-#include "config/config-private.h"
+#include "config/private.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* The configuration of a client host: what the client reads from it. */
 #include "localhsm/config.h"
 
-#include "config/config-private.h"
+#include "config/private.h"
 #include "json/json.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "crypto/crypto.h"
 
 #include "base/error.h"
-#include "crypto/crypto-internal.h"
+#include "crypto/private.h"
 
 #include <limits.h>
 #include <openssl/core_names.h>

@@ -70,7 +70,7 @@ MUST_CHECK int crypto_open(const unsigned char key[32], const void *associated,
     struct error *err);
 
 /*
- * crypto-key.c, crypto-check.c: key material. Pairs that are generated, private_material replaced
+ * key.c, check.c: key material. Pairs that are generated, private_material replaced
  * and public_material appended to, are outputs on success only.
  */
 
@@ -87,7 +87,7 @@ MUST_CHECK int crypto_generate_dsa(
 MUST_CHECK int crypto_generate_ml_dsa(enum mldsa_algorithm algorithm,
     struct secret *private_material, struct bytes *public_material, struct error *err);
 
-/* crypto-many.c: a key to generate, and the result. Of the request only the members for its type count. */
+/* many.c: a key to generate, and the result. Of the request only the members for its type count. */
 struct crypto_job {
 	enum key_type type;
 	uint64_t length_bytes; /* of a secret key */
@@ -120,7 +120,7 @@ MUST_CHECK int crypto_public_of_private(
 MUST_CHECK int crypto_check_material(
     enum key_type type, enum key_class class, struct secret *material, struct error *err);
 
-/* crypto-public.c: what is printed of keys */
+/* public.c: what is printed of keys */
 
 /* Public parts of a SubjectPublicKeyInfo or a private key, and what a key object prints of it. */
 struct crypto_public_info {
@@ -155,7 +155,7 @@ MUST_CHECK int crypto_check_value_public(
     const void *spki, size_t len, unsigned char value[3], struct error *err);
 
 /*
- * crypto-pem.c: files as people bring them (key-file.h). They may be labelled as something else, in
+ * keyfile/pem.c: files as people bring them (keyfile/file.h). They may be labelled as something else, in
  * another encoding, indented, and have text and other blocks beside what is wanted. What is refused
  * is named, with a command that helps; path is for that alone.
  */
@@ -195,7 +195,7 @@ MUST_CHECK int crypto_private_to_pem(
  * success only. AES keys are raw.
  */
 
-/* crypto-wrap-aes.c */
+/* wrap/aes.c */
 
 /*
  * AES-GCM (SP 800-38D) with a fresh random IV, which is an output of wrapping, and a tag of
@@ -229,7 +229,7 @@ MUST_CHECK int crypto_wrap_aes_kwp(const struct secret *key, const struct secret
 MUST_CHECK int crypto_unwrap_aes_kwp(const struct secret *key, const void *wrapped,
     size_t wrapped_len, struct secret *payload, struct error *err);
 
-/* crypto-wrap-rsa.c */
+/* wrap/rsa.c */
 
 /* Largest payload of one OAEP block: k − 2·hLen − 2 (RFC 8017, 7.1.1). */
 size_t crypto_oaep_limit(uint32_t modulus_bits, enum hash_function hash);
@@ -260,7 +260,7 @@ MUST_CHECK int crypto_unwrap_rsa_aes(const struct secret *private_material, enum
     enum hash_function mgf, const void *wrapped, size_t wrapped_len, struct secret *payload,
     struct error *err);
 
-/* crypto-sign.c, crypto-sign-data.c: signatures */
+/* crypto-sign.c, sign/data.c: signatures */
 
 /*
  * ERR_LIBRARY when the OpenSSL that is linked cannot do it: ML-DSA needs 3.5, ed25519ph 3.2 (of a
@@ -273,14 +273,14 @@ MUST_CHECK int crypto_check_sign_data(
 MUST_CHECK int crypto_sign(const struct sign_parameters *parameters,
     const struct secret *private_material, const void *data, size_t len, struct bytes *signature,
     struct error *err);
-/* crypto-ecdsa.c: signatures of ECDSA in DER, as all but HSMs have them. ERR_SIGNATURE for what is none. */
+/* sign/ecdsa.c: signatures of ECDSA in DER, as all but HSMs have them. ERR_SIGNATURE for what is none. */
 MUST_CHECK int crypto_ecdsa_to_der(
     const void *halves, size_t len, struct bytes *der, struct error *err);
 /* width: bytes of the order of the curve */
 MUST_CHECK int crypto_ecdsa_from_der(
     const void *der, size_t len, size_t width, struct bytes *halves, struct error *err);
 /*
- * crypto-use.c: the same in two steps, see use.h. The key must be of the mechanism's type:
+ * use.c: the same in two steps, see use.h. The key must be of the mechanism's type:
  * ERR_CRYPTO, ERR_SALT_LENGTH.
  */
 struct key_use;
@@ -295,12 +295,12 @@ MUST_CHECK int crypto_use_public(const struct sign_parameters *parameters, const
 MUST_CHECK int crypto_use_cipher(enum cipher_mechanism mechanism, enum key_purpose purpose,
     const struct secret *material, const struct bytes *spki, struct key_use **use,
     struct error *err);
-/* crypto-derive.c: length bytes from the material of a key. ERR_DERIVE. */
+/* derive.c: length bytes from the material of a key. ERR_DERIVE. */
 MUST_CHECK int crypto_derive(const struct secret *material,
     const struct derive_parameters *parameters, size_t length, struct secret *out,
     struct error *err);
 /*
- * crypto-numbers.c: a key from its numbers. material: of secret and private keys; spki: of pairs. Both are the
+ * numbers.c: a key from its numbers. material: of secret and private keys; spki: of pairs. Both are the
  * caller's, also on failure. ERR_KEY_NUMBERS.
  */
 MUST_CHECK int crypto_key_of_numbers(enum key_type type, enum key_class class,
@@ -330,7 +330,7 @@ MUST_CHECK int crypto_verify_sha256(const void *spki, size_t spki_len,
 unsigned crypto_hash_strength(enum hash_function hash);
 unsigned crypto_curve_strength(enum key_curve curve);
 
-/* crypto-reference.c: files that stand for a private key */
+/* keyfile/reference.c: files that stand for a private key */
 
 /*
  * "Fake PEM": what software takes for a private key (PKCS#1 or SEC 1), with the true public half
@@ -342,7 +342,7 @@ MUST_CHECK int crypto_reference_pem(
 MUST_CHECK int crypto_cloudhsm_reference_pem(
     const void *spki, size_t len, uint64_t reference, struct bytes *pem, struct error *err);
 
-/* crypto-x509.c: certificates (RFC 5280). All texts are PEM. */
+/* x509/issue.c: certificates (RFC 5280). All texts are PEM. */
 
 /* A key pair for certificates: RSA-2048, as PKCS#8 DER. */
 MUST_CHECK int crypto_certificate_key(struct secret *private_material, struct error *err);
@@ -376,7 +376,7 @@ MUST_CHECK int crypto_check_cluster_certificate(const char *csr, const char *sig
 MUST_CHECK int crypto_verify_certificate(
     const char *certificate, const char *anchor, struct error *err);
 
-/* crypto-mtls.c: certificates of clients, and what HSMs trust them by */
+/* x509/mtls.c: certificates of clients, and what HSMs trust them by */
 
 /*
  * The rules of a trust anchor: PEM of a self-signed root, or of a chain in order up to one, each

@@ -1,5 +1,5 @@
 /* The estate as a whole: opened, closed, settled, and set up. */
-#include "estate/estate-private.h"
+#include "estate/private.h"
 
 #include "base/error.h"
 

@@ -7,7 +7,7 @@ sources = files(
   'home-client.c',
   'home-sudo.c',
   'host.c',
-  'host-luna.c',
+  'luna.c',
   'machine.c',
   'program.c',
 )

@@ -93,7 +93,7 @@ struct kms_material {
 };
 void kms_material_done(struct kms_material *material);
 
-/* kms-list.c: rows of one kind, as the structs that they stand for */
+/* list.c: rows of one kind, as the structs that they stand for */
 
 struct kms_row;
 struct kms_query;
@@ -108,7 +108,7 @@ MUST_CHECK int kms_list(struct store *store, const struct kms_query *query,
     const struct kms_reader *reader, void **items, size_t *count, struct error *err);
 void kms_items_free(const struct kms_reader *reader, void *items, size_t count);
 
-/* kms-key.c */
+/* key.c */
 
 /* Adds or replaces it, and puts the task for what falls due next. */
 MUST_CHECK int kms_key_put(struct store *store, struct kms_key *key, struct error *err);
@@ -125,7 +125,7 @@ void kms_keys_free(struct kms_key *keys, size_t count);
 /* Gives a key that is in a cluster the id of its material there, which is none here. */
 MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struct error *err);
 
-/* kms-material.c */
+/* material.c */
 
 /* The id that this material has in this key: a keyed digest, which tells nobody what it is. */
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
@@ -155,7 +155,7 @@ MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *k
 MUST_CHECK int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 
-/* kms-grant.c */
+/* grant.c */
 
 /* The record of a grant has the time of its creation, and from here on its terms as JSON. */
 #define KMS_GRANT_TERMS_AT 8
@@ -164,7 +164,7 @@ MUST_CHECK int kms_material_promote(
 MUST_CHECK int kms_grant_find(struct store *store, const struct kms_key *key,
     const struct bytes *terms, struct kms_row *grant, bool *found, struct error *err);
 
-/* kms-key-store.c */
+/* key-store.c */
 
 /* Stored by these numbers. */
 enum key_store_state {
@@ -193,11 +193,11 @@ MUST_CHECK int key_store_decode(
 MUST_CHECK int key_store_get(struct store *store, const char *region, const char *id,
     struct key_store *row, bool *found, struct error *err);
 
-/* kms-event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
+/* event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err);
 
-/* kms-due.c */
+/* due.c */
 
 /* New material for a symmetric key; what was encrypted before can still be decrypted. */
 MUST_CHECK int kms_rotate(

@@ -1,12 +1,12 @@
 # The keys of KMS.
 
 sources = files(
-  'kms-due.c',
-  'kms-event.c',
-  'kms-grant.c',
-  'kms-key.c',
-  'kms-key-store.c',
-  'kms-list.c',
-  'kms-material.c',
+  'due.c',
+  'event.c',
+  'grant.c',
+  'key.c',
+  'key-store.c',
+  'list.c',
+  'material.c',
 )
 kms = static_library('kms', sources, kwargs: layer)

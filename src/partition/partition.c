@@ -1,6 +1,6 @@
 /* Making partitions: of a fresh HSM, and as copies of one another. */
 #include "base/error.h"
-#include "partition/partition-private.h"
+#include "partition/private.h"
 
 #include <string.h>
 

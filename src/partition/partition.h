@@ -16,10 +16,10 @@
 #include "localhsm/key.h"
 #include "localhsm/use.h"
 #include "localhsm/user.h"
-#include "partition/approval.h"
-#include "partition/key-object.h"
-#include "store/store-partition.h"
-#include "store/store-quorum.h"
+#include "partition/key/object.h"
+#include "partition/quorum/approval.h"
+#include "store/rows/partition.h"
+#include "store/rows/quorum.h"
 
 struct bytes;
 struct error;
@@ -74,7 +74,7 @@ MUST_CHECK int partition_copy(struct store *store, int64_t from, enum hsm_type t
 MUST_CHECK int partition_synchronise(
     const struct partition *from, struct partition *to, size_t *copied, struct error *err);
 /*
- * partition-gather.c: has into, a copy of the first member, hold what all HSMs of the cluster do
+ * gather/gather.c: has into, a copy of the first member, hold what all HSMs of the cluster do
  * together, each thing as the HSM has it that was told last; what was deleted on one stays away.
  * Of admins, where changes of users take approvals, and of trust anchors, where those of the cluster
  * do, what most HSMs say counts, or else the first: one admin may have told an HSM alone that missed
@@ -86,7 +86,7 @@ MUST_CHECK int partition_gather(const struct partition *members, size_t count,
 /* Which of them is to be the first: the first that wants approvals wherever any does. */
 size_t partition_first_guarded(const struct partition *members, size_t count);
 /*
- * partition-fill.c: has a new HSM hold what lists of another one show. What hardware and mode allow holds as for any HSM;
+ * fill.c: has a new HSM hold what lists of another one show. What hardware and mode allow holds as for any HSM;
  * nobody is asked for permission, and nothing is logged.
  */
 
@@ -106,7 +106,7 @@ MUST_CHECK int partition_fill_key(
 MUST_CHECK int partition_zeroise(struct store *store, int64_t id, struct error *err);
 MUST_CHECK int partition_remove(struct store *store, int64_t id, struct error *err);
 
-/* partition-user.c */
+/* user/user.c */
 
 MUST_CHECK int partition_user_list(
     const struct partition *partition, struct user_row **users, size_t *count, struct error *err);
@@ -137,7 +137,7 @@ MUST_CHECK int partition_user_change_password(struct partition *partition,
     const struct password_change *change, const struct quorum_approval *approval,
     struct error *err);
 
-/* partition-user-key.c: public keys of users, for a second factor and for quorum */
+/* user/public-key.c: public keys of users, for a second factor and for quorum */
 
 /* Whether users may register it: ERR_PUBLIC_KEY_KIND unless it is RSA of 2048 bits. */
 MUST_CHECK int partition_check_user_key(const void *public_key, size_t len, struct error *err);
@@ -162,7 +162,7 @@ MUST_CHECK int partition_user_register(struct partition *partition,
     const struct partition_session *session, const void *public_key, size_t public_key_len,
     const unsigned char digest[32], const struct bytes *signature, struct error *err);
 
-/* partition-account.c: see hsm_user_create, hsm_user_change_password and hsm_user_register. */
+/* user/account.c: see hsm_user_create, hsm_user_change_password and hsm_user_register. */
 
 typedef int partition_account_fn(struct partition *partition, struct partition_session *session,
     const char *name, enum user_role role, const struct mfa_request *request,
@@ -172,7 +172,7 @@ MUST_CHECK int partition_account_may_register(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct error *err);
 
-/* partition-user-copy.c: users move between clones of one HSM */
+/* user/replicate.c: users move between clones of one HSM */
 
 struct user_copy {
 	struct user_row row;
@@ -202,7 +202,7 @@ MUST_CHECK int partition_user_insert(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, bool *is_locked,
     struct error *err);
 
-/* partition-quorum.c: values and tokens */
+/* quorum/quorum.c: values and tokens */
 
 /* Whether the user can approve what admins do. */
 bool partition_user_approves(const struct user_row *user);
@@ -244,12 +244,12 @@ MUST_CHECK int partition_spend(struct partition *partition, const struct partiti
     const struct quorum_approval *approval, struct error *err);
 
 /*
- * partition-audit.c: writes down which approvals HSMs have refused since the last call. Outside of
+ * audit.c: writes down which approvals HSMs have refused since the last call. Outside of
  * transactions: those of the refused requests are undone.
  */
 MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 
-/* partition-mtls.c. ERR_POLICY on hsm1.medium, but for partition_admit. */
+/* mtls.c. ERR_POLICY on hsm1.medium, but for partition_admit. */
 
 /*
  * Whether the HSM takes a connection with this chain of certificates (PEM), or with none (NULL):
@@ -281,7 +281,7 @@ MUST_CHECK int partition_mtls_set_level(struct partition *partition,
     const struct partition_session *session, enum mtls_level level,
     const struct quorum_approval *approval, struct error *err);
 
-/* partition-login.c */
+/* user/login.c */
 
 /* scrypt's N for new passwords: what the setting password-cost says, standard unless it says fast.
  */
@@ -318,7 +318,7 @@ MUST_CHECK int partition_close_abandoned(const struct partition *partition, stru
 MUST_CHECK int partition_session_check(
     const struct partition *partition, struct partition_session *session, struct error *err);
 
-/* partition-key.c: finding */
+/* key/key.c: finding */
 
 /* Keys that the session sees and the filter matches, ascending; session keys have version 0. */
 MUST_CHECK int partition_key_find(const struct partition *partition,
@@ -336,7 +336,7 @@ MUST_CHECK int partition_key_load_public(const struct partition *partition,
 MUST_CHECK int partition_handle_is_free(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, bool *is_free, struct error *err);
 
-/* partition-key-make.c */
+/* key/make.c */
 
 /* What is asked of a key that is to be; 0 or CURVE_NONE where it is not known yet. */
 struct key_kind {
@@ -388,7 +388,7 @@ MUST_CHECK int partition_session_key_remove(
 void partition_session_key_restore(struct partition_session *session, struct key_object *key);
 
 /*
- * partition-key-change.c: of a key that the session sees (ERR_KEY_NOT_SINGLE "0") and owns
+ * key/change.c: of a key that the session sees (ERR_KEY_NOT_SINGLE "0") and owns
  * (ERR_KEY_NOT_OWNER), looked at in that order.
  */
 
@@ -425,7 +425,7 @@ MUST_CHECK int partition_key_unshare(struct partition *partition, struct partiti
 MUST_CHECK int partition_key_delete(struct partition *partition, struct partition_session *session,
     uint64_t handle, struct error *err);
 
-/* partition-wrap.c: keys leave and enter under other keys */
+/* key/wrap.c: keys leave and enter under other keys */
 
 /*
  * wrapped, filled on success only: data is appended to, iv is set where the mechanism has one.
@@ -462,7 +462,7 @@ MUST_CHECK int partition_extract(struct partition *partition,
  * ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED, the refusals of partition_approve;
  * ERR_UNWRAP_FAILED. Whether the HSM takes such a key is for partition_key_insert to say, and
  * partition_unwrapped has to be called when it does. template, which may be NULL, gets the unwrapping key's template
- * for what it unwraps: see key-conditions.h.
+ * for what it unwraps: see key/conditions.h.
  */
 MUST_CHECK int partition_unwrap(const struct partition *partition,
     const struct partition_session *session, const struct wrap_parameters *parameters,
@@ -479,7 +479,7 @@ MUST_CHECK int partition_wrap_data(struct partition *partition,
     const struct partition_session *session, const struct data_wrapping *wrapping,
     const struct secret *in, struct secret *out, struct error *err);
 
-/* partition-look.c: for the lab, which sees into an HSM without a login. */
+/* inspect.c: for the lab, which sees into an HSM without a login. */
 
 /* All token keys, in ascending order of handle. *refs is for free(). */
 MUST_CHECK int partition_look_keys(
@@ -528,7 +528,7 @@ MUST_CHECK int partition_look_user_insertable(const struct partition *partition,
     const struct user_copy *copy, int64_t more, struct error *err);
 
 /*
- * partition-masked.c: masked objects, as clones exchange them. Extracting takes an admin or the
+ * key/replicate.c: masked objects, as clones exchange them. Extracting takes an admin or the
  * owner; inserting checks lineage, policy, owner, sharees, that the handle is free or holds the
  * same key and, of a key that is new here, what an older HSM type cannot have, and capacity.
  */
@@ -545,7 +545,7 @@ MUST_CHECK int partition_unmask(struct partition *partition,
     struct error *err);
 
 /*
- * partition-sign.c. In this order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the key
+ * key/sign.c. In this order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the key
  * ERR_KEY_NOT_SINGLE "0", ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED; what is said below; then
  * the errors of crypto_sign and crypto_verify.
  */
@@ -583,7 +583,7 @@ MUST_CHECK int partition_verify(const struct partition *partition,
     struct error *err);
 
 /*
- * partition-certificate.c: what applications keep beside their keys. Only the list asks whether the HSM type has
+ * certificate.c: what applications keep beside their keys. Only the list asks whether the HSM type has
  * them: ERR_POLICY.
  */
 MUST_CHECK int partition_certificate_list(const struct partition *partition,

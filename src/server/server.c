@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "localhsm/host.h"
-#include "server/server-private.h"
+#include "server/private.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
-#include "store/store-private.h"
+#include "store/private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
  * The store: the only SQL. One SQLite file an estate, its key, its locks and its transactions.
  *
  * A write transaction is short: begin (a file lock for fairness, BEGIN IMMEDIATE, settling), one
- * savepoint for each HSM's part, commit. Readers wait for nobody. Rows are in store-estate.h (what
- * the control plane knows) and store-partition.h (what the HSMs hold).
+ * savepoint for each HSM's part, commit. Readers wait for nobody. Rows are in rows/estate.h (what
+ * the control plane knows) and rows/partition.h (what the HSMs hold).
  *
  * All calls return 0 or an enum error_code with err filled. A row that was edited from outside is
  * ERR_ESTATE_ALTERED.
@@ -119,7 +119,7 @@ MUST_CHECK int store_setting_get(
 MUST_CHECK int store_setting_set(
     struct store *store, const char *name, const char *value, struct error *err);
 
-/* store-clock.c */
+/* clock.c */
 
 /* The estate's clock: the machine's plus the setting clock-offset-us, read once a transaction. */
 int64_t store_now(struct store *store);
@@ -143,7 +143,7 @@ void store_pretend_lived(struct store *store, int64_t lived);
  * transaction, before anything in it asks for the time. */
 MUST_CHECK int store_clock_watch(struct store *store, struct error *err);
 
-/* store-date.c */
+/* date.c */
 
 /*
  * A time of store_lived for a row whose date users see: now, plus ahead microseconds. In a write

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "localhsm/fault.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

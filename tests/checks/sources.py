@@ -21,7 +21,7 @@ UNWANTED_CALLS = {
 }
 
 # In a library, OpenSSL's error queue is the application's. Other files may only add errors to it.
-ERROR_QUEUE_FILE = "src/crypto/crypto-errors.c"
+ERROR_QUEUE_FILE = "src/crypto/errors.c"
 ERROR_QUEUE_CALL = re.compile(r"\b(OSSL_ERR_\w+|ERR_(?!raise|load_strings|get_next_error_library)[a-z]\w*)")
 
 

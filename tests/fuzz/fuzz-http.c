@@ -8,7 +8,7 @@
 #include "base/utf8.h"
 #include "json/json.h"
 #include "localhsm/api.h"
-#include "server/server-private.h"
+#include "server/private.h"
 
 #include <stdio.h>
 #include <string.h>

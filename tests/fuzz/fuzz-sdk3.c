@@ -1,8 +1,8 @@
 /* Files for the tools of Client SDK 3. The first line of an input names its form. */
 #include "fuzz.h"
 
-#include "commands/key_mgmt_util/app.h"
 #include "commands/programs.h"
+#include "commands/sdk3/key_mgmt_util/app.h"
 #include "localhsm/config-sdk3.h"
 
 #include <stdio.h>

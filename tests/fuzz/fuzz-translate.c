@@ -1,7 +1,7 @@
 /* Scripts and sessions for localhsm translate. */
 #include "fuzz.h"
 
-#include "commands/translate/translate.h"
+#include "commands/localhsm/translate/translate.h"
 
 #include <string.h>
 

@@ -21,7 +21,7 @@ import unittest
 BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                       os.pardir, os.pardir, "build"))
 COMMANDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "commands")
-PROGRAMS = tuple(sorted(os.path.dirname(main) for main in glob.glob("*/main.c", root_dir=COMMANDS)))
+PROGRAMS = tuple(sorted(main.split("/")[-2] for main in glob.glob("**/main.c", root_dir=COMMANDS, recursive=True)))
 # Scripts that do what an operator does beside the programs.
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin")
 

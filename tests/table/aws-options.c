@@ -4,7 +4,7 @@
  * required where the member is.
  */
 #include "cli/command.h"
-#include "commands/localhsm/aws-input.h"
+#include "commands/localhsm/aws/input.h"
 #include "commands/programs.h"
 #include "localhsm/api-model.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "cli/command.h"
-#include "partition/permission.h"
+#include "partition/rules/permission.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "cli/command.h"
-#include "json/json-writer.h"
+#include "json/writer.h"
 
 #include <stdio.h>
 #include <string.h>

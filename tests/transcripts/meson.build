@@ -1,8 +1,9 @@
 # One test for each folder of transcripts. Those of the mechanisms are long, and tell a sanitizer nothing that the
 # unit tests of the layers below do not.
 
-foreach noun : ['classic', 'cluster', 'cmu', 'configure', 'control-plane', 'crypto', 'key', 'kmu', 'lab', 'login', 'lunash',
-    'luna-cmu', 'mtls', 'quorum', 'shell', 'user', 'wrap']
+foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'control-plane', 'crypto', 'key', 'key_mgmt_util',
+    'lab', 'login', 'lunash',
+    'cmu', 'mtls', 'quorum', 'shell', 'user', 'wrap']
   test('transcripts-' + noun, python,
     args: [files('run.py'), meson.current_source_dir() / noun],
     depends: tested, env: test_env, suite: noun in ['crypto', 'wrap'] ? ['transcripts', 'long'] : ['transcripts'],

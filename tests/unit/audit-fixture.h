@@ -3,7 +3,7 @@
 #define LOCALHSM_AUDIT_FIXTURE_H
 
 #include "partition/audit-names.h"
-#include "store/store-audit.h"
+#include "store/rows/audit.h"
 #include "quorum-fixture.h"
 
 #define IN_2030 INT64_C(1893456000)

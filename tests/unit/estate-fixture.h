@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "localhsm/estate.h"
 #include "partition/partition.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 #include "fixed-ports.h"
 #include "unit.h"
 

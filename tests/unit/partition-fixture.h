@@ -9,9 +9,9 @@
 #include "base/error.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
-#include "partition/key-object.h"
+#include "partition/key/object.h"
 #include "partition/partition.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 #include "fixed-ports.h"
 #include "unit.h"
 

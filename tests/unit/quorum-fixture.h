@@ -5,7 +5,7 @@
 #ifndef LOCALHSM_QUORUM_FIXTURE_H
 #define LOCALHSM_QUORUM_FIXTURE_H
 
-#include "partition/approval.h"
+#include "partition/quorum/approval.h"
 #include "partition-fixture.h"
 #include "user-signing.h"
 

@@ -2,7 +2,7 @@
 #include "json/json.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
-#include "store/store-kms.h"
+#include "store/rows/kms.h"
 #include "estate-fixture.h"
 
 #include <stdarg.h>

@@ -3,8 +3,8 @@
 
 #include "localhsm/fault.h"
 #include "localhsm/quorum.h"
-#include "partition/key-object.h"
-#include "partition/partition-private.h"
+#include "partition/key/object.h"
+#include "partition/private.h"
 #include "estate-fixture.h"
 
 /* The source has two HSMs, its clone one, and so has a cluster that is no clone. */

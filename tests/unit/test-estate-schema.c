@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "json/json.h"
-#include "lab/lab-plan.h"
+#include "lab/apply/plan.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 #include "unit.h"

@@ -1,5 +1,5 @@
 /* Queries: each operator and its binding, what is refused, and the text output. */
-#include "json/json-query.h"
+#include "json/query/query.h"
 
 #include "base/bytes.h"
 #include "json/json.h"

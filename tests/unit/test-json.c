@@ -2,7 +2,7 @@
 #include "json/json.h"
 
 #include "base/bytes.h"
-#include "json/json-writer.h"
+#include "json/writer.h"
 #include "unit.h"
 
 #include <math.h>

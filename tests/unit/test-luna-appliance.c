@@ -3,8 +3,8 @@
 #include "localhsm/luna-group.h"
 #include "localhsm/luna-object.h"
 #include "localhsm/luna.h"
-#include "store/store-luna.h"
-#include "store/store-snapshot.h"
+#include "store/rows/luna.h"
+#include "store/snapshot.h"
 #include "fixed-ports.h"
 #include "unit.h"
 

@@ -1,8 +1,8 @@
 /* Man pages: what stands in them, and that roff takes no text for a request. */
-#include "cli/man.h"
+#include "cli/man/man.h"
 
 #include "base/bytes.h"
-#include "cli/man-text.h"
+#include "cli/man/text.h"
 #include "toy.h"
 #include "unit.h"
 

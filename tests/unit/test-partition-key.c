@@ -1,6 +1,6 @@
 /* Keys of one HSM: who finds, shares and deletes them, their stored form, policy, room, clones. */
-#include "partition/key-words.h"
-#include "partition/partition-private.h"
+#include "partition/key/words.h"
+#include "partition/private.h"
 #include "partition-fixture.h"
 
 #define DAY_2026_09_01 INT64_C(1788220800)

@@ -1,6 +1,6 @@
 /* Mutual TLS at one HSM: its trust anchors, whom it takes, who sets that; and what copies have of
  * it. */
-#include "store/store-audit.h"
+#include "store/rows/audit.h"
 #include "mtls-certificates.h"
 #include "quorum-fixture.h"
 

@@ -1,6 +1,6 @@
 /* Who may do what: that the table is whole, and what it says of those who stand for the others. */
 #include "base/error.h"
-#include "partition/permission.h"
+#include "partition/rules/permission.h"
 #include "unit.h"
 
 #include <string.h>

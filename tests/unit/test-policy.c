@@ -1,6 +1,6 @@
 /* The table of what HSM types and modes allow, by date, and its limits. */
 #include "base/error.h"
-#include "partition/policy.h"
+#include "partition/rules/policy.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The counts of an HSM's keys, which the store keeps: they follow every change, also one of another
  * process. */
 #include "base/error.h"
-#include "store/store-partition.h"
+#include "store/rows/partition.h"
 #include "store/store.h"
 #include "fixed-ports.h"
 #include "unit.h"

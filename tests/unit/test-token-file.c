@@ -2,7 +2,7 @@
  */
 #include "token-fixture.h"
 
-#include "partition/approval.h"
+#include "partition/quorum/approval.h"
 
 static struct quorum_approval *read_approval(void)
 {

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "base/files.h"
-#include "client/token-file.h"
-#include "store/store-quorum.h"
+#include "client/quorum/token-file.h"
+#include "store/rows/quorum.h"
 #include "unit.h"
 
 #include <stdio.h>

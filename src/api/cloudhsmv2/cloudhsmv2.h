@@ -2,9 +2,9 @@
 #ifndef LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
 #define LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
 
-#include "api/api-private.h"
+#include "api/private.h"
 #include "base/attributes.h"
-#include "json/json-writer.h"
+#include "json/writer.h"
 #include "localhsm/estate.h"
 
 #include <stdbool.h>

@@ -1,9 +1,9 @@
 /* Other names for keys. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "localhsm/estate.h"
-#include "store/store-kms.h"
+#include "store/rows/kms.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Data keys: for callers who encrypt by themselves, and keep them encrypted under a key of KMS. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "base/ports.h"

@@ -1,5 +1,5 @@
 /* Encrypting and decrypting, with both kinds of keys. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "crypto/crypto.h"

@@ -1,11 +1,11 @@
 /* Finds keys by their names, and says what may be done with them. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
 #include "base/error.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
-#include "store/store-kms.h"
+#include "store/rows/kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* Grants: they are kept, and nobody needs one. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "base/ports.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
-#include "store/store-kms.h"
+#include "store/rows/kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Import tokens, and what is wrapped for them. */
 #include "api/kms/import-token.h"
 
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 #include "base/error.h"
 #include "crypto/crypto.h"
 

@@ -2,7 +2,7 @@
 #include "localhsm/api-kms.h"
 
 #include "api/kms/import-token.h"
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 #include "base/error.h"
 #include "crypto/crypto.h"
 

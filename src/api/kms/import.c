@@ -3,7 +3,7 @@
  * key, and a token that has its private half, sealed: nothing is kept, and nothing has to be
  * cleaned up.
  */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "api/kms/import-token.h"
 #include "base/error.h"

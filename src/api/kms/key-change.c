@@ -1,5 +1,5 @@
 /* Keys: what is switched, described anew and deleted. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "localhsm/estate.h"

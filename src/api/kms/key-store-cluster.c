@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

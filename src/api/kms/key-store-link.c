@@ -1,7 +1,7 @@
 /* KMS as a client of clusters: as kmsuser, it makes keys there and uses them. */
 #include "api/kms/key-store.h"
 
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 #include "base/error.h"
 #include "base/ports.h"
 #include "localhsm/api-kms.h"
@@ -9,8 +9,8 @@
 #include "localhsm/client.h"
 #include "localhsm/config.h"
 #include "localhsm/key.h"
-#include "store/store-estate.h"
-#include "store/store-partition.h"
+#include "store/rows/estate.h"
+#include "store/rows/partition.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "api/kms/key-store.h"
 
 #include "base/error.h"
-#include "store/store-kms.h"
+#include "store/rows/kms.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* Key stores in clusters: making, connecting, changing, describing and deleting them. */
 #include "api/kms/key-store.h"
 
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 #include "base/error.h"
 #include "base/ports.h"
 #include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
-#include "store/store-estate.h"
-#include "store/store-kms.h"
+#include "store/rows/estate.h"
+#include "store/rows/kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>

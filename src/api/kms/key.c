@@ -1,11 +1,11 @@
 /* Keys: making, describing and listing them. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
 #include "base/error.h"
 #include "base/ports.h"
 #include "localhsm/estate.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Codes that authenticate messages, and random bytes. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "base/ports.h"

@@ -1,5 +1,5 @@
 /* What answers consist of. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
 #include "base/error.h"

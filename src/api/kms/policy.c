@@ -1,11 +1,11 @@
 /* Key policies: they are kept as they were put, byte by byte, and nobody is held to them. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdlib.h>
 #include <string.h>

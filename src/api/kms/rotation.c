@@ -1,5 +1,5 @@
 /* Rotation: a symmetric key gets new material, and goes on decrypting with the old. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "localhsm/estate.h"

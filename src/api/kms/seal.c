@@ -11,7 +11,7 @@
  *
  * All that stands before the IV is authenticated, and so is the encryption context.
  */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
 /* Shapes of members that several operations have. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #define SMALL 4096
 #define LARGE 6144

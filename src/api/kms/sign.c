@@ -1,5 +1,5 @@
 /* Signatures, public keys, and secrets that two sides share. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "crypto/crypto.h"

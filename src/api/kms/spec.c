@@ -1,5 +1,5 @@
 /* The keys that there are: how each is made, and what it can do. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "base/ports.h"

@@ -1,10 +1,10 @@
 /* Tags of keys. */
-#include "api/kms/kms-api.h"
+#include "api/kms/private.h"
 
 #include "base/error.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
-#include "store/store-estate.h"
+#include "store/rows/estate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,302 @@
+/* Answers in the forms of AWS CLI: --query first, and where it came by pages, page by page. */
+#include "cli/style/aws/render.h"
+
+#include "base/visible.h"
+#include "cli/answer.h"
+#include "cli/args.h"
+#include "cli/parse.h"
+#include "json/json.h"
+#include "json/query/query.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define JSON_INDENT 4
+#define REASON_MAX 200
+
+int aws_output_of(const char *word, enum aws_output *output, struct error *err)
+{
+	for (size_t i = 0; i < AWS_OUTPUTS; i++) {
+		if (strcmp(aws_outputs[i].value, word) == 0) {
+			*output = (enum aws_output)i;
+			return 0;
+		}
+	}
+	return error_raise(err, ERR_AWS_OUTPUT, word);
+}
+
+int aws_refuse_query(const char *query, const char *reason, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_text(&text, "Bad value for --query ");
+	visible_append_line(&text, query);
+	bytes_append_text(&text, ": ");
+	visible_append_line(&text, reason);
+	error_raisef(err, ERR_USAGE, "%s", bytes_text(&text));
+	bytes_done(&text);
+	return ERR_USAGE;
+}
+
+void aws_append_operation(const char *path, struct bytes *out)
+{
+	const char *word = strrchr(path, ' ');
+	bool capital = true;
+
+	for (word = word ? word + 1 : path; *word != '\0'; word++) {
+		if (*word == '-') {
+			capital = true;
+			continue;
+		}
+		if (capital)
+			bytes_append_char(out, (char)toupper((unsigned char)*word));
+		else
+			bytes_append_char(out, *word);
+		capital = false;
+	}
+}
+
+/* How an answer is printed. */
+struct manner {
+	enum aws_output output;
+	const char *query; /* or NULL */
+	const char *path;
+	const struct screen *screen;
+};
+
+/* What calls itself here goes no deeper than the reader of JSON allows. */
+/* NOLINTBEGIN(misc-no-recursion) */
+
+/* A copy of value in which each text is as a terminal shows it; NULL without memory. */
+static struct json *make_visible(const struct json *value)
+{
+	enum json_type type = json_type_of(value);
+	struct bytes text = BYTES_INIT;
+	struct json *copy;
+	bool good = true;
+
+	if (type == JSON_STRING) {
+		visible_append_line(&text, json_string(value));
+		copy = bytes_failed(&text) ? NULL : json_new_string(bytes_text(&text));
+		bytes_done(&text);
+		return copy;
+	}
+	if (type != JSON_ARRAY && type != JSON_OBJECT)
+		return json_copy(value);
+	copy = type == JSON_ARRAY ? json_new_array() : json_new_object();
+	for (const struct json *at = json_first(value); at && copy && good; at = json_next(at)) {
+		if (type == JSON_ARRAY) {
+			good = json_append(copy, make_visible(at));
+			continue;
+		}
+		bytes_clear(&text);
+		visible_append_line(&text, json_name(at));
+		good = !bytes_failed(&text) && json_set(copy, bytes_text(&text), make_visible(at));
+	}
+	bytes_done(&text);
+	if (good)
+		return copy;
+	json_free(copy);
+	return NULL;
+}
+/* NOLINTEND(misc-no-recursion) */
+
+/*
+ * Takes json over. One text by itself keeps its lines, such as those of a certificate: nothing
+ * stands beside it that a line could pretend to be.
+ */
+static struct json *for_terminal(struct json *json, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	struct json *visible;
+
+	if (json_type_of(json) == JSON_STRING) {
+		visible_append(&text, VISIBLE_LINES, json_string(json), strlen(json_string(json)));
+		visible = bytes_failed(&text) ? NULL : json_new_string(bytes_text(&text));
+		bytes_done(&text);
+	} else {
+		visible = make_visible(json);
+	}
+	json_free(json);
+	if (!visible)
+		error_raise(err, ERR_MEMORY);
+	return visible;
+}
+
+/* Takes json over. */
+static struct json *select_from(struct json *json, const char *query, struct error *err)
+{
+	char reason[REASON_MAX] = "";
+	struct json *found;
+
+	if (!json) {
+		error_raise(err, ERR_MEMORY);
+		return NULL;
+	}
+	if (!query)
+		return json;
+	found = json_query(json, query, reason, sizeof(reason));
+	json_free(json);
+	if (!found)
+		aws_refuse_query(query, reason, err);
+	return found;
+}
+
+static bool is_empty_object(const struct json *json)
+{
+	return json_type_of(json) == JSON_OBJECT && json_count(json) == 0;
+}
+
+static int print_table(
+    const struct manner *manner, const struct json *json, struct bytes *out, struct error *err)
+{
+	struct bytes title = BYTES_INIT;
+	int rc;
+
+	aws_append_operation(manner->path, &title);
+	rc = render_aws_table(bytes_text(&title), json, manner->screen->columns, out, err);
+	bytes_done(&title);
+	return rc;
+}
+
+/* Each part of a stream is a list of one. */
+static int print_part(
+    const struct manner *manner, const struct json *json, struct bytes *out, struct error *err)
+{
+	struct json *list = json_new_array();
+
+	if (!list || !json_append(list, json_copy(json))) {
+		json_free(list);
+		return error_raise(err, ERR_MEMORY);
+	}
+	render_aws_yaml(list, manner->screen->is_terminal, out);
+	json_free(list);
+	return 0;
+}
+
+/* Takes json over, which may be NULL. */
+static int print(
+    const struct manner *manner, struct json *json, struct bytes *out, struct error *err)
+{
+	struct json *found = select_from(json, manner->query, err);
+	bool is_plain = manner->output == AWS_OUTPUT_TEXT || manner->output == AWS_OUTPUT_TABLE;
+	int rc = 0;
+
+	if (found && is_plain && manner->screen->is_terminal)
+		found = for_terminal(found, err);
+	if (!found)
+		return (int)err->code;
+	if (manner->output == AWS_OUTPUT_TEXT) {
+		json_print_text(found, out);
+	} else if (!is_empty_object(found)) {
+		if (manner->output == AWS_OUTPUT_JSON)
+			json_print(found, JSON_INDENT, out);
+		else if (manner->output == AWS_OUTPUT_TABLE)
+			rc = print_table(manner, found, out, err);
+		else if (manner->output == AWS_OUTPUT_YAML)
+			render_aws_yaml(found, manner->screen->is_terminal, out);
+		else
+			rc = print_part(manner, found, out, err);
+	}
+	json_free(found);
+	return rc;
+}
+
+/* {"Clusters": [the elements of one page]}, of which *at is the first; NULL when memory runs out.
+ */
+static struct json *page_of(const char *name, const struct json **at, size_t count)
+{
+	struct json *page = json_new_object(), *elements = json_new_array();
+	bool good = elements != NULL;
+
+	for (; count > 0 && good; count--) {
+		good = json_append(elements, json_copy(*at));
+		*at = json_next(*at);
+	}
+	if (!good || !page) {
+		json_free(elements);
+		json_free(page);
+		return NULL;
+	}
+	if (json_set(page, name, elements))
+		return page;
+	json_free(page);
+	return NULL;
+}
+
+static struct json *with_token(struct json *page, const char *token)
+{
+	if (!page || !token || json_set(page, "NextToken", json_new_string(token)))
+		return page;
+	json_free(page);
+	return NULL;
+}
+
+/* Behind text, a token to go on with stands in a line of its own. */
+static int print_token(
+    const struct manner *manner, const char *token, struct bytes *out, struct error *err)
+{
+	struct json *inner = with_token(json_new_object(), token), *outer = json_new_object();
+
+	if (!outer || !json_set(outer, "NextToken", inner)) {
+		json_free(outer);
+		return error_raise(err, ERR_MEMORY);
+	}
+	return print(manner, outer, out, err);
+}
+
+static int print_pages(const struct manner *manner, const struct json *json,
+    const struct reply *reply, struct bytes *out, struct error *err)
+{
+	const struct json *list = json_first(json), *token = json_member(json, "NextToken");
+	const struct json *at = json_first(list);
+	bool is_text = manner->output == AWS_OUTPUT_TEXT;
+	int rc = 0;
+
+	for (size_t i = 0; i < reply->n_pages && rc == 0; i++) {
+		const struct answer_page *part = &reply->pages[i];
+		struct json *page = page_of(json_name(list), &at, part->count);
+
+		rc = print(manner, is_text ? page : with_token(page, part->next_token), out, err);
+	}
+	if (rc == 0 && token && is_text)
+		rc = print_token(manner, json_string(token), out, err);
+	return rc;
+}
+
+static const char *query_of(const struct args *args)
+{
+	return args_text(args, (unsigned)args->command->n_options + AWS_QUERY);
+}
+
+bool render_aws_takes_tree(const struct args *args, const struct reply *reply)
+{
+	return query_of(args) || reply->output != AWS_OUTPUT_JSON;
+}
+
+int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
+    struct bytes *out, struct error *err)
+{
+	const struct manner manner = {reply->output, query_of(args), args->command->path, screen};
+	enum aws_output output = reply->output;
+	struct json *json;
+	int rc = 0;
+
+	if (!render_aws_takes_tree(args, reply)) {
+		if (reply->is_other || strcmp(bytes_text(&reply->body), "{}") != 0)
+			bytes_append(out, bytes_text(&reply->body), reply->body.len);
+		return 0;
+	}
+	json = answer_take_tree(reply, err);
+	if (!json)
+		return (int)err->code;
+	if (!reply->is_other && (reply->n_pages == 0 || (output != AWS_OUTPUT_TEXT &&
+							    output != AWS_OUTPUT_YAML_STREAM)))
+		return print(&manner, json, out, err);
+	if (!reply->is_other)
+		rc = print_pages(&manner, json, reply, out, err);
+	else
+		json_print(json, JSON_INDENT, out);
+	json_free(json);
+	return rc;
+}

@@ -1,0 +1,80 @@
+/* The program ckdemo, and its manual. */
+#include "commands/programs.h"
+
+#include "commands/classic/ckdemo/demo.h"
+#include "commands/common/journal-entry.h"
+
+static const struct command start = {
+    .path = "",
+    .description =
+	"Shows a menu of PKCS #11 functions for the partitions and HA groups of this client, "
+	"and reads one answer a line from standard input. Open a session with 1, log in with 3, "
+	"and quit with 0. "
+	"An empty choice shows the menu again.\n\n"
+	"Each entry ends with a status line. A refusal does not change the exit status, so a "
+	"script must check those lines. "
+	"A terminal also shows the cause.",
+    .style = ANSWER_LINES,
+    .flags = COMMAND_PRIVATE,
+    .run = demo_run,
+};
+
+static const struct manual_section manual[] = {
+    {"ENVIRONMENT",
+	"LOCALHSM_HOME\tThe directory of the estate.\n"
+	"LOCALHSM_LUNA_CLIENT\tThe host as which this client is registered; localhost by default."},
+    {"FILES", "Results replace these files in the working directory:\n\n"
+	      "ENCRYPT.BIN\tThe result of entry 40.\n"
+	      "DECRYPT.TXT\tThe result of entry 41.\n"
+	      "SIGN.BIN\tThe signature that entry 42 writes and entry 43 verifies.\n"
+	      "DIGEST.HSH\tThe result of entry 44.\n"
+	      "wrapped.key\tThe result of entry 60."},
+    {"CAVEATS", "The real menu has more entries, such as slot events and options. "
+		"DES, CAST, SEED, ARIA, DSA, Diffie-Hellman, the TRANSLA, IPSEC and SET "
+		"mechanisms, and RSA keys below 2048 bits are not simulated.\n\n"
+		"These are guesses:"},
+};
+
+static const struct guess guesses[] = {
+    {NULL, NULL,
+	"the main menu, and the questions, answers and files of all entries except 1, 3, 25, 27 "
+	"and 60"},
+    {NULL, NULL,
+	"that the SO can use entries 6 and 7 from a client, with the effects of 'hsm init' and "
+	"'partition resetPw'; a real appliance may allow these only in lunash"},
+    {NULL, NULL, "the status line and the return code of each refusal, and the exit status"},
+    {NULL, NULL,
+	"that the IV of CBC is the text 1234567812345678, and that ECB and CBC fill a key with "
+	"zeros to wrap it"},
+    {NULL, NULL,
+	"that the FIPS policy refuses derivation by encryption, secp256k1, and new RSA keys with "
+	"an exponent below 65537"},
+    {NULL, NULL,
+	"the room that each object takes, and how handles, OUIDs and fingerprints are computed"},
+    {NULL, NULL,
+	"that the Crypto Officer's login to an HA group gives each member the objects that it "
+	"lacks"},
+};
+
+static void record(struct command_context *context, const struct said *said)
+{
+	struct demo *demo = context->app;
+
+	record_in_journal(context, &demo->host, ckdemo.name, said);
+}
+
+static const struct look look = {.start = &start};
+
+const struct program ckdemo = {
+    .name = "ckdemo",
+    .version = "ckdemo " LUNA_SOFTWARE,
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of a Luna SA on this machine: no real HSM is reached",
+    .about = "Use the keys of a Luna partition from a menu",
+    .look = &look,
+    .record = record,
+    .manual = manual,
+    .n_manual = ARRAY_LENGTH(manual),
+    .guesses = guesses,
+    .n_guesses = ARRAY_LENGTH(guesses),
+};

@@ -1,0 +1,186 @@
+/* Initializes HSMs, and adds them to HA partition groups or removes them. */
+#include "commands/classic/cloudhsm/app.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool is_on(uint64_t partition, uint64_t appliance)
+{
+	return partition / 1000 == appliance;
+}
+
+void tool_member_name(const char *hapg_arn, uint64_t appliance, char name[LUNA_NAME_MAX + 1])
+{
+	(void)snprintf(
+	    name, LUNA_NAME_MAX + 1, "%s_%" PRIu64, strrchr(hapg_arn, ':') + 1, appliance);
+}
+
+int tool_check_initialized(
+    struct tool *tool, const char *arn, const struct luna_appliance *appliance)
+{
+	if (appliance->is_initialized)
+		return 0;
+	return TOOL_REFUSE(tool, "HSM %s at IP address %s is zeroized. It should be initialized.",
+	    arn, appliance->address);
+}
+
+/* Takes the list over. Returns NULL if it is NULL, or memory runs out. */
+static struct json *with_serial(struct json *list, uint64_t serial)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%" PRIu64, serial);
+	if (list && json_append(list, json_new_string(text)))
+		return list;
+	json_free(list);
+	return NULL;
+}
+
+int tool_set_member(struct tool *tool, const char *hapg_arn, uint64_t appliance, uint64_t partition)
+{
+	const struct json *answer = NULL;
+	struct luna_group group;
+	struct json *serials;
+	int rc = tool_find_hapg(tool, hapg_arn, &group);
+
+	if (rc != 0)
+		return rc;
+	serials = json_new_array();
+	for (size_t i = 0; i < group.n_members; i++) {
+		if (!is_on(group.members[i], appliance))
+			serials = with_serial(serials, group.members[i]);
+	}
+	if (partition != 0)
+		serials = with_serial(serials, partition);
+	return tool_call(tool, "ModifyHapg",
+	    tool_with(tool_object("HapgArn", hapg_arn), "PartitionSerialList", serials), &answer);
+}
+
+static int initialize(struct tool *tool)
+{
+	const char *arn = tool_text(tool, "hsm-arn");
+	struct luna_appliance appliance;
+	int rc = tool_find_hsm(tool, arn, &appliance);
+
+	if (rc == 0 && appliance.is_initialized)
+		rc = TOOL_REFUSE(
+		    tool, "HSM %s at IP address %s is not zeroized.", arn, appliance.address);
+	if (rc == 0)
+		rc = luna_hsm_init(tool->store, appliance.serial, tool_text(tool, "label"),
+		    &tool->so_password, &tool->domain, tool->err);
+	return tool_status(tool, rc, "Initialization of the HSM successful");
+}
+
+struct membership {
+	const char *hsm, *hapg;
+	struct luna_appliance appliance;
+	struct luna_so so;
+	char name[LUNA_NAME_MAX + 1];
+	struct luna_partition partition;
+	bool has_partition, is_member;
+};
+
+static int find_membership(struct tool *tool, struct membership *it)
+{
+	struct luna_group group;
+	int rc;
+
+	*it = (struct membership){tool_text(tool, "hsm-arn"), tool_text(tool, "hapg-arn")};
+	rc = tool_find_hsm(tool, it->hsm, &it->appliance);
+	if (rc == 0)
+		rc = tool_find_hapg(tool, it->hapg, &group);
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; i < group.n_members; i++)
+		it->is_member = it->is_member || is_on(group.members[i], it->appliance.serial);
+	tool_member_name(it->hapg, it->appliance.serial, it->name);
+	rc = luna_partition_find(
+	    tool->store, it->appliance.serial, it->name, &it->partition, tool->err);
+	it->has_partition = rc == 0;
+	if (rc != ERR_LUNA_MISSING)
+		return rc;
+	error_clear(tool->err);
+	return 0;
+}
+
+/* The login comes before the bundle, which would undo the count of failures. */
+static int change(struct tool *tool, struct membership *it, bool joins)
+{
+	const struct luna_new_partition wanted = {it->name, &tool->password, &tool->domain, 0};
+	bool needs_so = it->has_partition != joins;
+	int rc = 0;
+
+	if (needs_so)
+		rc = luna_so_login(
+		    tool->store, it->appliance.serial, &tool->so_password, &it->so, tool->err);
+	if (rc == 0)
+		rc = estate_bundle_begin(tool->host.estate, tool->err);
+	if (rc != 0)
+		return rc;
+	if (needs_so && joins)
+		rc =
+		    luna_partition_create(tool->store, &it->so, &wanted, &it->partition, tool->err);
+	else if (needs_so)
+		rc = luna_partition_delete(tool->store, &it->so, it->partition.serial, tool->err);
+	if (rc == 0)
+		rc = tool_set_member(
+		    tool, it->hapg, it->appliance.serial, joins ? it->partition.serial : 0);
+	return estate_bundle_end(tool->host.estate, rc, tool->err);
+}
+
+static int add_hsm(struct tool *tool)
+{
+	struct membership it;
+	int rc = find_membership(tool, &it);
+
+	if (rc == 0)
+		rc = tool_check_initialized(tool, it.hsm, &it.appliance);
+	if (rc == 0 && it.is_member) {
+		rc = TOOL_REFUSE(tool, "HSM %s is already a member of HAPG %s.", it.hsm, it.hapg);
+		error_advise(tool->err, "To add it again, run remove-hsm-from-hapg first.");
+	}
+	if (rc == 0)
+		rc = change(tool, &it, true);
+	return tool_status(tool, rc, "Addition of HSM %s to HAPG %s successful", it.hsm, it.hapg);
+}
+
+static int remove_hsm(struct tool *tool)
+{
+	struct membership it;
+	int rc = find_membership(tool, &it);
+
+	if (rc == 0)
+		rc = change(tool, &it, false);
+	return tool_status(tool, rc, "Removal of HSM %s from HAPG %s successful", it.hsm, it.hapg);
+}
+
+const struct command tool_initialize = {
+    COMMAND("initialize-hsm", "Initialize an HSM",
+	" -H <NEW_HSM_ARN> --label hsm3 -d localhsm --so-password so-password"),
+    .description = "Gives a zeroized HSM its label, its security officer and its cloning domain.",
+    OPTIONS(HSM_ARN, NEEDED('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
+	CLONING_DOMAIN, COMMON_OPTIONS),
+    ACTION(initialize),
+};
+
+const struct command tool_add_hsm = {
+    COMMAND("add-hsm-to-hapg", "Add an HSM to an HA partition group",
+	" -H <OTHER_HSM_ARN> -G <HAPG_ARN> -d localhsm --partition-password password --so-password "
+	"so-password"),
+    .description = "Creates a partition on the HSM, and makes it a member of the group. All "
+		   "members need the same password and domain, which this command does not check. "
+		   "Run register-client-to-hapg again afterwards.",
+    OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD,
+	NEEDED(0, "partition-password", OPTION_SECRET, "Password of the new partition"),
+	CLONING_DOMAIN, COMMON_OPTIONS),
+    ACTION(add_hsm),
+};
+
+const struct command tool_remove_hsm = {
+    COMMAND("remove-hsm-from-hapg", "Remove an HSM from an HA partition group",
+	" -H <HSM_ARN> -G <HAPG_ARN> --so-password so-password --force"),
+    .description = "Deletes the partition that add-hsm-to-hapg created, with its keys.",
+    OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD, FORCE, COMMON_OPTIONS),
+    ACTION(remove_hsm, "This deletes the group's partition on the HSM, and all keys in it."),
+};

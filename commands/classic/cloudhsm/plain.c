@@ -1,0 +1,240 @@
+/* The commands that make one call of the API, and print its answer. */
+#include "commands/classic/cloudhsm/app.h"
+
+#include "base/utf8.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define TEXT_FILE_MAX 65536
+
+static const struct {
+	const char *option, *member;
+} members[] = {
+    {"hsm-arn", "HsmArn"},
+    {"hapg-arn", "HapgArn"},
+    {"client-arn", "ClientArn"},
+    {"resource-arn", "ResourceArn"},
+    {"group-label", "Label"},
+    {"subnet-id", "SubnetId"},
+    {"iam-role-arn", "IamRoleArn"},
+    {"external-id", "ExternalId"},
+    {"hsm-ip", "EniIp"},
+    {"syslog-ip", "SyslogIp"},
+};
+
+static int call_with(struct tool *tool, struct json *input)
+{
+	const struct tool_action *action = tool->command->data;
+	const struct json *answer = NULL;
+	int rc;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
+		const char *value = tool_text(tool, members[i].option);
+
+		if (value)
+			input = tool_with(input, members[i].member, json_new_string(value));
+	}
+	rc = tool_call(tool, action->operation, input, &answer);
+	return rc == 0 ? tool_print(tool, answer) : rc;
+}
+
+static int call(struct tool *tool)
+{
+	return call_with(tool, json_new_object());
+}
+
+/* Reads the file of an option, without the blanks at its end. */
+static int read_text(struct tool *tool, const char *option, struct secret *text)
+{
+	int rc = file_read_secret_any(tool_text(tool, option), TEXT_FILE_MAX, text, tool->err);
+
+	while (text->len > 0 && isspace(text->data[text->len - 1]))
+		text->data[--text->len] = '\0';
+	if (rc == 0 && (text->len == 0 || strlen(secret_text(text)) != text->len ||
+			   !utf8_is_text(secret_text(text))))
+		rc = TOOL_REFUSE(tool, "--%s takes a text file, and %s is empty or binary.", option,
+		    tool_text(tool, option));
+	return rc;
+}
+
+static int create_hsm(struct tool *tool)
+{
+	struct secret key = SECRET_INIT;
+	int rc = read_text(tool, "ssh-public-key-file", &key);
+
+	if (rc == 0)
+		rc = tool_confirm(tool,
+		    "The real service charged $5,000 for each new HSM. localhsm charges nothing.",
+		    "Type 5000 to proceed, anything else to cancel:", "5000");
+	if (rc == 0)
+		rc = call_with(tool, tool_with(tool_object("SshKey", secret_text(&key)),
+					 "SubscriptionType", json_new_string("PRODUCTION")));
+	secret_done(&key);
+	return rc;
+}
+
+static int create_client(struct tool *tool)
+{
+	struct secret pem = SECRET_INIT;
+	int rc = read_text(tool, "certificate-file", &pem);
+
+	if (rc == 0)
+		rc = call_with(tool, tool_object("Certificate", secret_text(&pem)));
+	secret_done(&pem);
+	return rc;
+}
+
+static int add_tag(struct tool *tool)
+{
+	struct json *list = json_new_array();
+
+	if (list && json_append(list, tool_with(tool_object("Key", tool_text(tool, "key")), "Value",
+					  json_new_string(tool_text(tool, "value")))))
+		return call_with(tool, tool_with(json_new_object(), "TagList", list));
+	json_free(list);
+	return error_raise(tool->err, ERR_MEMORY);
+}
+
+static int remove_tags(struct tool *tool)
+{
+	struct json *keys = json_copy(json_member(tool->settings, "keys"));
+
+	return call_with(tool, tool_with(json_new_object(), "TagKeyList", keys));
+}
+
+#define RESOURCE_ARN ARN(0, "resource-arn", "the HSM")
+#define NETWORK_OPTIONS(more)                                                                      \
+	TEXT('n', "subnet-id", NULL, "Subnet of the HSM", more),                                   \
+	    TEXT(0, "iam-role-arn", "ARN", "Role that lets the service make a network interface",  \
+		more),                                                                             \
+	    TEXT(0, "external-id", NULL, "External id of that role", 0),                           \
+	    TEXT(0, "hsm-ip", NULL, "IP address of the HSM", 0),                                   \
+	    TEXT(0, "syslog-ip", NULL, "IP address of a syslog server", 0)
+
+const struct command tool_create_hsm = {
+    COMMAND("create-hsm", "Create an HSM",
+	" -n subnet-0000001a --ssh-public-key-file ssh.pub --iam-role-arn "
+	"arn:aws:iam::111122223333:role/cloudhsm"),
+    .description =
+	"Creates a zeroized HSM after you type 5000. Run initialize-hsm when it is RUNNING.",
+    OPTIONS(NETWORK_OPTIONS(OPTION_REQUIRED),
+	NEEDED(0, "ssh-public-key-file", OPTION_PATH, "Public SSH key of the manager"),
+	FLAG(0, "fips-certified", "Use firmware 6.10.9", OPTION_LATER),
+	TEXT(0, "software-version", NULL, "Software of the appliance", OPTION_LATER),
+	COMMON_OPTIONS),
+    ACTION(create_hsm, NULL, "CreateHsm"),
+};
+
+const struct command tool_modify_hsm = {
+    COMMAND("modify-hsm", "Change the network settings of an HSM",
+	" -H <HSM_ARN> --hsm-ip 10.0.0.20 --force"),
+    .description = "Changes an HSM that is RUNNING. A new subnet must be in the same zone.",
+    OPTIONS(HSM_ARN, NETWORK_OPTIONS(0), FORCE, COMMON_OPTIONS),
+    ACTION(call, "A real HSM can be offline for 15 minutes after this change.", "ModifyHsm"),
+};
+
+const struct command tool_delete_hsm = {
+    COMMAND("delete-hsm", "Delete a zeroized HSM", " -H <NEW_HSM_ARN> --force"),
+    .description = "Deletes an HSM. Zeroize it first with hsm factoryReset of lunash.",
+    OPTIONS(HSM_ARN, FORCE, COMMON_OPTIONS),
+    ACTION(call, "This deletes the HSM, provided that it is zeroized.", "DeleteHsm"),
+};
+
+const struct command tool_describe_hsm = {
+    COMMAND("describe-hsm", "Describe an HSM", " -H <HSM_ARN>"),
+    .description = "Shows the status, the address and the partitions of an HSM.",
+    OPTIONS(HSM_ARN, COMMON_OPTIONS),
+    ACTION(call, NULL, "DescribeHsm"),
+};
+
+const struct command tool_list_hsms = {
+    COMMAND("list-hsms", "List the HSMs", ""),
+    .description = "Shows the ARNs of the region's HSMs that are not TERMINATED.",
+    OPTIONS(COMMON_OPTIONS),
+    ACTION(call, NULL, "ListHsms"),
+};
+
+const struct command tool_create_hapg = {
+    COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
+    .description = "Creates an empty group. Give it members with add-hsm-to-hapg.",
+    OPTIONS(NEEDED('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
+    ACTION(call, NULL, "CreateHapg"),
+};
+
+const struct command tool_delete_hapg = {
+    COMMAND("delete-hapg", "Delete an HA partition group", " -G <HAPG_ARN> --force"),
+    .description = "Deletes a group. Its partitions and their keys stay on the HSMs.",
+    OPTIONS(HAPG_ARN, FORCE, COMMON_OPTIONS),
+    ACTION(call, "This deletes the group. Its partitions and their keys stay on the HSMs.",
+	"DeleteHapg"),
+};
+
+const struct command tool_describe_hapg = {
+    COMMAND("describe-hapg", "Describe an HA partition group", " -G <HAPG_ARN>"),
+    .description = "Shows the label, the state and the partitions of a group.",
+    OPTIONS(HAPG_ARN, COMMON_OPTIONS),
+    ACTION(call, NULL, "DescribeHapg"),
+};
+
+const struct command tool_list_hapgs = {
+    COMMAND("list-hapgs", "List the HA partition groups", ""),
+    .description = "Shows the ARNs of the region's groups.",
+    OPTIONS(COMMON_OPTIONS),
+    ACTION(call, NULL, "ListHapgs"),
+};
+
+const struct command tool_create_client = {
+    COMMAND("create-client", "Create a client", " --certificate-file app.pem"),
+    .description = "Gives the service the certificate of a client. Its common name is the host "
+		   "name of the client: localhost, or the value of LOCALHSM_LUNA_CLIENT.",
+    OPTIONS(NEEDED('t', "certificate-file", OPTION_PATH, "Certificate of the client, as PEM"),
+	COMMON_OPTIONS),
+    ACTION(create_client, NULL, "CreateLunaClient"),
+};
+
+const struct command tool_delete_client = {
+    COMMAND("delete-client", "Delete a client", " -C <CLIENT_ARN>"),
+    .description = "Deletes a client from the service. It stays registered on the HSMs, so run "
+		   "deregister-client-from-hapg first.",
+    OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
+    ACTION(call, NULL, "DeleteLunaClient"),
+};
+
+const struct command tool_describe_client = {
+    COMMAND("describe-client", "Describe a client", " -C <CLIENT_ARN>"),
+    .description = "Shows the label and the certificate of a client.",
+    OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
+    ACTION(call, NULL, "DescribeLunaClient"),
+};
+
+const struct command tool_list_clients = {
+    COMMAND("list-clients", "List the clients", ""),
+    .description = "Shows the ARNs of the region's clients.",
+    OPTIONS(COMMON_OPTIONS),
+    ACTION(call, NULL, "ListLunaClients"),
+};
+
+const struct command tool_add_tag = {
+    COMMAND("add-tag-to-resource", "Tag an HSM",
+	" --resource-arn <HSM_ARN> --key team --value payments"),
+    .description = "Adds a tag, or replaces its value.",
+    OPTIONS(RESOURCE_ARN, NEEDED(0, "key", OPTION_STRING, "Key of the tag"),
+	NEEDED(0, "value", OPTION_STRING, "Value of the tag"), COMMON_OPTIONS),
+    ACTION(add_tag, NULL, "AddTagsToResource"),
+};
+
+const struct command tool_remove_tags = {
+    COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
+	" --resource-arn <HSM_ARN> --keys team"),
+    .description = "Removes tags, and ignores keys that the HSM does not have.",
+    OPTIONS(RESOURCE_ARN, NEEDED(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
+    ACTION(remove_tags, NULL, "RemoveTagsFromResource"),
+};
+
+const struct command tool_list_tags = {
+    COMMAND("list-tags-for-resource", "List the tags of an HSM", " --resource-arn <HSM_ARN>"),
+    .description = "Shows the key and the value of each tag.",
+    OPTIONS(RESOURCE_ARN, COMMON_OPTIONS),
+    ACTION(call, NULL, "ListTagsForResource"),
+};

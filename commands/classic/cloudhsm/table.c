@@ -1,0 +1,67 @@
+/* cloudhsm: its commands and its manual. */
+#include "commands/programs.h"
+
+#include "commands/classic/cloudhsm/app.h"
+
+#define TOOLS_VERSION "3.0.0"
+
+static int show_version(struct command_context *context UNUSED, const struct args *args UNUSED,
+    struct reply *reply, struct error *err UNUSED)
+{
+	reply_print(reply, "{\n    \"Version\": \"" TOOLS_VERSION "\"\n}\n");
+	return 0;
+}
+
+static const struct command version = {
+    .path = "version",
+    .summary = "Show the version of the tools",
+    .description = "Shows the version of the tools that this program simulates.",
+    .examples = &(const struct example){"Show the version", "version"},
+    .n_examples = 1,
+    .style = ANSWER_LINES,
+    .run = show_version,
+};
+
+static const struct command *const commands[] = {&tool_add_hsm, &tool_add_tag, &tool_clone_hapg,
+    &tool_clone_hsm, &tool_create_client, &tool_create_hapg, &tool_create_hsm, &tool_delete_client,
+    &tool_delete_hapg, &tool_delete_hsm, &tool_deregister, &tool_describe_client,
+    &tool_describe_hapg, &tool_describe_hsm, &tool_get_configuration, &tool_initialize,
+    &tool_list_clients, &tool_list_hapgs, &tool_list_hsms, &tool_list_tags, &tool_modify_hsm,
+    &tool_register, &tool_remove_hsm, &tool_remove_tags, &version};
+
+static const struct manual_section manual[] = {
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate."},
+    {"FILES", "The file of --conf_file begins with a header such as [cloudhsmcli]. Each line after "
+	      "it is an option with underscores for dashes, such as aws_region=us-east-1. Further "
+	      "values of a list go on indented lines. The command line overrides the file."},
+    {"CAVEATS",
+	"This program works on the estate, without SSH or a network. Its warnings, its help and "
+	"the form of its errors are its own, and it logs no steps. A command that fails changes "
+	"nothing. The real clone-hsm only warns about a partition that it cannot clone; this one "
+	"fails.\n\n"
+	"localhsm-cloudhsm(1) lists the guesses about the service. These are further guesses:"},
+};
+
+static const struct guess guesses[] = {
+    {"version", NULL, "the version of the tools"},
+    {"register-client-to-hapg", NULL, "the Status of a registration"},
+    {"deregister-client-from-hapg", NULL, "the Status of a deregistration"},
+    {"get-client-configuration", NULL, "the settings in Chrystoki.conf"},
+};
+
+const struct program cloudhsm = {
+    .name = "cloudhsm",
+    .version = "cloudhsm " TOOLS_VERSION,
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
+    .about = "Manage HSMs as the CLI tools of AWS CloudHSM Classic do",
+    .commands = commands,
+    .n_commands = ARRAY_LENGTH(commands),
+    .manual = manual,
+    .n_manual = ARRAY_LENGTH(manual),
+    .guesses = guesses,
+    .n_guesses = ARRAY_LENGTH(guesses),
+    .prepare = tool_prepare,
+    .finish = tool_finish,
+    .record = tool_record,
+};

@@ -1,0 +1,84 @@
+/* The state of cmu, and what its commands share. */
+#ifndef LOCALHSM_COMMANDS_CLASSIC_CMU_APP_H
+#define LOCALHSM_COMMANDS_CLASSIC_CMU_APP_H
+
+#include "cli/args.h"
+#include "cli/look.h"
+#include "localhsm/host.h"
+#include "localhsm/luna-object.h"
+
+struct cmu_call {
+	struct host host;
+	const struct args *args;
+	struct reply *reply;
+	struct error *err;
+	struct luna_session *session;
+	struct luna_template given;  /* the attributes that options name */
+	struct luna_template object; /* those that cmu_get has read */
+};
+
+/* The data of each command. */
+struct cmu_action {
+	int (*run)(struct cmu_call *call);
+};
+
+/* False and true in this order, and classes by their numbers. */
+extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4];
+
+/* clang-format off */
+#define VALUE(word, kind, what, text, more) \
+	{.name = (word), .type = (kind), .metavar = (what), .help = (text), .flags = (more)}
+#define TEXT(word, what, text) VALUE(word, OPTION_STRING, what, text, 0)
+#define FLAG(word, text) VALUE(word, OPTION_FLAG, NULL, text, 0)
+#define NUMBER(word, text, low, high, more) \
+	{.name = (word), .type = OPTION_U64, .metavar = "number", .help = (text), .min = (low), .max = (high), .flags = (more)}
+#define CHOICE(word, what, text, table, count) \
+	{.name = (word), .type = OPTION_ENUM, .metavar = (what), .help = (text), .choices = (table), \
+	 .n_choices = (count), .flags = OPTION_ANY_CASE}
+#define TRUTH(word) CHOICE(word, "boolean", "the attribute " word, cmu_truths, 2)
+#define HANDLE NUMBER("handle", "handle of the object", 0, UINT32_MAX, OPTION_REQUIRED)
+/* An option that has the name of an attribute sets it in given. */
+#define NAMES TEXT("label", "label", "the label"), TEXT("id", "hex", "the ID")
+#define KEY_ATTRIBUTES \
+	NAMES, TRUTH("encrypt"), TRUTH("decrypt"), TRUTH("sign"), TRUTH("verify"), TRUTH("wrap"), \
+	TRUTH("unwrap"), TRUTH("derive"), TRUTH("extractable"), TRUTH("modifiable"), \
+	TEXT("startDate", "YYYYMMDD", "the first day of use"), TEXT("endDate", "YYYYMMDD", "the last day of use")
+#define LOGIN \
+	NUMBER("slot", "slot of the token; asked for if left out", 0, UINT32_MAX, 0), \
+	VALUE("password", OPTION_SECRET, "password", "password of the token; asked for if left out", 0)
+#define RUNS(function, table, explanation, line) \
+	.options = (table), .n_options = ARRAY_LENGTH(table), .style = ANSWER_LINES, .run = cmu_run, \
+	.examples = &(const struct example){explanation, line}, .n_examples = 1, \
+	.data = &(const struct cmu_action){function}
+/* clang-format on */
+
+/* app.c */
+int cmu_prepare(struct command_context *context, const struct command *command,
+    const struct args *args, struct error *err);
+int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err);
+void cmu_finish(struct command_context *context, const struct command *command);
+void cmu_record(struct command_context *context, const struct said *said);
+uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise);
+/* Opens the session as the Crypto Officer. Asks for what -slot and -password do not say. */
+MUST_CHECK int cmu_log_in(struct cmu_call *call);
+/* Logs in, and reads the object of -handle. */
+MUST_CHECK int cmu_get(struct cmu_call *call);
+
+/* attribute.c */
+MUST_CHECK int cmu_read_attributes(struct cmu_call *call, const struct command *command);
+#define CMU_HANDLE LUNA_ATTRIBUTES /* shown like an attribute */
+struct cmu_columns {
+	enum luna_attribute at[LUNA_ATTRIBUTES + 1];
+	size_t count;
+};
+/* Reads names that are divided by commas. ERR_USAGE. */
+MUST_CHECK int cmu_read_columns(const char *names, struct cmu_columns *columns, struct error *err);
+/* Appends "name=value", with the value escaped. */
+void cmu_format(uint64_t handle, const struct luna_template *object, enum luna_attribute which,
+    struct bytes *out);
+
+extern const struct command cmu_delete, cmu_export, cmu_generate, cmu_get_attribute, cmu_import,
+    cmu_list, cmu_set_attribute;
+
+#endif

@@ -1,0 +1,61 @@
+/* cmu: its commands and its manual. */
+#include "commands/programs.h"
+
+#include "commands/classic/cmu/app.h"
+
+static const struct command help = {
+    .path = "help",
+    .summary = "List the commands",
+    .description = "With the name of a command, shows its options.",
+    .examples = &(const struct example){"Show the options of import", "help import"},
+    .n_examples = 1,
+    .style = ANSWER_LINES,
+    .flags = COMMAND_HELP,
+};
+
+static const struct command *const commands[] = {&cmu_delete, &cmu_export, &cmu_generate,
+    &cmu_get_attribute, &help, &cmu_import, &cmu_list, &cmu_set_attribute};
+
+static const struct manual_section manual[] = {
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"
+		    "LOCALHSM_LUNA_CLIENT\tThe host name by which appliances know this client. The "
+		    "default is localhost."},
+    {"CAVEATS", "This is Luna's cmu, not cloudhsm_mgmt_util. It lacks certify, requestcertificate, "
+		"selfsigncertificate, importkey, and the commands for attestation. It asks for the "
+		"token and the password, but not for other options that are left out.\n\n"
+		"These are guesses:"},
+};
+
+static const struct guess guesses[] = {
+    {NULL, NULL,
+	"the texts and exit statuses of refusals, and that every command asks for the password"},
+    {"getattribute", NULL, "the names, the order and the form of attributes"},
+    {"import", NULL, "that an imported public key can neither encrypt nor verify"},
+    {"delete", NULL, "the question of delete"},
+};
+
+static const struct look look = {
+    .grammar = LOOK_PREFIXES | LOOK_ANY_CASE | LOOK_EQUALS,
+    .single = "",
+    .help_head = "Syntax: cmu <command> [-option=value]...\n\n",
+    .name_column = 2,
+    .summary_column = 20,
+};
+
+const struct program cmu = {
+    .name = "cmu",
+    .version = "cmu " LUNA_SOFTWARE,
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
+    .about = "Manage certificates and keys on a Luna partition",
+    .commands = commands,
+    .n_commands = ARRAY_LENGTH(commands),
+    .look = &look,
+    .manual = manual,
+    .n_manual = ARRAY_LENGTH(manual),
+    .guesses = guesses,
+    .n_guesses = ARRAY_LENGTH(guesses),
+    .prepare = cmu_prepare,
+    .finish = cmu_finish,
+    .record = cmu_record,
+};

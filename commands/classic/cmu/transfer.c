@@ -1,0 +1,133 @@
+/* import and export: certificates and public keys in files. */
+#include "commands/classic/cmu/app.h"
+
+#include "localhsm/x509-parts.h"
+
+#include <string.h>
+
+#define INPUT_FILE_MAX ((size_t)1024 * 1024)
+#define CKC_X_509 0
+
+static int take_certificate(struct luna_template *to, const struct secret *file, struct error *err)
+{
+	struct x509_parts parts;
+	int rc = x509_read(secret_text(file), file->len, &parts, err);
+
+	if (rc == 0) {
+		luna_set_number(to, LUNA_CKA_CLASS, LUNA_CKO_CERTIFICATE);
+		luna_set_number(to, LUNA_CKA_CERTIFICATE_TYPE, CKC_X_509);
+		luna_set(to, LUNA_CKA_VALUE, parts.whole.data, parts.whole.len);
+		luna_set(to, LUNA_CKA_SUBJECT, parts.subject.data, parts.subject.len);
+		luna_set(to, LUNA_CKA_ISSUER, parts.issuer.data, parts.issuer.len);
+		luna_set(to, LUNA_CKA_SERIAL_NUMBER, parts.serial.data, parts.serial.len);
+		if (!luna_has(to, LUNA_CKA_LABEL))
+			luna_set_text(to, LUNA_CKA_LABEL, parts.common_name);
+	}
+	x509_parts_done(&parts);
+	return rc;
+}
+
+static int take_public_key(
+    struct luna_template *to, const char *path, const struct secret *file, struct error *err)
+{
+	struct bytes spki = BYTES_INIT;
+	int rc = x509_read_public_key(path, secret_text(file), file->len, &spki, err);
+
+	if (rc == 0)
+		rc = luna_set_public_key(to, spki.data, spki.len, err);
+	bytes_done(&spki);
+	return rc;
+}
+
+static int import_object(struct cmu_call *call)
+{
+	const char *path = args_text_by_name(call->args, "inputFile");
+	struct secret file = SECRET_INIT;
+	uint64_t handle = 0;
+	int rc = file_read_secret_any(path, INPUT_FILE_MAX, &file, call->err);
+
+	if (rc == 0)
+		rc = take_certificate(&call->given, &file, call->err);
+	if (rc == ERR_CERTIFICATE_INVALID && !strstr(secret_text(&file), "BEGIN CERTIFICATE-")) {
+		error_clear(call->err);
+		rc = take_public_key(&call->given, path, &file, call->err);
+	} else if (rc == ERR_CERTIFICATE_INVALID) {
+		error_prefix(call->err, path);
+	}
+	secret_done(&file);
+	luna_set_flag(&call->given, LUNA_CKA_TOKEN, true);
+	if (rc == 0)
+		rc = cmu_log_in(call);
+	return rc == 0 ? luna_object_create(call->session, &call->given, &handle, call->err) : rc;
+}
+
+static int read_der(struct cmu_call *call, bool wants_key, struct bytes *der)
+{
+	const struct secret *value = &call->object.values[LUNA_CKA_VALUE];
+	uint32_t kind = luna_number(&call->object, LUNA_CKA_CLASS);
+
+	if (kind != LUNA_CKO_PUBLIC_KEY && kind != LUNA_CKO_CERTIFICATE)
+		return error_raise(call->err, ERR_CLASSIC_TOOL,
+		    "Only certificates and public keys can be exported. Wrap secret keys with "
+		    "ckdemo. Private keys never leave the HSM.");
+	if (wants_key != (kind == LUNA_CKO_PUBLIC_KEY))
+		return error_raise(call->err, ERR_CLASSIC_TOOL,
+		    wants_key ? "The object is a certificate. Leave out -key."
+			      : "The object is a public key. Add -key.");
+	if (wants_key)
+		return luna_object_public(
+		    call->session, cmu_number(call, "handle", 0), der, call->err);
+	bytes_append(der, value->data, value->len);
+	return bytes_failed(der) ? error_raise(call->err, ERR_MEMORY) : 0;
+}
+
+static int export_object(struct cmu_call *call)
+{
+	struct bytes der = BYTES_INIT, pem = BYTES_INIT;
+	const struct bytes *out = args_has_by_name(call->args, "binary") ? &der : &pem;
+	bool wants_key = args_has_by_name(call->args, "key");
+	int rc = cmu_get(call);
+
+	if (rc == 0)
+		rc = read_der(call, wants_key, &der);
+	if (rc == 0)
+		rc =
+		    x509_write_pem(wants_key ? "PUBLIC KEY" : "CERTIFICATE", &der, &pem, call->err);
+	if (rc == 0)
+		rc = file_write(args_text_by_name(call->args, "outputFile"), out->data, out->len,
+		    0666, NULL, call->err);
+	bytes_done(&der);
+	bytes_done(&pem);
+	return rc;
+}
+
+static const struct option_spec import_options[] = {
+    VALUE("inputFile", OPTION_PATH, "file", "file to read, PEM or DER", OPTION_REQUIRED),
+    NAMES,
+    TRUTH("private"),
+    LOGIN,
+};
+const struct command cmu_import = {
+    .path = "import",
+    .summary = "Import a certificate or a public key",
+    .description = "Stores the first X.509 certificate of a file, or its public key. The default "
+		   "label of a certificate is its common name. A public key cannot wrap, encrypt "
+		   "or verify until you set that attribute.",
+    RUNS(import_object, import_options, "Import the wrapping key of a cluster",
+	"import -inputFile=wrapping_public.pem -label classic_wrap"),
+};
+
+static const struct option_spec export_options[] = {
+    HANDLE,
+    VALUE("outputFile", OPTION_PATH, "file", "file to write", OPTION_REQUIRED),
+    FLAG("key", "exports a public key instead of a certificate"),
+    FLAG("binary", "writes DER instead of PEM"),
+    LOGIN,
+};
+const struct command cmu_export = {
+    .path = "export",
+    .summary = "Export a certificate or a public key",
+    .description = "Writes an X.509 certificate, or the SubjectPublicKeyInfo of a public key.",
+    RUNS(export_object, export_options, "Export a public key",
+	"export -key -handle=7 -outputFile=public.pem"),
+};

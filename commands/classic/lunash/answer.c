@@ -1,0 +1,41 @@
+/* The last lines of each answer: the verdict, and "Command Result". */
+#include "commands/classic/lunash/app.h"
+
+/* Whether the running command has zeroized the HSM. */
+static bool has_zeroized(const struct lunash_app *app)
+{
+	struct error ignored = ERROR_INIT;
+	struct luna_appliance now;
+
+	return app->appliance.is_initialized &&
+	       luna_appliance_get(app->store, app->so.serial, &now, &ignored) == 0 &&
+	       !now.is_initialized;
+}
+
+/* Only the return codes of wrong passwords are known. Other refusals show localhsm's text. */
+static const char *reason(const struct lunash_app *app, const struct error *err)
+{
+	if (err->code != ERR_LUNA_PIN)
+		return err->text;
+	return has_zeroized(app) ? "30000F : LUNA_RET_SO_LOGIN_FAILURE_THRESHOLD"
+				 : "A00000 : LUNA_RET_UM_PIN_INCORRECT";
+}
+
+void lunash_trailer(struct command_context *context, const struct command *command,
+    struct reply *reply, const struct error *err)
+{
+	const struct lunash_app *app = context->app;
+
+	/* An appliance that was not reached says nothing. */
+	if (!command->data || app->so.serial == 0 || !app->appliance.is_reachable)
+		return;
+	if (!err) {
+		if (command->needs & LUNASH_CONFIRMS)
+			reply_print(reply, "\n'%s' successful.\n", command->path);
+		reply_print(reply, "\nCommand Result : 0 (Success)\n");
+		return;
+	}
+	reply_print(reply, "\nError:  '%s' failed. (%s)\n", command->path, reason(app, err));
+	reply_print(reply, "\nCommand Result : 65535 (Luna Shell execution)\n");
+	reply_refused(reply);
+}

@@ -1,0 +1,151 @@
+/* The commands for clients and their partitions. */
+#include "commands/classic/lunash/app.h"
+
+#include <arpa/inet.h>
+#include <stdlib.h>
+
+#define CLIENT_OPTION NAME_OPTION("client", "name of the client")
+#define HOST_OPTION(word, what)                                                                    \
+	{                                                                                          \
+		.name = (word), .type = OPTION_STRING, .metavar = (what),                          \
+		.help = what " of the client's host", .one_of = 1                                  \
+	}
+
+static bool is_address(const char *host)
+{
+	struct in_addr address;
+
+	return inet_pton(AF_INET, host, &address) == 1;
+}
+
+static int find(const struct lunash_app *app, struct luna_client *client, struct error *err)
+{
+	return luna_client_get(app->store, app->so.serial, lunash_text(app, "client"), client, err);
+}
+
+static int register_client(struct lunash_app *app, struct error *err)
+{
+	const char *ip = lunash_text(app, "ip");
+
+	if (ip && !is_address(ip))
+		return error_raisef(
+		    err, ERR_LUNA_INPUT, "'%s' is no IPv4 address: use -hostname for a name", ip);
+	return luna_client_register(app->store, app->so.serial, lunash_text(app, "client"),
+	    ip ? ip : lunash_text(app, "hostname"), err);
+}
+
+const struct command lunash_client_register = {
+    .path = "client register",
+    .summary = "Register a client",
+    .description = "Registers a host as a client. ckdemo and cmu run on the host localhost, or "
+		   "127.0.0.1, unless LOCALHSM_LUNA_CLIENT names another. A real appliance needs "
+		   "the certificate of the client first.",
+    TAKES(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
+    FOR_EXAMPLE("Register a host", "client register -client web -hostname web.example.com"),
+    ACTION(register_client, LUNASH_CONFIRMS),
+};
+
+static int delete_client(struct lunash_app *app, struct error *err)
+{
+	struct luna_client client;
+	int rc = find(app, &client, err);
+
+	if (rc == 0)
+		rc = lunash_proceed(app, err,
+		    "CAUTION:  Are you sure you wish to delete client named:\n"
+		    "            %s\n"
+		    "          Type 'proceed' to delete the client, or 'quit'\n"
+		    "          to quit now.\n",
+		    client.name);
+	return rc == 0 ? luna_client_delete(app->store, app->so.serial, client.name, err) : rc;
+}
+
+const struct command lunash_client_delete = {
+    .path = "client delete",
+    .summary = "Delete a client",
+    .description = "Deletes the registration of a client. Its partitions stay on the HSM.",
+    TAKES(CLIENT_OPTION, FORCE_OPTION),
+    FOR_EXAMPLE("Delete a client", "client delete -client localhost -force"),
+    ACTION(delete_client, LUNASH_CONFIRMS),
+};
+
+static int list(struct lunash_app *app, struct error *err)
+{
+	struct luna_client *all = NULL;
+	size_t count = 0;
+	int rc = luna_client_list(app->store, app->so.serial, &all, &count, err);
+
+	if (rc != 0)
+		return rc;
+	reply_print_lines(app->reply, count > 0 ? "\n" : "\nNo clients are registered.\n");
+	for (size_t i = 0; i < count; i++)
+		reply_print(app->reply, "registered client %zu: %s\n", i + 1, all[i].name);
+	free(all);
+	return 0;
+}
+
+const struct command lunash_client_list = {
+    .path = "client list",
+    .summary = "List the clients",
+    .description = "Lists the names of the registered clients.",
+    FOR_EXAMPLE("List the clients", "client list"),
+    ACTION(list, 0),
+};
+
+static int show(struct lunash_app *app, struct error *err)
+{
+	struct luna_client client;
+	int rc = find(app, &client, err);
+
+	if (rc != 0)
+		return rc;
+	reply_print(app->reply, "\nClientID:     %s\n%-14s%s\nPartitions:  ", client.name,
+	    is_address(client.host) ? "IPAddress:" : "Hostname:", client.host);
+	for (size_t i = 0; rc == 0 && i < client.n_partitions; i++) {
+		rc = luna_partition_get(app->store, client.partitions[i], &app->partition, err);
+		if (rc == 0)
+			reply_print(app->reply, " \"%s\"", app->partition.name);
+	}
+	reply_print(app->reply, "%s\n", client.n_partitions > 0 ? "" : " None");
+	return rc;
+}
+
+const struct command lunash_client_show = {
+    .path = "client show",
+    .summary = "Show a client",
+    .description = "Shows the host of a client, and its partitions.",
+    TAKES(CLIENT_OPTION),
+    FOR_EXAMPLE("Show a client", "client show -client localhost"),
+    ACTION(show, 0),
+};
+
+static int assign(struct lunash_app *app, struct error *err)
+{
+	return luna_client_assign(
+	    app->store, lunash_text(app, "client"), app->partition.serial, err);
+}
+
+const struct command lunash_client_assign = {
+    .path = "client assignPartition",
+    .summary = "Assign a partition to a client",
+    .description = "Lets a client see a partition as a slot.",
+    TAKES(CLIENT_OPTION, PARTITION_OPTION),
+    FOR_EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
+    ACTION(assign, LUNASH_PARTITION | LUNASH_CONFIRMS),
+};
+
+static int revoke_partition(struct lunash_app *app, struct error *err)
+{
+	return luna_client_revoke(
+	    app->store, lunash_text(app, "client"), app->partition.serial, err);
+}
+
+const struct command lunash_client_revoke = {
+    .path = "client revokePartition",
+    .summary = "Revoke a partition from a client",
+    .description = "Takes a partition from the slots of a client.",
+    TAKES(CLIENT_OPTION, PARTITION_OPTION),
+    FOR_EXAMPLE(
+	"Revoke a partition", "client revokePartition -client localhost -partition partition1"),
+    ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_CONFIRMS),
+};

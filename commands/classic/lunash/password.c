@@ -1,0 +1,192 @@
+/* Logins, and the passwords of all roles. */
+#include "commands/classic/lunash/app.h"
+
+#define OLD_OPTION SECRET_OPTION("oldpw", "current password")
+#define NEW_OPTION SECRET_OPTION("newpw", "new password")
+#define CU_OPTION                                                                                  \
+	{                                                                                          \
+		.name = "cu", .type = OPTION_FLAG,                                                 \
+		.help = "means the Crypto User, not the Crypto Officer"                            \
+	}
+
+static int ask_new(struct lunash_app *app, struct error *err)
+{
+	return lunash_ask_new(app, "newpw", "a new password", &app->new_password, err);
+}
+
+static int log_in_with(
+    struct lunash_app *app, const char *option, struct luna_so *so, struct error *err)
+{
+	int rc = lunash_ask_so(app, option, err);
+
+	return rc == 0 ? luna_so_login(app->store, app->so.serial, &app->password, so, err) : rc;
+}
+
+static int login(struct lunash_app *app, struct error *err)
+{
+	return log_in_with(app, "password", &app->so, err);
+}
+
+const struct command lunash_hsm_login = {
+    .path = "hsm login",
+    .summary = "Log in as the HSM Administrator",
+    .description = "Logs in the HSM Administrator (SO) for this session. Three wrong passwords in "
+		   "a row zeroize the HSM, and the last attempt asks for confirmation. Among the "
+		   "arguments of lunash, another command may follow this one.",
+    TAKES(SECRET_OPTION("password", "password of the HSM Administrator")),
+    FOR_EXAMPLE("Log in", "hsm login -password so-password"),
+    .flags = COMMAND_LEADS,
+    ACTION(login, LUNASH_CONFIRMS),
+};
+
+static int logout(struct lunash_app *app, struct error *err UNUSED)
+{
+	app->so.epoch = 0;
+	return 0;
+}
+
+const struct command lunash_hsm_logout = {
+    .path = "hsm logout",
+    .summary = "Log out the HSM Administrator",
+    .description = "Ends the login of the HSM Administrator.",
+    FOR_EXAMPLE("Log out", "hsm logout"),
+    ACTION(logout, LUNASH_CONFIRMS),
+};
+
+static int change_so(struct lunash_app *app, struct error *err)
+{
+	struct luna_so so;
+	int rc = log_in_with(app, "oldpw", &so, err);
+
+	if (rc == 0)
+		rc = ask_new(app, err);
+	return rc == 0 ? luna_so_set_password(app->store, &so, &app->new_password, err) : rc;
+}
+
+const struct command lunash_hsm_change_pw = {
+    .path = "hsm changePw",
+    .summary = "Change the HSM Administrator's password",
+    .description = "Changes the password of the HSM Administrator. A wrong current password counts "
+		   "as a failed login.",
+    TAKES(OLD_OPTION, NEW_OPTION),
+    FOR_EXAMPLE("Change the password", "hsm changePw -oldpw so-password -newpw another-one"),
+    ACTION(change_so, LUNASH_CONFIRMS),
+};
+
+static enum luna_role role_of(const struct lunash_app *app)
+{
+	return args_has_by_name(app->args, "cu") ? LUNA_CRYPTO_USER : LUNA_CRYPTO_OFFICER;
+}
+
+static int change_pin(struct lunash_app *app, struct error *err)
+{
+	int rc =
+	    lunash_ask(app, "oldpw", "the current password for the partition", &app->password, err);
+
+	if (rc == 0)
+		rc = ask_new(app, err);
+	if (rc == 0)
+		rc = luna_partition_change_pin(app->store, app->partition.serial, role_of(app),
+		    &app->password, &app->new_password, err);
+	return rc;
+}
+
+const struct command lunash_partition_change_pw = {
+    .path = "partition changePw",
+    .summary = "Change the password of a partition",
+    .description = "Changes the PIN with which clients log in. A wrong current password counts as "
+		   "a failed login.",
+    TAKES(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
+    FOR_EXAMPLE("Change the PIN",
+	"partition changePw -partition partition1 -oldpw password -newpw another-one"),
+    ACTION(change_pin, LUNASH_PARTITION | LUNASH_CONFIRMS),
+};
+
+static int set_pin(struct lunash_app *app, enum luna_role role, struct error *err)
+{
+	int rc = lunash_ask_new(app, "password", "a new password", &app->password, err);
+
+	if (rc == 0)
+		rc = luna_partition_reset_pin(
+		    app->store, &app->so, app->partition.serial, role, &app->password, err);
+	return rc;
+}
+
+static int reset_pin(struct lunash_app *app, struct error *err)
+{
+	if (role_of(app) == LUNA_CRYPTO_USER && !app->partition.has_crypto_user)
+		return error_raise(err, ERR_LUNA_NO_ROLE, "Crypto User");
+	return set_pin(app, role_of(app), err);
+}
+
+const struct command lunash_partition_reset_pw = {
+    .path = "partition resetPw",
+    .summary = "Reset the password of a partition",
+    .description = "Sets a new PIN without the old one, and ends a lock-out. The HSM policy 15 "
+		   "must be on. The HSM Administrator must be logged in.",
+    TAKES(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
+    FOR_EXAMPLE(
+	"Unlock a partition", "partition resetPw -partition partition1 -password another-one"),
+    ACTION(reset_pin, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+};
+
+static int create_user(struct lunash_app *app, struct error *err)
+{
+	if (app->partition.has_crypto_user)
+		return error_raise(err, ERR_LUNA_EXISTS, "The partition has a Crypto User already");
+	return set_pin(app, LUNA_CRYPTO_USER, err);
+}
+
+const struct command lunash_partition_create_user = {
+    .path = "partition createUser",
+    .summary = "Create the Crypto User of a partition",
+    .description = "Creates the Crypto User, who uses keys but does not manage them. The HSM "
+		   "Administrator must be logged in.",
+    TAKES(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
+    FOR_EXAMPLE("Create the Crypto User",
+	"partition createUser -partition partition1 -password user-password"),
+    ACTION(create_user, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+};
+
+static int init_auditor(struct lunash_app *app, struct error *err)
+{
+	int rc = lunash_proceed(app, err,
+	    "CAUTION:  This command initializes the Audit role.\n"
+	    "          Type 'proceed' to continue, or 'quit' to quit now.\n");
+
+	if (rc == 0)
+		rc = lunash_ask_new(
+		    app, "password", "a password for the auditor", &app->password, err);
+	return rc == 0 ? luna_auditor_init(app->store, app->so.serial, &app->password, err) : rc;
+}
+
+const struct command lunash_audit_init = {
+    .path = "audit init",
+    .summary = "Initialize the Audit role",
+    .description = "Creates or replaces the auditor, who is independent of the HSM Administrator "
+		   "and outlives a factory reset.",
+    TAKES(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
+    FOR_EXAMPLE("Create the auditor", "audit init -password audit-password -force"),
+    ACTION(init_auditor, LUNASH_CONFIRMS),
+};
+
+static int change_auditor(struct lunash_app *app, struct error *err)
+{
+	int rc = lunash_ask(app, "oldpw", "the auditor's password", &app->password, err);
+
+	if (rc == 0)
+		rc = luna_auditor_login(app->store, app->so.serial, &app->password, err);
+	if (rc == 0)
+		rc = ask_new(app, err);
+	return rc == 0 ? luna_auditor_init(app->store, app->so.serial, &app->new_password, err)
+		       : rc;
+}
+
+const struct command lunash_audit_change_pw = {
+    .path = "audit changePwd",
+    .summary = "Change the auditor's password",
+    .description = "Changes the password of the auditor.",
+    TAKES(OLD_OPTION, NEW_OPTION),
+    FOR_EXAMPLE("Change the password", "audit changePwd -oldpw audit-password -newpw another-one"),
+    ACTION(change_auditor, LUNASH_CONFIRMS),
+};

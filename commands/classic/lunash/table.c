@@ -1,0 +1,146 @@
+/* lunash: its look, its commands, and its manual. */
+#include "commands/programs.h"
+
+#include "commands/classic/lunash/app.h"
+
+static int greet(struct command_context *context UNUSED, const struct args *args UNUSED,
+    struct reply *reply, struct error *err UNUSED)
+{
+	reply_print(reply, "Luna SA " LUNA_SOFTWARE "-1 Command Line Shell\n\n");
+	return 0;
+}
+
+static const struct command start = {.path = "",
+    .style = ANSWER_LINES,
+    .needs = LUNASH_APPLIANCE,
+    .flags = COMMAND_REPL,
+    .run = greet};
+
+static int leave(struct command_context *context, const struct args *args UNUSED,
+    struct reply *reply UNUSED, struct error *err UNUSED)
+{
+	context_end_session(context);
+	return 0;
+}
+
+static const struct command end = {
+    .path = "exit",
+    .summary = "Exit the shell",
+    .description = "Ends the session, and the login of the HSM Administrator.",
+    FOR_EXAMPLE("End the session", "exit"),
+    .style = ANSWER_LINES,
+    .run = leave,
+};
+
+static const struct command help = {
+    .path = "help",
+    .summary = "Get help",
+    .description = "Lists the commands of a group, or shows the syntax of a command.",
+    FOR_EXAMPLE("List the commands for partitions", "help partition"),
+    .style = ANSWER_LINES,
+    .flags = COMMAND_HELP,
+};
+
+static const struct command *const commands[] = {
+    &help,
+    &end,
+    &lunash_audit_init,
+    &lunash_audit_change_pw,
+    &lunash_client_register,
+    &lunash_client_delete,
+    &lunash_client_list,
+    &lunash_client_show,
+    &lunash_client_assign,
+    &lunash_client_revoke,
+    &lunash_hsm_init,
+    &lunash_hsm_login,
+    &lunash_hsm_logout,
+    &lunash_hsm_show,
+    &lunash_hsm_change_pw,
+    &lunash_hsm_show_policies,
+    &lunash_hsm_change_policy,
+    &lunash_hsm_factory_reset,
+    &lunash_hsm_rollback,
+    &lunash_hsm_update,
+    &lunash_partition_create,
+    &lunash_partition_delete,
+    &lunash_partition_list,
+    &lunash_partition_show,
+    &lunash_partition_contents,
+    &lunash_partition_clear,
+    &lunash_partition_resize,
+    &lunash_partition_change_pw,
+    &lunash_partition_reset_pw,
+    &lunash_partition_create_user,
+    &lunash_partition_show_policies,
+    &lunash_partition_change_policy,
+    &lunash_syslog_tail,
+    &lunash_syslog_cleanup,
+};
+
+static const struct command_group groups[] = {
+    {"audit", "Manage the Audit role"},
+    {"client", "Manage clients"},
+    {"hsm", "Manage the HSM"},
+    {"hsm firmware", "Roll back the firmware"},
+    {"hsm update", "Update the firmware"},
+    {"partition", "Manage partitions"},
+    {"syslog", "Read and delete the syslog"},
+};
+
+static const struct manual_section manual[] = {
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"
+		    "LOCALHSM_LUNA\tThe address, serial number or label of the appliance. Needed "
+		    "if the estate has several."},
+    {"CAVEATS", "The real shell runs on the appliance, and is reached by SSH. This one has the "
+		"rights of the serial console. "
+		"It has no commands for the network, certificates, SNMP, backup HSMs or the secure "
+		"audit log, and it lists only the policies that localhsm enforces.\n\n"
+		"These are guesses:"},
+};
+
+static const struct guess guesses[] = {
+    {NULL, NULL,
+	"the wording of help, of most questions, and of all refusals except that of a wrong "
+	"password"},
+    {"hsm init", NULL, "which characters labels and names may have, and the length of a domain"},
+    {"hsm changePolicy", NULL,
+	"that setting a destructive policy to its current value erases nothing"},
+    {"hsm firmware rollback", NULL, "that a new appliance can go back to the firmware 6.10.9"},
+    {"partition create", "size", "that -size does not include the partition's overhead"},
+    {"partition createUser", NULL, "that an HSM with password authentication has a Crypto User"},
+    {"partition show", NULL, "the rows of partition show, showContents and showPolicies"},
+    {"audit", NULL, "that wrong passwords never lock out the auditor"},
+    {"syslog tail", NULL, "the lines of the syslog"},
+};
+
+static const struct look look = {
+    .grammar = LOOK_PREFIXES | LOOK_OPTION_PREFIXES | LOOK_ANY_CASE,
+    .start = &start,
+    .single = "",
+    .help_head = "The following commands are available:\n\n",
+    .name_column = 1,
+    .summary_column = 20,
+    .trailer = lunash_trailer,
+};
+
+const struct program lunash = {
+    .name = "lunash",
+    .version = "lunash " LUNA_SOFTWARE,
+    .notice = "This is localhsm " LOCALHSM_VERSION
+	      ", a simulation of a Luna SA on this machine: no real HSM is reached",
+    .about = "Administer a Luna SA appliance of CloudHSM Classic",
+    .look = &look,
+    .repl_prompt = "lunash:>",
+    .prompt = lunash_prompt,
+    .commands = commands,
+    .n_commands = ARRAY_LENGTH(commands),
+    .groups = groups,
+    .n_groups = ARRAY_LENGTH(groups),
+    .prepare = lunash_prepare,
+    .record = lunash_record,
+    .manual = manual,
+    .n_manual = ARRAY_LENGTH(manual),
+    .guesses = guesses,
+    .n_guesses = ARRAY_LENGTH(guesses),
+};

@@ -1,7 +1,0 @@
-/* The only command of configure. */
-#ifndef LOCALHSM_COMMANDS_CONFIGURE_CONFIGURE_H
-#define LOCALHSM_COMMANDS_CONFIGURE_CONFIGURE_H
-
-extern const struct command configure_command;
-
-#endif

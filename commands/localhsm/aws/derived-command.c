@@ -1,0 +1,223 @@
+/* Derives the name, the options and the help of a command from an operation of AWS. */
+#include "commands/localhsm/aws/derived-command.h"
+
+#include "commands/common/aws-settings.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/aws/answer.h"
+#include "commands/localhsm/aws/call.h"
+#include "commands/localhsm/aws/input.h"
+#include "commands/localhsm/aws/options.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HELP_MAX 200
+
+static const struct option_spec paging_options[] = {AUTOMATIC_PAGING_OPTIONS};
+static const struct option_spec global_options[] = {AWS_GLOBAL_OPTIONS};
+static const struct option_choice binary_formats[] = {
+    {.value = "base64"}, {.value = AWS_RAW_BLOBS}};
+static const struct option_spec binary_format = {
+    .name = "cli-binary-format",
+    .type = OPTION_ENUM,
+    .flags = OPTION_ANYWHERE,
+    .choices = binary_formats,
+    .n_choices = ARRAY_LENGTH(binary_formats),
+    .help = "How bytes are given where they do not come from fileb://",
+    .default_text = "the profile's cli_binary_format, base64",
+};
+
+/* A member that is true or false has two options. */
+#define MEMBER_OPTIONS_MAX ((size_t)2 * API_MEMBERS_MAX)
+
+/* A command with all that it points to. */
+struct derived {
+	struct command command; /* first: the caller frees it */
+	const struct derived_service *from;
+	char path[sizeof("cloudhsm ") + AWS_FLAG_MAX], summary[HELP_MAX];
+	struct option_spec options[MEMBER_OPTIONS_MAX + ARRAY_LENGTH(paging_options) +
+				   ARRAY_LENGTH(global_options)];
+	struct {
+		char flag[AWS_FLAG_MAX], help[HELP_MAX];
+	} texts[MEMBER_OPTIONS_MAX];
+	size_t n_choices;
+	struct option_choice choices[];
+};
+
+static const struct api_shape *element_of(const struct api_shape *shape)
+{
+	return shape->type == JSON_ARRAY ? shape->elements : shape;
+}
+
+static size_t count_words(const struct api_shape *shape)
+{
+	size_t count = 0;
+
+	while (shape->words && shape->words[count])
+		count++;
+	return count;
+}
+
+static enum option_type type_of(const struct api_shape *shape)
+{
+	if (shape->flags & API_SECRET)
+		return OPTION_SECRET;
+	if (shape->type == JSON_NUMBER && !(shape->flags & API_TIME))
+		return OPTION_U64;
+	if (shape->type == JSON_BOOL)
+		return OPTION_FLAG;
+	return shape->type == JSON_ARRAY ? OPTION_LIST : OPTION_STRING;
+}
+
+/* How a value is written. */
+struct form {
+	const char *metavar, *help;
+};
+
+static struct form form_of(const struct api_shape *shape, bool is_negation)
+{
+	if (shape->flags & API_BLOB)
+		return (struct form){"BLOB", "bytes in base64, or fileb:// and the path of a file"};
+	if (shape->flags & API_TIME)
+		return (struct form){
+		    "TIME", "a time such as 2030-01-31T12:00:00Z, or seconds since 1970"};
+	if (shape->type == JSON_BOOL)
+		return (struct form){NULL, is_negation ? "false" : "true"};
+	if (shape->type == JSON_NUMBER)
+		return (struct form){"NUMBER", "a whole number"};
+	if (shape->type == JSON_OBJECT)
+		return (struct form){"NAME=VALUE,...", "names and values, in shorthand or JSON"};
+	if (shape->words)
+		return (struct form){"WORD", "one of the possible values"};
+	return (struct form){"TEXT", "text"};
+}
+
+static void write_help(const struct api_member *member, const char *form, char help[HELP_MAX])
+{
+	const struct api_shape *element = element_of(member->shape);
+
+	(void)snprintf(help, HELP_MAX, "%s: %s%s", member->name,
+	    element != member->shape ? "a list. Each word is " : "", form);
+	for (size_t i = 0; i < element->n_members; i++) {
+		size_t len = strlen(help);
+
+		(void)snprintf(help + len, HELP_MAX - len, "%s%s",
+		    i == 0 ? ". The names are " : ", ", element->members[i].name);
+	}
+}
+
+/* Choices serve help and completion. As with AWS CLI, it is the service that refuses a word. */
+static void add_option(struct derived *derived, const struct api_member *member, bool is_negation)
+{
+	const struct api_shape *element = element_of(member->shape);
+	const struct form form = form_of(element, is_negation);
+	size_t at = derived->command.n_options++, n_words = count_words(element);
+	enum option_type type = type_of(member->shape);
+
+	aws_name_option(is_negation ? "no-" : "", member, derived->texts[at].flag);
+	write_help(member, form.help, derived->texts[at].help);
+	derived->options[at] = (struct option_spec){
+	    .name = derived->texts[at].flag + strlen("--"),
+	    .type = type,
+	    .metavar = form.metavar,
+	    .help = derived->texts[at].help,
+	    .choices = n_words > 0 ? &derived->choices[derived->n_choices] : NULL,
+	    .n_choices = n_words,
+	    .max = type == OPTION_U64 ? INT32_MAX : 0,
+	    .numbers = type == OPTION_U64 ? form.help : NULL,
+	    .flags = (member->is_required ? OPTION_REQUIRED : 0U) |
+		     (type == OPTION_LIST ? OPTION_ONE_TOKEN : 0U),
+	};
+	for (size_t i = 0; i < n_words; i++)
+		derived->choices[derived->n_choices++] =
+		    (struct option_choice){.value = element->words[i]};
+}
+
+static struct option_spec adapt_global(
+    const struct derived_service *from, struct option_spec option, bool has_secret)
+{
+	static const char *const later_skeletons[] = {"output", "yaml-input", NULL};
+
+	if (strcmp(option.name, binary_format.name) == 0)
+		return binary_format;
+	if (strcmp(option.name, "region") == 0)
+		option.help = from->region_help;
+	if (strcmp(option.name, "cli-input-json") == 0 && has_secret)
+		option.type = OPTION_SECRET;
+	/* These models declare no answers to make a sample of. */
+	if (option.choices == aws_skeletons) {
+		option.n_choices = 1;
+		option.later_choices = later_skeletons;
+		option.help = "Call nothing, and print a form for --cli-input-json";
+	}
+	return option;
+}
+
+/* An operation that changes nothing either looks something up or computes with key material. */
+static bool may_answer_secret(const struct api_operation *operation)
+{
+	static const char *const lookups[] = {"Describe", "Get", "List"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(lookups); i++) {
+		if (strncmp(operation->name, lookups[i], strlen(lookups[i])) == 0)
+			return false;
+	}
+	return operation->is_read_only;
+}
+
+static void add_options(struct derived *derived, const struct api_operation *operation)
+{
+	const struct api_paging *paging = &derived->from->service->paging;
+	size_t *count = &derived->command.n_options;
+
+	for (size_t i = 0; i < operation->input.n_members && i < API_MEMBERS_MAX; i++) {
+		const struct api_member *member = &operation->input.members[i];
+
+		add_option(derived, member, false);
+		if (member->shape->type == JSON_BOOL)
+			add_option(derived, member, true);
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(paging_options); i++) {
+		if (api_member_shape(&operation->input, paging->token) &&
+		    (paging->limit || strcmp(paging_options[i].name, "page-size") != 0))
+			derived->options[(*count)++] = paging_options[i];
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(global_options); i++)
+		derived->options[(*count)++] =
+		    adapt_global(derived->from, global_options[i], api_takes_secret(operation));
+}
+
+struct command *derived_command_new(
+    const struct derived_service *from, const struct api_operation *operation)
+{
+	struct derived *derived;
+	char flag[AWS_FLAG_MAX];
+	size_t n_words = 0;
+
+	for (size_t i = 0; i < operation->input.n_members; i++)
+		n_words += count_words(element_of(operation->input.members[i].shape));
+	derived = malloc(sizeof(*derived) + n_words * sizeof(derived->choices[0]));
+	if (!derived)
+		return NULL;
+	/* AWS CLI names operations as it names options. */
+	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
+	(void)snprintf(
+	    derived->path, sizeof(derived->path), "%s %s", from->group->path, flag + strlen("--"));
+	(void)snprintf(derived->summary, sizeof(derived->summary), "Call %s", operation->name);
+	derived->from = from;
+	derived->n_choices = 0;
+	derived->command = (struct command){
+	    .path = derived->path,
+	    .summary = derived->summary,
+	    .description = from->description,
+	    .options = derived->options,
+	    .reply = &aws_any_answer,
+	    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
+	    .flags =
+		api_takes_secret(operation) || may_answer_secret(operation) ? COMMAND_PRIVATE : 0U,
+	    AWS_OPERATION(operation->name),
+	};
+	add_options(derived, operation);
+	return &derived->command;
+}

@@ -1,0 +1,134 @@
+/* Options that AWS CLI has at every operation. Where they choose a service, there is but one here.
+ */
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
+#define LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
+
+#include "commands/common/offer-place.h"
+#include "commands/common/offer.h"
+#include "commands/localhsm/aws/skeleton.h"
+
+#define REGION_OPTION                                                                              \
+	{                                                                                          \
+		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
+		.complete = offer_regions,                                                         \
+		.default_text = "AWS_REGION, AWS_DEFAULT_REGION, the profile's, us-east-1",        \
+		.help = "Region of the service: each has clusters, backups, a VPC and quotas of "  \
+			"its own",                                                                 \
+	}
+#define PROFILE_OPTION                                                                             \
+	{                                                                                          \
+		.name = "profile", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                \
+		.help =                                                                            \
+		    "Profile of AWS CLI's configuration that says region and output. Nothing is "  \
+		    "done with credentials: an estate is one account",                             \
+	}
+#define ENDPOINT_OPTION                                                                            \
+	{                                                                                          \
+		.name = "endpoint-url", .type = OPTION_STRING, .metavar = "URL",                   \
+		.flags = OPTION_ANYWHERE,                                                          \
+		.help = "Address of the service. Accepted and not used: the estate is asked",      \
+	}
+#define INPUT_OPTION                                                                               \
+	{                                                                                          \
+		.name = "cli-input-json", .type = OPTION_STRING, .metavar = "JSON",                \
+		.flags = OPTION_SUFFICES,                                                          \
+		.help =                                                                            \
+		    "Parameters by their names in the API, or file:// and the path of a file of "  \
+		    "them. A parameter that has an option, too, is the option's",                  \
+	}
+#define SKELETON_OPTION                                                                            \
+	{                                                                                          \
+		.name = "generate-cli-skeleton", .type = OPTION_ENUM, .choices = aws_skeletons,    \
+		.n_choices = AWS_SKELETONS, .later_choices = aws_later_skeletons,                  \
+		.flags = OPTION_SUFFICES | OPTION_BARE,                                            \
+		.help = "Call nothing, and print a form for --cli-input-json, or a sample of the " \
+			"answer",                                                                  \
+	}
+
+/* For the end of a command's table. */
+#define AWS_GLOBAL_OPTIONS                                                                         \
+	REGION_OPTION, PROFILE_OPTION, ENDPOINT_OPTION, AWS_IDLE_OPTION("debug", OPTION_FLAG),     \
+	    AWS_IDLE_OPTION("color", OPTION_STRING),                                               \
+	    AWS_IDLE_OPTION("no-verify-ssl", OPTION_FLAG),                                         \
+	    AWS_IDLE_OPTION("no-sign-request", OPTION_FLAG),                                       \
+	    AWS_IDLE_OPTION("ca-bundle", OPTION_STRING),                                           \
+	    AWS_IDLE_OPTION("cli-read-timeout", OPTION_STRING),                                    \
+	    AWS_IDLE_OPTION("cli-connect-timeout", OPTION_STRING),                                 \
+	    AWS_IDLE_OPTION("cli-binary-format", OPTION_STRING),                                   \
+	    AWS_IDLE_OPTION("no-cli-auto-prompt", OPTION_FLAG),                                    \
+	    AWS_LATER_OPTION("cli-auto-prompt", OPTION_FLAG, "Ask for the parameters"),            \
+	    INPUT_OPTION, AWS_LATER_OPTION("cli-input-yaml", OPTION_STRING, "Parameters in YAML"), \
+	    SKELETON_OPTION
+
+/* What says how the service is reached, or what is shown of it. */
+#define AWS_IDLE_OPTION(option_name, option_type)                                                  \
+	{                                                                                          \
+		.name = (option_name), .type = (option_type), .help = "Accepted and not used",     \
+		.flags = OPTION_ANYWHERE | OPTION_HIDDEN,                                          \
+	}
+#define AWS_LATER_OPTION(option_name, option_type, text)                                           \
+	{                                                                                          \
+		.name = (option_name), .type = (option_type), .help = (text),                      \
+		.flags = OPTION_LATER,                                                             \
+	}
+
+#define BACKUP_ID_OPTION(text)                                                                     \
+	{                                                                                          \
+		.name = "backup-id", .type = OPTION_STRING, .complete = offer_backups,             \
+		.flags = OPTION_REQUIRED, .help = (text),                                          \
+	}
+#define RESOURCE_ID_OPTION                                                                         \
+	{                                                                                          \
+		.name = "resource-id", .type = OPTION_STRING, .complete = offer_resources,         \
+		.flags = OPTION_REQUIRED, .help = "Id of a cluster or of a backup",                \
+	}
+#define RESOURCE_ARN_OPTION                                                                        \
+	{                                                                                          \
+		.name = "resource-arn", .type = OPTION_STRING, .flags = OPTION_REQUIRED,           \
+		.help = "ARN of a backup, which describe-backups shows as BackupArn",              \
+	}
+#define RETENTION_OPTION(text)                                                                     \
+	{                                                                                          \
+		.name = "backup-retention-policy", .type = OPTION_STRING,                          \
+		.metavar = "Type=DAYS,Value=N", .help = (text),                                    \
+	}
+/* Tags; text says of what. */
+#define TAG_LIST_OPTION(more_flags, text)                                                          \
+	{                                                                                          \
+		.name = "tag-list", .type = OPTION_LIST, .metavar = "Key=KEY,Value=VALUE",         \
+		.flags = OPTION_ONE_TOKEN | (more_flags),                                          \
+		.help = text ", one a word, also as in {\"Key\": \"KEY\", \"Value\": "             \
+			     "\"VALUE\"}; or a JSON array of such",                                \
+	}
+
+#define CLUSTER_ID_OPTION(text)                                                                    \
+	{                                                                                          \
+		.name = "cluster-id", .type = OPTION_STRING, .complete = offer_clusters,           \
+		.flags = OPTION_REQUIRED, .help = (text),                                          \
+	}
+
+/* Options of the operations that list. */
+#define PAGING_NUMBER_OPTION(option_name, text)                                                    \
+	{                                                                                          \
+		.name = (option_name), .type = OPTION_U64, .min = 1, .max = UINT32_MAX,            \
+		.help = (text),                                                                    \
+	}
+#define PAGING_TOKEN_OPTION(option_name, text)                                                     \
+	{                                                                                          \
+		.name = (option_name), .type = OPTION_STRING, .help = (text),                      \
+	}
+#define AUTOMATIC_PAGING_OPTIONS                                                                   \
+	PAGING_NUMBER_OPTION("max-items",                                                          \
+	    "How many items are shown at most. If there are more, NextToken is shown too"),        \
+	    PAGING_NUMBER_OPTION(                                                                  \
+		"page-size", "How many items the service is asked for at a time. All are shown"),  \
+	    PAGING_TOKEN_OPTION(                                                                   \
+		"starting-token", "The NextToken of an earlier answer: where to go on")
+#define PAGING_OPTIONS                                                                             \
+	AUTOMATIC_PAGING_OPTIONS,                                                                  \
+	    PAGING_NUMBER_OPTION("max-results",                                                    \
+		"How many items one page of the service has. Only that page is shown"),            \
+	    PAGING_TOKEN_OPTION(                                                                   \
+		"next-token", "The NextToken of an earlier page. Only the page after it is shown")
+
+#endif

@@ -1,0 +1,110 @@
+/* Shows JSON as Python does. */
+#include "commands/localhsm/aws/python.h"
+
+#include "base/bytes.h"
+#include "json/json.h"
+
+#include <ctype.h>
+#include <string.h>
+
+/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* NOLINTBEGIN(misc-no-recursion) */
+
+#define SHOWN_MAX 300 /* bytes of a value */
+
+bool python_is_int(const struct json *value)
+{
+	struct bytes text = BYTES_INIT;
+	bool whole;
+
+	json_print(value, 0, &text);
+	whole = !strpbrk(bytes_text(&text), ".eE");
+	bytes_done(&text);
+	return whole;
+}
+
+const char *python_class(const struct json *value)
+{
+	switch (json_type_of(value)) {
+	case JSON_NULL:
+		return "<class 'NoneType'>";
+	case JSON_BOOL:
+		return "<class 'bool'>";
+	case JSON_NUMBER:
+		return python_is_int(value) ? "<class 'int'>" : "<class 'float'>";
+	case JSON_STRING:
+		return "<class 'str'>";
+	case JSON_ARRAY:
+		return "<class 'list'>";
+	case JSON_OBJECT:
+		break;
+	}
+	return "<class 'dict'>";
+}
+
+static void append_quoted(const char *text, struct bytes *out)
+{
+	char quote = strchr(text, '\'') && !strchr(text, '"') ? '"' : '\'';
+
+	bytes_append_char(out, quote);
+	for (; *text; text++) {
+		if (*text == quote || *text == '\\')
+			bytes_append_format(out, "\\%c", *text);
+		else if (*text == '\n')
+			bytes_append_text(out, "\\n");
+		else if (*text == '\r')
+			bytes_append_text(out, "\\r");
+		else if (*text == '\t')
+			bytes_append_text(out, "\\t");
+		else if (iscntrl((unsigned char)*text))
+			bytes_append_format(out, "\\x%02x", (unsigned char)*text);
+		else
+			bytes_append_char(out, *text);
+	}
+	bytes_append_char(out, quote);
+}
+
+static void append_repr(const struct json *value, struct bytes *out)
+{
+	enum json_type type = json_type_of(value);
+	const char *comma = "";
+
+	if (type == JSON_STRING) {
+		append_quoted(json_string(value), out);
+	} else if (type == JSON_NULL) {
+		bytes_append_text(out, "None");
+	} else if (type == JSON_BOOL) {
+		bytes_append_text(out, json_bool(value) ? "True" : "False");
+	} else if (type == JSON_NUMBER) {
+		json_print(value, 0, out);
+	} else {
+		bytes_append_char(out, type == JSON_ARRAY ? '[' : '{');
+		for (const struct json *at = json_first(value); at; at = json_next(at)) {
+			bytes_append_text(out, comma);
+			comma = ", ";
+			if (type == JSON_OBJECT) {
+				append_quoted(json_name(at), out);
+				bytes_append_text(out, ": ");
+			}
+			append_repr(at, out);
+		}
+		bytes_append_char(out, type == JSON_ARRAY ? ']' : '}');
+	}
+}
+
+void python_append(const struct json *value, struct bytes *out)
+{
+	struct bytes text = BYTES_INIT;
+	size_t len;
+
+	if (json_string(value))
+		bytes_append_text(&text, json_string(value));
+	else
+		append_repr(value, &text);
+	for (len = text.len;
+	     len > SHOWN_MAX || (len < text.len && (text.data[len] & 0xc0U) == 0x80U);)
+		len--;
+	bytes_append(out, bytes_text(&text), len);
+	bytes_done(&text);
+}
+/* NOLINTEND(misc-no-recursion) */

@@ -1,0 +1,430 @@
+/*
+ * Reads the shorthand by AWS CLI's own grammar, of which its users know the odd corners, too: a
+ * value without quotes ends at a comma, and what follows is its next element unless it has a "=" in
+ * it.
+ */
+#include "commands/localhsm/aws/shorthand.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/utf8.h"
+#include "commands/localhsm/aws/file.h"
+#include "json/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* NOLINTBEGIN(misc-no-recursion) */
+
+#define DEPTH_MAX 50
+#define BLANKS " \t\n\r\v\f"
+
+struct scan {
+	const char *flag, *text, *at;
+	bool takes_files; /* behind "@=": file:// stands for what the file holds */
+	unsigned depth;
+	struct error *err;
+};
+
+/* Errors */
+
+static void append_blanks(const char *from, const char *to, struct bytes *out)
+{
+	for (; from < to; from++) {
+		/* One for each character, of which those after the first byte of it are none. */
+		if (((unsigned char)*from & 0xc0U) != 0x80U)
+			bytes_append_char(out, ' ');
+	}
+}
+
+/* The text, with a mark under at. */
+static void append_place(const struct scan *scan, const char *at, struct bytes *out)
+{
+	const char *line = at, *end = at + strcspn(at, "\n");
+
+	while (line > scan->text && line[-1] != '\n')
+		line--;
+	bytes_append(out, scan->text, (size_t)(end - scan->text));
+	bytes_append_char(out, '\n');
+	append_blanks(line, at, out);
+	bytes_append_format(out, "^%s", end);
+}
+
+static int expected(const struct scan *scan, const char *what, const char *received)
+{
+	struct bytes place = BYTES_INIT;
+	int rc;
+
+	append_place(scan, scan->at, &place);
+	rc = error_raisef(scan->err, ERR_USAGE,
+	    "Error parsing parameter '%s': Expected: '%s', received: '%s' for input:\n%s",
+	    scan->flag, what, received, bytes_text(&place));
+	bytes_done(&place);
+	return rc;
+}
+
+static int repeated(const struct scan *scan, const char *key, const char *at)
+{
+	struct bytes place = BYTES_INIT;
+	int rc;
+
+	append_place(scan, at, &place);
+	rc = error_raisef(scan->err, ERR_USAGE,
+	    "Error parsing parameter '%s': Second instance of key \"%s\" encountered for "
+	    "input:\n%s\n"
+	    "This is often because there is a preceding \",\" instead of a space.",
+	    scan->flag, key, bytes_text(&place));
+	bytes_done(&place);
+	return rc;
+}
+
+/* Characters */
+
+static void skip_blanks(struct scan *scan)
+{
+	scan->at += strspn(scan->at, BLANKS);
+}
+
+static int expect(struct scan *scan, char wanted)
+{
+	char what[2] = {wanted, '\0'}, received[8] = "EOF";
+
+	if (*scan->at == wanted) {
+		scan->at++;
+		return 0;
+	}
+	if (*scan->at)
+		(void)snprintf(received, sizeof(received), "%.*s",
+		    (int)utf8_length(scan->at, strlen(scan->at)), scan->at);
+	return expected(scan, what, received);
+}
+
+static int expect_between_blanks(struct scan *scan, char wanted)
+{
+	int rc;
+
+	skip_blanks(scan);
+	rc = expect(scan, wanted);
+	skip_blanks(scan);
+	return rc;
+}
+
+/* Values */
+
+/* Which characters end a value without quotes: its first, and those after it. */
+struct plain {
+	const char *not_first, *not_after;
+};
+static const struct plain first_plain = {BLANKS "\"',=[{", "\"',]}"};
+static const struct plain second_plain = {BLANKS "\"',=[{", "\"',="};
+
+static bool belongs(const char *at, const char *excluded)
+{
+	unsigned char c = (unsigned char)*at;
+
+	/* AWS CLI knows the characters of Unicode's first plane only. */
+	return c != '\0' && c < 0xf0U && (c >= ' ' || strchr(BLANKS, c)) && !strchr(excluded, c);
+}
+
+/* Appends a value without quotes, which may be empty, without the blanks at its end. */
+static void read_plain(struct scan *scan, const struct plain *plain, struct bytes *value)
+{
+	const char *excluded = plain->not_first;
+
+	for (;; excluded = plain->not_after) {
+		if (scan->at[0] == '\\' && scan->at[1] == ',')
+			scan->at++;
+		else if (!belongs(scan->at, excluded))
+			break;
+		bytes_append_char(value, *scan->at++);
+	}
+	while (value->len > 0 && strchr(BLANKS, value->data[value->len - 1]))
+		value->data[--value->len] = '\0';
+}
+
+/* The quote that ends a value, or NULL. One behind a backslash does if there is no other. */
+static const char *closing_quote(const char *at, char quote)
+{
+	const char *escaped = NULL;
+
+	for (; *at && *at != quote; at++) {
+		if (*at != '\\' || (at[1] != '\\' && at[1] != quote))
+			continue;
+		at++;
+		if (*at == quote)
+			escaped = at;
+	}
+	return *at ? at : escaped;
+}
+
+/* Appends from without the backslash in front of each c. */
+static void append_unescaped(const char *from, size_t len, char c, struct bytes *out)
+{
+	for (size_t i = 0; i < len; i++) {
+		if (from[i] == '\\' && i + 1 < len && from[i + 1] == c)
+			i++;
+		bytes_append_char(out, from[i]);
+	}
+}
+
+static int read_quoted(struct scan *scan, struct bytes *value)
+{
+	char quote = *scan->at;
+	const char *end = closing_quote(scan->at + 1, quote);
+	struct bytes text = BYTES_INIT;
+
+	if (!end)
+		return expected(
+		    scan, quote == '"' ? "<double quoted>" : "<singled quoted>", "<none>");
+	append_unescaped(scan->at + 1, (size_t)(end - scan->at - 1), quote, &text);
+	append_unescaped(bytes_text(&text), text.len, '\\', value);
+	value->failed = value->failed || text.failed;
+	bytes_done(&text);
+	scan->at = end + 1;
+	return 0;
+}
+
+static int append_value(const struct scan *scan, const struct bytes *value, struct bytes *out)
+{
+	char *text = NULL;
+	int rc;
+
+	if (!scan->takes_files) {
+		json_print_string(bytes_text(value), out);
+		return 0;
+	}
+	rc = parameter_load(scan->flag, scan->flag, bytes_text(value), &text, scan->err);
+	if (rc == 0)
+		json_print_string(text, out);
+	free(text);
+	return rc;
+}
+
+/* Appends a scalar as a JSON string. needs_one: an empty value must have quotes. */
+static int read_scalar(
+    struct scan *scan, const struct plain *plain, bool needs_one, struct bytes *out)
+{
+	struct bytes value = BYTES_INIT;
+	const char *start = scan->at;
+	int rc = 0;
+
+	if (*scan->at == '"' || *scan->at == '\'')
+		rc = read_quoted(scan, &value);
+	else
+		read_plain(scan, plain, &value);
+	if (rc == 0 && needs_one && scan->at == start)
+		rc = expected(scan, "<second>", "<none>");
+	if (rc == 0)
+		rc = append_value(scan, &value, out);
+	out->failed = out->failed || value.failed;
+	bytes_done(&value);
+	return rc;
+}
+
+/* Keys */
+
+static bool read_key(struct scan *scan, char **key)
+{
+	size_t len = strspn(scan->at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				      "0123456789-_.#/:");
+
+	*key = strndup(scan->at, len);
+	scan->at += len;
+	return *key;
+}
+
+/* The "=" behind a key, or "@=". */
+static int read_equals(struct scan *scan)
+{
+	const char *start = scan->at;
+
+	skip_blanks(scan);
+	scan->takes_files = *scan->at == '@';
+	scan->at = scan->takes_files ? scan->at + 1 : start;
+	return expect_between_blanks(scan, '=');
+}
+
+/* Lists and structures in brackets */
+
+static int read_nested(struct scan *scan, struct bytes *out);
+
+static int read_list(struct scan *scan, struct bytes *out)
+{
+	const char *comma = "";
+	int rc = expect_between_blanks(scan, '[');
+
+	bytes_append_char(out, '[');
+	while (rc == 0 && *scan->at != ']') {
+		bytes_append_text(out, comma);
+		comma = ",";
+		rc = read_nested(scan, out);
+		skip_blanks(scan);
+		if (rc == 0 && *scan->at != ']')
+			rc = expect_between_blanks(scan, ',');
+	}
+	bytes_append_char(out, ']');
+	return rc == 0 ? expect(scan, ']') : rc;
+}
+
+static int read_member(struct scan *scan, struct bytes *out)
+{
+	char *key;
+	int rc;
+
+	if (!read_key(scan, &key))
+		return error_raise(scan->err, ERR_MEMORY);
+	json_print_string(key, out);
+	free(key);
+	bytes_append_char(out, ':');
+	rc = read_equals(scan);
+	return rc == 0 ? read_nested(scan, out) : rc;
+}
+
+static int read_structure(struct scan *scan, struct bytes *out)
+{
+	const char *comma = "";
+	int rc = expect_between_blanks(scan, '{');
+
+	bytes_append_char(out, '{');
+	while (rc == 0 && *scan->at != '}') {
+		bytes_append_text(out, comma);
+		comma = ",";
+		rc = read_member(scan, out);
+		skip_blanks(scan);
+		if (rc == 0 && *scan->at != '}')
+			rc = expect_between_blanks(scan, ',');
+	}
+	bytes_append_char(out, '}');
+	return rc == 0 ? expect(scan, '}') : rc;
+}
+
+static int read_nested(struct scan *scan, struct bytes *out)
+{
+	int rc;
+
+	if (*scan->at != '[' && *scan->at != '{')
+		return read_scalar(scan, &first_plain, false, out);
+	if (scan->depth == DEPTH_MAX)
+		return expected(scan, "<value>", "brackets in too many others");
+	scan->depth++;
+	rc = *scan->at == '[' ? read_list(scan, out) : read_structure(scan, out);
+	scan->depth--;
+	return rc;
+}
+
+/* Elements behind the first, without brackets around them: up to one that is a key. */
+static int read_more(struct scan *scan, size_t *count, struct bytes *out)
+{
+	for (;;) {
+		size_t len = out->len;
+		int rc = expect_between_blanks(scan, ',');
+
+		bytes_append_char(out, ',');
+		if (rc == 0)
+			rc = read_scalar(scan, &second_plain, true, out);
+		skip_blanks(scan);
+		if (rc == 0 && *scan->at == '\0') {
+			++*count;
+			return 0;
+		}
+		if (rc != 0 && (rc != ERR_USAGE || *scan->at == '\0'))
+			return rc;
+		if (rc != 0 || *scan->at != ',') {
+			error_clear(scan->err);
+			while (*scan->at != ',')
+				scan->at--;
+			out->len = len;
+			out->data[len] = '\0';
+			return 0;
+		}
+		++*count;
+	}
+}
+
+/* b or b,c,d: a list if there are several, or if lists are wanted. */
+static int read_elements(struct scan *scan, bool lists, struct bytes *out)
+{
+	struct bytes elements = BYTES_INIT;
+	size_t count = 1;
+	int rc = read_scalar(scan, &first_plain, false, &elements);
+
+	skip_blanks(scan);
+	if (rc == 0 && *scan->at == ',')
+		rc = read_more(scan, &count, &elements);
+	lists = lists || count > 1;
+	bytes_append_format(
+	    out, "%s%s%s", lists ? "[" : "", bytes_text(&elements), lists ? "]" : "");
+	out->failed = out->failed || elements.failed;
+	bytes_done(&elements);
+	return rc;
+}
+
+static int read_values(struct scan *scan, bool lists, struct bytes *out)
+{
+	bool wrapped = lists && *scan->at == '{';
+	int rc;
+
+	if (*scan->at != '[' && *scan->at != '{')
+		return read_elements(scan, lists, out);
+	bytes_append_text(out, wrapped ? "[" : "");
+	rc = read_nested(scan, out);
+	bytes_append_text(out, wrapped ? "]" : "");
+	return rc;
+}
+
+/* Keys that were there, each behind a NUL. */
+static bool is_known(const struct bytes *keys, const char *key)
+{
+	for (size_t i = 0; i < keys->len; i += strlen((const char *)keys->data + i) + 1) {
+		if (strcmp((const char *)keys->data + i, key) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* a=b. from is where the pair before it ended. */
+static int read_pair(
+    struct scan *scan, bool lists, const char *from, struct bytes *keys, struct bytes *out)
+{
+	char *key;
+	int rc;
+
+	if (!read_key(scan, &key))
+		return error_raise(scan->err, ERR_MEMORY);
+	json_print_string(key, out);
+	bytes_append_char(out, ':');
+	rc = read_equals(scan);
+	if (rc == 0)
+		rc = read_values(scan, lists, out);
+	if (rc == 0 && is_known(keys, key))
+		rc = repeated(scan, key, from + 1);
+	bytes_append(keys, key, strlen(key) + 1);
+	free(key);
+	return rc;
+}
+
+int shorthand_read(
+    const char *flag, const char *text, bool lists, struct bytes *out, struct error *err)
+{
+	struct scan scan = {.flag = flag, .text = text, .at = text, .err = err};
+	struct bytes keys = BYTES_INIT;
+	const char *end;
+	int rc;
+
+	bytes_append_char(out, '{');
+	rc = read_pair(&scan, lists, text, &keys, out);
+	while (rc == 0 && *scan.at) {
+		end = scan.at;
+		bytes_append_char(out, ',');
+		rc = expect_between_blanks(&scan, ',');
+		if (rc == 0)
+			rc = read_pair(&scan, lists, end, &keys, out);
+	}
+	bytes_append_char(out, '}');
+	out->failed = out->failed || keys.failed;
+	bytes_done(&keys);
+	return rc;
+}
+/* NOLINTEND(misc-no-recursion) */

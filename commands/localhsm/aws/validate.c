@@ -1,0 +1,150 @@
+/* Holds an input to the API's model as AWS CLI does before it calls: all that is wrong is said at
+ * once. */
+#include "commands/localhsm/aws/input.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "commands/localhsm/aws/python.h"
+
+#include <string.h>
+
+/* What calls itself here goes no deeper than the model. */
+/* NOLINTBEGIN(misc-no-recursion) */
+
+/* Faults, a line each. where is "TagList[0]", or "" for the input itself. */
+
+static const char *place(const char *where)
+{
+	return where[0] ? where : "input";
+}
+
+static bool has_type(const struct json *value, const struct api_shape *shape, const char *where,
+    struct bytes *faults)
+{
+	static const char *const valid[] = {
+	    [JSON_BOOL] = "<class 'bool'>",
+	    [JSON_NUMBER] = "<class 'int'>",
+	    [JSON_STRING] = "<class 'str'>",
+	    [JSON_ARRAY] = "<class 'list'>, <class 'tuple'>",
+	    [JSON_OBJECT] = "<class 'dict'>",
+	};
+	enum json_type type = shape->type;
+	bool is_time = (shape->flags & API_TIME) != 0;
+	const char *wanted =
+	    is_time ? "<class 'datetime.datetime'>, timestamp-string" : valid[type];
+
+	if (shape->flags & API_BLOB)
+		wanted = "<class 'bytes'>, <class 'bytearray'>, file-like object";
+	if (json_type_of(value) == type && (type != JSON_NUMBER || is_time || python_is_int(value)))
+		return true;
+	bytes_append_format(faults, "\nInvalid type for parameter %s, value: ", place(where));
+	python_append(value, faults);
+	bytes_append_format(faults, ", type: %s, valid types: %s", python_class(value), wanted);
+	return false;
+}
+
+/* A number must not be too small, and neither a text nor a list too short. */
+static void check_size(const struct json *value, const struct api_shape *shape, const char *where,
+    struct bytes *faults)
+{
+	unsigned long long min = shape->min;
+	uint64_t size = json_string(value) ? strlen(json_string(value)) : json_count(value);
+
+	if (shape->type == JSON_NUMBER) {
+		if (json_uint(value, &size) && size >= min)
+			return;
+		bytes_append_format(faults, "\nInvalid value for parameter %s, value: ", where);
+		python_append(value, faults);
+		bytes_append_format(faults, ", valid min value: %llu", min);
+	} else if (size < min) {
+		bytes_append_format(faults,
+		    "\nInvalid length for parameter %s, value: %llu, valid min length: %llu", where,
+		    (unsigned long long)size, min);
+	}
+}
+
+/* Which members are missing or unknown; what is wrong with the others is told one by one. */
+struct names {
+	const struct api_shape *structure;
+	const char *where;
+	struct bytes missing, unknown;
+};
+
+static int note_name(void *context, const struct json_fault *fault)
+{
+	struct names *names = context;
+	const struct api_shape *structure = names->structure;
+
+	if (fault->kind == JSON_FAULT_MISSING)
+		bytes_append_format(&names->missing, "\nMissing required parameter in %s: \"%s\"",
+		    place(names->where), fault->name);
+	if (fault->kind != JSON_FAULT_UNKNOWN)
+		return 0;
+	bytes_append_format(&names->unknown,
+	    "\nUnknown parameter in %s: \"%s\", must be one of: ", place(names->where),
+	    fault->name);
+	for (size_t i = 0; i < structure->n_members; i++)
+		bytes_append_format(
+		    &names->unknown, "%s%s", i > 0 ? ", " : "", structure->members[i].name);
+	return 0;
+}
+
+static void check_names(const struct json *value, const struct api_shape *structure,
+    const char *where, struct bytes *faults)
+{
+	struct names names = {structure, where, BYTES_INIT, BYTES_INIT};
+	const struct json_reader reader = {note_name, &names, JSON_STRICT};
+	struct json_field fields[API_MEMBERS_MAX];
+	int rc = json_read_object(&reader, value, fields, api_fields(structure, fields), NULL);
+
+	(void)rc; /* No fault ends the reading. */
+	bytes_append_format(faults, "%s%s", bytes_text(&names.missing), bytes_text(&names.unknown));
+	faults->failed = faults->failed || names.missing.failed || names.unknown.failed;
+	bytes_done(&names.missing);
+	bytes_done(&names.unknown);
+}
+
+static void check(const struct json *value, const struct api_shape *shape, const char *where,
+    struct bytes *faults)
+{
+	size_t i = 0;
+
+	if (!has_type(value, shape, where, faults))
+		return;
+	if (!(shape->flags & (API_TIME | API_BLOB)))
+		check_size(value, shape, where, faults);
+	if (shape->members)
+		check_names(value, shape, where, faults);
+	for (const struct json *at = json_first(value); at; at = json_next(at), i++) {
+		const struct api_shape *part =
+		    json_name(at) ? api_member_shape(shape, json_name(at)) : shape->elements;
+		struct bytes inside = BYTES_INIT;
+
+		if (!part)
+			continue;
+		if (json_name(at))
+			bytes_append_format(
+			    &inside, "%s%s%s", where, where[0] ? "." : "", json_name(at));
+		else
+			bytes_append_format(&inside, "%s[%zu]", where, i);
+		check(at, part, bytes_text(&inside), faults);
+		bytes_done(&inside);
+	}
+}
+/* NOLINTEND(misc-no-recursion) */
+
+int aws_input_validate(
+    const struct json *input, const struct api_shape *structure, struct error *err)
+{
+	struct bytes faults = BYTES_INIT;
+	int rc = 0;
+
+	check(input, structure, "", &faults);
+	if (bytes_failed(&faults))
+		rc = error_raise(err, ERR_MEMORY);
+	else if (faults.len > 0)
+		rc = error_raisef(
+		    err, ERR_USAGE, "Parameter validation failed:%s", bytes_text(&faults));
+	bytes_done(&faults);
+	return rc;
+}

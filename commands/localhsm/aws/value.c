@@ -1,0 +1,130 @@
+/* Reads blobs and times as AWS CLI v2 does. */
+#include "commands/localhsm/aws/value.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "json/json.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define DIGITS "0123456789"
+#define SECONDS_MAX 253402300799LL /* the end of the year 9999 */
+
+struct json *aws_blob_new(const void *data, size_t len)
+{
+	struct bytes text = BYTES_INIT;
+	struct json *blob;
+
+	bytes_append_base64(&text, data, len);
+	blob = bytes_failed(&text) ? NULL : json_new_string(bytes_text(&text));
+	bytes_wipe(&text);
+	return blob;
+}
+
+/* Python ignores the bits of the last character that belong to no byte; the service does not. */
+static void pad(struct bytes *text, size_t pads)
+{
+	static const char alphabet[] =
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" DIGITS "+/";
+	unsigned char *last = &text->data[text->len - 1];
+	size_t value = (size_t)(strchr(alphabet, *last) - alphabet);
+
+	*last = (unsigned char)alphabet[value & (pads == 1 ? 0x3cU : 0x30U)];
+	bytes_append(text, "==", pads);
+}
+
+/*
+ * AWS CLI skips ASCII characters that are not base64. Depending on its Python, it drops, decodes or
+ * refuses data after the padding. We refuse it, so that what passes here passes with every version.
+ */
+static bool keep_base64(const char *text, struct bytes *kept)
+{
+	size_t pads = 0;
+	bool is_padded = false;
+
+	for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
+		if (*c >= 0x80)
+			return false;
+		if (isalnum(*c) || *c == '+' || *c == '/') {
+			if (is_padded)
+				return false;
+			bytes_append_char(kept, (char)*c);
+			pads = 0;
+		} else if (*c == '=' && kept->len % 4 >= 2 && kept->len % 4 + ++pads == 4) {
+			pad(kept, pads);
+			is_padded = true;
+		}
+	}
+	return kept->len % 4 == 0;
+}
+
+int aws_blob_read(const char *text, bool is_raw, struct json **blob, struct error *err)
+{
+	struct bytes kept = BYTES_INIT;
+	int rc = 0;
+
+	*blob = NULL;
+	if (is_raw)
+		*blob = aws_blob_new(text, strlen(text));
+	else if (!keep_base64(text, &kept))
+		rc = error_raise(err, ERR_AWS_BASE64, text);
+	else if (!bytes_failed(&kept))
+		*blob = json_new_string(bytes_text(&kept));
+	bytes_wipe(&kept);
+	return rc == 0 && !*blob ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+/* AWS CLI sends whole seconds. */
+static const char *skip_fraction(const char *text)
+{
+	return *text == '.' ? text + 1 + strspn(text + 1, DIGITS) : text;
+}
+
+static bool read_zone(const char *text, long *offset)
+{
+	struct tm zone = {0};
+
+	text += strspn(text, " ");
+	*offset = 0;
+	if (*text == '\0' || strcmp(text, "UTC") == 0 || strcmp(text, "GMT") == 0)
+		return true;
+	text = strptime(text, "%z", &zone);
+	*offset = zone.tm_gmtoff;
+	return text && *text == '\0';
+}
+
+static bool read_date(const char *text, const char *format, double *seconds)
+{
+	struct tm fields = {0};
+	const char *rest = strptime(text, format, &fields);
+	int day = fields.tm_mday;
+	long offset;
+
+	if (!rest || !read_zone(skip_fraction(rest), &offset))
+		return false;
+	*seconds = (double)(timegm(&fields) - offset);
+	/* timegm turns the 30th of February into a day of March. */
+	return fields.tm_mday == day;
+}
+
+bool aws_time_read(const char *text, double *seconds)
+{
+	static const char *const formats[] = {"%Y-%m-%dT%T", "%Y-%m-%d %T", "%Y-%m-%dT%R",
+	    "%Y-%m-%d %R", "%Y-%m-%d", "%Y%m%dT%H%M%S", "%a, %d %b %Y %T"};
+	size_t digits = strspn(text, DIGITS);
+
+	if (digits > 0 && *skip_fraction(text + digits) == '\0') {
+		long long number = strtoll(text, NULL, 10);
+
+		*seconds = (double)number;
+		return number <= SECONDS_MAX;
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(formats); i++) {
+		if (read_date(text, formats[i], seconds))
+			return true;
+	}
+	return false;
+}

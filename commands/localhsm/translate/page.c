@@ -1,0 +1,80 @@
+/* Prints docs/from-sdk3.md: the example of each rule, and what translate makes of it. */
+#include "commands/localhsm/translate/translate.h"
+
+#include "commands/localhsm/translate/rule.h"
+
+static const char head[] =
+    "# From Client SDK 3 to cloudhsm-cli\n\n"
+    "Each command of `key_mgmt_util` and `cloudhsm_mgmt_util`, and the line that replaces it in\n"
+    "`cloudhsm-cli interactive`. `localhsm translate --table` prints this page.\n"
+    "[The tools of Client SDK 3](sdk3.md#translate) shows how to translate your own scripts.\n\n"
+    "A key reference is the handle in hexadecimal. User 4 is bob. The lines set attributes "
+    "because\n"
+    "the tools have different defaults. `-min_srv`, `-timeout` and `-attest` have no equivalent.\n";
+
+static void append_notes(const char *notes, struct bytes *out)
+{
+	for (; *notes != '\0'; notes++) {
+		if (*notes == '\n')
+			bytes_append_text(out, ". ");
+		else if (*notes == '\'')
+			bytes_append_char(out, '`');
+		else
+			bytes_append_char(out, *notes);
+	}
+}
+
+static void append_rule(enum tool tool, const struct rule *rule, struct bytes *out)
+{
+	struct translation translation = {.users = "4=bob", .reads_no_files = true};
+	struct bytes line = BYTES_INIT;
+
+	bytes_append_format(&line, "%s%s", translate_program(tool)->repl_prompt, rule->example);
+	if (rule->pattern)
+		translate_line(&translation, bytes_text(&line));
+	else
+		translate_note(&translation, "%s", rule->note);
+	if (translation.text.len > 0)
+		bytes_append_format(
+		    out, "| `%s` | `%s` | ", rule->example, bytes_text(&translation.text));
+	else
+		bytes_append_format(out, "| `%s` | None | ", rule->example);
+	append_notes(bytes_text(&translation.notes), out);
+	bytes_append_text(out, "|\n");
+	bytes_done(&line);
+	translation_done(&translation);
+}
+
+static void append_numbering(const struct numbering *numbering, struct bytes *out)
+{
+	bytes_append_format(out, "| %s | ", numbering->title);
+	for (const char *at = numbering->pairs; *at != '\0'; at++) {
+		if (*at == ',')
+			bytes_append_text(out, at[1] == '=' ? "`, default" : "`, ");
+		else if (*at == '=')
+			bytes_append_text(out, " `");
+		else
+			bytes_append_char(out, *at);
+	}
+	bytes_append_text(out, "` |\n");
+}
+
+void translate_print_page(struct bytes *out)
+{
+	bytes_append_text(out, head);
+	for (unsigned tool = KMU; tool <= CMU; tool++) {
+		bytes_append_format(out,
+		    "\n## %s\n\n| Command | In cloudhsm-cli | Notes |\n| --- | --- | --- |\n",
+		    translate_program((enum tool)tool)->name);
+		for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
+			if ((rule->tools & tool) != 0)
+				append_rule((enum tool)tool, rule, out);
+		}
+	}
+	bytes_append_text(out, "\n## Numbers and names\n\n| What | Old and new |\n| --- | --- |\n");
+	for (const struct numbering *numbering = translate_numberings; numbering->name;
+	     numbering++) {
+		if (numbering->title)
+			append_numbering(numbering, out);
+	}
+}

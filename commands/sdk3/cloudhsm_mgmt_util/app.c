@@ -1,0 +1,71 @@
+/* The servers of a session of cloudhsm_mgmt_util. */
+#include "commands/sdk3/cloudhsm_mgmt_util/app.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+void cmu_done(struct cmu_app *app)
+{
+	for (size_t i = 0; i < app->n_servers; i++)
+		hsm_disconnect(app->servers[i].connection);
+	free(app->servers);
+	sdk3_done(&app->base);
+}
+
+int cmu_prepare(struct command_context *context, const struct command *command,
+    const struct args *args UNUSED, struct error *err)
+{
+	struct cmu_app *app = context->app;
+
+	app->command = command;
+	host_begin_entry(&app->base.host);
+	if ((command->needs & CMU_SERVER_MODE) != 0 && !app->chosen)
+		return error_raise(err, ERR_SERVER_MODE);
+	return 0;
+}
+
+void cmu_prompt(void *app, char *buffer, size_t size)
+{
+	const struct cmu_server *chosen = ((struct cmu_app *)app)->chosen;
+
+	if (chosen)
+		(void)snprintf(buffer, size, "server%zu>", chosen->number);
+	else
+		(void)snprintf(buffer, size, CMU_PROMPT);
+}
+
+bool cmu_is_addressed(const struct cmu_app *app, const struct cmu_server *server)
+{
+	return server->connection && (!app->chosen || app->chosen == server);
+}
+
+size_t cmu_count(const struct cmu_app *app)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < app->n_servers; i++)
+		count += cmu_is_addressed(app, &app->servers[i]);
+	return count;
+}
+
+int cmu_find_server(
+    const struct cmu_app *app, uint64_t number, const struct cmu_server **server, struct error *err)
+{
+	char text[24];
+
+	if (number < app->n_servers && app->servers[number].connection) {
+		*server = &app->servers[number];
+		return 0;
+	}
+	(void)snprintf(text, sizeof(text), "%" PRIu64, number);
+	return error_raise(err, ERR_SERVER_UNKNOWN, text);
+}
+
+int cmu_reach(const struct cmu_server *server, struct hsm_status *status, struct error *err)
+{
+	int rc = server->connection ? hsm_get_status(server->connection, status, err)
+				    : error_raise(err, ERR_HSM_DISCONNECTED);
+
+	return rc != 0 ? rc : connection_check_sdk3(server->connection, err);
+}

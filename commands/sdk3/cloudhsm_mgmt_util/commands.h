@@ -1,0 +1,33 @@
+/* The commands of cloudhsm_mgmt_util, and the parts that their entries share. */
+#ifndef LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_COMMANDS_H
+#define LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_COMMANDS_H
+
+#include "commands/sdk3/cloudhsm_mgmt_util/app.h"
+
+#define CMU_ENTRY(name, explanation, line)                                                         \
+	.path = (name), .style = ANSWER_LINES,                                                     \
+	.examples = &(const struct example){explanation, line}, .n_examples = 1
+#define CMU_OPTIONS(table) .options = (table), .n_options = ARRAY_LENGTH(table)
+
+#define CMU_OPTIONAL(kind, name, text)                                                             \
+	.type = (kind), .metavar = (name), .help = (text), .flags = OPTION_POSITIONAL
+#define CMU_REQUIRED(kind, name, text) CMU_OPTIONAL(kind, name, text) | OPTION_REQUIRED
+#define CMU_NUMBER(name, text) CMU_REQUIRED(OPTION_U64, name, text), .max = UINT32_MAX
+#define CMU_CHOICE(name, text, table, count)                                                       \
+	CMU_REQUIRED(OPTION_ENUM, name, text), .choices = (table), .n_choices = (count)
+#define CMU_HANDLE CMU_REQUIRED(OPTION_U64, "key handle", "specifies the key"), .max = INT64_MAX
+#define CMU_USER_ID CMU_NUMBER("user id", "specifies the user, as listUsers shows it")
+#define CMU_USER_NAME CMU_REQUIRED(OPTION_STRING, "user name", "specifies the user")
+#define CMU_SERVICE CMU_CHOICE("service", "specifies the service", sdk3_services, SDK3_CO_SERVICES)
+#define CMU_OUTPUT CMU_OPTIONAL(OPTION_PATH, "output file", "writes the answer to this file")
+
+extern const struct command cmu_start, cmu_quit, cmu_server, cmu_exit, cmu_info, cmu_enable_e2e;
+extern const struct command cmu_login, cmu_logout, cmu_create_user, cmu_change_password;
+extern const struct command cmu_delete_user, cmu_list_users, cmu_sync_key, cmu_sync_user;
+extern const struct command cmu_find_all_keys, cmu_get_key_info, cmu_share_key;
+extern const struct command cmu_get_attribute, cmu_set_attribute, cmu_list_attributes;
+extern const struct command cmu_get_hsm_info, cmu_get_partition_info, cmu_get_cert;
+extern const struct command cmu_register_key, cmu_set_m_value, cmu_get_m_value;
+extern const struct command cmu_get_token, cmu_approve_token, cmu_list_tokens, cmu_delete_token;
+
+#endif

@@ -1,0 +1,183 @@
+/* A command goes to one server after the other: the banner before, and the questions between. */
+#include "commands/sdk3/cloudhsm_mgmt_util/app.h"
+
+#include "base/files.h"
+
+int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err)
+{
+	static const struct question question = {
+	    "Do you want to continue(y/n)?", "y n", "Invalid option, please type 'y' or 'n'\n\n"};
+	size_t choice = 0;
+	int rc = 0;
+
+	if (!call->app->chosen) {
+		reply_print(call->reply,
+		    "*************************CAUTION********************************\n"
+		    "This is a CRITICAL operation, should be done on all nodes in the\n"
+		    "cluster. AWS does NOT synchronize these changes automatically with the\n"
+		    "nodes on which this operation is not executed or failed, please\n"
+		    "ensure this operation is executed on all nodes in the cluster.\n"
+		    "****************************************************************\n\n");
+		rc = reply_choose(call->reply, &question, &choice, err);
+	}
+	*agreed = rc == 0 && choice == 0;
+	return rc;
+}
+
+static int check_role(unsigned roles, enum user_role role, struct error *err)
+{
+	unsigned has = CMU_ANY_LOGIN | (role == ROLE_ADMIN ? BY_ADMIN : 0U) |
+		       (role == ROLE_CRYPTO_USER ? BY_CRYPTO_USER : 0U);
+
+	if (roles != 0 && role == ROLE_NONE)
+		return error_raise(err, ERR_USER_REQUIRED);
+	if (roles == 0 || (roles & has) != 0)
+		return 0;
+	return error_raise(
+	    err, (roles & BY_ADMIN) != 0 ? ERR_ADMIN_REQUIRED : ERR_CRYPTO_USER_REQUIRED);
+}
+
+static int attempt(struct cmu_call *call, struct error *err)
+{
+	const struct command *command = call->app->command;
+	const struct cmu_step *step = command->data;
+	int rc = cmu_reach(call->server, &call->status, err);
+
+	call->connection = call->server->connection;
+	if (rc == 0)
+		rc = check_role(command->roles, connection_role(call->connection), err);
+	if (rc == 0)
+		rc = step->run(call, err);
+	if (rc == 0 && step->says_success)
+		reply_print(
+		    call->reply, "%s success on server %s\n", command->path, call->server->label);
+	call->succeeded += rc == 0;
+	return rc;
+}
+
+/* Other errors are those of this machine, and end the command. */
+static bool is_of_the_server(int rc)
+{
+	return sdk3_code_of(rc) || rc == ERR_HSM_DISCONNECTED || rc == ERR_SDK3_HSM_TYPE;
+}
+
+static void say_failure(const struct cmu_call *call, const struct error *refusal)
+{
+	const struct sdk3_code *code = sdk3_code_of((int)refusal->code);
+	const struct cmu_step *step = call->app->command->data;
+	const char *name = call->app->command->path;
+
+	/* This tool prints no numbers, so the cause can stand in for a code that says nothing. */
+	if (!code || sdk3_code_is_general(code))
+		reply_print(call->reply, "%s failed: %s\n", name, refusal->text);
+	else if (code == sdk3_code_of(ERR_QUORUM_REQUIRED))
+		reply_print(call->reply, "%s failed: %s\n", name, code->text);
+	else
+		reply_print(call->reply, "%s failed: %s: %s\n", name, code->kind, code->text);
+	if (step->doing)
+		reply_print(
+		    call->reply, "%s on server %s failed\n", step->doing, call->server->label);
+	else
+		reply_print(call->reply, "%s failed on server %s\n", name, call->server->label);
+}
+
+enum decision { RETRY, NEXT_SERVER, STOP };
+
+static int decide(const struct cmu_call *call, enum decision *decision, struct error *err)
+{
+	/* The answers are in the order of enum decision. */
+	static const struct question questions[] = {
+	    [CMU_RETRY_IGNORE_ABORT] = {"\nRetry/Ignore/Abort?(R/I/A):", "R I A",
+		"Invalid option, please type 'R', 'I' or 'A'\n"},
+	    [CMU_RETRY_ROLLBACK_IGNORE] = {"\nRetry/rollBack/Ignore?(R/B/I):", "R I B",
+		"Invalid option, please type 'R', 'B' or 'I'\n"},
+	};
+	const struct cmu_step *step = call->app->command->data;
+	size_t choice = NEXT_SERVER;
+	int rc = 0;
+
+	if (step->recovery != CMU_GO_ON)
+		rc = reply_choose(call->reply, &questions[step->recovery], &choice, err);
+	*decision = (enum decision)choice;
+	return rc;
+}
+
+/* Returns an error only if the command cannot go on. first keeps the first lasting refusal. */
+static int visit(
+    struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	int rc;
+
+	do {
+		*decision = NEXT_SERVER;
+		rc = attempt(call, &refusal);
+		if (rc == 0)
+			return 0;
+		if (!is_of_the_server(rc)) {
+			*err = refusal;
+			return rc;
+		}
+		say_failure(call, &refusal);
+		rc = decide(call, decision, err);
+	} while (rc == 0 && *decision == RETRY);
+	if (first->code == ERR_OK)
+		*first = refusal;
+	return rc;
+}
+
+int cmu_show(struct reply *reply, struct bytes *text, struct error *err)
+{
+	int rc = bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
+
+	reply_print_lines(reply, bytes_text(text));
+	bytes_done(text);
+	return rc;
+}
+
+int cmu_each_to(struct cmu_call *call, const char *path, struct error *err)
+{
+	struct error first = ERROR_INIT;
+	enum decision decision = NEXT_SERVER;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && decision != STOP && i < call->app->n_servers; i++) {
+		call->server = &call->app->servers[i];
+		if (cmu_is_addressed(call->app, call->server))
+			rc = visit(call, &decision, &first, err);
+		if (rc == 0 && (!path || bytes_failed(&call->out)))
+			rc = cmu_show(call->reply, &call->out, err);
+	}
+	if (rc == 0 && path && call->succeeded > 0)
+		rc = file_write(path, call->out.data, call->out.len, 0666, NULL, err);
+	bytes_done(&call->out);
+	if (rc != 0 && call->succeeded > 0)
+		error_drop_promise(err);
+	if (rc != 0 || first.code == ERR_OK)
+		return rc;
+	*err = first;
+	cmu_advise(err);
+	reply_refused(call->reply);
+	return (int)first.code;
+}
+
+int cmu_each(struct cmu_call *call, struct error *err)
+{
+	return cmu_each_to(call, NULL, err);
+}
+
+int cmu_each_confirmed(struct cmu_call *call, struct error *err)
+{
+	bool agreed = false;
+	int rc = cmu_confirm(call, &agreed, err);
+
+	return agreed ? cmu_each(call, err) : rc;
+}
+
+int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct cmu_call call = {context->app, args, reply};
+
+	return cmu_each(&call, err);
+}

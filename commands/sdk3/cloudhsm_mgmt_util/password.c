@@ -1,0 +1,209 @@
+/* loginHSM, createUser and changePswd: the commands that take a password and a second factor. */
+#include "base/secret.h"
+#include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
+
+#include <stdlib.h>
+
+enum { OPT_TYPE, OPT_NAME, OPT_PASSWORD, OPT_HIDDEN, OPT_2FA };
+
+static const struct option_spec options[] = {
+    [OPT_TYPE] = {CMU_REQUIRED(OPTION_STRING, "user type", "specifies the type, such as CO or CU")},
+    [OPT_NAME] = {CMU_USER_NAME},
+    [OPT_PASSWORD] = {CMU_OPTIONAL(OPTION_SECRET, "password", "specifies the password"),
+	.one_of = 1},
+    [OPT_HIDDEN] = {.name = "hpswd", .help = "asks for the password, and hides it", .one_of = 1},
+    [OPT_2FA] = {.name = "2fa",
+	.type = OPTION_PATH,
+	.metavar = "authdata",
+	.help = "writes the digests of two-factor authentication to this file"},
+};
+
+struct credentials {
+	const char *name;
+	enum user_role role;
+	struct secret password;
+	struct hsm_account *account; /* of a new password */
+	struct authdata *authdata;
+};
+
+static void credentials_done(struct credentials *given)
+{
+	secret_done(&given->password);
+	hsm_account_free(given->account);
+	authdata_free(given->authdata);
+}
+
+static int read_password(const struct cmu_call *call, struct error *err)
+{
+	struct credentials *given = call->data;
+	int rc = sdk3_role(args_text(call->args, OPT_TYPE), &given->role, err);
+
+	given->name = args_text(call->args, OPT_NAME);
+	if (rc != 0)
+		return rc;
+	if (args_has(call->args, OPT_HIDDEN))
+		return reply_ask(call->reply, "Enter password:", true, &given->password, err);
+	rc = secret_copy(&given->password, args_secret(call->args, OPT_PASSWORD));
+	return rc == 0 ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+static int write_digests(const struct cmu_app *app, const char *path, struct error *err)
+{
+	struct connection **connections = calloc(app->n_servers, sizeof(struct connection *));
+	size_t count = 0;
+	int rc;
+
+	if (!connections)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < app->n_servers; i++) {
+		if (cmu_is_addressed(app, &app->servers[i]))
+			connections[count++] = app->servers[i].connection;
+	}
+	rc = authdata_write(connections, count, path, err);
+	free(connections);
+	return rc;
+}
+
+static int read_second_factor(const struct cmu_call *call, struct error *err)
+{
+	struct credentials *given = call->data;
+	const char *path = args_text(call->args, OPT_2FA);
+	struct secret answer = SECRET_INIT;
+	int rc;
+
+	if (!path)
+		return 0;
+	rc = write_digests(call->app, path, err);
+	if (rc != 0)
+		return rc;
+	reply_print(call->reply, "Sign the digests in %s, and add the signatures%s.\n", path,
+	    given->account ? " and the public key" : "");
+	rc = reply_ask(call->reply,
+	    "Enter the path of the signed file (empty for the same path):", false, &answer, err);
+	if (rc == 0)
+		rc = authdata_read(answer.len > 0 ? secret_text(&answer) : path,
+		    given->account != NULL, &given->authdata, err);
+	secret_done(&answer);
+	return rc;
+}
+
+static int log_in(struct cmu_call *call, struct error *err)
+{
+	const struct credentials *given = call->data;
+
+	return hsm_login(
+	    call->connection, given->name, given->role, &given->password, given->authdata, err);
+}
+
+static int run_login(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct credentials given = {0};
+	struct cmu_call call = {context->app, args, reply, &given};
+	int rc = read_password(&call, err);
+
+	if (rc == 0)
+		rc = read_second_factor(&call, err);
+	if (rc == 0) {
+		reply_print(reply, "\n");
+		rc = cmu_each(&call, err);
+	}
+	credentials_done(&given);
+	return rc;
+}
+
+const struct command cmu_login = {
+    CMU_ENTRY("loginHSM", "Log in as the first CO", "loginHSM CO admin Passw0rd!"),
+    .summary = "Login to the HSMs",
+    .description =
+	"Logs in to each server as a CO, PCO, CU or PRECO. Each server counts wrong passwords, and "
+	"locks the user after more than five. A cluster that is not activated has the PRECO admin, "
+	"with the password 'password'.\n\n"
+	"With -2fa the command writes a JSON file with a Digest for each HSM, and waits. Decode "
+	"each digest from base64, sign it with openssl pkeyutl -sign -pkeyopt digest:sha256, put "
+	"the result into Signature in base64, and enter the path of the file.",
+    CMU_OPTIONS(options),
+    .data = CMU_STEP(log_in, .says_success = true),
+    .run = run_login,
+};
+
+/* The shared part of createUser and changePswd. */
+static int set_password(struct cmu_call call, const char *doing, struct error *err)
+{
+	struct credentials given = {0};
+	bool agreed = false;
+	int rc;
+
+	call.data = &given;
+	rc = read_password(&call, err);
+	if (rc == 0)
+		rc = hsm_account_new(call.app->base.host.client, given.name, given.role,
+		    &given.password, &given.account, err);
+	if (rc == 0)
+		rc = cmu_confirm(&call, &agreed, err);
+	if (agreed)
+		rc = read_second_factor(&call, err);
+	if (agreed && rc == 0) {
+		reply_print(call.reply, "%s %s(%s) on %zu nodes\n", doing, given.name,
+		    args_text(call.args, OPT_TYPE), cmu_count(call.app));
+		rc = cmu_each(&call, err);
+	}
+	credentials_done(&given);
+	return rc;
+}
+
+static int create(struct cmu_call *call, struct error *err)
+{
+	const struct credentials *given = call->data;
+
+	return hsm_user_create(call->connection, given->account, given->authdata, err);
+}
+
+static int run_create(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	return set_password((struct cmu_call){context->app, args, reply}, "Creating User", err);
+}
+
+const struct command cmu_create_user = {
+    CMU_ENTRY("createUser", "Create a crypto user", "createUser CU carol carol_pass"),
+    .summary = "Creates a user",
+    .description =
+	"Creates a CO or a CU on each server, with the lowest id that is free there. A name has 1 "
+	"to 31 letters, digits or underscores, and a password has 7 to 32 characters.\n\n"
+	"-2fa gives a CO a second factor. Sign the file as for loginHSM, and put the PEM text of "
+	"the RSA-2048 public key into PublicKey.",
+    CMU_OPTIONS(options),
+    .roles = BY_ADMIN,
+    .data = CMU_STEP(create, .recovery = CMU_RETRY_IGNORE_ABORT, .doing = "creating user"),
+    .run = run_create,
+};
+
+static int change(struct cmu_call *call, struct error *err)
+{
+	const struct credentials *given = call->data;
+
+	return hsm_user_change_password(call->connection, given->account, given->authdata, err);
+}
+
+static int run_change(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	return set_password(
+	    (struct cmu_call){context->app, args, reply}, "Changing password for", err);
+}
+
+const struct command cmu_change_password = {
+    CMU_ENTRY("changePswd", "Give a user a new password", "changePswd CU bob new_password"),
+    .summary = "Changes the password of a user",
+    .description =
+	"Sets a password on each server, and unlocks the user. Users change their own passwords. "
+	"A CO can also change that of another user who is not logged in. A new password for the "
+	"PRECO activates the cluster.\n\n"
+	"-2fa adds or replaces the second factor of a CO, as in createUser. Without it, a CO who "
+	"has a second factor loses it, and the registration for quorum too.",
+    CMU_OPTIONS(options),
+    .roles = CMU_ANY_LOGIN,
+    .data = CMU_STEP(change, .recovery = CMU_RETRY_IGNORE_ABORT),
+    .run = run_change,
+};

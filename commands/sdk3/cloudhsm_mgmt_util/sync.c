@@ -1,0 +1,86 @@
+/* syncKey and syncUser: copies from one server to another that is its clone. */
+#include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
+#include "localhsm/key.h"
+
+enum { OPT_OBJECT, OPT_DESTINATION };
+
+#define DESTINATION CMU_NUMBER("destination server", "specifies the server that gets the copy")
+
+static int find_destination(
+    const struct cmu_call *call, struct connection **destination, struct error *err)
+{
+	const struct cmu_server *server = NULL;
+	struct hsm_status status;
+	int rc =
+	    cmu_find_server(call->app, args_number(call->args, OPT_DESTINATION, 0), &server, err);
+
+	if (rc != 0)
+		return rc;
+	*destination = server->connection;
+	rc = cmu_reach(server, &status, err);
+	if (rc == 0 && connection_role(*destination) == ROLE_NONE)
+		rc = error_raise(err, ERR_USER_REQUIRED);
+	return rc;
+}
+
+static int sync_key(struct cmu_call *call, struct error *err)
+{
+	struct connection *destination = NULL;
+	struct key_view key;
+	int rc = find_destination(call, &destination, err);
+
+	if (rc == 0)
+		rc = key_replicate(call->connection, destination,
+		    KEY_HANDLE(args_number(call->args, OPT_OBJECT, 0)), &key, err);
+	if (rc != 0)
+		return rc;
+	key_view_done(&key);
+	reply_print(call->reply, "syncKey success\n");
+	return 0;
+}
+
+static const struct option_spec key_options[] = {{CMU_HANDLE}, {DESTINATION}};
+
+const struct command cmu_sync_key = {
+    CMU_ENTRY("syncKey", "Copy a key to server 1", "syncKey 262151 1"),
+    .summary = "Copies a key to another server",
+    .description =
+	"Copies a key with its shares and its quorum, in the server mode of the source. The "
+	"destination is an HSM of the same cluster or of a clone, and the user is logged in to "
+	"both. A CO can copy any key, and a CU the keys that it owns. The destination's cluster "
+	"later brings the key to its other HSMs.",
+    CMU_OPTIONS(key_options),
+    .needs = CMU_SERVER_MODE,
+    .roles = BY_ADMIN | BY_CRYPTO_USER,
+    .data = CMU_STEP(sync_key),
+    .run = cmu_run,
+};
+
+static int sync_user(struct cmu_call *call, struct error *err)
+{
+	struct connection *destination = NULL;
+	int rc = find_destination(call, &destination, err);
+
+	if (rc == 0)
+		rc = hsm_user_copy(
+		    call->connection, destination, args_number(call->args, OPT_OBJECT, 0), err);
+	if (rc == 0)
+		reply_print(call->reply,
+		    "ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\n");
+	return rc;
+}
+
+static const struct option_spec user_options[] = {{CMU_USER_ID}, {DESTINATION}};
+
+const struct command cmu_sync_user = {
+    CMU_ENTRY("syncUser", "Copy user 3 to server 1", "syncUser 3 1"),
+    .summary = "Copies a user to another server",
+    .description = "Copies a user with id, password and public key, in the server mode of the "
+		   "source. The destination is an HSM of the same cluster or of a clone. Repeat "
+		   "the command for each HSM: no cluster synchronizes users.",
+    CMU_OPTIONS(user_options),
+    .needs = CMU_SERVER_MODE,
+    .roles = BY_ADMIN,
+    .data = CMU_STEP(sync_user),
+    .run = cmu_run,
+};

@@ -1,0 +1,136 @@
+/* getToken, approveToken, listTokens and delToken. */
+#include "base/files.h"
+#include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
+
+enum { OPT_SERVICE, OPT_NAME, OPT_FILE };
+
+static const struct option_spec get_options[] = {
+    [OPT_SERVICE] = {CMU_SERVICE},
+    [OPT_NAME] = {CMU_USER_NAME},
+    [OPT_FILE] = {CMU_REQUIRED(OPTION_PATH, "token file", "specifies the file to write")},
+};
+
+static int get_token(struct cmu_call *call, struct error *err)
+{
+	struct bytes record = BYTES_INIT;
+	struct held_token token;
+	int rc = held_token_get(call->connection, args_text(call->args, OPT_NAME),
+	    sdk3_service(args_choice(call->args, OPT_SERVICE)), 0, &record, &token, err);
+
+	if (rc == 0)
+		rc = file_draft_append(call->data, record.data, record.len, err);
+	bytes_done(&record);
+	if (rc != 0)
+		return rc;
+	reply_print(call->reply, "getToken success on server %s\n", call->server->label);
+	sdk3_print_token(call->reply, &token, call->status.node);
+	return 0;
+}
+
+/* The file is opened first, so that a wrong path leaves no token. */
+static int run_get(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct file_draft *file = NULL;
+	int rc = file_draft_begin(args_text(args, OPT_FILE), 0600, NULL, &file, err);
+	struct cmu_call call = {context->app, args, reply, file};
+
+	if (rc != 0)
+		return rc;
+	rc = cmu_each(&call, err);
+	if (call.succeeded == 0 || (rc != 0 && !reply_is_refused(reply)))
+		file_draft_drop(file);
+	else if (file_draft_end(file, true, err) != 0)
+		rc = (int)err->code;
+	return rc;
+}
+
+const struct command cmu_get_token = {
+    CMU_ENTRY("getToken", "Get a token for a change of users", "getToken 3 admin admin.token"),
+    .summary = "Initiate an MxN service and get Token",
+    .description = "Gets a token from each server for the CO who is logged in, and writes them to "
+		   "one file for the approvers to sign. A token outlives the session, and serves "
+		   "one operation of that CO.",
+    CMU_OPTIONS(get_options),
+    .roles = BY_ADMIN,
+    .data = CMU_STEP(get_token),
+    .run = run_get,
+};
+
+static const struct option_spec approve_options[] = {
+    {CMU_REQUIRED(OPTION_PATH, "approval file", "names the token and the signatures")},
+};
+
+static int approve(struct cmu_call *call, struct error *err)
+{
+	return held_token_approve(call->connection, call->data, err);
+}
+
+static int run_approve(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	struct quorum_approval *approval = NULL;
+	int rc = approval_file_read(args_text(args, 0), &approval, err);
+
+	if (rc == 0)
+		rc = cmu_each(&(struct cmu_call){context->app, args, reply, approval}, err);
+	quorum_approval_free(approval);
+	return rc;
+}
+
+const struct command cmu_approve_token = {
+    CMU_ENTRY("approveToken", "Hand in the signatures", "approveToken approval.txt"),
+    .summary = "Approves an MxN service",
+    .description = "Gives each server the signatures of a token.\n\n" SDK3_APPROVAL_FORMAT,
+    CMU_OPTIONS(approve_options),
+    .roles = BY_ADMIN,
+    .data = CMU_STEP(approve, .says_success = true),
+    .run = run_approve,
+};
+
+#define RULE "=====================\n"
+
+static int list_tokens(struct cmu_call *call, struct error *err)
+{
+	reply_print(call->reply, "\n" RULE "    Server %s\n" RULE, call->server->label);
+	return sdk3_print_tokens(call->reply, call->connection, err);
+}
+
+static int run_list(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	int rc = cmu_run(context, args, reply, err);
+
+	if (rc == 0)
+		reply_print(reply, "\nlistTokens success\n");
+	return rc;
+}
+
+const struct command cmu_list_tokens = {
+    CMU_ENTRY("listTokens", "Show tokens and their approvers", "listTokens"),
+    .summary = "Lists all tokens",
+    .description = "Lists the tokens of each server. A token still works after its ten minutes of "
+		   "validity, but an HSM that holds 1,024 tokens may then drop it.",
+    .roles = BY_ADMIN | BY_CRYPTO_USER,
+    .data = CMU_STEP(list_tokens),
+    .run = run_list,
+};
+
+static const struct option_spec delete_options[] = {
+    {CMU_OPTIONAL(OPTION_U64, "token id", "specifies one token"), .min = 1, .max = UINT32_MAX},
+};
+
+static int delete_token(struct cmu_call *call, struct error *err)
+{
+	return held_token_delete(call->connection, (unsigned)args_number(call->args, 0, 0), err);
+}
+
+const struct command cmu_delete_token = {
+    CMU_ENTRY("delToken", "Delete all your tokens", "delToken"),
+    .summary = "Deletes tokens",
+    .description = "Deletes one token, or all tokens, of the CO who is logged in.",
+    CMU_OPTIONS(delete_options),
+    .roles = BY_ADMIN,
+    .data = CMU_STEP(delete_token, .says_success = true),
+    .run = cmu_run,
+};

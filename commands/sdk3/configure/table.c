@@ -1,0 +1,33 @@
+/* configure: its command and its man page. */
+#include "commands/programs.h"
+
+#include "commands/common/journal-entry.h"
+#include "commands/sdk3/configure/configure.h"
+#include "commands/sdk3/sdk3.h"
+#include "localhsm/config-sdk3.h"
+
+static const struct command *const commands[] = {&configure_command};
+
+static const struct manual_section sections[] = {
+    {"ENVIRONMENT", SDK3_ENVIRONMENT},
+    {"FILES", CONFIG_SDK3_CLIENT
+	"\tThe configuration of key_mgmt_util, on the client host.\n" CONFIG_SDK3_SERVERS
+	"\tThe servers of cloudhsm_mgmt_util, on the client host."},
+};
+
+static void record(struct command_context *context, const struct said *said)
+{
+	record_in_journal(context, context->app, configure.name, said);
+}
+
+const struct program configure = {
+    .name = "configure",
+    .version = "configure " SDK3_VERSION,
+    .notice = SDK3_NOTICE,
+    .about = "Configure key_mgmt_util and cloudhsm_mgmt_util, the tools of Client SDK 3",
+    .commands = commands,
+    .n_commands = ARRAY_LENGTH(commands),
+    .record = record,
+    .manual = sections,
+    .n_manual = ARRAY_LENGTH(sections),
+};

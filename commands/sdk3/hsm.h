@@ -1,0 +1,39 @@
+/* HSMs, their certificates and their tokens, as both tools of Client SDK 3 show them. */
+#ifndef LOCALHSM_COMMANDS_SDK3_HSM_H
+#define LOCALHSM_COMMANDS_SDK3_HSM_H
+
+#include "cli/look.h"
+#include "localhsm/held-token.h"
+#include "localhsm/hsm-user.h"
+#include "localhsm/hsm.h"
+
+const char *sdk3_user_type(const struct hsm_user *user); /* "PCO", "CU" */
+const char *sdk3_yes_no(bool value);
+
+/* These functions ask the first HSM of the connection. */
+MUST_CHECK int sdk3_print_hsm_info(
+    struct reply *reply, struct connection *connection, struct error *err);
+MUST_CHECK int sdk3_print_partition_info(
+    struct reply *reply, struct connection *connection, struct error *err);
+MUST_CHECK int sdk3_print_tokens(
+    struct reply *reply, struct connection *connection, struct error *err);
+void sdk3_print_token(struct reply *reply, const struct held_token *token, unsigned node);
+
+#define SDK3_CERTIFICATES 5
+extern const struct option_choice sdk3_certificates[SDK3_CERTIFICATES];
+MUST_CHECK int sdk3_save_certificate(
+    struct connection *connection, int choice, const char *path, struct error *err);
+
+/* The value of a choice is the number of the service, and its help is the name. */
+enum { SDK3_CO_SERVICES = 2, SDK3_SERVICES = 4 };
+extern const struct option_choice sdk3_services[SDK3_SERVICES];
+enum quorum_service sdk3_service(int choice);
+
+#define SDK3_APPROVAL_FORMAT                                                                       \
+	"Each approver signs the token file with openssl dgst -sha256 -sign. The approval file "   \
+	"has lines of the form 'name = value;', and comments after #. The names are, in this "     \
+	"order: Multi Token File Path, Token File Path (one of the two may be empty), Number of "  \
+	"Approvals, and for each approver Approver Type (1 for a CU, 2 for a CO), Approver Name "  \
+	"and Approval File, which names the signature."
+
+#endif

@@ -1,0 +1,84 @@
+/* The lines that most answers have: what a call returned, and the state of each HSM. */
+#include "commands/sdk3/key_mgmt_util/app.h"
+
+#include "localhsm/client.h"
+#include "localhsm/key-sdk3.h"
+
+/* Later builds of the tool word these two lines differently. */
+#define NODES_HEAD "Cluster Error Status\n"
+#define NODE_LINE "Node id %zu and err state 0x%08x : %s: %s\n"
+
+static void indent(const struct kmu_app *app, struct reply *reply, unsigned unless)
+{
+	if (!(app->call.layout & unless))
+		reply_print(reply, "\t");
+}
+
+static void say_code(const struct kmu_app *app, struct reply *reply, int rc)
+{
+	const struct sdk3_code *code = sdk3_code_of(rc);
+
+	indent(app, reply, KMU_FLUSH);
+	reply_print(reply, "%s returned: 0x%02x", app->call.name, code->number);
+	reply_print(
+	    reply, rc == ERR_SIGNATURE ? "\n\n%s: %s\n" : " : %s: %s\n", code->kind, code->text);
+}
+
+void kmu_say_call(const struct kmu_app *app, struct reply *reply)
+{
+	say_code(app, reply, 0);
+}
+
+void kmu_next_call(struct kmu_app *app, struct reply *reply, const char *name)
+{
+	kmu_say_call(app, reply);
+	reply_print(reply, "\n");
+	app->call.name = name;
+}
+
+static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node, int rc)
+{
+	if (logins != 0 && !(logins & node))
+		return ERR_CREDENTIALS;
+	if (app->lacking & node)
+		return ERR_KEY_NOT_SINGLE;
+	/* The tool shows all HSMs as unavailable after a violation of the policy. */
+	return sdk3_code_of(rc) == sdk3_code_of(ERR_POLICY) ? ERR_KEY_AVAILABILITY : rc;
+}
+
+void kmu_say_nodes(const struct kmu_app *app, struct reply *reply, int rc)
+{
+	uint32_t logins = 0;
+	size_t count = connection_nodes(app->connection, &logins);
+
+	reply_print(reply, "\n");
+	indent(app, reply, KMU_NODES_FLUSH);
+	reply_print(reply, NODES_HEAD);
+	for (size_t i = 0; i < count; i++) {
+		const struct sdk3_code *code =
+		    sdk3_code_of(node_result(app, logins, UINT32_C(1) << i, rc));
+
+		indent(app, reply, KMU_NODES_FLUSH);
+		reply_print(reply, NODE_LINE, i, code->number, code->kind, code->text);
+	}
+}
+
+void kmu_trailer(struct command_context *context, const struct command *command,
+    struct reply *reply, const struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	int rc = err ? (int)err->code : 0;
+	const struct sdk3_code *code = sdk3_code_of(rc);
+
+	if (!command->data || !app->connection || !code || reply_is_refused(reply))
+		return;
+	if (rc != 0)
+		say_code(app, reply, rc);
+	/* The code for invalid input names no cause, so the shell adds it on standard error. */
+	if (rc != 0 && !sdk3_code_is_general(code))
+		reply_refused(reply);
+	if ((app->call.layout & KMU_NODES) && code != sdk3_code_of(ERR_KEY_NOT_OWNER))
+		kmu_say_nodes(app, reply, rc);
+	if ((command->flags & COMMAND_LEADS) && !context->interactive)
+		reply_print(reply, "\n");
+}

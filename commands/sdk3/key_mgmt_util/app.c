@@ -1,0 +1,51 @@
+/* Opens what a command of key_mgmt_util needs, and checks who is logged in. */
+#include "commands/sdk3/key_mgmt_util/app.h"
+
+#include "localhsm/client.h"
+
+#include <stdlib.h>
+
+static int check_role(const struct command *command, enum user_role role, struct error *err)
+{
+	int rc;
+
+	if (role != ROLE_NONE && (command->roles & (role == ROLE_CRYPTO_USER ? KMU_CU : KMU_CO)))
+		return 0;
+	rc = error_raise(err, role == ROLE_NONE ? ERR_USER_REQUIRED : ERR_CRYPTO_USER_REQUIRED);
+	error_advise(err, "Log in with loginHSM -u CU -s <username> -hpswd.");
+	return rc;
+}
+
+int kmu_prepare(struct command_context *context, const struct command *command,
+    const struct args *args UNUSED, struct error *err)
+{
+	const struct kmu_call *call = command->data;
+	struct kmu_app *app = context->app;
+	int rc;
+
+	host_begin_entry(&app->base.host);
+	app->connection = NULL;
+	app->call = call ? *call : (struct kmu_call){NULL, 0};
+	app->lacking = 0;
+	if (!(command->needs & KMU_CLUSTER) && command->roles == 0)
+		return 0;
+	rc = sdk3_open(context, NULL, err);
+	if (rc == 0)
+		rc = client_connect(app->base.host.client, NULL, &app->connection, err);
+	if (rc == 0)
+		rc = connection_check_sdk3(app->connection, err);
+	if (rc == 0 && command->roles != 0)
+		rc = check_role(command, connection_role(app->connection), err);
+	return rc;
+}
+
+void kmu_finish(struct command_context *context, const struct command *command UNUSED)
+{
+	const struct kmu_app *app = context->app;
+	bool passes = false;
+	char *warning = app->connection ? connection_take_warning(app->connection, &passes) : NULL;
+
+	if (warning && !passes)
+		context_warn(context, warning);
+	free(warning);
+}

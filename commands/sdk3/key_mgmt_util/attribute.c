@@ -1,0 +1,127 @@
+/* getAttribute, setAttribute and listAttributes. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "base/secret.h"
+#include "commands/sdk3/key.h"
+#include "commands/sdk3/key_mgmt_util/options.h"
+
+#include <string.h>
+
+static int check_number(const struct args *args, struct error *err)
+{
+	if (sdk3_attribute_find(kmu_number(args, "a")))
+		return 0;
+	return error_raise(err, ERR_USAGE, "-a takes a number from listAttributes, or 512 for all");
+}
+
+static int get_attribute(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	uint64_t number = kmu_number(args, "a");
+	struct sdk3_attribute_total total = {0, 0};
+	struct bytes text = BYTES_INIT;
+	struct key_view key = {0};
+	int rc = key_get(app->connection, KEY_HANDLE(kmu_number(args, "o")), &key, err);
+
+	if (rc == 0)
+		rc = sdk3_attribute_print(&key, number, &text, &total, err);
+	if (rc == 0)
+		rc = kmu_write(args, &text, err);
+	if (rc == 0) {
+		if (number == SDK3_ATTRIBUTE_ALL)
+			reply_print(reply, "got all attributes of size %zu attr cnt %zu\n",
+			    total.size, total.count);
+		reply_print(
+		    reply, "Attributes dumped into %s file\n\n", args_text_by_name(args, "out"));
+		kmu_say_call(app, reply);
+	}
+	key_view_done(&key);
+	bytes_done(&text);
+	return rc;
+}
+
+static const struct option_spec get_attribute_options[] = {
+    HANDLE_OPTION("o", "the key"),
+    NUMBER_OPTION("a", "attribute", "a number from listAttributes, or 512 for all", 0, UINT32_MAX,
+	OPTION_REQUIRED),
+    OUT_OPTION("the attributes"),
+};
+
+const struct command kmu_get_attribute = {
+    .path = "getAttribute",
+    .summary = "Reads an attribute from an object",
+    .description = "Writes one or all attributes of a key to a file: a line with the name, and a "
+		   "line with the value.",
+    OPTIONS(get_attribute_options),
+    EXAMPLE("Write all attributes of key 6", "getAttribute -o 6 -a 512 -out attributes.txt"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3GetAttribute"),
+    .check = check_number,
+    .run = get_attribute,
+};
+
+static int set_attribute(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct secret answer = SECRET_INIT;
+	int rc;
+
+	reply_print(reply, "\t This attribute is defined as a boolean value.\n\t");
+	rc = reply_ask(reply, "  Enter the boolean attribute value (0 or 1):", false, &answer, err);
+	if (rc == 0) {
+		bool flag = strcmp(secret_text(&answer), "1") == 0;
+		const struct attribute_value value = {
+		    .attribute = ATTR_TOKEN, .text = flag ? "true" : "false", .flag = flag};
+
+		reply_print(reply, "\n");
+		rc = key_set_attribute(
+		    app->connection, KEY_HANDLE(kmu_number(args, "o")), &value, NULL, err);
+	}
+	if (rc == 0)
+		kmu_say_call(app, reply);
+	secret_done(&answer);
+	return rc;
+}
+
+static const struct option_choice settable[] = {{"1", "OBJ_ATTR_TOKEN"}};
+
+static const struct option_spec set_attribute_options[] = {
+    HANDLE_OPTION("o", "the key"),
+    CHOICE_OPTION("a", "attribute", "the attribute", settable, OPTION_REQUIRED),
+};
+
+const struct command kmu_set_attribute = {
+    .path = "setAttribute",
+    .summary = "Sets an attribute of an object",
+    .description = "Turns a session key into a token key, if you answer its question with 1. "
+		   "cloudhsm_mgmt_util sets the other attributes.",
+    OPTIONS(set_attribute_options),
+    EXAMPLE("Keep session key 10", "setAttribute -o 10 -a 1"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3SetAttribute", KMU_NODES),
+    .run = set_attribute,
+};
+
+static int list_attributes(struct command_context *context UNUSED, const struct args *args UNUSED,
+    struct reply *reply, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	int rc;
+
+	sdk3_attributes_list(SDK3_LISTED_BY_KMU, &text);
+	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY) : 0;
+	if (rc == 0)
+		reply_print_lines(reply, bytes_text(&text));
+	bytes_done(&text);
+	return rc;
+}
+
+const struct command kmu_list_attributes = {
+    .path = "listAttributes",
+    .summary = "List all attributes for getAttributes",
+    .description = "Lists the numbers that getAttribute takes for -a.",
+    EXAMPLE("List the attributes", "listAttributes"),
+    .run = list_attributes,
+};

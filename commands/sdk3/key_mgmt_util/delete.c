@@ -1,0 +1,32 @@
+/* deleteKey. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "commands/sdk3/key_mgmt_util/options.h"
+
+static int delete_key(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct kmu_app *app = context->app;
+	int rc = key_delete(app->connection, KEY_HANDLE(kmu_number(args, "k")), err);
+
+	if (rc == 0)
+		kmu_say_call(app, reply);
+	else if (rc == ERR_KEY_NOT_SINGLE)
+		app->call.name = "Cfm3FindKey";
+	return rc;
+}
+
+static const struct option_spec delete_key_options[] = {
+    HANDLE_OPTION("k", "the key"),
+};
+
+const struct command kmu_delete_key = {
+    .path = "deleteKey",
+    .summary = "Delete Key",
+    .description = "Deletes one of your keys from all HSMs. The other half of a pair stays.",
+    OPTIONS(delete_key_options),
+    EXAMPLE("Delete key 7", "deleteKey -k 7"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3DeleteKey", KMU_NODES),
+    .run = delete_key,
+};

@@ -1,0 +1,37 @@
+/* Error2String. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "commands/sdk3/key_mgmt_util/options.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+static int explain(struct command_context *context UNUSED, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const char *text = args_text_by_name(args, "r");
+	char *end = NULL;
+	uint64_t number = strtoull(text, &end, strncasecmp(text, "0x", 2) == 0 ? 16 : 10);
+	const struct sdk3_code *code = sdk3_code_numbered(number);
+
+	if (end == text || *end != '\0')
+		return error_raise(err, ERR_USAGE, "-r takes a number, such as 0xa8 or 168");
+	if (!code)
+		return error_raisef(err, ERR_USAGE, "localhsm has no text for the code %s", text);
+	reply_print(
+	    reply, "\tError Code %x maps to %s: %s\n", code->number, code->kind, code->text);
+	return 0;
+}
+
+static const struct option_spec error_text_options[] = {
+    TEXT_OPTION("r", "response code", "the code, such as 0xa8", OPTION_REQUIRED),
+};
+
+const struct command kmu_error_text = {
+    .path = "Error2String",
+    .summary = "Converts Error codes to Strings",
+    .description = "Shows the text of a code that an HSM has returned.",
+    OPTIONS(error_text_options),
+    EXAMPLE("Explain the code 0xdb", "Error2String -r 0xdb"),
+    .run = explain,
+};

@@ -1,0 +1,111 @@
+/* getHSMInfo, getPartitionInfo, listUsers and getCert: what the first HSM reports. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "commands/sdk3/hsm.h"
+#include "commands/sdk3/key_mgmt_util/options.h"
+
+#include <stdlib.h>
+
+static int conclude(const struct kmu_app *app, struct reply *reply, int rc)
+{
+	if (rc == 0) {
+		reply_print(reply, "\n");
+		kmu_say_call(app, reply);
+	}
+	return rc;
+}
+
+static int get_hsm_info(struct command_context *context, const struct args *args UNUSED,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+
+	return conclude(app, reply, sdk3_print_hsm_info(reply, app->connection, err));
+}
+
+const struct command kmu_get_hsm_info = {
+    .path = "getHSMInfo",
+    .summary = "Gets the HSM Information",
+    .description = "Shows the model, serial number, FIPS state and versions of one HSM.",
+    EXAMPLE("Show the hardware", "getHSMInfo"),
+    .needs = KMU_CLUSTER,
+    .data = KMU_CALL("Cfm3GetHSMInfo"),
+    .run = get_hsm_info,
+};
+
+static int get_partition_info(struct command_context *context, const struct args *args UNUSED,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+
+	return conclude(app, reply, sdk3_print_partition_info(reply, app->connection, err));
+}
+
+const struct command kmu_get_partition_info = {
+    .path = "getPartitionInfo",
+    .summary = "Gets the Partition Information",
+    .description = "Shows how many users and keys one HSM has and can have, and its M values.",
+    EXAMPLE("Show how full the HSM is", "getPartitionInfo"),
+    .needs = KMU_CLUSTER,
+    .data = KMU_CALL("Cfm3GetPartitionInfo"),
+    .run = get_partition_info,
+};
+
+static int list_users(struct command_context *context, const struct args *args UNUSED,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct hsm_user *users = NULL;
+	size_t count = 0;
+	int rc = hsm_user_list(app->connection, &users, &count, err);
+
+	if (rc != 0)
+		return rc;
+	reply_print(reply, "\tNumber Of Users found %zu\n\n\t%-12s%-12s%-16s%-20s%-14s%-24s%s\n",
+	    count, "Index", "User ID", "User Type", "User Name", "MofnPubKey", "LoginFailureCnt",
+	    "2FA");
+	for (size_t i = 0; i < count; i++)
+		reply_print(reply, "\t%-16zu%2u%6s%-16s%-25s %-17s%-16u%s\n", i + 1, users[i].id,
+		    "", sdk3_user_type(&users[i]), users[i].name, sdk3_yes_no(users[i].quorum),
+		    users[i].failures, sdk3_yes_no(users[i].mfa));
+	free(users);
+	return conclude(app, reply, 0);
+}
+
+const struct command kmu_list_users = {
+    .path = "listUsers",
+    .summary = "Lists all users of a partition",
+    .description = "Lists the users of one HSM, with the IDs that -u takes in other commands.",
+    EXAMPLE("List the users", "listUsers"),
+    .needs = KMU_CLUSTER,
+    .data = KMU_CALL("Cfm3ListUsers"),
+    .run = list_users,
+};
+
+static int get_cert(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	int rc = sdk3_save_certificate(
+	    app->connection, (int)kmu_choice(args, "s"), args_text_by_name(args, "f"), err);
+
+	if (rc == 0)
+		reply_print(reply, "Cfm3GetCert() returned 0 :HSM Return: SUCCESS\n");
+	return rc;
+}
+
+static const struct option_spec cert_options[] = {
+    FILE_OPTION("f", "the file to write the certificate to", OPTION_REQUIRED),
+    CHOICE_OPTION("s", "certificate type", "the certificate", sdk3_certificates, OPTION_REQUIRED),
+};
+
+const struct command kmu_get_cert = {
+    .path = "getCert",
+    .summary = "Gets Partition Certificates stored on HSM",
+    .description = "Writes a certificate of the cluster to a PEM file.",
+    OPTIONS(cert_options),
+    EXAMPLE("Save the customer's root certificate", "getCert -f root.crt -s 4"),
+    .roles = KMU_CU | KMU_CO,
+    .data = KMU_CALL("Cfm3GetCert", KMU_FLUSH),
+    .run = get_cert,
+};

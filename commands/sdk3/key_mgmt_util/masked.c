@@ -1,0 +1,80 @@
+/* extractMaskedObject and insertMaskedObject. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "commands/sdk3/key_mgmt_util/new-key.h"
+#include "localhsm/key-sdk3.h"
+
+#include <inttypes.h>
+
+static int extract_masked(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct bytes masked = BYTES_INIT;
+	int rc = key_mask(app->connection, kmu_number(args, "o"), &masked, err);
+
+	if (rc == 0)
+		rc = kmu_write(args, &masked, err);
+	if (rc == 0) {
+		reply_print(reply, "Object was masked and written to file \"%s\"\n\n",
+		    args_text_by_name(args, "out"));
+		kmu_say_call(app, reply);
+	}
+	bytes_done(&masked);
+	return rc;
+}
+
+static const struct option_spec extract_masked_options[] = {
+    HANDLE_OPTION("o", "the key"),
+    OUT_OPTION("the masked object"),
+};
+
+const struct command kmu_extract_masked = {
+    .path = "extractMaskedObject",
+    .summary = "Extracts a masked object",
+    .description = "Writes a token key to a file that only this cluster and its clones can open. "
+		   "The key need not be extractable. Its owner or a CO can do this.",
+    OPTIONS(extract_masked_options),
+    EXAMPLE("Save key 6", "extractMaskedObject -o 6 -out masked.key"),
+    .roles = KMU_CU | KMU_CO,
+    .data = KMU_CALL("Cfm3ExtractMaskedObject"),
+    .run = extract_masked,
+};
+
+static int insert_masked(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct bytes masked = BYTES_INIT;
+	uint64_t handle = 0;
+	int rc = kmu_read(args, "f", &masked, err);
+
+	if (rc == 0)
+		rc = kmu_await_servers(app, args, err);
+	if (rc == 0)
+		rc = key_unmask(app->connection, &masked, &handle, err);
+	if (rc == 0) {
+		kmu_say_call(app, reply);
+		reply_print(reply, "\tNew Key Handle: %" PRIu64 "\n", handle);
+	}
+	bytes_done(&masked);
+	return rc;
+}
+
+static const struct option_spec insert_masked_options[] = {
+    IN_OPTION("the masked object"),
+    SERVER_OPTIONS,
+};
+
+const struct command kmu_insert_masked = {
+    .path = "insertMaskedObject",
+    .summary = "Inserts a masked object",
+    .description = "Inserts the key from a file of extractMaskedObject under a new handle. It "
+		   "keeps its attributes, its users and its quorum.",
+    OPTIONS(insert_masked_options),
+    EXAMPLE("Restore a key", "insertMaskedObject -f masked.key"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3InsertMaskedObject", KMU_FLUSH | KMU_NODES),
+    .check = kmu_check_new_key,
+    .run = insert_masked,
+};

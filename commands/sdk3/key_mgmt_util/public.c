@@ -1,0 +1,202 @@
+/* Files without secrets: public keys, and references to private keys. */
+#include "commands/sdk3/key_mgmt_util/commands.h"
+
+#include "base/secret.h"
+#include "commands/common/reference-warning.h"
+#include "commands/sdk3/key_mgmt_util/new-key.h"
+#include "localhsm/key-numbers.h"
+#include "localhsm/key-sdk3.h"
+
+#include <inttypes.h>
+
+static int create(const struct kmu_app *app, const struct args *args, enum key_type type,
+    const struct key_numbers *numbers, struct reply *reply, struct error *err)
+{
+	struct new_key key = {0};
+	int rc = kmu_new_key(app, args, type, KEY_CLASS_PUBLIC, &key, err);
+
+	if (rc == 0)
+		rc = key_create(app->connection, &key.template, type, KEY_CLASS_PUBLIC, numbers,
+		    &key.made, err);
+	if (rc == 0)
+		rc = kmu_say_new_key(app, args, reply, "Public Key Handle", &key, err);
+	kmu_new_key_done(&key);
+	return rc;
+}
+
+static int create_public(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct bytes modulus = BYTES_INIT, exponent = BYTES_INIT;
+	int rc = kmu_modulus(args, &modulus, err);
+
+	bytes_append_u64(&exponent, kmu_number(args, "e"));
+	if (rc == 0) {
+		const struct key_numbers numbers = {.modulus = {modulus.data, modulus.len},
+		    .public_exponent = {exponent.data, exponent.len}};
+
+		rc = create(app, args, KEY_RSA, &numbers, reply, err);
+	}
+	bytes_done(&exponent);
+	bytes_done(&modulus);
+	return rc;
+}
+
+static const struct option_spec create_public_options[] = {
+    FILE_OPTION("m", "the file with the modulus", OPTION_REQUIRED),
+    NUMBER_OPTION("e", "public exponent", "the exponent", 0, UINT64_MAX, OPTION_REQUIRED),
+    NEW_KEY_OPTIONS(OPTION_REQUIRED),
+};
+
+const struct command kmu_create_public = {
+    .path = "createPublicKey",
+    .summary = "Creates an RSA public key",
+    .description = "Creates a public key from its numbers. The modulus is binary, or in hex as "
+		   "getAttribute writes it.",
+    OPTIONS(create_public_options),
+    EXAMPLE("Create a key from a modulus", "createPublicKey -m modulus.txt -e 65537 -l partner"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_FLUSH | KMU_NODES),
+    .check = kmu_check_new_key,
+    .run = create_public,
+};
+
+static int import_public(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct secret der = SECRET_INIT;
+	enum key_type type = KEY_RSA;
+	int rc = pem_read_key(args_text_by_name(args, "f"), KEY_CLASS_PUBLIC, &type, &der, err);
+
+	if (rc == 0) {
+		const struct key_numbers numbers = {.encoded = {der.data, der.len}};
+
+		rc = create(app, args, type, &numbers, reply, err);
+	}
+	secret_done(&der);
+	return rc;
+}
+
+static const struct option_spec import_public_options[] = {
+    IN_OPTION("the key"),
+    NEW_KEY_OPTIONS(OPTION_REQUIRED),
+};
+
+const struct command kmu_import_public = {
+    .path = "importPubKey",
+    .summary = "Imports RSA/DSA/EC Public key",
+    .description = "Imports the public key of a PEM file. All crypto users can use it.",
+    OPTIONS(import_public_options),
+    EXAMPLE("Import a public key", "importPubKey -f public.pem -l partner"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_FLUSH | KMU_NODES),
+    .check = kmu_check_new_key,
+    .run = import_public,
+};
+
+static int export_public(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct key_condition conditions[] = {
+	    {.is_reference = true, .reference = kmu_number(args, "k")},
+	    {.attribute = ATTR_CLASS, .number = KEY_CLASS_PUBLIC},
+	};
+	const struct key_filter filter = {conditions, ARRAY_LENGTH(conditions)};
+	struct bytes pem = BYTES_INIT;
+	int rc = key_export_public_pem(app->connection, &filter, &pem, err);
+
+	if (rc == ERR_KEY_NOT_SINGLE)
+		error_advise(err, "Give the handle of a public key: findKey -c 2 lists them.");
+	if (rc == 0)
+		rc = kmu_write(args, &pem, err);
+	if (rc == 0) {
+		reply_print(reply, "PEM formatted public key is written to %s\n\n",
+		    args_text_by_name(args, "out"));
+		kmu_say_call(app, reply);
+	}
+	bytes_done(&pem);
+	return rc;
+}
+
+static const struct option_spec export_public_options[] = {
+    HANDLE_OPTION("k", "the public key"),
+    OUT_OPTION("the key"),
+};
+
+const struct command kmu_export_public = {
+    .path = "exportPubKey",
+    .summary = "Exports RSA/DSA/EC Public key",
+    .description = "Writes a public key as a PEM file (SubjectPublicKeyInfo).",
+    OPTIONS(export_public_options),
+    EXAMPLE("Export public key 8", "exportPubKey -k 8 -out public.pem"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("Cfm3ExportPubKey", KMU_FLUSH),
+    .run = export_public,
+};
+
+static int get_fake_pem(struct command_context *context, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	const struct kmu_app *app = context->app;
+	struct bytes pem = BYTES_INIT;
+	int rc = key_export_reference_pem(
+	    app->connection, KEY_HANDLE(kmu_number(args, "k")), KEY_REFERENCE_PEM, &pem, err);
+
+	if (rc == 0)
+		rc = kmu_write(args, &pem, err);
+	if (rc == 0) {
+		context_warn_after(context, REFERENCE_PEM_WARNING);
+		reply_print(reply, "Private Key Handle is written to %s in fake PEM format\n\n",
+		    args_text_by_name(args, "out"));
+		kmu_say_call(app, reply);
+	}
+	bytes_done(&pem);
+	return rc;
+}
+
+static const struct option_spec get_fake_pem_options[] = {
+    HANDLE_OPTION("k", "the private key"),
+    OUT_OPTION("the handle"),
+};
+
+const struct command kmu_get_fake_pem = {
+    .path = "getCaviumPrivKey",
+    .summary = "Saves an RSA private key handle in fake PEM format",
+    .description = "Writes a file that looks like a private key, but holds only the handle and the "
+		   "public key.",
+    OPTIONS(get_fake_pem_options),
+    EXAMPLE("Write a file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
+    .roles = KMU_CU,
+    .data = KMU_CALL("getCaviumPrivKey"),
+    .run = get_fake_pem,
+};
+
+static int is_fake_pem(struct command_context *context UNUSED, const struct args *args,
+    struct reply *reply, struct error *err)
+{
+	uint64_t handle = 0;
+	int rc = pem_read_reference(args_text_by_name(args, "f"), &handle, err);
+
+	if (rc == 0 && handle == 0)
+		reply_print(reply, "Input key file has real private key\n");
+	else if (rc == 0)
+		reply_print(reply, "Input file has invalid key handle: %" PRIu64 "\n", handle);
+	return rc;
+}
+
+static const struct option_spec is_fake_pem_options[] = {
+    IN_OPTION("the private key"),
+};
+
+const struct command kmu_is_fake_pem = {
+    .path = "IsValidKeyHandlefile",
+    .summary = "Checks if private key file has an HSM key handle or a real key",
+    .description = "Tells a file of getCaviumPrivKey from a real private key. The tool calls every "
+		   "handle invalid.",
+    OPTIONS(is_fake_pem_options),
+    EXAMPLE("Check a file", "IsValidKeyHandlefile -f private.pem"),
+    .run = is_fake_pem,
+};

@@ -1,0 +1,58 @@
+/*
+ * The header has a mark with its version, the key's class, type and flags; then the IV of GCM, the
+ * id and the label, each after its length; and zeros. Numbers are big endian.
+ */
+#include "commands/sdk3/key_mgmt_util/wrap-header.h"
+
+#include "base/error.h"
+#include "commands/sdk3/key.h"
+
+#include <string.h>
+
+#define MARK UINT64_C(0x4c48534d4b4d5531) /* LHSMKMU1 */
+
+int kmu_header_write(
+    const struct key_view *key, const unsigned char *iv, struct bytes *file, struct error *err)
+{
+	static const unsigned char zeros[WRAP_HEADER_LEN];
+
+	bytes_append_u64(file, MARK);
+	bytes_append_u32(file, sdk3_class_number(key->class));
+	bytes_append_u32(file, sdk3_type_number(key->type));
+	bytes_append_u64(file, key->flags);
+	bytes_append_blob(file, iv, WRAP_IV_LEN);
+	bytes_append_blob(file, key->id, key->id_len);
+	bytes_append_blob(file, key->label, strlen(key->label));
+	if (file->len > WRAP_HEADER_LEN) {
+		int rc = error_raise(err, ERR_KEY_LABEL);
+
+		error_advise(err, "The label has too many bytes for the header. Use -noheader.");
+		return rc;
+	}
+	bytes_append(file, zeros, WRAP_HEADER_LEN - file->len);
+	return 0;
+}
+
+int kmu_header_read(
+    const struct bytes *file, struct key_view *key, const unsigned char **iv, struct error *err)
+{
+	const unsigned char *id, *label;
+	size_t iv_len = 0, label_len = 0;
+	struct bytes_reader in;
+
+	bytes_reader_init(&in, file->data, WRAP_HEADER_LEN);
+	if (file->len < WRAP_HEADER_LEN || bytes_read_u64(&in) != MARK ||
+	    !sdk3_class_of(bytes_read_u32(&in), &key->class) ||
+	    !sdk3_type_of(bytes_read_u32(&in), &key->type))
+		return error_raise(err, ERR_WRAP_HEADER);
+	key->flags = bytes_read_u64(&in);
+	*iv = bytes_read_blob(&in, &iv_len);
+	id = bytes_read_blob(&in, &key->id_len);
+	label = bytes_read_blob(&in, &label_len);
+	if (in.failed || iv_len != WRAP_IV_LEN || key->id_len > KEY_ID_MAX)
+		return error_raise(err, ERR_WRAP_HEADER);
+	memcpy(key->id, id, key->id_len);
+	memcpy(key->label, label, label_len);
+	key->label[label_len] = '\0';
+	return 0;
+}

@@ -1,0 +1,157 @@
+/* HA partition groups. Each has a group of luna-group.h, which holds its label and its members. */
+#include "api/classic/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+int classic_find_group(struct classic_call *call, const char *arn, struct luna_group *group)
+{
+	int rc = classic_find(call, LUNA_ROW_API_HAPG, arn);
+
+	if (rc != 0)
+		return rc;
+	return luna_group_get(
+	    call->store, (uint64_t)classic_number(call, "HapgSerial"), group, call->err);
+}
+
+static int create(struct classic_call *call)
+{
+	struct luna_group group;
+	int rc =
+	    luna_group_create(call->store, input_text(call->input, "Label"), &group, call->err);
+
+	if (rc == 0)
+		rc = classic_new(call, LUNA_ROW_API_HAPG);
+	if (rc != 0)
+		return rc;
+	classic_set_number(call, "HapgSerial", (int64_t)group.serial);
+	classic_touch(call);
+	return classic_save(call, "HapgArn");
+}
+CLASSIC_OPERATION(create, LUNA_WRITE)
+
+static int set_members(
+    struct classic_call *call, const struct json *serials, struct luna_group *group)
+{
+	int64_t holders[LUNA_GROUP_MAX];
+	int rc = 0;
+
+	group->n_members = json_count(serials);
+	if (group->n_members > LUNA_GROUP_MAX)
+		return CLASSIC_REFUSE(call, "An HAPG has at most %d partitions.", LUNA_GROUP_MAX);
+	for (size_t i = 0; i < group->n_members && rc == 0; i++) {
+		group->members[i] = strtoull(json_string(json_at(serials, i)), NULL, 10);
+		rc = classic_find_holder(call, group->members[i]);
+		holders[i] = call->it.row.number;
+		for (size_t j = 0; j < i && rc == 0; j++) {
+			if (holders[j] == holders[i])
+				rc = CLASSIC_REFUSE(call,
+				    "An HAPG can have only one partition of HSM %s.",
+				    call->it.row.name);
+		}
+	}
+	return rc;
+}
+
+static int modify(struct classic_call *call)
+{
+	const struct json *serials = input_value(call->input, "PartitionSerialList");
+	const char *new_label = input_text(call->input, "Label");
+	struct luna_group group;
+	int rc = classic_find_group(call, input_text(call->input, "HapgArn"), &group);
+
+	if (rc != 0)
+		return rc;
+	classic_touch(call);
+	rc = classic_save(call, "HapgArn");
+	if (new_label)
+		(void)snprintf(group.label, sizeof(group.label), "%s", new_label);
+	if (rc == 0 && serials)
+		rc = set_members(call, serials, &group);
+	return rc == 0 ? luna_group_update(call->store, &group, call->err) : rc;
+}
+CLASSIC_OPERATION(modify, LUNA_WRITE)
+
+static int show_members(const struct classic_call *call, const struct luna_group *group)
+{
+	bool all_answer = true;
+	int rc = 0;
+
+	json_write_array(call->answer, "PartitionSerialList");
+	for (size_t i = 0; i < group->n_members && rc == 0; i++) {
+		struct luna_partition partition;
+		char serial[24];
+
+		rc = luna_partition_get(call->store, group->members[i], &partition, call->err);
+		all_answer = all_answer && rc == 0 && partition.appliance.is_reachable;
+		(void)snprintf(serial, sizeof(serial), "%" PRIu64, group->members[i]);
+		json_write_text(call->answer, NULL, serial);
+	}
+	json_write_end(call->answer);
+	json_write_text(call->answer, "State", all_answer ? "READY" : "DEGRADED");
+	return rc;
+}
+
+static int describe(struct classic_call *call)
+{
+	/* The tools change the HSMs, so the service has no work of its own outstanding. */
+	static const char *const outstanding[] = {
+	    "HsmsLastActionFailed", "HsmsPendingDeletion", "HsmsPendingRegistration"};
+	struct luna_group group;
+	int rc = classic_find_group(call, input_text(call->input, "HapgArn"), &group);
+
+	if (rc != 0)
+		return rc;
+	json_write_text(call->answer, "HapgArn", call->it.row.name);
+	classic_show(call, "HapgSerial");
+	for (size_t i = 0; i < ARRAY_LENGTH(outstanding); i++) {
+		json_write_array(call->answer, outstanding[i]);
+		json_write_end(call->answer);
+	}
+	json_write_text(call->answer, "Label", group.label);
+	classic_show(call, "LastModifiedTimestamp");
+	return show_members(call, &group);
+}
+CLASSIC_OPERATION(describe, LUNA_READ)
+
+/* The partitions and their keys stay. */
+static int dissolve(struct classic_call *call)
+{
+	struct luna_group group;
+	int rc = classic_find_group(call, input_text(call->input, "HapgArn"), &group);
+
+	if (rc == 0)
+		rc = luna_group_delete(call->store, group.serial, call->err);
+	json_write_text(call->answer, "Status", "Successful");
+	return rc == 0 ? store_luna_remove(call->store, call->it.row.number, call->err) : rc;
+}
+CLASSIC_OPERATION(dissolve, LUNA_WRITE)
+
+static int list(struct classic_call *call)
+{
+	return classic_list(call, LUNA_ROW_API_HAPG, "HapgList", NULL);
+}
+CLASSIC_OPERATION(list, LUNA_READ)
+
+static const struct api_shape label = PATTERN("[a-zA-Z0-9_.-]{1,64}");
+static const struct api_shape partition_serial = MATCHING("\\d{6,12}", "[0-9]{6,12}");
+static const struct api_shape partition_serials = {
+    .type = JSON_ARRAY, .elements = &partition_serial};
+
+static const struct api_member create_members[] = {{"Label", &label, true}};
+static const struct api_member arn_members[] = {{"HapgArn", &classic_hapg_arn, true}};
+static const struct api_member modify_members[] = {
+    {"HapgArn", &classic_hapg_arn, true},
+    {"Label", &label, false},
+    {"PartitionSerialList", &partition_serials, false},
+};
+
+static const struct api_operation operations[] = {
+    {"CreateHapg", false, INPUT(create_members), run_create},
+    {"ModifyHapg", false, INPUT(modify_members), run_modify},
+    {"DescribeHapg", true, INPUT(arn_members), run_describe},
+    {"DeleteHapg", false, INPUT(arn_members), run_dissolve},
+    {"ListHapgs", true, INPUT(classic_list_members), run_list},
+};
+const struct api_group classic_hapg_operations = {operations, ARRAY_LENGTH(operations)};

@@ -1,0 +1,184 @@
+/* What the operations of kms share. */
+#ifndef LOCALHSM_API_KMS_PRIVATE_H
+#define LOCALHSM_API_KMS_PRIVATE_H
+
+#include "api/private.h"
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "json/writer.h"
+#include "kms/kms.h"
+#include "localhsm/key.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct estate;
+struct store;
+
+/* The operations, each file's for service.c. */
+extern const struct api_group kms_key_operations, kms_change_operations, kms_import_operations,
+    kms_sign_operations, kms_mac_operations, kms_encrypt_operations, kms_data_key_operations,
+    kms_alias_operations, kms_key_store_operations, kms_grant_operations, kms_tag_operations,
+    kms_policy_operations, kms_rotation_operations;
+
+/* service.c */
+
+/* UnsupportedOperationException for what this version has not; what: "Recipient is". */
+int kms_refuse_missing(const char *what, struct error *err);
+/* The same for what the linked library does not know: turns ERR_LIBRARY into it. */
+int kms_code_of_library(int rc, struct error *err);
+
+/* shapes.c: what members are */
+
+extern const struct api_shape kms_key_name, kms_flag, kms_words; /* kms_words: texts, any */
+extern const struct api_shape kms_message, kms_message_type, kms_signature, kms_ciphertext,
+    kms_plaintext, kms_context, kms_limit, kms_marker, kms_any_text, kms_description;
+/* What every use of a key takes, too. */
+#define KMS_USE_MEMBERS                                                                            \
+	{"GrantTokens", &kms_words, false},                                                        \
+	{                                                                                          \
+		"DryRun", &kms_flag, false                                                         \
+	}
+
+/* spec.c: what keys there are, and what each is for */
+
+extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
+/* Index of a word that the model has allowed; count if there is none. */
+size_t kms_word(const char *const *words, const char *word, size_t count);
+/* The algorithms of a key, NULL-terminated; NULL: it is not made for that use. */
+const char *const *kms_algorithms(enum kms_spec spec, enum kms_usage usage);
+/* The member of an answer that lists them: "SigningAlgorithms". */
+const char *kms_algorithms_member(enum kms_usage usage);
+struct kms_spec_info {
+	enum key_type type; /* KEY_AES: symmetric, KEY_GENERIC_SECRET: HMAC */
+	unsigned size; /* RSA: bits of the modulus; secret keys: bytes; EC: bytes of a number */
+	enum key_curve curve;
+	enum mldsa_algorithm ml_dsa;
+	enum hash_function hash; /* HMAC */
+};
+const struct kms_spec_info *kms_spec_info(enum kms_spec spec);
+/* Makes material, and the public half of a pair. */
+MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
+    struct bytes *public_key, struct error *err);
+
+/* find.c: keys by name, and what may be done with them */
+
+/* The ARN of an alias, for the caller to free. NULL: no memory. */
+char *kms_alias_arn(const char *region, const char *name);
+
+enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
+/* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
+MUST_CHECK int kms_find_key(struct estate *estate, const char *name, enum kms_names names,
+    struct kms_key *key, struct error *err);
+/* Whether the key store of a key is connected, if it is in one: sets is_unavailable. */
+MUST_CHECK int kms_check_key_store(struct estate *estate, struct kms_key *key, struct error *err);
+/* The name of an alias, or its ARN, as its name alone: borrowed from name. */
+MUST_CHECK int kms_alias_name(
+    struct estate *estate, const char *name, const char **alias, struct error *err);
+
+enum kms_state {
+	KMS_ENABLED,
+	KMS_DISABLED,
+	KMS_PENDING_DELETION,
+	KMS_PENDING_IMPORT,
+	KMS_UNAVAILABLE,
+	KMS_STATES
+};
+enum kms_state kms_state(const struct kms_key *key);
+const char *kms_state_name(enum kms_state state);
+
+/* What an operation does, as far as states of keys matter. */
+enum kms_action {
+	KMS_USE,    /* encrypt, sign, and the like */
+	KMS_SWITCH, /* enable, disable */
+	KMS_CHANGE, /* whatever goes only for keys that stay */
+	KMS_KEEP,   /* cancel the deletion */
+	KMS_ROTATE,
+	KMS_ALLOW, /* a grant */
+	KMS_ACTIONS
+};
+MUST_CHECK int kms_check_state(
+    const struct kms_key *key, enum kms_action action, struct error *err);
+/* InvalidKeyUsageException; operation: "Sign". */
+MUST_CHECK int kms_check_usage(
+    const struct kms_key *key, enum kms_usage usage, const char *operation, struct error *err);
+MUST_CHECK int kms_check_algorithm(
+    const struct kms_key *key, const char *algorithm, struct error *err);
+/* UnsupportedOperationException: the operation is for keys of one origin. */
+MUST_CHECK int kms_check_origin(
+    const struct kms_key *key, enum kms_origin origin, struct error *err);
+/* What a key is about to be used for. algorithm may be NULL. */
+struct kms_use {
+	const char *operation; /* "Sign" */
+	enum kms_usage usage;
+	const char *algorithm;
+};
+/* Finds the key and checks its state, usage and algorithm. material may be NULL. */
+MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
+    struct kms_key *key, struct secret *material, struct error *err);
+/* Material of the key, in a transaction. */
+MUST_CHECK int kms_read_material(struct store *store, const struct kms_key *key, const char *id,
+    struct secret *material, struct error *err);
+/* DryRunOperationException, if that is asked for: after all checks. */
+MUST_CHECK int kms_check_dry_run(const struct json *input, struct error *err);
+
+/* Begins to write, finds the key, and checks it; the caller ends it with kms_end in any case. */
+MUST_CHECK int kms_begin(struct estate *estate, const struct json *input, enum kms_action action,
+    struct kms_key *key, struct error *err);
+/* Commits if rc is 0, and frees key, which may be NULL. Returns what came of it. */
+MUST_CHECK int kms_end(struct estate *estate, int rc, struct kms_key *key, struct error *err);
+
+/* metadata.c: what answers consist of */
+
+void kms_put_blob(struct json_writer *answer, const char *name, const void *data, size_t len);
+void kms_put_number(struct json_writer *answer, const char *name, uint64_t value);
+/* date: of store_now */
+void kms_put_date(struct json_writer *answer, const char *name, int64_t date);
+/* lived: of store_stamp */
+void kms_put_time(struct json_writer *answer, const char *name, struct store *store, int64_t lived);
+void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key);
+void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key);
+void kms_put_expiry(
+    struct json_writer *answer, struct store *store, const struct kms_material *material);
+/* KeyMetadata. ERR_ESTATE_* */
+MUST_CHECK int kms_put_metadata(struct json_writer *answer, struct estate *estate,
+    const struct kms_key *key, struct error *err);
+
+/* Pages of lists: a marker is the number of the last element that was told. */
+struct kms_page {
+	uint64_t limit;
+	int64_t after;
+};
+MUST_CHECK int kms_page_read(
+    const struct json *input, uint64_t limit, struct kms_page *page, struct error *err);
+/* last: the number of the last element of this page; 0: nothing follows. */
+void kms_page_end(struct json_writer *answer, int64_t last);
+
+/* seal.c: a blob that KMS alone can open. context is a map of texts, or NULL. */
+MUST_CHECK int kms_seal(struct estate *estate, const struct kms_key *key,
+    const struct secret *material, const struct json *context, const struct secret *plain,
+    struct bytes *blob, struct error *err);
+
+/* Whether it has the form of one. The next three are for such. */
+bool kms_is_blob(const struct secret *blob);
+/* Appends the id of the material that made it. */
+void kms_blob_material(const struct secret *blob, struct bytes *id);
+MUST_CHECK int kms_unseal(struct estate *estate, const struct kms_key *key,
+    const struct secret *material, const struct json *context, const struct secret *blob,
+    struct secret *plain, struct error *err);
+/* InvalidCiphertextException, which says no more. */
+int kms_refuse_ciphertext(struct error *err);
+
+/* tag.c: of a new key */
+MUST_CHECK int kms_check_tags(const struct json *tags, struct error *err);
+MUST_CHECK int kms_put_tags(
+    struct store *store, const struct kms_key *key, const struct json *tags, struct error *err);
+extern const struct api_shape kms_tags;
+
+/* policy.c: MalformedPolicyDocumentException for what is no JSON */
+MUST_CHECK int kms_check_policy(const char *policy, struct error *err);
+extern const struct api_shape kms_policy;
+
+#endif

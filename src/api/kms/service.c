@@ -1,0 +1,114 @@
+/* The service: its operations, those that it does not have here, and its names for errors. */
+#include "api/kms/private.h"
+
+#include "base/error.h"
+
+#include <string.h>
+
+static const struct {
+	enum error_code code;
+	const char *name;
+} exceptions[] = {
+    {ERR_API_INVALID_REQUEST, "ValidationException"},
+    {ERR_API_NOT_FOUND, "NotFoundException"},
+    {ERR_API_LIMIT, "LimitExceededException"},
+    {ERR_API_ACCESS_DENIED, "AccessDeniedException"},
+    {ERR_API_TAG, "TagException"},
+    {ERR_API_SERIALIZATION, "SerializationException"},
+    {ERR_API_UNKNOWN_OPERATION, "UnknownOperationException"},
+    {ERR_KMS_STATE, "KMSInvalidStateException"},
+    {ERR_KMS_DISABLED, "DisabledException"},
+    {ERR_KMS_UNSUPPORTED, "UnsupportedOperationException"},
+    {ERR_KMS_KEY_USAGE, "InvalidKeyUsageException"},
+    {ERR_KMS_INCORRECT_KEY, "IncorrectKeyException"},
+    {ERR_KMS_CIPHERTEXT, "InvalidCiphertextException"},
+    {ERR_KMS_SIGNATURE, "KMSInvalidSignatureException"},
+    {ERR_KMS_MAC, "KMSInvalidMacException"},
+    {ERR_KMS_EXISTS, "AlreadyExistsException"},
+    {ERR_KMS_DRY_RUN, "DryRunOperationException"},
+    {ERR_KMS_MATERIAL, "IncorrectKeyMaterialException"},
+    {ERR_KMS_IMPORT_TOKEN, "InvalidImportTokenException"},
+    {ERR_KMS_IMPORT_EXPIRED, "ExpiredImportTokenException"},
+    {ERR_KMS_POLICY, "MalformedPolicyDocumentException"},
+    {ERR_KMS_MARKER, "InvalidMarkerException"},
+    {ERR_KMS_STORE_NAME, "CustomKeyStoreNameInUseException"},
+    {ERR_KMS_STORE_MISSING, "CustomKeyStoreNotFoundException"},
+    {ERR_KMS_STORE_STATE, "CustomKeyStoreInvalidStateException"},
+    {ERR_KMS_STORE_KEYS, "CustomKeyStoreHasCMKsException"},
+    {ERR_KMS_CLUSTER_MISSING, "CloudHsmClusterNotFoundException"},
+    {ERR_KMS_CLUSTER_INACTIVE, "CloudHsmClusterNotActiveException"},
+    {ERR_KMS_CLUSTER_IN_USE, "CloudHsmClusterInUseException"},
+    {ERR_KMS_CLUSTER_HSMS, "CloudHsmClusterInvalidConfigurationException"},
+    {ERR_KMS_CLUSTER_UNRELATED, "CloudHsmClusterNotRelatedException"},
+    {ERR_KMS_TRUST_ANCHOR, "IncorrectTrustAnchorException"},
+};
+
+static const char *exception_name(enum error_code code)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(exceptions); i++) {
+		if (exceptions[i].code == code)
+			return exceptions[i].name;
+	}
+	return "KMSInternalException";
+}
+
+int kms_refuse_missing(const char *what, struct error *err)
+{
+	return error_raisef(
+	    err, ERR_KMS_UNSUPPORTED, "%s not simulated by this version of localhsm", what);
+}
+
+int kms_code_of_library(int rc, struct error *err)
+{
+	char text[ERROR_TEXT_MAX];
+
+	if (rc != ERR_LIBRARY)
+		return rc;
+	memcpy(text, err->text, sizeof(text));
+	return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s", text);
+}
+
+static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
+    struct json_writer *answer UNUSED, struct error *err)
+{
+	return kms_refuse_missing("This operation is", err);
+}
+
+/* With their members, the commands of these operations reach the refusal, too. */
+static const struct api_member replicate_members[] = {
+    {"KeyId", &kms_key_name, true},
+    {"ReplicaRegion", &kms_any_text, true},
+    {"Policy", &kms_policy, false},
+    {"BypassPolicyLockoutSafetyCheck", &kms_flag, false},
+    {"Description", &kms_description, false},
+    {"Tags", &kms_tags, false},
+};
+static const struct api_member primary_members[] = {
+    {"KeyId", &kms_key_name, true},
+    {"PrimaryRegion", &kms_any_text, true},
+};
+static const struct api_member usage_members[] = {{"KeyId", &kms_key_name, true}};
+static const struct api_operation missing[] = {
+    {"ReplicateKey", false, INPUT(replicate_members), refuse},
+    {"UpdatePrimaryRegion", false, INPUT(primary_members), refuse},
+    {"GetKeyLastUsage", false, INPUT(usage_members), refuse},
+};
+static const struct api_group missing_operations = {missing, ARRAY_LENGTH(missing)};
+
+/* Those that are called most come first: they are looked for in this order. */
+static const struct api_group *const groups[] = {&kms_encrypt_operations, &kms_sign_operations,
+    &kms_mac_operations, &kms_data_key_operations, &kms_key_operations, &kms_change_operations,
+    &kms_import_operations, &kms_alias_operations, &kms_tag_operations, &kms_policy_operations,
+    &kms_rotation_operations, &kms_key_store_operations, &kms_grant_operations,
+    &missing_operations};
+
+const struct api_service api_kms = {
+    .name = "kms",
+    .paging = {"Limit", "Marker", "NextMarker"},
+    .event_source = "kms.amazonaws.com",
+    .target = "TrentService.",
+    .message = "message",
+    .groups = groups,
+    .n_groups = ARRAY_LENGTH(groups),
+    .exception_name = exception_name,
+};

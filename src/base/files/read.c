@@ -1,0 +1,365 @@
+/*
+ * Whole files, read with a limit, and long ones in pieces; pipes, too, where somebody names what is
+ * to be read.
+ */
+#include "base/files.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files/private.h"
+#include "base/secret.h"
+#include "base/source.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define READ_CHUNK 16384
+#define WRITER_WAIT_MS 5000
+
+/* Where a file is read to: one of the two. */
+struct sink {
+	struct bytes *bytes;
+	struct secret *secret;
+};
+
+static int sink_append(const struct sink *sink, const void *data, size_t len)
+{
+	if (sink->secret)
+		return secret_append(sink->secret, data, len);
+	bytes_append(sink->bytes, data, len);
+	return bytes_failed(sink->bytes) ? ERR_MEMORY : 0;
+}
+
+/* What may be read: a file that somebody names, or one of ours. */
+enum readable {
+	READABLE_ANY,     /* pipes and devices too */
+	READABLE_REGULAR, /* what is read again later, when a pipe would be empty */
+};
+
+struct input {
+	const char *path;
+	size_t max;
+	int fd;
+	bool can_wait;                          /* for somebody who writes to it or types */
+	bool is_awaited;                        /* a FIFO that nobody may ever write to */
+	const struct file_beginning *beginning; /* NULL: all of it is read; with a secret only */
+};
+
+static int refuse(const struct input *input, const char *reason, struct error *err)
+{
+	return error_raise(err, ERR_FILE_READ, input->path, reason);
+}
+
+/*
+ * A copy of one of our own descriptors that path means, if it is a pipe or a socket; else -1. Those
+ * cannot be opened again by everybody, or at all.
+ */
+static int copy_descriptor(const char *path)
+{
+	char *target = file_resolve(path);
+	int descriptor = target ? file_descriptor_named(target) : -1;
+	struct stat status;
+
+	free(target);
+	if (descriptor < 0 || fstat(descriptor, &status) != 0 ||
+	    (!S_ISFIFO(status.st_mode) && !S_ISSOCK(status.st_mode)))
+		return -1;
+	return fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+}
+
+static int open_failed(const struct input *input, struct error *err)
+{
+	if (errno == ENOENT && file_descriptor_named(input->path) >= 0)
+		return refuse(input,
+		    "This pipe is closed, as sudo closes those of <(...): save its contents to a "
+		    "file first",
+		    err);
+	return file_raise_errno(err, ERR_FILE_READ, input->path, errno);
+}
+
+static int check_kind(
+    struct input *input, const struct stat *status, enum readable readable, struct error *err)
+{
+	if (S_ISDIR(status->st_mode))
+		return file_raise_errno(err, ERR_FILE_READ, input->path, EISDIR);
+	if (S_ISREG(status->st_mode))
+		return !input->beginning && status->st_size > 0 &&
+			       (uintmax_t)status->st_size > input->max
+			   ? refuse(input, "File is too large", err)
+			   : 0;
+	if (readable == READABLE_REGULAR)
+		return refuse(input,
+		    "It is not a regular file: save its contents to one, and name that", err);
+	input->can_wait =
+	    S_ISFIFO(status->st_mode) || S_ISSOCK(status->st_mode) || isatty(input->fd);
+	return 0;
+}
+
+static int open_input(struct input *input, enum readable readable, struct error *err)
+{
+	struct stat status;
+	int rc;
+
+	input->fd = readable == READABLE_ANY ? copy_descriptor(input->path) : -1;
+	if (input->fd < 0) {
+		/* Without O_NONBLOCK the open itself would wait for a FIFO's writer, or a modem. */
+		input->fd = open(input->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+		input->is_awaited = true;
+	}
+	if (input->fd < 0)
+		return open_failed(input, err);
+	rc = fstat(input->fd, &status) == 0
+		 ? check_kind(input, &status, readable, err)
+		 : file_raise_errno(err, ERR_FILE_READ, input->path, errno);
+	if (rc != 0)
+		file_close_quietly(input->fd);
+	else if (!S_ISFIFO(status.st_mode))
+		input->is_awaited = false;
+	return rc;
+}
+
+/* Waits for the first bytes, for a time; false when there are none. */
+static bool await_writer(const struct input *input)
+{
+	struct pollfd ready = {.fd = input->fd, .events = POLLIN};
+
+	return poll(&ready, 1, WRITER_WAIT_MS) != 0;
+}
+
+/* read, which waits where somebody is at the other end. */
+static ssize_t read_some(const struct input *input, void *chunk, size_t size)
+{
+	struct pollfd ready = {.fd = input->fd, .events = POLLIN};
+
+	while (true) {
+		ssize_t n = read(input->fd, chunk, size);
+
+		if (n < 0 && errno == EAGAIN && input->can_wait)
+			(void)poll(&ready, 1, -1);
+		else if (n >= 0 || errno != EINTR)
+			return n;
+	}
+}
+
+/* Whether what has been read so far is worth the rest of it; asked at the end, too. */
+static int check_beginning(
+    struct input *input, const struct sink *sink, bool is_end, struct error *err)
+{
+	const struct file_beginning *beginning = input->beginning;
+	struct stat status;
+
+	if (!beginning || (!is_end && sink->secret->len < beginning->len))
+		return 0;
+	input->beginning = NULL;
+	if (beginning->check(input->path, sink->secret, err) != 0)
+		return (int)err->code;
+	return fstat(input->fd, &status) == 0 ? check_kind(input, &status, READABLE_ANY, err) : 0;
+}
+
+static int read_all(struct input *input, const struct sink *sink, struct error *err)
+{
+	bool is_lonely = input->is_awaited && !await_writer(input);
+	unsigned char chunk[READ_CHUNK];
+	size_t total = 0;
+	int rc = 0;
+
+	while (rc == 0) {
+		ssize_t n = read_some(input, chunk, sizeof(chunk));
+
+		if (n < 0)
+			rc = file_raise_errno(err, ERR_FILE_READ, input->path, errno);
+		else if (n == 0 && total == 0 && is_lonely)
+			rc = refuse(input, "Nobody writes to this pipe", err);
+		if (rc == 0 && n == 0)
+			rc = check_beginning(input, sink, true, err);
+		if (n <= 0)
+			break;
+		if ((size_t)n > input->max - total)
+			rc = refuse(input, "File is too large", err);
+		else if (sink_append(sink, chunk, (size_t)n) != 0)
+			rc = error_raise(err, ERR_MEMORY);
+		else
+			rc = check_beginning(input, sink, false, err);
+		total += (size_t)n;
+	}
+	secret_wipe(chunk, sizeof(chunk));
+	return rc;
+}
+
+static int read_into(const char *path, size_t max, enum readable readable, const struct sink *sink,
+    struct error *err)
+{
+	struct input input = {.path = path, .max = max};
+	int rc = open_input(&input, readable, err);
+
+	if (rc != 0)
+		return rc;
+	rc = read_all(&input, sink, err);
+	close(input.fd);
+	return rc;
+}
+
+static int read_bytes(
+    const char *path, size_t max, enum readable readable, struct bytes *out, struct error *err)
+{
+	struct bytes contents = BYTES_INIT;
+	struct sink sink = {.bytes = &contents};
+	int rc = read_into(path, max, readable, &sink, err);
+
+	if (rc == 0 && out->len == 0 && !bytes_failed(out)) {
+		/* No second copy of what may be large. */
+		bytes_done(out);
+		*out = contents;
+		return 0;
+	}
+	if (rc == 0) {
+		bytes_append(out, contents.data, contents.len);
+		if (bytes_failed(out))
+			rc = error_raise(err, ERR_MEMORY);
+	}
+	bytes_done(&contents);
+	return rc;
+}
+
+int file_read(const char *path, size_t max, struct bytes *out, struct error *err)
+{
+	return read_bytes(path, max, READABLE_ANY, out, err);
+}
+
+int file_read_regular(const char *path, size_t max, struct bytes *out, struct error *err)
+{
+	return read_bytes(path, max, READABLE_REGULAR, out, err);
+}
+
+static int read_secret(
+    const char *path, size_t max, enum readable readable, struct secret *out, struct error *err)
+{
+	struct secret contents = SECRET_INIT;
+	struct sink sink = {.secret = &contents};
+	int rc = read_into(path, max, readable, &sink, err);
+
+	if (rc == 0 && secret_append(out, contents.data, contents.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	secret_done(&contents);
+	return rc;
+}
+
+int file_read_secret(const char *path, size_t max, struct secret *out, struct error *err)
+{
+	return read_secret(path, max, READABLE_REGULAR, out, err);
+}
+
+int file_read_secret_any(const char *path, size_t max, struct secret *out, struct error *err)
+{
+	return read_secret(path, max, READABLE_ANY, out, err);
+}
+
+/* Files that are read in pieces */
+
+struct long_file {
+	struct input input;
+	struct secret contents; /* of what can be read only once */
+};
+
+static int read_place(void *context, uint64_t at, void *data, size_t len, struct error *err)
+{
+	const struct long_file *file = context;
+	unsigned char *to = data;
+
+	while (len > 0) {
+		ssize_t n = pread(file->input.fd, to, len, (off_t)at);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0)
+			return file_raise_errno(err, ERR_FILE_READ, file->input.path, errno);
+		if (n == 0)
+			return refuse(&file->input, "It was cut off while it was read", err);
+		to += n;
+		at += (uint64_t)n;
+		len -= (size_t)n;
+	}
+	return 0;
+}
+
+static int read_contents(void *context, uint64_t at, void *data, size_t len, struct error *err)
+{
+	const struct long_file *file = context;
+
+	(void)err;
+	memcpy(data, file->contents.data + at, len);
+	return 0;
+}
+
+/* Of a regular file the beginning alone. */
+static int check_regular(struct long_file *file, uint64_t file_len, struct error *err)
+{
+	size_t len = file->input.beginning->len;
+	struct secret begun = SECRET_INIT;
+	const struct sink sink = {.secret = &begun};
+	int rc;
+
+	if (secret_resize(&begun, file_len < len ? (size_t)file_len : len) != 0)
+		return error_raise(err, ERR_MEMORY);
+	rc = read_place(file, 0, begun.data, begun.len, err);
+	if (rc == 0)
+		rc = check_beginning(&file->input, &sink, true, err);
+	secret_done(&begun);
+	return rc;
+}
+
+static int open_long(struct long_file *file, struct source *source, struct error *err)
+{
+	const struct sink sink = {.secret = &file->contents};
+	struct stat status;
+	int rc;
+
+	if (fstat(file->input.fd, &status) != 0)
+		return file_raise_errno(err, ERR_FILE_READ, file->input.path, errno);
+	if (S_ISREG(status.st_mode)) {
+		*source = (struct source){(uint64_t)status.st_size, read_place, file};
+		return check_regular(file, source->len, err);
+	}
+	rc = read_all(&file->input, &sink, err);
+	*source = (struct source){file->contents.len, read_contents, file};
+	return rc;
+}
+
+int file_source_open(const char *path, size_t max, const struct file_beginning *beginning,
+    struct source *source, struct error *err)
+{
+	struct long_file *file = calloc(1, sizeof(*file));
+	int rc;
+
+	if (!file)
+		return error_raise(err, ERR_MEMORY);
+	file->input = (struct input){.path = path, .max = max, .beginning = beginning};
+	rc = open_input(&file->input, READABLE_ANY, err);
+	if (rc != 0) {
+		free(file);
+		return rc;
+	}
+	rc = open_long(file, source, err);
+	source->context = file;
+	if (rc != 0)
+		file_source_close(source);
+	return rc;
+}
+
+void file_source_close(struct source *source)
+{
+	struct long_file *file = source->context;
+
+	if (!file)
+		return;
+	close(file->input.fd);
+	secret_done(&file->contents);
+	free(file);
+	source->context = NULL;
+}

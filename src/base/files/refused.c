@@ -1,0 +1,51 @@
+/* Why a directory cannot be used: which one on the way to it is closed to this user. */
+#include "base/files.h"
+
+#include "base/error.h"
+#include "base/files/private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define REASON_MAX 512
+
+/* Shortens path to what can be looked at: itself, or the nearest directory above it. */
+static bool find_visible(char *path, struct stat *status)
+{
+	while (stat(path, status) != 0) {
+		size_t len = file_directory_length(path);
+
+		while (len > 1 && path[len - 1] == '/')
+			len--;
+		if (len == 0 || len == strlen(path))
+			return false;
+		path[len] = '\0';
+	}
+	return true;
+}
+
+int directory_refuse(struct error *err, const char *path, int number)
+{
+	char *visible = strdup(path);
+	char reason[REASON_MAX];
+	struct stat status;
+
+	if (!visible)
+		return error_raise(err, ERR_MEMORY);
+	if (number == EACCES && find_visible(visible, &status) && status.st_uid != geteuid() &&
+	    faccessat(AT_FDCWD, visible, W_OK | X_OK, AT_EACCESS) != 0) {
+		(void)snprintf(reason, sizeof(reason),
+		    "%s: %s belongs to user %ju, and this is user %ju", strerror(number), visible,
+		    (uintmax_t)status.st_uid, (uintmax_t)geteuid());
+		free(visible);
+		return error_raise(err, ERR_HOME_UNUSABLE, path, reason);
+	}
+	free(visible);
+	return file_raise_errno(err, ERR_HOME_UNUSABLE, path, number);
+}

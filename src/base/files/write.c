@@ -1,0 +1,314 @@
+/* Whole files, written all or not at all: first made, without a place, and then put there. */
+#include "base/files.h"
+
+#include "base/error.h"
+#include "base/files/private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PLACE_SIZE 32
+#define PLACES_MAX 1000
+#define FILE_MODE_FOR_ALL 0644
+
+struct file_draft {
+	char *path, *target; /* as the user named it, and behind all links */
+	int fd;
+	char *name;      /* where it waits; NULL: it has no name yet */
+	bool is_through; /* it cannot be replaced, and is written to as it is */
+	/* What is written to such a file when it is placed; borrowed. */
+	const void *data;
+	size_t len;
+};
+
+/* 0, or -1 with errno set. */
+static int write_all(int fd, const void *data, size_t len)
+{
+	const unsigned char *from = data;
+
+	while (len > 0) {
+		ssize_t n = write(fd, from, len);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0)
+			return -1;
+		from += n;
+		len -= (size_t)n;
+	}
+	return 0;
+}
+
+/* 0, or -1 with errno set. */
+static int give(int fd, const struct file_owner *owner)
+{
+	if (owner && fchown(fd, owner->user, owner->group) != 0)
+		return -1;
+	return owner && owner->for_all ? fchmod(fd, FILE_MODE_FOR_ALL) : 0;
+}
+
+/* Where an open file can be taken hold of by a path, as long as /proc is there. */
+static void place_of(int fd, char place[PLACE_SIZE])
+{
+	(void)snprintf(place, PLACE_SIZE, "/proc/self/fd/%d", fd);
+}
+
+/*
+ * A file beside target that has no name, and can be given one. -1 where that does not go: the file
+ * system cannot do it, or there is no /proc, as in many a chroot.
+ */
+static int open_nameless(const char *target, mode_t mode)
+{
+	char *dir = file_directory(target);
+	int fd = dir ? open(dir, O_WRONLY | O_TMPFILE | O_CLOEXEC, mode) : -1;
+	char place[PLACE_SIZE];
+
+	free(dir);
+	place_of(fd, place);
+	if (fd >= 0 && !file_exists(place)) {
+		close(fd);
+		return -1;
+	}
+	/* Locked before it has a name: nobody takes it for a leftover. */
+	if (fd >= 0)
+		(void)flock(fd, LOCK_EX | LOCK_NB);
+	return fd;
+}
+
+/* In a sticky directory a file is replaced by its owner and by the directory's, and by root. */
+static bool can_be_replaced(const char *target, const struct stat *file)
+{
+	char *path = file_directory(target);
+	struct stat dir;
+	bool is_sticky = path && stat(path, &dir) == 0 && (dir.st_mode & S_ISVTX) != 0;
+
+	free(path);
+	if (!is_sticky || geteuid() == 0 || geteuid() == file->st_uid || geteuid() == dir.st_uid)
+		return true;
+	errno = EPERM;
+	return false;
+}
+
+/* 0, or -1 with errno set. */
+static int open_through(struct file_draft *draft)
+{
+	int descriptor = file_descriptor_named(draft->target);
+
+	draft->is_through = true;
+	draft->fd = descriptor >= 0 ? fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
+				    : open(draft->target, O_WRONLY | O_CLOEXEC | O_NOCTTY);
+	return draft->fd < 0 ? -1 : 0;
+}
+
+/* 0, or -1 with errno set. */
+static int open_draft(struct file_draft *draft, mode_t mode, const struct file_owner *owner)
+{
+	struct stat status;
+	bool exists;
+
+	if (file_descriptor_named(draft->target) >= 0)
+		return open_through(draft);
+	exists = stat(draft->target, &status) == 0;
+	if (!exists && (errno != ENOENT || !*draft->target))
+		return -1;
+	if (exists && !S_ISREG(status.st_mode))
+		return open_through(draft);
+	/* A rename would not ask whether the file itself may be written. */
+	if (exists &&
+	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
+		return -1;
+	file_temporary_sweep(draft->target);
+	draft->fd = open_nameless(draft->target, mode);
+	if (draft->fd < 0)
+		draft->fd = file_temporary_open(draft->target, mode, &draft->name);
+	if (draft->fd < 0 || give(draft->fd, owner) != 0)
+		return -1;
+	file_share(draft->fd, draft->target);
+	return 0;
+}
+
+void file_draft_drop(struct file_draft *draft)
+{
+	if (!draft)
+		return;
+	if (draft->name)
+		unlink(draft->name);
+	if (draft->fd >= 0)
+		close(draft->fd);
+	free(draft->name);
+	free(draft->target);
+	free(draft->path);
+	free(draft);
+}
+
+static int fail(const struct file_draft *draft, struct error *err)
+{
+	return file_raise_errno(err, ERR_FILE_WRITE, draft->path, errno);
+}
+
+int file_draft_begin(const char *path, mode_t mode, const struct file_owner *owner,
+    struct file_draft **draft, struct error *err)
+{
+	struct file_draft *made = calloc(1, sizeof(*made));
+	int rc = 0;
+
+	if (!made)
+		return error_raise(err, ERR_MEMORY);
+	made->fd = -1;
+	made->path = strdup(path);
+	made->target = file_resolve(path);
+	if (!made->path)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (!made->target || open_draft(made, mode, owner) != 0)
+		rc = fail(made, err);
+	if (rc == 0)
+		*draft = made;
+	else
+		file_draft_drop(made);
+	return rc;
+}
+
+int file_draft_append(struct file_draft *draft, const void *data, size_t len, struct error *err)
+{
+	return write_all(draft->fd, data, len) == 0 ? 0 : fail(draft, err);
+}
+
+/* All that was written gets to the disk. */
+static int flush(struct file_draft *draft, struct error *err)
+{
+	return draft->is_through || fsync(draft->fd) == 0 ? 0 : fail(draft, err);
+}
+
+int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
+    const struct file_owner *owner, struct file_draft **draft, struct error *err)
+{
+	struct file_draft *made = NULL;
+	int rc = file_draft_begin(path, mode, owner, &made, err);
+
+	if (rc != 0)
+		return rc;
+	if (made->is_through) {
+		made->data = data;
+		made->len = len;
+	} else {
+		rc = file_draft_append(made, data, len, err);
+		if (rc == 0)
+			rc = flush(made, err);
+	}
+	if (rc == 0)
+		*draft = made;
+	else
+		file_draft_drop(made);
+	return rc;
+}
+
+void file_sync_directory(const char *target)
+{
+	char *dir = file_directory(target);
+	int fd = dir ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+	if (fd >= 0) {
+		fsync(fd);
+		close(fd);
+	}
+	free(dir);
+}
+
+/* Gives an open file a name that nothing has. 0, or -1 with errno set. */
+static int give_name(int fd, const char *name)
+{
+	char place[PLACE_SIZE];
+
+	place_of(fd, place);
+	return linkat(AT_FDCWD, place, AT_FDCWD, name, AT_SYMLINK_FOLLOW);
+}
+
+/* A name beside the target, for a file that has none. 0, or -1 with errno set. */
+static int give_temporary_name(struct file_draft *draft)
+{
+	int rc = -1;
+
+	for (unsigned i = 0; i < PLACES_MAX && rc != 0; i++) {
+		draft->name = file_temporary_name(draft->target);
+		rc = draft->name ? give_name(draft->fd, draft->name) : -1;
+		if (rc == 0)
+			break;
+		free(draft->name);
+		draft->name = NULL;
+		if (errno != EEXIST)
+			break;
+	}
+	return rc;
+}
+
+/* The new file takes the target's place. 0, or -1 with errno set. */
+static int replace(struct file_draft *draft)
+{
+	int rc = draft->name ? 0 : give_temporary_name(draft);
+
+	if (rc == 0)
+		rc = rename(draft->name, draft->target);
+	if (rc == 0) {
+		free(draft->name);
+		draft->name = NULL;
+	}
+	return rc;
+}
+
+/* 0, or -1 with errno set. */
+static int place(struct file_draft *draft, bool replacing)
+{
+	int rc;
+
+	if (draft->is_through) {
+		rc = write_all(draft->fd, draft->data, draft->len);
+		if (rc == 0) {
+			rc = close(draft->fd);
+			draft->fd = -1;
+		}
+		return rc;
+	}
+	/* Where there is nothing to replace, it needs no other name meanwhile. */
+	if (!draft->name)
+		rc = give_name(draft->fd, draft->target);
+	else
+		rc = replacing ? -1 : link(draft->name, draft->target);
+	if (rc != 0 && replacing)
+		rc = replace(draft);
+	if (rc == 0)
+		file_sync_directory(draft->target);
+	return rc;
+}
+
+int file_draft_place(struct file_draft *draft, struct error *err)
+{
+	int rc = place(draft, true) == 0 ? 0 : fail(draft, err);
+
+	file_draft_drop(draft);
+	return rc;
+}
+
+int file_draft_end(struct file_draft *draft, bool replacing, struct error *err)
+{
+	int rc = flush(draft, err);
+
+	if (rc == 0 && place(draft, replacing) != 0)
+		rc = fail(draft, err);
+	file_draft_drop(draft);
+	return rc;
+}
+
+int file_write(const char *path, const void *data, size_t len, mode_t mode,
+    const struct file_owner *owner, struct error *err)
+{
+	struct file_draft *draft = NULL;
+	int rc = file_draft_make(path, data, len, mode, owner, &draft, err);
+
+	return rc == 0 ? file_draft_place(draft, err) : rc;
+}

@@ -1,0 +1,124 @@
+/* Certificates that applications keep in a cluster: on each HSM, the same. */
+#include "client/private.h"
+
+#include "localhsm/certificate.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SECOND INT64_C(1000000)
+
+static const struct {
+	const char *setting;
+	int64_t calls; /* a second, of one HSM */
+} rates[] = {
+    [CERTIFICATE_READ] = {"certificate-reads", 10},
+    [CERTIFICATE_WRITE] = {"certificate-writes", 1},
+};
+
+/* A setting of each cluster holds the time of the first call of a second, and the calls since. */
+static int count_call(struct connection *connection, enum certificate_call call, struct error *err)
+{
+	struct store *store = connection->client->store;
+	int64_t now = store_lived(store), first = 0, calls = 0;
+	char name[32 + RESOURCE_ID_MAX], counted[48], *value = NULL, *end;
+	int rc;
+
+	(void)snprintf(name, sizeof(name), "%s %s", rates[call].setting, connection->cluster_id);
+	rc = store_setting_get(store, name, &value, err);
+	if (rc != 0)
+		return rc;
+	if (value) {
+		first = strtoll(value, &end, 10);
+		calls = strtoll(end, NULL, 10);
+		free(value);
+	}
+	if (now - first >= SECOND) {
+		first = now;
+		calls = 0;
+	}
+	if (calls >= rates[call].calls * (int64_t)connection->n_links)
+		return error_raise(err, ERR_CERTIFICATE_RATE);
+	(void)snprintf(counted, sizeof(counted), "%" PRId64 " %" PRId64, first, calls + 1);
+	return store_setting_set(store, name, counted, err);
+}
+
+int certificate_count_call(
+    struct connection *connection, enum certificate_call call, struct error *err)
+{
+	struct store *store = connection->client->store;
+	int rc;
+
+	if (!connection_has_lag(connection))
+		return 0;
+	rc = store_begin(store, STORE_NO_FLUSH, err);
+	if (rc == 0)
+		rc = connection_refresh(connection, err);
+	if (rc == 0)
+		rc = count_call(connection, call, err);
+	if (rc == 0)
+		return store_commit(store, err);
+	store_rollback(store);
+	return rc;
+}
+
+int certificate_list(struct connection *connection, struct certificate **certificates,
+    size_t *count, struct error *err)
+{
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	rc = partition_certificate_list(&connection->links[0].partition, certificates, count, err);
+	connection_end_read(connection);
+	return rc;
+}
+
+/* The next reference is that of the first HSM; room is as good as on any other. */
+static int put_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	struct certificate *certificate = fan_out->context, *all = NULL;
+	size_t count = 0;
+	int rc = partition_certificate_list(&connection->links[0].partition, &all, &count, err);
+
+	if (!rc && certificate->reference == 0) {
+		if (count >= CERTIFICATES_MAX)
+			rc = error_raise(err, ERR_KEY_LIMIT);
+		else
+			certificate->reference = count ? all[count - 1].reference + 1 : 1;
+	}
+	certificates_free(all, count);
+	return rc;
+}
+
+static int put_each(struct hsm_link *link, void *context, struct error *err)
+{
+	return partition_certificate_put(&link->partition, context, err);
+}
+
+int certificate_put(
+    struct connection *connection, struct certificate *certificate, struct error *err)
+{
+	struct fan_out fan_out = {.before = put_before,
+	    .each = put_each,
+	    .context = certificate,
+	    .durability = STORE_FLUSH};
+
+	return connection_fan_out(connection, &fan_out, err);
+}
+
+static int remove_each(struct hsm_link *link, void *context, struct error *err)
+{
+	const uint32_t *reference = context;
+
+	return partition_certificate_remove(&link->partition, *reference, err);
+}
+
+int certificate_remove(struct connection *connection, uint32_t reference, struct error *err)
+{
+	struct fan_out fan_out = {
+	    .each = remove_each, .context = &reference, .durability = STORE_FLUSH};
+
+	return connection_fan_out(connection, &fan_out, err);
+}

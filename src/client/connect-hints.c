@@ -1,0 +1,328 @@
+/*
+ * What helps when no connection comes about. The texts of the service name no cause; here the
+ * estate can be asked for it, and for a next step that works.
+ */
+#include "client/private.h"
+
+#include "base/bytes.h"
+#include "base/quoted.h"
+#include "store/rows/estate.h"
+#include "store/rows/partition.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A cluster of the estate, as far as advice speaks of it. */
+struct known {
+	bool found;
+	char region[REGION_MAX + 1];
+};
+
+static struct known look_up(struct client *client, const char *cluster_id)
+{
+	struct known known = {.found = false};
+	struct cluster_row row;
+
+	if (!*cluster_id || store_cluster_get(client->store, cluster_id, &row, &known.found, NULL))
+		known.found = false;
+	if (!known.found)
+		return known;
+	known.found = row.state != CLUSTER_DELETED;
+	memcpy(known.region, row.region, sizeof(known.region));
+	cluster_row_done(&row);
+	return known;
+}
+
+/* What sets a cluster of the configuration anew, by its id. */
+static void advise_anew(
+    const struct connection *connection, const char *cluster_id, const char *why, struct error *err)
+{
+	struct client *client = connection->client;
+	struct known known = look_up(client, cluster_id);
+
+	if (client->n_connections == 1)
+		error_advise(err, "%s. Run 'configure-cli --cluster-id %s --region %s'.", why,
+		    cluster_id, known.region);
+	else
+		error_advise(err,
+		    "%s. Run 'configure-cli remove-cluster --cluster-id %s', then 'configure-cli "
+		    "add-cluster --cluster-id %s --region %s', with the options that it had.",
+		    why, cluster_id, cluster_id, known.region);
+}
+
+/* "cluster-a, cluster-b" of the estate that have an HSM to connect to; the first one in *first. */
+static void list_usable(struct client *client, struct bytes *ids, struct hsm_row *first)
+{
+	struct hsm_row *rows = NULL;
+	size_t count = 0;
+	const char *last = "";
+
+	if (store_hsm_list(client->store, NULL, &rows, &count, NULL))
+		return;
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].cluster_id, last) == 0 ||
+		    strstr(bytes_text(ids), rows[i].cluster_id))
+			continue;
+		if (ids->len == 0)
+			*first = rows[i];
+		bytes_append_format(ids, "%s%s", ids->len ? ", " : "", rows[i].cluster_id);
+		last = rows[i].cluster_id;
+	}
+	free(rows);
+}
+
+/* The configuration is of another estate, or of a cluster that is gone. */
+static void advise_absent(const struct connection *connection, struct error *err)
+{
+	struct client *client = connection->client;
+	const char *cluster_id = config_cluster_id(client->config, connection->index);
+	struct bytes ids = BYTES_INIT, word = BYTES_INIT;
+	struct hsm_row first;
+
+	quoted_append_inner(&word, cluster_id);
+	list_usable(client, &ids, &first);
+	if (client->n_connections > 1)
+		error_advise(err,
+		    "The cluster is not in the estate. Run 'configure-cli remove-cluster "
+		    "--cluster-id %s'.",
+		    bytes_text(&word));
+	else if (ids.len > 0)
+		error_advise(err,
+		    "%s in the configuration file is not in the estate, which has %s. Run "
+		    "'configure-cli --cluster-id %s --region %s'.",
+		    *cluster_id ? cluster_id : "The address", bytes_text(&ids), first.cluster_id,
+		    look_up(client, first.cluster_id).region);
+	else if (*cluster_id)
+		error_advise(err,
+		    "There is no cluster with an HSM in the estate. Run 'configure-cli "
+		    "remove-cluster --cluster-id %s', then 'localhsm up'.",
+		    bytes_text(&word));
+	else
+		error_advise(
+		    err, "There is no cluster with an HSM in the estate. Run 'localhsm up'.");
+	bytes_done(&ids);
+	bytes_done(&word);
+}
+
+static bool any_reachable(const struct topology_cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		if (cluster->hsms[i].reachable)
+			return true;
+	}
+	return false;
+}
+
+static void advise_disconnected(struct connection *connection, struct error *err)
+{
+	struct topology_cluster cluster;
+	struct error ignored = ERROR_INIT;
+	bool found = false;
+
+	if (connection_find_cluster(connection, &cluster, &found, &ignored))
+		return;
+	if (!found) {
+		advise_absent(connection, err);
+		return;
+	}
+	if (cluster.state == CLUSTER_DELETED)
+		advise_absent(connection, err);
+	else if (!cluster.certificate)
+		error_advise(err,
+		    "Cluster %s is not initialised. Sign its CSR, and run 'localhsm cloudhsmv2 "
+		    "initialize-cluster'.",
+		    cluster.cluster_id);
+	else if (!cluster.n_hsms)
+		error_advise(err,
+		    "Cluster %s has no HSM that is ACTIVE. Run 'localhsm status', and 'localhsm "
+		    "cloudhsmv2 create-hsm --cluster-id %s --availability-zone <ZONE>'.",
+		    cluster.cluster_id, cluster.cluster_id);
+	else if (!any_reachable(&cluster))
+		error_advise(err,
+		    "No HSM of cluster %s can be reached. 'localhsm fault list' says why, and "
+		    "'localhsm fault clear' ends it.",
+		    cluster.cluster_id);
+	else if (!connection_address_answers(connection, &cluster))
+		advise_anew(connection, cluster.cluster_id,
+		    "No HSM that can be reached has an address of the configuration file", err);
+	else
+		error_advise(err,
+		    "Cluster %s wants to see a certificate of its clients. Run configure-cli with "
+		    "--client-cert-hsm-tls-file and --client-key-hsm-tls-file.",
+		    cluster.cluster_id);
+	topology_cluster_done(&cluster);
+}
+
+/* The file in which 'localhsm up' left the CA of a cluster on this client host; NULL if there is
+ * none. */
+static char *find_ca_file(const struct client *client, const char *cluster_id)
+{
+	const char *dir = config_client_dir(client->config);
+	struct cluster_row row;
+	bool known = false;
+	char *found;
+
+	if (store_cluster_get(client->store, cluster_id, &row, &known, NULL) || !known)
+		return NULL;
+	found = row.trust_anchor ? config_find_ca_file(dir, cluster_id, row.trust_anchor) : NULL;
+	cluster_row_done(&row);
+	return found;
+}
+
+/* configure-cli sets the file of an only cluster; of several, each is added with its own. */
+static void advise_ca(struct connection *connection, struct error *err)
+{
+	struct client *client = connection->client;
+	const char *cluster_id = config_cluster_id(client->config, connection->index);
+	struct topology_cluster cluster;
+	struct bytes text = BYTES_INIT, word = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	bool is_there = false;
+	char *file = NULL;
+
+	if (connection_find_cluster(connection, &cluster, &is_there, &ignored) == 0 && is_there) {
+		file = find_ca_file(client, cluster.cluster_id);
+		topology_cluster_done(&cluster);
+	}
+	quoted_append_inner(&word, cluster_id);
+	bytes_append_format(&text, "The certificate of the CA that signed the cluster's ");
+	if (file)
+		bytes_append_format(&text, "is in %s. Run '", file);
+	else
+		bytes_append_format(&text, "must be in %s. Copy it there, or run '",
+		    config_ca_file(client->config, connection->index));
+	if (client->n_connections == 1)
+		bytes_append_text(&text, "configure-cli");
+	else
+		bytes_append_format(&text,
+		    "configure-cli remove-cluster --cluster-id %s', then 'configure-cli "
+		    "add-cluster --cluster-id %s --region %s",
+		    bytes_text(&word), bytes_text(&word), look_up(client, cluster_id).region);
+	bytes_append_text(&text, " --hsm-ca-cert ");
+	if (file)
+		quoted_append_inner(&text, file);
+	else
+		bytes_append_text(&text, "<FILE>");
+	error_advise(err, "%s'.", bytes_text(&text));
+	bytes_done(&text);
+	bytes_done(&word);
+	free(file);
+}
+
+static void advise_sdk3(const struct config *config, struct error *err)
+{
+	if (err->code == ERR_HSM_DISCONNECTED)
+		error_advise(err,
+		    "Compare the addresses in %s with 'localhsm status'. "
+		    "'/opt/cloudhsm/bin/configure -a <HSM IP>' sets another one.",
+		    config_path(config));
+	else if (err->code == ERR_CERTIFICATE || err->code == ERR_CONFIG_FILE)
+		error_advise(err,
+		    "owner_cert_path in %s must name the certificate of the cluster's CA.",
+		    config_path(config));
+}
+
+void connection_advise(struct connection *connection, struct error *err)
+{
+	struct store *store = connection->client->store;
+	struct error ignored = ERROR_INIT;
+
+	if (!err || store_begin_read(store, &ignored))
+		return;
+	if (config_is_sdk3(connection->client->config))
+		advise_sdk3(connection->client->config, err);
+	else if (err->code == ERR_HSM_DISCONNECTED)
+		advise_disconnected(connection, err);
+	else if (err->code == ERR_CERTIFICATE ||
+		 (err->code == ERR_CONFIG_FILE && strstr(err->text, "hsm_ca_file")))
+		advise_ca(connection, err);
+	store_end_read(store);
+}
+
+/* Whether the HSMs have one record of a user, or none of them has any. */
+static bool is_known_alike(
+    const struct connection *connection, const char *username, enum user_role role)
+{
+	struct user_row first = {.role = ROLE_NONE}, row = first;
+	bool alike = true;
+
+	for (size_t i = 0; alike && i < connection->n_links; i++) {
+		bool found = false;
+
+		if (store_user_get(connection->client->store, connection->links[i].hsm.partition,
+			username, &row, &found, NULL) != 0)
+			break;
+		if (!found || row.role != role)
+			memset(&row, 0, sizeof(row));
+		if (i == 0)
+			first = row;
+		alike = row.role == first.role && memcmp(row.verifier.salt, first.verifier.salt,
+						      sizeof(row.verifier.salt)) == 0;
+	}
+	secret_wipe(&first, sizeof(first));
+	secret_wipe(&row, sizeof(row));
+	return alike;
+}
+
+void client_advise_login(
+    struct connection *connection, const char *username, enum user_role role, struct error *err)
+{
+	struct store *store = connection->client->store;
+	struct error ignored = ERROR_INIT;
+	bool alike;
+
+	if (!err || store_begin_read(store, &ignored))
+		return;
+	alike = is_known_alike(connection, username, role);
+	store_end_read(store);
+	if (!alike)
+		error_advise(err,
+		    "Some HSMs lack '%s', or have another password. If this one is right, try "
+		    "again: another HSM may answer. An admin can repair the user: 'user create' "
+		    "with the same password, or 'user change-password'.",
+		    username);
+}
+
+void client_advise_refusal(const struct error *refusal, const char *hsm_id, struct error *err)
+{
+	const char *advice = error_advice(refusal);
+
+	error_advise(err, "%s answered: %s%s%s", hsm_id, refusal->text,
+	    *advice && refusal->text[strlen(refusal->text) - 1] != '.' ? ". " : " ", advice);
+}
+
+void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err)
+{
+	struct bytes there = BYTES_INIT, gone = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	bool reading = store_begin_read(client->store, &ignored) == 0;
+	bool known = reading && cluster_id && look_up(client, cluster_id).found;
+
+	for (size_t i = 0; reading && i < client->n_connections; i++) {
+		const char *id = config_cluster_id(client->config, i);
+		struct bytes *list = look_up(client, id).found ? &there : &gone;
+
+		bytes_append_format(list, "%s%s", list->len ? ", " : "", id);
+	}
+	if (reading)
+		store_end_read(client->store);
+	if (!cluster_id) {
+		error_raise(err, ERR_MANY_CLUSTERS);
+		if (gone.len == 0)
+			error_advise(err, "Add --cluster-id with one of %s.", bytes_text(&there));
+		else
+			error_advise(err,
+			    "Add --cluster-id with one of %s. Not in the estate, and of no use "
+			    "until 'configure-cli remove-cluster' takes them out: %s.",
+			    there.len ? bytes_text(&there) : "those that 'localhsm status' shows",
+			    bytes_text(&gone));
+	} else if (known) {
+		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id, cluster_id);
+	} else {
+		bytes_clear(&there);
+		config_list_ids(client->config, &there);
+		error_raise(err, ERR_CLUSTER_NOWHERE, cluster_id, bytes_text(&there));
+	}
+	bytes_done(&there);
+	bytes_done(&gone);
+}

@@ -1,0 +1,94 @@
+/* A key as the whole cluster has it: which HSMs hold it, and what they disagree on. */
+#include "client/private.h"
+
+#include <string.h>
+
+void set_coverage(struct key_view *view, bool is_everywhere)
+{
+	bool is_token = key_view_flag(view, ATTR_TOKEN);
+	enum coverage users = is_everywhere || !is_token ? COVERAGE_FULL : COVERAGE_INCONSISTENT;
+
+	view->cluster_coverage = is_token ? users : COVERAGE_SESSION;
+	view->owner_coverage = users;
+	for (size_t i = 0; i < view->n_sharees; i++)
+		view->sharees[i].coverage = users;
+}
+
+/* Only the flags, the label and the id can change after a key was made. */
+static void merge_attributes(struct key_view *view, const struct key_view *other)
+{
+	view->inconsistent |= view->flags ^ other->flags;
+	if (strcmp(view->label, other->label) != 0)
+		view->inconsistent |= UINT64_C(1) << ATTR_LABEL;
+	if (view->id_len != other->id_len || memcmp(view->id, other->id, view->id_len) != 0)
+		view->inconsistent |= UINT64_C(1) << ATTR_ID;
+}
+
+static int merge_sharees(struct key_object *key, const struct key_object *other, struct error *err)
+{
+	struct key_view *view = &key->view;
+
+	for (size_t i = 0; i < view->n_sharees; i++) {
+		if (!key_object_is_shared_with(other, view->sharees[i].username))
+			view->sharees[i].coverage = COVERAGE_INCONSISTENT;
+	}
+	for (size_t i = 0; i < other->view.n_sharees; i++) {
+		const char *name = other->view.sharees[i].username;
+		int rc;
+
+		if (key_object_is_shared_with(key, name))
+			continue;
+		rc = key_object_add_sharee(key, name, err);
+		if (rc != 0)
+			return rc;
+		view->sharees[view->n_sharees - 1].coverage = COVERAGE_INCONSISTENT;
+	}
+	return 0;
+}
+
+static int merge_holder(struct key_object *key, const struct hsm_link *link, struct error *err)
+{
+	struct key_object other;
+	int rc =
+	    partition_key_load(&link->partition, &link->session, key->view.reference, &other, err);
+
+	if (rc != 0)
+		return rc;
+	merge_attributes(&key->view, &other.view);
+	rc = merge_sharees(key, &other, err);
+	key_object_done(&other);
+	return rc;
+}
+
+int load_with_coverage(struct connection *connection, const struct selected_key *key,
+    struct key_object *object, struct error *err)
+{
+	struct selected_key all;
+	int rc = select_all_holders(connection, key, &all, err);
+
+	if (rc == 0)
+		rc = load_selected(connection, key, object, err);
+	if (rc != 0)
+		return rc;
+	set_coverage(&object->view, count_holders(&all) == connection->n_hsms);
+	for (size_t i = 0; rc == 0 && all.differs && i < connection->n_links; i++) {
+		if ((all.holders >> i) & 1U)
+			rc = merge_holder(object, &connection->links[i], err);
+	}
+	if (rc != 0)
+		key_object_done(object);
+	return rc;
+}
+
+int check_synchronized(
+    const struct connection *connection, const struct selected_key *key, struct error *err)
+{
+	const struct hsm_link *links = connection->links;
+	bool same = key->version == 0 || count_holders(key) == connection->n_hsms;
+	int rc = 0;
+
+	for (size_t i = 1; rc == 0 && same && key->differs && i < connection->n_links; i++)
+		rc = partition_look_same_key(
+		    &links[0].partition, &links[i].partition, key->handle, &same, err);
+	return rc == 0 && !same ? error_raise(err, ERR_KEY_NOT_SYNCHRONIZED) : rc;
+}

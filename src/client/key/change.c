@@ -1,0 +1,217 @@
+/* Keys that exist: changing, sharing, deleting. */
+#include "client/private.h"
+
+#include <string.h>
+
+/* The key is selected and changed in one transaction. */
+struct change {
+	const struct key_filter *filter;
+	struct selected_key key;
+	const struct attribute_value *value;
+	size_t n_values;
+	const struct quorum_approval *approval;
+	char username[USERNAME_MAX + 1];
+	enum user_role role;
+	struct key_object before;   /* a session key as it was: no transaction undoes its change */
+	struct key_object promoted; /* what becomes of it with token=true */
+	size_t promoted_to;         /* HSMs that were asked to take it */
+};
+
+/* A session key's change goes to the HSM that holds it: others may know its handle otherwise. */
+static int select_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	struct change *change = fan_out->context;
+	int rc = select_one(connection, change->filter, &change->key, err);
+
+	if (rc || change->key.version != 0)
+		return rc;
+	fan_out->only = holder_of(connection, &change->key);
+	return load_selected(connection, &change->key, &change->before, err);
+}
+
+static int send_change(struct connection *connection, struct change *change,
+    struct fan_out *fan_out, struct error *err)
+{
+	int rc;
+
+	fan_out->context = change;
+	fan_out->approvals[0] = change->approval;
+	rc = connection_fan_out(connection, fan_out, err);
+	if (rc && change->before.view.reference)
+		partition_session_key_restore(
+		    &holder_of(connection, &change->key)->session, &change->before);
+	key_object_done(&change->before);
+	key_object_done(&change->promoted);
+	return rc;
+}
+
+/* A token key that one HSM lacks is changed where it is. */
+static int change_each(struct connection *connection, struct change *change,
+    int (*each)(struct hsm_link *, void *, struct error *), enum error_code standing,
+    struct error *err)
+{
+	struct fan_out fan_out = {.before = select_before,
+	    .each = each,
+	    .absent = ERR_KEY_NOT_SINGLE,
+	    .standing = standing};
+
+	return send_change(connection, change, &fan_out, err);
+}
+
+static int set_attribute_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct change *change = context;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < change->n_values; i++)
+		rc = partition_key_set_attribute(&link->partition, &link->session,
+		    change->key.handle, &change->value[i], change->approval, err);
+	return rc;
+}
+
+/* token=true makes a token key of a session key, which every HSM takes, or none. */
+static int promote_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	struct change *change = fan_out->context;
+	struct hsm_link *holder;
+	int rc = connection_check_availability(connection, err);
+
+	if (!rc)
+		rc = select_before(connection, fan_out, err);
+	if (rc)
+		return rc;
+	fan_out->only = NULL;
+	holder = holder_of(connection, &change->key);
+	return partition_key_promote(&holder->partition, &holder->session, change->key.handle,
+	    change->value, &change->promoted, err);
+}
+
+static int promote_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct change *change = context;
+
+	enum key_arrival arrival = change->promoted_to++ ? KEY_COPIED_HERE : KEY_MADE_HERE;
+
+	return partition_key_insert(
+	    &link->partition, &link->session, &change->promoted, arrival, err);
+}
+
+static int promote(struct connection *connection, struct change *change, struct error *err)
+{
+	struct fan_out fan_out = {
+	    .before = promote_before, .each = promote_each, .remedy = REMEDY_KEYS_FOLLOW};
+
+	return send_change(connection, change, &fan_out, err);
+}
+
+/*
+ * Two attributes can be set only once. The refusal of the HSMs that have the value already must not
+ * keep it from the others, or an inconsistent key could not be repaired.
+ */
+static enum error_code refusal_if_set(const struct attribute_value *value)
+{
+	if (value->attribute == ATTR_EXTRACTABLE && !value->flag)
+		return ERR_ATTRIBUTE_VALUE;
+	if (value->attribute == ATTR_MODIFIABLE && !value->flag)
+		return ERR_KEY_NOT_MODIFIABLE;
+	return ERR_OK;
+}
+
+int key_set_attribute(struct connection *connection, const struct key_filter *filter,
+    const struct attribute_value *value, const struct quorum_approval *approval, struct error *err)
+{
+	struct change change;
+
+	memset(&change, 0, sizeof(change));
+	change.filter = filter;
+	change.value = value;
+	change.n_values = 1;
+	change.approval = approval;
+	if (value->attribute == ATTR_TOKEN)
+		return promote(connection, &change, err);
+	return change_each(connection, &change, set_attribute_each, refusal_if_set(value), err);
+}
+
+int key_set_attributes(struct connection *connection, const struct key_filter *filter,
+    const struct attribute_list *list, struct error *err)
+{
+	struct change change = {.filter = filter, .value = list->values, .n_values = list->count};
+
+	return change_each(connection, &change, set_attribute_each, ERR_OK, err);
+}
+
+static int share_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct change *change = context;
+
+	return partition_key_share(&link->partition, &link->session, change->key.handle,
+	    change->username, change->role, change->approval, err);
+}
+
+static int unshare_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct change *change = context;
+
+	return partition_key_unshare(&link->partition, &link->session, change->key.handle,
+	    change->username, change->role, change->approval, err);
+}
+
+static int delete_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct change *change = context;
+
+	return partition_key_delete(&link->partition, &link->session, change->key.handle, err);
+}
+
+static int change_sharing(struct connection *connection, const struct key_filter *filter,
+    const char *username, enum user_role role, const struct quorum_approval *approval,
+    int (*each)(struct hsm_link *, void *, struct error *), enum error_code standing,
+    struct error *err)
+{
+	struct change change;
+	int rc;
+
+	memset(&change, 0, sizeof(change));
+	change.filter = filter;
+	change.role = role;
+	change.approval = approval;
+	rc = user_name_normalise(username, change.username, err);
+	return rc ? rc : change_each(connection, &change, each, standing, err);
+}
+
+int key_share(struct connection *connection, const struct key_filter *filter, const char *username,
+    enum user_role role, const struct quorum_approval *approval, struct error *err)
+{
+	return change_sharing(
+	    connection, filter, username, role, approval, share_each, ERR_SHARE_TWICE, err);
+}
+
+int key_unshare(struct connection *connection, const struct key_filter *filter,
+    const char *username, enum user_role role, const struct quorum_approval *approval,
+    struct error *err)
+{
+	return change_sharing(
+	    connection, filter, username, role, approval, unshare_each, ERR_SHARE_NOT_SHARED, err);
+}
+
+/* The check that keys are on two HSMs stands in the way of deleting what is left on one. */
+static int delete_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	int rc = select_before(connection, fan_out, err);
+
+	if (!rc && connection->n_absent == 1 && connection_checks_availability(connection))
+		fan_out->meanwhile = "If that is the only HSM that still has the key, disable the "
+				     "key availability check first.";
+	return rc;
+}
+
+int key_delete(struct connection *connection, const struct key_filter *filter, struct error *err)
+{
+	struct change change;
+	struct fan_out fan_out = {
+	    .before = delete_before, .each = delete_each, .absent = ERR_KEY_NOT_SINGLE};
+
+	memset(&change, 0, sizeof(change));
+	change.filter = filter;
+	return send_change(connection, &change, &fan_out, err);
+}

@@ -1,0 +1,273 @@
+/* Finding keys: pages of them for a person, handles for a program, and one key by itself. */
+#include "client/private.h"
+
+#include "partition/key/conditions.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int load_view(struct connection *connection, const struct selected_key *key,
+    struct key_view *view, struct error *err)
+{
+	struct key_object object;
+	int rc = load_with_coverage(connection, key, &object, err);
+
+	if (rc)
+		return rc;
+	*view = object.view;
+	memset(&object.view, 0, sizeof(object.view)); /* moved */
+	key_object_done(&object);
+	return 0;
+}
+
+/*
+ * Keys of a long list wait without the room that their labels and ids do not take, which is most of
+ * a view. What a view points to goes with it.
+ */
+static void pack(struct bytes *packed, struct key_view *view)
+{
+	unsigned char record[sizeof(*view)], *at = record;
+	const size_t head = offsetof(struct key_view, label);
+	const size_t tail = offsetof(struct key_view, id_len);
+
+	at = mempcpy(at, view, head);
+	at = mempcpy(at, (const char *)view + tail, sizeof(*view) - tail);
+	at = mempcpy(at, view->id, view->id_len);
+	at = mempcpy(at, view->label, strlen(view->label) + 1);
+	bytes_append(packed, record, (size_t)(at - record));
+	if (bytes_failed(packed))
+		key_view_done(view);
+}
+
+/* Gives back where the next one begins. */
+static const unsigned char *unpack(const unsigned char *at, struct key_view *view)
+{
+	const size_t head = offsetof(struct key_view, label);
+	const size_t tail = offsetof(struct key_view, id_len);
+	size_t label_len;
+
+	memset(view, 0, sizeof(*view));
+	memcpy(view, at, head);
+	at += head;
+	memcpy((char *)view + tail, at, sizeof(*view) - tail);
+	at += sizeof(*view) - tail;
+	memcpy(view->id, at, view->id_len);
+	at += view->id_len;
+	label_len = strlen((const char *)at) + 1;
+	memcpy(view->label, at, label_len);
+	return at + label_len;
+}
+
+/* Shows the first count keys, unless show is NULL, and frees them. */
+static void show_packed(struct bytes *packed, size_t count,
+    void (*show)(void *context, const struct key_view *key), void *context)
+{
+	const unsigned char *at = packed->data;
+
+	for (size_t i = 0; at && i < count; i++) {
+		struct key_view view;
+
+		at = unpack(at, &view);
+		if (show)
+			show(context, &view);
+		key_view_done(&view);
+	}
+	bytes_done(packed);
+}
+
+/* Fills page->keys, or packed if there is one. */
+static int read_keys(struct connection *connection, const struct selected_key *keys, size_t count,
+    struct bytes *packed, struct key_page *page, struct error *err)
+{
+	if (!packed) {
+		page->keys = calloc(count ? count : 1, sizeof(*page->keys));
+		if (!page->keys)
+			return error_raise(err, ERR_MEMORY);
+	}
+	for (; page->count < count; page->count++) {
+		struct key_view view;
+		int rc = load_view(connection, &keys[page->count], &view, err);
+
+		if (rc)
+			return rc;
+		if (!packed) {
+			page->keys[page->count] = view;
+			continue;
+		}
+		pack(packed, &view);
+		if (bytes_failed(packed))
+			return error_raise(err, ERR_MEMORY);
+	}
+	return 0;
+}
+
+static int fill_page(struct connection *connection, const struct selection *selection,
+    uint64_t offset, uint64_t max_items, struct bytes *packed, struct key_page *page,
+    struct error *err)
+{
+	size_t start = offset < selection->count ? (size_t)offset : selection->count;
+	size_t left = selection->count - start;
+	size_t count = max_items < left ? (size_t)max_items : left;
+	int rc = read_keys(connection, &selection->keys[start], count, packed, page, err);
+
+	page->total = selection->count;
+	page->has_next = start + count < selection->count;
+	page->next = start + count;
+	if (rc && packed)
+		show_packed(packed, page->count, NULL, NULL);
+	if (rc)
+		key_page_done(page);
+	return rc;
+}
+
+static int try_list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+    uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
+{
+	struct selection selection;
+	int rc = connection_begin_read(connection, err);
+
+	memset(page, 0, sizeof(*page));
+	if (rc)
+		return rc;
+	rc = connection_check_availability(connection, err);
+	if (!rc)
+		rc = select_keys(connection, filter, &selection, err);
+	if (!rc) {
+		rc = fill_page(connection, &selection, offset, max_items, packed, page, err);
+		selection_done(&selection);
+	}
+	connection_end_read(connection);
+	return rc;
+}
+
+static int list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+    uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
+{
+	unsigned waited = 0;
+	int rc;
+
+	do {
+		rc = try_list(connection, filter, offset, max_items, packed, page, err);
+	} while (connection_try_again(connection, rc, &waited, err));
+	return rc;
+}
+
+int key_list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+    uint64_t max_items, struct key_page *page, struct error *err)
+{
+	return list(connection, filter, offset, max_items, NULL, page, err);
+}
+
+int key_list_each(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+    uint64_t max_items, void (*show)(void *context, const struct key_view *key), void *context,
+    struct key_page *page, struct error *err)
+{
+	struct bytes packed = BYTES_INIT;
+	int rc = list(connection, filter, offset, max_items, &packed, page, err);
+
+	if (!rc)
+		show_packed(&packed, page->count, show, context);
+	return rc;
+}
+
+static int try_find(struct connection *connection, const struct key_filter *filter,
+    struct selection *selection, struct error *err)
+{
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	rc = connection_check_availability(connection, err);
+	if (!rc)
+		rc = select_keys(connection, filter, selection, err);
+	connection_end_read(connection);
+	return rc;
+}
+
+int key_find(struct connection *connection, const struct key_filter *filter, uint64_t **handles,
+    size_t *count, struct error *err)
+{
+	struct selection selection;
+	uint64_t *found = NULL;
+	unsigned waited = 0;
+	int rc;
+
+	do {
+		rc = try_find(connection, filter, &selection, err);
+	} while (connection_try_again(connection, rc, &waited, err));
+	if (rc)
+		return rc;
+	found = calloc(selection.count ? selection.count : 1, sizeof(*found));
+	for (size_t i = 0; found && i < selection.count; i++)
+		found[i] = selection.keys[i].handle;
+	if (found) {
+		*handles = found;
+		*count = selection.count;
+	}
+	selection_done(&selection);
+	return found ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+int key_get(struct connection *connection, const struct key_filter *filter, struct key_view *key,
+    struct error *err)
+{
+	struct selected_key selected;
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	rc = select_single(connection, filter, &selected, err);
+	if (!rc)
+		rc = load_view(connection, &selected, key, err);
+	connection_end_read(connection);
+	return rc;
+}
+
+int key_get_template(struct connection *connection, uint64_t handle, bool unwraps,
+    struct key_filter *conditions, struct error *err)
+{
+	struct selected_key selected;
+	struct key_object key;
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	key_object_init(&key);
+	rc = select_single(connection, KEY_HANDLE(handle), &selected, err);
+	if (!rc)
+		rc = load_selected(connection, &selected, &key, err);
+	if (!rc)
+		rc = key_conditions_read(
+		    unwraps ? &key.unwrap_template : &key.wrap_template, conditions, err);
+	key_object_done(&key);
+	connection_end_read(connection);
+	return rc;
+}
+
+int key_check_usable(
+    struct connection *connection, const struct key_filter *filter, struct error *err)
+{
+	struct selected_key selected;
+	struct hsm_link *link;
+	int rc = begin_use_one(connection, filter, &selected, &link, err);
+
+	if (!rc)
+		connection_end_read(connection);
+	return rc;
+}
+
+int key_holders(
+    struct connection *connection, uint64_t handle, uint32_t *holders, struct error *err)
+{
+	struct selected_key key;
+	int rc = connection_begin_read(connection, err);
+
+	if (rc != 0)
+		return rc;
+	rc = select_single(connection, KEY_HANDLE(handle), &key, err);
+	if (rc == 0)
+		*holders = key.holders;
+	connection_end_read(connection);
+	return rc;
+}

@@ -1,0 +1,213 @@
+/* Wrapping, where an HSM holds both keys, and unwrapping, which makes a key on each HSM. */
+#include "client/private.h"
+
+#include "crypto/crypto.h"
+#include "partition/key/conditions.h"
+
+#include <string.h>
+
+struct wrapping {
+	const struct wrap_parameters *parameters;
+	const struct key_filter *payload, *wrapping;
+	const struct wrap_approvals *approvals;
+	char hsm_id[RESOURCE_ID_MAX + 1]; /* of the HSM that did the work */
+	struct wrapped_key wrapped;
+};
+
+/* The two keys, and an HSM that holds both. */
+static int choose(struct connection *connection, struct wrapping *wrapping, struct hsm_link **link,
+    struct error *err)
+{
+	struct selected_key payload_key = {0}, wrapping_key = {0};
+	int rc = select_one(connection, wrapping->payload, &payload_key, err);
+
+	if (!rc)
+		rc = select_one(connection, wrapping->wrapping, &wrapping_key, err);
+	if (rc)
+		return rc;
+	/* Two session keys on two HSMs have none in common either. */
+	*link = common_holder(connection, &payload_key, &wrapping_key);
+	if (!*link)
+		return error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
+	wrapping->wrapped.payload_reference = payload_key.handle;
+	wrapping->wrapped.wrapping_reference = wrapping_key.handle;
+	return 0;
+}
+
+static int wrap_with(struct connection *connection, struct wrapping *wrapping, struct error *err)
+{
+	struct wrapped_key *wrapped = &wrapping->wrapped;
+	struct hsm_link *link = NULL;
+	int rc = choose(connection, wrapping, &link, err);
+
+	if (rc)
+		return rc;
+	memcpy(wrapping->hsm_id, link->hsm.hsm_id, sizeof(wrapping->hsm_id));
+	return partition_wrap(&link->partition, &link->session, wrapping->parameters,
+	    wrapped->payload_reference, wrapped->wrapping_reference, wrapping->approvals, wrapped,
+	    err);
+}
+
+static int try_wrap(struct connection *connection, struct wrapping *wrapping, struct error *err)
+{
+	int rc = connection_begin_read(connection, err);
+
+	if (rc)
+		return rc;
+	rc = wrap_with(connection, wrapping, err);
+	connection_end_read(connection);
+	return rc;
+}
+
+static int wrap(struct connection *connection, struct wrapping *wrapping, struct error *err)
+{
+	unsigned waited = 0;
+	int rc;
+
+	do {
+		rc = try_wrap(connection, wrapping, err);
+	} while (connection_try_again(connection, rc, &waited, err));
+	return rc;
+}
+
+/* The HSM that did the work: it may have gone since. */
+static int record_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	const struct wrapping *wrapping = fan_out->context;
+
+	for (size_t i = 0; i < connection->n_links; i++) {
+		if (strcmp(connection->links[i].hsm.hsm_id, wrapping->hsm_id) == 0)
+			fan_out->only = &connection->links[i];
+	}
+	return fan_out->only ? 0 : error_raise(err, ERR_HSM_DISCONNECTED);
+}
+
+static int record_each(struct hsm_link *link, void *context, struct error *err)
+{
+	const struct wrapping *wrapping = context;
+
+	return partition_wrapped(&link->partition, &link->session, wrapping->parameters->mechanism,
+	    wrapping->wrapped.payload_reference, wrapping->wrapped.wrapping_reference,
+	    wrapping->approvals, err);
+}
+
+/* A write, though no key changes: that one has left is written down, and an approval used up. */
+static int record(struct connection *connection, struct wrapping *wrapping, struct error *err)
+{
+	struct fan_out fan_out = {.before = record_before,
+	    .each = record_each,
+	    .context = wrapping,
+	    .durability = STORE_NO_FLUSH,
+	    .approvals = {wrapping->approvals->payload, wrapping->approvals->wrapping}};
+
+	return connection_fan_out(connection, &fan_out, err);
+}
+
+static int at_once_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	return choose(connection, fan_out->context, &fan_out->only, err);
+}
+
+static int at_once_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct wrapping *wrapping = context;
+	struct wrapped_key *wrapped = &wrapping->wrapped;
+
+	return partition_wrap_at_once(&link->partition, &link->session, wrapping->parameters,
+	    wrapped->payload_reference, wrapped->wrapping_reference, wrapping->approvals, wrapped,
+	    err);
+}
+
+/* Where nothing is to be done between wrapping and writing it down, one transaction does both. */
+static int wrap_at_once(struct connection *connection, struct wrapping *wrapping, struct error *err)
+{
+	struct fan_out fan_out = {.before = at_once_before,
+	    .each = at_once_each,
+	    .context = wrapping,
+	    .durability = STORE_NO_FLUSH,
+	    .approvals = {wrapping->approvals->payload, wrapping->approvals->wrapping}};
+
+	return connection_fan_out(connection, &fan_out, err);
+}
+
+static int wrap_for_keeper(struct connection *connection, struct wrapping *wrapping,
+    const struct wrap_keeper *keeper, struct error *err)
+{
+	int rc = wrap(connection, wrapping, err);
+
+	if (!rc)
+		rc = keeper->keep(keeper->context, &wrapping->wrapped, err);
+	return rc ? rc : record(connection, wrapping, err);
+}
+
+int key_wrap(struct connection *connection, const struct wrap_parameters *parameters,
+    const struct key_filter *payload, const struct key_filter *wrapping,
+    const struct wrap_approvals *approvals, const struct wrap_keeper *keeper,
+    struct wrapped_key *wrapped, struct error *err)
+{
+	static const struct wrap_approvals none = {NULL, NULL};
+	struct wrapping context = {.parameters = parameters,
+	    .payload = payload,
+	    .wrapping = wrapping,
+	    .approvals = approvals ? approvals : &none,
+	    .wrapped = WRAPPED_KEY_INIT};
+	int rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
+			: wrap_at_once(connection, &context, err);
+
+	if (rc) {
+		wrapped_key_done(&context.wrapped);
+		return rc;
+	}
+	wrapped_key_done(wrapped);
+	*wrapped = context.wrapped;
+	return 0;
+}
+
+static int unwrap_material(struct connection *connection, const struct wrap_parameters *parameters,
+    const struct key_filter *filter, enum key_type type, enum key_class class, const void *wrapped,
+    size_t wrapped_len, struct unwrapping *unwrapping, struct secret *material,
+    struct bytes *conditions, struct error *err)
+{
+	struct selected_key selected;
+	struct hsm_link *link;
+	int rc = begin_use_one(connection, filter, &selected, &link, err);
+
+	if (rc)
+		return rc;
+	unwrapping->handle = selected.handle;
+	rc = partition_unwrap(&link->partition, &link->session, parameters, selected.handle, type,
+	    class, wrapped, wrapped_len, unwrapping->approval, material, conditions, err);
+	connection_end_read(connection);
+	return rc;
+}
+
+int key_unwrap(struct connection *connection, const struct wrap_parameters *parameters,
+    const struct key_filter *filter, enum key_type type, enum key_class class,
+    const struct key_template *template, const void *wrapped, size_t wrapped_len,
+    const struct quorum_approval *approval, struct key_view *view, struct error *err)
+{
+	struct unwrapping unwrapping = {.approval = approval};
+	struct secret material = SECRET_INIT;
+	struct bytes public_material = BYTES_INIT, conditions = BYTES_INIT;
+	const struct key_kind kind = {.type = type, .class = class};
+	struct key_object key;
+	int rc;
+
+	key_object_init(&key);
+	rc = make_prepare(connection, KEY_UNWRAPPED, &kind, template, &key, err);
+	if (!rc)
+		rc = unwrap_material(connection, parameters, filter, type, class, wrapped,
+		    wrapped_len, &unwrapping, &material, &conditions, err);
+	if (!rc)
+		rc = key_conditions_apply(&conditions, template->attributes, &key, err);
+	if (!rc && class == KEY_CLASS_PRIVATE)
+		rc = crypto_public_of_private(&material, &public_material, err);
+	if (!rc)
+		rc = make_finish(connection, &key, &material,
+		    class == KEY_CLASS_PRIVATE ? &public_material : NULL, &unwrapping, view, err);
+	secret_done(&material);
+	bytes_done(&public_material);
+	bytes_done(&conditions);
+	key_object_done(&key);
+	return rc;
+}

@@ -1,0 +1,192 @@
+/* What a person is told when a login or a change has not come to every HSM of the cluster. */
+#include "client/private.h"
+
+#include "base/bytes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *const reasons[] = {
+    [MISS_AWAY] = "cannot be reached",
+    [MISS_JOINING] = "is still joining the cluster",
+    [MISS_SECOND_FACTOR] = "has not been given the second factor",
+    [MISS_LOGIN] = "refused the login",
+    [MISS_USER] = "does not have the user",
+};
+
+#define BIT(miss) (1U << (miss))
+
+struct report {
+	struct bytes hsms;
+	unsigned misses; /* a bit for each that there is */
+};
+
+static void name(struct report *report, const char *hsm_id, enum miss miss)
+{
+	bytes_append_format(
+	    &report->hsms, "%s%s %s", report->hsms.len ? ", " : "", hsm_id, reasons[miss]);
+	report->misses |= BIT(miss);
+}
+
+static void name_links(
+    const struct connection *connection, bool changes_user, struct report *report)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		const struct hsm_link *link = &connection->links[i];
+
+		if (changes_user && link->lacks_user)
+			name(report, link->hsm.hsm_id, MISS_USER);
+		else if (connection->role != ROLE_NONE && link->session.role == ROLE_NONE)
+			name(report, link->hsm.hsm_id,
+			    link->wants_factor ? MISS_SECOND_FACTOR : MISS_LOGIN);
+	}
+}
+
+static void name_absent(const struct connection *connection, struct report *report)
+{
+	for (size_t i = 0; i < connection->n_absent; i++)
+		name(report, connection->absent[i].hsm_id, connection->absent[i].miss);
+}
+
+/* "Once every HSM can be reached, log in again, and run the command again." */
+static void advise_steps(
+    const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
+{
+	bool again = remedy == REMEDY_AGAIN || remedy == REMEDY_APPROVE_AGAIN;
+	bool waits = misses & (BIT(MISS_AWAY) | BIT(MISS_JOINING));
+	bool factor = connection->second_factor || (misses & BIT(MISS_SECOND_FACTOR));
+	bool enters = misses & (BIT(MISS_SECOND_FACTOR) | BIT(MISS_LOGIN)) || (waits && factor);
+
+	if (!enters && !again) {
+		bytes_append_text(text, " Later commands log in there by themselves.");
+		return;
+	}
+	if (waits)
+		bytes_append_text(text, " Once every HSM can be reached, ");
+	else if (misses & (BIT(MISS_LOGIN) | BIT(MISS_USER)))
+		bytes_append_text(text, " Then ");
+	else
+		bytes_append_text(text, " To reach it, ");
+	if (enters)
+		bytes_append_format(text, "log in again%s%s",
+		    factor ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
+	if (again)
+		bytes_append_text(text, "run the command again");
+	/* The token that it had is used up on all HSMs. */
+	if (remedy == REMEDY_APPROVE_AGAIN)
+		bytes_append_text(text, ", with a new token that is approved as this one was");
+	bytes_append_text(text, ".");
+}
+
+static void advise(
+    const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
+{
+	if (misses & BIT(MISS_LOGIN))
+		bytes_append_format(text,
+		    " An admin can repair '%s' there: 'user create' with the same password, or "
+		    "'user change-password'.",
+		    connection->username);
+	if (misses & BIT(MISS_USER))
+		bytes_append_text(text, " 'user create' puts the user there.");
+	if (remedy == REMEDY_REPLACE)
+		bytes_append_text(text, " Delete those HSMs, and create others in their place.");
+	else if (remedy == REMEDY_KEYS_FOLLOW)
+		bytes_append_text(text, " Token keys get there by themselves within minutes, if "
+					"their users are there.");
+	else
+		advise_steps(connection, misses, remedy, text);
+}
+
+/* A session that makes a thousand keys is told once that they get there by themselves. */
+static void drop_repeated(struct connection *connection)
+{
+	char *warning = connection->warning;
+
+	if (warning && connection->told && strcmp(warning, connection->told) == 0) {
+		free(warning);
+		connection->warning = NULL;
+	} else {
+		free(connection->told);
+		connection->told = warning ? strdup(warning) : NULL;
+	}
+}
+
+static void warn(struct connection *connection, const char *what, struct report *report,
+    enum remedy remedy, const char *meanwhile)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_format(
+	    &text, "%s: %s.", what, report->hsms.len ? bytes_text(&report->hsms) : "");
+	advise(connection, report->misses, remedy, &text);
+	if (meanwhile)
+		bytes_append_format(&text, " %s", meanwhile);
+	connection_warn(connection, &text);
+	if (remedy == REMEDY_KEYS_FOLLOW)
+		drop_repeated(connection);
+}
+
+void connection_warn(struct connection *connection, struct bytes *text)
+{
+	/* Want of memory costs the warning and nothing else. */
+	if (!bytes_failed(text)) {
+		ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::request", "%s",
+		    bytes_text(text));
+		free(connection->warning);
+		connection->warning = bytes_detach(text, NULL);
+		connection->warning_passes = false;
+	}
+	bytes_done(text);
+}
+
+/* What comes after a change that reached every HSM is news. */
+static void forget_told(struct connection *connection)
+{
+	free(connection->told);
+	connection->told = NULL;
+}
+
+void connection_report_change(struct connection *connection, const struct fan_out *fan_out)
+{
+	struct report report = {.hsms = BYTES_INIT};
+	enum remedy remedy = fan_out->remedy;
+
+	if (remedy == REMEDY_BY_DURABILITY)
+		remedy = fan_out->durability == STORE_NO_FLUSH ? REMEDY_NONE : REMEDY_AGAIN;
+	if (remedy == REMEDY_AGAIN && (fan_out->approvals[0] || fan_out->approvals[1]))
+		remedy = REMEDY_APPROVE_AGAIN;
+	if (fan_out->only || remedy == REMEDY_NONE)
+		return;
+	name_links(connection, fan_out->changes_user, &report);
+	name_absent(connection, &report);
+	if (report.misses)
+		warn(connection, "The change did not reach every HSM", &report, remedy,
+		    fan_out->meanwhile);
+	else
+		forget_told(connection);
+	bytes_done(&report.hsms);
+}
+
+void connection_report_login(struct connection *connection)
+{
+	struct report report = {.hsms = BYTES_INIT};
+	bool passes;
+
+	name_links(connection, false, &report);
+	passes = !report.misses && !connection->second_factor;
+	name_absent(connection, &report);
+	if (report.misses) {
+		warn(connection, "Not every HSM took the login", &report, REMEDY_LOGIN, NULL);
+		connection->warning_passes = passes;
+	}
+	bytes_done(&report.hsms);
+}
+
+char *connection_take_warning(struct connection *connection, bool *passes)
+{
+	char *warning = connection->warning;
+
+	connection->warning = NULL;
+	*passes = connection->warning_passes;
+	return warning;
+}

@@ -1,0 +1,170 @@
+/* Copying a user between clusters that are clones of each other. */
+#include "client/private.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The user as every HSM of the source holds it. */
+struct extraction {
+	const char *name;
+	enum user_role role;
+	struct user_copy copy;
+	size_t holders;
+	bool passwords_differ;
+};
+
+static int extract_link(struct hsm_link *link, struct extraction *extraction, struct error *err)
+{
+	struct error answer = ERROR_INIT;
+	struct user_copy copy;
+	int rc = partition_user_extract(
+	    &link->partition, &link->session, extraction->name, extraction->role, &copy, &answer);
+
+	if (rc == ERR_USER_UNKNOWN)
+		return 0;
+	if (rc) {
+		*err = answer;
+	} else if (extraction->holders++ == 0) {
+		extraction->copy = copy;
+	} else if (!partition_user_consistent(&extraction->copy, &copy)) {
+		rc = error_raise(err, ERR_USER_INCONSISTENT);
+	} else if (!partition_user_equal(&extraction->copy, &copy)) {
+		extraction->passwords_differ = true;
+	}
+	secret_wipe(&copy, sizeof(copy));
+	return rc;
+}
+
+static int extract_before(struct connection *source, struct fan_out *fan_out, struct error *err)
+{
+	struct extraction *extraction = fan_out->context;
+	int rc = 0;
+
+	extraction->holders = 0;
+	for (size_t i = 0; !rc && i < source->n_links; i++) {
+		if (source->links[i].session.role != ROLE_NONE)
+			rc = extract_link(&source->links[i], extraction, err);
+	}
+	if (!rc && !extraction->holders)
+		rc = error_raise(
+		    err, connection_first_login(source) ? ERR_USER_UNKNOWN : ERR_ADMIN_REQUIRED);
+	else if (!rc && extraction->holders < source->n_hsms)
+		rc = error_raise(err, ERR_USER_INCONSISTENT);
+	return rc;
+}
+
+static int extract_each(struct hsm_link *link, void *context, struct error *err)
+{
+	const struct extraction *extraction = context;
+
+	return partition_user_extracted(&link->partition, &link->session, &extraction->copy, err);
+}
+
+/* A write, though no user changes: that one has left is written down. */
+static int extract(struct connection *source, struct extraction *extraction, struct error *err)
+{
+	struct fan_out fan_out = {.before = extract_before,
+	    .each = extract_each,
+	    .context = extraction,
+	    .durability = STORE_NO_FLUSH};
+
+	return connection_fan_out(source, &fan_out, err);
+}
+
+/* What the HSMs of the destination answered. */
+struct insertion {
+	const struct user_copy *copy;
+	size_t refused, locked;
+	enum error_code reason; /* one that holds for the whole cluster; ERR_OK: none */
+	struct error first;
+	char hsm_id[RESOURCE_ID_MAX + 1]; /* who answered so */
+};
+
+static bool is_of_the_cluster(int rc)
+{
+	return rc == ERR_CLUSTERS_UNRELATED || rc == ERR_QUORUM_REQUIRED || rc == ERR_LIMITED_WRITE;
+}
+
+static int insert_each(struct hsm_link *link, void *context, struct error *err)
+{
+	struct insertion *insertion = context;
+	bool is_locked = false;
+	int rc = partition_user_insert(
+	    &link->partition, &link->session, insertion->copy, &is_locked, err);
+
+	if (rc && insertion->refused++ == 0) {
+		insertion->first = *err;
+		memcpy(insertion->hsm_id, link->hsm.hsm_id, sizeof(insertion->hsm_id));
+	}
+	insertion->locked += is_locked;
+	if (is_of_the_cluster(rc) && insertion->reason == ERR_OK)
+		insertion->reason = (enum error_code)rc;
+	return rc;
+}
+
+static int tell(const struct insertion *insertion, size_t asked, struct error *err)
+{
+	char refused[24], connections[24];
+
+	if (insertion->reason != ERR_OK)
+		return error_raise(err, insertion->reason);
+	snprintf(refused, sizeof(refused), "%zu", insertion->refused);
+	snprintf(connections, sizeof(connections), "%zu", asked);
+	error_raise(err, ERR_USER_REPLICATE_FAILED, refused, connections);
+	client_advise_refusal(&insertion->first, insertion->hsm_id, err);
+	return (int)err->code;
+}
+
+static int insert(struct connection *destination, const struct user_copy *copy,
+    struct user_view *user, struct error *err)
+{
+	struct insertion insertion = {.copy = copy};
+	struct fan_out fan_out = {.each = insert_each, .context = &insertion, .keep_partial = true};
+	int rc = connection_fan_out(destination, &fan_out, err);
+
+	/* The refusal of a single HSM needs no summary. */
+	if (rc && destination->single.address)
+		return rc;
+	if (rc && insertion.refused && (fan_out.committed || !fan_out.accepted) &&
+	    !error_is_fault((enum error_code)rc))
+		rc = tell(&insertion, fan_out.asked, err);
+	if (rc)
+		return rc;
+	user_view_of(&copy->row, fan_out.accepted == destination->n_hsms, user);
+	if (insertion.locked)
+		user->locked =
+		    insertion.locked == fan_out.accepted ? USER_LOCKED : USER_LOCK_INCONSISTENT;
+	return 0;
+}
+
+static void warn_of_passwords(struct connection *source, const char *name)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_format(&text,
+	    "The HSMs of the source may have different passwords for %s. The copy has that of %s. "
+	    "To be sure of the password, run 'user change-password' on both clusters.",
+	    name, source->links[0].hsm.hsm_id);
+	connection_warn(source, &text);
+}
+
+int user_replicate(struct connection *source, struct connection *destination, const char *username,
+    enum user_role role, struct user_view *user, struct error *err)
+{
+	char name[USERNAME_MAX + 1];
+	struct extraction extraction = {.name = name, .role = role};
+	int rc = user_name_normalise(username, name, err);
+
+	if (!rc && connection_is_same(source, destination))
+		rc = error_raise(err, ERR_CLUSTERS_SAME);
+	if (!rc)
+		rc = extract(source, &extraction, err);
+	/* What counts here is where the password was wrong. */
+	extraction.copy.row.failures = 0;
+	if (!rc)
+		rc = insert(destination, &extraction.copy, user, err);
+	if (rc == 0 && extraction.passwords_differ)
+		warn_of_passwords(source, name);
+	secret_wipe(&extraction, sizeof(extraction));
+	return rc;
+}

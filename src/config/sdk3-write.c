@@ -1,0 +1,169 @@
+/* Changes the configuration files of Client SDK 3, and keeps what else they hold. */
+#include "localhsm/config-sdk3.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/private.h"
+#include "json/json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define INDENT 4
+
+static const char new_client[] =
+    "{\"ssl\": {}, \"client\": {\"daemon_id\": 1, \"create_object_minimum_nodes\": 1},"
+    " \"server\": {\"hostname\": \"" CONFIG_PLACEHOLDER "\", \"port\": 2223}}";
+static const char new_server[] =
+    "{\"name\": \"\", \"hostname\": \"" CONFIG_PLACEHOLDER "\", \"port\": 2225,"
+    " \"server_ssl\": \"yes\", \"enable\": \"yes\", \"e2e_encryption\": {\"enable\": \"yes\"}}";
+
+struct change {
+	char *path;
+	struct bytes text;
+	struct file_draft *draft;
+};
+
+/* Functions that return a bool or a tree fail only when memory runs out. */
+
+static struct json *tree_of(const char *text)
+{
+	char reason[64];
+
+	return json_parse(text, strlen(text), reason, sizeof(reason));
+}
+
+static struct json *object_in(struct json *parent, const char *name)
+{
+	if (!json_member(parent, name) && !json_set(parent, name, json_new_object()))
+		return NULL;
+	return json_member_mutable(parent, name);
+}
+
+static bool set_text(struct json *object, const char *name, const char *text)
+{
+	return object && (!text || json_set(object, name, json_new_string(text)));
+}
+
+static bool set_ca_file(struct json *object, const char *path)
+{
+	const char *old = config_text(object, "owner_cert_path");
+
+	return (old && !strstr(old, "/etc/customerCA")) ||
+	       set_text(object, "owner_cert_path", path);
+}
+
+static bool set_identity(struct json *object, const struct sdk3_settings *settings)
+{
+	return set_text(object, "certificate", settings->certificate) &&
+	       set_text(object, "pkey", settings->key);
+}
+
+static bool edit_client(struct json *root, const struct sdk3_settings *settings)
+{
+	struct json *ssl = object_in(root, "ssl");
+
+	return set_identity(ssl, settings) && set_ca_file(ssl, settings->ca_file) &&
+	       set_text(object_in(root, "server"), "hostname", settings->address);
+}
+
+/* Each server gets the settings of the one that was first. */
+static bool replace_servers(struct json *servers, const struct sdk3_settings *settings)
+{
+	size_t old = json_count(servers);
+
+	for (size_t i = 0; i < settings->n_servers; i++) {
+		struct json *server = json_copy(json_first(servers));
+
+		if (!json_append(servers, server) ||
+		    !set_text(server, "name", settings->servers[i]) ||
+		    !set_text(server, "hostname", settings->servers[i]) ||
+		    !set_text(server, "enable", "yes") ||
+		    !set_ca_file(object_in(server, "e2e_encryption"), settings->ca_file))
+			return false;
+	}
+	while (old-- > 0)
+		json_remove_at(servers, 0);
+	return true;
+}
+
+static bool edit_servers(struct json *root, const struct sdk3_settings *settings)
+{
+	struct json *servers = json_member_mutable(root, "servers");
+	bool ok = json_count(servers) > 0 || json_append(servers, tree_of(new_server));
+
+	if (ok && settings->servers)
+		ok = replace_servers(servers, settings);
+	for (size_t i = 0; ok && i < json_count(servers); i++)
+		ok = set_identity(json_at_mutable(servers, i), settings);
+	return ok;
+}
+
+static int compose(
+    struct change *change, bool is_client, const struct sdk3_settings *settings, struct error *err)
+{
+	struct json *root = NULL;
+	int rc = 0;
+
+	if (file_exists(change->path))
+		rc = config_read_sdk3(change->path, is_client, NULL, &root, err);
+	else
+		root = tree_of(is_client ? new_client : "{\"servers\": []}");
+	if (rc == 0 && root && (is_client ? edit_client : edit_servers)(root, settings)) {
+		json_print(root, INDENT, &change->text);
+		bytes_append_char(&change->text, '\n');
+	}
+	json_free(root);
+	if (rc == 0 && (change->text.len == 0 || bytes_failed(&change->text)))
+		rc = error_raise(err, ERR_MEMORY);
+	return rc;
+}
+
+static int prepare(struct change *change, bool is_client, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err)
+{
+	struct error cause = ERROR_INIT;
+	int rc =
+	    change->path ? compose(change, is_client, settings, err) : error_raise(err, ERR_MEMORY);
+
+	if (rc == 0 && file_draft_make(change->path, change->text.data, change->text.len, 0600,
+			   owner, &change->draft, &cause) != 0)
+		rc = error_raise(
+		    err, ERR_CONFIG_WRITE, change->path, error_reason(&cause, change->path));
+	return rc;
+}
+
+int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err)
+{
+	struct change changes[] = {{path_join(client_dir, CONFIG_SDK3_CLIENT)},
+	    {path_join(client_dir, CONFIG_SDK3_SERVERS)}};
+	int rc = 0;
+
+	if (settings->address || settings->certificate)
+		rc = prepare(&changes[0], true, settings, owner, err);
+	if (rc == 0 && (settings->servers || settings->certificate))
+		rc = prepare(&changes[1], false, settings, owner, err);
+	for (size_t i = 0; i < ARRAY_LENGTH(changes); i++) {
+		if (rc == 0 && changes[i].draft)
+			rc = file_draft_place(changes[i].draft, err);
+		else
+			file_draft_drop(changes[i].draft);
+		bytes_done(&changes[i].text);
+		free(changes[i].path);
+	}
+	return rc;
+}
+
+int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err)
+{
+	struct config *lock = NULL;
+	int rc = config_lock(client_dir, owner, &lock, err);
+
+	if (rc == 0)
+		rc = config_write_sdk3_locked(client_dir, settings, owner, err);
+	config_free(lock);
+	return rc;
+}

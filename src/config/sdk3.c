@@ -1,0 +1,234 @@
+/* Reads the configuration files of Client SDK 3 into the form that the client knows. */
+#include "localhsm/config-sdk3.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "config/private.h"
+#include "json/json-object.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PROGRAM "client"
+#define SERVICE_PREFIX "/opt/cloudhsm/"
+#define FILE_MAX ((size_t)1024 * 1024)
+#define NODES_MAX 32
+#define CONFIGURE(option) "'" SERVICE_PREFIX "bin/configure " option " <HSM IP>'"
+#define FIX "Fix it, or move it away and run " CONFIGURE("-a")
+
+struct reading {
+	const char *path;
+	struct config *config; /* NULL: the file is only checked */
+	struct error *err;
+};
+
+/* The members that count, of all objects in both files. */
+struct members {
+	const struct json *server, *servers, *client, *trust;
+	const char *hostname, *enable, *ca_file;
+	uint64_t minimum_nodes;
+};
+
+#define AT(member) offsetof(struct members, member)
+
+static const char *const yes_no[] = {"yes", "no", NULL};
+static const struct json_field client_file[] = {
+    {"server", JSON_OBJECT, JSON_REQUIRED, AT(server)},
+    {"ssl", JSON_OBJECT, 0, AT(trust)},
+    {"client", JSON_OBJECT, 0, AT(client)},
+};
+static const struct json_field servers_file[] = {
+    {"servers", JSON_ARRAY, JSON_REQUIRED, AT(servers)}};
+static const struct json_field server_fields[] = {
+    {"hostname", JSON_STRING, JSON_REQUIRED, AT(hostname)},
+    {"enable", JSON_STRING, 0, AT(enable), .words = yes_no, .reason = "\"yes\" or \"no\""},
+    {"e2e_encryption", JSON_OBJECT, 0, AT(trust)},
+    {"owner_cert_path", JSON_STRING, 0, AT(ca_file)},
+};
+static const struct json_field trust_fields[] = {{"owner_cert_path", JSON_STRING, 0, AT(ca_file)}};
+static const struct json_field client_fields[] = {
+    {"create_object_minimum_nodes", JSON_NUMBER, 0, AT(minimum_nodes), .max = NODES_MAX,
+	.reason = "a number from 0 to 32"},
+};
+
+static int refuse(void *context, const struct json_fault *fault)
+{
+	const struct reading *reading = context;
+	const struct json_field *field = fault->field;
+	char reason[128] = "the file and each server must be an object";
+
+	if (field)
+		(void)snprintf(reason, sizeof(reason), "%s must be %s", field->name,
+		    field->reason ? field->reason : json_type_name(field->type));
+	return error_raise(reading->err, ERR_SDK3_CONFIG, reading->path, reason, FIX);
+}
+
+static int take(struct reading *reading, const struct json *object, const struct json_field *fields,
+    size_t count, struct members *members)
+{
+	const struct json_reader reader = {refuse, reading, 0};
+
+	return object ? json_read_object(&reader, object, fields, count, members) : 0;
+}
+
+/* NULL when memory runs out. */
+static char *locate(const struct config *config, const char *path)
+{
+	if (strncmp(path, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0) {
+		char *own = path_join(config->client_dir, path + strlen(SERVICE_PREFIX));
+
+		if (!own || file_exists(own) || !file_exists(path))
+			return own;
+		free(own);
+	}
+	return strdup(path);
+}
+
+static int add_server(struct reading *reading, const struct json *server, const struct json *trust)
+{
+	struct members members = {
+	    .trust = trust, .enable = "yes", .ca_file = SERVICE_PREFIX CONFIG_CA_FILE};
+	struct config *config = reading->config;
+	char *ca_file;
+	int rc = take(reading, server, server_fields, ARRAY_LENGTH(server_fields), &members);
+
+	if (rc == 0)
+		rc = take(
+		    reading, members.trust, trust_fields, ARRAY_LENGTH(trust_fields), &members);
+	if (rc != 0 || !config || strcmp(members.enable, "no") == 0)
+		return rc;
+	ca_file = locate(config, members.ca_file);
+	if (!ca_file || !json_append(json_member_mutable(config->root, "clusters"),
+			    config_cluster_new(config, NULL, ca_file, &members.hostname, 1)))
+		rc = error_raise(reading->err, ERR_MEMORY);
+	free(ca_file);
+	return rc;
+}
+
+static int take_client(struct reading *reading, const struct json *root)
+{
+	struct members members = {NULL};
+	int rc = take(reading, root, client_file, ARRAY_LENGTH(client_file), &members);
+
+	if (rc == 0)
+		rc = take(
+		    reading, members.client, client_fields, ARRAY_LENGTH(client_fields), &members);
+	if (reading->config)
+		reading->config->minimum_nodes = (unsigned)members.minimum_nodes;
+	return rc == 0 ? add_server(reading, members.server, members.trust) : rc;
+}
+
+static int take_servers(struct reading *reading, const struct json *root)
+{
+	struct members members = {NULL};
+	int rc = take(reading, root, servers_file, ARRAY_LENGTH(servers_file), &members);
+
+	if (rc != 0)
+		return rc;
+	for (const struct json *server = json_first(members.servers); rc == 0 && server;
+	     server = json_next(server))
+		rc = add_server(reading, server, NULL);
+	return rc;
+}
+
+static int refuse_file(const char *path, bool is_client, const char *reason, struct error *err)
+{
+	return error_raise(err, ERR_SDK3_CONFIG, path, reason,
+	    is_client ? "Run " CONFIGURE("-a") : "Run " CONFIGURE("--cmu"));
+}
+
+int config_read_sdk3(
+    const char *path, bool is_client, struct config *into, struct json **root, struct error *err)
+{
+	struct reading reading = {path, into, err};
+	struct error cause = ERROR_INIT;
+	struct bytes text = BYTES_INIT;
+	char reason[256] = "";
+	int rc = file_read_regular(path, FILE_MAX, &text, &cause);
+
+	*root = rc == 0 ? json_parse(text.data, text.len, reason, sizeof(reason)) : NULL;
+	bytes_done(&text);
+	if (rc != 0)
+		return refuse_file(path, is_client, error_reason(&cause, path), err);
+	if (!*root)
+		return error_raise(err, ERR_SDK3_CONFIG, path, reason, FIX);
+	return is_client ? take_client(&reading, *root) : take_servers(&reading, *root);
+}
+
+/* Whether cloudhsm-cli has exactly one cluster. If so, its configuration replaces *config. */
+static bool borrow(struct config **config)
+{
+	struct error ignored = ERROR_INIT;
+	struct config *other = NULL;
+	bool fits = config_load_for(PROGRAM, (*config)->client_dir, &other, &ignored) == 0 &&
+		    config_cluster_count(other) == 1 && !config_is_template(other);
+
+	config_free(fits ? *config : other);
+	if (fits)
+		*config = other;
+	return fits;
+}
+
+static int fill(struct config *config, bool is_client, struct error *err)
+{
+	struct json *root = NULL;
+	int rc;
+
+	if (!json_set(config->root, "clusters", json_new_array()))
+		return error_raise(err, ERR_MEMORY);
+	config->is_sdk3 = true;
+	rc = config_read_sdk3(config->path, is_client, config, &root, err);
+	json_free(root);
+	if (rc == 0 && (config_cluster_count(config) == 0 || config_is_template(config)))
+		rc = refuse_file(config->path, is_client, "It names no enabled server", err);
+	return rc;
+}
+
+/* These checks came with Client SDK 5. */
+static int drop_checks(struct config *config, size_t cluster, struct error *err)
+{
+	struct json *entry =
+	    json_at_mutable(json_member_mutable(config->root, "clusters"), cluster);
+	struct json *options = json_new_object();
+
+	if (json_set(json_member_mutable(entry, "cluster"), "options", options) &&
+	    json_set(options, "disable_key_availability_check", json_new_bool(true)) &&
+	    json_set(options, "enable_ecdsa_with_weak_hash_function", json_new_bool(true)))
+		return 0;
+	return error_raise(err, ERR_MEMORY);
+}
+
+int config_load_sdk3(
+    const char *client_dir, const char *file, struct config **config, struct error *err)
+{
+	struct config *made = NULL;
+	int rc = config_new_for(PROGRAM, client_dir, &made, err);
+
+	if (rc != 0)
+		return rc;
+	free(made->path);
+	made->path = file ? locate(made, file) : path_join(made->client_dir, CONFIG_SDK3_CLIENT);
+	if (!made->path)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (file || file_exists(made->path) || !borrow(&made))
+		rc = fill(made, !file, err);
+	for (size_t i = 0; rc == 0 && i < config_cluster_count(made); i++)
+		rc = drop_checks(made, i, err);
+	if (rc == 0)
+		*config = made;
+	else
+		config_free(made);
+	return rc;
+}
+
+unsigned config_minimum_nodes(const struct config *config)
+{
+	return config->minimum_nodes > 0 ? config->minimum_nodes : 1;
+}
+
+bool config_is_sdk3(const struct config *config)
+{
+	return config->is_sdk3;
+}

@@ -1,0 +1,244 @@
+/* The causes that users are told, and the commands that help. Each command is run by tests. */
+#include "crypto/keyfile/advice.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/quoted.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+/* What an error's text has room for: the sentence, the path before it, and the words around them.
+ */
+#define ROOM (ERROR_TEXT_MAX - 120)
+
+/*
+ * ssh-keygen does not convert Ed25519. This makes DER of the line of a public key: the head of a
+ * SubjectPublicKeyInfo, and the last 32 bytes. No command here has a backslash or a double quote,
+ * which the JSON of an answer would double.
+ */
+#define ED25519_HEAD "{ echo MCowBQYDK2VwAyEA | base64 -d; "
+#define ED25519_TAIL " | base64 -d | tail -c 32; } | openssl pkey -pubin -inform DER"
+
+/* The same for a JSON Web Key: a head, and numbers whose padding is put back. 65537 ends RSA keys.
+ */
+#define JWK_HEAD(head) "{ echo " head " | base64 -d; "
+#define JWK_NUMBER(name, padding)                                                                  \
+	"jq -r ." name " {file} | tr _- /+ | sed s/$/" padding "/ | base64 -d; "
+#define JWK_TAIL "} | openssl pkey -pubin -inform DER"
+#define JWK_RSA(head, padding)                                                                     \
+	JWK_HEAD(head) JWK_NUMBER("n", padding) "echo AgMBAAE= | base64 -d; " JWK_TAIL
+#define JWK_EC(head, padding)                                                                      \
+	JWK_HEAD(head) JWK_NUMBER("x", padding) JWK_NUMBER("y", padding) JWK_TAIL
+#define WEB_KEY "a JSON Web Key"
+
+/* All of them, if there are several: a certificate and its key. */
+#define FROM_SECRET "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
+
+#define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
+
+/*
+ * What a piece is called, and the command for each thing that may be wanted; NULL where none helps.
+ * "{der}" and "{in}" become options of openssl for the input, "{file}" the file's name, and "{new}"
+ * that of a file beside it.
+ */
+static const struct {
+	const char *name, *names;
+	const char *commands[3];
+} pieces[N_PIECES] = {
+    [PIECE_UNKNOWN] = {"something else", "other things", {NULL}},
+    [PIECE_PUBLIC] = {"a public key", "public keys", {"openssl pkey -pubin{der}{in}", NULL, NULL}},
+    [PIECE_PUBLIC_RSA] = {"a public key", "public keys",
+	{"openssl rsa -RSAPublicKey_in{der} -pubout{in}", NULL, NULL}},
+    [PIECE_PRIVATE] = {"a private key", "private keys",
+	{"openssl pkey{der} -pubout{in}", NULL, "openssl pkey{der}{in} -out {new}"}},
+    [PIECE_ENCRYPTED] = {"an encrypted private key", "encrypted private keys",
+	{"openssl pkey{der} -pubout{in}", NULL, "openssl pkey{der}{in} -out {new}"}},
+    [PIECE_CERTIFICATE] = {"a certificate", "certificates",
+	{"openssl x509{der} -pubkey -noout{in}", "openssl x509{der}{in}", NULL}},
+    [PIECE_REQUEST] = {"a certificate request", "certificate requests",
+	{"openssl req{der} -pubkey -noout{in}", NULL, NULL}},
+    [PIECE_REVOCATIONS] = {"a revocation list", "revocation lists", {NULL}},
+    [PIECE_PARAMETERS] = {"parameters", "parameters", {NULL}},
+    [PIECE_PKCS7] = {"a PKCS #7 bundle of certificates", "PKCS #7 bundles of certificates",
+	{"openssl pkcs7{der} -print_certs{in} | openssl x509 -pubkey -noout",
+	    "openssl pkcs7{der} -print_certs{in}", NULL}},
+    [PIECE_PKCS12] = {"a PKCS #12 keystore", NULL,
+	{"openssl pkcs12 -in {file} -nokeys | openssl x509 -pubkey -noout",
+	    "openssl pkcs12 -in {file} -nokeys",
+	    "openssl pkcs12 -in {file} -nocerts -nodes -out {new}"}},
+    [PIECE_PKCS12_OLD] = {"a PKCS #12 keystore", NULL,
+	{"openssl pkcs12 -legacy -in {file} -nokeys | openssl x509 -pubkey -noout",
+	    "openssl pkcs12 -legacy -in {file} -nokeys",
+	    "openssl pkcs12 -legacy -in {file} -nocerts -nodes -out {new}"}},
+    [PIECE_SSH_PUBLIC] = {"a public key of OpenSSH", NULL, {CONVERT_SSH "{file}", NULL, NULL}},
+    [PIECE_SSH_ED25519] = {"a public key of OpenSSH", NULL,
+	{ED25519_HEAD "cut -d' ' -f2 {file}" ED25519_TAIL, NULL, NULL}},
+    [PIECE_SSH2_PUBLIC] = {"a public key in the SSH2 format of RFC 4716", NULL,
+	{"ssh-keygen -i -m RFC4716 -f {file} | " CONVERT_SSH "/dev/stdin", NULL, NULL}},
+    [PIECE_SSH_PRIVATE] = {"a private key of OpenSSH", "private keys of OpenSSH",
+	{CONVERT_SSH "{file}", NULL,
+	    "install -m 600 {file} {new} && ssh-keygen -p -N '' -m PEM -f {new}"}},
+    [PIECE_SSH_PRIVATE_ED25519] = {"a private key of OpenSSH", "private keys of OpenSSH",
+	{ED25519_HEAD "ssh-keygen -y -f {file} | cut -d' ' -f2" ED25519_TAIL, NULL, NULL}},
+    [PIECE_PUTTY] = {"a key of PuTTY", NULL,
+	{"puttygen {file} -O public-openssh | " CONVERT_SSH "/dev/stdin", NULL,
+	    "puttygen {file} -O private-openssh -o {new}"}},
+    [PIECE_KMS] = {"JSON with a public key", NULL,
+	{"jq -r .PublicKey {file} | base64 -d | openssl pkey -pubin -inform DER", NULL, NULL}},
+    [PIECE_PGP] = {"a key of PGP", "keys of PGP", {NULL}},
+    [PIECE_KEYSTORE] = {"a keystore of Java", NULL,
+	{"keytool -list -rfc -keystore {file} | openssl x509 -pubkey -noout",
+	    "keytool -list -rfc -keystore {file}",
+	    "keytool -importkeystore -srckeystore {file} -destkeystore {new}.p12 -deststoretype "
+	    "PKCS12 && openssl pkcs12 -in {new}.p12 -nocerts -nodes -out {new}"}},
+    [PIECE_JWK] = {WEB_KEY, NULL, {NULL}},
+    [PIECE_JWK_RSA_2048] = {WEB_KEY, NULL,
+	{JWK_RSA("MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEA", "=="), NULL, NULL}},
+    [PIECE_JWK_RSA_3072] = {WEB_KEY, NULL,
+	{JWK_RSA("MIIBojANBgkqhkiG9w0BAQEFAAOCAY8AMIIBigKCAYEA", ""), NULL, NULL}},
+    [PIECE_JWK_RSA_4096] = {WEB_KEY, NULL,
+	{JWK_RSA("MIICIjANBgkqhkiG9w0BAQEFAAOCAg8AMIICCgKCAgEA", "="), NULL, NULL}},
+    [PIECE_JWK_P256] = {WEB_KEY, NULL,
+	{JWK_EC("MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE", "="), NULL, NULL}},
+    [PIECE_JWK_P384] = {WEB_KEY, NULL,
+	{JWK_EC("MHYwEAYHKoZIzj0CAQYFK4EEACIDYgAE", ""), NULL, NULL}},
+    [PIECE_XML] = {"XML", NULL, {NULL}},
+    [PIECE_HTML] = {"a web page", NULL, {NULL}},
+    [PIECE_GZIP] = {"compressed with gzip", NULL,
+	{"gzip -dc {file}", "gzip -dc {file}", "gzip -dc {file} > {new}"}},
+    [PIECE_ZIP] = {"a ZIP archive", NULL,
+	{"unzip -p {file}", "unzip -p {file}", "unzip -p {file} > {new}"}},
+    [PIECE_PEM_BASE64] = {"PEM in base64", NULL,
+	{"base64 -d {file}", "base64 -d {file}", "base64 -d {file} > {new}"}},
+    [PIECE_SECRET] = {"text with PEM in base64", NULL,
+	{FROM_SECRET, FROM_SECRET, FROM_SECRET " > {new}"}},
+    [PIECE_EMPTY] = {"empty", NULL, {NULL}},
+};
+
+static const struct {
+	const char *name, *prints;
+} wants[] = {
+    [WANTED_PUBLIC] = {"a public key", "This prints the public key"},
+    [WANTED_CERTIFICATE] = {"a certificate", "This prints the certificate"},
+    [WANTED_PRIVATE] = {"a private key", "This writes the key to "},
+};
+
+/* As a shell takes it for one word that is a file's name. */
+static void append_name(struct bytes *out, const char *path, const char *end)
+{
+	struct bytes name = BYTES_INIT;
+
+	/* What comes through a pipe has no name that a second command could use. */
+	if (!*path || strncmp(path, "/dev/", 5) == 0 || strncmp(path, "/proc/", 6) == 0)
+		path = "FILE";
+	bytes_append_format(&name, "%s%s%s", path[0] == '-' ? "./" : "", path, end);
+	quoted_append_word(out, bytes_text(&name));
+	bytes_done(&name);
+}
+
+static void append_command(
+    struct bytes *out, const char *command, enum wrapping wrapping, const char *path)
+{
+	if (wrapping == WRAPPING_BASE64) {
+		bytes_append_text(out, "base64 -d ");
+		append_name(out, path, "");
+		bytes_append_text(out, " | ");
+	}
+	while (*command) {
+		if (strncmp(command, "{der}", 5) == 0) {
+			bytes_append_text(out, wrapping == WRAPPING_PEM ? "" : " -inform DER");
+			command += 5;
+		} else if (strncmp(command, "{in}", 4) == 0) {
+			/* Base64 comes through a pipe. */
+			if (wrapping != WRAPPING_BASE64) {
+				bytes_append_text(out, " -in ");
+				append_name(out, path, "");
+			}
+			command += 4;
+		} else if (strncmp(command, "{file}", 6) == 0) {
+			append_name(out, path, "");
+			command += 6;
+		} else if (strncmp(command, "{new}", 5) == 0) {
+			append_name(out, path, ".pem");
+			command += 5;
+		} else {
+			bytes_append_char(out, *command++);
+		}
+	}
+}
+
+/* "it holds 3 certificates", "it is a certificate in DER, not PEM". */
+static void append_cause(
+    struct bytes *out, enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count)
+{
+	static const char *const wrappings[] = {
+	    [WRAPPING_PEM] = "",
+	    [WRAPPING_DER] = " in DER, not PEM",
+	    [WRAPPING_BASE64] = " in base64 alone, without the lines BEGIN and END of PEM",
+	};
+	bool is_it = piece >= PIECE_PKCS12 || wrapping != WRAPPING_PEM;
+
+	if (count > 1 && pieces[piece].names)
+		bytes_append_format(out, "it holds %zu %s", count, pieces[piece].names);
+	else
+		bytes_append_format(out, "it %s %s", is_it ? "is" : "holds", pieces[piece].name);
+	if (piece < PIECE_PKCS12)
+		bytes_append_text(out, wrappings[wrapping]);
+	if (wrapping != WRAPPING_PEM || piece >= PIECE_PUTTY)
+		return;
+	if (wanted == WANTED_PRIVATE && piece == PIECE_ENCRYPTED)
+		bytes_append_text(out, ", and it must not be encrypted");
+	else if (wanted == WANTED_PRIVATE && piece >= PIECE_SSH_PRIVATE)
+		bytes_append_text(out, ", not PKCS #8");
+	else if (wanted == WANTED_PUBLIC && piece >= PIECE_SSH_PUBLIC && piece <= PIECE_SSH2_PUBLIC)
+		bytes_append_text(out, ", not PEM");
+	else
+		bytes_append_format(out, ", not %s", wants[wanted].name);
+}
+
+static void append_next_step(struct bytes *out, enum wanted wanted, enum piece piece)
+{
+	if (piece == PIECE_REQUEST && wanted == WANTED_CERTIFICATE)
+		bytes_append_text(
+		    out, ". Have a CA sign it, and give the certificate that it makes");
+	else if (piece == PIECE_HTML)
+		bytes_append_text(out, ". Download the file itself");
+	else if (piece >= PIECE_PGP && piece != PIECE_EMPTY)
+		bytes_append_format(out, ". Ask who made it for %s in PEM", wants[wanted].name);
+}
+
+static void append_advice(struct bytes *out, enum wanted wanted, enum piece piece,
+    enum wrapping wrapping, size_t count, const char *path)
+{
+	const char *command = pieces[piece].commands[wanted];
+
+	append_cause(out, wanted, piece, wrapping, count);
+	if (!command) {
+		append_next_step(out, wanted, piece);
+		return;
+	}
+	bytes_append_format(out, ". %s", wants[wanted].prints);
+	if (wanted == WANTED_PRIVATE)
+		append_name(out, path, ".pem");
+	else if (count > 1)
+		bytes_append_text(out, " of the first");
+	bytes_append_text(out, ": ");
+	append_command(out, command, wrapping, path);
+}
+
+void key_advise(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
+    const char *path, char advice[ADVICE_MAX])
+{
+	struct bytes out = BYTES_INIT;
+
+	append_advice(&out, wanted, piece, wrapping, count, path);
+	/* A command that is cut off would do harm. */
+	if (out.len >= ADVICE_MAX || out.len + strlen(path) > ROOM) {
+		bytes_clear(&out);
+		append_advice(&out, wanted, piece, wrapping, count, "");
+	}
+	(void)snprintf(advice, ADVICE_MAX, "%s", bytes_text(&out));
+	bytes_done(&out);
+}

@@ -1,0 +1,314 @@
+/* Takes files apart into keys and certificates. */
+#include "crypto/keyfile/file.h"
+
+#include "base/array.h"
+#include "crypto/keyfile/text.h"
+#include "crypto/private.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void refuse(struct key_file *file, const char *reason)
+{
+	if (!file->reason[0])
+		(void)snprintf(file->reason, sizeof(file->reason), "%s", reason);
+}
+
+/* Takes der over. */
+static void add_piece(struct key_file *file, enum piece piece, struct secret *der)
+{
+	struct key_file_piece *pieces = array_grow(file->pieces, file->count, sizeof(*pieces));
+
+	if (!pieces) {
+		refuse(file, "there is no memory for it");
+		return;
+	}
+	file->pieces = pieces;
+	pieces[file->count] = (struct key_file_piece){.piece = piece, .der = SECRET_INIT};
+	secret_move(&pieces[file->count++].der, der);
+}
+
+static void add_block(struct key_file *file, const struct pem_block *block)
+{
+	enum piece piece =
+	    block->encrypted ? PIECE_ENCRYPTED : piece_of_label(block->label, NULL, 0);
+	struct secret der = SECRET_INIT;
+
+	if (!block->is_whole) {
+		(void)snprintf(file->reason, sizeof(file->reason),
+		    "it is cut off: the line -----END %s----- is missing", block->label);
+		return;
+	}
+	/* These are not base64 alone. */
+	if (piece == PIECE_ENCRYPTED || piece == PIECE_PGP) {
+		add_piece(file, piece, &der);
+		return;
+	}
+	if (piece == PIECE_PARAMETERS)
+		return;
+	if (!pem_block_decode(block, &der)) {
+		(void)snprintf(file->reason, sizeof(file->reason),
+		    "the %s in it is damaged: some of its base64 is missing or was changed",
+		    block->label);
+		return;
+	}
+	piece = piece_of_label(block->label, der.data, der.len);
+	if (piece == PIECE_UNKNOWN)
+		piece = piece_of_der(der.data, der.len);
+	/* Other things may stand beside what is wanted. */
+	if (piece == PIECE_UNKNOWN &&
+	    (strstr(block->label, "KEY") || strstr(block->label, "CERTIFICATE")))
+		(void)snprintf(
+		    file->reason, sizeof(file->reason), "the %s in it is damaged", block->label);
+	else
+		add_piece(file, piece, &der);
+	secret_done(&der);
+}
+
+/* Base64 as AWS CLI prints keys: DER without the lines around it. */
+static bool add_bare(struct key_file *file, const struct secret *text)
+{
+	const struct pem_block block = {.body = secret_text(text), .body_len = text->len};
+	struct secret der = SECRET_INIT;
+	enum piece piece =
+	    pem_block_decode(&block, &der) ? piece_of_der(der.data, der.len) : PIECE_UNKNOWN;
+
+	if (piece != PIECE_UNKNOWN) {
+		file->wrapping = WRAPPING_BASE64;
+		add_piece(file, piece, &der);
+	}
+	secret_done(&der);
+	return piece != PIECE_UNKNOWN;
+}
+
+static void read_text(struct key_file *file, const void *data, size_t len, struct secret *text)
+{
+	const char *at = secret_text(text);
+	struct pem_block block;
+	enum piece piece;
+	bool any = false;
+
+	while (!file->reason[0] && pem_block_next(&at, &block)) {
+		any = true;
+		add_block(file, &block);
+	}
+	if (any || add_bare(file, text))
+		return;
+	piece = piece_of_file(data, len, secret_text(text));
+	if (piece != PIECE_UNKNOWN) {
+		struct secret none = SECRET_INIT;
+
+		add_piece(file, piece, &none);
+	} else if (strstr(secret_text(text), "BEGIN ") && strstr(secret_text(text), "END ")) {
+		refuse(file, "its lines BEGIN and END are damaged: they must have five dashes on "
+			     "each side, as in -----BEGIN PUBLIC KEY-----");
+	} else {
+		refuse(file, "it is not a PEM file");
+	}
+}
+
+void key_file_read(struct key_file *file, const char *path, const void *data, size_t len)
+{
+	struct secret text = SECRET_INIT, der = SECRET_INIT;
+	enum piece piece;
+
+	*file = (struct key_file){.path = path, .wrapping = WRAPPING_PEM};
+	crypto_start();
+	crypto_clear_errors();
+	if (len > INT_MAX) {
+		refuse(file, "it is too large");
+		return;
+	}
+	piece = len > 0 ? piece_of_der(data, len) : PIECE_UNKNOWN;
+	if (piece != PIECE_UNKNOWN && secret_set(&der, data, len) == 0) {
+		file->wrapping = WRAPPING_DER;
+		add_piece(file, piece, &der);
+	} else if (len > 0 && piece_is_cut(data, len)) {
+		refuse(file, "it is in DER, not PEM, and it is cut off: copy it again");
+	} else if (key_text_read(data, len, &text) != 0) {
+		refuse(file, "there is no memory for it");
+	} else {
+		read_text(file, data, len, &text);
+	}
+	secret_done(&der);
+	secret_done(&text);
+}
+
+void key_file_done(struct key_file *file)
+{
+	for (size_t i = 0; i < file->count; i++)
+		secret_done(&file->pieces[i].der);
+	free(file->pieces);
+	file->pieces = NULL;
+	file->count = 0;
+}
+
+/* Says what the file holds instead: of several things the first. */
+static void advise(struct key_file *file, enum wanted wanted)
+{
+	size_t count = 0;
+
+	if (file->reason[0])
+		return;
+	if (file->count == 0) {
+		refuse(file, "it holds parameters alone, and no key or certificate");
+		return;
+	}
+	for (size_t i = 0; i < file->count; i++)
+		count += file->pieces[i].piece == file->pieces[0].piece;
+	key_advise(wanted, file->pieces[0].piece, file->wrapping, count, file->path, file->reason);
+}
+
+/* PKCS#1: the numbers alone, which an SPKI has in its BIT STRING. */
+static EVP_PKEY *load_public(const struct key_file_piece *piece)
+{
+	/* rsaEncryption, and NULL for its parameters (RFC 8017, A.1). */
+	static const unsigned char algorithm[] = {
+	    0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00};
+
+	return piece->piece == PIECE_PUBLIC ? crypto_load_public(piece->der.data, piece->der.len)
+					    : crypto_load_public_parts(algorithm, sizeof(algorithm),
+						  piece->der.data, piece->der.len);
+}
+
+static EVP_PKEY *load_private(const struct key_file_piece *piece)
+{
+	const unsigned char *at = piece->der.data;
+
+	return d2i_AutoPrivateKey(NULL, &at, (long)piece->der.len);
+}
+
+static X509 *load_certificate(const struct key_file_piece *piece)
+{
+	const unsigned char *at = piece->der.data;
+
+	return d2i_X509(NULL, &at, (long)piece->der.len);
+}
+
+/* The key that another piece is about; NULL when it has none that can be read. */
+static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
+{
+	const unsigned char *at = piece->der.data;
+	EVP_PKEY *key = NULL;
+
+	if (piece->piece == PIECE_CERTIFICATE) {
+		X509 *certificate = load_certificate(piece);
+
+		key = certificate ? X509_get_pubkey(certificate) : NULL;
+		X509_free(certificate);
+	} else if (piece->piece == PIECE_REQUEST) {
+		X509_REQ *request = d2i_X509_REQ(NULL, &at, (long)piece->der.len);
+
+		key = request ? X509_REQ_get_pubkey(request) : NULL;
+		X509_REQ_free(request);
+	} else if (piece->piece == PIECE_PRIVATE) {
+		key = load_private(piece);
+	}
+	return key;
+}
+
+/* Beside a public key there may be what belongs to it: its private half, its certificate's chain.
+ */
+static bool others_agree(const struct key_file *file, const EVP_PKEY *key)
+{
+	size_t certificates = 0, equal = 0;
+	bool agree = true;
+
+	for (size_t i = 0; i < file->count; i++) {
+		EVP_PKEY *other = key_of_other(&file->pieces[i]);
+		bool is_equal = other && EVP_PKEY_eq(key, other) == 1;
+
+		if (file->pieces[i].piece == PIECE_CERTIFICATE) {
+			certificates++;
+			equal += is_equal;
+		} else if (other) {
+			agree = agree && is_equal;
+		}
+		EVP_PKEY_free(other);
+	}
+	return agree && (certificates == 0 || equal > 0);
+}
+
+typedef EVP_PKEY *load_fn(const struct key_file_piece *piece);
+
+/* The one key of these pieces; the same key may be there twice. */
+static EVP_PKEY *only_key(
+    struct key_file *file, enum piece piece, enum piece or_piece, load_fn *load, const char *name)
+{
+	EVP_PKEY *key = NULL;
+
+	for (size_t i = 0; i < file->count && !file->reason[0]; i++) {
+		const struct key_file_piece *at = &file->pieces[i];
+		EVP_PKEY *found;
+
+		if (at->piece != piece && at->piece != or_piece)
+			continue;
+		found = load(at);
+		if (!found)
+			(void)snprintf(file->reason, sizeof(file->reason),
+			    "the %s key in it is damaged", name);
+		else if (key && EVP_PKEY_eq(key, found) != 1)
+			(void)snprintf(file->reason, sizeof(file->reason),
+			    "it holds more than one %s key: leave the one that is meant", name);
+		if (key)
+			EVP_PKEY_free(found);
+		else
+			key = found;
+	}
+	if (!file->reason[0])
+		return key;
+	EVP_PKEY_free(key);
+	return NULL;
+}
+
+EVP_PKEY *key_file_public(struct key_file *file)
+{
+	EVP_PKEY *key = NULL;
+
+	if (file->wrapping == WRAPPING_PEM)
+		key = only_key(file, PIECE_PUBLIC, PIECE_PUBLIC_RSA, load_public, "public");
+	if (key && !others_agree(file, key)) {
+		refuse(file, "it holds a public key, and a certificate or private key of another "
+			     "one: leave the one that is meant");
+		EVP_PKEY_free(key);
+		key = NULL;
+	}
+	if (!key)
+		advise(file, WANTED_PUBLIC);
+	return key;
+}
+
+EVP_PKEY *key_file_private(struct key_file *file)
+{
+	EVP_PKEY *key = NULL;
+
+	if (file->wrapping == WRAPPING_PEM)
+		key = only_key(file, PIECE_PRIVATE, PIECE_PRIVATE, load_private, "private");
+	if (!key)
+		advise(file, WANTED_PRIVATE);
+	return key;
+}
+
+STACK_OF(X509) * key_file_certificates(struct key_file *file)
+{
+	STACK_OF(X509) *chain = sk_X509_new_null();
+
+	for (size_t i = 0; chain && file->wrapping == WRAPPING_PEM && i < file->count; i++) {
+		X509 *certificate;
+
+		if (file->pieces[i].piece != PIECE_CERTIFICATE)
+			continue;
+		certificate = load_certificate(&file->pieces[i]);
+		if (!certificate || sk_X509_push(chain, certificate) <= 0) {
+			X509_free(certificate);
+			refuse(file, "a certificate in it is damaged");
+		}
+	}
+	if (!file->reason[0] && sk_X509_num(chain) > 0)
+		return chain;
+	advise(file, WANTED_CERTIFICATE);
+	sk_X509_pop_free(chain, X509_free);
+	return NULL;
+}

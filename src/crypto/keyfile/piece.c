@@ -1,0 +1,281 @@
+/* Tells what a piece of a key file is by the elements that it begins with, or by its first words.
+ */
+#include "crypto/keyfile/piece.h"
+
+#include "base/attributes.h"
+
+#include <limits.h>
+#include <openssl/asn1.h>
+#include <openssl/x509.h>
+#include <stdbool.h>
+#include <string.h>
+
+#define CHILDREN_MAX 10 /* an RSA private key has nine, and one may follow */
+#define PKCS12_VERSION 3
+
+/* The tags of what a SEQUENCE holds. */
+struct children {
+	int tags[CHILDREN_MAX];
+	size_t count;
+	int version; /* the first INTEGER, where it has one byte */
+};
+
+/* Reads one element's header. False when it is none, or is longer than what is there. */
+static bool open_element(const unsigned char **at, const unsigned char *end, int *tag, long *len)
+{
+	int class = 0;
+	int flags = ASN1_get_object(at, len, tag, &class, (long)(end - *at));
+
+	/* Bit 0x80: an error; bit 1: of indefinite length, which DER has not. */
+	if ((flags & 0x81) != 0)
+		return false;
+	if (class != V_ASN1_UNIVERSAL)
+		*tag = -1;
+	return true;
+}
+
+static bool read_children(const unsigned char *data, size_t len, struct children *children)
+{
+	const unsigned char *at = data, *end = data + len;
+	long size = 0;
+	int tag = 0;
+
+	*children = (struct children){.version = -1};
+	if (len > INT_MAX || !open_element(&at, end, &tag, &size) || tag != V_ASN1_SEQUENCE ||
+	    size != end - at)
+		return false;
+	while (at < end && children->count < CHILDREN_MAX) {
+		if (!open_element(&at, end, &tag, &size))
+			return false;
+		if (children->count == 0 && tag == V_ASN1_INTEGER && size == 1)
+			children->version = *at;
+		children->tags[children->count++] = tag;
+		at += size;
+	}
+	return true;
+}
+
+static bool begins(const struct children *children, int first, int second)
+{
+	return children->count >= 2 && children->tags[0] == first && children->tags[1] == second;
+}
+
+static bool all_integers(const struct children *children)
+{
+	for (size_t i = 0; i < children->count; i++) {
+		if (children->tags[i] != V_ASN1_INTEGER)
+			return false;
+	}
+	return children->count > 0;
+}
+
+/* Three kinds of things are signed, and look alike from outside. */
+static enum piece shape_of_signed(const unsigned char *data, size_t len)
+{
+	const unsigned char *at = data;
+	X509 *certificate = d2i_X509(NULL, &at, (long)len);
+	X509_REQ *request;
+
+	X509_free(certificate);
+	if (certificate)
+		return PIECE_CERTIFICATE;
+	at = data;
+	request = d2i_X509_REQ(NULL, &at, (long)len);
+	X509_REQ_free(request);
+	if (request)
+		return PIECE_REQUEST;
+	at = data;
+	X509_CRL *revocations = d2i_X509_CRL(NULL, &at, (long)len);
+
+	X509_CRL_free(revocations);
+	return revocations ? PIECE_REVOCATIONS : PIECE_UNKNOWN;
+}
+
+static bool has(const void *data, size_t len, const char *word)
+{
+	return data && memmem(data, len, word, strlen(word)) != NULL;
+}
+
+/* By the algorithms that it names: pbeWithSHAAnd… of RFC 7292, appendix C. */
+static enum piece piece_of_pkcs12(const unsigned char *data, size_t len)
+{
+	static const char *const old[] = {
+	    "\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x01\x01",
+	    "\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x01\x02",
+	    "\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x01\x05",
+	    "\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x01\x06",
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(old); i++) {
+		if (has(data, len, old[i]))
+			return PIECE_PKCS12_OLD;
+	}
+	return PIECE_PKCS12;
+}
+
+/* BER of indefinite length, which some programs write for large things. */
+static enum piece piece_of_ber(const unsigned char *data)
+{
+	return data[2] == V_ASN1_INTEGER  ? PIECE_PKCS12
+	       : data[2] == V_ASN1_OBJECT ? PIECE_PKCS7
+					  : PIECE_UNKNOWN;
+}
+
+enum piece piece_of_der(const unsigned char *data, size_t len)
+{
+	struct children children;
+
+	if (len > 2 && data[0] == 0x30 && data[1] == 0x80)
+		return piece_of_ber(data);
+	if (!read_children(data, len, &children)) {
+		/* openssl x509 -trustout writes what the certificate is trusted for behind it. */
+		return len > 0 && len <= INT_MAX && data[0] == 0x30 ? shape_of_signed(data, len)
+								    : PIECE_UNKNOWN;
+	}
+	if (all_integers(&children))
+		return children.count == 2 ? PIECE_PUBLIC_RSA : PIECE_PRIVATE;
+	if (begins(&children, V_ASN1_INTEGER, V_ASN1_SEQUENCE))
+		return children.version == PKCS12_VERSION ? piece_of_pkcs12(data, len)
+							  : PIECE_PRIVATE;
+	if (begins(&children, V_ASN1_INTEGER, V_ASN1_OCTET_STRING))
+		return PIECE_PRIVATE;
+	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_BIT_STRING))
+		return PIECE_PUBLIC;
+	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_OCTET_STRING))
+		return PIECE_ENCRYPTED;
+	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_SEQUENCE))
+		return shape_of_signed(data, len);
+	if (children.count > 0 && children.tags[0] == V_ASN1_OBJECT)
+		return PIECE_PKCS7;
+	return PIECE_UNKNOWN;
+}
+
+bool piece_is_cut(const unsigned char *data, size_t len)
+{
+	/* A SEQUENCE of 128 bytes or more: no text has these two. */
+	size_t bytes = len > 1 && data[0] == 0x30 && data[1] > 0x80 ? data[1] & 0x7fU : 0;
+	size_t size = 0;
+
+	if (bytes == 0 || bytes > 4)
+		return false;
+	for (size_t i = 0; i < bytes && 2 + i < len; i++)
+		size = size << 8 | data[2 + i];
+	return len < 2 + bytes || size > len - 2 - bytes;
+}
+
+static bool ends_with(const char *text, const char *end)
+{
+	size_t len = strlen(text), end_len = strlen(end);
+
+	return len >= end_len && strcmp(text + len - end_len, end) == 0;
+}
+
+enum piece piece_of_label(const char *label, const unsigned char *data, size_t len)
+{
+	if (ends_with(label, " PARAMETERS"))
+		return PIECE_PARAMETERS;
+	if (strncmp(label, "PGP ", 4) == 0)
+		return PIECE_PGP;
+	if (strcmp(label, "OPENSSH PRIVATE KEY") == 0)
+		return has(data, len, "ssh-ed25519") ? PIECE_SSH_PRIVATE_ED25519
+						     : PIECE_SSH_PRIVATE;
+	return PIECE_UNKNOWN;
+}
+
+/* Files in a format of their own, by how they begin. */
+static const struct {
+	const char *start;
+	size_t len;
+	enum piece shape;
+} starts[] = {
+    {"\xfe\xed\xfe\xed", 4, PIECE_KEYSTORE},
+    {"\xce\xce\xce\xce", 4, PIECE_KEYSTORE},
+    {"\x1f\x8b", 2, PIECE_GZIP},
+    {"PK\x03\x04", 4, PIECE_ZIP},
+};
+
+/* "-----BEGIN " in base64; the last character has two bits of what follows. */
+#define BEGIN_IN_BASE64 "LS0tLS1CRUdJTi"
+
+static const struct {
+	const char *word;
+	enum piece shape;
+} words[] = {
+    {"ssh-ed25519 ", PIECE_SSH_ED25519},
+    {"ssh-", PIECE_SSH_PUBLIC},
+    {"ecdsa-sha2-", PIECE_SSH_PUBLIC},
+    {"---- BEGIN SSH2 PUBLIC KEY", PIECE_SSH2_PUBLIC},
+    {"PuTTY-User-Key-File-", PIECE_PUTTY},
+    {"<!DOCTYPE html", PIECE_HTML},
+    {"<html", PIECE_HTML},
+    {"<", PIECE_XML},
+    {BEGIN_IN_BASE64, PIECE_PEM_BASE64},
+};
+
+/* Binary PGP packets of a public or secret key, which begin with their version (RFC 9580, 4.2.2).
+ */
+static bool is_pgp(const unsigned char *data, size_t len)
+{
+	/* The length of the packet has one byte, or two. */
+	size_t version = len > 3 && (data[0] == 0x98 || data[0] == 0x94)   ? 2
+			 : len > 3 && (data[0] == 0x99 || data[0] == 0x95) ? 3
+									   : 0;
+
+	return version > 0 && data[version] >= 3 && data[version] <= 6;
+}
+
+/* How long the string is that a member of a JSON object has; 0 when there is none. */
+static size_t length_of_member(const char *text, const char *name)
+{
+	const char *at = strstr(text, name);
+
+	at = at ? at + strlen(name) : "";
+	at += strspn(at, " \t\n:");
+	return *at == '"' ? strcspn(at + 1, "\"") : 0;
+}
+
+/* JSON Web Keys (RFC 7518, 6), by the length of a number in base64 without padding. */
+static const struct {
+	const char *member;
+	size_t len;
+	const char *mark;
+	enum piece piece;
+} web_keys[] = {
+    {"\"n\"", 342, "\"AQAB\"", PIECE_JWK_RSA_2048},
+    {"\"n\"", 512, "\"AQAB\"", PIECE_JWK_RSA_3072},
+    {"\"n\"", 683, "\"AQAB\"", PIECE_JWK_RSA_4096},
+    {"\"x\"", 43, "\"P-256\"", PIECE_JWK_P256},
+    {"\"x\"", 64, "\"P-384\"", PIECE_JWK_P384},
+};
+
+static enum piece piece_of_json(const char *text)
+{
+	if (!strstr(text, "\"kty\""))
+		return strstr(text, "\"PublicKey\"") ? PIECE_KMS : PIECE_UNKNOWN;
+	for (size_t i = 0; i < ARRAY_LENGTH(web_keys) && !strstr(text, "\"keys\""); i++) {
+		if (strstr(text, web_keys[i].mark) &&
+		    length_of_member(text, web_keys[i].member) == web_keys[i].len)
+			return web_keys[i].piece;
+	}
+	return PIECE_JWK;
+}
+
+enum piece piece_of_file(const unsigned char *data, size_t len, const char *text)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(starts); i++) {
+		if (len >= starts[i].len && memcmp(data, starts[i].start, starts[i].len) == 0)
+			return starts[i].shape;
+	}
+	if (is_pgp(data, len))
+		return PIECE_PGP;
+	text += strspn(text, " \t\n");
+	if (!*text)
+		return PIECE_EMPTY;
+	for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
+		if (strncasecmp(text, words[i].word, strlen(words[i].word)) == 0)
+			return words[i].shape;
+	}
+	if (strstr(text, BEGIN_IN_BASE64))
+		return PIECE_SECRET;
+	return *text == '{' ? piece_of_json(text) : PIECE_UNKNOWN;
+}

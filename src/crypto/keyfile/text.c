@@ -1,0 +1,223 @@
+/* Makes plain ASCII of text in which keys and certificates come, and finds the PEM blocks in it. */
+#include "crypto/keyfile/text.h"
+
+#include "base/encoding.h"
+#include "base/utf8.h"
+
+#include <limits.h>
+#include <openssl/evp.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#define DASHES "-----"
+#define OTHER '?'
+#define ESCAPES_MAX 4 /* backslashes before one letter: a string in a string in a string */
+
+/* One character of UTF-8, or one byte where it is none: of a code page, as Windows has them. */
+static uint32_t read_utf8(const unsigned char **at, const unsigned char *end)
+{
+	const unsigned char *data = *at;
+	size_t len = utf8_length((const char *)data, (size_t)(end - data));
+
+	*at = data + (len > 0 ? len : 1);
+	return len > 0 ? utf8_code((const char *)data, len) : data[0];
+}
+
+/* The ASCII character that stands for c; 0 for what has no width. */
+static char plain(uint32_t c)
+{
+	switch (c) {
+	case '\v':
+	case '\f':
+	case 0x85:
+	case 0x2028:
+	case 0x2029:
+		return '\n';
+	case 0xa0: /* the non-breaking blank of web pages */
+	case 0x1680:
+	case 0x202f:
+	case 0x205f:
+	case 0x3000:
+		return ' ';
+	case 0xad:
+	case 0x2060:
+	case 0xfeff: /* a byte-order mark, where two files were joined, too */
+		return 0;
+	default:
+		if (c >= 0x2000 && c <= 0x200a)
+			return ' ';
+		if (c >= 0x200b && c <= 0x200d)
+			return 0;
+		if (c == 0 || c >= 0x7f)
+			return OTHER;
+		return (char)c;
+	}
+}
+
+/*
+ * "\n" and "\r" as two characters, "\\n" where that was quoted once more, "\/" as PHP writes it,
+ * and a backslash that continues a line. Returns how much of text was used, 0 when it is none of
+ * these.
+ */
+static size_t unescape(const char *text, size_t len, char *c)
+{
+	size_t n = 0;
+
+	while (n < len && n < ESCAPES_MAX && text[n] == '\\')
+		n++;
+	if (n == 0 || n == len || !strchr("nrt/\r\n", text[n]))
+		return 0;
+	*c = '\n';
+	if (text[n] == '/')
+		*c = '/';
+	else if (text[n] == 't')
+		*c = ' ';
+	return n + 1;
+}
+
+/* In place: escapes are resolved, and CR LF and a lone CR become a newline. */
+static size_t normalise(char *text, size_t len)
+{
+	size_t out = 0;
+
+	for (size_t at = 0; at < len;) {
+		char c = text[at];
+		size_t used = unescape(text + at, len - at, &c);
+
+		if (used == 0 && c == '\r') {
+			c = '\n';
+			used = at + 1 < len && text[at + 1] == '\n' ? 2 : 1;
+		}
+		text[out++] = c;
+		at += used > 0 ? used : 1;
+	}
+	return out;
+}
+
+int key_text_read(const void *data, size_t len, struct secret *text)
+{
+	struct decoded decoded;
+	int rc = decoded_open(&decoded, data, len);
+	const unsigned char *at = (const unsigned char *)decoded.start, *end = at + decoded.len;
+	size_t out = 0;
+
+	if (rc == 0)
+		rc = secret_resize(text, decoded.len);
+	while (rc == 0 && at < end) {
+		char c = plain(read_utf8(&at, end));
+
+		if (c)
+			text->data[out++] = (unsigned char)c;
+	}
+	if (rc == 0 && decoded.len > 0)
+		rc = secret_resize(text, normalise((char *)text->data, out));
+	decoded_done(&decoded);
+	return rc;
+}
+
+static const char *skip(const char *text, const char *characters)
+{
+	return text + strspn(text, characters);
+}
+
+/*
+ * The next line "-----WORD LABEL-----", though it need be no line of its own. Returns where it
+ * begins, and sets *behind; NULL when there is none.
+ */
+static const char *find_marker(
+    const char *text, const char *word, char label[PEM_LABEL_MAX], const char **behind)
+{
+	size_t word_len = strlen(word);
+
+	for (const char *start = strstr(text, DASHES); start; start = strstr(text, DASHES)) {
+		const char *name = skip(skip(start, "-"), " \t"), *end;
+		size_t len;
+
+		text = name;
+		if (strncmp(name, word, word_len) != 0 || !strchr(" \t", name[word_len]))
+			continue;
+		name = skip(name + word_len, " \t");
+		end = strstr(name, DASHES);
+		len = end ? (size_t)(end - name) : 0;
+		while (len > 0 && strchr(" \t", name[len - 1]))
+			len--;
+		if (len == 0 || len >= PEM_LABEL_MAX || memchr(name, '\n', len))
+			continue;
+		(void)snprintf(label, PEM_LABEL_MAX, "%.*s", (int)len, name);
+		*behind = skip(end, "-");
+		return start;
+	}
+	return NULL;
+}
+
+/* Header lines, such as DEK-Info, stand before the body and have a colon, which base64 has not. */
+static void skip_headers(struct pem_block *block)
+{
+	const char *colon = memrchr(block->body, ':', block->body_len);
+	const char *end = block->body + block->body_len, *line;
+
+	if (!colon)
+		return;
+	block->encrypted = memmem(block->body, block->body_len, "ENCRYPTED", 9) != NULL;
+	line = memchr(colon, '\n', (size_t)(end - colon));
+	if (!line)
+		return;
+	block->body = line;
+	block->body_len = (size_t)(end - line);
+}
+
+bool pem_block_next(const char **at, struct pem_block *block)
+{
+	char label[PEM_LABEL_MAX];
+	const char *body, *end, *next, *behind = NULL, *ignored;
+
+	if (!find_marker(*at, "BEGIN", block->label, &body))
+		return false;
+	end = find_marker(body, "END", label, &behind);
+	next = find_marker(body, "BEGIN", label, &ignored);
+	block->is_whole = end && (!next || end < next);
+	if (!block->is_whole) {
+		end = next ? next : body + strlen(body);
+		behind = end;
+	}
+	block->encrypted = false;
+	block->body = body;
+	block->body_len = (size_t)(end - body);
+	skip_headers(block);
+	*at = behind;
+	return true;
+}
+
+/* Base64 without blanks, padded as it should be. */
+static bool is_base64(const char *text, size_t len)
+{
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				     "abcdefghijklmnopqrstuvwxyz"
+				     "0123456789+/";
+	size_t n = strspn(text, digits);
+
+	return len > 0 && len % 4 == 0 && len <= INT_MAX && len - n <= 2 &&
+	       strspn(text + n, "=") == len - n;
+}
+
+bool pem_block_decode(const struct pem_block *block, struct secret *der)
+{
+	struct secret text = SECRET_INIT;
+	size_t len = 0, padding;
+	bool ok = secret_set(&text, block->body, block->body_len) == 0;
+
+	for (size_t i = 0; ok && i < text.len; i++) {
+		if (!strchr(" \t\n", text.data[i]))
+			text.data[len++] = text.data[i];
+	}
+	ok = ok && secret_resize(&text, len) == 0 && is_base64(secret_text(&text), len) &&
+	     secret_resize(der, len / 4 * 3) == 0;
+	if (ok) {
+		padding = len - strcspn(secret_text(&text), "=");
+		ok = EVP_DecodeBlock(der->data, text.data, (int)len) > 0 &&
+		     secret_resize(der, len / 4 * 3 - padding) == 0;
+	}
+	secret_done(&text);
+	return ok;
+}

@@ -1,0 +1,302 @@
+/*
+ * How many keys of each kind each user has, and what clusters have: kept when a journal begins, and
+ * compared with what there is later.
+ */
+#include "estate/journal/private.h"
+
+#include "base/array.h"
+#include "base/error.h"
+#include "estate/compare/compare.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BITS_A_BYTE 8
+/* Spreads the bits of a number, so that the sums of different sets differ: splitmix64's. */
+#define SPREAD UINT64_C(0x9e3779b97f4a7c15)
+
+void census_done(struct census *census)
+{
+	free(census->items);
+	*census = (struct census){NULL, 0};
+}
+
+/* One more of a kind; number tells it from others of the kind. */
+static int add(struct census *census, const char *cluster_id, const char *username,
+    const char *kind, uint64_t number, struct error *err)
+{
+	struct census_item *grown = array_grow(census->items, census->count, sizeof(*grown));
+	struct journal_difference *held;
+
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	census->items = grown;
+	grown[census->count] = (struct census_item){
+	    .held = {.after = 1}, .sum = (number + 1) * SPREAD ^ ((number + 1) * SPREAD) >> 29};
+	held = &grown[census->count++].held;
+	(void)snprintf(held->cluster_id, sizeof(held->cluster_id), "%s", cluster_id);
+	(void)snprintf(held->username, sizeof(held->username), "%s", username);
+	(void)snprintf(held->kind, sizeof(held->kind), "%s", kind);
+	return 0;
+}
+
+static int by_place(const void *a, const void *b)
+{
+	const struct journal_difference *x = &((const struct census_item *)a)->held;
+	const struct journal_difference *y = &((const struct census_item *)b)->held;
+	int order = strcmp(x->cluster_id, y->cluster_id);
+
+	if (order == 0)
+		order = strcmp(x->username, y->username);
+	return order != 0 ? order : strcmp(x->kind, y->kind);
+}
+
+/* Makes one of those that are alike. */
+static void join(struct census *census)
+{
+	size_t n = 0;
+
+	if (census->count > 0)
+		qsort(census->items, census->count, sizeof(*census->items), by_place);
+	for (size_t i = 0; i < census->count; i++) {
+		struct census_item *item = &census->items[i];
+
+		if (n == 0 || by_place(&census->items[n - 1], item) != 0) {
+			census->items[n++] = *item;
+			continue;
+		}
+		census->items[n - 1].held.after += item->held.after;
+		census->items[n - 1].sum += item->sum;
+	}
+	census->count = n;
+}
+
+/* Taking */
+
+static void name_kind(const struct key_view *key, char kind[64])
+{
+	static const char *const classes[] = {[KEY_CLASS_SECRET] = "",
+	    [KEY_CLASS_PUBLIC] = "public ",
+	    [KEY_CLASS_PRIVATE] = "private "};
+	const char *type = key_type_name(key->type), *class = classes[key->class];
+
+	if (key->type == KEY_RSA || key->type == KEY_DSA)
+		(void)snprintf(
+		    kind, 64, "%s%s keys, %" PRIu32 " bits", class, type, key->modulus_size_bits);
+	else if (key->type == KEY_EC)
+		(void)snprintf(kind, 64, "%s%s keys, %s", class, type, key_curve_name(key->curve));
+	else if (key->type == KEY_ML_DSA)
+		(void)snprintf(kind, 64, "%s%s keys, %s", class, type,
+		    mldsa_algorithm_name(key->mldsa_algorithm));
+	else
+		(void)snprintf(kind, 64, "%s%s keys, %" PRIu32 " bits", class, type,
+		    BITS_A_BYTE * key->key_length_bytes);
+}
+
+static int add_keys(struct census *census, const struct topology_cluster *cluster,
+    const struct partition *hsms, struct error *err)
+{
+	struct held_keys held = {NULL, 0};
+	int rc = held_keys_list(hsms, cluster->n_hsms, &held, err);
+
+	for (size_t i = 0; rc == 0 && i < held.count; i++) {
+		const struct held_key *at = &held.keys[i];
+		struct key_object key;
+		char kind[64];
+
+		rc = partition_look_key(&hsms[at->first], at->handle, &key, err);
+		if (rc != 0)
+			break;
+		name_kind(&key.view, kind);
+		/* A version is never changed, and its number not used again. */
+		rc = add(census, cluster->cluster_id, key.view.owner, kind,
+		    at->handle ^ (uint64_t)at->version << 32, err);
+		key_object_done(&key);
+	}
+	free(held.keys);
+	return rc;
+}
+
+static int add_users(struct census *census, const struct topology_cluster *cluster,
+    const struct partition *hsms, struct error *err)
+{
+	struct held_users held = {NULL, 0};
+	int rc = held_users_list(hsms, cluster->n_hsms, &held, err);
+
+	for (size_t i = 0; rc == 0 && i < held.count; i++)
+		rc = add(census, cluster->cluster_id, held.users[i].row.name,
+		    user_role_name(held.users[i].row.role), 0, err);
+	held_users_done(&held);
+	return rc;
+}
+
+static int add_content(struct estate *estate, struct census *census,
+    const struct topology_cluster *cluster, struct error *err)
+{
+	struct partition *hsms = calloc(cluster->n_hsms + 1, sizeof(*hsms));
+	char kind[64];
+	int rc = hsms ? 0 : error_raise(err, ERR_MEMORY);
+
+	(void)snprintf(kind, sizeof(kind), "HSMs, %s", hsm_type_name(cluster->type));
+	for (size_t i = 0; rc == 0 && i < cluster->n_hsms; i++) {
+		rc = partition_open(estate->store, cluster->hsms[i].partition, &hsms[i], err);
+		if (rc == 0)
+			rc = add(census, cluster->cluster_id, "", kind, 0, err);
+	}
+	if (rc == 0)
+		rc = add_users(census, cluster, hsms, err);
+	if (rc == 0)
+		rc = add_keys(census, cluster, hsms, err);
+	free(hsms);
+	return rc;
+}
+
+static int add_cluster(
+    struct estate *estate, struct census *census, const char *cluster_id, struct error *err)
+{
+	struct topology_cluster cluster;
+	bool found = false;
+	int rc = topology_find(estate->store, cluster_id, NULL, 0, &cluster, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	if (cluster.state != CLUSTER_DELETED)
+		rc = add_content(estate, census, &cluster, err);
+	topology_cluster_done(&cluster);
+	return rc;
+}
+
+static int add_backups(struct estate *estate, struct census *census, struct error *err)
+{
+	struct backup_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_backup_list(estate->store, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (rows[i].state == BACKUP_READY)
+			rc = add(census, rows[i].cluster_id, "", "backups", 0, err);
+	}
+	free(rows);
+	return rc;
+}
+
+int census_take(struct estate *estate, struct census *census, struct error *err)
+{
+	struct cluster_row *clusters = NULL;
+	size_t count = 0;
+	int rc = store_cluster_list(estate->store, &clusters, &count, err);
+
+	*census = (struct census){NULL, 0};
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_cluster(estate, census, clusters[i].cluster_id, err);
+	cluster_rows_free(clusters, count);
+	if (rc == 0)
+		rc = add_backups(estate, census, err);
+	join(census);
+	return rc;
+}
+
+uint64_t census_count_hsms(const struct census *census)
+{
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < census->count; i++) {
+		if (strncmp(census->items[i].held.kind, "HSMs", 4) == 0)
+			count += census->items[i].held.after;
+	}
+	return count;
+}
+
+/* As text: a line each, with tabs between the fields, which have none. */
+
+void census_print(const struct census *census, struct bytes *out)
+{
+	for (size_t i = 0; i < census->count; i++) {
+		const struct census_item *item = &census->items[i];
+
+		bytes_append_format(out, "%s\t%s\t%s\t%" PRIu64 "\t%" PRIu64 "\n",
+		    item->held.cluster_id, item->held.username, item->held.kind, item->held.after,
+		    item->sum);
+	}
+}
+
+static void take_field(const char **text, char *field, size_t size)
+{
+	size_t len = strcspn(*text, "\t\n");
+
+	(void)snprintf(field, size, "%.*s", (int)len, *text);
+	*text += len;
+	if (**text == '\t')
+		(*text)++;
+}
+
+int census_parse(const char *text, struct census *census, struct error *err)
+{
+	*census = (struct census){NULL, 0};
+	while (*text != '\0') {
+		struct census_item *grown =
+		    array_grow(census->items, census->count, sizeof(*grown));
+		struct census_item *item;
+		char *end;
+
+		if (!grown)
+			return error_raise(err, ERR_MEMORY);
+		census->items = grown;
+		item = &grown[census->count++];
+		*item = (struct census_item){.sum = 0};
+		take_field(&text, item->held.cluster_id, sizeof(item->held.cluster_id));
+		take_field(&text, item->held.username, sizeof(item->held.username));
+		take_field(&text, item->held.kind, sizeof(item->held.kind));
+		item->held.after = strtoull(text, &end, 10);
+		item->sum = strtoull(end, &end, 10);
+		text = end + strcspn(end, "\n");
+		text += *text == '\n';
+	}
+	return 0;
+}
+
+/* Comparing */
+
+static int tell(const struct census_item *item, uint64_t before, struct journal_report *report,
+    struct error *err)
+{
+	struct journal_difference *grown;
+
+	grown = array_grow(report->differences, report->n_differences, sizeof(*grown));
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	report->differences = grown;
+	grown[report->n_differences] = item->held;
+	grown[report->n_differences++].before = before;
+	return 0;
+}
+
+int census_compare(const struct census *before, const struct census *after,
+    struct journal_report *report, struct error *err)
+{
+	size_t i = 0, j = 0;
+	int rc = 0;
+
+	while (rc == 0 && (i < before->count || j < after->count)) {
+		const struct census_item *a = &before->items[i], *b = &after->items[j];
+		int order = j == after->count ? -1 : i == before->count ? 1 : by_place(a, b);
+		struct census_item gone;
+
+		if (order < 0) {
+			gone = *a;
+			gone.held.after = 0;
+			rc = tell(&gone, a->held.after, report, err);
+		} else if (order > 0) {
+			rc = tell(b, 0, report, err);
+		} else if (a->held.after != b->held.after || a->sum != b->sum) {
+			rc = tell(b, a->held.after, report, err);
+		}
+		i += order <= 0;
+		j += order >= 0;
+	}
+	return rc;
+}

@@ -1,0 +1,100 @@
+/* The journal is begun, written and ended. */
+#include "estate/journal/private.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "store/rows/journal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+const char journal_setting[] = "journal";
+const char journal_before_setting[] = "journal-before";
+
+/* What there is now, to be compared with what there is later: see report.c. */
+static int write_before(struct estate *estate, struct error *err)
+{
+	struct census census = {NULL, 0};
+	struct bytes text = BYTES_INIT;
+	int64_t audit = 0;
+	int rc = store_audit_last(estate->store, &audit, err);
+
+	if (rc == 0)
+		rc = census_take(estate, &census, err);
+	bytes_append_format(&text, "%" PRId64 " %" PRId64 "\n", store_now(estate->store), audit);
+	census_print(&census, &text);
+	if (rc == 0 && bytes_failed(&text))
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = store_setting_set(
+		    estate->store, journal_before_setting, bytes_text(&text), err);
+	census_done(&census);
+	bytes_done(&text);
+	return rc;
+}
+
+int estate_journal_start(struct estate *estate, struct error *err)
+{
+	bool is_on = false;
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = estate_setting_flag(estate, journal_setting, false, &is_on, err);
+	if (rc == 0 && !is_on)
+		rc = store_journal_clear(estate->store, err);
+	if (rc == 0 && !is_on)
+		rc = write_before(estate, err);
+	if (rc == 0 && !is_on)
+		rc = store_setting_set(estate->store, journal_setting, "true", err);
+	rc = estate_finish(estate, rc, err);
+	if (rc == 0)
+		estate->whole->journal = JOURNAL_ON;
+	return rc;
+}
+
+int estate_journal_stop(struct estate *estate, struct error *err)
+{
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_setting_set(estate->store, journal_setting, "false", err);
+	rc = estate_finish(estate, rc, err);
+	if (rc == 0)
+		estate->whole->journal = JOURNAL_OFF;
+	return rc;
+}
+
+void estate_journal_look(struct estate *estate)
+{
+	struct error ignored = ERROR_INIT;
+	bool is_on = false;
+
+	if (estate_setting_flag(estate, journal_setting, false, &is_on, &ignored) == 0)
+		estate->whole->journal = is_on ? JOURNAL_ON : JOURNAL_OFF;
+}
+
+void estate_journal_begin(struct estate *estate, int64_t number)
+{
+	store_set_entry(estate->store, number);
+}
+
+int estate_journal_add(struct estate *estate, const struct journal_entry *entry, struct error *err)
+{
+	int rc = 0;
+
+	/* The command has waited as long as its error says. It must not wait a second time. */
+	if (entry->error == ERR_ESTATE_BUSY)
+		store_stop_waiting(estate->store);
+	/* The transactions of the command have looked, unless there were none. */
+	if (estate->whole->journal == JOURNAL_UNKNOWN)
+		rc = estate_settle(estate, err);
+	if (rc != 0 || estate->whole->journal != JOURNAL_ON)
+		return rc;
+	rc = store_begin(estate->store, STORE_NO_FLUSH, err);
+	if (rc != 0)
+		return rc;
+	rc = store_journal_add(estate->store, entry, err);
+	return estate_finish(estate, rc, err);
+}

@@ -1,0 +1,64 @@
+/* What the control plane changes, as the journal notes it and reads it again. */
+#include "estate/journal/private.h"
+
+#include "base/error.h"
+#include "store/rows/journal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_LAG (-1)
+
+/* The names are those of AWS's operations. */
+static const struct {
+	const char *name;
+	int lag;  /* enum lag, or NO_LAG */
+	int hsms; /* how many come or go */
+} changes[CHANGES] = {
+    [CHANGE_CREATE_CLUSTER] = {"CreateCluster", LAG_CLUSTER_CREATE, 0},
+    [CHANGE_INITIALIZE_CLUSTER] = {"InitializeCluster", LAG_CLUSTER_INITIALIZE, 0},
+    [CHANGE_MODIFY_CLUSTER] = {"ModifyCluster", NO_LAG, 0},
+    [CHANGE_DELETE_CLUSTER] = {"DeleteCluster", LAG_CLUSTER_DELETE, 0},
+    [CHANGE_CREATE_HSM] = {"CreateHsm", LAG_HSM_CREATE, 1},
+    [CHANGE_DELETE_HSM] = {"DeleteHsm", LAG_HSM_DELETE, -1},
+    [CHANGE_DELETE_BACKUP] = {"DeleteBackup", NO_LAG, 0},
+    [CHANGE_RESTORE_BACKUP] = {"RestoreBackup", NO_LAG, 0},
+    [CHANGE_MODIFY_BACKUP_ATTRIBUTES] = {"ModifyBackupAttributes", NO_LAG, 0},
+    [CHANGE_COPY_BACKUP_TO_REGION] = {"CopyBackupToRegion", LAG_BACKUP, 0},
+    [CHANGE_TAG_RESOURCE] = {"TagResource", NO_LAG, 0},
+    [CHANGE_UNTAG_RESOURCE] = {"UntagResource", NO_LAG, 0},
+    [CHANGE_PUT_RESOURCE_POLICY] = {"PutResourcePolicy", NO_LAG, 0},
+    [CHANGE_DELETE_RESOURCE_POLICY] = {"DeleteResourcePolicy", NO_LAG, 0},
+};
+
+int estate_finish_change(
+    struct estate *estate, int rc, const struct change_note *note, struct error *err)
+{
+	bool is_on = false;
+
+	/* Another program may have turned it on since this one looked. */
+	if (rc == 0)
+		rc = estate_setting_flag(estate, journal_setting, false, &is_on, err);
+	if (rc == 0 && is_on)
+		rc = store_note_add(estate->store, (int)note->change,
+		    note->cluster_id ? note->cluster_id : "", note->name, note->migrated, err);
+	return estate_finish(estate, rc, err);
+}
+
+int journal_read_note(struct note_row *row, struct journal_event *event, struct error *err)
+{
+	if (row->kind >= CHANGES)
+		return error_raise(err, ERR_ESTATE_ALTERED, "a change is none that we know");
+	event->entry = row->entry;
+	event->change.what = changes[row->kind].name;
+	memcpy(event->change.cluster_id, row->cluster_id, sizeof(event->change.cluster_id));
+	event->change.name = row->name;
+	event->change.label = strdup("");
+	row->name = NULL;
+	event->hsms = changes[row->kind].hsms;
+	event->lasts = (int64_t)row->count * estate_lag_realistic(LAG_HSM_MODIFY);
+	if (changes[row->kind].lag != NO_LAG)
+		event->lasts = estate_lag_realistic((enum lag)changes[row->kind].lag);
+	return event->change.label ? 0 : error_raise(err, ERR_MEMORY);
+}

@@ -1,0 +1,83 @@
+/* Prints JSON trees. */
+#include "json/json.h"
+
+#include "json/writer.h"
+
+#include <cjson/cJSON.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The shortest text that reads as the same number. */
+static void write_double(struct json_writer *writer, const char *name, double value)
+{
+	char text[40];
+
+	if (!isfinite(value)) {
+		json_write_raw(writer, name, "null");
+		return;
+	}
+	for (int digits = 15; digits <= 17; digits++) {
+		(void)snprintf(text, sizeof(text), "%.*g", digits, value);
+		if (!islessgreater(strtod(text, NULL), value))
+			break;
+	}
+	/* Whole numbers without an exponent, as far as a double counts them one by one. */
+	if (fabs(value) < 9007199254740992.0 && !islessgreater((double)(int64_t)value, value))
+		(void)snprintf(text, sizeof(text), "%.0f", value);
+	json_write_raw(writer, name, text);
+}
+
+static void write_number(struct json_writer *writer, const char *name, const cJSON *node)
+{
+	if (cJSON_IsRaw(node))
+		json_write_raw(writer, name, node->valuestring);
+	else
+		write_double(writer, name, node->valuedouble);
+}
+
+/* As deep as the tree is. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+void json_write_value(struct json_writer *writer, const char *name, const struct json *json)
+{
+	switch (json_type_of(json)) {
+	case JSON_NULL:
+		json_write_raw(writer, name, "null");
+		return;
+	case JSON_BOOL:
+		json_write_bool(writer, name, json_bool(json));
+		return;
+	case JSON_NUMBER:
+		write_number(writer, name, (const cJSON *)json);
+		return;
+	case JSON_STRING:
+		json_write_text(writer, name, json_string(json));
+		return;
+	case JSON_ARRAY:
+		json_write_array(writer, name);
+		break;
+	case JSON_OBJECT:
+		json_write_object(writer, name);
+		break;
+	}
+	for (const cJSON *child = ((const cJSON *)json)->child; child; child = child->next)
+		json_write_value(writer, child->string, (const struct json *)child);
+	json_write_end(writer);
+}
+
+void json_print(const struct json *json, unsigned indent, struct bytes *out)
+{
+	struct json_writer writer;
+
+	json_writer_init(&writer, out, indent);
+	json_write_value(&writer, NULL, json);
+}
+
+void json_print_string(const char *text, struct bytes *out)
+{
+	struct json_writer writer;
+
+	json_writer_init(&writer, out, 0);
+	json_write_text(&writer, NULL, text);
+}

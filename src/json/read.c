@@ -1,0 +1,205 @@
+/*
+ * Reading of JSON: the text is made UTF-8 (encoding.h) and checked (scan.h), then cJSON makes
+ * the tree that json.c works with.
+ */
+#include "json/json.h"
+
+#include "base/encoding.h"
+#include "json/mistake.h"
+#include "json/scan.h"
+
+#include <cjson/cJSON.h>
+#include <ctype.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int compare_names(const void *a, const void *b)
+{
+	const cJSON *const *left = a, *const *right = b;
+
+	return strcmp((*left)->string, (*right)->string);
+}
+
+/* Two members of one name; both NULL: there are none. */
+struct twins {
+	const cJSON *a, *b;
+};
+
+/* Looks at the members of one object, not of those in it. False without memory. */
+static bool find_twins_in(const cJSON *object, struct twins *twins)
+{
+	size_t count = (size_t)cJSON_GetArraySize(object), n = 0;
+	const cJSON **members = calloc(count + 1, sizeof(const cJSON *));
+
+	if (!members)
+		return false;
+	for (const cJSON *member = object->child; member; member = member->next)
+		members[n++] = member;
+	/* Sorted, not each with each: a hostile file may hold a hundred thousand. */
+	qsort(members, n, sizeof(const cJSON *), compare_names);
+	for (size_t i = 1; i < n && !twins->a; i++) {
+		if (strcmp(members[i - 1]->string, members[i]->string) == 0)
+			*twins = (struct twins){members[i - 1], members[i]};
+	}
+	free(members);
+	return true;
+}
+
+static bool find_twins(const cJSON *tree, struct twins *twins)
+{
+	if (cJSON_IsObject(tree) && !find_twins_in(tree, twins))
+		return false;
+	for (const cJSON *child = tree->child; child && !twins->a; child = child->next) {
+		if (!find_twins(child, twins))
+			return false;
+	}
+	return true;
+}
+
+/* A text that json_scan takes, and how far it has been gone through. */
+struct cursor {
+	const char *text;
+	size_t len, at;
+};
+
+static void skip_string(struct cursor *cursor)
+{
+	for (cursor->at++; cursor->text[cursor->at] != '"'; cursor->at++)
+		cursor->at += cursor->text[cursor->at] == '\\';
+	cursor->at++;
+}
+
+/* To the next value, or to the name of a member. There is one. */
+static void skip_signs(struct cursor *cursor)
+{
+	while (strchr(" \t\r\n,:]}", cursor->text[cursor->at]))
+		cursor->at++;
+}
+
+/* Over a number, true, false or null. */
+static void skip_word(struct cursor *cursor)
+{
+	while (cursor->at < cursor->len && (isalnum((unsigned char)cursor->text[cursor->at]) ||
+					       strchr("+-.", cursor->text[cursor->at])))
+		cursor->at++;
+}
+
+/* A number keeps its own text. False without memory. */
+static bool keep_number(cJSON *number, const char *text, size_t len)
+{
+	number->type = cJSON_Raw;
+	number->valuestring = cJSON_malloc(len + 1);
+	if (!number->valuestring)
+		return false;
+	memcpy(number->valuestring, text, len);
+	number->valuestring[len] = '\0';
+	return true;
+}
+
+/*
+ * Gives each node its place in the text, in valueint, and each number its text. The text has them
+ * in the order of the tree.
+ */
+static bool keep_text(cJSON *node, struct cursor *cursor)
+{
+	size_t start;
+
+	skip_signs(cursor);
+	node->valueint = (int)cursor->at;
+	if (node->string) {
+		skip_string(cursor);
+		skip_signs(cursor);
+	}
+	start = cursor->at;
+	if (cJSON_IsString(node)) {
+		skip_string(cursor);
+	} else if (cJSON_IsArray(node) || cJSON_IsObject(node)) {
+		cursor->at++;
+		for (cJSON *child = node->child; child; child = child->next) {
+			if (!keep_text(child, cursor))
+				return false;
+		}
+	} else {
+		skip_word(cursor);
+		if (cJSON_IsNumber(node))
+			return keep_number(node, cursor->text + start, cursor->at - start);
+	}
+	return true;
+}
+
+/* Makes the places of nodes their lines, counted on from *line, which that of at is. */
+static void number_lines(cJSON *node, const char *text, size_t *at, size_t *line)
+{
+	*line += json_lines_between(text, *at, (size_t)node->valueint);
+	*at = (size_t)node->valueint;
+	node->valueint = (int)*line;
+	for (cJSON *child = node->child; child; child = child->next)
+		number_lines(child, text, at, line);
+}
+
+/* Blames the later one, and names the line of the other. */
+static void tell_twins(
+    const struct twins *twins, const struct decoded *text, char *reason, size_t reason_size)
+{
+	size_t a = (size_t)twins->a->valueint, b = (size_t)twins->b->valueint;
+	char what[80];
+
+	(void)snprintf(what, sizeof(what),
+	    "a member of this name is there twice, first on line %zu: remove one",
+	    1 + json_lines_between(text->start, 0, a < b ? a : b));
+	json_mistake_tell(
+	    &(struct json_mistake){
+		.text = text->start, .len = text->len, .at = a < b ? b : a, .what = what},
+	    reason, reason_size);
+}
+
+static struct json *parse_text(
+    const struct decoded *text, bool takes_wrapped, char *reason, size_t reason_size)
+{
+	struct cursor cursor = {.text = text->start, .len = text->len};
+	struct twins twins = {NULL, NULL};
+	size_t at = 0, line = 1;
+	cJSON *tree;
+
+	if (!json_scan(text->start, text->len, takes_wrapped, reason, reason_size))
+		return NULL;
+	tree = text->len < INT_MAX ? cJSON_ParseWithLength(text->start, text->len) : NULL;
+	if (!tree || !keep_text(tree, &cursor) || !find_twins(tree, &twins)) {
+		snprintf(reason, reason_size, "out of memory");
+		json_free((struct json *)tree);
+		return NULL;
+	}
+	if (twins.a) {
+		tell_twins(&twins, text, reason, reason_size);
+		json_free((struct json *)tree);
+		return NULL;
+	}
+	number_lines(tree, text->start, &at, &line);
+	return (struct json *)tree;
+}
+
+static struct json *parse(
+    const void *data, size_t len, bool takes_wrapped, char *reason, size_t reason_size)
+{
+	struct json *json = NULL;
+	struct decoded text;
+
+	if (decoded_open(&text, data, len) == 0)
+		json = parse_text(&text, takes_wrapped, reason, reason_size);
+	else
+		snprintf(reason, reason_size, "out of memory");
+	decoded_done(&text);
+	return json;
+}
+
+struct json *json_parse(const void *data, size_t len, char *reason, size_t reason_size)
+{
+	return parse(data, len, false, reason, reason_size);
+}
+
+struct json *json_parse_wrapped(const void *data, size_t len, char *reason, size_t reason_size)
+{
+	return parse(data, len, true, reason, reason_size);
+}

@@ -1,0 +1,295 @@
+/*
+ * Strict checking of a JSON text, with the place of what is wrong.
+ *
+ * cJSON takes more than RFC 8259 allows (leading zeros, raw controls in strings, bytes that are not
+ * UTF-8) and says little of what it refuses, so each text goes through here first.
+ */
+#include "json/scan.h"
+
+#include "base/utf8.h"
+#include "json/mistake.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* cJSON copies numbers to a buffer of 64. */
+#define NUMBER_MAX 63
+
+struct scanner {
+	const char *text;
+	size_t len, at;
+	bool takes_wrapped;
+	unsigned depth;
+	char closer;             /* of the innermost object or array that is open; NUL: none */
+	size_t opened;           /* where that begins */
+	enum json_wanted wanted; /* where the text goes wrong, at at */
+	const char *what;        /* the cause; NULL: what is wanted is not there */
+};
+
+static bool scan_value(struct scanner *scanner);
+
+static bool refuse(struct scanner *scanner, const char *what)
+{
+	scanner->what = what;
+	return false;
+}
+
+static bool refuse_here(struct scanner *scanner, enum json_wanted wanted)
+{
+	scanner->wanted = wanted;
+	return false;
+}
+
+/* The character at hand, NUL at the end: none of the grammar's characters is NUL. */
+static char peek(const struct scanner *scanner)
+{
+	return scanner->at < scanner->len ? scanner->text[scanner->at] : '\0';
+}
+
+static bool accept(struct scanner *scanner, char c)
+{
+	if (scanner->at >= scanner->len || scanner->text[scanner->at] != c)
+		return false;
+	scanner->at++;
+	return true;
+}
+
+static void skip_blanks(struct scanner *scanner)
+{
+	while (scanner->at < scanner->len && strchr(" \t\r\n", scanner->text[scanner->at]) &&
+	       scanner->text[scanner->at])
+		scanner->at++;
+}
+
+/* The four digits behind \u; -1 when they are not four digits. */
+static long scan_unit(struct scanner *scanner)
+{
+	char digits[5] = "";
+
+	if (scanner->len - scanner->at < 4)
+		return -1;
+	memcpy(digits, scanner->text + scanner->at, 4);
+	if (strspn(digits, "0123456789abcdefABCDEF") != 4)
+		return -1;
+	scanner->at += 4;
+	return strtol(digits, NULL, 16);
+}
+
+/* What follows \u. */
+static bool scan_code(struct scanner *scanner)
+{
+	static const char half[] = "this is half of a character: two \\u make one";
+	long unit = scan_unit(scanner);
+
+	if (unit < 0)
+		return refuse(scanner, "four hexadecimal digits follow \\u");
+	if (unit == 0)
+		return refuse(scanner, "the character NUL is not taken: remove it");
+	if (unit < 0xd800 || unit > 0xdfff)
+		return true;
+	if (unit > 0xdbff || !accept(scanner, '\\') || !accept(scanner, 'u'))
+		return refuse(scanner, half);
+	unit = scan_unit(scanner);
+	return (unit >= 0xdc00 && unit <= 0xdfff) || refuse(scanner, half);
+}
+
+/* What follows a backslash. */
+static bool scan_escape(struct scanner *scanner)
+{
+	char c = peek(scanner);
+
+	if (c == '\0' || !strchr("\"\\/bfnrtu", c))
+		return refuse(
+		    scanner, "this cannot follow a \\: a backslash itself is written \\\\");
+	scanner->at++;
+	return c != 'u' || scan_code(scanner);
+}
+
+/*
+ * Passes over a string of base64, from start on, that was broken into lines, as openssl base64
+ * prints it; up to the quote that closes it.
+ */
+static bool skip_wrapped(struct scanner *scanner, size_t start)
+{
+	size_t end = start;
+
+	while (end < scanner->len &&
+	       (isalnum((unsigned char)scanner->text[end]) ||
+		   (scanner->text[end] && strchr("+/= \t\r\n", scanner->text[end]))))
+		end++;
+	if (!scanner->takes_wrapped || end == scanner->len || scanner->text[end] != '"')
+		return false;
+	scanner->at = end;
+	return true;
+}
+
+static const char *control_in_string(char c)
+{
+	if (c == '\n' || c == '\r')
+		return "the line ends within a string: close it with \", or write \\n";
+	return c == '\t' ? "a tab in a string is written \\t"
+			 : "a control character in a string is written \\u00..";
+}
+
+/* The quote is at hand. */
+static bool scan_string(struct scanner *scanner)
+{
+	size_t start = ++scanner->at;
+
+	while (scanner->at < scanner->len) {
+		size_t n;
+
+		if (accept(scanner, '"'))
+			return true;
+		if (accept(scanner, '\\')) {
+			if (!scan_escape(scanner))
+				return false;
+			continue;
+		}
+		if ((unsigned char)peek(scanner) < ' ') {
+			if (!skip_wrapped(scanner, start))
+				return refuse(scanner, control_in_string(peek(scanner)));
+			continue;
+		}
+		n = utf8_length(scanner->text + scanner->at, scanner->len - scanner->at);
+		if (n == 0)
+			return false;
+		scanner->at += n;
+	}
+	return refuse(scanner, "a string has no closing \", or it was cut off");
+}
+
+static bool scan_digits(struct scanner *scanner)
+{
+	size_t start = scanner->at;
+
+	while (isdigit((unsigned char)peek(scanner)))
+		scanner->at++;
+	return scanner->at > start || refuse(scanner, "a digit is missing here");
+}
+
+static bool scan_number(struct scanner *scanner)
+{
+	size_t start = scanner->at;
+	char copy[NUMBER_MAX + 1] = "";
+
+	accept(scanner, '-');
+	if (accept(scanner, '0')) {
+		if (isalnum((unsigned char)peek(scanner)) && tolower(peek(scanner)) != 'e')
+			return refuse(scanner, "numbers are decimal and do not begin with 0");
+	} else if (!isdigit((unsigned char)peek(scanner))) {
+		scanner->at = start;
+		return refuse_here(scanner, WANTED_VALUE);
+	} else if (!scan_digits(scanner)) {
+		return false;
+	}
+	if (accept(scanner, '.') && !scan_digits(scanner))
+		return false;
+	if (accept(scanner, 'e') || accept(scanner, 'E')) {
+		if (!accept(scanner, '+'))
+			accept(scanner, '-');
+		if (!scan_digits(scanner))
+			return false;
+	}
+	if (scanner->at - start <= NUMBER_MAX) {
+		memcpy(copy, scanner->text + start, scanner->at - start);
+		if (isfinite(strtod(copy, NULL)))
+			return true;
+	}
+	scanner->at = start;
+	return refuse(scanner, "number out of range");
+}
+
+static bool scan_word(struct scanner *scanner, const char *word)
+{
+	size_t len = strlen(word);
+
+	if (scanner->len - scanner->at < len || memcmp(scanner->text + scanner->at, word, len) != 0)
+		return refuse_here(scanner, WANTED_VALUE);
+	scanner->at += len;
+	return true;
+}
+
+static bool scan_member(struct scanner *scanner)
+{
+	skip_blanks(scanner);
+	if (peek(scanner) != '"')
+		return refuse_here(scanner, WANTED_NAME);
+	if (!scan_string(scanner))
+		return false;
+	skip_blanks(scanner);
+	return accept(scanner, ':') ? scan_value(scanner) : refuse_here(scanner, WANTED_COLON);
+}
+
+/* Elements up to closer; the opening character is behind. */
+static bool scan_elements(
+    struct scanner *scanner, char closer, bool (*scan_element)(struct scanner *))
+{
+	const char outer_closer = scanner->closer;
+	const size_t outer_opened = scanner->opened;
+
+	if (++scanner->depth > JSON_DEPTH_MAX)
+		return refuse(scanner, "nested too deeply");
+	scanner->closer = closer;
+	scanner->opened = scanner->at - 1;
+	skip_blanks(scanner);
+	if (!accept(scanner, closer)) {
+		do {
+			if (!scan_element(scanner))
+				return false;
+		} while (accept(scanner, ','));
+		if (!accept(scanner, closer))
+			return refuse_here(scanner, WANTED_COMMA);
+	}
+	scanner->depth--;
+	scanner->closer = outer_closer;
+	scanner->opened = outer_opened;
+	return true;
+}
+
+/* A value with the blanks around it. */
+static bool scan_value(struct scanner *scanner)
+{
+	bool ok;
+
+	skip_blanks(scanner);
+	if (accept(scanner, '{'))
+		ok = scan_elements(scanner, '}', scan_member);
+	else if (accept(scanner, '['))
+		ok = scan_elements(scanner, ']', scan_value);
+	else if (peek(scanner) == '"')
+		ok = scan_string(scanner);
+	else if (peek(scanner) == 't')
+		ok = scan_word(scanner, "true");
+	else if (peek(scanner) == 'f')
+		ok = scan_word(scanner, "false");
+	else if (peek(scanner) == 'n')
+		ok = scan_word(scanner, "null");
+	else if (peek(scanner) == '-' || isdigit((unsigned char)peek(scanner)))
+		ok = scan_number(scanner);
+	else
+		ok = refuse_here(scanner, WANTED_VALUE);
+	if (ok)
+		skip_blanks(scanner);
+	return ok;
+}
+
+bool json_scan(const char *text, size_t len, bool takes_wrapped, char *reason, size_t reason_size)
+{
+	struct scanner scanner = {.text = text, .len = len, .takes_wrapped = takes_wrapped};
+
+	if (scan_value(&scanner) && (scanner.at == len || refuse_here(&scanner, WANTED_END)))
+		return true;
+	json_mistake_tell(&(struct json_mistake){.text = text,
+			      .len = len,
+			      .at = scanner.at,
+			      .wanted = scanner.wanted,
+			      .what = scanner.what,
+			      .closer = scanner.closer,
+			      .opened = scanner.opened},
+	    reason, reason_size);
+	return false;
+}

@@ -1,0 +1,150 @@
+/* What falls due for keys: deletion, rotation, and the expiry of what was imported. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "base/ports.h"
+#include "store/rows/estate.h"
+#include "store/rows/kms.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A task is about the number of a key's row: ids are longer than a task has room for. */
+#define RESOURCE_START "kms-"
+#define RESOURCE RESOURCE_START "%" PRId64
+
+int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
+{
+	struct kms_material template = {.on_demand = on_demand};
+	struct secret plain = SECRET_INIT;
+	int rc = secret_resize(&plain, KMS_SYMMETRIC_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+
+	if (rc == 0)
+		rc = ports_random(store_ports(store), plain.data, plain.len, err);
+	if (rc == 0)
+		rc = store_stamp(store, 0, &template.rotated, err);
+	if (rc == 0)
+		rc = kms_material_add(store, key, &plain, &template, err);
+	secret_done(&plain);
+	return rc;
+}
+
+static void earlier(int64_t time, int64_t *next)
+{
+	if (time != 0 && (*next == 0 || time < *next))
+		*next = time;
+}
+
+/* The first expiry among the key's materials. */
+static int next_expiry(
+    struct store *store, const struct kms_key *key, int64_t *next, struct error *err)
+{
+	struct kms_material *materials = NULL;
+	size_t count = 0;
+	int rc = kms_material_list(store, key, &materials, &count, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; i < count; i++)
+		earlier(materials[i].expires, next);
+	kms_materials_free(materials, count);
+	return 0;
+}
+
+int kms_expect(struct store *store, const struct kms_key *key, struct error *err)
+{
+	char resource[RESOURCE_ID_MAX + 1];
+	int64_t next = 0;
+	int rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
+
+	earlier(key->deletion, &next);
+	if (key->deletion == 0)
+		earlier(key->next_rotation, &next);
+	(void)snprintf(resource, sizeof(resource), RESOURCE, key->number);
+	if (rc != 0)
+		return rc;
+	return next != 0 ? store_task_put(store, TASK_KMS_KEY, resource, next, err)
+			 : store_task_drop(store, resource, err);
+}
+
+/* With its aliases and materials, which go with the row, its tags and its policy. */
+static int delete_key(struct store *store, const struct kms_key *key, struct error *err)
+{
+	struct tag *tags = NULL;
+	size_t count = 0;
+	int rc = store_tag_list(store, key->id, &tags, &count, err);
+
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = store_tag_remove(store, key->id, tags[i].key, err);
+	free(tags);
+	if (rc == 0)
+		rc = store_policy_remove(store, key->id, err);
+	if (rc == 0)
+		rc = kms_record_event(store, "DeleteKey", key, NULL, err);
+	return rc == 0 ? store_kms_remove(store, key->number, err) : rc;
+}
+
+static int expire(struct store *store, struct kms_key *key, int64_t now, struct error *err)
+{
+	struct kms_material *materials = NULL;
+	size_t count = 0;
+	int rc = kms_material_list(store, key, &materials, &count, err);
+
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		struct kms_material *material = &materials[i];
+
+		if (material->expires == 0 || material->expires > now)
+			continue;
+		rc = kms_material_drop(store, key, material, err);
+		if (rc == 0)
+			rc = kms_record_event(store, "DeleteExpiredKeyMaterial", key,
+			    key->spec == KMS_SYMMETRIC_DEFAULT ? material->id : NULL, err);
+	}
+	kms_materials_free(materials, count);
+	return rc;
+}
+
+static int expire_and_rotate(struct store *store, struct kms_key *key, struct error *err)
+{
+	int64_t now = store_lived(store);
+	int rc = 0;
+
+	if (key->origin == KMS_ORIGIN_EXTERNAL)
+		rc = expire(store, key, now, err);
+	if (rc == 0 && key->next_rotation != 0 && key->next_rotation <= now && key->deletion == 0) {
+		/* A key that is disabled, or has waited for long, rotates once. */
+		if (!key->is_disabled)
+			rc = kms_rotate(store, key, false, err);
+		if (rc == 0)
+			rc = store_stamp(
+			    store, (int64_t)key->rotation_days * KMS_DAY, &key->next_rotation, err);
+	}
+	return rc == 0 ? kms_key_put(store, key, err) : rc;
+}
+
+int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *deleted,
+    void *context, struct error *err)
+{
+	struct kms_key key;
+	bool found = false;
+	int64_t number = 0;
+	int rc = 0;
+
+	if (strncmp(resource_id, RESOURCE_START, strlen(RESOURCE_START)) == 0)
+		number = strtoll(resource_id + strlen(RESOURCE_START), NULL, 10);
+	if (number != 0)
+		rc = kms_key_at(store, number, &key, &found, err);
+	if (rc != 0 || !found)
+		return rc;
+	if (key.deletion != 0 && key.deletion <= store_lived(store)) {
+		rc = delete_key(store, &key, err);
+		if (rc == 0 && key.key_store[0] != '\0')
+			rc = deleted(context, &key, err);
+	} else {
+		rc = expire_and_rotate(store, &key, err);
+	}
+	kms_key_done(&key);
+	return rc;
+}

@@ -1,0 +1,46 @@
+/* CloudTrail's records of what KMS does without a call. No value in them is a text of users. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "base/ports.h"
+#include "localhsm/resource.h"
+#include "store/rows/estate.h"
+
+#include <time.h>
+
+#define ACCOUNT "\"" ESTATE_ACCOUNT "\""
+
+int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
+    const char *material, struct error *err)
+{
+	time_t seconds = (time_t)(store_now(store) / 1000000);
+	char id[UUID_SIZE], arn[KMS_ARN_SIZE], when[64];
+	struct bytes record = BYTES_INIT;
+	struct tm utc;
+	int rc = ports_uuid(store_ports(store), id, err);
+
+	if (rc != 0)
+		return rc;
+	if (!gmtime_r(&seconds, &utc) || strftime(when, sizeof(when), "%FT%TZ", &utc) == 0)
+		when[0] = '\0';
+	kms_arn(key, arn);
+	bytes_append_format(&record,
+	    "{\"eventVersion\":\"1.09\","
+	    "\"userIdentity\":{\"accountId\":" ACCOUNT ",\"invokedBy\":\"AWS Internal\"},"
+	    "\"eventTime\":\"%s\",\"eventSource\":\"kms.amazonaws.com\",\"eventName\":\"%s\","
+	    "\"awsRegion\":\"%s\",\"sourceIPAddress\":\"AWS Internal\","
+	    "\"userAgent\":\"AWS Internal\",\"requestParameters\":null,\"responseElements\":null,"
+	    "\"eventID\":\"%s\",\"readOnly\":false,\"resources\":"
+	    "[{\"accountId\":" ACCOUNT ",\"type\":\"AWS::KMS::Key\",\"ARN\":\"%s\"}],"
+	    "\"eventType\":\"AwsServiceEvent\",\"recipientAccountId\":" ACCOUNT ","
+	    "\"serviceEventDetails\":{\"keyId\":\"%s\"",
+	    when, name, key->region, id, arn, key->id);
+	if (material)
+		bytes_append_format(&record, ",\"keyMaterialId\":\"%s\"", material);
+	bytes_append_text(&record, "},\"eventCategory\":\"Management\"}");
+	rc = bytes_failed(&record)
+		 ? error_raise(err, ERR_MEMORY)
+		 : store_api_call_add(store, key->region, bytes_text(&record), err);
+	bytes_done(&record);
+	return rc;
+}

@@ -1,0 +1,168 @@
+/* Keys as rows of the store. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "localhsm/resource.h"
+#include "store/rows/kms.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void kms_key_done(struct kms_key *key)
+{
+	free(key->description);
+	key->description = NULL;
+	bytes_done(&key->public_key);
+}
+
+/* In the order in which they are read. New members go to the end. */
+static void write_key(const struct kms_key *key, struct bytes *record)
+{
+	const char *description = key->description ? key->description : "";
+
+	bytes_append_u32(record, (uint32_t)key->spec);
+	bytes_append_u32(record, (uint32_t)key->usage);
+	bytes_append_u32(record, (uint32_t)key->origin);
+	bytes_append_u32(record, key->is_disabled);
+	bytes_append_u32(record, key->has_material);
+	bytes_append_blob(record, key->material, strlen(key->material));
+	bytes_append_u64(record, (uint64_t)key->created);
+	bytes_append_u64(record, (uint64_t)key->deletion);
+	bytes_append_u64(record, key->rotation_days);
+	bytes_append_u64(record, (uint64_t)key->next_rotation);
+	bytes_append_blob(record, description, strlen(description));
+	bytes_append_blob(record, key->public_key.data, key->public_key.len);
+	bytes_append_blob(record, key->key_store, strlen(key->key_store));
+	bytes_append_u64(record, key->handle);
+}
+
+static int damaged(struct error *err)
+{
+	return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+}
+
+static int read_key(const struct kms_row *row, struct kms_key *key, struct error *err)
+{
+	struct bytes_reader reader;
+	const unsigned char *material, *description, *spki, *key_store = NULL;
+	size_t material_len = 0, description_len = 0, spki_len = 0, key_store_len = 0;
+
+	*key = (struct kms_key){.number = row->number, .public_key = BYTES_INIT};
+	memcpy(key->region, row->region, sizeof(key->region));
+	(void)snprintf(key->id, sizeof(key->id), "%.*s", KMS_KEY_ID_LEN, row->name);
+	bytes_reader_init(&reader, row->record.data, row->record.len);
+	key->spec = (enum kms_spec)bytes_read_u32(&reader);
+	key->usage = (enum kms_usage)bytes_read_u32(&reader);
+	key->origin = (enum kms_origin)bytes_read_u32(&reader);
+	key->is_disabled = bytes_read_u32(&reader) != 0;
+	key->has_material = bytes_read_u32(&reader) != 0;
+	material = bytes_read_blob(&reader, &material_len);
+	key->created = (int64_t)bytes_read_u64(&reader);
+	key->deletion = (int64_t)bytes_read_u64(&reader);
+	key->rotation_days = bytes_read_u64(&reader);
+	key->next_rotation = (int64_t)bytes_read_u64(&reader);
+	description = bytes_read_blob(&reader, &description_len);
+	spki = bytes_read_blob(&reader, &spki_len);
+	/* Keys that were made before there were key stores end here. */
+	if (!bytes_reader_at_end(&reader)) {
+		key_store = bytes_read_blob(&reader, &key_store_len);
+		key->handle = bytes_read_u64(&reader);
+	}
+	if (reader.failed || key->spec >= KMS_SPECS || key->usage >= KMS_USAGES ||
+	    key->origin >= KMS_ORIGINS || material_len > KMS_MATERIAL_ID_LEN ||
+	    key_store_len > KMS_STORE_ID_LEN)
+		return damaged(err);
+	if (material_len > 0)
+		memcpy(key->material, material, material_len);
+	if (key_store_len > 0)
+		memcpy(key->key_store, key_store, key_store_len);
+	if (description_len > 0) {
+		key->description = strndup((const char *)description, description_len);
+		if (!key->description)
+			return error_raise(err, ERR_MEMORY);
+	}
+	if (spki_len > 0)
+		bytes_append(&key->public_key, spki, spki_len);
+	return bytes_failed(&key->public_key) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+int kms_key_put(struct store *store, struct kms_key *key, struct error *err)
+{
+	struct kms_row row = {.number = key->number, .kind = KMS_KEY, .record = BYTES_INIT};
+	int rc;
+
+	memcpy(row.region, key->region, sizeof(row.region));
+	memcpy(row.name, key->id, sizeof(key->id));
+	write_key(key, &row.record);
+	rc = store_kms_put(store, &row, err);
+	key->number = row.number;
+	kms_row_done(&row);
+	return rc == 0 ? kms_expect(store, key, err) : rc;
+}
+
+/* Takes the row over. */
+static int take(struct kms_row *row, bool found, struct kms_key *key, struct error *err)
+{
+	int rc = found ? read_key(row, key, err) : 0;
+
+	if (rc != 0)
+		kms_key_done(key);
+	if (found)
+		kms_row_done(row);
+	return rc;
+}
+
+int kms_key_get(struct store *store, const char *region, const char *id, struct kms_key *key,
+    bool *found, struct error *err)
+{
+	struct kms_row row;
+	int rc = store_kms_get(store, KMS_KEY, region, id, &row, found, err);
+
+	return rc == 0 ? take(&row, *found, key, err) : rc;
+}
+
+int kms_key_at(
+    struct store *store, int64_t number, struct kms_key *key, bool *found, struct error *err)
+{
+	struct kms_row row;
+	int rc = store_kms_at(store, number, &row, found, err);
+
+	return rc == 0 ? take(&row, *found, key, err) : rc;
+}
+
+static int read_item(const struct kms_row *row, void *item, struct error *err)
+{
+	return read_key(row, item, err);
+}
+
+static void item_done(void *item)
+{
+	kms_key_done(item);
+}
+
+static const struct kms_reader reader = {sizeof(struct kms_key), read_item, item_done};
+
+int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
+    struct kms_key **keys, size_t *count, struct error *err)
+{
+	const struct kms_query query = {
+	    .kind = KMS_KEY, .region = region, .after = after, .most = most};
+	void *items = NULL;
+	int rc = kms_list(store, &query, &reader, &items, count, err);
+
+	if (rc == 0)
+		*keys = items;
+	return rc;
+}
+
+void kms_keys_free(struct kms_key *keys, size_t count)
+{
+	kms_items_free(&reader, keys, count);
+}
+
+void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE])
+{
+	(void)snprintf(
+	    arn, KMS_ARN_SIZE, KMS_ARN_START "%s:" ESTATE_ACCOUNT ":key/%s", key->region, key->id);
+}

@@ -1,0 +1,255 @@
+/* The material of keys, which is sealed. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "store/rows/kms.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* So that one cannot stand in the place of another. */
+#define PURPOSE_MAX 96
+
+static void purpose_of(const char *id, char purpose[PURPOSE_MAX])
+{
+	(void)snprintf(purpose, PURPOSE_MAX, "kms material %s", id);
+}
+
+void kms_material_done(struct kms_material *material)
+{
+	bytes_done(&material->sealed);
+}
+
+int kms_material_id(struct store *store, const struct kms_key *key, const struct secret *plain,
+    char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
+{
+	struct secret data = SECRET_INIT;
+	struct bytes hex = BYTES_INIT;
+	unsigned char mac[KMS_MATERIAL_ID_LEN / 2];
+	int rc = secret_set_text(&data, "kms material id ");
+
+	if (rc == 0)
+		rc = secret_append(&data, key->id, strlen(key->id));
+	if (rc == 0)
+		rc = secret_append(&data, plain->data, plain->len);
+	rc = rc == 0 ? store_mac(store, data.data, data.len, mac, err)
+		     : error_raise(err, ERR_MEMORY);
+	secret_done(&data);
+	if (rc != 0)
+		return rc;
+	bytes_append_hex(&hex, mac, sizeof(mac));
+	if (!bytes_failed(&hex))
+		memcpy(id, hex.data, KMS_MATERIAL_ID_LEN + 1);
+	else
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_done(&hex);
+	return rc;
+}
+
+/* New members go to the end. */
+static int put(struct store *store, struct kms_material *material, struct error *err)
+{
+	struct kms_row row = {.number = material->number,
+	    .kind = KMS_MATERIAL,
+	    .owner = material->key,
+	    .record = BYTES_INIT};
+	int rc;
+
+	memcpy(row.region, material->region, sizeof(row.region));
+	memcpy(row.name, material->id, sizeof(material->id));
+	bytes_append_u64(&row.record, (uint64_t)material->rotated);
+	bytes_append_u32(&row.record, material->on_demand);
+	bytes_append_u64(&row.record, (uint64_t)material->expires);
+	bytes_append_blob(&row.record, material->sealed.data, material->sealed.len);
+	bytes_append_u32(&row.record, material->is_pending);
+	bytes_append_blob(&row.record, material->description, strlen(material->description));
+	rc = store_kms_put(store, &row, err);
+	material->number = row.number;
+	kms_row_done(&row);
+	return rc;
+}
+
+static int read_material(
+    const struct kms_row *row, struct kms_material *material, struct error *err)
+{
+	const unsigned char *sealed, *description;
+	struct bytes_reader reader;
+	size_t len = 0, description_len = 0;
+
+	*material =
+	    (struct kms_material){.number = row->number, .key = row->owner, .sealed = BYTES_INIT};
+	memcpy(material->region, row->region, sizeof(material->region));
+	(void)snprintf(material->id, sizeof(material->id), "%.*s", KMS_MATERIAL_ID_LEN, row->name);
+	bytes_reader_init(&reader, row->record.data, row->record.len);
+	material->rotated = (int64_t)bytes_read_u64(&reader);
+	material->on_demand = bytes_read_u32(&reader) != 0;
+	material->expires = (int64_t)bytes_read_u64(&reader);
+	sealed = bytes_read_blob(&reader, &len);
+	material->is_pending = bytes_read_u32(&reader) != 0;
+	description = bytes_read_blob(&reader, &description_len);
+	if (reader.failed || description_len >= sizeof(material->description))
+		return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+	if (description_len > 0)
+		memcpy(material->description, description, description_len);
+	if (len > 0)
+		bytes_append(&material->sealed, sealed, len);
+	return bytes_failed(&material->sealed) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+/* Stores imported material and keeps the current one. The key works only if none is missing. */
+static int put_other(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	struct kms_material *all = NULL;
+	size_t count = 0;
+	int rc = put(store, material, err);
+
+	if (rc == 0)
+		rc = kms_material_list(store, key, &all, &count, err);
+	if (rc != 0)
+		return rc;
+	key->has_material = true;
+	for (size_t i = 0; i < count; i++)
+		key->has_material = key->has_material && all[i].sealed.len > 0;
+	kms_materials_free(all, count);
+	return 0;
+}
+
+/* Stores it as the key's current one. */
+static int put_current(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	int rc = put(store, material, err);
+
+	if (rc == 0) {
+		memcpy(key->material, material->id, sizeof(key->material));
+		key->has_material = true;
+	}
+	return rc;
+}
+
+int kms_material_add(struct store *store, struct kms_key *key, const struct secret *plain,
+    const struct kms_material *template, struct error *err)
+{
+	struct kms_material material = {.sealed = BYTES_INIT};
+	char purpose[PURPOSE_MAX];
+	int rc;
+
+	if (template)
+		material = *template;
+	material.sealed = (struct bytes)BYTES_INIT;
+	material.key = key->number;
+	memcpy(material.region, key->region, sizeof(material.region));
+	rc = kms_material_id(store, key, plain, material.id, err);
+	purpose_of(material.id, purpose);
+	if (rc == 0)
+		rc = store_seal(store, purpose, plain, &material.sealed, err);
+	if (rc == 0 && (material.number != 0 || material.is_pending))
+		rc = put_other(store, key, &material, err);
+	else if (rc == 0)
+		rc = put_current(store, key, &material, err);
+	kms_material_done(&material);
+	return rc;
+}
+
+int kms_material_name(struct store *store, struct kms_key *key, struct error *err)
+{
+	struct kms_material material = {.key = key->number, .sealed = BYTES_INIT};
+	const struct secret none = SECRET_INIT;
+	int rc = kms_material_id(store, key, &none, material.id, err);
+
+	memcpy(material.region, key->region, sizeof(material.region));
+	return rc == 0 ? put_current(store, key, &material, err) : rc;
+}
+
+int kms_material_get(struct store *store, const char *region, const char *id,
+    struct kms_material *material, bool *found, struct error *err)
+{
+	struct kms_row row;
+	int rc = store_kms_get(store, KMS_MATERIAL, region, id, &row, found, err);
+
+	if (rc != 0 || !*found)
+		return rc;
+	rc = read_material(&row, material, err);
+	kms_row_done(&row);
+	if (rc != 0)
+		kms_material_done(material);
+	return rc;
+}
+
+static int read_item(const struct kms_row *row, void *item, struct error *err)
+{
+	return read_material(row, item, err);
+}
+
+static void item_done(void *item)
+{
+	kms_material_done(item);
+}
+
+static const struct kms_reader reader = {sizeof(struct kms_material), read_item, item_done};
+
+int kms_material_list(struct store *store, const struct kms_key *key,
+    struct kms_material **materials, size_t *count, struct error *err)
+{
+	const struct kms_query query = {.kind = KMS_MATERIAL, .owner = key->number};
+	void *items = NULL;
+	int rc = kms_list(store, &query, &reader, &items, count, err);
+
+	if (rc == 0)
+		*materials = items;
+	return rc;
+}
+
+void kms_materials_free(struct kms_material *materials, size_t count)
+{
+	kms_items_free(&reader, materials, count);
+}
+
+int kms_material_open(struct store *store, const struct kms_material *material,
+    struct secret *plain, struct error *err)
+{
+	char purpose[PURPOSE_MAX];
+
+	purpose_of(material->id, purpose);
+	return store_unseal(
+	    store, purpose, material->sealed.data, material->sealed.len, plain, err);
+}
+
+int kms_material_drop(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	if (material->is_pending)
+		return store_kms_remove(store, material->number, err);
+	bytes_done(&material->sealed);
+	material->expires = 0;
+	key->has_material = false;
+	return put(store, material, err);
+}
+
+int kms_material_pending(struct store *store, const struct kms_key *key,
+    struct kms_material *material, bool *found, struct error *err)
+{
+	struct kms_material *all = NULL;
+	size_t count = 0;
+	int rc = kms_material_list(store, key, &all, &count, err);
+
+	if (rc != 0)
+		return rc;
+	/* No material is added while one is pending. */
+	*found = count > 0 && all[count - 1].is_pending;
+	if (*found)
+		*material = all[--count];
+	kms_materials_free(all, count);
+	return 0;
+}
+
+int kms_material_promote(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	int rc = store_stamp(store, 0, &material->rotated, err);
+
+	material->is_pending = false;
+	material->on_demand = true;
+	return rc == 0 ? put_current(store, key, material, err) : rc;
+}

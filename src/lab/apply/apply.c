@@ -1,0 +1,90 @@
+/* Applies a plan, and keeps the report of what was done. */
+#include "lab/apply/make.h"
+
+#include "base/error.h"
+#include "base/ports.h"
+#include "lab/apply/find.h"
+#include "lab/apply/kms.h"
+
+#include <stdlib.h>
+
+void lab_report_done(struct lab_report *report)
+{
+	free(report->items);
+	free(report->clusters);
+	free(report->key_stores);
+	free(report->kms_keys);
+	*report = (struct lab_report)LAB_REPORT_INIT;
+}
+
+static size_t count_items(const struct lab_plan *plan)
+{
+	size_t count = plan->n_clusters;
+
+	for (size_t i = 0; i < plan->n_clusters; i++) {
+		const struct declared_cluster *cluster = &plan->clusters[i];
+
+		count += cluster->n_users + cluster->n_keys;
+		for (enum quorum_service j = 0; j < QUORUM_VALUES; j++)
+			count += cluster->quorum[j] != 0;
+	}
+	return plan->kms ? count + plan->kms->n_stores + plan->kms->n_keys : count;
+}
+
+/* Has room for all items, and names the clusters, which get their ids later. */
+static int begin_report(const struct work *work, struct error *err)
+{
+	const struct lab_plan *plan = work->plan;
+	struct lab_report *report = work->report;
+
+	report->items = calloc(work->n_items + 1, sizeof(*report->items));
+	report->clusters = calloc(plan->n_clusters + 1, sizeof(*report->clusters));
+	if (!report->items || !report->clusters)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < plan->n_clusters; i++)
+		report->clusters[i] = (struct lab_named_cluster){
+		    plan->clusters[i].name, plan->clusters[i].cluster_id};
+	report->n_clusters = plan->n_clusters;
+	return 0;
+}
+
+static size_t *total_of(struct lab_report *report, enum lab_action action)
+{
+	switch (action) {
+	case LAB_CREATED:
+	case LAB_REMADE:
+		return &report->created;
+	case LAB_CHANGED:
+		return &report->changed;
+	case LAB_UNCHANGED:
+	case LAB_UNTRIED:
+		break;
+	}
+	return &report->unchanged;
+}
+
+int work_report(const struct work *work, const struct declared_cluster *cluster, enum lab_kind kind,
+    const char *name, enum lab_action action, struct error *err)
+{
+	struct lab_report *report = work->report;
+
+	report->items[report->n_items++] =
+	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
+	++*total_of(report, action);
+	ports_progress(
+	    work->lab->ports, "Making clusters, users and keys", report->n_items, work->n_items);
+	return ports_check_interrupt(work->lab->ports, err);
+}
+
+int lab_apply(
+    const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err)
+{
+	const struct work work = {lab, plan, report, count_items(plan)};
+	int rc = begin_report(&work, err);
+
+	if (rc == 0)
+		rc = plan_find(lab, plan, err);
+	if (rc == 0)
+		rc = plan_make(&work, err);
+	return rc == 0 && plan->kms ? plan_make_kms(&work, err) : rc;
+}

@@ -1,0 +1,353 @@
+/* Finds the clusters of a declared estate, and their users. */
+#include "lab/apply/find.h"
+
+#include "base/error.h"
+#include "lab/apply/kms.h"
+#include "localhsm/client.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Clusters */
+
+static const char *name_of(const struct cluster_view *cluster)
+{
+	for (size_t i = 0; i < cluster->n_tags; i++) {
+		if (strcmp(cluster->tags[i].key, "Name") == 0)
+			return cluster->tags[i].value;
+	}
+	return "";
+}
+
+static bool is_gone(const struct cluster_view *view)
+{
+	return view->state == CLUSTER_DELETED || view->state == CLUSTER_DELETE_IN_PROGRESS;
+}
+
+static int check_shape(
+    const struct declared_cluster *cluster, const struct cluster_view *view, struct error *err)
+{
+	if (view->type != cluster->type)
+		return place_refuse_member(&cluster->place, "hsm-type", err,
+		    "%s is a cluster of %s, which cannot be changed", view->cluster_id,
+		    hsm_type_name(view->type));
+	if (view->mode != cluster->mode)
+		return place_refuse_member(&cluster->place, "mode", err,
+		    "%s is in mode %s, which cannot be changed", view->cluster_id,
+		    cluster_mode_name(view->mode));
+	if (view->state != CLUSTER_ACTIVE)
+		return place_refuse(&cluster->place, err, "%s is in state %s, and must be ACTIVE",
+		    view->cluster_id, cluster_state_name(view->state));
+	if (view->n_hsms > cluster->hsms)
+		return place_refuse_member(&cluster->place, "hsms", err,
+		    "%s has %zu HSMs, and apply deletes none", view->cluster_id, view->n_hsms);
+	return 0;
+}
+
+/* A cluster that was never active, such as one of a command that was interrupted, holds nothing
+ * that could be lost. An HSM of a cluster that is being initialised cannot be deleted. */
+static bool is_unfinished(const struct cluster_view *view)
+{
+	return view->state == CLUSTER_CREATE_IN_PROGRESS || view->state == CLUSTER_UNINITIALIZED ||
+	       view->state == CLUSTER_INITIALIZED;
+}
+
+static int take_cluster(
+    struct declared_cluster *cluster, const struct cluster_view *view, struct error *err)
+{
+	bool has_unfinished = cluster->unfinished_id[0] != '\0';
+	int rc;
+
+	if (cluster->is_there || has_unfinished)
+		return place_refuse_member(&cluster->place, "name", err,
+		    "two clusters have this name in their tag Name: %s and %s",
+		    has_unfinished ? cluster->unfinished_id : cluster->cluster_id,
+		    view->cluster_id);
+	if (is_unfinished(view)) {
+		cluster->hsms_there = view->n_hsms;
+		memcpy(cluster->unfinished_id, view->cluster_id, sizeof(cluster->unfinished_id));
+		return 0;
+	}
+	rc = check_shape(cluster, view, err);
+	if (rc != 0)
+		return rc;
+	cluster->is_there = true;
+	cluster->hsms_there = view->n_hsms;
+	memcpy(cluster->cluster_id, view->cluster_id, sizeof(cluster->cluster_id));
+	return 0;
+}
+
+static int take_declared(void *taker, const struct cluster_view *view, struct error *err)
+{
+	struct lab_plan *plan = taker;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters && !is_gone(view); i++) {
+		if (strcmp(name_of(view), plan->clusters[i].name) == 0)
+			rc = take_cluster(&plan->clusters[i], view, err);
+	}
+	return rc;
+}
+
+/* Quorum values */
+
+static int find_quorum(
+    struct connection *connection, struct declared_cluster *cluster, struct error *err)
+{
+	struct quorum_values values;
+	int rc = quorum_get_values(connection, &values, err);
+
+	if (rc == 0)
+		memcpy(cluster->quorum_there, values.values, sizeof(cluster->quorum_there));
+	return rc;
+}
+
+/* Users */
+
+static int take_user(const struct user_view *view, struct declared_user *user, struct error *err)
+{
+	if (strcmp(view->username, user->username) != 0)
+		return 0;
+	if (view->role != user->role)
+		return place_refuse_member(&user->place, "role", err,
+		    "the role of %s is %s, which cannot be changed", user->username,
+		    user_role_name(view->role));
+	/* If some HSMs lack the user, creating it again adds it there. */
+	user->is_there = view->cluster_coverage == COVERAGE_FULL;
+	user->has_other_password = view->locked != USER_UNLOCKED;
+	return 0;
+}
+
+static int find_users(
+    struct connection *connection, struct declared_cluster *cluster, struct error *err)
+{
+	struct user_view *views = NULL;
+	size_t count = 0;
+	int rc = user_list(connection, &views, &count, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		for (size_t j = 0; rc == 0 && j < cluster->n_users; j++)
+			rc = take_user(&views[i], &cluster->users[j], err);
+	}
+	free(views);
+	return rc;
+}
+
+/* Only a login can test a password. That of a user with a second factor cannot be tested. */
+static int find_password(
+    struct connection *connection, struct declared_user *user, struct error *err)
+{
+	int rc;
+
+	/* A wrong login would count towards a lock-out, and a new password would shut KMS out. */
+	if (user->is_left_to_kms) {
+		user->is_untried = !user->is_there || user->has_other_password;
+		user->is_there = true;
+		user->has_other_password = false;
+		return 0;
+	}
+	if (!user->is_there || user->has_other_password)
+		return 0;
+	rc = client_login(connection, user->username, user->role, &user->password, err);
+	if (rc == 0)
+		return client_logout(connection, err);
+	user->has_other_password = rc == ERR_CREDENTIALS;
+	user->is_untried = rc == ERR_MFA_REQUIRED;
+	if (rc != ERR_CREDENTIALS && rc != ERR_MFA_REQUIRED)
+		return place_blame(&user->place, NULL, err);
+	error_clear(err);
+	return 0;
+}
+
+/* Changes that a quorum guards take approvals, which nobody has given. */
+static int check_guards(const struct declared_cluster *cluster, struct error *err)
+{
+	const struct place quorum = {.within = &cluster->place, .name = "quorum-values"};
+	unsigned users = cluster->quorum_there[QUORUM_USER];
+	unsigned values = cluster->quorum_there[QUORUM_QUORUM];
+
+	for (size_t i = 0; users > QUORUM_OFF && i < cluster->n_users; i++) {
+		const struct declared_user *user = &cluster->users[i];
+
+		if (!user->is_there || user->has_other_password)
+			return place_refuse(&user->place, err,
+			    "%s a user of %s takes the approval of %u admins",
+			    user->is_there ? "changing" : "creating", cluster->cluster_id, users);
+	}
+	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
+		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])
+			return place_refuse_member(&quorum, quorum_service_name(i), err,
+			    "it is %u, and changing it takes the approval of %u admins",
+			    cluster->quorum_there[i], values);
+	}
+	return 0;
+}
+
+/* Contents of a cluster */
+
+static int find_as_admin(
+    struct connection *connection, struct declared_cluster *cluster, struct error *err)
+{
+	int rc = client_login(connection, "admin", ROLE_ADMIN, &cluster->admin_password, err);
+
+	if (rc == ERR_CREDENTIALS)
+		return place_refuse_member(&cluster->place, "admin-password", err,
+		    "the user admin of %s has another password", cluster->cluster_id);
+	if (rc != 0)
+		return place_blame(&cluster->place, "admin-password", err);
+	rc = plan_find_keys(connection, cluster, err);
+	return rc == 0 ? client_logout(connection, err) : rc;
+}
+
+int plan_find_contents(struct client *client, struct declared_cluster *cluster, struct error *err)
+{
+	struct connection *connection = NULL;
+	int rc = client_connect(client, cluster->cluster_id, &connection, err);
+
+	if (rc == 0)
+		rc = find_quorum(connection, cluster, err);
+	if (rc != 0)
+		return place_blame(&cluster->place, NULL, err);
+	rc = find_users(connection, cluster, err);
+	if (rc == 0)
+		rc = find_as_admin(connection, cluster, err);
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++)
+		rc = find_password(connection, &cluster->users[i], err);
+	return rc == 0 ? check_guards(cluster, err) : rc;
+}
+
+/* New clusters */
+
+static int check_new(
+    const struct lab_plan *plan, const struct declared_cluster *cluster, struct error *err)
+{
+	const struct place quorum = {.within = &cluster->place, .name = "quorum-values"};
+	const struct declared_cluster *source =
+	    cluster->source == PLAN_NONE ? NULL : &plan->clusters[cluster->source];
+
+	/* If the source exists, its newest backup may have another password than it has now. */
+	if (source && !source->is_there &&
+	    !secret_equal(&cluster->admin_password, &source->admin_password))
+		return place_refuse_member(&cluster->place, "admin-password", err,
+		    "a new cluster has that of its source, %s", source->name);
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (cluster->quorum[i] > QUORUM_OFF && cluster->source == PLAN_NONE)
+			return place_refuse_member(&quorum, quorum_service_name(i), err,
+			    "it must be %d: a new cluster has no admins who are registered to "
+			    "approve",
+			    QUORUM_OFF);
+	}
+	if (cluster->n_keys > 0 && cluster->hsms < 2)
+		return place_refuse_member(
+		    &cluster->place, "hsms", err, "a cluster with keys needs two HSMs or more");
+	return 0;
+}
+
+/* Quotas */
+
+/* Adds what is to be made for a cluster to what is used. Unfinished clusters are deleted first. */
+static void use_quotas(const struct declared_cluster *cluster, struct estate_quotas *quotas)
+{
+	quotas->clusters_used += !cluster->is_there && cluster->unfinished_id[0] == '\0';
+	quotas->hsms_used += cluster->hsms;
+	quotas->hsms_used -= cluster->hsms_there;
+}
+
+/* used: with this cluster and those before it; needed: with all clusters of the plan. */
+static int check_quota(const struct declared_cluster *cluster, const char *region,
+    const struct estate_quotas *used, const struct estate_quotas *needed, struct error *err)
+{
+	if (used->clusters_used > used->clusters && !cluster->is_there)
+		return place_refuse(&cluster->place, err,
+		    "the quota of clusters in region %s is %" PRIu64
+		    ". Run 'localhsm set quota-clusters --number %" PRIu64 "' first",
+		    region, used->clusters, needed->clusters_used);
+	if (cluster->hsms <= cluster->hsms_there)
+		return 0;
+	if (cluster->hsms > used->hsms_per_cluster)
+		return place_refuse_member(&cluster->place, "hsms", err,
+		    "the quota of HSMs in a cluster is %" PRIu64
+		    ". Run 'localhsm set quota-hsms-per-cluster --number %" PRIu64 "' first",
+		    used->hsms_per_cluster, cluster->hsms);
+	if (used->hsms_used > used->hsms)
+		return place_refuse_member(&cluster->place, "hsms", err,
+		    "the quota of HSMs in region %s is %" PRIu64
+		    ". Run 'localhsm set quota-hsms --number %" PRIu64 "' first",
+		    region, used->hsms, needed->hsms_used);
+	return 0;
+}
+
+static int check_quotas(const struct lab *lab, const struct lab_plan *plan, struct error *err)
+{
+	struct estate_quotas used, needed;
+	int rc = estate_quotas(lab->estate, &used, err);
+
+	if (rc != 0)
+		return rc;
+	needed = used;
+	for (size_t i = 0; i < plan->n_clusters; i++)
+		use_quotas(&plan->clusters[i], &needed);
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
+		use_quotas(&plan->clusters[i], &used);
+		rc = check_quota(
+		    &plan->clusters[i], estate_chosen_region(lab->estate), &used, &needed, err);
+	}
+	return rc;
+}
+
+/* The client host */
+
+static int enter_clusters(const struct lab *lab, struct lab_plan *plan, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
+		struct declared_cluster *cluster = &plan->clusters[i];
+
+		if (cluster->is_there &&
+		    lab_enter_cluster(lab, cluster->cluster_id, &cluster->ca_file, err) != 0)
+			rc = place_blame(&cluster->place, NULL, err);
+	}
+	return rc;
+}
+
+/* The configuration that names them has not been saved. */
+static void take_back_ca_files(const struct lab_plan *plan)
+{
+	for (size_t i = 0; i < plan->n_clusters; i++) {
+		if (plan->clusters[i].ca_file)
+			(void)unlink(plan->clusters[i].ca_file);
+	}
+}
+
+int plan_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
+{
+	struct client *client = NULL;
+	int rc = estate_each_cluster(lab->estate, take_declared, plan, err);
+
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
+		if (!plan->clusters[i].is_there)
+			rc = check_new(plan, &plan->clusters[i], err);
+	}
+	if (rc == 0)
+		rc = check_quotas(lab, plan, err);
+	if (rc == 0 && plan->kms)
+		rc = plan_find_kms(lab, plan, err);
+	if (rc == 0)
+		rc = enter_clusters(lab, plan, err);
+	if (rc == 0)
+		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
+		if (plan->clusters[i].is_there)
+			rc = plan_find_contents(client, &plan->clusters[i], err);
+	}
+	client_free(client);
+	if (rc != 0)
+		take_back_ca_files(plan);
+	return rc;
+}

@@ -1,0 +1,75 @@
+/* Calls KMS for a place in a document, and reads its answers. */
+#include "lab/apply/kms.h"
+
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct json *make_input(const struct lab_call *call)
+{
+	struct json *input = json_new_object();
+	bool ok = input != NULL;
+
+	if (ok && call->other_name)
+		ok = json_set(input, call->other_name, call->other);
+	else
+		json_free(call->other);
+	for (size_t i = 0; ok && i < ARRAY_LENGTH(call->texts); i++) {
+		if (call->texts[i].value)
+			ok = json_set(
+			    input, call->texts[i].name, json_new_string(call->texts[i].value));
+	}
+	if (ok)
+		return input;
+	json_free(input);
+	return NULL;
+}
+
+/* Some exceptions have no text, so the refusal names the exception too. */
+static int refuse(const struct lab_call *call, struct error *err)
+{
+	if (error_class_of(err->code) != CLASS_API)
+		return place_blame(call->place, call->member, err);
+	return place_refuse_member(call->place, call->member, err, "KMS refuses %s (%s)%s%s",
+	    call->operation, api_kms.exception_name(err->code), err->text[0] != '\0' ? ": " : "",
+	    err->text);
+}
+
+int lab_call_kms(
+    struct estate *estate, const struct lab_call *call, struct json **answer, struct error *err)
+{
+	static const struct api_caller caller = {
+	    .source_ip = "127.0.0.1", .user_agent = "localhsm apply", .service = &api_kms};
+	struct json *input = make_input(call), *output = NULL;
+	int rc = input ? api_call_tree(estate, &caller, call->operation, input, &output, err)
+		       : error_raise(err, ERR_MEMORY);
+
+	json_free(input);
+	if (answer)
+		*answer = output;
+	else
+		json_free(output);
+	if (rc != 0 && rc != call->tolerated)
+		return refuse(call, err);
+	error_clear(err);
+	return 0;
+}
+
+const char *lab_answer_text(const struct json *object, const char *member)
+{
+	const char *text = json_string(json_member(object, member));
+
+	return text ? text : "";
+}
+
+bool lab_answer_is(const struct json *object, const char *member, const char *text)
+{
+	return strcmp(lab_answer_text(object, member), text) == 0;
+}
+
+void lab_answer_copy(const struct json *object, const char *member, char to[PLAN_KMS_NAME_SIZE])
+{
+	(void)snprintf(to, PLAN_KMS_NAME_SIZE, "%s", lab_answer_text(object, member));
+}

@@ -1,0 +1,357 @@
+/* Makes a KMS key as a document declares it, or changes the one that has its aliases. */
+#include "lab/apply/kms.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <string.h>
+
+struct key_work {
+	struct estate *estate;
+	struct declared_kms_key *key;
+	bool is_rehearsal;
+	struct json *described; /* the answer of DescribeKey or CreateKey; NULL: there is no key */
+	bool is_enabled;
+};
+
+static const struct json *metadata_of(const struct json *answer)
+{
+	return json_member(answer, "KeyMetadata");
+}
+
+static bool has(const struct key_work *work, const char *member, const char *text)
+{
+	return lab_answer_is(metadata_of(work->described), member, text);
+}
+
+static int change(const struct key_work *work, const struct lab_call *call, struct error *err)
+{
+	if (work->key->action != LAB_CREATED)
+		work->key->action = LAB_CHANGED;
+	return lab_call_kms(work->estate, call, NULL, err);
+}
+
+/* A call whose input is the key's id. */
+static struct lab_call about(
+    const struct declared_kms_key *key, const char *operation, const char *member)
+{
+	return (struct lab_call){operation, &key->place, member, .texts = {{"KeyId", key->id}}};
+}
+
+/* Finding and creating */
+
+/* *answer is NULL if the alias does not exist. */
+static int describe(const struct key_work *work, const struct place *place,
+    const struct json *alias, struct json **answer, struct error *err)
+{
+	const struct lab_call call = {"DescribeKey", place,
+	    .texts = {{"KeyId", json_string(alias)}}, .tolerated = ERR_API_NOT_FOUND};
+
+	return lab_call_kms(work->estate, &call, answer, err);
+}
+
+static int check_kind(const struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct json *metadata = metadata_of(work->described);
+	const struct {
+		const char *member, *name, *wanted;
+	} fixed[] = {
+	    {"key-spec", "KeySpec", key->spec},
+	    {"key-usage", "KeyUsage", key->usage},
+	    {key->material_member, "Origin", key->material_member ? "EXTERNAL" : NULL},
+	    {"key-store", "Origin", key->store ? "AWS_CLOUDHSM" : NULL},
+	    {"key-store", "CustomKeyStoreId", key->store ? key->store->id : NULL},
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(fixed); i++) {
+		if (fixed[i].wanted && !has(work, fixed[i].name, fixed[i].wanted))
+			return place_refuse_member(&key->place, fixed[i].member, err,
+			    "the key %s has the %s %s, which cannot be changed",
+			    lab_answer_text(metadata, "KeyId"), fixed[i].name,
+			    lab_answer_text(metadata, fixed[i].name));
+	}
+	if (has(work, "KeyState", "PendingDeletion"))
+		return place_refuse(&key->place, err,
+		    "the key %s is pending deletion. Cancel that, or delete its aliases",
+		    lab_answer_text(metadata, "KeyId"));
+	return 0;
+}
+
+static int create(
+    struct key_work *work, const char *origin, const char *store_id, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct lab_call call = {"CreateKey", &key->place, "key-spec",
+	    {{"KeySpec", key->spec}, {"KeyUsage", key->usage}, {"Origin", origin},
+		{"CustomKeyStoreId", store_id}},
+	    .tolerated = work->is_rehearsal ? ERR_KMS_STORE_MISSING : 0};
+
+	return lab_call_kms(work->estate, &call, &work->described, err);
+}
+
+static int create_key(struct key_work *work, struct error *err)
+{
+	struct declared_store *store = work->key->store;
+	int rc;
+
+	if (!store)
+		return create(work, work->key->material_member ? "EXTERNAL" : NULL, NULL, err);
+	if (!work->is_rehearsal)
+		return create(work, "AWS_CLOUDHSM", store->id, err);
+	/*
+	 * The key store may not exist yet. KMS checks the request before it looks for the store,
+	 * and an ordinary key stands in for the rest of the rehearsal.
+	 */
+	store->gets_keys = true;
+	rc = create(work, "AWS_CLOUDHSM", "cks-none", err);
+	return rc == 0 ? create(work, NULL, NULL, err) : rc;
+}
+
+static int find_or_create(struct key_work *work, struct error *err)
+{
+	struct declared_kms_key *key = work->key;
+	struct place place = {.within = &key->aliases_place};
+	int rc = 0;
+
+	for (const struct json *at = json_first(key->aliases); rc == 0 && at && !work->described;
+	     at = json_next(at), place.index++)
+		rc = describe(work, &place, at, &work->described, err);
+	key->action = work->described ? LAB_UNCHANGED : LAB_CREATED;
+	if (rc == 0)
+		rc = work->described ? check_kind(work, err) : create_key(work, err);
+	if (rc != 0)
+		return rc;
+	lab_answer_copy(metadata_of(work->described), "KeyId", key->id);
+	lab_answer_copy(metadata_of(work->described), "Arn", key->arn);
+	work->is_enabled = has(work, "KeyState", "Enabled");
+	return 0;
+}
+
+/* Aliases, description and tags */
+
+static int provide_aliases(struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	struct place place = {.within = &key->aliases_place};
+	int rc = 0;
+
+	for (const struct json *at = json_first(key->aliases); rc == 0 && at;
+	     at = json_next(at), place.index++) {
+		const struct lab_call call = {"CreateAlias", &place,
+		    .texts = {{"AliasName", json_string(at)}, {"TargetKeyId", key->id}}};
+		struct json *found = NULL;
+
+		rc = describe(work, &place, at, &found, err);
+		if (rc == 0 && !found)
+			rc = change(work, &call, err);
+		else if (rc == 0 && !lab_answer_is(metadata_of(found), "KeyId", key->id))
+			rc = place_refuse(&place, err,
+			    "%s belongs to another key, %s, and apply moves no alias",
+			    json_string(at), lab_answer_text(metadata_of(found), "KeyId"));
+		json_free(found);
+	}
+	return rc;
+}
+
+static int provide_description(struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct lab_call call = {"UpdateKeyDescription", &key->place, "description",
+	    .texts = {{"KeyId", key->id}, {"Description", key->description}}};
+
+	return !key->description || has(work, "Description", key->description)
+		   ? 0
+		   : change(work, &call, err);
+}
+
+/* The member Tags of TagResource for one tag; NULL when memory runs out. */
+static struct json *tag_list(const struct json *tag)
+{
+	struct json *list = json_new_array();
+
+	if (list && json_append(list, json_new_object()) &&
+	    json_set(json_at_mutable(list, 0), "TagKey", json_new_string(json_name(tag))) &&
+	    json_set(json_at_mutable(list, 0), "TagValue", json_new_string(json_string(tag))))
+		return list;
+	json_free(list);
+	return NULL;
+}
+
+static int provide_tag(const struct key_work *work, const struct json *present,
+    const struct json *tag, struct error *err)
+{
+	const struct place place = {.within = &work->key->place, .name = "tags"};
+	struct lab_call call = {"TagResource", &place, json_name(tag), {{"KeyId", work->key->id}},
+	    .other_name = "Tags"};
+
+	for (const struct json *at = json_first(present); at; at = json_next(at)) {
+		if (lab_answer_is(at, "TagKey", json_name(tag)) &&
+		    lab_answer_is(at, "TagValue", json_string(tag)))
+			return 0;
+	}
+	call.other = tag_list(tag);
+	return change(work, &call, err);
+}
+
+static int provide_tags(struct key_work *work, struct error *err)
+{
+	const struct lab_call call = about(work->key, "ListResourceTags", "tags");
+	struct json *present = NULL;
+	int rc = work->key->tags ? lab_call_kms(work->estate, &call, &present, err) : 0;
+
+	for (const struct json *at = json_first(work->key->tags); rc == 0 && at; at = json_next(at))
+		rc = provide_tag(work, json_member(present, "Tags"), at, err);
+	json_free(present);
+	return rc;
+}
+
+/* Material */
+
+static int import(const struct key_work *work, const struct json *parameters, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	struct bytes wrapped = BYTES_INIT;
+	int rc = api_kms_wrap(
+	    key->spec, lab_answer_text(parameters, "PublicKey"), &key->material, &wrapped, err);
+	const struct lab_call call = {"ImportKeyMaterial", &key->place, key->material_member,
+	    .texts = {{"KeyId", key->id},
+		{"ImportToken", lab_answer_text(parameters, "ImportToken")},
+		{"EncryptedKeyMaterial", bytes_text(&wrapped)},
+		{"ExpirationModel", "KEY_MATERIAL_DOES_NOT_EXPIRE"}}};
+
+	if (rc == ERR_WRAP_TOO_LARGE)
+		rc = place_refuse_member(&key->place, key->material_member, err,
+		    "%zu bytes are too many for the key-spec %s", key->material.len, key->spec);
+	else if (rc == 0 && has(work, "KeyState", "PendingImport"))
+		rc = change(work, &call, err);
+	else if (rc == 0)
+		rc = lab_call_kms(work->estate, &call, NULL, err);
+	bytes_done(&wrapped);
+	return rc;
+}
+
+/* A rehearsal also imports into a key that has material: KMS refuses if it is not the same. */
+static int provide_material(struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct lab_call look = about(key, "DescribeKey", NULL);
+	const struct lab_call call = {"GetParametersForImport", &key->place, key->material_member,
+	    .texts = {{"KeyId", key->id}, {"WrappingAlgorithm", api_kms_wrapping(key->spec)},
+		{"WrappingKeySpec", "RSA_2048"}}};
+	bool is_missing = has(work, "KeyState", "PendingImport");
+	struct json *parameters = NULL;
+	int rc;
+
+	if (!key->material_member || (!is_missing && !work->is_rehearsal))
+		return 0;
+	rc = lab_call_kms(work->estate, &call, &parameters, err);
+	if (rc == 0)
+		rc = import(work, parameters, err);
+	json_free(parameters);
+	if (rc != 0 || !is_missing)
+		return rc;
+	json_free(work->described);
+	rc = lab_call_kms(work->estate, &look, &work->described, err);
+	work->is_enabled = rc == 0 && has(work, "KeyState", "Enabled");
+	return rc;
+}
+
+/* Rotation and state */
+
+static int set_enabled(struct key_work *work, bool enabled, const char *member, struct error *err)
+{
+	const struct lab_call call = about(work->key, enabled ? "EnableKey" : "DisableKey", member);
+
+	if (work->is_enabled == enabled)
+		return 0;
+	work->is_enabled = enabled;
+	return change(work, &call, err);
+}
+
+static bool has_rotation(const struct declared_kms_key *key, const struct json *status)
+{
+	uint64_t days = 0;
+
+	if (json_bool(json_member(status, "KeyRotationEnabled")) != (key->rotation == FLAG_TRUE))
+		return false;
+	return key->rotation_days == 0 ||
+	       (json_uint(json_member(status, "RotationPeriodInDays"), &days) &&
+		   days == key->rotation_days);
+}
+
+/* KMS changes the rotation of enabled keys only. provide_state disables the key again. */
+static int set_rotation(struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	struct lab_call call = about(key,
+	    key->rotation == FLAG_TRUE ? "EnableKeyRotation" : "DisableKeyRotation", "rotation");
+	int rc = set_enabled(work, true, "rotation", err);
+
+	if (rc != 0)
+		return rc;
+	if (key->rotation_days != 0) {
+		call.other_name = "RotationPeriodInDays";
+		call.other = json_new_number((double)key->rotation_days);
+	}
+	return change(work, &call, err);
+}
+
+static int provide_rotation(struct key_work *work, struct error *err)
+{
+	struct lab_call call = about(work->key, "GetKeyRotationStatus", "rotation");
+	struct json *status = NULL;
+	int rc;
+
+	if (work->key->rotation == FLAG_UNDECLARED)
+		return 0;
+	call.tolerated = ERR_KMS_UNSUPPORTED; /* such a key does not rotate */
+	rc = lab_call_kms(work->estate, &call, &status, err);
+	if (rc == 0 && !has_rotation(work->key, status))
+		rc = set_rotation(work, err);
+	json_free(status);
+	return rc;
+}
+
+static int provide_state(struct key_work *work, struct error *err)
+{
+	struct declared_kms_key *key = work->key;
+
+	if (key->enabled == FLAG_UNDECLARED)
+		return set_enabled(work, has(work, "KeyState", "Enabled"), NULL, err);
+	if (!has(work, "KeyState", "Unavailable"))
+		return set_enabled(work, key->enabled == FLAG_TRUE, "enabled", err);
+	/* KMS does not say whether a key of a disconnected key store is enabled. */
+	if (key->action == LAB_UNCHANGED)
+		key->action = LAB_UNTRIED;
+	return 0;
+}
+
+/* Sets work->estate, which the caller closes. */
+static int enter_region(struct estate *estate, struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+
+	if (key->store && strcmp(key->region, estate_chosen_region(estate)) != 0)
+		return place_refuse_member(&key->place, "region", err,
+		    "it must be that of the key store, %s", estate_chosen_region(estate));
+	if (estate_in_region(estate, key->region, &work->estate, err) != 0)
+		return place_blame(&key->place, "region", err);
+	return 0;
+}
+
+int plan_provide_kms_key(
+    struct estate *estate, struct declared_kms_key *key, bool is_rehearsal, struct error *err)
+{
+	static int (*const steps[])(struct key_work *, struct error *) = {find_or_create,
+	    provide_aliases, provide_description, provide_tags, provide_material, provide_rotation,
+	    provide_state};
+	struct key_work work = {.key = key, .is_rehearsal = is_rehearsal};
+	int rc = enter_region(estate, &work, err);
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(steps); i++)
+		rc = steps[i](&work, err);
+	json_free(work.described);
+	estate_close(work.estate);
+	return rc;
+}

@@ -1,0 +1,182 @@
+/* Finds, makes and connects the key stores of a document. */
+#include "lab/apply/kms.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+/* Finding */
+
+static int take_store(struct declared_store *store, const struct json *found, struct error *err)
+{
+	if (!lab_answer_is(found, "CloudHsmClusterId", store->cluster->cluster_id))
+		return place_refuse_member(&store->place, "cluster", err,
+		    "the key store %s is in %s, and apply does not move it", store->name,
+		    lab_answer_text(found, "CloudHsmClusterId"));
+	lab_answer_copy(found, "CustomKeyStoreId", store->id);
+	store->is_connected = lab_answer_is(found, "ConnectionState", "CONNECTED");
+	store->has_failed = lab_answer_is(found, "ConnectionState", "FAILED");
+	return 0;
+}
+
+/* *count is the number of key stores that the region will have. */
+static int find_store(
+    struct declared_store *store, const struct json *all, size_t *count, struct error *err)
+{
+	for (const struct json *at = json_first(all); at; at = json_next(at)) {
+		if (lab_answer_is(at, "CustomKeyStoreName", store->name))
+			return take_store(store, at, err);
+	}
+	if (++*count > KMS_STORES_MAX)
+		return place_refuse(&store->place, err,
+		    "a region can have %d key stores. Delete one first", KMS_STORES_MAX);
+	if (store->cluster->hsms < KMS_STORE_HSMS_MIN)
+		return place_refuse_member(&store->cluster->place, "hsms", err,
+		    "a cluster with a key store needs %d HSMs or more", KMS_STORE_HSMS_MIN);
+	return 0;
+}
+
+int plan_find_stores(struct estate *estate, struct declared_kms *kms, struct error *err)
+{
+	const struct lab_call call = {"DescribeCustomKeyStores", .place = &kms->stores_place};
+	struct json *answer = NULL;
+	int rc = lab_call_kms(estate, &call, &answer, err);
+	const struct json *all = json_member(answer, "CustomKeyStores");
+	size_t count = json_count(all);
+
+	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
+		rc = find_store(&kms->stores[i], all, &count, err);
+	json_free(answer);
+	return rc;
+}
+
+/* Calls */
+
+static int call_store(struct estate *estate, const struct declared_store *store,
+    const char *operation, struct json **answer, struct error *err)
+{
+	const struct lab_call call = {
+	    operation, &store->place, "connected", .texts = {{"CustomKeyStoreId", store->id}}};
+
+	return lab_call_kms(estate, &call, answer, err);
+}
+
+int plan_disconnect_store(
+    struct estate *estate, const struct declared_store *store, struct error *err)
+{
+	return call_store(estate, store, "DisconnectCustomKeyStore", NULL, err);
+}
+
+static int create(struct estate *estate, const struct declared_store *store, const char *cluster_id,
+    int tolerated, struct json **answer, struct error *err)
+{
+	struct bytes anchor = BYTES_INIT;
+	int rc = estate_trust_anchor(estate, cluster_id, &anchor, err);
+	const struct lab_call call = {"CreateCustomKeyStore", &store->place, "cluster",
+	    {{"CustomKeyStoreName", store->name}, {"CloudHsmClusterId", cluster_id},
+		{"TrustAnchorCertificate", bytes_text(&anchor)},
+		{"KeyStorePassword", secret_text(&store->user->password)}},
+	    .tolerated = tolerated};
+
+	if (rc == 0)
+		rc = lab_call_kms(estate, &call, answer, err);
+	bytes_done(&anchor);
+	return rc;
+}
+
+/* password is NULL for the one that KMS has. failure gets the ConnectionErrorCode, or "". */
+static int try_connect(struct estate *estate, const struct declared_store *store,
+    const char *password, char failure[PLAN_KMS_NAME_SIZE], struct error *err)
+{
+	const struct lab_call update = {"UpdateCustomKeyStore", &store->place, "password",
+	    .texts = {{"CustomKeyStoreId", store->id}, {"KeyStorePassword", password}}};
+	struct json *answer = NULL;
+	int rc = store->has_failed ? plan_disconnect_store(estate, store, err) : 0;
+
+	if (rc == 0 && password)
+		rc = lab_call_kms(estate, &update, NULL, err);
+	if (rc == 0)
+		rc = call_store(estate, store, "ConnectCustomKeyStore", NULL, err);
+	if (rc == 0)
+		rc = call_store(estate, store, "DescribeCustomKeyStores", &answer, err);
+	lab_answer_copy(
+	    json_first(json_member(answer, "CustomKeyStores")), "ConnectionErrorCode", failure);
+	json_free(answer);
+	return rc;
+}
+
+static bool must_connect(const struct declared_store *store)
+{
+	return !store->is_connected && (store->connected || store->gets_keys);
+}
+
+/* Rehearsing */
+
+static int rehearse_new(struct estate *estate, const struct lab_plan *plan,
+    const struct declared_store *store, struct error *err)
+{
+	const struct lab_call check_name = {"DescribeCustomKeyStores", &store->place, "name",
+	    {{"CustomKeyStoreName", store->name}}, .tolerated = ERR_KMS_STORE_MISSING};
+	const struct declared_cluster *cluster = store->cluster;
+	bool gets_hsms = !cluster->is_there || cluster->hsms_there < cluster->hsms;
+	int rc = lab_call_kms(estate, &check_name, NULL, err);
+
+	/* The source stands in for a clone that does not exist yet. */
+	while (!cluster->is_there && cluster->source != PLAN_NONE)
+		cluster = &plan->clusters[cluster->source];
+	if (rc != 0 || !cluster->is_there)
+		return rc;
+	return create(
+	    estate, store, cluster->cluster_id, gets_hsms ? ERR_KMS_CLUSTER_HSMS : 0, NULL, err);
+}
+
+int plan_rehearse_store(struct estate *estate, const struct lab_plan *plan,
+    const struct declared_store *store, struct error *err)
+{
+	char failure[PLAN_KMS_NAME_SIZE] = "";
+	int rc = 0;
+
+	if (store->id[0] == '\0')
+		return rehearse_new(estate, plan, store, err);
+	if (must_connect(store)) {
+		rc = try_connect(estate, store, NULL, failure, err);
+		/* The login must not outlive the bundle. */
+		if (rc == 0)
+			rc = plan_disconnect_store(estate, store, err);
+	}
+	/* kmsuser gets the declared password again only if KMS has to log in, and cannot. */
+	store->user->is_left_to_kms = failure[0] == '\0';
+	return rc;
+}
+
+/* Making */
+
+static int connect_store(struct estate *estate, struct declared_store *store, struct error *err)
+{
+	bool knows_password = store->action == LAB_CREATED || store->user->is_left_to_kms;
+	char failure[PLAN_KMS_NAME_SIZE];
+	int rc = try_connect(estate, store,
+	    knows_password ? NULL : secret_text(&store->user->password), failure, err);
+
+	if (rc == 0 && failure[0] != '\0')
+		return place_refuse_member(&store->place, "connected", err,
+		    "KMS cannot connect to %s: %s", store->cluster->cluster_id, failure);
+	store->is_connected = rc == 0;
+	return rc;
+}
+
+int plan_open_store(struct estate *estate, struct declared_store *store, struct error *err)
+{
+	int rc = 0;
+
+	if (store->id[0] == '\0') {
+		struct json *answer = NULL;
+
+		rc = create(estate, store, store->cluster->cluster_id, 0, &answer, err);
+		lab_answer_copy(answer, "CustomKeyStoreId", store->id);
+		json_free(answer);
+		store->action = LAB_CREATED;
+	} else if (store->has_failed || store->is_connected != store->connected) {
+		store->action = LAB_CHANGED;
+	}
+	return rc == 0 && must_connect(store) ? connect_store(estate, store, err) : rc;
+}

@@ -1,0 +1,121 @@
+/* The order of the work on key stores and KMS keys, its bundles, and its report. */
+#include "lab/apply/kms.h"
+
+#include "base/error.h"
+#include "base/ports.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Rehearsing. Each key has a bundle of its own, so that other writers do not wait long. */
+
+static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
+    struct declared_kms_key *key, struct error *err)
+{
+	int rc = estate_bundle_begin(lab->estate, err);
+
+	if (rc != 0)
+		return rc;
+	rc = plan_provide_kms_key(lab->estate, key, true, err);
+	estate_bundle_undo(lab->estate);
+	for (const struct declared_kms_key *other = kms->keys; rc == 0 && other < key; other++) {
+		if (strcmp(other->id, key->id) == 0)
+			rc = place_refuse(&key->aliases_place, err,
+			    "they name the same key as those of keys[%zu], and apply moves no "
+			    "alias",
+			    other->place.index);
+	}
+	return rc == 0 ? ports_check_interrupt(lab->ports, err) : rc;
+}
+
+int plan_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err)
+{
+	struct declared_kms *kms = plan->kms;
+	/* In a bundle, a call that only reads leaves no record either. */
+	int rc = estate_bundle_begin(lab->estate, err);
+
+	if (rc != 0)
+		return rc;
+	rc = plan_find_stores(lab->estate, kms, err);
+	estate_bundle_undo(lab->estate);
+	for (size_t i = 0; rc == 0 && i < kms->n_keys; i++)
+		rc = rehearse_key(lab, kms, &kms->keys[i], err);
+	if (rc == 0)
+		rc = estate_bundle_begin(lab->estate, err);
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
+		rc = plan_rehearse_store(lab->estate, plan, &kms->stores[i], err);
+	estate_bundle_undo(lab->estate);
+	return rc;
+}
+
+/* Making */
+
+static int open_store(const struct work *work, struct declared_store *store, struct error *err)
+{
+	struct estate *estate = work->lab->estate;
+	struct lab_report *report = work->report;
+	int rc = estate_bundle_begin(estate, err);
+
+	if (rc == 0)
+		rc = estate_bundle_end(estate, plan_open_store(estate, store, err), err);
+	if (rc != 0)
+		return rc;
+	report->key_stores[report->n_key_stores++] = (struct lab_key_store){store->name, store->id};
+	return work_report(work, store->cluster, LAB_KEY_STORE, store->name, store->action, err);
+}
+
+static int provide_key(const struct work *work, struct declared_kms_key *key, struct error *err)
+{
+	const char *alias = json_string(json_first(key->aliases));
+	struct estate *estate = work->lab->estate;
+	struct lab_report *report = work->report;
+
+	if (key->action != LAB_UNCHANGED) {
+		int rc = estate_bundle_begin(estate, err);
+
+		if (rc == 0)
+			rc = estate_bundle_end(
+			    estate, plan_provide_kms_key(estate, key, false, err), err);
+		if (rc != 0)
+			return rc;
+	}
+	report->kms_keys[report->n_kms_keys++] = (struct lab_kms_key){alias, key->id, key->arn};
+	return work_report(
+	    work, key->store ? key->store->cluster : NULL, LAB_KMS_KEY, alias, key->action, err);
+}
+
+/* Disconnects the reported key stores that are declared so, also after the failure rc. */
+static int close_stores(const struct work *work, int rc, struct error *err)
+{
+	for (size_t i = 0; i < work->report->n_key_stores; i++) {
+		const struct declared_store *store = &work->plan->kms->stores[i];
+		struct error reason = ERROR_INIT;
+
+		if (store->connected || (!store->is_connected && !store->has_failed))
+			continue;
+		if (plan_disconnect_store(work->lab->estate, store, &reason) != 0 && rc == 0) {
+			*err = reason;
+			rc = (int)reason.code;
+		}
+	}
+	return rc;
+}
+
+int plan_make_kms(const struct work *work, struct error *err)
+{
+	struct declared_kms *kms = work->plan->kms;
+	struct lab_report *report = work->report;
+	int rc = 0;
+
+	report->key_stores = calloc(kms->n_stores + 1, sizeof(*report->key_stores));
+	report->kms_keys = calloc(kms->n_keys + 1, sizeof(*report->kms_keys));
+	if (!report->key_stores || !report->kms_keys)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
+		rc = open_store(work, &kms->stores[i], err);
+	for (size_t i = 0; rc == 0 && i < kms->n_keys; i++)
+		rc = provide_key(work, &kms->keys[i], err);
+	return close_stores(work, rc, err);
+}

@@ -1,0 +1,289 @@
+/* Makes the keys of a declared cluster, and changes those that differ. */
+#include "lab/apply/make.h"
+
+#include "base/error.h"
+#include "lab/apply/find.h"
+#include "localhsm/client.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Copying */
+
+/* The source's key of the same label, owner and type; NULL: it has none. */
+static const struct declared_key *find_in_source(
+    const struct target *target, const struct declared_key *key)
+{
+	const struct declared_cluster *source = target->source;
+	const char *owner = target->cluster->users[key->owner].username;
+
+	for (size_t i = 0; source && i < source->n_keys; i++) {
+		const struct declared_key *other = &source->keys[i];
+
+		if (other->type == key->type && other->halves[0].is_there &&
+		    strcmp(other->halves[0].label, key->halves[0].label) == 0 &&
+		    strcmp(source->users[other->owner].username, owner) == 0 &&
+		    (key->n_halves == 1 ||
+			strcmp(other->halves[1].label, key->halves[1].label) == 0))
+			return other;
+	}
+	return NULL;
+}
+
+static int copy_half(
+    const struct target *target, const struct declared_half *source, struct error *err)
+{
+	struct key_view view;
+	int rc = key_replicate(target->source_connection, target->connection,
+	    KEY_HANDLE(source->reference), &view, err);
+
+	if (rc != 0)
+		return rc;
+	key_view_done(&view);
+	return 0;
+}
+
+/* Both halves of a pair, or none: apply refuses a pair of which it finds one half. */
+static int copy_key(const struct target *target, const struct declared_key *key,
+    const struct declared_key *source, struct error *err)
+{
+	struct estate *estate = target->work->lab->estate;
+	int rc = estate_bundle_begin(estate, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = copy_half(target, &source->halves[i], err);
+	return estate_bundle_end(estate, rc, err);
+}
+
+/* A copy has the attributes of the source's key, and the plan may declare others here. */
+static int find_again(const struct target *target, struct error *err)
+{
+	struct declared_cluster *cluster = target->cluster;
+
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		for (size_t j = 0; j < cluster->keys[i].n_halves; j++)
+			cluster->keys[i].halves[j].is_there = false;
+	}
+	return plan_find_keys(target->connection, cluster, err);
+}
+
+int plan_copy_keys(const struct target *target, struct error *err)
+{
+	bool is_any = false;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < target->cluster->n_keys; i++) {
+		struct declared_key *key = &target->cluster->keys[i];
+		const struct declared_key *source = find_in_source(target, key);
+
+		if (key->halves[0].is_there || !source)
+			continue;
+		rc = copy_key(target, key, source, err);
+		if (rc != 0)
+			return place_blame(&key->place, NULL, err);
+		key->is_copied = true;
+		/* It gets its item later. */
+		target->work->report->created++;
+		is_any = true;
+	}
+	return rc == 0 && is_any ? find_again(target, err) : rc;
+}
+
+/* Making */
+
+/* The two halves as they are to be made. It points into itself. */
+struct order {
+	struct key_template templates[2];
+	const char **sharees;
+};
+
+static int fill_order(const struct declared_key *key, struct order *order, struct error *err)
+{
+	order->sharees = calloc(key->n_sharees + 1, sizeof(*order->sharees));
+	if (!order->sharees)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < key->n_sharees; i++)
+		order->sharees[i] = key->sharees[i].username;
+	order->templates[0] = (struct key_template){
+	    .label = key->halves[0].label,
+	    .attributes = &key->halves[0].attributes,
+	    .share_with = order->sharees,
+	    .n_share_with = key->n_sharees,
+	    .has_quorum = key->manage_quorum > 0,
+	    .manage_quorum = key->manage_quorum,
+	    .use_quorum = key->use_quorum,
+	};
+	order->templates[1] = (struct key_template){
+	    .label = key->halves[1].label,
+	    .attributes = &key->halves[1].attributes,
+	};
+	return 0;
+}
+
+static int generate(struct connection *connection, const struct declared_key *key,
+    const struct order *order, struct key_view views[2], struct error *err)
+{
+	const struct key_template *private = &order->templates[0], *public = &order->templates[1];
+
+	switch (key->type) {
+	case KEY_AES:
+		return key_generate_aes(connection, private, key->size, &views[0], err);
+	case KEY_GENERIC_SECRET:
+		return key_generate_generic_secret(connection, private, key->size, &views[0], err);
+	case KEY_RSA:
+		return key_generate_rsa(connection, public, private, key->size, key->exponent,
+		    &views[1], &views[0], err);
+	case KEY_EC:
+		return key_generate_ec(
+		    connection, public, private, key->curve, &views[1], &views[0], err);
+	case KEY_DES3:
+	case KEY_ML_DSA:
+	case KEY_DSA:
+		break;
+	}
+	return error_raise(err, ERR_INTERNAL, "a key of a type that none is made of");
+}
+
+static int make_key(struct connection *connection, struct declared_key *key, struct error *err)
+{
+	struct order order = {.sharees = NULL};
+	struct key_view views[2] = {{.reference = 0}, {.reference = 0}};
+	int rc = fill_order(key, &order, err);
+
+	if (rc == 0)
+		rc = generate(connection, key, &order, views, err);
+	free(order.sharees);
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++) {
+		key->halves[i].is_there = true;
+		key->halves[i].reference = views[i].reference;
+		key_view_done(&views[i]);
+	}
+	return rc;
+}
+
+/* Changing */
+
+static bool is_otherwise(const struct declared_key *key)
+{
+	bool otherwise = false;
+
+	for (size_t i = 0; i < key->n_halves; i++)
+		otherwise = otherwise || key->halves[i].to_set != 0;
+	for (size_t i = 0; i < key->n_sharees; i++)
+		otherwise = otherwise || key->sharees[i].is_missing;
+	return otherwise;
+}
+
+static int set_attributes(struct connection *connection, const struct declared_half *half,
+    bool modifiable, struct error *err)
+{
+	const struct key_filter *filter = KEY_HANDLE(half->reference);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < half->attributes.count; i++) {
+		const struct attribute_value *value = &half->attributes.values[i];
+
+		if ((half->to_set & (UINT32_C(1) << i)) &&
+		    (value->attribute == ATTR_MODIFIABLE) == modifiable)
+			rc = key_set_attribute(connection, filter, value, NULL, err);
+	}
+	return rc;
+}
+
+static int share(struct connection *connection, const struct declared_key *key, struct error *err)
+{
+	const struct key_filter *filter = KEY_HANDLE(key->halves[0].reference);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < key->n_sharees; i++) {
+		if (key->sharees[i].is_missing)
+			rc = key_share(connection, filter, key->sharees[i].username,
+			    ROLE_CRYPTO_USER, NULL, err);
+	}
+	return rc;
+}
+
+/* modifiable last: after it nothing can be set. */
+static int change_key(
+    struct connection *connection, const struct declared_key *key, struct error *err)
+{
+	int rc = share(connection, key, err);
+
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = set_attributes(connection, &key->halves[i], false, err);
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = set_attributes(connection, &key->halves[i], true, err);
+	return rc;
+}
+
+static int change_at_once(
+    const struct target *target, const struct declared_key *key, struct error *err)
+{
+	struct estate *estate = target->work->lab->estate;
+	int rc = estate_bundle_begin(estate, err);
+
+	return rc == 0 ? estate_bundle_end(estate, change_key(target->connection, key, err), err)
+		       : rc;
+}
+
+static int provide_key(const struct target *target, struct declared_key *key, struct error *err)
+{
+	enum lab_action action = key->is_copied ? LAB_CREATED : LAB_UNCHANGED;
+	int rc = 0;
+
+	if (!key->halves[0].is_there) {
+		rc = make_key(target->connection, key, err);
+		action = LAB_CREATED;
+	} else if (is_otherwise(key)) {
+		rc = change_at_once(target, key, err);
+		action = key->is_copied ? LAB_CREATED : LAB_CHANGED;
+	}
+	if (rc != 0)
+		return place_blame(&key->place, NULL, err);
+	target->work->report->created -= key->is_copied;
+	return work_report(target->work, target->cluster,
+	    key->n_halves == 2 ? LAB_KEY_PAIR : LAB_KEY, key->halves[0].label, action, err);
+}
+
+/* By owner */
+
+static bool has_work(const struct declared_cluster *cluster, size_t owner)
+{
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct declared_key *key = &cluster->keys[i];
+
+		if (key->owner == owner && (!key->halves[0].is_there || is_otherwise(key)))
+			return true;
+	}
+	return false;
+}
+
+static int make_keys_of(const struct target *target, size_t owner, struct error *err)
+{
+	struct declared_cluster *cluster = target->cluster;
+	const struct declared_user *user = &cluster->users[owner];
+	bool as_owner = has_work(cluster, owner);
+	int rc = 0;
+
+	if (as_owner)
+		rc = client_login(
+		    target->connection, user->username, user->role, &user->password, err);
+	if (rc != 0)
+		return place_blame(&user->place, NULL, err);
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
+		if (cluster->keys[i].owner == owner)
+			rc = provide_key(target, &cluster->keys[i], err);
+	}
+	return rc == 0 && as_owner ? client_logout(target->connection, err) : rc;
+}
+
+int plan_make_keys(const struct target *target, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < target->cluster->n_users; i++)
+		rc = make_keys_of(target, i, err);
+	return rc;
+}

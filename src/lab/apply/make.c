@@ -1,0 +1,280 @@
+/* Makes the clusters, users and quorum values that a plan declares, and has its keys made. */
+#include "lab/apply/make.h"
+
+#include "base/error.h"
+#include "lab/apply/find.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Clusters */
+
+/* The newest that a cluster can be made from. */
+static int find_backup(const struct lab *lab, const struct declared_cluster *source,
+    char backup_id[RESOURCE_ID_MAX + 1], struct error *err)
+{
+	const char *id = source->cluster_id, *ready = backup_state_name(BACKUP_READY);
+	const struct describe_backups_request request = {
+	    .cluster_ids = &id, .n_cluster_ids = 1, .states = &ready, .n_states = 1};
+	struct backup_view *backups = NULL;
+	char *token = NULL;
+	size_t count = 0;
+	int rc = estate_describe_backups(lab->estate, &request, &backups, &count, &token, err);
+
+	if (rc != 0)
+		return rc;
+	if (count > 0)
+		memcpy(backup_id, backups[0].backup_id, sizeof(backups[0].backup_id));
+	else
+		rc = error_raisef(err, ERR_LAB, "there is no backup of %s", source->name);
+	backup_views_free(backups, count);
+	free(token);
+	return rc;
+}
+
+static int make_cluster(
+    const struct work *work, struct declared_cluster *cluster, struct error *err)
+{
+	struct lab_cluster_request request = {
+	    .hsm_type = hsm_type_name(cluster->type),
+	    .mode = cluster_mode_name(cluster->mode),
+	    .hsms = cluster->hsms,
+	    .password = &cluster->admin_password,
+	    .name = cluster->name,
+	};
+	char backup_id[RESOURCE_ID_MAX + 1];
+	struct cluster_view view;
+	int rc = 0;
+
+	if (cluster->source != PLAN_NONE) {
+		rc = find_backup(work->lab, &work->plan->clusters[cluster->source], backup_id, err);
+		request.source_backup_id = backup_id;
+	}
+	if (rc == 0)
+		rc = lab_make_cluster(work->lab, &request, &view, err);
+	if (rc != 0)
+		return rc;
+	memcpy(cluster->cluster_id, view.cluster_id, sizeof(cluster->cluster_id));
+	cluster_view_done(&view);
+	return 0;
+}
+
+/*
+ * Saves the configuration with the clusters that the client host did not have. They count as
+ * changed from now on, and get their items later.
+ */
+static int save_entered(const struct work *work, struct error *err)
+{
+	const struct lab_plan *plan = work->plan;
+	size_t entered = 0;
+	int rc;
+
+	for (size_t i = 0; i < plan->n_clusters; i++)
+		entered += plan->clusters[i].ca_file != NULL;
+	if (entered == 0)
+		return 0;
+	rc = config_save(work->lab->config, work->lab->owner, err);
+	if (rc == 0)
+		work->report->changed = entered;
+	return rc;
+}
+
+/* Before anything is made, so that the quotas have room for it. */
+static int remove_unfinished(const struct work *work, struct error *err)
+{
+	for (size_t i = 0; i < work->plan->n_clusters; i++) {
+		const struct declared_cluster *cluster = &work->plan->clusters[i];
+
+		if (cluster->unfinished_id[0] == '\0')
+			continue;
+		if (lab_remove_cluster(work->lab, cluster->unfinished_id, err) != 0)
+			return place_blame(&cluster->place, NULL, err);
+		work->report->removed++;
+	}
+	return 0;
+}
+
+static int provide_cluster(
+    const struct work *work, struct declared_cluster *cluster, struct error *err)
+{
+	enum lab_action action = cluster->ca_file ? LAB_CHANGED : LAB_UNCHANGED;
+	int rc = 0;
+
+	if (!cluster->is_there) {
+		action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
+		rc = make_cluster(work, cluster, err);
+	} else if (cluster->hsms_there < cluster->hsms) {
+		rc = lab_add_hsms(
+		    work->lab, cluster->cluster_id, cluster->hsms_there, cluster->hsms, err);
+		action = LAB_CHANGED;
+	}
+	if (rc != 0)
+		return place_blame(&cluster->place, NULL, err);
+	work->report->changed -= cluster->ca_file != NULL;
+	return work_report(work, cluster, LAB_CLUSTER, cluster->name, action, err);
+}
+
+/* Users */
+
+/* Whether the source has the same user, who can be copied with the hash of the password. */
+static bool source_has_user(const struct target *target, const struct declared_user *user)
+{
+	size_t index =
+	    target->source ? declared_find_user(target->source, user->username) : PLAN_NONE;
+	const struct declared_user *other =
+	    index == PLAN_NONE ? NULL : &target->source->users[index];
+
+	return other && !other->is_left_to_kms && other->role == user->role &&
+	       secret_equal(&other->password, &user->password);
+}
+
+static int make_user(
+    const struct target *target, const struct declared_user *user, struct error *err)
+{
+	struct user_view view;
+
+	if (source_has_user(target, user))
+		return user_replicate(target->source_connection, target->connection, user->username,
+		    user->role, &view, err);
+	return user_create(
+	    target->connection, user->username, user->role, &user->password, NULL, err);
+}
+
+static int provide_user(
+    const struct target *target, const struct declared_user *user, struct error *err)
+{
+	enum lab_action action = user->is_untried ? LAB_UNTRIED : LAB_UNCHANGED;
+	int rc = 0;
+
+	if (!user->is_there) {
+		rc = make_user(target, user, err);
+		action = LAB_CREATED;
+	} else if (user->has_other_password) {
+		rc = user_change_password(
+		    target->connection, user->username, user->role, &user->password, NULL, err);
+		action = LAB_CHANGED;
+	}
+	if (rc != 0)
+		return place_blame(&user->place, NULL, err);
+	return work_report(target->work, target->cluster, LAB_USER, user->username, action, err);
+}
+
+/* Quorum values are set last: what they guard could not be made after that. */
+
+static int provide_quorum_value(
+    const struct target *target, enum quorum_service service, struct error *err)
+{
+	const struct declared_cluster *cluster = target->cluster;
+	const struct place place = {.within = &cluster->place, .name = "quorum-values"};
+	const char *name = quorum_service_name(service);
+	enum lab_action action = LAB_UNCHANGED;
+	int rc = 0;
+
+	if (cluster->quorum[service] == 0)
+		return 0;
+	if (cluster->quorum_there[service] != cluster->quorum[service]) {
+		rc = quorum_set_value(
+		    target->connection, service, cluster->quorum[service], NULL, err);
+		action = LAB_CHANGED;
+	}
+	if (rc != 0)
+		return place_blame(&place, name, err);
+	return work_report(target->work, cluster, LAB_QUORUM_VALUE, name, action, err);
+}
+
+/* Contents of a cluster */
+
+static int login_admin(
+    struct connection *connection, const struct declared_cluster *cluster, struct error *err)
+{
+	int rc = client_login(connection, "admin", ROLE_ADMIN, &cluster->admin_password, err);
+
+	return rc == 0 ? 0 : place_blame(&cluster->place, "admin-password", err);
+}
+
+static int connect_to(struct client *client, const struct declared_cluster *cluster,
+    struct connection **connection, struct error *err)
+{
+	int rc = client_connect(client, cluster->cluster_id, connection, err);
+
+	return rc == 0 ? 0 : place_blame(&cluster->place, NULL, err);
+}
+
+static int open_source(struct client *client, struct target *target, struct error *err)
+{
+	int rc;
+
+	if (target->cluster->source == PLAN_NONE)
+		return 0;
+	target->source = &target->work->plan->clusters[target->cluster->source];
+	rc = connect_to(client, target->source, &target->source_connection, err);
+	return rc == 0 ? login_admin(target->source_connection, target->source, err) : rc;
+}
+
+static int make_as_admin(const struct target *target, struct error *err)
+{
+	int rc = login_admin(target->connection, target->cluster, err);
+
+	for (size_t i = 0; rc == 0 && i < target->cluster->n_users; i++)
+		rc = provide_user(target, &target->cluster->users[i], err);
+	if (rc == 0)
+		rc = plan_copy_keys(target, err);
+	if (rc == 0)
+		rc = client_logout(target->connection, err);
+	if (rc == 0 && target->source)
+		rc = client_logout(target->source_connection, err);
+	return rc;
+}
+
+static int set_quorum(const struct target *target, struct error *err)
+{
+	int rc = login_admin(target->connection, target->cluster, err);
+
+	/* The value quorum guards all of them, itself included: after it none could be set. */
+	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
+		if (i != QUORUM_QUORUM)
+			rc = provide_quorum_value(target, i, err);
+	}
+	if (rc == 0)
+		rc = provide_quorum_value(target, QUORUM_QUORUM, err);
+	return rc == 0 ? client_logout(target->connection, err) : rc;
+}
+
+static int provide_contents(const struct work *work, struct client *client,
+    struct declared_cluster *cluster, struct error *err)
+{
+	struct target target = {.work = work, .cluster = cluster};
+	/* A clone has what its backup had. */
+	int rc = cluster->is_there ? 0 : plan_find_contents(client, cluster, err);
+
+	if (rc == 0)
+		rc = connect_to(client, cluster, &target.connection, err);
+	if (rc == 0)
+		rc = open_source(client, &target, err);
+	if (rc == 0)
+		rc = make_as_admin(&target, err);
+	if (rc == 0)
+		rc = plan_make_keys(&target, err);
+	return rc == 0 ? set_quorum(&target, err) : rc;
+}
+
+int plan_make(const struct work *work, struct error *err)
+{
+	const struct lab *lab = work->lab;
+	struct lab_plan *plan = work->plan;
+	struct client *client = NULL;
+	int rc = save_entered(work, err);
+
+	if (rc == 0)
+		rc = remove_unfinished(work, err);
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
+		rc = provide_cluster(work, &plan->clusters[i], err);
+	if (rc == 0)
+		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
+		rc = provide_contents(work, client, &plan->clusters[i], err);
+	client_free(client);
+	return rc;
+}

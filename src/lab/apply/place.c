@@ -1,0 +1,205 @@
+/* Reads objects strictly, and names the place of what is wrong with them. */
+#include "lab/apply/place.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/names.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define TEXT_MAX 512
+#define MEMBERS_MAX 16
+
+static const char *const type_names[] = {
+    [JSON_NULL] = "null",
+    [JSON_BOOL] = "true or false",
+    [JSON_NUMBER] = "a number",
+    [JSON_STRING] = "a string",
+    [JSON_ARRAY] = "an array",
+    [JSON_OBJECT] = "an object",
+};
+
+/* The value at a place; NULL: there is none. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static const struct json *find(const struct place *place)
+{
+	const struct json *outer, *element;
+
+	if (place->whole)
+		return place->whole;
+	outer = find(place->within);
+	if (!outer || place->name)
+		return outer ? json_member(outer, place->name) : NULL;
+	element = json_first(outer);
+	for (size_t left = place->index; element && left > 0; left--)
+		element = json_next(element);
+	return element;
+}
+
+/* The line of the value, or of the nearest one around it that exists. */
+static size_t line_of(const struct place *place)
+{
+	const struct json *value = find(place);
+
+	while (!value) {
+		place = place->within;
+		value = find(place);
+	}
+	return json_line(value);
+}
+
+static bool has_lines(const struct place *place)
+{
+	while (!place->whole)
+		place = place->within;
+	return place->has_lines;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void put_path(struct bytes *out, const struct place *place)
+{
+	if (place->whole)
+		return;
+	put_path(out, place->within);
+	if (place->name)
+		bytes_append_format(out, "%s%s", out->len > 0 ? "." : "", place->name);
+	else
+		bytes_append_format(out, "[%zu]", place->index);
+}
+
+static int refuse_text(
+    const struct place *place, const char *member, const char *text, struct error *err)
+{
+	const struct place of_member = {.within = place, .name = member};
+	const struct place *at = member ? &of_member : place;
+	struct bytes path = BYTES_INIT;
+	char line[32] = "";
+
+	put_path(&path, at);
+	if (has_lines(at))
+		(void)snprintf(
+		    line, sizeof(line), "line %zu%s", line_of(at), path.len > 0 ? ", " : "");
+	error_raisef(err, ERR_LAB, "%s%s%s%s", line, bytes_text(&path),
+	    line[0] != '\0' || path.len > 0 ? ": " : "", text);
+	bytes_done(&path);
+	return ERR_LAB;
+}
+
+int place_refuse(const struct place *place, struct error *err, const char *format, ...)
+{
+	char text[TEXT_MAX];
+	va_list list;
+
+	va_start(list, format);
+	(void)vsnprintf(text, sizeof(text), format, list);
+	va_end(list);
+	return refuse_text(place, NULL, text, err);
+}
+
+int place_refuse_member(
+    const struct place *place, const char *member, struct error *err, const char *format, ...)
+{
+	char text[TEXT_MAX];
+	va_list list;
+
+	va_start(list, format);
+	(void)vsnprintf(text, sizeof(text), format, list);
+	va_end(list);
+	return refuse_text(place, member, text, err);
+}
+
+int place_blame(const struct place *place, const char *member, struct error *err)
+{
+	const struct error reason = *err;
+
+	/* What failed by itself, or was ended, is no mistake in the file. */
+	if (error_is_fault(reason.code) || reason.code == ERR_INTERRUPTED)
+		return (int)reason.code;
+	refuse_text(place, member, reason.text, err);
+	error_advise(err, "%s", error_advice(&reason));
+	return ERR_LAB;
+}
+
+/* An object that is being read. */
+struct reading {
+	const struct place *place;
+	const struct json_field *fields;
+	size_t count;
+	struct error *err;
+};
+
+static int refuse_unknown(const struct reading *reading, const char *name)
+{
+	const char *names[MEMBERS_MAX], *near;
+	size_t count = reading->count < MEMBERS_MAX ? reading->count : MEMBERS_MAX;
+
+	for (size_t i = 0; i < count; i++)
+		names[i] = reading->fields[i].name;
+	near = names_nearest(name, names, count);
+	if (near)
+		return place_refuse_member(reading->place, name, reading->err,
+		    "there is no such member, a similar one is '%s'", near);
+	return place_refuse_member(reading->place, name, reading->err, "there is no such member");
+}
+
+/* "it must be FIPS or NON_FIPS" */
+static int refuse_word(const struct reading *reading, const struct json_field *field)
+{
+	const char *const *words = field->words;
+	struct bytes list = BYTES_INIT;
+	int rc;
+
+	bytes_append_text(&list, words[0]);
+	for (size_t i = 1; words[i]; i++)
+		bytes_append_format(&list, "%s%s", words[i + 1] ? ", " : " or ", words[i]);
+	rc = place_refuse_member(
+	    reading->place, field->name, reading->err, "it must be %s", bytes_text(&list));
+	bytes_done(&list);
+	return rc;
+}
+
+static int refuse_value(const struct reading *reading, const struct json_field *field)
+{
+	if (field->reason)
+		return place_refuse_member(
+		    reading->place, field->name, reading->err, "%s", field->reason);
+	if (field->words)
+		return refuse_word(reading, field);
+	if (field->type == JSON_ARRAY)
+		return place_refuse_member(reading->place, field->name, reading->err,
+		    "there are more than %" PRIu64, field->max);
+	return place_refuse_member(reading->place, field->name, reading->err,
+	    "it must be a whole number from %" PRIu64 " to %" PRIu64, field->min, field->max);
+}
+
+static int refuse_fault(void *context, const struct json_fault *fault)
+{
+	const struct reading *reading = context;
+
+	if (!fault->name)
+		return place_refuse(reading->place, reading->err, "it must be an object");
+	switch (fault->kind) {
+	case JSON_FAULT_UNKNOWN:
+		return refuse_unknown(reading, fault->name);
+	case JSON_FAULT_TYPE:
+		return place_refuse_member(reading->place, fault->name, reading->err,
+		    "it must be %s", type_names[fault->field->type]);
+	case JSON_FAULT_VALUE:
+		return refuse_value(reading, fault->field);
+	case JSON_FAULT_MISSING:
+		break;
+	}
+	return place_refuse_member(reading->place, fault->name, reading->err, "it is missing");
+}
+
+int place_read_object(const struct place *place, const struct json *object,
+    const struct json_field *fields, size_t count, void *into, struct error *err)
+{
+	struct reading reading = {place, fields, count, err};
+	const struct json_reader reader = {refuse_fault, &reading, JSON_STRICT};
+
+	return json_read_object(&reader, object, fields, count, into);
+}

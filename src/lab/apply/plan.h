@@ -1,0 +1,127 @@
+/* What a document declares (as it was read), and what of it exists already (as it was found). */
+#ifndef LOCALHSM_LAB_APPLY_PLAN_H
+#define LOCALHSM_LAB_APPLY_PLAN_H
+
+#include "base/attributes.h"
+#include "base/secret.h"
+#include "lab/apply/place.h"
+#include "localhsm/estate.h"
+#include "localhsm/key.h"
+#include "localhsm/lab.h"
+#include "localhsm/quorum.h"
+#include "localhsm/user.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct json;
+struct error;
+
+/* Limits of a document that no HSM sets; estate.schema.json has them, too. */
+#define PLAN_CLUSTERS_MAX 16
+#define PLAN_KEYS_MAX 4096
+#define PLAN_NAME_MAX 64
+#define PLAN_NONE SIZE_MAX /* no index */
+
+struct declared_user {
+	struct place place;
+	char username[USERNAME_MAX + 1];
+	enum user_role role;
+	struct secret password;
+	/* found */
+	bool is_there;
+	bool has_other_password;
+	bool is_untried; /* the password could not be tested because of a second factor */
+	bool is_left_to_kms; /* kmsuser of a key store that exists: KMS manages the password */
+};
+
+/* A secret key, or one half of a pair. */
+struct declared_half {
+	const char *label;        /* the document's */
+	const char *label_member; /* "private-label" */
+	const char *attributes_member;
+	enum key_class class;
+	struct attribute_list attributes;
+	/* found, or made */
+	bool is_there;
+	uint64_t reference;
+	uint32_t to_set; /* bit 1 << i: the key has another attributes.values[i] */
+};
+
+struct declared_sharee {
+	char username[USERNAME_MAX + 1];
+	bool is_missing; /* found: the key is there, and not shared with this user */
+};
+
+struct declared_key {
+	struct place place;
+	enum key_type type;
+	uint64_t size;     /* of secret keys in bytes, of RSA in bits */
+	uint64_t exponent; /* RSA */
+	enum key_curve curve;
+	struct declared_half
+	    halves[2]; /* the secret or private key, and the public one of a pair */
+	size_t n_halves;
+	size_t owner; /* index of the cluster's users */
+	struct declared_sharee *sharees;
+	size_t n_sharees;
+	unsigned manage_quorum, use_quorum; /* 0: not declared */
+	bool is_copied;                     /* made: from the source of the cluster */
+};
+
+struct declared_cluster {
+	struct place place, users_place, keys_place;
+	const char *name; /* the document's */
+	enum hsm_type type;
+	enum cluster_mode mode;
+	uint64_t hsms;
+	struct secret admin_password;
+	size_t source;                  /* index of the plan's clusters, or PLAN_NONE */
+	unsigned quorum[QUORUM_VALUES]; /* 0: not declared */
+	struct declared_user *users;
+	size_t n_users;
+	struct declared_key *keys;
+	size_t n_keys;
+	/* found, or made */
+	bool is_there;
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	char unfinished_id[RESOURCE_ID_MAX + 1]; /* of the name, never active; "": none */
+	uint64_t hsms_there;                     /* of either */
+	char *ca_file; /* written because the client host did not have the cluster; NULL: it had */
+	unsigned quorum_there[QUORUM_VALUES];
+};
+
+struct lab_plan {
+	struct json *document;
+	lab_variable_fn *variable; /* NULL: there are no variables */
+	struct place place, clusters_place;
+	struct declared_cluster *clusters;
+	size_t n_clusters;
+	struct declared_kms *kms; /* kms.h; NULL: the document has none */
+};
+
+/* names: the member for the password itself, and the one for a variable. One of them is given. */
+MUST_CHECK int plan_read_password(const struct lab_plan *plan, const struct place *place,
+    const char *const names[2], const char *const given[2], struct secret *password,
+    struct error *err);
+
+/* The index of the cluster of that name, or PLAN_NONE. */
+size_t declared_find_cluster(const struct lab_plan *plan, const char *name);
+
+/* The index of the cluster's user of that name, or PLAN_NONE. */
+size_t declared_find_user(const struct declared_cluster *cluster, const char *username);
+
+/* read-key.c: one key of the cluster, whose users have been read. */
+MUST_CHECK int plan_read_key(const struct declared_cluster *cluster, const struct json *value,
+    struct declared_key *key, struct error *err);
+
+/* read-room.c: whether an HSM of the cluster can hold all its users, and all its keys. */
+MUST_CHECK int plan_check_users(const struct declared_cluster *cluster, struct error *err);
+MUST_CHECK int plan_check_keys(const struct declared_cluster *cluster, struct error *err);
+
+/* read-source.c: the keys that it has from its source, and that both declare. */
+MUST_CHECK int plan_check_copies(const struct declared_cluster *cluster,
+    const struct declared_cluster *source, struct error *err);
+
+#endif

@@ -1,0 +1,402 @@
+/* Reads a key of a declared estate. */
+#include "lab/apply/plan.h"
+
+#include "base/error.h"
+#include "base/utf8.h"
+#include "localhsm/hsm-rules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WORD_MAX (2 * KEY_ID_MAX + 64) /* "wrap-with-trusted=false", "id=0x…" */
+
+struct key_members {
+	const char *labels[2], *owner; /* labels: in the order of the halves */
+	uint64_t size, exponent;
+	enum key_curve curve;
+	const struct json *attributes[2], *shared_with, *quorum;
+};
+
+static const char *const curves[] = {
+    "secp224r1", "secp256r1", "secp384r1", "secp256k1", "secp521r1", "ed25519", NULL};
+
+static bool take_curve(const struct json *value, void *place)
+{
+	return key_curve_from_name(json_string(value), place);
+}
+
+/* Also for sizes that the HSMs' limits refuse. */
+#define AES_REASON "it must be " AES_BYTES_TEXT
+#define SECRET_REASON "it must be a whole number from " GENERIC_SECRET_BYTES_TEXT
+#define RSA_REASON "it must be " RSA_BITS_TEXT
+#define EXPONENT_REASON "it must be " RSA_EXPONENT_TEXT
+
+#define AT(member) offsetof(struct key_members, member)
+#define KEY_TYPE_FIELD {"key-type", JSON_STRING, 0, JSON_NOWHERE}
+#define OWNER_FIELD {"owner", JSON_STRING, JSON_REQUIRED, AT(owner)}
+#define SHARED_FIELD {"shared-with", JSON_ARRAY, 0, AT(shared_with), .max = KEY_SHAREES_MAX}
+#define QUORUM_FIELD {"key-quorum-values", JSON_OBJECT, 0, AT(quorum)}
+#define LABEL_FIELD(name, half) {name, JSON_STRING, JSON_REQUIRED, AT(labels[half])}
+#define ATTRIBUTES_FIELD(name, half) {name, JSON_OBJECT, 0, AT(attributes[half])}
+
+static const struct json_field aes_fields[] = {
+    KEY_TYPE_FIELD,
+    LABEL_FIELD("label", 0),
+    OWNER_FIELD,
+    {"key-length-bytes", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = AES_REASON},
+    ATTRIBUTES_FIELD("attributes", 0),
+    SHARED_FIELD,
+    QUORUM_FIELD,
+};
+static const struct json_field secret_fields[] = {
+    KEY_TYPE_FIELD,
+    LABEL_FIELD("label", 0),
+    OWNER_FIELD,
+    {"key-length-bytes", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = SECRET_REASON},
+    ATTRIBUTES_FIELD("attributes", 0),
+    SHARED_FIELD,
+    QUORUM_FIELD,
+};
+static const struct json_field rsa_fields[] = {
+    KEY_TYPE_FIELD,
+    LABEL_FIELD("private-label", 0),
+    LABEL_FIELD("public-label", 1),
+    OWNER_FIELD,
+    {"modulus-size-bits", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = RSA_REASON},
+    {"public-exponent", JSON_NUMBER, 0, AT(exponent), .reason = EXPONENT_REASON},
+    ATTRIBUTES_FIELD("private-attributes", 0),
+    ATTRIBUTES_FIELD("public-attributes", 1),
+    SHARED_FIELD,
+    QUORUM_FIELD,
+};
+static const struct json_field ec_fields[] = {
+    KEY_TYPE_FIELD,
+    LABEL_FIELD("private-label", 0),
+    LABEL_FIELD("public-label", 1),
+    OWNER_FIELD,
+    {"curve", JSON_STRING, JSON_REQUIRED, AT(curve), .words = curves, .take = take_curve},
+    ATTRIBUTES_FIELD("private-attributes", 0),
+    ATTRIBUTES_FIELD("public-attributes", 1),
+    SHARED_FIELD,
+    QUORUM_FIELD,
+};
+
+/* The types that can be made. */
+static const struct kind {
+	const struct json_field *fields;
+	size_t n_fields;
+	bool is_pair;
+} kinds[] = {
+    [KEY_AES] = {aes_fields, ARRAY_LENGTH(aes_fields), false},
+    [KEY_GENERIC_SECRET] = {secret_fields, ARRAY_LENGTH(secret_fields), false},
+    [KEY_RSA] = {rsa_fields, ARRAY_LENGTH(rsa_fields), true},
+    [KEY_EC] = {ec_fields, ARRAY_LENGTH(ec_fields), true},
+};
+
+static bool can_be_made(const char *name, enum key_type *type)
+{
+	return key_type_from_name(name, type) && strcmp(name, key_type_name(*type)) == 0 &&
+	       *type < ARRAY_LENGTH(kinds) && kinds[*type].fields;
+}
+
+/* The type decides which other members there are. */
+static int read_type(const struct json *object, struct declared_key *key, struct error *err)
+{
+	const struct json *value = json_member(object, "key-type");
+	const char *name = value ? json_string(value) : NULL;
+
+	if (json_type_of(object) != JSON_OBJECT)
+		return place_refuse(&key->place, err, "it must be an object");
+	if (!value)
+		return place_refuse_member(&key->place, "key-type", err, "it is missing");
+	if (!name || !can_be_made(name, &key->type))
+		return place_refuse_member(
+		    &key->place, "key-type", err, "it must be aes, generic-secret, rsa or ec");
+	return 0;
+}
+
+static int check_curve(
+    const struct declared_cluster *cluster, const struct declared_key *key, struct error *err)
+{
+	if (hsm_type_has_key(cluster->type, cluster->mode, key->type, key->curve))
+		return 0;
+	return place_refuse_member(&key->place, "curve", err, "%s has no %s keys in mode %s",
+	    hsm_type_name(cluster->type), key_curve_name(key->curve),
+	    cluster_mode_name(cluster->mode));
+}
+
+static int check_size(
+    const struct hsm_limits *limits, const struct declared_key *key, struct error *err)
+{
+	const struct place *place = &key->place;
+
+	if (key->type == KEY_AES && !hsm_has_size(&limits->aes, key->size))
+		return place_refuse_member(place, "key-length-bytes", err, AES_REASON);
+	if (key->type == KEY_GENERIC_SECRET && !hsm_has_size(&limits->generic_secret, key->size))
+		return place_refuse_member(place, "key-length-bytes", err, SECRET_REASON);
+	if (key->type == KEY_RSA && !hsm_has_size(&limits->rsa, key->size))
+		return place_refuse_member(place, "modulus-size-bits", err, RSA_REASON);
+	if (key->type == KEY_RSA &&
+	    (key->exponent < limits->rsa_exponent_min || key->exponent % 2 == 0))
+		return place_refuse_member(place, "public-exponent", err, EXPONENT_REASON);
+	return 0;
+}
+
+/* Attributes */
+
+static bool is_hex_id(const char *text)
+{
+	size_t len = strlen(text);
+
+	return strncmp(text, "0x", 2) == 0 && len % 2 == 0 && len <= 2 + 2 * KEY_ID_MAX &&
+	       strspn(text + 2, "0123456789abcdefABCDEF") == len - 2;
+}
+
+/* "wrap=true", as it would be typed. */
+static int write_word(
+    const struct place *place, const struct json *value, char word[WORD_MAX], struct error *err)
+{
+	const char *text = json_string(value);
+
+	if (!text)
+		text = json_bool(value) ? "true" : "false";
+	else if (!is_hex_id(text))
+		return place_refuse_member(place, json_name(value), err,
+		    "it must be up to %d bytes in hex, such as 0x01", KEY_ID_MAX);
+	(void)snprintf(word, WORD_MAX, "%s=%s", json_name(value), text);
+	return 0;
+}
+
+/* The attributes that a key can be made with: id is a string, the others are true or false. */
+static size_t list_attributes(struct json_field fields[ATTR_COUNT])
+{
+	size_t count = 0;
+
+	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
+		if (key_attribute_is_given(i))
+			fields[count++] = (struct json_field){.name = key_attribute_name(i),
+			    .type = i == ATTR_ID ? JSON_STRING : JSON_BOOL,
+			    .place = JSON_NOWHERE};
+	}
+	return count;
+}
+
+static int check_values(
+    const struct place *place, const struct declared_half *half, struct error *err)
+{
+	for (size_t i = 0; i < half->attributes.count; i++) {
+		const struct attribute_value *value = &half->attributes.values[i];
+		const char *refusal = key_class_refusal(half->class, value);
+
+		if (refusal)
+			return place_refuse_member(
+			    place, key_attribute_name(value->attribute), err, "%s", refusal);
+	}
+	return 0;
+}
+
+static int read_attributes(const struct declared_key *key, const struct json *object,
+    struct declared_half *half, struct error *err)
+{
+	const struct place place = {.within = &key->place, .name = half->attributes_member};
+	struct json_field fields[ATTR_COUNT];
+	char words[ATTR_COUNT][WORD_MAX];
+	const char *list[ATTR_COUNT];
+	size_t n_fields = list_attributes(fields), count = 0;
+	int rc = place_read_object(&place, object, fields, n_fields, NULL, err);
+
+	for (size_t i = 0; rc == 0 && i < n_fields; i++) {
+		const struct json *value = json_member(object, fields[i].name);
+
+		if (!value)
+			continue;
+		rc = write_word(&place, value, words[count], err);
+		list[count] = words[count];
+		count++;
+	}
+	if (rc == 0 && attribute_list_parse(list, count, &half->attributes, err) != 0)
+		rc = place_blame(&place, NULL, err);
+	return rc == 0 ? check_values(&place, half, err) : rc;
+}
+
+static int read_half(const struct declared_key *key, const struct key_members *members, size_t i,
+    struct declared_half *half, struct error *err)
+{
+	size_t characters;
+
+	half->label = members->labels[i];
+	characters = utf8_count(half->label, strlen(half->label));
+	if (characters < 1 || characters > KEY_LABEL_MAX)
+		return place_refuse_member(
+		    &key->place, half->label_member, err, "it must have " KEY_LABEL_TEXT);
+	return members->attributes[i] ? read_attributes(key, members->attributes[i], half, err) : 0;
+}
+
+static int read_halves(
+    const struct key_members *members, struct declared_key *key, struct error *err)
+{
+	bool is_pair = kinds[key->type].is_pair;
+	int rc = 0;
+
+	key->n_halves = is_pair ? 2 : 1;
+	key->halves[0] = (struct declared_half){
+	    .class = is_pair ? KEY_CLASS_PRIVATE : KEY_CLASS_SECRET,
+	    .label_member = is_pair ? "private-label" : "label",
+	    .attributes_member = is_pair ? "private-attributes" : "attributes",
+	};
+	key->halves[1] = (struct declared_half){
+	    .class = KEY_CLASS_PUBLIC,
+	    .label_member = "public-label",
+	    .attributes_member = "public-attributes",
+	};
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = read_half(key, members, i, &key->halves[i], err);
+	return rc;
+}
+
+/* People */
+
+static int find_crypto_user(const struct declared_cluster *cluster, const struct place *place,
+    const char *name, size_t *index, struct error *err)
+{
+	char username[USERNAME_MAX + 1];
+
+	if (user_name_normalise(name, username, err) != 0)
+		return place_blame(place, NULL, err);
+	*index = declared_find_user(cluster, username);
+	if (*index == PLAN_NONE)
+		return place_refuse(
+		    place, err, "%s is not among the users of this cluster", username);
+	if (cluster->users[*index].role != ROLE_CRYPTO_USER)
+		return place_refuse(place, err, "%s is not a crypto user", username);
+	return 0;
+}
+
+static int read_sharee(const struct declared_cluster *cluster, const struct place *place,
+    const struct json *value, struct declared_key *key, struct error *err)
+{
+	const char *name;
+	size_t index = 0;
+	int rc;
+
+	if (json_type_of(value) != JSON_STRING)
+		return place_refuse(place, err, "it must be a string");
+	rc = find_crypto_user(cluster, place, json_string(value), &index, err);
+	if (rc != 0)
+		return rc;
+	name = cluster->users[index].username;
+	if (index == key->owner)
+		return place_refuse(place, err, "%s is the owner of the key", name);
+	for (size_t i = 0; i < key->n_sharees; i++) {
+		if (strcmp(key->sharees[i].username, name) == 0)
+			return place_refuse(place, err, "%s is listed twice", name);
+	}
+	memcpy(key->sharees[key->n_sharees++].username, name, USERNAME_MAX + 1);
+	return 0;
+}
+
+static int read_sharees(const struct declared_cluster *cluster, const struct json *array,
+    struct declared_key *key, struct error *err)
+{
+	const struct place place = {.within = &key->place, .name = "shared-with"};
+	size_t index = 0;
+	int rc = 0;
+
+	key->sharees = calloc(json_count(array) + 1, sizeof(*key->sharees));
+	if (!key->sharees)
+		return error_raise(err, ERR_MEMORY);
+	for (const struct json *value = json_first(array); rc == 0 && value;
+	     value = json_next(value)) {
+		const struct place element = {.within = &place, .index = index};
+
+		rc = read_sharee(cluster, &element, value, key, err);
+		index++;
+	}
+	return rc;
+}
+
+struct key_quorum {
+	uint64_t manage, use;
+};
+
+static const struct json_field quorum_fields[] = {
+    {"manage-key-quorum-value", JSON_NUMBER, JSON_REQUIRED, offsetof(struct key_quorum, manage),
+	.min = QUORUM_MIN, .max = QUORUM_MAX},
+    {"use-key-quorum-value", JSON_NUMBER, JSON_REQUIRED, offsetof(struct key_quorum, use),
+	.min = QUORUM_MIN, .max = QUORUM_MAX},
+};
+
+/* The owner and the sharees may approve. */
+static int read_quorum(const struct json *object, struct declared_key *key, struct error *err)
+{
+	const struct place place = {.within = &key->place, .name = "key-quorum-values"};
+	struct key_quorum quorum = {0, 0};
+	size_t approvers = 1 + key->n_sharees;
+	int rc = place_read_object(
+	    &place, object, quorum_fields, ARRAY_LENGTH(quorum_fields), &quorum, err);
+
+	if (rc != 0)
+		return rc;
+	if (quorum.manage > approvers || quorum.use > approvers)
+		return place_refuse_member(&place,
+		    quorum_fields[quorum.manage > approvers ? 0 : 1].name, err,
+		    "only %zu could approve: the owner, and the users that the key is shared with",
+		    approvers);
+	key->manage_quorum = (unsigned)quorum.manage;
+	key->use_quorum = (unsigned)quorum.use;
+	return 0;
+}
+
+/* A key is known by its label, class and owner. */
+static bool is_same(const struct declared_key *a, size_t i, const struct declared_key *b, size_t j)
+{
+	return a->owner == b->owner && a->halves[i].class == b->halves[j].class &&
+	       strcmp(a->halves[i].label, b->halves[j].label) == 0;
+}
+
+static int check_unique(
+    const struct declared_cluster *cluster, const struct declared_key *key, struct error *err)
+{
+	for (const struct declared_key *other = cluster->keys; other < key; other++) {
+		for (size_t i = 0; i < key->n_halves; i++) {
+			for (size_t j = 0; j < other->n_halves; j++) {
+				if (is_same(key, i, other, j))
+					return place_refuse_member(&key->place,
+					    key->halves[i].label_member, err,
+					    "%s has another %s with this label",
+					    cluster->users[key->owner].username,
+					    key_class_name(key->halves[i].class));
+			}
+		}
+	}
+	return 0;
+}
+
+int plan_read_key(const struct declared_cluster *cluster, const struct json *value,
+    struct declared_key *key, struct error *err)
+{
+	const struct place owner = {.within = &key->place, .name = "owner"};
+	const struct hsm_limits *limits = hsm_limits(cluster->type);
+	struct key_members members = {.exponent = limits->rsa_exponent_min};
+	int rc = read_type(value, key, err);
+
+	if (rc == 0)
+		rc = place_read_object(&key->place, value, kinds[key->type].fields,
+		    kinds[key->type].n_fields, &members, err);
+	key->size = members.size;
+	key->exponent = members.exponent;
+	key->curve = members.curve;
+	if (rc == 0)
+		rc = key->type == KEY_EC ? check_curve(cluster, key, err)
+					 : check_size(limits, key, err);
+	if (rc == 0)
+		rc = read_halves(&members, key, err);
+	if (rc == 0)
+		rc = find_crypto_user(cluster, &owner, members.owner, &key->owner, err);
+	if (rc == 0 && members.shared_with)
+		rc = read_sharees(cluster, members.shared_with, key, err);
+	if (rc == 0 && members.quorum)
+		rc = read_quorum(members.quorum, key, err);
+	return rc == 0 ? check_unique(cluster, key, err) : rc;
+}

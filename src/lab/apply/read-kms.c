@@ -1,0 +1,345 @@
+/* Reads the member kms of a document. KMS itself judges the values later. */
+#include "lab/apply/kms.h"
+
+#include "base/bytes.h"
+#include "base/files.h"
+#include "localhsm/api-model.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MATERIAL_FILE_MAX 4096
+
+void declared_kms_free(struct declared_kms *kms)
+{
+	if (!kms)
+		return;
+	for (size_t i = 0; i < kms->n_keys; i++)
+		secret_done(&kms->keys[i].material);
+	free(kms->keys);
+	free(kms);
+}
+
+/* Key stores */
+
+struct store_members {
+	const char *name, *cluster, *password[2];
+	bool connected;
+};
+static const char *const store_password[] = {"password", "password-env"};
+
+static const struct json_field store_fields[] = {
+    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct store_members, name)},
+    {"cluster", JSON_STRING, JSON_REQUIRED, offsetof(struct store_members, cluster)},
+    {"password", JSON_STRING, 0, offsetof(struct store_members, password[0])},
+    {"password-env", JSON_STRING, 0, offsetof(struct store_members, password[1])},
+    {"connected", JSON_BOOL, 0, offsetof(struct store_members, connected)},
+};
+
+static struct declared_store *find_store(struct declared_kms *kms, const char *name)
+{
+	for (size_t i = 0; i < kms->n_stores; i++) {
+		if (strcmp(kms->stores[i].name, name) == 0)
+			return &kms->stores[i];
+	}
+	return NULL;
+}
+
+static const struct declared_cluster *first_source(
+    const struct lab_plan *plan, const struct declared_cluster *cluster)
+{
+	while (cluster->source != PLAN_NONE)
+		cluster = &plan->clusters[cluster->source];
+	return cluster;
+}
+
+static int check_cluster(
+    const struct lab_plan *plan, const struct declared_store *store, struct error *err)
+{
+	const struct declared_cluster *cluster = store->cluster;
+	size_t user = declared_find_user(cluster, KMS_USER);
+
+	for (const struct declared_store *other = plan->kms->stores; other < store; other++) {
+		if (first_source(plan, other->cluster) == first_source(plan, cluster))
+			return place_refuse_member(&store->place, "cluster", err,
+			    "a cluster and its clones can have one key store, and %s has %s",
+			    other->cluster->name, other->name);
+	}
+	if (user != PLAN_NONE)
+		return place_refuse_member(&cluster->users[user].place, "username", err,
+		    "the key store %s declares " KMS_USER ". Leave the user out here", store->name);
+	return 0;
+}
+
+/* kmsuser is found and made like the other users of the cluster. */
+static int add_user(const struct lab_plan *plan, struct declared_store *store,
+    const char *const password[2], struct error *err)
+{
+	struct declared_cluster *cluster = store->cluster;
+	struct declared_user *users =
+	    realloc(cluster->users, (cluster->n_users + 1) * sizeof(*users));
+	int rc;
+
+	if (!users)
+		return error_raise(err, ERR_MEMORY);
+	cluster->users = users;
+	store->user = &users[cluster->n_users++];
+	*store->user = (struct declared_user){
+	    .place = store->place, .username = KMS_USER, .role = ROLE_CRYPTO_USER};
+	rc = plan_read_password(
+	    plan, &store->place, store_password, password, &store->user->password, err);
+	return rc == 0 ? plan_check_users(cluster, err) : rc;
+}
+
+static int read_store(struct lab_plan *plan, const struct json *value, struct error *err)
+{
+	struct declared_kms *kms = plan->kms;
+	struct declared_store *store = &kms->stores[kms->n_stores];
+	struct store_members members = {.connected = true};
+	size_t cluster;
+	int rc;
+
+	store->place = (struct place){.within = &kms->stores_place, .index = kms->n_stores};
+	rc = place_read_object(
+	    &store->place, value, store_fields, ARRAY_LENGTH(store_fields), &members, err);
+	if (rc != 0)
+		return rc;
+	if (find_store(kms, members.name))
+		return place_refuse_member(
+		    &store->place, "name", err, "there are two key stores %s", members.name);
+	cluster = declared_find_cluster(plan, members.cluster);
+	if (cluster == PLAN_NONE)
+		return place_refuse_member(&store->place, "cluster", err,
+		    "the file declares no cluster %s", members.cluster);
+	store->name = members.name;
+	store->cluster = &plan->clusters[cluster];
+	store->connected = members.connected;
+	kms->n_stores++;
+	rc = check_cluster(plan, store, err);
+	return rc == 0 ? add_user(plan, store, members.password, err) : rc;
+}
+
+/* Where the material of a key comes from */
+
+enum origin { FROM_TEXT, FROM_VARIABLE, FROM_FILE, FROM_STORE, ORIGINS };
+static const char *const origins[ORIGINS] = {
+    "material", "material-env", "material-file", "key-store"};
+
+static int decode_material(const char *text, struct declared_kms_key *key, struct error *err)
+{
+	struct bytes plain = BYTES_INIT;
+	int rc = 0;
+
+	if (!bytes_from_base64(&plain, text, strlen(text)))
+		rc = place_refuse_member(
+		    &key->place, key->material_member, err, "the material must be base64");
+	else if (bytes_failed(&plain) || secret_set(&key->material, plain.data, plain.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_wipe(&plain);
+	return rc;
+}
+
+static int read_material(const struct lab_plan *plan, enum origin origin, const char *given,
+    struct declared_kms_key *key, struct error *err)
+{
+	const char *text = given, *member = origins[origin];
+	int rc = 0;
+
+	key->material_member = member;
+	if (origin == FROM_VARIABLE)
+		text = plan->variable ? plan->variable(given) : NULL;
+	if (!text)
+		return place_refuse_member(
+		    &key->place, member, err, "the environment has no variable %s", given);
+	if (origin != FROM_FILE)
+		rc = decode_material(text, key, err);
+	else if (file_read_secret_any(given, MATERIAL_FILE_MAX, &key->material, err) != 0)
+		rc = place_blame(&key->place, member, err);
+	if (rc == 0 && key->material.len == 0)
+		return place_refuse_member(&key->place, member, err, "the material is empty");
+	return rc;
+}
+
+static int read_origin(const struct lab_plan *plan, const struct json *object,
+    struct declared_kms_key *key, struct error *err)
+{
+	enum origin origin = FROM_TEXT;
+	const char *given = NULL;
+
+	for (enum origin i = 0; i < ORIGINS; i++) {
+		const char *text = json_string(json_member(object, origins[i]));
+
+		if (!text)
+			continue;
+		if (given)
+			return place_refuse(&key->place, err, "%s and %s cannot both be given",
+			    origins[origin], origins[i]);
+		origin = i;
+		given = text;
+	}
+	if (!given)
+		return 0;
+	if (origin != FROM_STORE)
+		return read_material(plan, origin, given, key, err);
+	key->store = find_store(plan->kms, given);
+	return key->store ? 0
+			  : place_refuse_member(&key->place, "key-store", err,
+				"the file declares no key store %s", given);
+}
+
+/* Keys */
+
+/* Whether the document has the same alias before this one, in the same region. */
+static bool is_repeated(
+    const struct declared_kms *kms, const char *region, const struct json *alias)
+{
+	for (size_t i = 0; i < kms->n_keys; i++) {
+		if (strcmp(kms->keys[i].region, region) != 0)
+			continue;
+		for (const struct json *at = json_first(kms->keys[i].aliases); at && at != alias;
+		     at = json_next(at)) {
+			if (strcmp(json_string(at), json_string(alias)) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static int check_aliases(
+    const struct declared_kms *kms, const struct declared_kms_key *key, struct error *err)
+{
+	struct place place = {.within = &key->aliases_place};
+
+	if (json_count(key->aliases) == 0)
+		return place_refuse(&key->aliases_place, err,
+		    "a key needs an alias, by which apply finds it again");
+	for (const struct json *at = json_first(key->aliases); at;
+	     at = json_next(at), place.index++) {
+		const char *name = json_string(at);
+
+		/* DescribeKey would take any other text for an id or an ARN. */
+		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
+			return place_refuse(
+			    &place, err, "it must be a string that begins with alias/");
+		if (is_repeated(kms, key->region, at))
+			return place_refuse(&place, err, "the file has %s twice", name);
+	}
+	return 0;
+}
+
+static int check_settings(const struct declared_kms_key *key, struct error *err)
+{
+	const struct place tags = {.within = &key->place, .name = "tags"};
+
+	for (const struct json *at = json_first(key->tags); at; at = json_next(at)) {
+		if (!json_string(at))
+			return place_refuse_member(
+			    &tags, json_name(at), err, "it must be a string");
+	}
+	if (key->rotation_days != 0 && key->rotation != FLAG_TRUE)
+		return place_refuse_member(
+		    &key->place, "rotation-period-in-days", err, "it needs \"rotation\": true");
+	/* A rehearsal cannot find this: the cluster may not exist yet. */
+	if (key->store && key->rotation == FLAG_TRUE)
+		return place_refuse_member(
+		    &key->place, "rotation", err, "KMS does not rotate a key in a key store");
+	return 0;
+}
+
+static bool take_flag(const struct json *value, void *place)
+{
+	*(enum declared_flag *)place = json_bool(value) ? FLAG_TRUE : FLAG_FALSE;
+	return true;
+}
+
+/* Of a member that the operation has. */
+static const struct api_shape *shape_of(const char *operation, const char *name)
+{
+	const struct api_member *member = api_operation_find(&api_kms, operation)->input.members;
+
+	while (strcmp(member->name, name) != 0)
+		member++;
+	return member->shape;
+}
+
+#define AT(member) offsetof(struct declared_kms_key, member)
+static int read_members(const struct json *object, struct declared_kms_key *key, struct error *err)
+{
+	const struct api_shape *period = shape_of("EnableKeyRotation", "RotationPeriodInDays");
+	const struct json_field fields[] = {
+	    {"aliases", JSON_ARRAY, JSON_REQUIRED, AT(aliases)},
+	    {"key-spec", JSON_STRING, 0, AT(spec),
+		.words = shape_of("CreateKey", "KeySpec")->words},
+	    {"key-usage", JSON_STRING, 0, AT(usage),
+		.words = shape_of("CreateKey", "KeyUsage")->words},
+	    {"region", JSON_STRING, 0, AT(region)},
+	    {"description", JSON_STRING, 0, AT(description)},
+	    {"tags", JSON_OBJECT, 0, AT(tags)},
+	    {"enabled", JSON_BOOL, 0, AT(enabled), .take = take_flag},
+	    {"rotation", JSON_BOOL, 0, AT(rotation), .take = take_flag},
+	    {"rotation-period-in-days", JSON_NUMBER, 0, AT(rotation_days), .min = period->min,
+		.max = period->max},
+	    {origins[FROM_TEXT], JSON_STRING, 0, JSON_NOWHERE},
+	    {origins[FROM_VARIABLE], JSON_STRING, 0, JSON_NOWHERE},
+	    {origins[FROM_FILE], JSON_STRING, 0, JSON_NOWHERE},
+	    {origins[FROM_STORE], JSON_STRING, 0, JSON_NOWHERE},
+	};
+
+	key->region = estate_region_at(0);
+	key->spec = "SYMMETRIC_DEFAULT";
+	return place_read_object(&key->place, object, fields, ARRAY_LENGTH(fields), key, err);
+}
+#undef AT
+
+static int read_key(struct lab_plan *plan, const struct json *object, struct error *err)
+{
+	struct declared_kms *kms = plan->kms;
+	struct declared_kms_key *key = &kms->keys[kms->n_keys];
+	int rc;
+
+	key->place = (struct place){.within = &kms->keys_place, .index = kms->n_keys++};
+	key->aliases_place = (struct place){.within = &key->place, .name = "aliases"};
+	rc = read_members(object, key, err);
+	if (rc == 0)
+		rc = check_aliases(kms, key, err);
+	if (rc == 0)
+		rc = read_origin(plan, object, key, err);
+	return rc == 0 ? check_settings(key, err) : rc;
+}
+
+/* The member kms */
+
+struct kms_members {
+	const struct json *stores, *keys;
+};
+
+static const struct json_field kms_fields[] = {
+    {"key-stores", JSON_ARRAY, 0, offsetof(struct kms_members, stores), .max = KMS_STORES_MAX},
+    {"keys", JSON_ARRAY, 0, offsetof(struct kms_members, keys), .max = PLAN_KEYS_MAX},
+};
+
+int plan_read_kms(struct lab_plan *plan, const struct json *object, struct error *err)
+{
+	struct declared_kms *kms = calloc(1, sizeof(*kms));
+	struct kms_members members = {NULL, NULL};
+	int rc;
+
+	if (!kms)
+		return error_raise(err, ERR_MEMORY);
+	plan->kms = kms;
+	kms->place = (struct place){.within = &plan->place, .name = "kms"};
+	kms->stores_place = (struct place){.within = &kms->place, .name = "key-stores"};
+	kms->keys_place = (struct place){.within = &kms->place, .name = "keys"};
+	rc = place_read_object(
+	    &kms->place, object, kms_fields, ARRAY_LENGTH(kms_fields), &members, err);
+	for (const struct json *at = json_first(members.stores); rc == 0 && at; at = json_next(at))
+		rc = read_store(plan, at, err);
+	if (rc != 0 || !members.keys)
+		return rc;
+	kms->keys = calloc(json_count(members.keys) + 1, sizeof(*kms->keys));
+	if (!kms->keys)
+		return error_raise(err, ERR_MEMORY);
+	for (const struct json *at = json_first(members.keys); rc == 0 && at; at = json_next(at))
+		rc = read_key(plan, at, err);
+	return rc;
+}

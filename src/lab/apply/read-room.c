@@ -1,0 +1,42 @@
+/* Checks that the HSMs of a declared cluster can hold its users and keys. */
+#include "lab/apply/plan.h"
+
+#include "localhsm/hsm-rules.h"
+
+#include <inttypes.h>
+
+/* admin and app_user, whom every HSM has. */
+#define OTHER_USERS 2
+
+int plan_check_users(const struct declared_cluster *cluster, struct error *err)
+{
+	uint64_t most = hsm_limits(cluster->type)->users;
+	size_t count = cluster->n_users + OTHER_USERS;
+
+	if (count <= most)
+		return 0;
+	return place_refuse(&cluster->users_place, err,
+	    "with admin and app_user, there are %zu, and an %s holds %" PRIu64, count,
+	    hsm_type_name(cluster->type), most);
+}
+
+int plan_check_keys(const struct declared_cluster *cluster, struct error *err)
+{
+	const struct hsm_limits *limits = hsm_limits(cluster->type);
+	const char *type = hsm_type_name(cluster->type);
+	size_t keys = 0, halves = 0; /* halves of pairs are keys, too */
+
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		keys += cluster->keys[i].n_halves;
+		halves += cluster->keys[i].n_halves == 2 ? 2 : 0;
+	}
+	if (keys > limits->keys)
+		return place_refuse(&cluster->keys_place, err,
+		    "there are %zu, and an %s holds %" PRIu64 ". A pair counts as two", keys, type,
+		    limits->keys);
+	if (halves > limits->asymmetric_keys)
+		return place_refuse(&cluster->keys_place, err,
+		    "there are %zu in pairs, and an %s holds %" PRIu64, halves, type,
+		    limits->asymmetric_keys);
+	return 0;
+}

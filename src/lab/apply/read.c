@@ -1,0 +1,414 @@
+/* Reads a declared estate: clusters and users. */
+#include "lab/apply/plan.h"
+
+#include "base/error.h"
+#include "base/files.h"
+#include "lab/apply/kms.h"
+#include "localhsm/hsm-rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FILE_MAX ((size_t)1024 * 1024)
+#define REASON_MAX 200
+
+static void key_done(struct declared_key *key)
+{
+	for (size_t i = 0; i < key->n_halves; i++)
+		attribute_list_done(&key->halves[i].attributes);
+	free(key->sharees);
+}
+
+static void cluster_done(struct declared_cluster *cluster)
+{
+	secret_done(&cluster->admin_password);
+	for (size_t i = 0; i < cluster->n_users; i++)
+		secret_done(&cluster->users[i].password);
+	for (size_t i = 0; i < cluster->n_keys; i++)
+		key_done(&cluster->keys[i]);
+	free(cluster->users);
+	free(cluster->keys);
+	free(cluster->ca_file);
+}
+
+void lab_plan_free(struct lab_plan *plan)
+{
+	if (!plan)
+		return;
+	for (size_t i = 0; i < plan->n_clusters; i++)
+		cluster_done(&plan->clusters[i]);
+	free(plan->clusters);
+	declared_kms_free(plan->kms);
+	json_free(plan->document);
+	free(plan);
+}
+
+size_t declared_find_user(const struct declared_cluster *cluster, const char *username)
+{
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (strcmp(cluster->users[i].username, username) == 0)
+			return i;
+	}
+	return PLAN_NONE;
+}
+
+/* Passwords */
+
+int plan_read_password(const struct lab_plan *plan, const struct place *place,
+    const char *const names[2], const char *const given[2], struct secret *password,
+    struct error *err)
+{
+	const char *text = given[0], *variable = given[1];
+
+	if (text && variable)
+		return place_refuse(
+		    place, err, "%s and %s cannot both be given", names[0], names[1]);
+	if (!text && !variable)
+		return place_refuse_member(place, names[0], err, "it is missing");
+	if (variable && plan->variable)
+		text = plan->variable(variable);
+	if (!text)
+		return place_refuse_member(
+		    place, names[1], err, "the environment has no variable %s", variable);
+	if (secret_set_text(password, text) != 0)
+		return error_raise(err, ERR_MEMORY);
+	return user_password_check(password, err) == 0 ? 0 : place_blame(place, names[0], err);
+}
+
+/* Users */
+
+struct user_members {
+	const char *username, *role, *password[2];
+};
+static const char *const roles[] = {"admin", "crypto-user", NULL};
+static const char *const user_password[] = {"password", "password-env"};
+
+static const struct json_field user_fields[] = {
+    {"username", JSON_STRING, JSON_REQUIRED, offsetof(struct user_members, username)},
+    {"role", JSON_STRING, JSON_REQUIRED, offsetof(struct user_members, role), .words = roles},
+    {"password", JSON_STRING, 0, offsetof(struct user_members, password[0])},
+    {"password-env", JSON_STRING, 0, offsetof(struct user_members, password[1])},
+};
+
+static int read_username(const struct declared_cluster *cluster, const char *text,
+    struct declared_user *user, struct error *err)
+{
+	char name[USERNAME_MAX + 1];
+
+	if (user_name_normalise(text, name, err) != 0)
+		return place_blame(&user->place, "username", err);
+	if (strcmp(name, "admin") == 0)
+		return place_refuse_member(&user->place, "username", err,
+		    "every cluster has the user admin, whose password is admin-password");
+	if (strcmp(name, "app_user") == 0)
+		return place_refuse_member(
+		    &user->place, "username", err, "the HSMs have a user app_user of their own");
+	if (declared_find_user(cluster, name) != PLAN_NONE)
+		return place_refuse_member(
+		    &user->place, "username", err, "there are two users %s", name);
+	memcpy(user->username, name, sizeof(name));
+	return 0;
+}
+
+static int read_user(const struct lab_plan *plan, const struct declared_cluster *cluster,
+    const struct json *value, struct declared_user *user, struct error *err)
+{
+	struct user_members members = {.username = NULL};
+	int rc = place_read_object(
+	    &user->place, value, user_fields, ARRAY_LENGTH(user_fields), &members, err);
+
+	if (rc == 0)
+		rc = read_username(cluster, members.username, user, err);
+	if (rc != 0)
+		return rc;
+	user->role = user_role_from_name(members.role);
+	return plan_read_password(
+	    plan, &user->place, user_password, members.password, &user->password, err);
+}
+
+static int read_users(const struct lab_plan *plan, struct declared_cluster *cluster,
+    const struct json *array, struct error *err)
+{
+	int rc = 0;
+
+	cluster->users = calloc(json_count(array) + 1, sizeof(*cluster->users));
+	if (!cluster->users)
+		return error_raise(err, ERR_MEMORY);
+	for (const struct json *value = json_first(array); rc == 0 && value;
+	     value = json_next(value)) {
+		struct declared_user *user = &cluster->users[cluster->n_users];
+
+		user->place =
+		    (struct place){.within = &cluster->users_place, .index = cluster->n_users};
+		rc = read_user(plan, cluster, value, user, err);
+		cluster->n_users++;
+	}
+	return rc;
+}
+
+static int read_keys(struct declared_cluster *cluster, const struct json *array, struct error *err)
+{
+	int rc = 0;
+
+	cluster->keys = calloc(json_count(array) + 1, sizeof(*cluster->keys));
+	if (!cluster->keys)
+		return error_raise(err, ERR_MEMORY);
+	for (const struct json *value = json_first(array); rc == 0 && value;
+	     value = json_next(value)) {
+		struct declared_key *key = &cluster->keys[cluster->n_keys];
+
+		key->place =
+		    (struct place){.within = &cluster->keys_place, .index = cluster->n_keys};
+		rc = plan_read_key(cluster, value, key, err);
+		cluster->n_keys++;
+	}
+	return rc;
+}
+
+/* Clusters */
+
+struct cluster_members {
+	const char *name, *hsm_type, *mode, *source, *password[2];
+	uint64_t hsms;
+	const struct json *quorum, *users, *keys;
+};
+/* Of the enumerations in estate.h, in their order. */
+static const char *const types[] = {"hsm1.medium", "hsm2m.medium", NULL};
+static const char *const modes[] = {"FIPS", "NON_FIPS", NULL};
+static const char *const cluster_password[] = {"admin-password", "admin-password-env"};
+
+#define AT(member) offsetof(struct cluster_members, member)
+static const struct json_field cluster_fields[] = {
+    {"name", JSON_STRING, JSON_REQUIRED, AT(name)},
+    {"hsm-type", JSON_STRING, 0, AT(hsm_type), .words = types},
+    {"mode", JSON_STRING, 0, AT(mode), .words = modes},
+    {"hsms", JSON_NUMBER, 0, AT(hsms), .min = 1, .max = CLUSTER_HSMS_MAX},
+    {"admin-password", JSON_STRING, 0, AT(password[0])},
+    {"admin-password-env", JSON_STRING, 0, AT(password[1])},
+    {"source", JSON_STRING, 0, AT(source)},
+    {"quorum-values", JSON_OBJECT, 0, AT(quorum)},
+    {"users", JSON_ARRAY, 0, AT(users), .max = HSM_USERS_MAX},
+    {"keys", JSON_ARRAY, 0, AT(keys), .max = PLAN_KEYS_MAX},
+};
+#undef AT
+
+size_t declared_find_cluster(const struct lab_plan *plan, const char *name)
+{
+	for (size_t i = 0; i < plan->n_clusters; i++) {
+		if (strcmp(plan->clusters[i].name, name) == 0)
+			return i;
+	}
+	return PLAN_NONE;
+}
+
+static bool is_name(const char *name)
+{
+	size_t len =
+	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
+
+	return len > 0 && len <= PLAN_NAME_MAX && name[len] == '\0';
+}
+
+static int read_name(const struct lab_plan *plan, const char *name,
+    struct declared_cluster *cluster, struct error *err)
+{
+	if (!is_name(name))
+		return place_refuse_member(&cluster->place, "name", err,
+		    "it must be 1 to %d letters, digits, _ and -", PLAN_NAME_MAX);
+	if (declared_find_cluster(plan, name) != PLAN_NONE)
+		return place_refuse_member(
+		    &cluster->place, "name", err, "there are two clusters %s", name);
+	cluster->name = name;
+	return 0;
+}
+
+/* Type and mode, which a clone has from its source. */
+static int read_shape(const struct lab_plan *plan, const struct cluster_members *members,
+    struct declared_cluster *cluster, struct error *err)
+{
+	const struct declared_cluster *source =
+	    cluster->source == PLAN_NONE ? NULL : &plan->clusters[cluster->source];
+
+	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
+	cluster->mode = source ? source->mode : CLUSTER_MODE_FIPS;
+	/* The table has checked the names. */
+	if (members->hsm_type)
+		(void)hsm_type_from_name(members->hsm_type, &cluster->type);
+	if (members->mode)
+		(void)cluster_mode_from_name(members->mode, &cluster->mode);
+	if (!hsm_type_has_mode(cluster->type, cluster->mode))
+		return place_refuse_member(&cluster->place, "mode", err, "%s has no mode but %s",
+		    hsm_type_name(cluster->type), cluster_mode_name(CLUSTER_MODE_FIPS));
+	if (source && !hsm_type_takes_backup(cluster->type, source->type))
+		return place_refuse_member(&cluster->place, "hsm-type", err,
+		    "a cluster of %s cannot be made from a backup of %s",
+		    hsm_type_name(cluster->type), hsm_type_name(source->type));
+	if (source && source->mode != cluster->mode)
+		return place_refuse_member(&cluster->place, "mode", err,
+		    "it must be that of the source, %s", cluster_mode_name(source->mode));
+	return 0;
+}
+
+static int read_source(const struct lab_plan *plan, const char *name,
+    struct declared_cluster *cluster, struct error *err)
+{
+	cluster->source = name ? declared_find_cluster(plan, name) : PLAN_NONE;
+	return !name || cluster->source != PLAN_NONE
+		   ? 0
+		   : place_refuse_member(&cluster->place, "source", err,
+			 "no cluster before this one has the name %s", name);
+}
+
+static int read_quorum(
+    const struct json *object, struct declared_cluster *cluster, struct error *err)
+{
+	const struct place place = {.within = &cluster->place, .name = "quorum-values"};
+	struct json_field fields[QUORUM_VALUES];
+	uint64_t values[QUORUM_VALUES] = {0};
+	int rc;
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
+		fields[i] = (struct json_field){.name = quorum_service_name(i),
+		    .type = JSON_NUMBER,
+		    .place = i * sizeof(values[0]),
+		    .min = QUORUM_OFF,
+		    .max = QUORUM_MAX};
+	rc = place_read_object(&place, object, fields, QUORUM_VALUES, values, err);
+	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
+		if (values[i] != 0 && !hsm_type_has_quorum(cluster->type, i))
+			rc = place_refuse_member(&place, quorum_service_name(i), err,
+			    "%s has no such service", hsm_type_name(cluster->type));
+		cluster->quorum[i] = (unsigned)values[i];
+	}
+	return rc;
+}
+
+static int read_contents(const struct lab_plan *plan, const struct cluster_members *members,
+    struct declared_cluster *cluster, struct error *err)
+{
+	int rc = 0;
+
+	if (members->quorum)
+		rc = read_quorum(members->quorum, cluster, err);
+	if (rc == 0 && members->users)
+		rc = read_users(plan, cluster, members->users, err);
+	if (rc == 0)
+		rc = plan_check_users(cluster, err);
+	if (rc == 0 && members->keys)
+		rc = read_keys(cluster, members->keys, err);
+	return rc == 0 ? plan_check_keys(cluster, err) : rc;
+}
+
+static int read_cluster(const struct lab_plan *plan, const struct json *value,
+    struct declared_cluster *cluster, struct error *err)
+{
+	struct cluster_members members = {.hsms = LAB_HSMS_DEFAULT};
+	int rc = place_read_object(
+	    &cluster->place, value, cluster_fields, ARRAY_LENGTH(cluster_fields), &members, err);
+
+	cluster->hsms = members.hsms;
+	if (rc == 0)
+		rc = read_name(plan, members.name, cluster, err);
+	if (rc == 0)
+		rc = read_source(plan, members.source, cluster, err);
+	if (rc == 0)
+		rc = read_shape(plan, &members, cluster, err);
+	if (rc == 0)
+		rc = plan_read_password(plan, &cluster->place, cluster_password, members.password,
+		    &cluster->admin_password, err);
+	if (rc == 0)
+		rc = read_contents(plan, &members, cluster, err);
+	if (rc == 0 && cluster->source != PLAN_NONE)
+		rc = plan_check_copies(cluster, &plan->clusters[cluster->source], err);
+	return rc;
+}
+
+/* The document */
+
+static int read_clusters(struct lab_plan *plan, const struct json *array, struct error *err)
+{
+	int rc = 0;
+
+	plan->clusters = calloc(json_count(array) + 1, sizeof(*plan->clusters));
+	if (!plan->clusters)
+		return error_raise(err, ERR_MEMORY);
+	for (const struct json *value = json_first(array); rc == 0 && value;
+	     value = json_next(value)) {
+		struct declared_cluster *cluster = &plan->clusters[plan->n_clusters];
+
+		cluster->place =
+		    (struct place){.within = &plan->clusters_place, .index = plan->n_clusters};
+		cluster->users_place = (struct place){.within = &cluster->place, .name = "users"};
+		cluster->keys_place = (struct place){.within = &cluster->place, .name = "keys"};
+		rc = read_cluster(plan, value, cluster, err);
+		plan->n_clusters++;
+	}
+	return rc;
+}
+
+struct document_members {
+	const struct json *clusters, *kms;
+};
+
+static const struct json_field document_fields[] = {
+    {"$schema", JSON_STRING, 0, JSON_NOWHERE},
+    {"clusters", JSON_ARRAY, 0, offsetof(struct document_members, clusters),
+	.max = PLAN_CLUSTERS_MAX},
+    {"kms", JSON_OBJECT, 0, offsetof(struct document_members, kms)},
+};
+
+/* Takes the document over. has_lines: it was parsed from the text that the user has. */
+static int read_document(struct json *document, bool has_lines, lab_variable_fn *variable,
+    struct lab_plan **plan, struct error *err)
+{
+	struct lab_plan *made = calloc(1, sizeof(*made));
+	struct document_members members = {NULL, NULL};
+	int rc;
+
+	if (!made) {
+		json_free(document);
+		return error_raise(err, ERR_MEMORY);
+	}
+	made->document = document;
+	made->variable = variable;
+	made->place = (struct place){.whole = document, .has_lines = has_lines};
+	made->clusters_place = (struct place){.within = &made->place, .name = "clusters"};
+	rc = place_read_object(
+	    &made->place, document, document_fields, ARRAY_LENGTH(document_fields), &members, err);
+	if (rc == 0 && !members.clusters && !members.kms)
+		rc = place_refuse(&made->clusters_place, err, "it is missing");
+	if (rc == 0 && members.clusters)
+		rc = read_clusters(made, members.clusters, err);
+	if (rc == 0 && members.kms)
+		rc = plan_read_kms(made, members.kms, err);
+	if (rc == 0)
+		*plan = made;
+	else
+		lab_plan_free(made);
+	return rc;
+}
+
+int lab_plan_take(
+    struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
+{
+	return read_document(document, false, variable, plan, err);
+}
+
+int lab_plan_read(
+    const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
+{
+	struct secret text = SECRET_INIT;
+	struct json *document;
+	char reason[REASON_MAX];
+	int rc = file_read_secret_any(path, FILE_MAX, &text, err);
+
+	if (rc != 0)
+		return rc;
+	document = json_parse(text.data, text.len, reason, sizeof(reason));
+	secret_done(&text);
+	rc = document ? read_document(document, true, variable, plan, err)
+		      : error_raise(err, ERR_LAB, reason);
+	if (rc != 0)
+		error_prefix(err, path);
+	return rc;
+}

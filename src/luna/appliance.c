@@ -1,0 +1,167 @@
+/* Appliances as their provider sees them: added, found, moved, broken and removed. */
+#include "luna/record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SERIAL_BASE 150000
+#define TAMPER_SILENCE_US (INT64_C(10) * 60 * 1000000)
+
+static int set_address(struct luna_appliance *view, const char *address, struct error *err)
+{
+	(void)snprintf(view->address, sizeof(view->address), "%s", address);
+	return luna_name_check("network address", address, LUNA_ADDRESS_MAX, ".", err);
+}
+
+int luna_appliance_create(struct store *store, const char *address, int64_t ready,
+    struct luna_appliance *appliance, struct error *err)
+{
+	struct luna_visit visit = {.store = store, .hsm.silent_until = ready};
+	struct luna_appliance *view = &visit.hsm.view;
+	uint64_t number = 0;
+	int rc = store_luna_begin(store, LUNA_WRITE, &visit.tx, err);
+
+	if (rc == 0)
+		rc = set_address(view, address, err);
+	if (rc == 0)
+		rc = store_luna_count(store, 0, "appliance", &number, err);
+	view->serial = SERIAL_BASE + number;
+	view->firmware = LUNA_FIRMWARE_6_20_2;
+	view->epoch = 1;
+	luna_policies_reset(luna_hsm_policies, view->policies);
+	rc = luna_visit_save(&visit, rc, err, "Appliance started");
+	*appliance = *view;
+	return rc;
+}
+
+int luna_appliance_delete(struct store *store, uint64_t serial, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_begin(store, LUNA_WRITE, serial, &visit, err);
+
+	if (rc == 0)
+		rc = store_luna_remove(store, visit.hsm.view.row, err);
+	return luna_visit_end(&visit, rc, err);
+}
+
+int luna_appliance_move(
+    struct store *store, uint64_t serial, const char *address, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_begin(store, LUNA_WRITE, serial, &visit, err);
+
+	if (rc == 0 && strcmp(visit.hsm.view.address, address) == 0)
+		return luna_visit_end(&visit, 0, err);
+	if (rc == 0)
+		rc = set_address(&visit.hsm.view, address, err);
+	visit.hsm.view.epoch++;
+	return luna_visit_save(&visit, rc, err, "Address changed to %s", address);
+}
+
+int luna_appliance_get(
+    struct store *store, uint64_t serial, struct luna_appliance *appliance, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_begin(store, LUNA_READ, serial, &visit, err);
+
+	*appliance = visit.hsm.view;
+	return luna_visit_end(&visit, rc, err);
+}
+
+static int read_item(
+    const struct luna_visit *visit, const struct luna_row *row, void *item, struct error *err)
+{
+	struct appliance_record hsm;
+	int rc = luna_appliance_read(visit->store, row, &hsm, err);
+
+	*(struct luna_appliance *)item = hsm.view;
+	return rc;
+}
+
+int luna_appliance_list(
+    struct store *store, struct luna_appliance **appliances, size_t *count, struct error *err)
+{
+	static const struct luna_lister lister = {
+	    LUNA_ROW_APPLIANCE, sizeof(**appliances), read_item};
+	void *items = NULL;
+	int rc = luna_visit_list(store, 0, &lister, &items, count, err);
+
+	*appliances = items;
+	return rc;
+}
+
+/* How well a name fits: a label must not hide the serial number or address of another appliance. */
+static int fit(const struct luna_appliance *appliance, const char *name)
+{
+	char serial[24];
+
+	(void)snprintf(serial, sizeof(serial), "%" PRIu64, appliance->serial);
+	if (!name || strcmp(name, serial) == 0 || strcmp(name, appliance->address) == 0)
+		return 2;
+	return *name && strcmp(name, appliance->label) == 0;
+}
+
+static int not_single(const char *name, size_t matches, struct error *err)
+{
+	if (name)
+		return error_raisef(err, ERR_LUNA_MISSING,
+		    "%s appliance has the address, serial number or label '%s'",
+		    matches ? "More than one" : "No", name);
+	return error_raise(err, ERR_LUNA_MISSING,
+	    matches ? "There are several appliances: set LOCALHSM_LUNA to the address, serial "
+		      "number or label of one"
+		    : "There is no appliance: run 'localhsm up --hsm-type luna'");
+}
+
+int luna_appliance_find(
+    struct store *store, const char *name, struct luna_appliance *appliance, struct error *err)
+{
+	struct luna_appliance *all = NULL;
+	size_t count = 0, matches = 0;
+	int best = 1, rc = luna_appliance_list(store, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		int score = fit(&all[i], name);
+
+		if (score < best)
+			continue;
+		matches = score > best ? 1 : matches + 1;
+		best = score;
+		*appliance = all[i];
+	}
+	free(all);
+	return rc == 0 && matches != 1 ? not_single(name, matches, err) : rc;
+}
+
+int luna_appliance_reach(const struct luna_appliance *appliance, struct error *err)
+{
+	return appliance->is_reachable ? 0
+				       : error_raise(err, ERR_LUNA_UNREACHABLE, appliance->address);
+}
+
+static int tamper(struct luna_visit *visit, struct error *err)
+{
+	int64_t restart = store_lived(visit->store) + TAMPER_SILENCE_US;
+
+	if (visit->hsm.silent_until < restart)
+		visit->hsm.silent_until = restart;
+	return luna_visit_save(visit, luna_zeroize(visit, err), err,
+	    "Tamper detected: HSM zeroized, appliance restarted");
+}
+
+int luna_appliance_fault(
+    struct store *store, uint64_t serial, enum luna_fault fault, struct error *err)
+{
+	struct luna_visit visit;
+	bool cuts = fault == LUNA_FAULT_UNREACHABLE;
+	int rc = luna_visit_begin(store, LUNA_WRITE, serial, &visit, err);
+
+	if (rc == 0 && fault == LUNA_FAULT_TAMPER)
+		return tamper(&visit, err);
+	visit.hsm.view.is_cut_off = cuts;
+	if (cuts)
+		visit.hsm.view.epoch++;
+	return luna_visit_save(&visit, rc, err, "Network link is %s", cuts ? "down" : "up");
+}

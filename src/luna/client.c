@@ -1,0 +1,261 @@
+/* The clients that an appliance knows, and the partitions that each of them sees. */
+#include "luna/record.h"
+
+#include "base/array.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static int save(const struct luna_visit *visit, const struct luna_client *client, struct error *err)
+{
+	struct luna_row row = {
+	    .number = client->row, .kind = LUNA_ROW_CLIENT, .owner = visit->hsm.view.row};
+	struct bytes record = BYTES_INIT;
+
+	memcpy(row.name, client->name, sizeof(client->name));
+	bytes_append_blob(&record, client->host, strlen(client->host));
+	bytes_append_u32(&record, (uint32_t)client->n_partitions);
+	for (size_t i = 0; i < client->n_partitions; i++)
+		bytes_append_u64(&record, client->partitions[i]);
+	return store_luna_write(visit->store, &row, &record, err);
+}
+
+static int read_item(const struct luna_visit *visit UNUSED, const struct luna_row *row, void *item,
+    struct error *err)
+{
+	struct luna_client *client = item;
+	struct bytes_reader reader;
+
+	*client = (struct luna_client){.row = row->number};
+	memcpy(client->name, row->name, LUNA_NAME_MAX);
+	bytes_reader_init(&reader, row->record.data, row->record.len);
+	luna_record_text(&reader, client->host, sizeof(client->host));
+	client->n_partitions = bytes_read_u32(&reader);
+	if (client->n_partitions > LUNA_PARTITIONS_MAX)
+		reader.failed = true;
+	for (size_t i = 0; !reader.failed && i < client->n_partitions; i++)
+		client->partitions[i] = bytes_read_u64(&reader);
+	return luna_record_end(&reader, err);
+}
+
+int luna_client_list(struct store *store, uint64_t appliance, struct luna_client **clients,
+    size_t *count, struct error *err)
+{
+	static const struct luna_lister lister = {LUNA_ROW_CLIENT, sizeof(**clients), read_item};
+	void *items = NULL;
+	int rc = luna_visit_list(store, appliance, &lister, &items, count, err);
+
+	*clients = items;
+	return rc;
+}
+
+static int load(
+    const struct luna_visit *visit, const char *name, struct luna_client *client, struct error *err)
+{
+	struct luna_row row;
+	bool found = false;
+	int rc = store_luna_get(
+	    visit->store, LUNA_ROW_CLIENT, visit->hsm.view.row, name, &row, &found, err);
+
+	if (rc == 0 && found) {
+		rc = read_item(visit, &row, client, err);
+	} else if (rc == 0) {
+		rc = error_raisef(err, ERR_LUNA_MISSING, "No client '%s' is registered", name);
+		error_advise(err, "'client list' of lunash shows the clients.");
+	}
+	luna_row_done(&row);
+	return rc;
+}
+
+int luna_client_get(struct store *store, uint64_t appliance, const char *name,
+    struct luna_client *client, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_begin(store, LUNA_READ, appliance, &visit, err);
+
+	if (rc == 0)
+		rc = load(&visit, name, client, err);
+	return luna_visit_end(&visit, rc, err);
+}
+
+static const char *canonical(const char *host)
+{
+	return strcmp(host, "127.0.0.1") == 0 ? LUNA_LOCAL_CLIENT : host;
+}
+
+static bool has_host(const struct luna_client *client, const char *host)
+{
+	return strcasecmp(canonical(client->host), canonical(host)) == 0;
+}
+
+int luna_client_register(
+    struct store *store, uint64_t appliance, const char *name, const char *host, struct error *err)
+{
+	struct luna_client client = {.row = 0}, *all = NULL;
+	struct luna_visit visit;
+	size_t count = 0;
+	int rc = luna_visit_reach(store, appliance, &visit, err);
+
+	if (rc == 0)
+		rc = luna_name_check("client name", name, LUNA_NAME_MAX, "-._", err);
+	if (rc == 0)
+		rc = luna_name_check("host name", host, LUNA_HOST_MAX, "-._", err);
+	if (rc == 0)
+		rc = luna_client_list(store, appliance, &all, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (strcmp(all[i].name, name) == 0 || has_host(&all[i], host))
+			rc = error_raisef(err, ERR_LUNA_EXISTS,
+			    "The client '%s' is registered for %s already", all[i].name,
+			    all[i].host);
+	}
+	free(all);
+	(void)snprintf(client.name, sizeof(client.name), "%s", name);
+	(void)snprintf(client.host, sizeof(client.host), "%s", host);
+	if (rc == 0)
+		rc = save(&visit, &client, err);
+	return luna_visit_save(&visit, rc, err, "Client %s registered for %s", name, host);
+}
+
+int luna_client_delete(struct store *store, uint64_t appliance, const char *name, struct error *err)
+{
+	struct luna_client client = {.row = 0};
+	struct luna_visit visit;
+	int rc = luna_visit_reach(store, appliance, &visit, err);
+
+	if (rc == 0)
+		rc = load(&visit, name, &client, err);
+	if (rc == 0)
+		rc = store_luna_remove(store, client.row, err);
+	return luna_visit_save(&visit, rc, err, "Client %s deleted", name);
+}
+
+/* Removes a partition from the client, or all for 0. Returns whether there was any. */
+static bool drop(struct luna_client *client, uint64_t partition)
+{
+	size_t before = client->n_partitions;
+
+	client->n_partitions = 0;
+	for (size_t i = 0; partition != 0 && i < before; i++) {
+		if (client->partitions[i] != partition)
+			client->partitions[client->n_partitions++] = client->partitions[i];
+	}
+	return client->n_partitions < before;
+}
+
+static int set_access(
+    struct store *store, const char *name, uint64_t partition, bool grants, struct error *err)
+{
+	struct luna_client client = {.row = 0};
+	struct luna_visit visit;
+	int rc = luna_visit_partition(store, partition, &visit, err);
+
+	if (rc == 0)
+		rc = load(&visit, name, &client, err);
+	if (rc == 0 && drop(&client, partition) == grants)
+		rc = error_raisef(err, grants ? ERR_LUNA_EXISTS : ERR_LUNA_MISSING,
+		    "The partition '%s' is %s assigned to the client '%s'",
+		    visit.partition.view.name, grants ? "already" : "not", name);
+	if (rc == 0 && grants && client.n_partitions == LUNA_PARTITIONS_MAX)
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a client has partitions that are gone");
+	else if (rc == 0 && grants)
+		client.partitions[client.n_partitions++] = partition;
+	if (rc == 0)
+		rc = save(&visit, &client, err);
+	return luna_visit_save(&visit, rc, err, "Partition %s %s client %s",
+	    visit.partition.view.name, grants ? "assigned to" : "revoked from", name);
+}
+
+int luna_client_assign(struct store *store, const char *name, uint64_t partition, struct error *err)
+{
+	return set_access(store, name, partition, true, err);
+}
+
+int luna_client_revoke(struct store *store, const char *name, uint64_t partition, struct error *err)
+{
+	return set_access(store, name, partition, false, err);
+}
+
+int luna_clients_forget(const struct luna_visit *visit, uint64_t partition, struct error *err)
+{
+	struct luna_client *all = NULL;
+	size_t count = 0;
+	int rc = luna_client_list(visit->store, visit->hsm.view.serial, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (drop(&all[i], partition))
+			rc = save(visit, &all[i], err);
+	}
+	free(all);
+	return rc;
+}
+
+struct slots {
+	struct luna_partition *at;
+	size_t count;
+};
+
+static int add_slot(struct store *store, uint64_t partition, struct slots *slots, struct error *err)
+{
+	struct luna_partition *grown = array_add(slots->at, &slots->count, sizeof(*grown));
+
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	slots->at = grown;
+	return luna_partition_get(store, partition, &grown[slots->count - 1], err);
+}
+
+static int add_slots(struct store *store, uint64_t appliance, const char *host, struct slots *slots,
+    struct error *err)
+{
+	struct luna_client *all = NULL;
+	size_t count = 0;
+	int rc = luna_client_list(store, appliance, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		for (size_t j = 0; rc == 0 && has_host(&all[i], host) && j < all[i].n_partitions;
+		     j++)
+			rc = add_slot(store, all[i].partitions[j], slots, err);
+	}
+	free(all);
+	return rc;
+}
+
+static int add_all(struct store *store, uint64_t appliance, struct slots *slots, struct error *err)
+{
+	struct luna_partition *all = NULL;
+	size_t count = 0;
+	int rc = luna_partition_list(store, appliance, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_slot(store, all[i].serial, slots, err);
+	free(all);
+	return rc;
+}
+
+int luna_client_slots(struct store *store, const char *host, struct luna_partition **partitions,
+    size_t *count, struct error *err)
+{
+	struct luna_appliance *all = NULL;
+	struct slots slots = {NULL, 0};
+	struct luna_transaction tx;
+	size_t n = 0;
+	int rc = store_luna_begin(store, LUNA_READ, &tx, err);
+
+	if (rc == 0)
+		rc = luna_appliance_list(store, &all, &n, err);
+	for (size_t i = 0; rc == 0 && i < n; i++) {
+		if (all[i].is_reachable)
+			rc = host ? add_slots(store, all[i].serial, host, &slots, err)
+				  : add_all(store, all[i].serial, &slots, err);
+	}
+	free(all);
+	if (rc == 0) {
+		*partitions = slots.at;
+		*count = slots.count;
+	} else {
+		free(slots.at);
+	}
+	return store_luna_end(&tx, rc, err);
+}

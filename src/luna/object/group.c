@@ -1,0 +1,234 @@
+/* HA groups and their members. */
+#include "luna/object/object.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Serial numbers of groups have ten digits, and those of partitions nine. */
+#define SERIAL_BASE 1000000000
+
+bool luna_group_has(const struct luna_group *group, uint64_t partition)
+{
+	for (size_t i = 0; i < group->n_members; i++) {
+		if (group->members[i] == partition)
+			return true;
+	}
+	return false;
+}
+
+/* The record has the row of each member, which no later partition gets. */
+static int read_member(
+    struct store *store, struct bytes_reader *reader, struct luna_group *group, struct error *err)
+{
+	uint64_t serial = bytes_read_u64(reader);
+	struct luna_row row;
+	bool found = false;
+	int rc = store_luna_at(
+	    store, LUNA_ROW_PARTITION, (int64_t)bytes_read_u64(reader), &row, &found, err);
+
+	if (rc == 0 && found)
+		group->members[group->n_members++] = serial;
+	luna_row_done(&row);
+	return rc;
+}
+
+static int decode(
+    struct store *store, const struct luna_row *row, struct luna_group *group, struct error *err)
+{
+	struct bytes_reader reader;
+	const unsigned char *label;
+	size_t len = 0;
+	int rc = 0;
+
+	bytes_reader_init(&reader, row->record.data, row->record.len);
+	*group = (struct luna_group){.row = row->number, .serial = bytes_read_u64(&reader)};
+	label = bytes_read_blob(&reader, &len);
+	if (label && len <= LUNA_NAME_MAX)
+		memcpy(group->label, label, len);
+	for (size_t i = 0; rc == 0 && i < LUNA_GROUP_MAX && !bytes_reader_at_end(&reader); i++)
+		rc = read_member(store, &reader, group, err);
+	if (rc == 0 && !bytes_reader_at_end(&reader))
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "an HA group");
+	return rc;
+}
+
+static int check_count(size_t count, struct error *err)
+{
+	if (count <= LUNA_GROUP_MAX)
+		return 0;
+	return error_raisef(
+	    err, ERR_LUNA_INPUT, "An HA group has at most %d members", LUNA_GROUP_MAX);
+}
+
+static int write_member(struct store *store, const struct luna_group *group, size_t index,
+    struct bytes *record, struct error *err)
+{
+	struct luna_partition member = {0};
+	int rc = luna_partition_get(store, group->members[index], &member, err);
+
+	for (size_t i = 0; rc == 0 && i < index; i++) {
+		if (group->members[i] == member.serial)
+			rc = error_raisef(err, ERR_LUNA_EXISTS,
+			    "The partition %" PRIu64 " is in the HA group already", member.serial);
+	}
+	bytes_append_u64(record, member.serial);
+	bytes_append_u64(record, (uint64_t)member.row);
+	return rc;
+}
+
+int luna_group_update(struct store *store, const struct luna_group *group, struct error *err)
+{
+	struct luna_row row = {.number = group->row, .kind = LUNA_ROW_GROUP};
+	struct bytes record = BYTES_INIT;
+	struct luna_transaction tx;
+	int rc = store_luna_begin(store, LUNA_WRITE, &tx, err);
+
+	(void)snprintf(row.name, sizeof(row.name), "%" PRIu64, group->serial);
+	bytes_append_u64(&record, group->serial);
+	bytes_append_blob(&record, group->label, strlen(group->label));
+	if (rc == 0)
+		rc = check_count(group->n_members, err);
+	for (size_t i = 0; rc == 0 && i < group->n_members; i++)
+		rc = write_member(store, group, i, &record, err);
+	if (rc == 0)
+		rc = store_luna_write(store, &row, &record, err);
+	bytes_done(&record);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_group_get(
+    struct store *store, uint64_t serial, struct luna_group *group, struct error *err)
+{
+	struct luna_row row = {0};
+	struct luna_transaction tx;
+	char name[24];
+	bool found = false;
+	int rc = store_luna_begin(store, LUNA_READ, &tx, err);
+
+	(void)snprintf(name, sizeof(name), "%" PRIu64, serial);
+	if (rc == 0)
+		rc = store_luna_get(store, LUNA_ROW_GROUP, 0, name, &row, &found, err);
+	if (rc == 0)
+		rc = found ? decode(store, &row, group, err)
+			   : error_raisef(err, ERR_LUNA_MISSING, "There is no HA group %s", name);
+	luna_row_done(&row);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_group_create(
+    struct store *store, const char *label, struct luna_group *group, struct error *err)
+{
+	struct luna_group made = {0};
+	struct luna_transaction tx;
+	int rc;
+
+	if (label[0] == '\0' || strlen(label) > LUNA_NAME_MAX)
+		return error_raisef(err, ERR_LUNA_INPUT,
+		    "The label of an HA group must have 1 to %d characters", LUNA_NAME_MAX);
+	(void)snprintf(made.label, sizeof(made.label), "%s", label);
+	rc = store_luna_begin(store, LUNA_WRITE, &tx, err);
+	if (rc == 0)
+		rc = store_luna_count(store, 0, "group", &made.serial, err);
+	made.serial += SERIAL_BASE;
+	if (rc == 0)
+		rc = luna_group_update(store, &made, err);
+	if (rc == 0)
+		rc = luna_group_get(store, made.serial, group, err);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_group_delete(struct store *store, uint64_t serial, struct error *err)
+{
+	struct luna_group group = {0};
+	struct luna_transaction tx;
+	int rc = store_luna_begin(store, LUNA_WRITE, &tx, err);
+
+	if (rc == 0)
+		rc = luna_group_get(store, serial, &group, err);
+	if (rc == 0)
+		rc = store_luna_remove(store, group.row, err);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_group_list(
+    struct store *store, struct luna_group **groups, size_t *count, struct error *err)
+{
+	struct luna_group *list;
+	struct luna_row *rows = NULL;
+	struct luna_transaction tx;
+	size_t n_rows = 0;
+	int rc = store_luna_begin(store, LUNA_READ, &tx, err);
+
+	if (rc == 0)
+		rc = store_luna_list(store, LUNA_ROW_GROUP, 0, &rows, &n_rows, err);
+	list = calloc(n_rows + 1, sizeof(*list));
+	if (!list)
+		rc = error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < n_rows; i++)
+		rc = decode(store, &rows[i], &list[i], err);
+	luna_rows_free(rows, n_rows);
+	if (rc == 0) {
+		*groups = list;
+		*count = n_rows;
+	} else {
+		free(list);
+	}
+	return store_luna_end(&tx, rc, err);
+}
+
+/* A group with one more member, and the partitions that take part in adding it. */
+struct joining {
+	struct luna_group group;
+	struct luna_partition members[LUNA_GROUP_MAX];
+	size_t count;
+};
+
+static int plan_joining(struct store *store, uint64_t serial, uint64_t partition,
+    struct joining *plan, struct error *err)
+{
+	struct luna_group *group = &plan->group;
+	int rc = luna_group_get(store, serial, group, err);
+
+	if (rc == 0)
+		rc = check_count(group->n_members + 1, err);
+	if (rc != 0)
+		return rc;
+	group->members[group->n_members++] = partition;
+	plan->count = 0;
+	for (size_t i = 0; rc == 0 && i < group->n_members; i++) {
+		struct luna_partition *member = &plan->members[plan->count];
+
+		rc = luna_partition_get(store, group->members[i], member, err);
+		if (rc == 0 && (member->appliance.is_reachable || member->serial == partition))
+			plan->count++;
+	}
+	if (rc == 0 && plan->count == 1 && group->n_members > 1)
+		rc = luna_refuse(err, LUNA_CKR_DEVICE_ERROR,
+		    "no member of the HA group answers; see 'localhsm status'");
+	return rc;
+}
+
+int luna_group_add(struct store *store, uint64_t serial, uint64_t partition,
+    const struct secret *pin, struct error *err)
+{
+	struct joining plan = {.count = 0};
+	struct luna_transaction tx;
+	int rc = plan_joining(store, serial, partition, &plan, err);
+
+	for (size_t i = 0; rc == 0 && i < plan.count; i++)
+		rc = luna_partition_login(
+		    store, plan.members[i].serial, LUNA_CRYPTO_OFFICER, pin, err);
+	if (rc != 0)
+		return rc;
+	rc = store_luna_begin(store, LUNA_WRITE, &tx, err);
+	/* Another process may have changed the group during the logins. */
+	if (rc == 0)
+		rc = plan_joining(store, serial, partition, &plan, err);
+	if (rc == 0)
+		rc = luna_group_update(store, &plan.group, err);
+	if (rc == 0)
+		rc = luna_synchronize(store, plan.members, plan.count, err);
+	return store_luna_end(&tx, rc, err);
+}

@@ -1,0 +1,302 @@
+/* The objects that a session sees. A change goes to each member of its slot. */
+#include "luna/object/object.h"
+
+#include "base/array.h"
+#include "localhsm/digest.h"
+
+#include <inttypes.h>
+
+/* A clone has another handle than its original. An HA group shows that of the original. */
+static uint64_t handle_of(const struct luna_session *session, const struct luna_object *object)
+{
+	return 2 * object->number +
+	       (!session->slot.is_group && object->origin != session->members[0].row);
+}
+
+static bool is_visible(const struct luna_session *session, const struct luna_object *object)
+{
+	return luna_session_has_user(session) || !luna_flag(&object->attributes, LUNA_CKA_PRIVATE);
+}
+
+static bool is_token(const struct luna_object *object)
+{
+	return luna_flag(&object->attributes, LUNA_CKA_TOKEN);
+}
+
+/* n_objects if it is no session object. */
+static size_t index_of(const struct luna_session *session, uint64_t number)
+{
+	size_t i = 0;
+
+	while (i < session->n_objects && session->objects[i].number != number)
+		i++;
+	return i;
+}
+
+static int load(const struct luna_session *session, uint64_t handle, enum luna_code missing,
+    struct luna_object *object, struct error *err)
+{
+	uint64_t number = handle / 2;
+	size_t index = index_of(session, number);
+	bool found = index < session->n_objects;
+	int rc = found ? luna_object_duplicate(object, &session->objects[index], err)
+		       : luna_object_read(
+			     session->store, &session->members[0], number, object, &found, err);
+
+	if (rc != 0 ||
+	    (found && is_visible(session, object) && handle_of(session, object) == handle))
+		return rc;
+	return luna_refuse(err, missing, "the session sees no object %" PRIu64 "; %s", handle,
+	    luna_session_has_user(session) ? "list the objects for their handles"
+					   : "log in to see private objects");
+}
+
+int luna_object_fetch(struct luna_session *session, uint64_t handle, enum luna_code missing,
+    struct luna_object *object, struct error *err)
+{
+	struct luna_transaction tx;
+	int rc = luna_session_begin(session, LUNA_ANYBODY, LUNA_READ, &tx, err);
+
+	if (rc == 0)
+		rc = load(session, handle, missing, object, err);
+	return store_luna_end(&tx, rc, err);
+}
+
+static int keep_in_session(
+    struct luna_session *session, const struct luna_object *object, struct error *err)
+{
+	struct luna_object copy = {0}, *objects = session->objects;
+	size_t index = index_of(session, object->number);
+	int rc = luna_object_duplicate(&copy, object, err);
+
+	if (rc == 0 && index == session->n_objects)
+		objects = array_add(objects, &session->n_objects, sizeof(*objects));
+	if (rc != 0 || !objects) {
+		luna_object_done(&copy);
+		return error_raise(err, ERR_MEMORY);
+	}
+	session->objects = objects;
+	luna_object_done(&objects[index]);
+	objects[index] = copy;
+	return 0;
+}
+
+static int save(struct luna_session *session, const struct luna_object *object, struct error *err)
+{
+	const struct luna_partition *members = session->members;
+	int rc = 0;
+
+	for (size_t i = 1; rc == 0 && i < session->n_members; i++)
+		rc = luna_check_cloning(&members[0], &members[i], object, err);
+	if (rc == 0 && !is_token(object))
+		return keep_in_session(session, object, err);
+	for (size_t i = 0; rc == 0 && i < session->n_members; i++) {
+		rc = luna_object_write(session->store, &members[i], object, err);
+		if (rc == 0)
+			rc = luna_check_room(session->store, &members[i], err);
+	}
+	return rc;
+}
+
+static int set_fingerprint(struct luna_object *object, enum luna_attribute which,
+    enum hash_function hash, struct error *err)
+{
+	const struct secret *values = object->attributes.values;
+	struct bytes content = BYTES_INIT;
+	unsigned char digest[DIGEST_MAX];
+	int rc;
+
+	bytes_append(&content, values[LUNA_CKA_OUID].data, values[LUNA_CKA_OUID].len);
+	bytes_append(&content, values[LUNA_CKA_VALUE].data, values[LUNA_CKA_VALUE].len);
+	bytes_append(&content, object->spki.data, object->spki.len);
+	bytes_append(&content, object->material.data, object->material.len);
+	rc = bytes_failed(&content) ? error_raise(err, ERR_MEMORY)
+				    : digest_whole(hash, content.data, content.len, digest, err);
+	if (rc == 0)
+		luna_set(&object->attributes, which, digest, digest_length(hash));
+	bytes_wipe(&content);
+	return rc;
+}
+
+/* The OUID is the object's number and the HSM's serial number, both in little endian. */
+static int identify(
+    const struct luna_session *session, struct luna_object *object, struct error *err)
+{
+	const struct luna_partition *partition = &session->members[0];
+	uint8_t ouid[12];
+	int rc = store_luna_count(session->store, 0, "object", &object->number, err);
+
+	object->origin = partition->row;
+	for (size_t i = 0; i < sizeof(ouid); i++)
+		ouid[i] = (uint8_t)((i < 8 ? object->number : partition->appliance.serial) >>
+				    (i % 8 * 8));
+	luna_set(&object->attributes, LUNA_CKA_OUID, ouid, sizeof(ouid));
+	if (rc == 0)
+		rc = set_fingerprint(object, LUNA_CKA_FINGERPRINT_SHA1, HASH_SHA1, err);
+	return rc == 0 ? set_fingerprint(object, LUNA_CKA_FINGERPRINT_SHA256, HASH_SHA256, err)
+		       : rc;
+}
+
+int luna_objects_add(struct luna_session *session, struct luna_object *objects, size_t count,
+    uint64_t *handles, struct error *err)
+{
+	size_t before = session->n_objects;
+	struct luna_transaction tx;
+	int rc = luna_session_begin(session, LUNA_OFFICER, LUNA_WRITE, &tx, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		rc = identify(session, &objects[i], err);
+		if (rc == 0)
+			rc = save(session, &objects[i], err);
+		handles[i] = handle_of(session, &objects[i]);
+	}
+	rc = store_luna_end(&tx, rc, err);
+	while (rc != 0 && session->n_objects > before)
+		luna_session_forget(session, before);
+	return rc;
+}
+
+int luna_object_copy(struct luna_session *session, uint64_t handle,
+    const struct luna_template *changes, uint64_t *copy, struct error *err)
+{
+	struct luna_object object = {0};
+	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &object, err);
+
+	if (rc == 0)
+		rc = luna_apply(
+		    &session->members[0], LUNA_COPYING, changes, &object.attributes, err);
+	if (rc == 0)
+		rc = luna_objects_add(session, &object, 1, copy, err);
+	luna_object_done(&object);
+	return rc;
+}
+
+static int begin_change(struct luna_session *session, enum luna_need need, uint64_t handle,
+    struct luna_transaction *tx, struct luna_object *object, struct error *err)
+{
+	int rc = luna_session_begin(session, need, LUNA_WRITE, tx, err);
+
+	return rc == 0 ? load(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, object, err) : rc;
+}
+
+int luna_object_set(struct luna_session *session, uint64_t handle,
+    const struct luna_template *changes, struct error *err)
+{
+	struct luna_object object = {0};
+	struct luna_transaction tx;
+	int rc = begin_change(session, LUNA_OFFICER, handle, &tx, &object, err);
+
+	if (rc == 0)
+		rc = luna_apply(
+		    &session->members[0], LUNA_SETTING, changes, &object.attributes, err);
+	if (rc == 0)
+		rc = save(session, &object, err);
+	luna_object_done(&object);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_object_count_use(struct luna_session *session, uint64_t handle, struct error *err)
+{
+	struct luna_object key = {0};
+	struct luna_transaction tx;
+	int rc = begin_change(session, LUNA_ANY_USER, handle, &tx, &key, err);
+	uint32_t count = luna_number(&key.attributes, LUNA_CKA_USAGE_COUNT);
+
+	if (rc == 0 && count >= luna_number(&key.attributes, LUNA_CKA_USAGE_LIMIT))
+		rc = luna_refuse(
+		    err, LUNA_CKR_KEY_NOT_ACTIVE, "the key has reached its CKA_USAGE_LIMIT");
+	if (rc == 0) {
+		luna_set_number(&key.attributes, LUNA_CKA_USAGE_COUNT, count + 1);
+		rc = save(session, &key, err);
+	}
+	luna_object_done(&key);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_object_destroy(struct luna_session *session, uint64_t handle, struct error *err)
+{
+	struct luna_object object = {0};
+	struct luna_transaction tx;
+	int rc = begin_change(session, LUNA_OFFICER, handle, &tx, &object, err);
+
+	if (rc == 0 && !is_token(&object))
+		luna_session_forget(session, index_of(session, object.number));
+	for (size_t i = 0; rc == 0 && is_token(&object) && i < session->n_members; i++)
+		rc = luna_object_erase(session->store, &session->members[i], object.number, err);
+	luna_object_done(&object);
+	return store_luna_end(&tx, rc, err);
+}
+
+int luna_object_get(struct luna_session *session, uint64_t handle, struct luna_template *attributes,
+    struct error *err)
+{
+	struct luna_object object = {0};
+	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &object, err);
+
+	if (rc == 0)
+		luna_template_merge(attributes, &object.attributes);
+	luna_object_done(&object);
+	return attributes->failed ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+int luna_object_size(
+    struct luna_session *session, uint64_t handle, uint64_t *size, struct error *err)
+{
+	struct luna_object object = {0};
+	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &object, err);
+
+	if (rc == 0)
+		*size = luna_room_of(&object);
+	luna_object_done(&object);
+	return rc;
+}
+
+int luna_object_public(
+    struct luna_session *session, uint64_t handle, struct bytes *spki, struct error *err)
+{
+	struct luna_object key = {0};
+	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &key, err);
+
+	if (rc == 0 && key.spki.len == 0)
+		rc = luna_refuse(err, LUNA_CKR_KEY_TYPE_INCONSISTENT,
+		    "object %" PRIu64 " is no public or private key", handle);
+	if (rc == 0)
+		bytes_append(spki, key.spki.data, key.spki.len);
+	luna_object_done(&key);
+	return bytes_failed(spki) ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+static void show_match(const struct luna_session *session, const struct luna_object *object,
+    const struct luna_template *filter, luna_show_fn *show, void *context)
+{
+	if (is_visible(session, object) && luna_template_matches(&object->attributes, filter))
+		show(context, handle_of(session, object), &object->attributes);
+}
+
+int luna_object_find(struct luna_session *session, const struct luna_template *filter,
+    luna_show_fn *show, void *context, struct error *err)
+{
+	struct luna_row *rows = NULL;
+	struct luna_transaction tx;
+	size_t count = 0;
+	int rc = luna_session_begin(session, LUNA_ANYBODY, LUNA_READ, &tx, err);
+
+	if (rc == 0 && filter->failed)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = store_luna_list(
+		    session->store, LUNA_ROW_OBJECT, session->members[0].row, &rows, &count, err);
+	rc = store_luna_end(&tx, rc, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct luna_object object = {0};
+
+		rc = luna_object_decode(&rows[i], &object, err);
+		if (rc == 0)
+			show_match(session, &object, filter, show, context);
+		luna_object_done(&object);
+	}
+	for (size_t i = 0; rc == 0 && i < session->n_objects; i++)
+		show_match(session, &session->objects[i], filter, show, context);
+	luna_rows_free(rows, count);
+	return rc;
+}

@@ -1,0 +1,219 @@
+/* The partitions of an HSM, and how they share its storage. */
+#include "luna/record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DEFAULT_SIZE (LUNA_STORAGE / LUNA_PARTITIONS_MAX - LUNA_PARTITION_OVERHEAD)
+
+int luna_partition_get(
+    struct store *store, uint64_t serial, struct luna_partition *partition, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_begin(store, LUNA_READ, serial / LUNA_SERIAL_SPAN, &visit, err);
+
+	if (rc == 0)
+		rc = luna_visit_enter(&visit, serial, err);
+	if (rc == 0)
+		*partition = visit.partition.view;
+	return luna_visit_end(&visit, rc, err);
+}
+
+static int read_item(
+    const struct luna_visit *visit, const struct luna_row *row, void *item, struct error *err)
+{
+	struct partition_record partition;
+	int rc = luna_partition_read(&visit->hsm.view, row, &partition, err);
+
+	*(struct luna_partition *)item = partition.view;
+	return rc;
+}
+
+int luna_partition_list(struct store *store, uint64_t appliance, struct luna_partition **partitions,
+    size_t *count, struct error *err)
+{
+	static const struct luna_lister lister = {
+	    LUNA_ROW_PARTITION, sizeof(**partitions), read_item};
+	void *items = NULL;
+	int rc = luna_visit_list(store, appliance, &lister, &items, count, err);
+
+	*partitions = items;
+	return rc;
+}
+
+int luna_partition_find(struct store *store, uint64_t appliance, const char *name,
+    struct luna_partition *partition, struct error *err)
+{
+	struct luna_partition *all = NULL;
+	size_t count = 0, i = 0;
+	int rc = luna_partition_list(store, appliance, &all, &count, err);
+
+	if (rc != 0)
+		return rc;
+	while (i < count && strcmp(all[i].name, name) != 0)
+		i++;
+	if (i < count)
+		*partition = all[i];
+	else
+		rc = error_raisef(err, ERR_LUNA_MISSING, "The HSM has no partition '%s'", name);
+	free(all);
+	return rc;
+}
+
+int luna_partition_usage(struct store *store, const struct luna_partition *partition,
+    uint64_t *objects, uint64_t *bytes, struct error *err)
+{
+	return store_luna_usage(store, LUNA_ROW_OBJECT, partition->row, objects, bytes, err);
+}
+
+/* Gives the partition of the visit a size, if the other partitions leave room for it. */
+static int allot(struct luna_visit *visit, uint64_t size, struct error *err)
+{
+	struct luna_partition *view = &visit->partition.view;
+	uint64_t count = 0, taken = 0, room;
+	int rc = store_luna_usage(
+	    visit->store, LUNA_ROW_PARTITION, visit->hsm.view.row, &count, &taken, err);
+
+	if (rc != 0)
+		return rc;
+	taken = view->row ? taken - view->size : taken + LUNA_PARTITION_OVERHEAD;
+	room = taken < LUNA_STORAGE ? LUNA_STORAGE - taken : 0;
+	view->size = size == LUNA_ALL_FREE_STORAGE ? room : size;
+	if (room == 0 || view->size > room)
+		return error_raisef(err, ERR_LUNA_STORAGE,
+		    "The HSM has only %" PRIu64 " bytes for this partition", room);
+	return 0;
+}
+
+/* Checks that the HSM can have another partition of that name, and chooses its serial number. */
+static int admit(struct luna_visit *visit, const char *name, struct error *err)
+{
+	const struct luna_appliance *hsm = &visit->hsm.view;
+	bool is_taken[LUNA_SERIAL_SPAN] = {true};
+	struct luna_partition *all = NULL;
+	uint64_t number = 0;
+	size_t count = 0;
+	int rc = luna_partition_list(visit->store, hsm->serial, &all, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		is_taken[all[i].serial % LUNA_SERIAL_SPAN] = true;
+		if (strcmp(all[i].name, name) == 0)
+			rc = error_raisef(
+			    err, ERR_LUNA_EXISTS, "The HSM has a partition '%s' already", name);
+	}
+	free(all);
+	if (rc == 0 && count >= LUNA_PARTITIONS_MAX)
+		rc = error_raisef(err, ERR_LUNA_STORAGE, "The HSM is licensed for %d partitions",
+		    LUNA_PARTITIONS_MAX);
+	while (rc == 0 && is_taken[number % LUNA_SERIAL_SPAN])
+		rc = store_luna_count(visit->store, hsm->row, "partition", &number, err);
+	visit->partition.view.serial = hsm->serial * LUNA_SERIAL_SPAN + number % LUNA_SERIAL_SPAN;
+	return rc;
+}
+
+static int add(struct luna_visit *visit, const struct luna_new_partition *wanted, struct error *err)
+{
+	struct luna_partition *view = &visit->partition.view;
+	int rc = admit(visit, wanted->name, err);
+
+	view->appliance = visit->hsm.view;
+	(void)snprintf(view->name, sizeof(view->name), "%s", wanted->name);
+	luna_policies_reset(luna_partition_policies, view->policies);
+	memcpy(view->domain, visit->hsm.domain, sizeof(view->domain));
+	if (rc == 0 && wanted->domain)
+		rc = luna_domain_digest(visit->store, wanted->domain, view->domain, err);
+	if (rc == 0)
+		rc = allot(visit, wanted->size ? wanted->size : DEFAULT_SIZE, err);
+	return rc == 0 ? luna_partition_save(visit->store, &visit->partition, err) : rc;
+}
+
+int luna_partition_create(struct store *store, const struct luna_so *so,
+    const struct luna_new_partition *wanted, struct luna_partition *partition, struct error *err)
+{
+	struct luna_visit visit;
+	struct luna_pin pin;
+	int rc =
+	    luna_name_check("partition name", wanted->name, LUNA_NAME_MAX, LUNA_NAME_SIGNS, err);
+
+	if (rc == 0)
+		rc = luna_pin_make(store, wanted->password, &pin, err);
+	if (rc != 0)
+		return rc;
+	rc = luna_visit_as_so(store, so, 0, &visit, err);
+	visit.partition.officer = pin;
+	if (rc == 0)
+		rc = add(&visit, wanted, err);
+	*partition = visit.partition.view;
+	return luna_visit_save(&visit, rc, err, "Partition %s created", wanted->name);
+}
+
+int luna_partition_erase(struct luna_visit *visit, struct error *err)
+{
+	int rc = store_luna_remove(visit->store, visit->partition.view.row, err);
+
+	visit->partition.view.row = 0;
+	return rc == 0 ? luna_clients_forget(visit, visit->partition.view.serial, err) : rc;
+}
+
+int luna_partition_delete(
+    struct store *store, const struct luna_so *so, uint64_t serial, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_visit_as_so(store, so, 0, &visit, err);
+
+	if (rc == 0)
+		rc = luna_visit_enter(&visit, serial, err);
+	if (rc == 0)
+		rc = luna_partition_erase(&visit, err);
+	return luna_visit_save(&visit, rc, err, "Partition %s deleted", visit.partition.view.name);
+}
+
+int luna_partition_resize(struct store *store, const struct luna_so *so, uint64_t serial,
+    uint64_t size, struct error *err)
+{
+	struct luna_visit visit;
+	uint64_t objects = 0, used = 0;
+	int rc = luna_visit_as_so(store, so, serial, &visit, err);
+	const struct luna_partition *view = &visit.partition.view;
+
+	if (rc == 0)
+		rc = luna_partition_usage(store, view, &objects, &used, err);
+	if (rc == 0 && size < used)
+		rc = error_raisef(err, ERR_LUNA_INPUT,
+		    "The objects of the partition need %" PRIu64 " bytes", used);
+	if (rc == 0)
+		rc = allot(&visit, size, err);
+	return luna_visit_save(
+	    &visit, rc, err, "Partition %s resized to %" PRIu64 " bytes", view->name, view->size);
+}
+
+int luna_partition_set_policy(struct store *store, const struct luna_so *so, uint64_t serial,
+    uint64_t code, uint64_t value, struct error *err)
+{
+	const struct luna_policy *policy = NULL;
+	struct luna_visit visit;
+	int rc = luna_visit_as_so(store, so, serial, &visit, err);
+
+	if (rc == 0)
+		rc = luna_policy_find(luna_partition_policies, code, value, &policy, err);
+	if (rc == 0)
+		visit.partition.view.policies[code] = (unsigned char)value;
+	return luna_visit_save(&visit, rc, err, "Policy %" PRIu64 " of %s set to %" PRIu64, code,
+	    visit.partition.view.name, value);
+}
+
+int luna_partition_clear(
+    struct store *store, uint64_t serial, const struct secret *password, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = luna_partition_login(store, serial, LUNA_CRYPTO_OFFICER, password, err);
+
+	if (rc != 0)
+		return rc;
+	rc = luna_visit_partition(store, serial, &visit, err);
+	if (rc == 0)
+		rc = store_luna_clear(store, LUNA_ROW_OBJECT, visit.partition.view.row, 0, err);
+	return luna_visit_save(&visit, rc, err, "Partition %s cleared", visit.partition.view.name);
+}

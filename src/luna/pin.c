@@ -1,0 +1,261 @@
+/* The passwords of the four roles: how they are set and checked, and what failures lead to. */
+#include "luna/record.h"
+
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "partition/partition.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *const role_names[] = {
+    [LUNA_SO] = "HSM Administrator",
+    [LUNA_CRYPTO_OFFICER] = "Crypto Officer",
+    [LUNA_CRYPTO_USER] = "Crypto User",
+    [LUNA_AUDITOR] = "auditor",
+};
+
+struct account {
+	uint64_t appliance;
+	uint64_t partition; /* 0: none */
+	enum luna_role role;
+};
+
+static bool is_of_partition(enum luna_role role)
+{
+	return role == LUNA_CRYPTO_OFFICER || role == LUNA_CRYPTO_USER;
+}
+
+static struct luna_pin *pin_of(struct luna_visit *visit, enum luna_role role)
+{
+	if (is_of_partition(role))
+		return role == LUNA_CRYPTO_USER ? &visit->partition.user
+						: &visit->partition.officer;
+	return role == LUNA_SO ? &visit->hsm.so : &visit->hsm.auditor;
+}
+
+static int check_length(const struct secret *password, size_t min, struct error *err)
+{
+	char number[24];
+
+	if (password->len >= min && password->len <= LUNA_PIN_MAX)
+		return 0;
+	(void)snprintf(number, sizeof(number), "%zu", min);
+	return error_raise(err, ERR_LUNA_PIN_LENGTH, number);
+}
+
+int luna_pin_check(const struct secret *password, struct error *err)
+{
+	return check_length(password, LUNA_PIN_MIN, err);
+}
+
+int luna_pin_make(
+    struct store *store, const struct secret *password, struct luna_pin *pin, struct error *err)
+{
+	int rc = luna_pin_check(password, err);
+
+	*pin = (struct luna_pin){.cost = 0};
+	if (rc == 0)
+		rc = partition_password_cost(store, &pin->cost, err);
+	if (rc == 0)
+		rc = ports_random(store_ports(store), pin->salt, sizeof(pin->salt), err);
+	return rc == 0
+		   ? crypto_password_verifier(password, pin->salt, pin->cost, pin->verifier, err)
+		   : rc;
+}
+
+int luna_domain_digest(
+    struct store *store, const struct secret *domain, unsigned char digest[32], struct error *err)
+{
+	struct secret data = SECRET_INIT;
+	int rc;
+
+	if (!domain || domain->len == 0 || domain->len > LUNA_DOMAIN_MAX)
+		return error_raisef(err, ERR_LUNA_INPUT,
+		    "A cloning domain must have 1 to %d characters", LUNA_DOMAIN_MAX);
+	if (secret_set_text(&data, "luna domain ") != 0 ||
+	    secret_append(&data, domain->data, domain->len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	else
+		rc = store_mac(store, data.data, data.len, digest, err);
+	secret_done(&data);
+	return rc;
+}
+
+static int save_event(
+    struct luna_visit *visit, enum luna_role role, const char *event, int rc, struct error *err)
+{
+	if (is_of_partition(role))
+		return luna_visit_save(visit, rc, err, "%s of %s: %s", role_names[role],
+		    visit->partition.view.name, event);
+	return luna_visit_save(visit, rc, err, "%s: %s", role_names[role], event);
+}
+
+/* Begins a visit, and checks that the role can log in. */
+static int visit_account(struct store *store, enum luna_access access,
+    const struct account *account, struct luna_visit *visit, struct error *err)
+{
+	int rc = luna_visit_begin(store, access, account->appliance, visit, err);
+	const struct luna_pin *pin = pin_of(visit, account->role);
+
+	if (rc == 0)
+		rc = luna_appliance_reach(&visit->hsm.view, err);
+	if (rc == 0 && account->partition != 0)
+		rc = luna_visit_enter(visit, account->partition, err);
+	if (rc != 0)
+		return rc;
+	if (pin->cost == 0)
+		return account->role == LUNA_SO
+			   ? error_raise(err, ERR_LUNA_ZEROIZED)
+			   : error_raise(err, ERR_LUNA_NO_ROLE, role_names[account->role]);
+	return pin->is_locked ? error_raise(err, ERR_LUNA_LOCKED, role_names[account->role]) : 0;
+}
+
+/* Counts a wrong password, and ends the visit. */
+static int fail_login(struct luna_visit *visit, enum luna_role role, struct error *err)
+{
+	struct luna_pin *pin = pin_of(visit, role);
+	unsigned allowed = role == LUNA_SO ? LUNA_SO_ATTEMPTS
+					   : visit->partition.view.policies[LUNA_MAX_FAILED_LOGINS];
+	const char *event;
+	int rc = 0;
+
+	if (role == LUNA_AUDITOR || ++pin->failures < allowed) {
+		event = "login failed";
+	} else if (role == LUNA_SO) {
+		event = "login failed, HSM zeroized";
+		rc = luna_zeroize(visit, err);
+	} else if (role == LUNA_CRYPTO_USER || visit->hsm.view.policies[LUNA_SO_RESETS_PIN]) {
+		event = "login failed, locked out";
+		pin->is_locked = true;
+	} else {
+		event = "login failed, partition erased";
+		rc = luna_partition_erase(visit, err);
+	}
+	rc = save_event(visit, role, event, rc, err);
+	return rc == 0 ? error_raise(err, ERR_LUNA_PIN) : rc;
+}
+
+/* Leaves a visit for writing open if the password is right, and only then. */
+static int authenticate(struct store *store, const struct account *account,
+    const struct secret *password, struct luna_visit *visit, struct error *err)
+{
+	int rc = visit_account(store, LUNA_READ, account, visit, err);
+	struct luna_pin *pin = pin_of(visit, account->role), tried = *pin;
+
+	rc = luna_visit_end(visit, rc, err);
+	/* An empty password does not reach the HSM, so it is not counted. */
+	if (rc == 0 && password->len == 0)
+		rc = error_raise(err, ERR_LUNA_PIN);
+	if (rc == 0)
+		rc =
+		    crypto_password_verifier(password, tried.salt, tried.cost, tried.verifier, err);
+	if (rc != 0)
+		return rc;
+	rc = visit_account(store, LUNA_WRITE, account, visit, err);
+	/* Another process may have set the password between the two transactions. */
+	if (rc == 0 && memcmp(tried.salt, pin->salt, sizeof(tried.salt)) != 0)
+		rc = crypto_password_verifier(password, pin->salt, pin->cost, tried.verifier, err);
+	if (rc != 0)
+		return luna_visit_end(visit, rc, err);
+	if (!secret_bytes_equal(tried.verifier, pin->verifier, sizeof(tried.verifier)))
+		return fail_login(visit, account->role, err);
+	pin->failures = 0;
+	return 0;
+}
+
+static int login(struct store *store, const struct account *account, const struct secret *password,
+    uint64_t *epoch, struct error *err)
+{
+	struct luna_visit visit;
+	int rc = authenticate(store, account, password, &visit, err);
+
+	if (rc == 0)
+		rc = save_event(&visit, account->role, "logged in", 0, err);
+	if (rc == 0 && epoch)
+		*epoch = visit.hsm.view.epoch;
+	return rc;
+}
+
+int luna_so_login(struct store *store, uint64_t serial, const struct secret *password,
+    struct luna_so *so, struct error *err)
+{
+	*so = (struct luna_so){serial, 0};
+	return login(store, &(struct account){serial, 0, LUNA_SO}, password, &so->epoch, err);
+}
+
+int luna_auditor_login(
+    struct store *store, uint64_t serial, const struct secret *password, struct error *err)
+{
+	return login(store, &(struct account){serial, 0, LUNA_AUDITOR}, password, NULL, err);
+}
+
+int luna_partition_login(struct store *store, uint64_t serial, enum luna_role role,
+    const struct secret *pin, struct error *err)
+{
+	return login(
+	    store, &(struct account){serial / LUNA_SERIAL_SPAN, serial, role}, pin, NULL, err);
+}
+
+/* Ends the visit. made is what luna_pin_make has made of password. */
+static int save_pin(struct luna_visit *visit, enum luna_role role, const struct secret *password,
+    const struct luna_pin *made, int rc, struct error *err)
+{
+	if (rc == 0 && is_of_partition(role))
+		rc = check_length(password,
+		    LUNA_PIN_MAX - (size_t)visit->partition.view.policies[LUNA_MIN_PIN_INVERTED],
+		    err);
+	*pin_of(visit, role) = *made;
+	return save_event(visit, role, "password set", rc, err);
+}
+
+int luna_partition_change_pin(struct store *store, uint64_t serial, enum luna_role role,
+    const struct secret *old_pin, const struct secret *new_pin, struct error *err)
+{
+	const struct account account = {serial / LUNA_SERIAL_SPAN, serial, role};
+	struct luna_visit visit;
+	struct luna_pin made;
+	int rc = luna_pin_make(store, new_pin, &made, err);
+
+	if (rc == 0)
+		rc = authenticate(store, &account, old_pin, &visit, err);
+	return rc == 0 ? save_pin(&visit, role, new_pin, &made, 0, err) : rc;
+}
+
+int luna_partition_reset_pin(struct store *store, const struct luna_so *so, uint64_t serial,
+    enum luna_role role, const struct secret *pin, struct error *err)
+{
+	struct luna_visit visit;
+	struct luna_pin made;
+	int rc = luna_pin_make(store, pin, &made, err);
+
+	if (rc != 0)
+		return rc;
+	rc = luna_visit_as_so(store, so, serial, &visit, err);
+	if (rc == 0 && role == LUNA_AUDITOR)
+		rc = error_raise(
+		    err, ERR_LUNA_INPUT, "Only the auditor changes the auditor's password");
+	if (rc == 0 && is_of_partition(role) && pin_of(&visit, role)->cost != 0 &&
+	    !visit.hsm.view.policies[LUNA_SO_RESETS_PIN])
+		rc = error_raise(err, ERR_LUNA_HSM_POLICY, "SO can reset partition PIN");
+	return save_pin(&visit, role, pin, &made, rc, err);
+}
+
+int luna_so_set_password(
+    struct store *store, const struct luna_so *so, const struct secret *password, struct error *err)
+{
+	return luna_partition_reset_pin(store, so, 0, LUNA_SO, password, err);
+}
+
+int luna_auditor_init(
+    struct store *store, uint64_t serial, const struct secret *password, struct error *err)
+{
+	struct luna_visit visit;
+	struct luna_pin made;
+	int rc = luna_pin_make(store, password, &made, err);
+
+	if (rc != 0)
+		return rc;
+	rc = luna_visit_reach(store, serial, &visit, err);
+	return save_pin(&visit, LUNA_AUDITOR, password, &made, rc, err);
+}

@@ -1,0 +1,65 @@
+/* Writes down management commands, in the transaction of what they did. */
+#include "base/error.h"
+#include "partition/private.h"
+#include "store/rows/audit.h"
+
+#include <string.h>
+
+static struct audit_row row_of(const struct partition *partition,
+    const struct partition_session *session, const struct audit_entry *entry)
+{
+	struct audit_row row = {
+	    .partition = partition->row.id,
+	    .at = store_now(partition->store),
+	    .opcode = (int)entry->opcode,
+	    .response = (int)entry->response,
+	    .session = session ? session->login : 0,
+	    .secret_handle = entry->secret_handle,
+	    .public_handle =
+		entry->quorum.is_known ? audit_quorum_pack(&entry->quorum) : entry->public_handle,
+	};
+	const char *username = entry->username;
+
+	row.role = entry->role;
+	if (!username && session) {
+		username = session->username;
+		row.role = session->role;
+	}
+	if (username)
+		memcpy(row.username, username, strnlen(username, USERNAME_MAX));
+	return row;
+}
+
+int partition_audit(const struct partition *partition, const struct partition_session *session,
+    const struct audit_entry *entry, struct error *err)
+{
+	struct audit_row row = row_of(partition, session, entry);
+
+	return store_audit_add(partition->store, &row, err);
+}
+
+void partition_audit_refusal(const struct partition *partition,
+    const struct partition_session *session, const struct audit_entry *entry)
+{
+	struct audit_row row = row_of(partition, session, entry);
+
+	store_audit_keep(partition->store, &row);
+}
+
+int partition_write_refusals(struct store *store, struct error *err)
+{
+	return store_audit_write_kept(store, err);
+}
+
+int partition_audit_key(const struct partition *partition, const struct partition_session *session,
+    enum audit_opcode opcode, const struct key_view *key, struct error *err)
+{
+	bool is_public = key->class == KEY_CLASS_PUBLIC;
+	const struct audit_entry entry = {
+	    .opcode = opcode,
+	    .secret_handle = is_public ? 0 : key->reference,
+	    .public_handle = is_public ? key->reference : 0,
+	};
+
+	return partition_audit(partition, session, &entry, err);
+}

@@ -1,0 +1,89 @@
+/*
+ * An HSM that is to be like one elsewhere, of which only lists are known. What hardware and mode
+ * allow holds; nobody is asked for permission, as when an HSM is filled from a backup.
+ */
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The verifier of the row is as a client hashes the password. */
+static int add_user(struct partition *partition, const struct user_row *user, struct error *err)
+{
+	struct user_row row = *user;
+	int rc = partition_verifier_seal(partition, &user->verifier, &row.verifier, err);
+
+	return rc ? rc : store_user_add(partition->store, partition->row.id, &row, err);
+}
+
+int partition_fill_users(
+    struct partition *partition, const struct user_row *users, size_t count, struct error *err)
+{
+	struct store *store = partition->store;
+	struct user_row *standing = NULL;
+	size_t n = 0;
+	int rc = store_user_list(store, partition->row.id, &standing, &n, err);
+
+	/* Except the appliance's own, which every HSM has. */
+	for (size_t i = 0; !rc && i < n; i++) {
+		if (standing[i].role != ROLE_APPLIANCE_USER)
+			rc = store_user_remove(store, partition->row.id, standing[i].name, err);
+	}
+	free(standing);
+	if (!rc)
+		rc = partition_look_user_room(partition, (int64_t)count, err);
+	for (size_t i = 0; !rc && i < count; i++)
+		rc = add_user(partition, &users[i], err);
+	return rc;
+}
+
+int partition_fill_quorum(
+    struct partition *partition, const unsigned values[QUORUM_VALUES], struct error *err)
+{
+	memcpy(partition->row.quorum, values, sizeof(partition->row.quorum));
+	return store_partition_update(partition->store, &partition->row, err);
+}
+
+int partition_fill_anchor(
+    struct partition *partition, unsigned reference, const char *pem, struct error *err)
+{
+	struct anchor_row row = {.reference = reference};
+	struct bytes normal = BYTES_INIT;
+	int rc = partition_anchor_check(partition, reference, pem, &normal, err);
+
+	if (!rc) {
+		row.certificate = bytes_detach(&normal, NULL);
+		rc = store_anchor_add(partition->store, partition->row.id, &row, err);
+		free(row.certificate);
+	}
+	bytes_done(&normal);
+	return rc;
+}
+
+int partition_fill_key(struct partition *partition, struct key_object *key, struct error *err)
+{
+	const struct key_counts one = {
+	    .total = 1, .asymmetric = key->view.class != KEY_CLASS_SECRET};
+	struct key_row standing;
+	bool found = false;
+	int rc = partition_check_key(partition, &key->view, err);
+
+	if (!rc)
+		rc =
+		    partition_check_people(partition, key, ERR_USER_UNKNOWN, ERR_USER_UNKNOWN, err);
+	if (!rc)
+		rc = partition_check_quorum_values(key, err);
+	if (!rc)
+		rc = partition_check_room(partition, NULL, &one, err);
+	if (!rc)
+		rc = store_key_get(partition->store, partition->row.id, key->view.reference,
+		    &standing, &found, err);
+	if (!rc && found)
+		rc = error_raise(err, ERR_KEY_EXISTS);
+	if (rc)
+		return rc;
+	memcpy(key->lineage, partition->row.lineage, sizeof(key->lineage));
+	return partition_token_key_save(partition, key, err);
+}

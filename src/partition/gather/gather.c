@@ -1,0 +1,128 @@
+/* Which HSM of a cluster is to be copied, and what the copy takes from the others. */
+#include "partition/gather/gather.h"
+
+#include "base/error.h"
+#include "partition/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int compare(const struct audit_word *word, const char *username, uint64_t handle)
+{
+	if (username)
+		return strcmp(word->username, username);
+	return (word->handle > handle) - (word->handle < handle);
+}
+
+int64_t gathering_last_word(const struct audit_words *words, const char *username, uint64_t handle,
+    int64_t partition, int *opcode)
+{
+	size_t low = 0, high = words->count;
+	int64_t last = 0;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (compare(&words->items[middle], username, handle) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; low < words->count && compare(&words->items[low], username, handle) == 0; low++) {
+		const struct audit_word *word = &words->items[low];
+
+		if (word->number <= last || (partition && word->partition != partition))
+			continue;
+		last = word->number;
+		if (opcode)
+			*opcode = word->opcode;
+	}
+	return last;
+}
+
+static bool wants_approvals(const struct partition *partition, enum quorum_service service)
+{
+	return partition->row.quorum[service] >= QUORUM_MIN;
+}
+
+bool gathering_is_guarded(const struct gathering *gathering, enum quorum_service service)
+{
+	for (size_t i = 0; i < gathering->count; i++) {
+		if (wants_approvals(&gathering->members[i], service))
+			return true;
+	}
+	return false;
+}
+
+size_t partition_first_guarded(const struct partition *members, size_t count)
+{
+	size_t best = 0, most = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		size_t services = 0;
+
+		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
+			services += wants_approvals(&members[i], service);
+		if (services > most) {
+			most = services;
+			best = i;
+		}
+	}
+	return best;
+}
+
+/* Most often they do, and then no log need be read. */
+static int have_same_keys(const struct gathering *gathering, bool *same, struct error *err)
+{
+	const struct partition *first = &gathering->members[0];
+	struct key_fingerprint wanted, own;
+	int rc = store_key_fingerprint(first->store, first->row.id, &wanted, err);
+
+	*same = true;
+	for (size_t i = 1; rc == 0 && *same && i < gathering->count; i++) {
+		int64_t member = gathering->members[i].row.id;
+		struct key_ref *refs = NULL;
+		size_t count = 0;
+
+		rc = store_key_fingerprint(first->store, member, &own, err);
+		if (rc == 0)
+			rc = store_key_differing(
+			    first->store, first->row.id, member, &refs, &count, err);
+		*same = own.count == wanted.count && own.sum == wanted.sum && !count;
+		free(refs);
+	}
+	return rc;
+}
+
+static int gather_users_and_keys(struct gathering *gathering, struct error *err)
+{
+	struct audit_words words = {NULL, 0};
+	int rc = store_audit_words_of_keys(gathering->into->store, gathering->members[0].row.id,
+	    KEY_ARRIVALS | AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT) |
+		AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT),
+	    &words, err);
+
+	if (rc == 0)
+		rc = gather_deleted_keys(gathering, &words, err);
+	if (rc == 0)
+		rc = gather_users(gathering, err);
+	if (rc == 0)
+		rc = gather_keys(gathering, &words, err);
+	free(words.items);
+	return rc;
+}
+
+int partition_gather(const struct partition *members, size_t count, struct partition *into,
+    struct bytes *left_out, struct error *err)
+{
+	struct gathering gathering = {members, count, into, left_out};
+	bool same = false;
+	int rc;
+
+	if (count < 2)
+		return 0;
+	rc = have_same_keys(&gathering, &same, err);
+	if (rc == 0)
+		rc = same ? gather_users(&gathering, err) : gather_users_and_keys(&gathering, err);
+	return rc != 0 ? rc : gather_policies(&gathering, err);
+}

@@ -1,0 +1,46 @@
+/*
+ * What the HSMs of a cluster hold taken together, for a backup or an HSM that is to hold all of it.
+ * Each may have missed something while it was out of reach: the audit logs tell which was told
+ * last.
+ */
+#ifndef LOCALHSM_PARTITION_GATHER_GATHER_H
+#define LOCALHSM_PARTITION_GATHER_GATHER_H
+
+#include "partition/partition.h"
+#include "store/rows/audit.h"
+
+struct gathering {
+	const struct partition *members; /* the first is the one that into is a copy of */
+	size_t count;
+	struct partition *into;
+	struct bytes *left_out; /* names of users, with ", " in between; NULL: nobody asks */
+};
+
+/*
+ * The number of the last word about a user (username), or a key (NULL, handle), in one log, or
+ * (partition 0) in any; 0: there is none. *opcode, which may be NULL, tells what it was.
+ */
+int64_t gathering_last_word(const struct audit_words *words, const char *username, uint64_t handle,
+    int64_t partition, int *opcode);
+
+/* Whether any of the HSMs wants approvals for what that service guards. */
+bool gathering_is_guarded(const struct gathering *gathering, enum quorum_service service);
+
+/* user.c */
+MUST_CHECK int gather_users(struct gathering *gathering, struct error *err);
+/* key.c: those that were deleted go before the users do whose they were. */
+MUST_CHECK int gather_deleted_keys(
+    struct gathering *gathering, const struct audit_words *words, struct error *err);
+MUST_CHECK int gather_keys(
+    struct gathering *gathering, const struct audit_words *words, struct error *err);
+/* policy.c: quorum values, trust anchors, enforcement */
+MUST_CHECK int gather_policies(struct gathering *gathering, struct error *err);
+
+/* Opcodes that tell of a key's coming, its going, and its changes. */
+#define AUDIT_BIT(opcode) (UINT64_C(1) << (opcode))
+#define KEY_ARRIVALS                                                                               \
+	(AUDIT_BIT(AUDIT_GENERATE_KEY) | AUDIT_BIT(AUDIT_GENERATE_KEY_PAIR) |                      \
+	    AUDIT_BIT(AUDIT_CREATE_OBJECT) | AUDIT_BIT(AUDIT_UNWRAP_KEY) |                         \
+	    AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT))
+
+#endif

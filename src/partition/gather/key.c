@@ -1,0 +1,109 @@
+/* The keys of all HSMs of a cluster, each as the HSM has it that was told last of it. */
+#include "partition/gather/gather.h"
+
+#include "base/error.h"
+#include "partition/private.h"
+
+#include <stdlib.h>
+
+static bool was_deleted(const struct audit_words *words, uint64_t handle)
+{
+	int opcode = 0;
+
+	return gathering_last_word(words, NULL, handle, 0, &opcode) &&
+	       opcode == AUDIT_TOMBSTONE_OBJECT;
+}
+
+int gather_deleted_keys(
+    struct gathering *gathering, const struct audit_words *words, struct error *err)
+{
+	const struct partition *into = gathering->into;
+	int rc = 0;
+
+	for (size_t i = 1; rc == 0 && i < gathering->count; i++) {
+		struct key_ref *refs = NULL;
+		size_t count = 0;
+
+		rc = store_key_missing(
+		    into->store, into->row.id, gathering->members[i].row.id, &refs, &count, err);
+		for (size_t j = 0; rc == 0 && j < count; j++) {
+			if (was_deleted(words, refs[j].handle))
+				rc = store_key_remove(
+				    into->store, into->row.id, refs[j].handle, err);
+		}
+		free(refs);
+	}
+	return rc;
+}
+
+/* In the place of what into has under the handle, if it has such a key. */
+static int take(
+    const struct partition *from, const struct partition *into, uint64_t handle, struct error *err)
+{
+	struct key_row standing;
+	bool may = false, found = false;
+	int rc = partition_people_are_known(from, into, handle, &may, err);
+
+	if (rc != 0 || !may)
+		return rc;
+	rc = store_key_get(into->store, into->row.id, handle, &standing, &found, err);
+	if (rc == 0 && found)
+		rc = store_key_remove(into->store, into->row.id, handle, err);
+	return rc != 0 ? rc : store_key_copy(into->store, from->row.id, into->row.id, handle, err);
+}
+
+static int take_missing(const struct gathering *gathering, const struct partition *from,
+    const struct audit_words *words, struct error *err)
+{
+	struct key_ref *refs = NULL;
+	size_t count = 0;
+	int rc = store_key_missing(
+	    from->store, from->row.id, gathering->into->row.id, &refs, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (!was_deleted(words, refs[i].handle))
+			rc = take(from, gathering->into, refs[i].handle, err);
+	}
+	free(refs);
+	return rc;
+}
+
+/* Where no HSM remembers a change of the key, it stays as the first one has it. */
+static int take_last(const struct gathering *gathering, uint64_t handle,
+    const struct audit_words *words, struct error *err)
+{
+	const struct partition *best = NULL;
+	int64_t last = 0;
+
+	for (size_t i = 0; i < gathering->count; i++) {
+		const struct partition *member = &gathering->members[i];
+		int opcode = 0;
+		int64_t number = gathering_last_word(words, NULL, handle, member->row.id, &opcode);
+
+		if (number <= last || opcode == AUDIT_TOMBSTONE_OBJECT)
+			continue;
+		last = number;
+		best = member;
+	}
+	return best ? take(best, gathering->into, handle, err) : 0;
+}
+
+int gather_keys(struct gathering *gathering, const struct audit_words *words, struct error *err)
+{
+	const struct partition *into = gathering->into;
+	int rc = 0;
+
+	for (size_t i = 1; rc == 0 && i < gathering->count; i++) {
+		struct key_ref *refs = NULL;
+		size_t count = 0;
+
+		rc = take_missing(gathering, &gathering->members[i], words, err);
+		if (rc == 0)
+			rc = store_key_differing(into->store, gathering->members[i].row.id,
+			    into->row.id, &refs, &count, err);
+		for (size_t j = 0; rc == 0 && j < count; j++)
+			rc = take_last(gathering, refs[j].handle, words, err);
+		free(refs);
+	}
+	return rc;
+}

@@ -1,0 +1,240 @@
+/*
+ * The policies of all HSMs of a cluster: the highest quorum values, so that nobody gets round them
+ * on a new HSM, and trust anchors with their enforcement, as the HSM has them that was told last.
+ */
+#include "partition/gather/gather.h"
+
+#include "base/error.h"
+#include "partition/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ANCHOR_CHANGES (AUDIT_BIT(AUDIT_CERT_REGISTER) | AUDIT_BIT(AUDIT_CERT_DEREGISTER))
+
+static int gather_values(struct gathering *gathering, struct error *err)
+{
+	struct partition *into = gathering->into;
+	bool differ = false;
+
+	for (size_t i = 1; i < gathering->count; i++) {
+		for (size_t service = 0; service < QUORUM_VALUES; service++) {
+			unsigned value = gathering->members[i].row.quorum[service];
+
+			if (value <= into->row.quorum[service])
+				continue;
+			into->row.quorum[service] = value;
+			differ = true;
+		}
+	}
+	return differ ? store_partition_update(into->store, &into->row, err) : 0;
+}
+
+/* The last event of some opcodes in the log of a partition, or (0) in any of its cluster. */
+static int last_of(const struct gathering *gathering, uint64_t opcodes, int64_t partition,
+    int64_t *number, struct error *err)
+{
+	const struct partition *first = &gathering->members[0];
+	struct audit_words words = {NULL, 0};
+	int rc = store_audit_words_of_users(first->store, first->row.id, opcodes, &words, err);
+
+	*number = 0;
+	for (size_t i = 0; i < words.count; i++) {
+		if (words.items[i].number > *number &&
+		    (!partition || words.items[i].partition == partition))
+			*number = words.items[i].number;
+	}
+	free(words.items);
+	return rc;
+}
+
+static bool has_anchor(const struct anchor_row *anchors, size_t count, const char *certificate)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(anchors[i].certificate, certificate) == 0)
+			return true;
+	}
+	return false;
+}
+
+static int add_anchor(const struct partition *into, const struct anchor_row *anchor,
+    const struct anchor_row *standing, size_t count, struct error *err)
+{
+	struct anchor_row row = *anchor;
+
+	if (count >= MTLS_ANCHORS_MAX)
+		return 0;
+	/* The other one, if it has that number. */
+	for (size_t i = 0; i < count; i++)
+		row.reference += standing[i].reference == row.reference;
+	return store_anchor_add(into->store, into->row.id, &row, err);
+}
+
+/* What from has and into has not: nothing, if from may just have missed that it was taken away. */
+static int add_anchors(
+    const struct gathering *gathering, const struct partition *from, struct error *err)
+{
+	const struct partition *into = gathering->into;
+	struct anchor_row *own = NULL, *standing = NULL;
+	size_t n_own = 0, n_standing = 0;
+	int64_t registered = 0, deregistered = 0;
+	int rc = store_anchor_list(from->store, from->row.id, &own, &n_own, err);
+
+	for (size_t i = 0; rc == 0 && i < n_own; i++) {
+		rc = store_anchor_list(into->store, into->row.id, &standing, &n_standing, err);
+		if (rc == 0 && !has_anchor(standing, n_standing, own[i].certificate)) {
+			rc = last_of(gathering, AUDIT_BIT(AUDIT_CERT_REGISTER), from->row.id,
+			    &registered, err);
+			if (rc == 0)
+				rc = last_of(gathering, AUDIT_BIT(AUDIT_CERT_DEREGISTER), 0,
+				    &deregistered, err);
+			if (rc == 0 && registered > deregistered)
+				rc = add_anchor(into, &own[i], standing, n_standing, err);
+		}
+		anchor_rows_free(standing, n_standing);
+		standing = NULL;
+		n_standing = 0;
+	}
+	anchor_rows_free(own, n_own);
+	return rc;
+}
+
+static int replace_anchors(
+    const struct partition *from, const struct partition *into, struct error *err)
+{
+	struct anchor_row *own = NULL, *standing = NULL;
+	size_t n_own = 0, n_standing = 0;
+	int rc = store_anchor_list(from->store, from->row.id, &own, &n_own, err);
+
+	if (rc == 0)
+		rc = store_anchor_list(into->store, into->row.id, &standing, &n_standing, err);
+	for (size_t i = 0; rc == 0 && i < n_standing; i++)
+		rc = store_anchor_remove(into->store, into->row.id, standing[i].reference, err);
+	for (size_t i = 0; rc == 0 && i < n_own; i++)
+		rc = store_anchor_add(into->store, into->row.id, &own[i], err);
+	anchor_rows_free(standing, n_standing);
+	anchor_rows_free(own, n_own);
+	return rc;
+}
+
+/* The HSM with the last event of some opcodes; the first where none remembers any. */
+static int told_last(const struct gathering *gathering, uint64_t opcodes,
+    const struct partition **told, struct error *err)
+{
+	int64_t last = 0, number = 0;
+	int rc = 0;
+
+	*told = &gathering->members[0];
+	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
+		rc = last_of(gathering, opcodes, gathering->members[i].row.id, &number, err);
+		if (number > last) {
+			last = number;
+			*told = &gathering->members[i];
+		}
+	}
+	return rc;
+}
+
+static int gather_anchors(struct gathering *gathering, struct error *err)
+{
+	struct partition *into = gathering->into;
+	const struct partition *told = NULL;
+	int rc = told_last(gathering, ANCHOR_CHANGES, &told, err);
+
+	if (rc == 0 && told != &gathering->members[0])
+		rc = replace_anchors(told, into, err);
+	for (size_t i = 0; rc == 0 && i < gathering->count; i++)
+		rc = add_anchors(gathering, &gathering->members[i], err);
+	if (rc == 0)
+		rc = told_last(gathering, AUDIT_BIT(AUDIT_SET_POLICY), &told, err);
+	if (rc != 0 || into->row.mtls_level == told->row.mtls_level)
+		return rc;
+	into->row.mtls_level = told->row.mtls_level;
+	return store_partition_update(into->store, &into->row, err);
+}
+
+static int count_holders(
+    const struct gathering *gathering, const char *certificate, size_t *holders, struct error *err)
+{
+	int rc = 0;
+
+	*holders = 0;
+	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
+		struct anchor_row *rows = NULL;
+		size_t count = 0;
+
+		rc = store_anchor_list(
+		    gathering->members[i].store, gathering->members[i].row.id, &rows, &count, err);
+		*holders += has_anchor(rows, count, certificate);
+		anchor_rows_free(rows, count);
+	}
+	return rc;
+}
+
+/* An anchor that most HSMs have comes in, and one that most lack goes. */
+static int vote_on(struct gathering *gathering, const struct anchor_row *anchor, struct error *err)
+{
+	const struct partition *into = gathering->into;
+	struct anchor_row *standing = NULL;
+	size_t count = 0, holders = 0;
+	bool stands;
+	int rc = store_anchor_list(into->store, into->row.id, &standing, &count, err);
+
+	if (rc == 0)
+		rc = count_holders(gathering, anchor->certificate, &holders, err);
+	stands = has_anchor(standing, count, anchor->certificate);
+	if (rc == 0 && stands && gathering->count - holders > gathering->count / 2)
+		rc = store_anchor_remove(into->store, into->row.id, anchor->reference, err);
+	else if (rc == 0 && !stands && holders > gathering->count / 2)
+		rc = add_anchor(into, anchor, standing, count, err);
+	anchor_rows_free(standing, count);
+	return rc;
+}
+
+static int vote(struct gathering *gathering, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
+		const struct partition *member = &gathering->members[i];
+		struct anchor_row *own = NULL;
+		size_t count = 0;
+
+		rc = store_anchor_list(member->store, member->row.id, &own, &count, err);
+		for (size_t j = 0; rc == 0 && j < count; j++)
+			rc = vote_on(gathering, &own[j], err);
+		anchor_rows_free(own, count);
+	}
+	return rc;
+}
+
+static int has_same_anchors(
+    const struct partition *a, const struct partition *b, bool *same, struct error *err)
+{
+	struct anchor_row *one = NULL, *other = NULL;
+	size_t count = 0, n_other = 0;
+	int rc = store_anchor_list(a->store, a->row.id, &one, &count, err);
+
+	if (rc == 0)
+		rc = store_anchor_list(b->store, b->row.id, &other, &n_other, err);
+	*same = rc == 0 && count == n_other && a->row.mtls_level == b->row.mtls_level;
+	for (size_t i = 0; i < count; i++)
+		*same = *same && has_anchor(other, n_other, one[i].certificate);
+	anchor_rows_free(one, count);
+	anchor_rows_free(other, n_other);
+	return rc;
+}
+
+/* One admin may have told an HSM alone that missed the quorum: what most say counts. */
+int gather_policies(struct gathering *gathering, struct error *err)
+{
+	bool same = true;
+	int rc = gather_values(gathering, err);
+
+	for (size_t i = 1; rc == 0 && same && i < gathering->count; i++)
+		rc = has_same_anchors(&gathering->members[0], &gathering->members[i], &same, err);
+	if (rc != 0 || same)
+		return rc;
+	return gathering_is_guarded(gathering, QUORUM_CLUSTER) ? vote(gathering, err)
+							       : gather_anchors(gathering, err);
+}

@@ -1,0 +1,222 @@
+/*
+ * The users of all HSMs of a cluster. The HSM that was told last of a user knows best: also that
+ * the user has been deleted.
+ *
+ * Where changes of users take approvals, an HSM that has missed this lets one admin make others
+ * alone. There, what becomes of admins is what most HSMs say, and if they are divided, the first.
+ */
+#include "partition/gather/gather.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "partition/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct users {
+	struct gathering *gathering;
+	struct audit_words words; /* read when the first user differs */
+	bool has_words;
+	bool is_guarded; /* changes of users take approvals */
+};
+
+/* What an HSM says of a user. */
+struct opinion {
+	int64_t number; /* of the last event that it remembers; 0: none */
+	bool found;
+	struct user_row row;
+};
+
+static int ask_members(
+    const struct users *users, const char *name, struct opinion *opinions, struct error *err)
+{
+	const struct gathering *gathering = users->gathering;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
+		const struct partition *member = &gathering->members[i];
+
+		opinions[i].number =
+		    gathering_last_word(&users->words, name, 0, member->row.id, NULL);
+		rc = store_user_get(
+		    member->store, member->row.id, name, &opinions[i].row, &opinions[i].found, err);
+	}
+	return rc;
+}
+
+static bool agree(const struct opinion *a, const struct opinion *b)
+{
+	return a->found == b->found && (!a->found || partition_same_user(&a->row, &b->row));
+}
+
+/* NULL where no more than half of them agree. */
+static const struct opinion *most(const struct opinion *opinions, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		size_t same = 0;
+
+		for (size_t j = 0; j < count; j++)
+			same += agree(&opinions[i], &opinions[j]);
+		if (same > count / 2)
+			return &opinions[i];
+	}
+	return NULL;
+}
+
+/* Of those that have the user; where nobody remembers anything, the first of them. */
+static const struct opinion *last(const struct opinion *opinions, size_t count)
+{
+	const struct opinion *best = NULL;
+
+	for (size_t i = 0; i < count; i++) {
+		if (opinions[i].found && (!best || opinions[i].number > best->number))
+			best = &opinions[i];
+	}
+	return best;
+}
+
+static bool is_admin(const struct opinion *opinions, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (opinions[i].found && opinions[i].row.role != ROLE_CRYPTO_USER)
+			return true;
+	}
+	return false;
+}
+
+/* The last that any HSM of the cluster was told, also one that has gone since. */
+static bool was_deleted(const struct users *users, const char *name)
+{
+	int opcode = 0;
+
+	return gathering_last_word(&users->words, name, 0, 0, &opcode) &&
+	       opcode == AUDIT_DELETE_USER;
+}
+
+static int leave_out(const struct users *users, const char *name, struct error *err)
+{
+	struct bytes *names = users->gathering->left_out;
+
+	if (!names || strstr(bytes_text(names), name))
+		return 0;
+	bytes_append_format(names, "%s%s", names->len ? ", " : "", name);
+	return bytes_failed(names) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+/* Whoever has keys is somebody. */
+static int drop(struct partition *into, const char *name, struct error *err)
+{
+	uint64_t owned = 0;
+	int rc = store_key_owned_by(into->store, into->row.id, name, &owned, err);
+
+	if (rc != 0 || owned)
+		return rc;
+	rc = partition_drop_shares(into, name, err);
+	return rc != 0 ? rc : store_user_remove(into->store, into->row.id, name, err);
+}
+
+static int put(
+    const struct users *users, const struct user_row *row, bool stands, struct error *err)
+{
+	struct partition *into = users->gathering->into;
+	int rc = stands ? 0 : partition_look_user_room(into, 0, err);
+
+	if (rc == ERR_USER_LIMIT) {
+		error_clear(err);
+		return leave_out(users, row->name, err);
+	}
+	if (rc != 0)
+		return rc;
+	return stands ? store_user_update(into->store, into->row.id, row, err)
+		      : store_user_add(into->store, into->row.id, row, err);
+}
+
+static int decide(
+    const struct users *users, const char *name, const struct opinion *opinions, struct error *err)
+{
+	struct partition *into = users->gathering->into;
+	size_t count = users->gathering->count;
+	const struct opinion *best = last(opinions, count);
+	struct user_row standing;
+	bool stands = false;
+	int rc = store_user_get(into->store, into->row.id, name, &standing, &stands, err);
+
+	if (rc != 0 || !best)
+		return rc;
+	if (was_deleted(users, name))
+		return stands ? drop(into, name, err) : 0;
+	if (users->is_guarded && is_admin(opinions, count))
+		best = most(opinions, count);
+	if (best && best->found)
+		return put(users, &best->row, stands, err);
+	rc = leave_out(users, name, err);
+	return rc == 0 && best && stands ? drop(into, name, err) : rc;
+}
+
+static int read_words(struct users *users, struct error *err)
+{
+	const struct partition *first = &users->gathering->members[0];
+
+	if (users->has_words)
+		return 0;
+	users->has_words = true;
+	return store_audit_words_of_users(first->store, first->row.id,
+	    AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) |
+		AUDIT_BIT(AUDIT_DELETE_USER) | AUDIT_BIT(AUDIT_CHANGE_PSWD) |
+		AUDIT_BIT(AUDIT_REGISTER_PUBLIC_KEY) | AUDIT_BIT(AUDIT_REGISTER_MFA) |
+		AUDIT_BIT(AUDIT_DEREGISTER_MFA),
+	    &users->words, err);
+}
+
+static int settle(struct users *users, const char *name, struct error *err)
+{
+	struct opinion *opinions = calloc(users->gathering->count, sizeof(*opinions));
+	int rc;
+
+	if (!opinions)
+		return error_raise(err, ERR_MEMORY);
+	rc = read_words(users, err);
+	if (rc == 0)
+		rc = ask_members(users, name, opinions, err);
+	if (rc == 0)
+		rc = decide(users, name, opinions, err);
+	free(opinions);
+	return rc;
+}
+
+/* Those of from that are not the same in to. */
+static int settle_differing(struct users *users, const struct partition *from,
+    const struct partition *to, struct error *err)
+{
+	struct user_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_user_list(from->store, from->row.id, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct user_row other;
+		bool found = false;
+
+		rc = store_user_get(to->store, to->row.id, rows[i].name, &other, &found, err);
+		if (rc == 0 && (!found || !partition_same_user(&rows[i], &other)))
+			rc = settle(users, rows[i].name, err);
+	}
+	free(rows);
+	return rc;
+}
+
+int gather_users(struct gathering *gathering, struct error *err)
+{
+	const struct partition *first = &gathering->members[0];
+	struct users users = {
+	    .gathering = gathering, .is_guarded = gathering_is_guarded(gathering, QUORUM_USER)};
+	int rc = 0;
+
+	for (size_t i = 1; rc == 0 && i < gathering->count; i++) {
+		rc = settle_differing(&users, &gathering->members[i], first, err);
+		if (rc == 0)
+			rc = settle_differing(&users, first, &gathering->members[i], err);
+	}
+	free(users.words.items);
+	return rc;
+}

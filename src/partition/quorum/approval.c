@@ -1,0 +1,285 @@
+/* Is a request approved? The token must be this session's, and each signature that of another user.
+ */
+#include "base/error.h"
+#include "crypto/crypto.h"
+#include "partition/private.h"
+#include "partition/quorum/held-token.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token)
+{
+	for (size_t at = 0; at + TOKEN_RECORD_LEN <= approval->data.len; at += TOKEN_RECORD_LEN) {
+		if (memcmp(approval->data.data + at, token->record, TOKEN_RECORD_LEN) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Finds the session's token whose record is in the approval. Signatures are made over all records
+ * at once: an approval that held two of one HSM's tokens would be good for two requests, so none of
+ * them is found.
+ */
+static int find_token(const struct partition *partition, const struct partition_session *session,
+    const struct quorum_approval *approval, struct token_row *token, bool *found, struct error *err)
+{
+	struct token_row *tokens = NULL;
+	size_t count = 0, held = 0;
+	int rc = store_token_list(partition->store, partition->row.id, &tokens, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (!approval_holds_record(approval, &tokens[i]))
+			continue;
+		held++;
+		*token = tokens[i];
+	}
+	free(tokens);
+	*found = held == 1 && token->login == session->login;
+	return rc;
+}
+
+static bool is_for(
+    const struct token_row *token, enum quorum_service service, const struct key_object *key)
+{
+	return token->service == service && token->handle == (key ? key->view.reference : 0);
+}
+
+static int check_token(const struct partition *partition, const struct partition_session *session,
+    enum quorum_service service, const struct key_object *key,
+    const struct quorum_approval *approval, struct error *err)
+{
+	struct token_row token;
+	bool found = false;
+	int rc = find_token(partition, session, approval, &token, &found, err);
+
+	if (rc != 0)
+		return rc;
+	if (!found) {
+		rc = error_raise(err, ERR_QUORUM_SIGNATURE);
+		error_advise(err,
+		    "An HSM does not know this token: it was used, it ended with its login, or it "
+		    "was made while that HSM was joining or out of reach. Get a new one, after "
+		    "'quorum token-sign delete --scope user', and have it signed.");
+		return rc;
+	}
+	if (!is_for(&token, service, key))
+		return error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
+	return partition_token_expired(partition, &token) ? error_raise(err, ERR_QUORUM_EXPIRED)
+							  : 0;
+}
+
+/* Admins approve what admins do; of a key its owner and those whom it is shared with. */
+static bool may_approve(const struct user_row *user, const struct key_object *key)
+{
+	if (!key)
+		return user->role == ROLE_ADMIN;
+	return user->role == ROLE_CRYPTO_USER && (strcmp(user->name, key->view.owner) == 0 ||
+						     key_object_is_shared_with(key, user->name));
+}
+
+/* Whether a registered user of this HSM has made the signature. ERR_QUORUM_SIGNATURE. */
+static int find_signer(const struct partition *partition,
+    const unsigned char digest[CRYPTO_SHA256_LEN], const struct approval_signature *signature,
+    struct user_row *user, struct error *err)
+{
+	bool found = false;
+	int rc = store_user_get(
+	    partition->store, partition->row.id, signature->username, user, &found, err);
+
+	if (rc != 0)
+		return rc;
+	if (!found || (signature->role != ROLE_NONE && signature->role != user->role) ||
+	    !user->quorum || !user->public_key_len)
+		return error_raise(err, ERR_QUORUM_SIGNATURE);
+	rc = crypto_verify_sha256(user->public_key, user->public_key_len, digest,
+	    signature->signature.data, signature->signature.len, err);
+	return rc == ERR_SIGNATURE ? error_raise(err, ERR_QUORUM_SIGNATURE) : rc;
+}
+
+static int check_signature(const struct partition *partition, const struct key_object *key,
+    const unsigned char digest[CRYPTO_SHA256_LEN], const struct approval_signature *signature,
+    struct error *err)
+{
+	struct user_row user;
+	int rc = find_signer(partition, digest, signature, &user, err);
+
+	return rc != 0 || may_approve(&user, key) ? rc : error_raise(err, ERR_QUORUM_SIGNATURE);
+}
+
+static bool signed_before(const struct quorum_approval *approval, size_t index)
+{
+	for (size_t i = 0; i < index; i++) {
+		if (strcmp(approval->signatures[i].username,
+			approval->signatures[index].username) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* *refused: the signature that is not good; NULL where all are. */
+static int check_signatures(const struct partition *partition, const struct key_object *key,
+    const struct quorum_approval *approval, const struct approval_signature **refused,
+    struct error *err)
+{
+	unsigned char digest[CRYPTO_SHA256_LEN];
+	int rc = crypto_sha256(approval->data.data, approval->data.len, digest, err);
+
+	*refused = NULL;
+	for (size_t i = 0; rc == 0 && i < approval->n_signatures; i++) {
+		if (signed_before(approval, i))
+			rc = error_raise(err, ERR_QUORUM_SIGNATURE);
+		else
+			rc = check_signature(partition, key, digest, &approval->signatures[i], err);
+		if (rc != 0)
+			*refused = &approval->signatures[i];
+	}
+	return rc;
+}
+
+static int check_given(const struct partition *partition, const struct partition_session *session,
+    enum quorum_service service, const struct key_object *key, unsigned required,
+    const struct quorum_approval *approval, const struct approval_signature **refused,
+    struct error *err)
+{
+	char has[24], wants[24];
+	int rc;
+
+	if (!approval->n_signatures)
+		return error_raise(err, ERR_QUORUM_NO_SIGNATURES);
+	rc = check_token(partition, session, service, key, approval, err);
+	if (rc == 0)
+		rc = check_signatures(partition, key, approval, refused, err);
+	if (rc != 0 || approval->n_signatures >= required)
+		return rc;
+	snprintf(has, sizeof(has), "%zu", approval->n_signatures);
+	snprintf(wants, sizeof(wants), "%u", required);
+	return error_raise(err, ERR_QUORUM_TOO_FEW, has, wants);
+}
+
+static void write_refusal(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service,
+    const struct key_object *key, const struct approval_signature *refused)
+{
+	struct audit_entry refusal = {.opcode = AUDIT_APPROVE_TOKEN,
+	    .response = AUDIT_QUORUM_REFUSED,
+	    .secret_handle = key ? key->view.reference : 0,
+	    .quorum = {.is_known = true, .service = service}};
+
+	/* Without a name that can be anybody's, it is told of who asked. */
+	if (refused && refused->username[0] != '\0') {
+		refusal.username = refused->username;
+		refusal.role = key ? ROLE_CRYPTO_USER : ROLE_ADMIN;
+	}
+	partition_audit_refusal(partition, session, &refusal);
+}
+
+int partition_check_approval(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service,
+    const struct key_object *key, unsigned required, const struct quorum_approval *approval,
+    struct error *err)
+{
+	const struct approval_signature *refused = NULL;
+	int rc;
+
+	if (!approval)
+		return error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
+	if (approval->is_held)
+		return partition_held_check(
+		    partition, session, service, key ? key->view.reference : 0, approval, err);
+	rc = check_given(partition, session, service, key, required, approval, &refused, err);
+	if (rc == 0 || error_is_fault((enum error_code)rc))
+		return rc;
+	write_refusal(partition, session, service, key, refused);
+	return rc;
+}
+
+/* *is_good: whether a registered user has made the signature, who is named then. */
+static int write_approver(const struct partition *partition,
+    const struct partition_session *session, const struct token_row *token,
+    const unsigned char digest[CRYPTO_SHA256_LEN], const struct approval_signature *signature,
+    bool *is_good, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	struct user_row user;
+	struct audit_entry entry = {.opcode = AUDIT_APPROVE_TOKEN,
+	    .username = user.name,
+	    .secret_handle = token->handle,
+	    .quorum = {.is_known = true, .service = token->service}};
+	int rc = find_signer(partition, digest, signature, &user, &refusal);
+
+	*is_good = rc == 0;
+	if (rc == ERR_QUORUM_SIGNATURE)
+		return 0;
+	if (rc != 0) {
+		*err = refusal;
+		return rc;
+	}
+	entry.role = user.role;
+	return partition_audit(partition, session, &entry, err);
+}
+
+/*
+ * A request that needed no approval here has not looked at the signatures. A token with none that
+ * is good is gone without having approved anything.
+ */
+static int write_approvers(const struct partition *partition,
+    const struct partition_session *session, const struct token_row *token,
+    const struct quorum_approval *approval, struct error *err)
+{
+	const struct audit_entry unused = {.opcode = AUDIT_DELETE_TOKEN,
+	    .secret_handle = token->handle,
+	    .quorum = {.is_known = true, .service = token->service}};
+	unsigned char digest[CRYPTO_SHA256_LEN];
+	bool is_good = false, is_approved = false;
+	int rc = crypto_sha256(approval->data.data, approval->data.len, digest, err);
+
+	for (size_t i = 0; rc == 0 && i < approval->n_signatures; i++) {
+		if (signed_before(approval, i))
+			continue;
+		rc = write_approver(
+		    partition, session, token, digest, &approval->signatures[i], &is_good, err);
+		is_approved = is_approved || is_good;
+	}
+	return rc != 0 || is_approved ? rc : partition_audit(partition, session, &unused, err);
+}
+
+int partition_accept_signatures(const struct partition *partition,
+    const struct partition_session *session, const struct token_row *token,
+    const struct key_object *key, const struct quorum_approval *approval, struct error *err)
+{
+	const struct approval_signature *refused = NULL;
+	int rc = check_signatures(partition, key, approval, &refused, err);
+
+	if (rc == ERR_QUORUM_SIGNATURE)
+		write_refusal(partition, session, token->service, key, refused);
+	return rc != 0 ? rc : write_approvers(partition, session, token, approval, err);
+}
+
+int partition_spend(struct partition *partition, const struct partition_session *session,
+    const struct quorum_approval *approval, struct error *err)
+{
+	struct token_row token;
+	bool found = false;
+	int rc;
+
+	if (!approval || session->role == ROLE_NONE)
+		return 0;
+	if (approval->is_held)
+		return partition_held_spend(partition, session, approval, err);
+	rc = find_token(partition, session, approval, &token, &found, err);
+	if (rc != 0 || !found)
+		return rc;
+	rc = store_token_remove(partition->store, token.id, err);
+	return rc != 0 ? rc : write_approvers(partition, session, &token, approval, err);
+}
+
+int partition_finish(struct partition *partition, const struct partition_session *session,
+    const struct audit_entry *entry, const struct quorum_approval *approval, struct error *err)
+{
+	int rc = partition_spend(partition, session, approval, err);
+
+	return rc != 0 ? rc : partition_audit(partition, session, entry, err);
+}

@@ -1,0 +1,37 @@
+/* Tokens that one HSM holds with their approvers. held-token.h describes the requests. */
+#ifndef LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H
+#define LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H
+
+#include "base/attributes.h"
+#include "partition/partition.h"
+#include "store/rows/held-token.h"
+
+/* The caller sets username, service and handle of row->token. */
+MUST_CHECK int partition_held_get(struct partition *partition,
+    const struct partition_session *session, struct held_token_row *row, struct error *err);
+/* Of all users. *rows is for free(). */
+MUST_CHECK int partition_held_list(const struct partition *partition,
+    const struct partition_session *session, struct held_token_row **rows, size_t *count,
+    struct error *err);
+MUST_CHECK int partition_held_delete(struct partition *partition,
+    const struct partition_session *session, unsigned id, struct error *err);
+MUST_CHECK int partition_held_approve(struct partition *partition,
+    const struct partition_session *session, const struct quorum_approval *approval,
+    struct error *err);
+/* Appends the record of the user's oldest token that has enough approvals, if there is one. */
+MUST_CHECK int partition_held_choose(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service, uint64_t handle,
+    struct bytes *records, struct error *err);
+MUST_CHECK int partition_held_set_value(struct partition *partition,
+    const struct partition_session *session, enum quorum_service service, unsigned value,
+    const struct quorum_approval *approval, struct error *err);
+
+/* What partition_check_approval and partition_spend do with an approval that is held. */
+MUST_CHECK int partition_held_check(const struct partition *partition,
+    const struct partition_session *session, enum quorum_service service, uint64_t handle,
+    const struct quorum_approval *approval, struct error *err);
+MUST_CHECK int partition_held_spend(struct partition *partition,
+    const struct partition_session *session, const struct quorum_approval *approval,
+    struct error *err);
+
+#endif

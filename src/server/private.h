@@ -1,0 +1,41 @@
+/* Requests and answers, apart from the connections that carry them. */
+#ifndef LOCALHSM_SERVER_PRIVATE_H
+#define LOCALHSM_SERVER_PRIVATE_H
+
+#include "base/bytes.h"
+#include "base/ports.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct host;
+
+/* The headers that the endpoint reads. */
+enum header {
+	HEADER_TARGET,
+	HEADER_AUTHORIZATION,
+	HEADER_AGENT,
+	HEADER_ENCODING,
+	HEADER_ORIGIN,
+	HEADERS
+};
+extern const char *const server_header_names[HEADERS];
+
+struct request {
+	struct bytes body;
+	bool is_too_large;
+	const char *method, *path;    /* borrowed */
+	const char *headers[HEADERS]; /* borrowed; NULL: absent */
+};
+
+struct answer {
+	unsigned status;
+	struct bytes body;
+	char request_id[UUID_SIZE];
+	const char *type;
+};
+
+/* Answers a complete request. The caller frees the body of the answer. */
+void server_answer(struct host *host, const struct request *request, struct answer *answer);
+
+#endif

@@ -1,0 +1,208 @@
+/*
+ * The two clocks of an estate. One is shown, and can be set back, as the machine's can. The other
+ * counts lives: it goes on with the first, and never back, so that nothing lives longer than it
+ * would have.
+ */
+#include "store/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SECOND INT64_C(1000000)
+/* An offset beyond this is nobody's: the clock stays far from where its arithmetic ends. */
+#define OFFSET_MAX (INT64_C(1000) * 366 * 86400 * SECOND)
+/* How far the clock can have been set back, all in all. */
+#define BACK_MAX (100 * OFFSET_MAX)
+/* What the machine's clock may lack without having been set back: uptimes can be whole seconds. */
+#define SLACK (2 * SECOND)
+/* How much of a life is not counted when the machine is started anew, and its clock is wrong. */
+#define MARK_PERIOD (60 * SECOND)
+
+static const char offset_setting[] = "clock-offset-us";
+static const char mark_setting[] = "clock-mark";
+
+static int read_mark(struct store *store, struct clock_mark *mark, bool *found, struct error *err)
+{
+	char *text = NULL, *at;
+	int rc = store_setting_get(store, mark_setting, &text, err);
+
+	*mark = (struct clock_mark){0};
+	*found = !rc && text;
+	if (*found) {
+		mark->back = strtoll(text, &at, 10);
+		mark->machine = strtoll(at, &at, 10);
+		mark->uptime = strtoll(at, &at, 10);
+		mark->start = strtoull(at, &at, 16);
+	}
+	free(text);
+	return rc;
+}
+
+static int write_mark(struct store *store, const struct clock_mark *mark, struct error *err)
+{
+	char text[96];
+
+	(void)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64 " %" PRId64 " %" PRIx64,
+	    mark->back, mark->machine, mark->uptime, mark->start);
+	return store_setting_set(store, mark_setting, text, err);
+}
+
+int store_clock_offset(struct store *store, int64_t *offset, struct error *err)
+{
+	char *text = NULL;
+	int rc = store_setting_get(store, offset_setting, &text, err);
+	long long set = !rc && text ? strtoll(text, NULL, 10) : 0;
+
+	free(text);
+	*offset = set > OFFSET_MAX || set < -OFFSET_MAX ? 0 : set;
+	return rc;
+}
+
+void clock_forget(struct store *store)
+{
+	store->now_is_known = store->machine_is_known = false;
+}
+
+/* The machine is asked once in each transaction. */
+static void ask_machine(struct store *store)
+{
+	const struct ports *ports = store->ports;
+	struct clock_mark *machine = &store->machine;
+
+	if (store->machine_is_known)
+		return;
+	if (!ports->uptime || !ports->uptime(ports->context, &machine->uptime, &machine->start))
+		*machine = (struct clock_mark){.start = 0};
+	store->machine_now = ports->now(ports->context);
+	store->machine_is_known = store->state != STORE_IDLE;
+}
+
+/*
+ * The mark as it would be now: uptime goes on whoever sets the clock, and says how late it must be
+ * at least. Across two starts of the machine only its clock can say more.
+ */
+static struct clock_mark mark_now(
+    struct store *store, const struct clock_mark *mark, bool found, int64_t *real)
+{
+	int64_t expected = mark->machine;
+	struct clock_mark now;
+
+	ask_machine(store);
+	*real = store->machine_now;
+	now = store->machine;
+	now.back = mark->back;
+	if (now.start != 0 && now.start == mark->start && now.uptime > mark->uptime)
+		expected += now.uptime - mark->uptime;
+	now.machine = found && expected - *real > SLACK ? expected : *real;
+	return now;
+}
+
+static bool is_outdated(const struct clock_mark *mark, const struct clock_mark *now)
+{
+	int64_t passed = now->uptime - mark->uptime;
+
+	if (now->start == 0)
+		return now->machine != mark->machine;
+	return now->start != mark->start || passed < 0 || passed > MARK_PERIOD ||
+	       now->machine - mark->machine > passed + SLACK;
+}
+
+int store_clock_watch(struct store *store, struct error *err)
+{
+	struct clock_settings *clock = &store->clock;
+	struct clock_mark now;
+	bool unchanged = false;
+	int64_t real;
+	int rc = store_is_unchanged(store, &clock->seen, &unchanged, err);
+
+	if (!rc && !unchanged)
+		rc = read_mark(store, &clock->mark, &clock->has_mark, err);
+	if (rc)
+		return rc;
+	now = mark_now(store, &clock->mark, clock->has_mark, &real);
+	return !clock->has_mark || is_outdated(&clock->mark, &now) ? write_mark(store, &now, err)
+								   : 0;
+}
+
+/* A setting that cannot be read is as good as none: whoever goes on will be told. */
+static void read_settings(struct store *store, struct clock_settings *clock)
+{
+	struct error ignored = ERROR_INIT;
+	bool unchanged = false, failed;
+
+	if (store_is_unchanged(store, &clock->seen, &unchanged, &ignored) == 0 && unchanged)
+		return;
+	failed = store_clock_offset(store, &clock->offset, &ignored) != 0;
+	failed = read_mark(store, &clock->mark, &clock->has_mark, &ignored) != 0 || failed;
+	if (failed)
+		clock->seen.is_filled = false;
+}
+
+static void look(struct store *store)
+{
+	struct clock_settings *clock = &store->clock;
+	struct clock_mark now;
+	int64_t real = 0;
+
+	if (store->now_is_known)
+		return;
+	read_settings(store, clock);
+	now = mark_now(store, &clock->mark, clock->has_mark, &real);
+	store->now = real + clock->offset;
+	store->behind = now.machine - real + now.back;
+	store->now_is_known = store->state != STORE_IDLE;
+}
+
+int store_clock_set_offset(struct store *store, int64_t offset, struct error *err)
+{
+	struct clock_mark mark, now;
+	int64_t before = 0, real;
+	bool found = false;
+	char text[24];
+	int rc = store_clock_offset(store, &before, err);
+
+	if (!rc)
+		rc = date_freeze_default(store, err);
+	if (!rc)
+		rc = read_mark(store, &mark, &found, err);
+	if (rc)
+		return rc;
+	now = mark_now(store, &mark, found, &real);
+	if (offset < before)
+		now.back += before - offset;
+	if (now.back > BACK_MAX)
+		return error_raisef(err, ERR_LAB,
+		    "The clock was set back by 100,000 years in all, and cannot be set back again");
+	rc = write_mark(store, &now, err);
+	(void)snprintf(text, sizeof(text), "%" PRId64, offset);
+	store->now_is_known = false;
+	return rc ? rc : store_setting_set(store, offset_setting, text, err);
+}
+
+void store_pretend_lived(struct store *store, int64_t lived)
+{
+	store->now_is_known = false;
+	if (lived == INT64_MIN)
+		return;
+	look(store);
+	store->now = lived - store->behind;
+}
+
+int64_t store_now(struct store *store)
+{
+	look(store);
+	return store->now;
+}
+
+int64_t store_lived(struct store *store)
+{
+	look(store);
+	return store->now + store->behind;
+}
+
+int64_t clock_total_setback(struct store *store)
+{
+	look(store);
+	return store->clock.mark.back;
+}

@@ -1,0 +1,165 @@
+/* Inside the store: its handle, and what its files share. Statements go to the driver: see db.h. */
+#ifndef LOCALHSM_STORE_PRIVATE_H
+#define LOCALHSM_STORE_PRIVATE_H
+
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "localhsm/key.h"
+#include "store/db.h"
+#include "store/store.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum store_state { STORE_IDLE, STORE_READING, STORE_WRITING };
+
+struct audit_row;
+struct bytes;
+struct secret;
+
+/* What is known of the machine's clock, as of the last time that it was looked at. */
+struct clock_mark {
+	int64_t back;    /* how far the estate's clock was set back since it was made */
+	int64_t machine; /* the latest time that the machine's clock has shown, or should have */
+	/* The machine's uptime then, and which start of the machine that is counted from; 0: not
+	 * known. */
+	int64_t uptime;
+	uint64_t start;
+};
+
+/* The settings of the clock, as they were when the estate was as seen says. */
+struct clock_settings {
+	struct store_mark seen;
+	int64_t offset;
+	struct clock_mark mark;
+	bool has_mark;
+};
+
+struct store {
+	struct db *db;
+	char *home;
+	const struct ports *ports;
+	bool has_owner;
+	struct file_owner owner;
+	/* One key for each purpose, so that no use can be turned against another. */
+	unsigned char seal_key[32], mac_key[32], digest_key[32];
+	struct crypto_kept_mac kept_mac; /* of mac_key */
+	int64_t login_slot;              /* of the driver; 0 until store_login_prepare */
+	enum store_state state;
+	bool is_bundling; /* transactions are parts of one that stays open */
+	struct store_settling settling;
+	bool settling_now;
+	int64_t due; /* what settling.due has said, when the estate was as due_seen says */
+	struct store_mark due_seen;
+	_Atomic int64_t due_uptime; /* of the machine, when that is due */
+	_Atomic uint64_t due_start; /* which start of the machine that is counted from */
+	struct clock_settings clock;
+	bool now_is_known;
+	bool machine_is_known; /* the next two, in this transaction */
+	int64_t machine_now;
+	struct clock_mark machine;       /* its uptime and start alone */
+	int64_t now;                     /* of the transaction that is open */
+	int64_t behind;                  /* how far that is behind the clock that never goes back */
+	int64_t entry;                   /* see store_set_entry */
+	int64_t calm_changes;            /* see mark_skip */
+	struct key_tallies *key_tallies; /* see rows/key-count.c; NULL: none */
+	struct audit_row *kept_audit;    /* see store_audit_keep */
+	size_t n_kept_audit;
+	char **texts; /* see sql_keep_text */
+	size_t n_texts;
+};
+
+/*
+ * mark.c: to be called after a change to rows of audit logs or of keys, with db_own_changes
+ * as it was before. Nothing that is remembered under a store_mark depends on these rows.
+ */
+void mark_skip(struct store *store, int64_t before);
+
+/* clock.c: at the beginning and the end of each transaction. */
+void clock_forget(struct store *store);
+/* How far the estate's clock was set back in all. Earlier releases showed all dates with this skew.
+ */
+int64_t clock_total_setback(struct store *store);
+
+/* date.c: stores the default skew of dates, unless the estate has one. */
+MUST_CHECK int date_freeze_default(struct store *store, struct error *err);
+
+/*
+ * mac.c: rows that are believed only under their MAC. The fields are appended to data (with
+ * bytes_append_*), which is freed by either call. table is for the error.
+ */
+MUST_CHECK int row_mac(
+    struct store *store, struct bytes *data, unsigned char mac[32], struct error *err);
+MUST_CHECK int row_mac_check(struct store *store, const char *table, struct bytes *data,
+    struct db_rows *rows, int column, struct error *err);
+/* A text with its length; NULL differs from "". */
+void row_mac_text(struct bytes *data, const char *text);
+/* A field that counts only when it is not as older versions had it: its name goes with it. */
+void row_mac_field(struct bytes *data, const char *name, const char *text);
+
+/* rows/key-count.c: keeps the counts of store_key_count right. */
+/* After a row was added (1) or removed (-1). */
+void key_tallies_add(
+    struct store *store, int64_t partition, enum key_class class, enum key_type type, int change);
+/* After a rollback, and after any other change of keys. */
+void key_tallies_drop(struct store *store);
+
+/* rows/key-version.c: opens what the columns digest and sealed hold. */
+MUST_CHECK int version_open(
+    struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err);
+
+/* estate-key.c */
+/* Appends what the file holds. */
+MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct error *err);
+/* Whether it is the key that the store was opened with: ERR_ESTATE_REPLACED. */
+MUST_CHECK int estate_key_belongs(struct store *store, const struct secret *key, struct error *err);
+MUST_CHECK int estate_key_load(struct store *store, bool create, struct error *err);
+/* Writes, or checks, a value that only this key gives. */
+MUST_CHECK int estate_key_confirm(struct store *store, bool create, struct error *err);
+
+/* rows/rows.c: columns, checked. Text that does not fit, or a blob of another length, is
+ * ERR_ESTATE_ALTERED. */
+int sql_int(struct db_rows *rows, int column);
+MUST_CHECK int sql_text(
+    struct db_rows *rows, int column, char *buffer, size_t size, struct error *err);
+/* *copy is NULL for NULL. */
+MUST_CHECK int sql_text_copy(struct db_rows *rows, int column, char **copy, struct error *err);
+/* A number from 0 to max, or ERR_ESTATE_ALTERED. */
+MUST_CHECK int sql_enum(struct db_rows *rows, int column, int max, int *value, struct error *err);
+MUST_CHECK int sql_blob(
+    struct db_rows *rows, int column, void *buffer, size_t len, struct error *err);
+/* The same for one that can be shorter than size. */
+MUST_CHECK int sql_blob_within(
+    struct db_rows *rows, int column, void *buffer, size_t size, size_t *len, struct error *err);
+
+/* How a row of a result becomes an item of an array. */
+struct sql_reader {
+	size_t size; /* of an item, which is zeroed beforehand */
+	int (*read)(struct store *store, struct db_rows *rows, const void *context, void *item,
+	    struct error *err);
+	void (*done)(void *item); /* what an item owns; NULL: nothing */
+};
+struct sql_items {
+	void *items; /* the caller's, to be freed with free(); NULL if there are none */
+	size_t count;
+};
+/* All rows of a statement, which ends. On failure nothing is left over. */
+MUST_CHECK int sql_collect(struct store *store, struct db_rows *rows,
+    const struct sql_reader *reader, const void *context, struct sql_items *items,
+    struct error *err);
+
+/*
+ * A text that is made at run time, for db_query: a copy that has the same address each time, and
+ * lives as long as the store. For few texts: all are kept. NULL: no memory.
+ */
+const char *sql_keep_text(struct store *store, const char *text);
+
+/* rows/quorum.c: what the MAC of a token covers. */
+struct token_row;
+void token_row_fields(struct bytes *data, int64_t partition, const struct token_row *row);
+
+#endif

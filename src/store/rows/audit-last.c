@@ -1,0 +1,62 @@
+/* The last that each HSM wrote down of users and of keys: whoever was told later knows better. */
+#include "store/rows/audit.h"
+
+#include "store/private.h"
+
+#include <limits.h>
+
+static int read_word(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	struct audit_word *word = item;
+	int rc = sql_text(s, 0, word->username, sizeof(word->username), err);
+
+	(void)store;
+	(void)context;
+	word->handle = (uint64_t)db_int64(s, 1);
+	word->partition = db_int64(s, 2);
+	word->number = db_int64(s, 3);
+	return rc ? rc : sql_enum(s, 4, INT_MAX, &word->opcode, err);
+}
+
+/* The last row of each group. */
+#define LAST_FROM                                                                                  \
+	", partition, number, opcode FROM audit WHERE number IN (SELECT max(number) FROM audit"    \
+	" WHERE (?1 >> opcode) & 1 = 1 AND response = 0"                                           \
+	" AND partition IN (SELECT others.partition FROM audit_stream AS own"                      \
+	" JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?2)"
+
+static int list_words(struct store *store, const char *sql, int64_t partition, uint64_t opcodes,
+    struct audit_words *words, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_word), read_word, NULL};
+	struct sql_items items = {NULL, 0};
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s, sql, "ii", (int64_t)opcodes, partition);
+
+	if (!rc)
+		rc = sql_collect(store, s, &reader, NULL, &items, err);
+	if (!rc)
+		*words = (struct audit_words){items.items, items.count};
+	return rc;
+}
+
+int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t opcodes,
+    struct audit_words *words, struct error *err)
+{
+	return list_words(store,
+	    "SELECT username, 0" LAST_FROM " GROUP BY username, partition)"
+	    " ORDER BY username, partition",
+	    partition, opcodes, words, err);
+}
+
+/* An event is about one key: the handle of the other kind is 0. */
+int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
+    struct audit_words *words, struct error *err)
+{
+	return list_words(store,
+	    "SELECT '', secret_handle | public_handle" LAST_FROM
+	    " GROUP BY secret_handle | public_handle, partition)"
+	    " ORDER BY secret_handle | public_handle, partition",
+	    partition, opcodes, words, err);
+}

@@ -1,0 +1,350 @@
+/* Rows of audit logs: adding one costs an insert, and no search. */
+#include "store/rows/audit.h"
+
+#include "base/bytes.h"
+#include "store/private.h"
+#include "store/rows/estate.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COLUMNS                                                                                    \
+	"partition, sequence, at, opcode, session, response, username, role, secret_handle,"       \
+	" public_handle, mac, entry, number"
+
+static void audit_fields(struct bytes *data, const struct audit_row *row)
+{
+	bytes_append_text(data, "audit");
+	bytes_append_u64(data, (uint64_t)row->partition);
+	bytes_append_u64(data, row->sequence);
+	bytes_append_u64(data, (uint64_t)row->at);
+	bytes_append_u32(data, (uint32_t)row->opcode);
+	bytes_append_u64(data, (uint64_t)row->session);
+	bytes_append_u32(data, (uint32_t)row->response);
+	row_mac_text(data, row->username);
+	bytes_append_u32(data, (uint32_t)row->role);
+	bytes_append_u64(data, row->secret_handle);
+	bytes_append_u64(data, row->public_handle);
+	if (row->entry)
+		bytes_append_u64(data, (uint64_t)row->entry);
+}
+
+static int next_sequence(
+    struct store *store, int64_t partition, uint64_t *sequence, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT sequence FROM audit WHERE partition = ? ORDER BY sequence DESC LIMIT 1", "i",
+	    partition);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	*sequence = !rc && found ? (uint64_t)db_int64(s, 0) + 1 : 0;
+	db_done(s);
+	return rc;
+}
+
+/* Streams */
+
+static void stream_fields(
+    struct bytes *data, int64_t partition, const char *cluster_id, const char *hsm_id)
+{
+	bytes_append_text(data, "audit_stream");
+	bytes_append_u64(data, (uint64_t)partition);
+	row_mac_text(data, cluster_id);
+	row_mac_text(data, hsm_id);
+}
+
+int store_audit_stream_put(struct store *store, int64_t partition, const char *cluster_id,
+    const char *hsm_id, struct error *err)
+{
+	struct bytes data = BYTES_INIT;
+	unsigned char mac[32];
+	int rc;
+
+	stream_fields(&data, partition, cluster_id, hsm_id);
+	rc = row_mac(store, &data, mac, err);
+	return rc ? rc
+		  : db_run(store->db, err,
+			"INSERT INTO audit_stream (partition, cluster_id, hsm_id, mac)"
+			" VALUES (?, ?, ?, ?) ON CONFLICT (partition) DO NOTHING",
+			"ittb", partition, cluster_id, hsm_id, mac, sizeof(mac));
+}
+
+/*
+ * An HSM of an estate that was made before there were audit logs has a stream from its first event
+ * on. A fresh one gets its stream with its row, behind what it writes down of its own making.
+ */
+static int begin_stream(struct store *store, int64_t partition, struct error *err)
+{
+	struct hsm_row hsm;
+	bool found = false;
+	int rc = store_hsm_by_partition(store, partition, &hsm, &found, err);
+
+	return rc || !found
+		   ? rc
+		   : store_audit_stream_put(store, partition, hsm.cluster_id, hsm.hsm_id, err);
+}
+
+int store_audit_add(struct store *store, const struct audit_row *row, struct error *err)
+{
+	struct audit_row numbered = *row;
+	struct bytes data = BYTES_INIT;
+	unsigned char mac[32];
+	int64_t before;
+	int rc = next_sequence(store, row->partition, &numbered.sequence, err);
+
+	if (!rc && numbered.sequence == 0)
+		rc = begin_stream(store, row->partition, err);
+	if (rc)
+		return rc;
+	numbered.entry = store->entry;
+	audit_fields(&data, &numbered);
+	before = db_own_changes(store->db);
+	rc = row_mac(store, &data, mac, err);
+	if (!rc)
+		rc = db_run(store->db, err,
+		    "INSERT INTO audit (partition, sequence, at, opcode, session, response,"
+		    " username, role, secret_handle, public_handle, mac, entry)"
+		    " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		    "iiiiiitiiibi", row->partition, (int64_t)numbered.sequence, row->at,
+		    (int64_t)row->opcode, row->session, (int64_t)row->response, row->username,
+		    (int64_t)row->role, (int64_t)row->secret_handle, (int64_t)row->public_handle,
+		    mac, sizeof(mac), numbered.entry);
+	mark_skip(store, before);
+	return rc;
+}
+
+/* Rows that wait for the end of a transaction */
+
+void store_audit_keep(struct store *store, const struct audit_row *row)
+{
+	struct audit_row *grown =
+	    reallocarray(store->kept_audit, store->n_kept_audit + 1, sizeof(*grown));
+
+	if (!grown)
+		return;
+	grown[store->n_kept_audit++] = *row;
+	store->kept_audit = grown;
+}
+
+/* Whether the last rows of the log are as many as may be like this one. */
+static int has_enough(
+    struct store *store, const struct audit_row *row, bool *enough, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT count(*) FROM (SELECT opcode, response FROM audit WHERE partition = ?1"
+	    " ORDER BY sequence DESC LIMIT ?4) WHERE opcode = ?2 AND response = ?3",
+	    "iiii", row->partition, (int64_t)row->opcode, (int64_t)row->response,
+	    (int64_t)AUDIT_ALIKE_MAX);
+	bool found = false;
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	*enough = !rc && found && sql_int(s, 0) == AUDIT_ALIKE_MAX;
+	db_done(s);
+	return rc;
+}
+
+static int write_kept(struct store *store, struct audit_row *row, struct error *err)
+{
+	bool enough = false;
+	int rc = has_enough(store, row, &enough, err);
+
+	if (rc || enough)
+		return rc;
+	row->at = store_now(store);
+	return store_audit_add(store, row, err);
+}
+
+int store_audit_write_kept(struct store *store, struct error *err)
+{
+	struct audit_row *kept = store->kept_audit;
+	size_t count = store->n_kept_audit;
+	int rc;
+
+	if (!count)
+		return 0;
+	store->kept_audit = NULL;
+	store->n_kept_audit = 0;
+	rc = store_begin(store, STORE_NO_FLUSH, err);
+	for (size_t i = 0; !rc && i < count; i++)
+		rc = write_kept(store, &kept[i], err);
+	free(kept);
+	if (!rc)
+		return store_commit(store, err);
+	store_rollback(store);
+	return rc;
+}
+
+/* Streams as they are read */
+
+struct stream {
+	int64_t partition;
+	uint64_t next; /* the sequence number that is to come */
+	char cluster_id[RESOURCE_ID_MAX + 1], hsm_id[RESOURCE_ID_MAX + 1];
+};
+
+static int read_stream(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	struct stream *stream = item;
+	struct bytes data = BYTES_INIT;
+	int rc = sql_text(s, 1, stream->cluster_id, sizeof(stream->cluster_id), err);
+
+	(void)context;
+	stream->partition = db_int64(s, 0);
+	if (!rc)
+		rc = sql_text(s, 2, stream->hsm_id, sizeof(stream->hsm_id), err);
+	if (rc)
+		return rc;
+	stream_fields(&data, stream->partition, stream->cluster_id, stream->hsm_id);
+	return row_mac_check(store, "audit_stream", &data, s, 3, err);
+}
+
+static const struct sql_reader stream_reader = {sizeof(struct stream), read_stream, NULL};
+
+static int list_streams(struct store *store, const char *cluster_id, const char *hsm_id,
+    struct sql_items *streams, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc =
+	    cluster_id
+		? db_query(store->db, err, &s,
+		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream"
+		      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
+		      "tt", cluster_id, hsm_id)
+		: db_query(store->db, err, &s,
+		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
+
+	return rc ? rc : sql_collect(store, s, &stream_reader, NULL, streams, err);
+}
+
+static struct stream *stream_of(const struct sql_items *streams, int64_t partition)
+{
+	struct stream *list = streams->items;
+
+	for (size_t i = 0; i < streams->count; i++) {
+		if (list[i].partition == partition)
+			return &list[i];
+	}
+	return NULL;
+}
+
+/* Listing */
+
+static int read_audit(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	struct audit_row *row = item;
+	struct bytes data = BYTES_INIT;
+	struct stream *stream;
+	int role = 0;
+	int rc = sql_enum(s, 3, INT_MAX, &row->opcode, err);
+
+	row->partition = db_int64(s, 0);
+	row->sequence = (uint64_t)db_int64(s, 1);
+	row->at = db_int64(s, 2);
+	row->session = db_int64(s, 4);
+	row->secret_handle = (uint64_t)db_int64(s, 8);
+	row->public_handle = (uint64_t)db_int64(s, 9);
+	row->entry = db_int64(s, 11);
+	row->number = db_int64(s, 12);
+	if (!rc)
+		rc = sql_enum(s, 5, INT_MAX, &row->response, err);
+	if (!rc)
+		rc = sql_text(s, 6, row->username, sizeof(row->username), err);
+	if (!rc)
+		rc = sql_enum(s, 7, ROLE_INCONSISTENT, &role, err);
+	if (rc)
+		return rc;
+	row->role = (enum user_role)role;
+	audit_fields(&data, row);
+	rc = row_mac_check(store, "audit", &data, s, 10, err);
+	stream = stream_of(context, row->partition);
+	if (!rc && (!stream || row->sequence != stream->next++))
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "the audit log of an HSM has a gap");
+	if (!rc)
+		memcpy(row->hsm_id, stream->hsm_id, sizeof(row->hsm_id));
+	if (!rc)
+		memcpy(row->cluster_id, stream->cluster_id, sizeof(row->cluster_id));
+	return rc;
+}
+
+int store_audit_list(struct store *store, const char *cluster_id, const char *hsm_id,
+    struct audit_row **rows, size_t *count, bool *found, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_row), read_audit, NULL};
+	struct sql_items streams = {NULL, 0}, items = {NULL, 0};
+	struct db_rows *s = NULL;
+	int rc = list_streams(store, cluster_id, hsm_id, &streams, err);
+
+	*found = streams.count > 0;
+	if (!rc)
+		rc = cluster_id ? db_query(store->db, err, &s,
+				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
+				      " (SELECT partition FROM audit_stream"
+				      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id)) "
+				      "ORDER BY number",
+				      "tt", cluster_id, hsm_id)
+				: db_query(store->db, err, &s,
+				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
+				      " (SELECT partition FROM audit_stream) ORDER BY number",
+				      "");
+	if (!rc)
+		rc = sql_collect(store, s, &reader, &streams, &items, err);
+	free(streams.items);
+	*rows = items.items;
+	*count = items.count;
+	return rc;
+}
+
+/* Rows of no stream are nobody's log. */
+static int check_rows(struct store *store, const struct sql_items *streams, struct error *err)
+{
+	struct db_rows *s = NULL;
+	struct audit_row row;
+	bool more = false;
+	int rc = db_query(store->db, err, &s, "SELECT " COLUMNS " FROM audit ORDER BY number", "");
+
+	while (!rc && !(rc = db_next(s, &more, err)) && more) {
+		if (stream_of(streams, db_int64(s, 0)))
+			rc = read_audit(store, s, streams, &row, err);
+	}
+	db_done(s);
+	return rc;
+}
+
+int store_audit_check(struct store *store, struct error *err)
+{
+	struct sql_items streams = {NULL, 0};
+	int rc = list_streams(store, NULL, NULL, &streams, err);
+
+	if (!rc)
+		rc = check_rows(store, &streams, err);
+	free(streams.items);
+	return rc;
+}
+
+int store_audit_last_of_key(struct store *store, int64_t partition, uint64_t opcodes,
+    uint64_t handle, int *opcode, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT opcode FROM audit WHERE (?1 >> opcode) & 1 = 1"
+	    " AND (secret_handle = ?2 OR public_handle = ?2)"
+	    " AND partition IN (SELECT others.partition FROM audit_stream AS own"
+	    " JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?3)"
+	    " ORDER BY number DESC LIMIT 1",
+	    "iii", (int64_t)opcodes, (int64_t)handle, partition);
+
+	*found = false;
+	if (!rc)
+		rc = db_next(s, found, err);
+	*opcode = !rc && *found ? sql_int(s, 0) : 0;
+	db_done(s);
+	return rc;
+}

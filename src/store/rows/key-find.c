@@ -1,0 +1,192 @@
+/* Finding keys of a partition by their columns, and by comparison with another partition. */
+#include "store/private.h"
+#include "store/rows/partition.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A label or an id is found by an index of its own, and all else by handle, in its order. */
+static bool is_named(const struct key_query *query)
+{
+	return !query->by_handle && (query->label || query->id);
+}
+
+/*
+ * Only the conditions that are asked for are in the text; each has its number whichever they are.
+ * Additions of nothing keep the database from indexes that do not help.
+ */
+static void find_text(const struct key_query *query, char *text, size_t size)
+{
+	(void)snprintf(text, size,
+	    "SELECT handle, version FROM key WHERE partition = ?1%s%s%s%s%s%s%s%s",
+	    query->label ? " AND label = ?2" : "", query->id ? " AND key_id = ?3" : "",
+	    query->by_handle ? " AND handle = ?4" : "",
+	    query->by_class ? " AND class + 0 = ?5" : "",
+	    query->by_type ? " AND type + 0 = ?6" : "",
+	    query->shared_with ? " AND instr(sharees, ?7) > 0" : "",
+	    query->viewer ? " AND (owner || '' = ?8 OR class + 0 = ?9 OR instr(sharees, ?10) > 0)"
+			  : "",
+	    is_named(query) ? "" : " ORDER BY handle");
+}
+
+/* "|alice|": a whole name within a row's sharees. */
+struct needle {
+	char text[USERNAME_MAX + 3];
+};
+
+static struct needle needle_of(const char *name)
+{
+	struct needle needle;
+
+	(void)snprintf(needle.text, sizeof(needle.text), "|%s|", name ? name : "");
+	return needle;
+}
+
+/* Bound are the numbers up to the last that the text has; needles must live as long as the
+ * statement. */
+static int find_open(struct store *store, int64_t partition, const struct key_query *query,
+    struct needle needles[2], struct db_rows **statement, struct error *err)
+{
+	char made[512];
+	const char *text;
+
+	find_text(query, made, sizeof(made));
+	text = sql_keep_text(store, made);
+	if (!text)
+		return error_raise(err, ERR_MEMORY);
+	needles[0] = needle_of(query->shared_with);
+	needles[1] = needle_of(query->viewer);
+	return db_query(store->db, err, statement, text,
+	    query->viewer        ? "itbiiittit"
+	    : query->shared_with ? "itbiiit"
+	    : query->by_type     ? "itbiii"
+	    : query->by_class    ? "itbii"
+	    : query->by_handle   ? "itbi"
+	    : query->id          ? "itb"
+	    : query->label       ? "it"
+				 : "i",
+	    partition, query->label, (const void *)query->id, query->id_len, (int64_t)query->handle,
+	    (int64_t)query->class, (int64_t)query->type, needles[0].text, query->viewer,
+	    (int64_t)KEY_CLASS_PUBLIC, needles[1].text);
+}
+
+static int read_ref(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	struct key_ref *ref = item;
+
+	(void)store;
+	(void)context;
+	(void)err;
+	ref->handle = (uint64_t)db_int64(s, 0);
+	ref->version = db_int64(s, 1);
+	return 0;
+}
+
+/* Takes rows of handle and version, and ends the statement. */
+static int read_refs(
+    struct store *store, struct db_rows *s, struct key_ref **refs, size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct key_ref), read_ref, NULL};
+	struct sql_items items;
+	int rc = sql_collect(store, s, &reader, NULL, &items, err);
+
+	if (rc)
+		return rc;
+	*refs = items.items;
+	*count = items.count;
+	return 0;
+}
+
+static int compare_handles(const void *a, const void *b)
+{
+	const struct key_ref *x = a, *y = b;
+
+	return (x->handle > y->handle) - (x->handle < y->handle);
+}
+
+int store_key_find(struct store *store, int64_t partition, const struct key_query *query,
+    struct key_ref **refs, size_t *count, struct error *err)
+{
+	struct needle needles[2];
+	struct db_rows *s = NULL;
+	int rc = find_open(store, partition, query, needles, &s, err);
+
+	if (!rc)
+		rc = read_refs(store, s, refs, count, err);
+	/* Most often there is one: less work than a database makes of sorting it. */
+	if (!rc && is_named(query) && *count > 1)
+		qsort(*refs, *count, sizeof(**refs), compare_handles);
+	return rc;
+}
+
+int store_key_find_plan(struct store *store, int64_t partition, const struct key_query *query,
+    struct bytes *plan, struct error *err)
+{
+	struct needle needles[2];
+	struct db_rows *s = NULL;
+	int rc = find_open(store, partition, query, needles, &s, err);
+
+	if (!rc)
+		rc = db_explain(s, plan, err);
+	db_done(s);
+	return rc;
+}
+
+/* Comparing two partitions */
+
+int store_key_fingerprint(
+    struct store *store, int64_t partition, struct key_fingerprint *fingerprint, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT count(*), coalesce(sum(handle), 0) FROM key WHERE partition = ?", "i",
+	    partition);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	fingerprint->count = !rc && found ? db_int64(s, 0) : 0;
+	fingerprint->sum = !rc && found ? db_int64(s, 1) : 0;
+	db_done(s);
+	return rc;
+}
+
+static int compare_keys(struct store *store, const char *sql, int64_t from, int64_t to,
+    struct key_ref **refs, size_t *count, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s, sql, "ii", from, to);
+
+	return rc ? rc : read_refs(store, s, refs, count, err);
+}
+
+int store_key_missing(struct store *store, int64_t from, int64_t to, struct key_ref **refs,
+    size_t *count, struct error *err)
+{
+	return compare_keys(store,
+	    "SELECT handle, version FROM key AS own WHERE partition = ?1 AND NOT EXISTS"
+	    " (SELECT 1 FROM key WHERE partition = ?2 AND handle = own.handle) ORDER BY handle",
+	    from, to, refs, count, err);
+}
+
+int store_key_differing(struct store *store, int64_t from, int64_t to, struct key_ref **refs,
+    size_t *count, struct error *err)
+{
+	return compare_keys(store,
+	    "SELECT handle, version FROM key AS own WHERE partition = ?1 AND EXISTS"
+	    " (SELECT 1 FROM key WHERE partition = ?2 AND handle = own.handle"
+	    " AND version != own.version) ORDER BY handle",
+	    from, to, refs, count, err);
+}
+
+int store_key_copy(
+    struct store *store, int64_t from, int64_t to, uint64_t handle, struct error *err)
+{
+	key_tallies_drop(store);
+	return db_run(store->db, err,
+	    "INSERT INTO key (partition, handle, version, type, class, label, key_id, owner,"
+	    " sharees) SELECT ?, handle, version, type, class, label, key_id, owner, sharees"
+	    " FROM key WHERE partition = ? AND handle = ?",
+	    "iii", to, from, (int64_t)handle);
+}

@@ -1,0 +1,90 @@
+/* Key versions: each is sealed once, and shared by all partitions that hold the same key. */
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "store/private.h"
+#include "store/rows/partition.h"
+
+/* What is authenticated with a version: its purpose and its digest, which tie the row together. */
+struct version_tag {
+	char purpose[24];
+	unsigned char digest[32];
+};
+
+/* A MAC of the contents: equal keys on several HSMs become one version, and the digest tells
+ * nothing. */
+static int version_tag(
+    struct store *store, const void *plain, size_t len, struct version_tag *tag, struct error *err)
+{
+	*tag = (struct version_tag){.purpose = "localhsm key version 1"};
+	return crypto_mac(store->digest_key, plain, len, tag->digest, err);
+}
+
+static int version_find(
+    struct store *store, const unsigned char digest[32], int64_t *version, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s, "SELECT id FROM key_version WHERE digest = ?", "b",
+	    digest, (size_t)32);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	*version = !rc && found ? db_int64(s, 0) : 0;
+	db_done(s);
+	return rc;
+}
+
+int store_version_add(
+    struct store *store, const void *plain, size_t len, int64_t *version, struct error *err)
+{
+	struct version_tag tag;
+	int64_t changes = db_own_changes(store->db);
+	struct bytes sealed = BYTES_INIT;
+	int rc = version_tag(store, plain, len, &tag, err);
+
+	if (!rc)
+		rc = version_find(store, tag.digest, version, err);
+	if (rc || *version)
+		return rc;
+	rc = crypto_seal(store->seal_key, &tag, sizeof(tag), plain, len, &sealed, err);
+	if (!rc)
+		rc =
+		    db_run(store->db, err, "INSERT INTO key_version (digest, sealed) VALUES (?, ?)",
+			"bb", tag.digest, sizeof(tag.digest), sealed.data, sealed.len);
+	if (!rc)
+		*version = db_last_id(store->db);
+	mark_skip(store, changes);
+	bytes_done(&sealed);
+	return rc;
+}
+
+int version_open(
+    struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err)
+{
+	struct version_tag tag = {.purpose = "localhsm key version 1"};
+	const void *sealed = NULL;
+	size_t len = 0;
+	int rc = sql_blob(s, column, tag.digest, sizeof(tag.digest), err);
+
+	if (!rc)
+		rc = db_blob(s, column + 1, &sealed, &len, err);
+	return rc ? rc : crypto_open(store->seal_key, &tag, sizeof(tag), sealed, len, plain, err);
+}
+
+int store_version_get(struct store *store, int64_t version, struct secret *plain, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s, "SELECT digest, sealed FROM key_version WHERE id = ?",
+	    "i", version);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	if (!rc && !found)
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a key is missing");
+	if (!rc)
+		rc = version_open(store, s, 0, plain, err);
+	db_done(s);
+	return rc;
+}

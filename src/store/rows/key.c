@@ -1,0 +1,166 @@
+/* Rows of keys: each says that a partition holds a version, and has the columns that are searched.
+ */
+#include "base/secret.h"
+#include "store/private.h"
+#include "store/rows/partition.h"
+
+#include <string.h>
+
+/* A version that no partition and no backup holds any more is not kept. */
+static int version_release(struct store *store, int64_t version, struct error *err)
+{
+	return db_run(store->db, err,
+	    "DELETE FROM key_version WHERE id = ? AND NOT EXISTS"
+	    " (SELECT 1 FROM key WHERE version = key_version.id)",
+	    "i", version);
+}
+
+int store_key_put(
+    struct store *store, int64_t partition, const struct key_row *row, struct error *err)
+{
+	int64_t changes = db_own_changes(store->db);
+	struct key_row before;
+	bool found = false;
+	int rc = store_key_get(store, partition, row->handle, &before, &found, err);
+
+	if (!rc)
+		rc = db_run(store->db, err,
+		    "INSERT INTO key (partition, handle, version, type, class, label, key_id,"
+		    " owner, sharees) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+		    " ON CONFLICT (partition, handle) DO UPDATE SET version = excluded.version,"
+		    " label = excluded.label, key_id = excluded.key_id,"
+		    " sharees = excluded.sharees",
+		    "iiiiitbtt", partition, (int64_t)row->handle, row->version, (int64_t)row->type,
+		    (int64_t)row->class, row->label, row->id, row->id_len, row->owner,
+		    row->sharees ? row->sharees : "");
+	if (!rc && !found)
+		key_tallies_add(store, partition, row->class, row->type, 1);
+	if (!rc && found && before.version != row->version)
+		rc = version_release(store, before.version, err);
+	mark_skip(store, changes);
+	return rc;
+}
+
+static int read_key(struct db_rows *s, struct key_row *row, struct error *err)
+{
+	const void *id = NULL;
+	int rc;
+
+	memset(row, 0, sizeof(*row));
+	row->handle = (uint64_t)db_int64(s, 0);
+	row->version = db_int64(s, 1);
+	row->type = (enum key_type)sql_int(s, 2);
+	row->class = (enum key_class)sql_int(s, 3);
+	rc = sql_text(s, 4, row->label, sizeof(row->label), err);
+	if (!rc)
+		rc = db_blob(s, 5, &id, &row->id_len, err);
+	if (!rc && row->id_len > sizeof(row->id))
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a row of table key");
+	if (!rc && row->id_len)
+		memcpy(row->id, id, row->id_len);
+	return rc ? rc : sql_text(s, 6, row->owner, sizeof(row->owner), err);
+}
+
+int store_key_get(struct store *store, int64_t partition, uint64_t handle, struct key_row *row,
+    bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT handle, version, type, class, label, key_id, owner FROM key"
+	    " WHERE partition = ? AND handle = ?",
+	    "ii", partition, (int64_t)handle);
+
+	*found = false;
+	if (!rc)
+		rc = db_next(s, found, err);
+	if (!rc && *found)
+		rc = read_key(s, row, err);
+	db_done(s);
+	return rc;
+}
+
+/* A row without a version has an empty one, which does not open. */
+int store_key_load(struct store *store, int64_t partition, uint64_t handle, struct key_row *row,
+    char **sharees, struct secret *plain, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT handle, version, type, class, label, key_id, owner, sharees, digest, sealed"
+	    " FROM key LEFT JOIN key_version ON id = version WHERE partition = ? AND handle = ?",
+	    "ii", partition, (int64_t)handle);
+
+	*found = false;
+	*sharees = NULL;
+	if (!rc)
+		rc = db_next(s, found, err);
+	if (!rc && *found)
+		rc = read_key(s, row, err);
+	if (!rc && *found)
+		rc = version_open(store, s, 8, plain, err);
+	if (!rc && *found)
+		rc = sql_text_copy(s, 7, sharees, err);
+	db_done(s);
+	return rc;
+}
+
+static int read_held(struct store *store, struct db_rows *s, struct kept_key *held,
+    struct secret *plain, struct error *err)
+{
+	int64_t before = held->row.version;
+	size_t len = 0;
+	int rc = read_key(s, &held->row, err);
+
+	if (!rc)
+		rc = db_text(s, 7, &held->row.sharees, &len, err);
+	if (!rc)
+		rc = sql_blob(s, 10, held->lineage, sizeof(held->lineage), err);
+	held->plain = NULL;
+	if (rc || held->row.version == before)
+		return rc;
+	held->plain = plain;
+	return version_open(store, s, 8, plain, err);
+}
+
+int store_key_each(struct store *store,
+    int (*take)(void *context, const struct kept_key *held, struct error *err), void *context,
+    struct error *err)
+{
+	struct kept_key held = {.plain = NULL};
+	struct secret plain = SECRET_INIT;
+	struct db_rows *s = NULL;
+	bool more = false;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT handle, version, key.type, class, label, key_id, owner, sharees, digest, "
+	    "sealed,"
+	    " lineage FROM key LEFT JOIN key_version ON key_version.id = version"
+	    " JOIN partition ON partition.id = key.partition ORDER BY version",
+	    "");
+
+	while (!rc && !(rc = db_next(s, &more, err)) && more) {
+		rc = read_held(store, s, &held, &plain, err);
+		if (!rc)
+			rc = take(context, &held, err);
+	}
+	db_done(s);
+	secret_done(&plain);
+	return rc;
+}
+
+int store_key_remove(struct store *store, int64_t partition, uint64_t handle, struct error *err)
+{
+	int64_t changes = db_own_changes(store->db);
+	struct key_row row;
+	bool found = false;
+	int rc = store_key_get(store, partition, handle, &row, &found, err);
+
+	if (rc || !found)
+		return rc;
+	rc = db_run(store->db, err, "DELETE FROM key WHERE partition = ? AND handle = ?", "ii",
+	    partition, (int64_t)handle);
+	if (!rc)
+		key_tallies_add(store, partition, row.class, row.type, -1);
+	if (!rc)
+		rc = version_release(store, row.version, err);
+	mark_skip(store, changes);
+	return rc;
+}

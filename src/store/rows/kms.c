@@ -1,0 +1,194 @@
+/* Rows of what KMS holds. */
+#include "store/rows/kms.h"
+
+#include "store/private.h"
+
+#include <stdlib.h>
+
+static void fields(struct bytes *data, const struct kms_row *row)
+{
+	bytes_append_text(data, "kms");
+	bytes_append_u32(data, (uint32_t)row->kind);
+	row_mac_text(data, row->region);
+	row_mac_text(data, row->name);
+	bytes_append_u64(data, (uint64_t)row->owner);
+	bytes_append_blob(data, row->record.data, row->record.len);
+}
+
+static int add(
+    struct store *store, struct kms_row *row, const unsigned char mac[32], struct error *err)
+{
+	int rc = db_run(store->db, err,
+	    "INSERT INTO kms (kind, region, name, owner, record, mac) VALUES (?, ?, ?, ?, ?, ?)",
+	    "ittibb", (int64_t)row->kind, row->region, row->name, row->owner, row->record.data,
+	    row->record.len, mac, (size_t)32);
+
+	if (!rc)
+		row->number = db_last_id(store->db);
+	return rc;
+}
+
+int store_kms_put(struct store *store, struct kms_row *row, struct error *err)
+{
+	struct bytes data = BYTES_INIT;
+	unsigned char mac[32];
+	int rc;
+
+	if (bytes_failed(&row->record))
+		return error_raise(err, ERR_MEMORY);
+	fields(&data, row);
+	rc = row_mac(store, &data, mac, err);
+	if (rc)
+		return rc;
+	if (row->number == 0)
+		return add(store, row, mac, err);
+	return db_run(store->db, err,
+	    "UPDATE kms SET owner = ?, record = ?, mac = ? WHERE number = ?", "ibbi", row->owner,
+	    row->record.data, row->record.len, mac, sizeof(mac), row->number);
+}
+
+void kms_row_done(struct kms_row *row)
+{
+	bytes_done(&row->record);
+}
+
+static void done(void *item)
+{
+	kms_row_done(item);
+}
+
+static int read_row(struct store *store, struct db_rows *s, const void *context UNUSED, void *item,
+    struct error *err)
+{
+	struct kms_row *row = item;
+	struct bytes data = BYTES_INIT;
+	const void *record = NULL;
+	size_t len = 0;
+	int kind = 0, rc = sql_enum(s, 1, KMS_GRANT, &kind, err);
+
+	row->number = db_int64(s, 0);
+	row->kind = (enum kms_kind)kind;
+	if (!rc)
+		rc = sql_text(s, 2, row->region, sizeof(row->region), err);
+	if (!rc)
+		rc = sql_text(s, 3, row->name, sizeof(row->name), err);
+	row->owner = db_int64(s, 4);
+	if (!rc)
+		rc = db_blob(s, 5, &record, &len, err);
+	if (rc)
+		return rc;
+	bytes_append(&row->record, record, len);
+	if (bytes_failed(&row->record))
+		return error_raise(err, ERR_MEMORY);
+	fields(&data, row);
+	return row_mac_check(store, "kms", &data, s, 6, err);
+}
+
+#define COLUMNS "SELECT number, kind, region, name, owner, record, mac FROM kms WHERE "
+
+/* The only row of a statement, which ends. */
+static int read_one(
+    struct store *store, struct db_rows *s, struct kms_row *row, bool *found, struct error *err)
+{
+	int rc = db_next(s, found, err);
+
+	*row = (struct kms_row){.number = 0};
+	if (!rc && *found)
+		rc = read_row(store, s, NULL, row, err);
+	db_done(s);
+	if (rc || !*found)
+		kms_row_done(row);
+	return rc;
+}
+
+int store_kms_get(struct store *store, enum kms_kind kind, const char *region, const char *name,
+    struct kms_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s, COLUMNS "kind = ? AND region = ? AND name = ?", "itt",
+	    (int64_t)kind, region, name);
+
+	return rc ? rc : read_one(store, s, row, found, err);
+}
+
+int store_kms_at(
+    struct store *store, int64_t number, struct kms_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s, COLUMNS "number = ?", "i", number);
+
+	return rc ? rc : read_one(store, s, row, found, err);
+}
+
+int store_kms_next(
+    struct store *store, int64_t after, struct kms_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc =
+	    db_query(store->db, err, &s, COLUMNS "number > ? ORDER BY number LIMIT 1", "i", after);
+
+	return rc ? rc : read_one(store, s, row, found, err);
+}
+
+int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
+    struct kms_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    COLUMNS "owner = ? AND kind = ?"
+		    " AND EXISTS (SELECT 1 FROM kms AS owned WHERE owned.owner = kms.number)"
+		    " ORDER BY number DESC LIMIT 1",
+	    "ii", owner, (int64_t)kind);
+
+	return rc ? rc : read_one(store, s, row, found, err);
+}
+
+int store_kms_list(struct store *store, const struct kms_query *query, struct kms_row **rows,
+    size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct kms_row), read_row, done};
+	int64_t most = query->most ? (int64_t)query->most : -1;
+	struct db_rows *s = NULL;
+	struct sql_items items;
+	int rc;
+
+	if (query->name)
+		rc = db_query(store->db, err, &s,
+		    COLUMNS
+		    "kind = ? AND region = ? AND name = ? AND ? IN (0, owner) AND number > ?",
+		    "ittii", (int64_t)query->kind, query->region, query->name, query->owner,
+		    query->after);
+	else if (query->owner)
+		rc = db_query(store->db, err, &s,
+		    COLUMNS "owner = ? AND kind = ? AND number > ? ORDER BY number LIMIT ?", "iiii",
+		    query->owner, (int64_t)query->kind, query->after, most);
+	else
+		rc = db_query(store->db, err, &s,
+		    COLUMNS "kind = ? AND region = ? AND number > ? ORDER BY number LIMIT ?",
+		    "itii", (int64_t)query->kind, query->region, query->after, most);
+	if (!rc)
+		rc = sql_collect(store, s, &reader, NULL, &items, err);
+	if (rc)
+		return rc;
+	*rows = items.items;
+	*count = items.count;
+	return 0;
+}
+
+void kms_rows_free(struct kms_row *rows, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		kms_row_done(&rows[i]);
+	free(rows);
+}
+
+int store_kms_remove(struct store *store, int64_t number, struct error *err)
+{
+	int rc = db_run(store->db, err,
+	    "DELETE FROM kms WHERE owner IN (SELECT number FROM kms WHERE owner = ?)", "i", number);
+
+	if (rc != 0)
+		return rc;
+	return db_run(
+	    store->db, err, "DELETE FROM kms WHERE number = ?1 OR owner = ?1", "i", number);
+}

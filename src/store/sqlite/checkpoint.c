@@ -1,0 +1,60 @@
+/*
+ * Moving what was committed from SQLite's log to the database. A log that is only copied goes on
+ * growing where each command is a process of its own: the next one cannot tell how much of it was
+ * copied, reads all of it, and writes after its end. So it is emptied, too, where nobody reads in
+ * it.
+ */
+#include "store/sqlite/private.h"
+
+/* About forty logins: one of them waits for the disk. */
+#define FRAMES_MAX 256
+/*
+ * A process that goes on writing waits less often: it knows its log, and empties it when it ends.
+ * The next one has to read at most 8 MiB if this one is killed.
+ */
+#define COMMITS_FEW 16
+#define FRAMES_MAX_LATER 2048
+/* For the writers' lock. If it is held longer, the checkpoint is left to a later writer. */
+#define WAIT_MS 250
+
+static void checkpoint_locked(struct db *db)
+{
+	/* Does not wait for readers: the next checkpoint will do. */
+	sqlite3_busy_handler(db->sqlite, NULL, NULL);
+	sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
+	db->frames = 0;
+}
+
+/* Under the writers' lock, so that nobody restarts the log or replaces the files meanwhile. */
+void checkpoint(struct db *db)
+{
+	if (db->is_locked) {
+		checkpoint_locked(db);
+	} else if (db_in_place(db, NULL) == 0 && lock_try(db, WAIT_MS)) {
+		checkpoint_locked(db);
+		db_unlock(db);
+	}
+}
+
+static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNUSED, int frames)
+{
+	struct db *db = context;
+
+	db->frames = frames;
+	db->commits += db->commits < COMMITS_FEW;
+	if (frames >= (db->commits < COMMITS_FEW ? FRAMES_MAX : FRAMES_MAX_LATER))
+		checkpoint(db);
+	return SQLITE_OK;
+}
+
+void checkpoint_end(struct db *db)
+{
+	if (db->has_flushed || db->frames >= FRAMES_MAX)
+		checkpoint(db);
+}
+
+void checkpoint_start(struct db *db)
+{
+	sqlite3_wal_hook(db->sqlite, committed, db);
+}

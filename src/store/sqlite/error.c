@@ -1,0 +1,85 @@
+/* Results of SQLite as errors of localhsm. */
+#include "store/sqlite/private.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* What the processes of an estate share lies in a file that is mapped into their memory, and in
+ * locks. */
+static bool is_about_sharing(int result)
+{
+	switch (result) {
+	case SQLITE_IOERR_SHMOPEN:
+	case SQLITE_IOERR_SHMSIZE:
+	case SQLITE_IOERR_SHMLOCK:
+	case SQLITE_IOERR_SHMMAP:
+	case SQLITE_IOERR_LOCK:
+	case SQLITE_IOERR_RDLOCK:
+	case SQLITE_IOERR_UNLOCK:
+	case SQLITE_IOERR_CHECKRESERVEDLOCK:
+	case SQLITE_PROTOCOL:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* An operation on the files failed; number is errno, or 0. */
+static int fail_by_system(
+    struct db *db, int result, int number, const char *reason, struct error *err)
+{
+	if (result == SQLITE_IOERR_NOMEM || number == ENOMEM)
+		return error_raise(err, ERR_MEMORY);
+	if (number == ENOSPC || number == EDQUOT)
+		return error_raise(err, ERR_ESTATE_WRITE, db->path, strerror(number));
+	if (is_about_sharing(result))
+		return error_raise(
+		    err, ERR_ESTATE_UNSHARED, db->home, number ? strerror(number) : reason);
+	return error_raise(err, ERR_ESTATE_WRITE, db->path, reason);
+}
+
+static int fail_busy(struct db *db, struct error *err)
+{
+	char holder[LOCK_HOLDER_SIZE];
+
+	vfs_lock_holder(&db->vfs, holder);
+	return lock_timeout(db, holder, err);
+}
+
+int sqlite_fail(struct db *db, int result, struct error *err)
+{
+	const char *reason = db->sqlite ? sqlite3_errmsg(db->sqlite) : sqlite3_errstr(result);
+	int number = db->sqlite ? sqlite3_system_errno(db->sqlite) : 0;
+
+	if (!vfs_verify(&db->vfs))
+		return error_raisef(err, ERR_ESTATE_REPLACED,
+		    "The application has closed the files of the estate at %s, or has forked. "
+		    "Initialise the library again",
+		    db->home);
+	switch (result & 0xff) {
+	case SQLITE_NOMEM:
+		return error_raise(err, ERR_MEMORY);
+	case SQLITE_BUSY:
+	case SQLITE_LOCKED:
+		return fail_busy(db, err);
+	case SQLITE_FULL:
+		return error_raise(err, ERR_ESTATE_WRITE, db->path, "no space is left on the disk");
+	case SQLITE_READONLY:
+	case SQLITE_PERM:
+		return error_raise(err, ERR_ESTATE_WRITE, db->path, "it is read-only");
+	case SQLITE_IOERR:
+	case SQLITE_PROTOCOL:
+		return fail_by_system(db, result, number, reason, err);
+	case SQLITE_CANTOPEN:
+		/* Want of descriptors or rights is no damage. */
+		return number == ENOMEM ? error_raise(err, ERR_MEMORY)
+					: error_raise(err, ERR_ESTATE_READ, db->path,
+					      number ? strerror(number) : reason);
+	case SQLITE_ERROR: /* our texts are right for our schema: a table or column is gone */
+	case SQLITE_CONSTRAINT:
+	case SQLITE_MISMATCH:
+		return error_raise(err, ERR_ESTATE_ALTERED, reason);
+	default:
+		return error_raise(err, ERR_ESTATE_DAMAGED, db->path, reason);
+	}
+}

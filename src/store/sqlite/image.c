@@ -1,0 +1,146 @@
+/* The database as a whole: its pages, and what SQLite can check of them. */
+#include "base/source.h"
+#include "store/db-snapshot.h"
+#include "store/sqlite/private.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* By the file that SQLite has open: another may have taken its name. */
+static int read_file(void *context, uint64_t at, void *data, size_t len, struct error *err)
+{
+	struct db *db = context;
+	sqlite3_file *file = NULL;
+	int result = sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+
+	if (result == SQLITE_OK)
+		result = file->pMethods->xRead(file, data, (int)len, (sqlite3_int64)at);
+	return result == SQLITE_OK ? 0 : sqlite_fail(db, result, err);
+}
+
+static int read_copy(void *context, uint64_t at, void *data, size_t len, struct error *err UNUSED)
+{
+	const struct db *db = context;
+
+	memcpy(data, db->copy + at, len);
+	return 0;
+}
+
+/*
+ * Whether the log is empty. Then the file is what this transaction reads, and stays so: nobody
+ * moves pages to it that a reader does not have yet.
+ */
+static bool is_in_file(struct db *db)
+{
+	sqlite3_file *log = NULL;
+	sqlite3_int64 len = 0;
+
+	if (sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log))
+		return false;
+	return !log || !log->pMethods ||
+	       (log->pMethods->xFileSize(log, &len) == SQLITE_OK && len == 0);
+}
+
+/* Where others read or write at this moment, all pages are held. */
+static int copy_pages(struct db *db, struct source *image, struct error *err)
+{
+	sqlite3_int64 len = 0;
+
+	db->copy = sqlite3_serialize(db->sqlite, "main", &len, 0);
+	*image = (struct source){(uint64_t)len, read_copy, db};
+	if (db->copy)
+		return 0;
+	return sqlite3_errcode(db->sqlite) == SQLITE_OK
+		   ? error_raise(err, ERR_MEMORY)
+		   : sqlite_fail(db, sqlite3_errcode(db->sqlite), err);
+}
+
+int db_image_open(struct db *db, struct source *image, struct error *err)
+{
+	int64_t pages = 0, size = 0;
+	int rc;
+
+	checkpoint(db);
+	rc = db_begin_read(db, err);
+	if (!rc)
+		rc = sqlite_number(db, "PRAGMA page_count", &pages, err);
+	if (!rc)
+		rc = sqlite_number(db, "PRAGMA page_size", &size, err);
+	*image = (struct source){(uint64_t)(pages * size), read_file, db};
+	if (!rc && !is_in_file(db))
+		rc = copy_pages(db, image, err);
+	if (rc)
+		db_image_close(db);
+	return rc;
+}
+
+void db_image_close(struct db *db)
+{
+	sqlite3_free(db->copy);
+	db->copy = NULL;
+	db_rollback(db);
+}
+
+/*
+ * Whether an index has an entry for each row. What is in the entries would take longer to compare
+ * than all else together.
+ */
+static int check_index(struct db *db, const char *table, const char *index, struct error *err)
+{
+	char text[256], said[32];
+	int rc;
+
+	(void)snprintf(text, sizeof(text),
+	    "SELECT (SELECT count(*) FROM \"%s\" NOT INDEXED) ="
+	    " (SELECT count(*) FROM \"%s\" INDEXED BY \"%s\")",
+	    table, table, index);
+	rc = sqlite_word(db, text, said, sizeof(said), err);
+	return !rc && strcmp(said, "1") != 0 ? error_raise(err, ERR_ESTATE_DAMAGED, db->path, index)
+					     : rc;
+}
+
+static int check_indexes(struct db *db, struct error *err)
+{
+	struct db_rows *rows = NULL;
+	bool more = false;
+	int rc = db_query(
+	    db, err, &rows, "SELECT tbl_name, name FROM sqlite_schema WHERE type = 'index'", "");
+
+	while (!rc && !(rc = db_next(rows, &more, err)) && more) {
+		const char *table = NULL, *index = NULL;
+		size_t len;
+
+		rc = db_text(rows, 0, &table, &len, err);
+		if (!rc)
+			rc = db_text(rows, 1, &index, &len, err);
+		if (!rc)
+			rc = check_index(db, table, index, err);
+	}
+	db_done(rows);
+	return rc;
+}
+
+int db_check(struct db *db, struct error *err)
+{
+	char said[128];
+	/* The first fault, or "ok". */
+	int rc = sqlite_word(db, "PRAGMA quick_check(1)", said, sizeof(said), err);
+
+	if (!rc && strcmp(said, "ok") != 0)
+		rc = error_raise(err, ERR_ESTATE_DAMAGED, db->path, said);
+	if (!rc)
+		rc = check_indexes(db, err);
+	if (!rc)
+		rc = sqlite_word(db, "PRAGMA foreign_key_check", said, sizeof(said), err);
+	if (!rc && said[0])
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a row refers to one that is missing");
+	return rc;
+}
+
+int db_complete(struct db *db, struct error *err)
+{
+	int result =
+	    sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+
+	return result == SQLITE_OK ? 0 : sqlite_fail(db, result, err);
+}

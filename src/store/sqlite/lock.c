@@ -1,0 +1,126 @@
+/* The queue of writers: one file lock, held by who writes. Also the wait for SQLite's own locks. */
+#include "store/sqlite/private.h"
+
+#include "base/descriptor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+/* A command has several transactions. Those that follow a timeout this closely do not wait again.
+ */
+#define SAME_WAIT_MS 1000
+
+static void begin_wait(struct db *db, int wait_ms)
+{
+	if (deadline_has_passed(&db->after_timeout) || wait_ms > db->wait.limit_ms) {
+		db->wait = deadline_after(wait_ms);
+		lock_end_timeout(db);
+	}
+}
+
+void lock_end_timeout(struct db *db)
+{
+	db->after_timeout = (struct deadline){0};
+}
+
+void db_stop_waiting(struct db *db)
+{
+	db->wait = (struct deadline){.limit_ms = DB_WAIT_MS, .slept_ms = DB_WAIT_MS};
+	db->after_timeout = deadline_after(SAME_WAIT_MS);
+}
+
+int lock_timeout(struct db *db, const char *holder, struct error *err)
+{
+	char seconds[16];
+
+	if (deadline_has_passed(&db->after_timeout))
+		db->after_timeout = deadline_after(SAME_WAIT_MS);
+	(void)snprintf(seconds, sizeof(seconds), "%d", db->wait.limit_ms / 1000);
+	return error_raise(err, ERR_ESTATE_BUSY, holder, seconds);
+}
+
+int lock_wait_for_sqlite(void *context, int attempts)
+{
+	struct db *db = context;
+
+	/* A writer has one deadline for both locks. */
+	if (attempts == 0 && !db->is_locked)
+		begin_wait(db, DB_WAIT_MS);
+	return deadline_pause(&db->wait);
+}
+
+static void lock_close(struct db *db)
+{
+	descriptor_close(db->lock);
+	db->lock = NULL;
+}
+
+static int lock_open(struct db *db, struct error *err)
+{
+	if (descriptor_verify(db->lock))
+		return 0;
+	lock_close(db);
+	db->lock = descriptor_open(db->lock_path, O_RDWR | O_CREAT, 0600);
+	if (!db->lock)
+		return errno == ENOMEM ? error_raise(err, ERR_MEMORY) : home_write_error(db, err);
+	file_share(descriptor_fd(db->lock), db->lock_path);
+	if (db->has_owner && fchown(descriptor_fd(db->lock), db->owner.user, db->owner.group) != 0)
+		return home_write_error(db, err);
+	return 0;
+}
+
+/* Succeeds without the lock if the deadline passes. */
+static int lock_until(struct db *db, struct deadline *deadline, struct error *err)
+{
+	for (int tries = 0; tries < 3; tries++) {
+		int rc = lock_open(db, err);
+		int number;
+
+		if (rc)
+			return rc;
+		number = lock_file(descriptor_fd(db->lock), deadline);
+		if (number == EWOULDBLOCK)
+			return 0;
+		if (number == ENOLCK || number == EOPNOTSUPP || number == ENOSYS)
+			return error_raise(err, ERR_ESTATE_UNSHARED, db->home, strerror(number));
+		if (number)
+			return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(number));
+		/* A lock on a file that was removed keeps nobody out. */
+		db->is_locked = descriptor_is_at(db->lock, db->lock_path);
+		if (db->is_locked)
+			return 0;
+		lock_close(db);
+	}
+	return error_raise(err, ERR_ESTATE_REPLACED, db->home);
+}
+
+int db_lock(struct db *db, int wait_ms, struct error *err)
+{
+	char holder[LOCK_HOLDER_SIZE];
+	int rc;
+
+	begin_wait(db, wait_ms);
+	rc = lock_until(db, &db->wait, err);
+	if (rc != 0 || db->is_locked)
+		return rc;
+	lock_holder(descriptor_fd(db->lock), 0, holder);
+	return lock_timeout(db, holder, err);
+}
+
+bool lock_try(struct db *db, int wait_ms)
+{
+	struct deadline deadline = deadline_after(wait_ms);
+
+	return lock_until(db, &deadline, NULL) == 0 && db->is_locked;
+}
+
+void db_unlock(struct db *db)
+{
+	if (db->is_locked)
+		flock(descriptor_fd(db->lock), LOCK_UN);
+	db->is_locked = false;
+}

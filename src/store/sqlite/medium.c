@@ -1,0 +1,65 @@
+/* Opening an estate where nothing can be written, and SQLite cannot make the files that it wants.
+ */
+#include "base/bytes.h"
+#include "store/sqlite/private.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool is_beside(const struct db *db, const char *name)
+{
+	char *path = path_join(db->home, name);
+	bool there = path && file_exists(path);
+
+	free(path);
+	return there;
+}
+
+enum medium medium_of(const struct db *db)
+{
+	if (access(db->home, W_OK) == 0 || (errno != EROFS && errno != EACCES))
+		return MEDIUM_WRITABLE;
+	if (!is_beside(db, "estate.db-wal"))
+		return MEDIUM_WITHOUT_LOG;
+	/* Somebody may be writing elsewhere: SQLite reads both, and locks. */
+	return is_beside(db, "estate.db-shm") ? MEDIUM_WRITABLE : MEDIUM_WITH_LOG;
+}
+
+/* The file alone is the whole database, and nobody changes it. */
+static int open_alone(struct db *db)
+{
+	static const char reserved[] = "%?#";
+	struct bytes uri = BYTES_INIT;
+	int result = SQLITE_NOMEM;
+
+	bytes_append_text(&uri, "file:");
+	for (const char *at = db->path; *at; at++) {
+		if (strchr(reserved, *at))
+			bytes_append_format(&uri, "%%%02X", (unsigned)*at);
+		else
+			bytes_append_char(&uri, *at);
+	}
+	bytes_append_text(&uri, "?immutable=1");
+	if (!bytes_failed(&uri))
+		result = vfs_connect(&db->vfs, bytes_text(&uri),
+		    SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, &db->sqlite);
+	bytes_done(&uri);
+	return result;
+}
+
+int medium_open(struct db *db, enum medium medium)
+{
+	int result;
+
+	if (medium == MEDIUM_WITHOUT_LOG)
+		return open_alone(db);
+	/* Alone with the log it keeps the index of it in its own memory. */
+	db->vfs.skips_locks = true;
+	result = vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READONLY, &db->sqlite);
+	if (result == SQLITE_OK)
+		result =
+		    sqlite3_exec(db->sqlite, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL);
+	return result;
+}

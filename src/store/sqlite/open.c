@@ -1,0 +1,195 @@
+/* Opening and closing an estate's database, and making it where there is none. */
+#include "store/sqlite/private.h"
+
+#include "base/descriptor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+int db_new(const struct db_place *place, struct db **out, struct error *err)
+{
+	struct db *db = calloc(1, sizeof(*db));
+
+	if (!db)
+		return error_raise(err, ERR_MEMORY);
+	db->ports = place->ports;
+	if (place->owner) {
+		db->has_owner = true;
+		db->owner = *place->owner;
+	}
+	db->home = strdup(place->home);
+	db->path = path_join(place->home, "estate.db");
+	db->lock_path = path_join(place->home, "estate.lock");
+	if (!db->home || !db->path || !db->lock_path) {
+		db_free(db);
+		return error_raise(err, ERR_MEMORY);
+	}
+	*out = db;
+	return 0;
+}
+
+void db_free(struct db *db)
+{
+	if (!db)
+		return;
+	/* A child process lets go of what its parent has opened, and nothing more. */
+	if (vfs_verify(&db->vfs)) {
+		db_rollback(db);
+		/* A writer leaves a database that is complete by itself, for those who copy it or
+		 * open it next. */
+		checkpoint_end(db);
+	}
+	statements_free(db);
+	sqlite3_close(db->sqlite);
+	descriptor_close(db->lock);
+	free(db->home);
+	free(db->path);
+	free(db->lock_path);
+	free(db);
+}
+
+int db_prepare(struct db *db, bool *exists, struct error *err)
+{
+	int rc = replacement_finish(db, err);
+
+	*exists = file_exists(db->path);
+	return rc;
+}
+
+int database_confirm(const struct db *db, struct error *err)
+{
+	if (access(db->path, F_OK) == 0)
+		return 0;
+	/* The database may be where this user cannot look: it is missing only if that is certain.
+	 */
+	return errno == ENOENT || errno == ENOTDIR ? error_raise(err, ERR_ESTATE_MISSING, db->home)
+						   : directory_refuse(err, db->home, errno);
+}
+
+/* Which file is open, to be told from one that is put in its place later. */
+static int identify(struct db *db, struct error *err)
+{
+	struct stat status;
+
+	if (stat(db->path, &status) != 0)
+		return error_raise(err, ERR_ESTATE_MISSING, db->home);
+	db->device = status.st_dev;
+	db->inode = status.st_ino;
+	return 0;
+}
+
+/* What is written to a file that nobody will open again is lost. */
+int db_in_place(const struct db *db, struct error *err)
+{
+	struct stat status;
+
+	if (stat(db->path, &status) == 0 && status.st_dev == db->device &&
+	    status.st_ino == db->inode && !replacement_is_pending(db))
+		return 0;
+	return error_raise(err, ERR_ESTATE_REPLACED, db->home);
+}
+
+static int configure(struct db *db, struct error *err)
+{
+	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
+	sqlite3_extended_result_codes(db->sqlite, 1);
+	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DQS_DDL, 0, NULL);
+	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
+	/* A command that reads must not pay for a checkpoint's disk flush when it leaves. */
+	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	checkpoint_start(db);
+	db->flushes = false;
+	return sqlite_script(db, "PRAGMA foreign_keys = ON; PRAGMA synchronous = NORMAL;", err);
+}
+
+static int connect_to(struct db *db, enum medium medium, struct error *err)
+{
+	int result = medium == MEDIUM_WRITABLE
+			 ? vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READWRITE, &db->sqlite)
+			 : medium_open(db, medium);
+
+	return result == SQLITE_OK ? configure(db, err) : sqlite_fail(db, result, err);
+}
+
+/* Those of a database that is gone: they must not be taken for the new one's. */
+static void remove_side_files(const struct db *db)
+{
+	static const char *const names[] = {"estate.db-wal", "estate.db-shm"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
+		char *path = path_join(db->home, names[i]);
+
+		if (path)
+			(void)unlink(path);
+		free(path);
+	}
+}
+
+/* Made by us first: its side files get the owner and mode of this one. */
+static int make_file(struct db *db, struct error *err)
+{
+	int fd = open(db->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int rc = 0;
+
+	if (fd < 0)
+		return error_raise(err, ERR_ESTATE_WRITE, db->path, strerror(errno));
+	remove_side_files(db);
+	if (db->has_owner && fchown(fd, db->owner.user, db->owner.group) != 0)
+		rc = error_raise(err, ERR_ESTATE_WRITE, db->path, strerror(errno));
+	file_share(fd, db->path);
+	close(fd);
+	return rc;
+}
+
+int db_create(struct db *db, bool *is_fresh, struct error *err)
+{
+	bool is_empty = false;
+	int rc = file_exists(db->path) ? 0 : make_file(db, err);
+
+	*is_fresh = false;
+	if (!rc)
+		rc = connect_to(db, MEDIUM_WRITABLE, err);
+	if (!rc)
+		rc = schema_check(db, &is_empty, err);
+	if (!rc && is_empty)
+		rc = schema_create(db, err);
+	if (!rc)
+		rc = identify(db, err);
+	*is_fresh = !rc && is_empty;
+	return rc;
+}
+
+static int open_identified(struct db *db, struct error *err)
+{
+	bool is_empty = false;
+	int rc = connect_to(db, medium_of(db), err);
+
+	if (!rc)
+		rc = schema_check(db, &is_empty, err);
+	return !rc && is_empty ? error_raise(err, ERR_ESTATE_MISSING, db->home) : rc;
+}
+
+int db_open(struct db *db, struct error *err)
+{
+	struct error replaced = ERROR_INIT;
+	int rc = replacement_settle(db, err);
+
+	if (!rc)
+		rc = database_confirm(db, err);
+	if (!rc)
+		rc = identify(db, err);
+	if (rc)
+		return rc;
+	rc = open_identified(db, err);
+	/* Files that do not belong together can fail in any way, and this is why. */
+	if (!rc || db_in_place(db, &replaced) == 0)
+		return rc;
+	*err = replaced;
+	return ERR_ESTATE_REPLACED;
+}

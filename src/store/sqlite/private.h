@@ -1,0 +1,122 @@
+/* Inside the SQLite driver: its handle, and what its files share. */
+#ifndef LOCALHSM_STORE_SQLITE_PRIVATE_H
+#define LOCALHSM_STORE_SQLITE_PRIVATE_H
+
+#include "base/attributes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/locks.h"
+#include "base/ports.h"
+#include "store/db.h"
+#include "store/sqlite/vfs/vfs.h"
+
+#include <sqlite3.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#define STATEMENT_CACHE 64
+
+struct db_rows {
+	struct db *db;
+	const char *text; /* the caller's pointer */
+	sqlite3_stmt *statement;
+};
+
+struct db {
+	sqlite3 *sqlite;
+	struct vfs vfs;
+	char *home, *path, *lock_path;
+	const struct ports *ports;
+	bool has_owner;
+	struct file_owner owner;
+	dev_t device; /* of the open database: another may take its place */
+	ino_t inode;
+	struct descriptor *lock; /* estate.lock */
+	bool is_locked;
+	struct deadline wait;          /* for a lock */
+	struct deadline after_timeout; /* until then, wait is not begun again */
+	int64_t slot;
+	bool is_writing;
+	bool flushes;        /* PRAGMA synchronous is FULL */
+	bool has_flushed;    /* something was committed that is to last */
+	int commits;         /* those that this process has made, up to some */
+	int frames;          /* pages in the log after the last of them */
+	unsigned char *copy; /* see db_image_open; of SQLite's memory */
+	struct db_rows cache[STATEMENT_CACHE];
+	size_t n_cached, next_evicted;
+};
+
+/* error.c: turns a result of SQLite into an error, and returns its code. */
+int sqlite_fail(struct db *db, int result, struct error *err);
+
+/* statement.c: for pragmas and transactions. */
+MUST_CHECK int sqlite_script(struct db *db, const char *text, struct error *err);
+/* One statement, kept as those of db_run are. Returns a result of SQLite. */
+int sqlite_step(struct db *db, const char *text);
+/* The first column of the first row as a number; 0 if there is none. */
+MUST_CHECK int sqlite_number(struct db *db, const char *text, int64_t *value, struct error *err);
+/* The same as text; "" if there is none. */
+MUST_CHECK int sqlite_word(
+    struct db *db, const char *text, char *word, size_t size, struct error *err);
+void statements_free(struct db *db);
+
+/* open.c: 0 if there is a database; else ERR_ESTATE_MISSING, or ERR_HOME_UNUSABLE if this
+ * user cannot look. */
+MUST_CHECK int database_confirm(const struct db *db, struct error *err);
+
+/* medium.c: media that cannot be written. */
+enum medium {
+	MEDIUM_WRITABLE,    /* or all that SQLite needs to read is there */
+	MEDIUM_WITHOUT_LOG, /* the database alone */
+	MEDIUM_WITH_LOG,    /* a log, but not the memory that its readers share */
+};
+enum medium medium_of(const struct db *db);
+int medium_open(struct db *db, enum medium medium); /* a result of SQLite */
+
+/* replace.c: another estate that is complete and waits to take the place of this one. */
+bool replacement_is_pending(const struct db *db);
+/* Puts it there, and removes what an interrupted loading has left. Under the lock. */
+MUST_CHECK int replacement_finish(struct db *db, struct error *err);
+/* The same before the estate is opened. Waits for the lock only if there is something to put. */
+MUST_CHECK int replacement_settle(struct db *db, struct error *err);
+
+#define LOADING_NAME                                                                               \
+	"estate.loading" /* a directory in the home: still being written or checked                \
+			  */
+#define PENDING_NAME                                                                               \
+	"estate.new" /* complete: the next process that opens the estate puts it in place */
+
+/* Also there, files of a home: errors name the home. dir is "" or one of these directories. */
+int home_write_error(const struct db *db, struct error *err);            /* for errno */
+char *home_path(const struct db *db, const char *dir, const char *name); /* NULL: no memory */
+bool home_has_estate(const struct db *db);
+/* These two succeed if there is nothing to remove. */
+MUST_CHECK int home_remove_file(
+    const struct db *db, const char *dir, const char *name, struct error *err);
+MUST_CHECK int home_remove_directory(const struct db *db, const char *name, struct error *err);
+/* Makes renamed files last through a crash, where the file system can do that. 0, or errno. */
+int home_sync(const struct db *db);
+
+/* lock.c */
+bool lock_try(struct db *db, int wait_ms); /* as db_lock, for work that can be left out */
+int lock_wait_for_sqlite(void *context, int attempts);                  /* SQLite's busy handler */
+int lock_timeout(struct db *db, const char *holder, struct error *err); /* ERR_ESTATE_BUSY */
+void lock_end_timeout(struct db *db); /* the estate is free again: the next wait is a whole one */
+
+/* checkpoint.c: of an open database, outside of transactions. If it fails, all stays in the
+ * log. */
+void checkpoint(struct db *db);
+/* From now on, after each commit that leaves a long log. */
+void checkpoint_start(struct db *db);
+/* Before the database is closed. */
+void checkpoint_end(struct db *db);
+
+/* schema.c */
+#define SCHEMA_VERSION 9
+MUST_CHECK int schema_check(struct db *db, bool *is_empty, struct error *err);
+/* Leaves its transaction open. */
+MUST_CHECK int schema_create(struct db *db, struct error *err);
+
+#endif

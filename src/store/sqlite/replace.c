@@ -1,0 +1,195 @@
+/* Putting an estate that was loaded in the place of the one that is there, and removing one. */
+#include "store/db-snapshot.h"
+#include "store/sqlite/private.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+int home_write_error(const struct db *db, struct error *err)
+{
+	return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(errno));
+}
+
+char *home_path(const struct db *db, const char *dir, const char *name)
+{
+	char *path = NULL;
+
+	if (asprintf(&path, "%s/%s%s%s", db->home, dir, dir[0] ? "/" : "", name) < 0)
+		return NULL;
+	return path;
+}
+
+static bool is_there(const struct db *db, const char *name)
+{
+	char *path = home_path(db, "", name);
+	/* The next call reports that memory has run out. */
+	bool there = !path || access(path, F_OK) == 0;
+
+	free(path);
+	return there;
+}
+
+int home_remove_file(const struct db *db, const char *dir, const char *name, struct error *err)
+{
+	char *path = home_path(db, dir, name);
+	int rc = 0;
+
+	if (!path)
+		return error_raise(err, ERR_MEMORY);
+	if (unlink(path) != 0 && errno != ENOENT)
+		rc = home_write_error(db, err);
+	free(path);
+	return rc;
+}
+
+int home_remove_directory(const struct db *db, const char *name, struct error *err)
+{
+	char *path = home_path(db, "", name);
+	struct dirent *entry;
+	int rc = 0;
+	DIR *dir;
+
+	if (!path)
+		return error_raise(err, ERR_MEMORY);
+	dir = opendir(path);
+	while (dir && !rc && (entry = readdir(dir))) {
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			rc = home_remove_file(db, name, entry->d_name, err);
+	}
+	if (dir)
+		closedir(dir);
+	if (!rc && rmdir(path) != 0 && errno != ENOENT)
+		rc = home_write_error(db, err);
+	free(path);
+	return rc;
+}
+
+int home_sync(const struct db *db)
+{
+	int fd = open(db->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int number = fd < 0 || fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
+
+	if (fd >= 0)
+		close(fd);
+	return number;
+}
+
+/* A file of the pending estate goes where it belongs, unless an earlier attempt has moved it. */
+static int move_in(const struct db *db, const char *name, struct error *err)
+{
+	char *from = home_path(db, PENDING_NAME, name), *to = home_path(db, "", name);
+	int rc = from && to ? 0 : error_raise(err, ERR_MEMORY);
+
+	if (!rc && rename(from, to) != 0 && errno != ENOENT)
+		rc = home_write_error(db, err);
+	free(from);
+	free(to);
+	return rc;
+}
+
+/* The side files are those of the old database as long as the new one has not come. */
+static int move_all_in(const struct db *db, struct error *err)
+{
+	int rc = 0;
+
+	if (is_there(db, PENDING_NAME "/estate.db")) {
+		rc = home_remove_file(db, "", "estate.db-wal", err);
+		if (!rc)
+			rc = home_remove_file(db, "", "estate.db-shm", err);
+		if (!rc)
+			rc = move_in(db, "estate.key", err);
+		if (!rc)
+			rc = move_in(db, "estate.db", err);
+		(void)home_sync(db);
+	}
+	return rc ? rc : home_remove_directory(db, PENDING_NAME, err);
+}
+
+bool replacement_is_pending(const struct db *db)
+{
+	return is_there(db, PENDING_NAME);
+}
+
+int replacement_finish(struct db *db, struct error *err)
+{
+	int rc = replacement_is_pending(db) ? move_all_in(db, err) : 0;
+
+	if (!rc && is_there(db, LOADING_NAME))
+		rc = home_remove_directory(db, LOADING_NAME, err);
+	return rc;
+}
+
+int replacement_settle(struct db *db, struct error *err)
+{
+	struct error ignored = ERROR_INIT;
+	int rc;
+
+	if (replacement_is_pending(db)) {
+		rc = db_lock(db, DB_WAIT_MS, err);
+		if (!rc)
+			rc = replacement_finish(db, err);
+		db_unlock(db);
+		return rc;
+	}
+	/* A process that loads holds the lock: if it is free, the loading was interrupted. */
+	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
+		if (replacement_finish(db, &ignored) != 0)
+			error_clear(&ignored);
+		db_unlock(db);
+	}
+	return 0;
+}
+
+bool home_has_estate(const struct db *db)
+{
+	return is_there(db, "estate.db") || is_there(db, "estate.key");
+}
+
+/* The database first: without it there is no estate, however far this comes. */
+static int remove_all(struct db *db, struct error *err)
+{
+	static const char *const names[] = {
+	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
+	/* One that waits is the estate: the one before it must not come back. */
+	int rc = replacement_finish(db, err);
+
+	if (!rc)
+		rc = home_remove_file(db, "", names[0], err);
+	if (rc)
+		return rc;
+	for (size_t i = 1; i < ARRAY_LENGTH(names); i++) {
+		struct error cause = ERROR_INIT;
+
+		if (home_remove_file(db, "", names[i], &cause) != 0 && !rc) {
+			error_drop_promise(&cause);
+			rc = error_raisef(err, ERR_LAB,
+			    "The estate is gone, but its file %s is still there. %s", names[i],
+			    cause.text);
+		}
+	}
+	(void)home_sync(db);
+	return rc;
+}
+
+int db_remove(const struct db_place *place, struct error *err)
+{
+	struct db *db = NULL;
+	int rc = db_new(place, &db, err);
+
+	if (rc)
+		return rc;
+	if (!home_has_estate(db) && !replacement_is_pending(db))
+		rc = database_confirm(db, err);
+	if (!rc)
+		rc = db_lock(db, DB_WAIT_MS, err);
+	if (!rc)
+		rc = remove_all(db, err);
+	db_unlock(db);
+	db_free(db);
+	return rc;
+}

@@ -1,0 +1,146 @@
+/* Transactions of SQLite, and what is done when the disk refuses a commit. */
+#include "store/sqlite/private.h"
+
+#include <stdio.h>
+
+static int set_flush(struct db *db, bool flush, struct error *err)
+{
+	int rc;
+
+	if (db->flushes == flush)
+		return 0;
+	rc = sqlite_script(
+	    db, flush ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL", err);
+	if (!rc)
+		db->flushes = flush;
+	return rc;
+}
+
+int db_begin(struct db *db, bool flush, struct error *err)
+{
+	int result, rc = set_flush(db, flush, err);
+
+	if (rc)
+		return rc;
+	result = sqlite_step(db, "BEGIN IMMEDIATE");
+	db->is_writing = result == SQLITE_OK;
+	if (!db->is_writing)
+		return sqlite_fail(db, result, err);
+	lock_end_timeout(db);
+	return 0;
+}
+
+int db_begin_read(struct db *db, struct error *err)
+{
+	int result = sqlite_step(db, "BEGIN");
+
+	return result == SQLITE_OK ? 0 : sqlite_fail(db, result, err);
+}
+
+/* SQLite may give up a transaction by itself. Statements after that would be committed one by one.
+ */
+int db_stands(struct db *db, struct error *err)
+{
+	if (!db->is_writing || !sqlite3_get_autocommit(db->sqlite))
+		return 0;
+	return error_raise(err, ERR_ESTATE_WRITE, db->path, "the transaction was given up");
+}
+
+/*
+ * SQLite writes a change to its log, and then flushes the log. If only the flush fails, SQLite
+ * forgets the change, but the next process that reads the log from its beginning finds it there,
+ * complete. Another change in its place ends that: one page, which needs no more room on the disk.
+ */
+static bool take_back(struct db *db, int result)
+{
+	char script[128];
+
+	/* If writing failed, the change in the log is not complete. */
+	if ((result & 0xff) == SQLITE_FULL || result == SQLITE_IOERR_WRITE)
+		return true;
+	(void)snprintf(script, sizeof(script),
+	    "PRAGMA synchronous = OFF; BEGIN IMMEDIATE; PRAGMA user_version = %d; COMMIT",
+	    SCHEMA_VERSION);
+	if (sqlite3_exec(db->sqlite, script, NULL, NULL, NULL) == SQLITE_OK)
+		return true;
+	sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
+	return false;
+}
+
+static int commit(struct db *db, struct error *err)
+{
+	struct error doubt = ERROR_INIT;
+	int result = sqlite_step(db, "COMMIT");
+	int rc;
+
+	if (result == SQLITE_OK)
+		return 0;
+	rc = sqlite_fail(db, result, err);
+	sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
+	if (!take_back(db, result)) {
+		doubt = *err;
+		error_drop_promise(&doubt);
+		rc = error_raise(err, ERR_ESTATE_DOUBT, doubt.text);
+	}
+	/* take_back has changed it. */
+	db->flushes = false;
+	sqlite3_exec(db->sqlite, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+	return rc;
+}
+
+int db_commit(struct db *db, struct error *err)
+{
+	bool flushed = db->flushes;
+	int rc = db_stands(db, err);
+
+	if (!rc)
+		rc = commit(db, err);
+	if (rc) {
+		db_rollback(db);
+		return rc;
+	}
+	db->is_writing = false;
+	db->has_flushed = db->has_flushed || flushed;
+	return 0;
+}
+
+void db_rollback(struct db *db)
+{
+	db->is_writing = false;
+	if (db->sqlite && !sqlite3_get_autocommit(db->sqlite))
+		(void)sqlite_step(db, "ROLLBACK");
+}
+
+int db_changes(struct db *db, int64_t *own, int64_t *others, struct error *err)
+{
+	struct db_rows *rows = NULL;
+	bool found = false;
+	int rc = db_query(db, err, &rows, "PRAGMA data_version", "");
+
+	if (!rc)
+		rc = db_next(rows, &found, err);
+	*others = !rc && found ? db_int64(rows, 0) : 0;
+	db_done(rows);
+	*own = db_own_changes(db);
+	return rc;
+}
+
+/*
+ * The header of the index of the write-ahead log, which the format of SQLite's WAL mode describes:
+ * it counts the commits, and has the log's checksum.
+ */
+bool db_glance(struct db *db, unsigned char seen[DB_GLANCE_LEN])
+{
+	const volatile unsigned char *index = vfs_wal_index(&db->vfs);
+
+	if (!index)
+		return false;
+	for (size_t i = 0; i < DB_GLANCE_LEN; i++)
+		seen[i] = index[i];
+	return true;
+}
+
+int64_t db_own_changes(struct db *db)
+{
+	return sqlite3_total_changes64(db->sqlite);
+}

@@ -1,0 +1,181 @@
+/* The VFS: the index of the log, which all connections map, and its locks. */
+#include "store/sqlite/vfs/private.h"
+
+#include "base/array.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* From SQLite's "WAL-mode File Format". */
+#define FIRST_LOCK_BYTE 120
+#define IN_USE_BYTE (FIRST_LOCK_BYTE + SQLITE_SHM_NLOCK)
+/* Shorter than a header. The first page stays, so that vfs_wal_index never leads to SIGBUS. */
+#define RESET_SIZE 3
+#define DISK_BLOCK 4096
+
+static void close_files(struct vfs_shm *shm)
+{
+	descriptor_close(shm->locks);
+	descriptor_close(shm->mapped);
+	*shm = (struct vfs_shm){0};
+}
+
+static int open_files(struct vfs *vfs)
+{
+	struct vfs_shm *shm = &vfs->shm;
+	char path[PATH_MAX]; /* SQLite's limit for the database's is far below it */
+
+	(void)snprintf(path, sizeof(path), "%s-shm", vfs->path);
+	shm->locks = vfs_open_beside(vfs, path, &shm->is_read_only);
+	/* The flags differ from those above, so that neither file is reused as the other. */
+	if (shm->locks)
+		shm->mapped = descriptor_open(path, shm->is_read_only ? O_RDONLY : O_RDWR, 0);
+	if (shm->mapped && descriptor_is_at(shm->locks, path))
+		return SQLITE_OK;
+	close_files(shm);
+	return SQLITE_CANTOPEN;
+}
+
+/* An index that nobody uses may be left from a crash. SQLite builds it again from the log. */
+static int reset(struct vfs *vfs)
+{
+	int result;
+
+	if (vfs->shm.is_read_only)
+		return SQLITE_READONLY_CANTINIT;
+	result = vfs_lock_range(vfs, vfs->shm.locks, F_WRLCK, IN_USE_BYTE, 1);
+	if (result != SQLITE_OK ||
+	    TEMP_FAILURE_RETRY(ftruncate(descriptor_fd(vfs->shm.locks), RESET_SIZE)) == 0)
+		return result;
+	close_files(&vfs->shm);
+	return SQLITE_IOERR_SHMOPEN;
+}
+
+static int attach(struct vfs *vfs)
+{
+	int result = vfs->shm.locks ? SQLITE_OK : open_files(vfs);
+	int other;
+
+	if (result != SQLITE_OK)
+		return result;
+	other = lock_range_test(descriptor_fd(vfs->shm.locks), IN_USE_BYTE, 1);
+	if (other < 0)
+		return SQLITE_IOERR_LOCK;
+	/* A process with the write lock may die before it has reset the index. */
+	if (other != F_RDLCK)
+		result = reset(vfs);
+	if (result == SQLITE_OK)
+		result = vfs_lock_range(vfs, vfs->shm.locks, F_RDLCK, IN_USE_BYTE, 1);
+	vfs->shm.is_attached = result == SQLITE_OK;
+	return result;
+}
+
+/* Writes to each block: on a full disk, a hole in a mapping ends the process with SIGBUS. */
+static int grow(int fd, off_t size, off_t wanted)
+{
+	for (off_t last = size | (DISK_BLOCK - 1); last < wanted; last += DISK_BLOCK) {
+		if (TEMP_FAILURE_RETRY(pwrite(fd, "", 1, last)) != 1)
+			return SQLITE_IOERR_SHMSIZE;
+	}
+	return SQLITE_OK;
+}
+
+/* How far into a page of memory the region begins. Pages can be larger than regions. */
+static size_t page_offset(const struct vfs_shm *shm, size_t region)
+{
+	return region * shm->region_size % (size_t)sysconf(_SC_PAGESIZE);
+}
+
+static int map_next(struct vfs_shm *shm)
+{
+	size_t offset = page_offset(shm, shm->n_regions);
+	char **regions =
+	    (char **)array_grow((void *)shm->regions, shm->n_regions, sizeof(*regions));
+	char *memory;
+
+	if (!regions)
+		return SQLITE_IOERR_NOMEM;
+	shm->regions = regions;
+	memory = mmap(NULL, offset + shm->region_size,
+	    shm->is_read_only ? PROT_READ : PROT_READ | PROT_WRITE, MAP_SHARED,
+	    descriptor_fd(shm->mapped), (off_t)(shm->n_regions * shm->region_size - offset));
+	if (memory == MAP_FAILED)
+		return SQLITE_IOERR_SHMMAP;
+	regions[shm->n_regions++] = memory + offset;
+	return SQLITE_OK;
+}
+
+/* Maps nothing if the file is too short and may not grow. */
+static int map_regions(struct vfs_shm *shm, size_t count, bool extends)
+{
+	int fd = descriptor_verify(shm->mapped) ? descriptor_fd(shm->mapped) : -1;
+	off_t size = lseek(fd, 0, SEEK_END), wanted = (off_t)(count * shm->region_size);
+	int result;
+
+	if (size < 0)
+		return SQLITE_IOERR_SHMSIZE;
+	if (size < wanted && !extends)
+		return SQLITE_OK;
+	result = grow(fd, size, wanted);
+	while (result == SQLITE_OK && shm->n_regions < count)
+		result = map_next(shm);
+	return result;
+}
+
+int vfs_shm_map(sqlite3_file *file, int region, int size, int extends, void volatile **memory)
+{
+	struct vfs *vfs = vfs_of(file);
+	struct vfs_shm *shm = &vfs->shm;
+	int result = shm->is_attached ? SQLITE_OK : attach(vfs);
+	size_t index = (size_t)region;
+
+	shm->region_size = (size_t)size;
+	if (result == SQLITE_OK && index >= shm->n_regions)
+		result = map_regions(shm, index + 1, extends != 0);
+	*memory = result == SQLITE_OK && index < shm->n_regions ? shm->regions[index] : NULL;
+	return result == SQLITE_OK && shm->is_read_only ? SQLITE_READONLY : result;
+}
+
+int vfs_shm_lock(sqlite3_file *file, int first, int count, int flags)
+{
+	struct vfs *vfs = vfs_of(file);
+	short type = F_UNLCK;
+
+	if (flags & SQLITE_SHM_LOCK) {
+		/* Every transaction and checkpoint begins here, before it uses a file. */
+		if (!vfs_verify(vfs))
+			return SQLITE_IOERR_SHMLOCK;
+		type = (flags & SQLITE_SHM_EXCLUSIVE) ? F_WRLCK : F_RDLCK;
+	}
+	return vfs_lock_range(vfs, vfs->shm.locks, type, FIRST_LOCK_BYTE + first, count);
+}
+
+void vfs_shm_barrier(sqlite3_file *file UNUSED)
+{
+	__sync_synchronize();
+}
+
+/* The file always stays: the next connection resets it. */
+int vfs_shm_unmap(sqlite3_file *file, int removes UNUSED)
+{
+	struct vfs_shm *shm = &vfs_of(file)->shm;
+
+	for (size_t i = 0; i < shm->n_regions; i++) {
+		size_t offset = page_offset(shm, i);
+
+		munmap(shm->regions[i] - offset, offset + shm->region_size);
+	}
+	free((void *)shm->regions);
+	close_files(shm);
+	return SQLITE_OK;
+}
+
+const volatile unsigned char *vfs_wal_index(const struct vfs *vfs)
+{
+	return vfs->shm.n_regions > 0 ? (const volatile unsigned char *)vfs->shm.regions[0] : NULL;
+}

@@ -1,0 +1,234 @@
+/* Transactions: one at a time, and several that become one. */
+#include "store/store.h"
+
+#include "store/private.h"
+
+static bool is_due(struct store *store)
+{
+	struct error ignored = ERROR_INIT;
+	bool unchanged = false;
+	int64_t lived;
+
+	if (!store->settling.due)
+		return false;
+	if (store_is_unchanged(store, &store->due_seen, &unchanged, &ignored) != 0 || !unchanged)
+		store->due = store->settling.due(store->settling.context);
+	lived = store_lived(store);
+	if (store->due <= lived)
+		return true;
+	store->due_start = store->machine.start;
+	/* The later of them is far enough from where its arithmetic ends. */
+	store->due_uptime =
+	    store->due == INT64_MAX ? INT64_MAX : store->machine.uptime + (store->due - lived);
+	return false;
+}
+
+/* What is not to last, such as a line in an audit log, is written often: nothing more than that. */
+static int settle(struct store *store, enum store_durability durability, struct error *err)
+{
+	int rc;
+
+	if (!store->settling.settle || store->settling_now)
+		return 0;
+	if (durability == STORE_NO_FLUSH && store->settling.due && !is_due(store))
+		return store_clock_watch(store, err);
+	store->settling_now = true;
+	rc = store->settling.settle(store->settling.context, err);
+	store->settling_now = false;
+	return rc;
+}
+
+/* The lock, and the driver's transaction. */
+static int open_whole(
+    struct store *store, enum store_durability durability, int wait_ms, struct error *err)
+{
+	int rc = db_lock(store->db, wait_ms, err);
+
+	if (rc)
+		return rc;
+	rc = db_in_place(store->db, err);
+	if (!rc)
+		rc = db_begin(store->db, durability == STORE_FLUSH, err);
+	if (rc)
+		db_unlock(store->db);
+	return rc;
+}
+
+int store_begin_within(
+    struct store *store, enum store_durability durability, int wait_ms, struct error *err)
+{
+	int rc;
+
+	if (store->state != STORE_IDLE)
+		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+	rc = store->is_bundling ? db_run(store->db, err, "SAVEPOINT step", "")
+				: open_whole(store, durability, wait_ms, err);
+	if (rc)
+		return rc;
+	store->state = STORE_WRITING;
+	clock_forget(store);
+	rc = settle(store, durability, err);
+	if (rc)
+		store_rollback(store);
+	return rc;
+}
+
+int store_begin(struct store *store, enum store_durability durability, struct error *err)
+{
+	return store_begin_within(store, durability, DB_WAIT_MS, err);
+}
+
+void store_stop_waiting(struct store *store)
+{
+	db_stop_waiting(store->db);
+}
+
+static void end_transaction(struct store *store)
+{
+	store->state = STORE_IDLE;
+	clock_forget(store);
+	if (!store->is_bundling)
+		db_unlock(store->db);
+}
+
+int store_commit(struct store *store, struct error *err)
+{
+	int rc = store->is_bundling ? db_run(store->db, err, "RELEASE SAVEPOINT step", "")
+				    : db_commit(store->db, err);
+
+	if (rc)
+		store_rollback(store);
+	else
+		end_transaction(store);
+	return rc;
+}
+
+/* Undoes what was done since the savepoint. If that fails, the transaction has been given up, and
+ * the next statement reports it. */
+static void undo_step(struct store *store)
+{
+	struct error ignored = ERROR_INIT;
+
+	if (db_run(store->db, &ignored, "ROLLBACK TO SAVEPOINT step", "") != 0 ||
+	    db_run(store->db, &ignored, "RELEASE SAVEPOINT step", "") != 0)
+		error_clear(&ignored);
+}
+
+void store_rollback(struct store *store)
+{
+	if (store->state != STORE_WRITING)
+		return;
+	key_tallies_drop(store);
+	if (store->is_bundling)
+		undo_step(store);
+	else
+		db_rollback(store->db);
+	end_transaction(store);
+}
+
+int store_bundle_begin(struct store *store, struct error *err)
+{
+	int rc;
+
+	if (store->state != STORE_IDLE || store->is_bundling)
+		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+	rc = open_whole(store, STORE_FLUSH, DB_WAIT_MS, err);
+	store->is_bundling = rc == 0;
+	return rc;
+}
+
+int store_bundle_commit(struct store *store, struct error *err)
+{
+	int rc = db_commit(store->db, err);
+
+	if (rc) {
+		store_bundle_undo(store);
+		return rc;
+	}
+	store->is_bundling = false;
+	end_transaction(store);
+	return 0;
+}
+
+bool store_is_bundling(const struct store *store)
+{
+	return store->is_bundling;
+}
+
+void store_bundle_undo(struct store *store)
+{
+	if (!store->is_bundling)
+		return;
+	store->is_bundling = false;
+	key_tallies_drop(store);
+	db_rollback(store->db);
+	end_transaction(store);
+}
+
+/* Where nothing can be written, what there is can still be read. */
+static int settle_first(struct store *store, struct error *err)
+{
+	struct error reason = ERROR_INIT;
+	int rc = store_begin(store, STORE_FLUSH, &reason);
+
+	if (!rc)
+		rc = store_commit(store, &reason);
+	if (rc && rc != ERR_ESTATE_WRITE && err)
+		*err = reason;
+	return rc == ERR_ESTATE_WRITE ? 0 : rc;
+}
+
+static int open_read(struct store *store, struct error *err)
+{
+	int rc = store->is_bundling ? db_stands(store->db, err) : db_begin_read(store->db, err);
+
+	if (!rc)
+		store->state = STORE_READING;
+	clock_forget(store);
+	return rc;
+}
+
+int store_begin_read(struct store *store, struct error *err)
+{
+	int rc;
+
+	if (store->state != STORE_IDLE)
+		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+	rc = db_in_place(store->db, err);
+	if (!rc)
+		rc = open_read(store, err);
+	if (rc || !is_due(store))
+		return rc;
+	store_end_read(store);
+	store->due_seen.is_filled = false;
+	rc = settle_first(store, err);
+	return rc ? rc : open_read(store, err);
+}
+
+void store_end_read(struct store *store)
+{
+	if (store->state != STORE_READING)
+		return;
+	if (!store->is_bundling)
+		db_rollback(store->db);
+	store->state = STORE_IDLE;
+	clock_forget(store);
+}
+
+int store_part_begin(struct store *store, struct error *err)
+{
+	return db_run(store->db, err, "SAVEPOINT part", "");
+}
+
+int store_part_keep(struct store *store, struct error *err)
+{
+	return db_run(store->db, err, "RELEASE SAVEPOINT part", "");
+}
+
+int store_part_undo(struct store *store, struct error *err)
+{
+	int rc = db_run(store->db, err, "ROLLBACK TO SAVEPOINT part", "");
+
+	key_tallies_drop(store);
+	return rc ? rc : store_part_keep(store, err);
+}
