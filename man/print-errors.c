@@ -7,14 +7,14 @@
 #include <stdio.h>
 
 static const char *const classes[] = {
-    [CLASS_USAGE] = "The words of the command line are wrong. The text goes to standard error, and"
-		    " the exit status is 2, or 252 for the commands of localhsm cloudhsmv2.",
-    [CLASS_START] = "The command cannot start. One line on standard error that begins with Error:,"
-		    " exit status 1.",
-    [CLASS_ANSWER] = "The answer of a command: JSON with error_code 1 and the text as data on"
-		     " standard output, exit status 1.",
-    [CLASS_API] = "An exception of the control plane, as AWS CLI prints it on standard error, exit"
-		  " status 254.",
+    [CLASS_USAGE] = "The command line is invalid. The message goes to standard error, and the "
+		    "exit status is 2, or 252 for the commands of localhsm cloudhsmv2.",
+    [CLASS_START] = "The command cannot start. It writes one line that begins with Error: to "
+		    "standard error, and exits with status 1.",
+    [CLASS_ANSWER] = "The command writes JSON to standard output, with error_code 1 and the "
+		     "message as data, and exits with status 1.",
+    [CLASS_API] = "The control plane raises an exception. It goes to standard error in the format "
+		  "of AWS CLI, and the exit status is 254.",
 };
 
 /* Text for a page: what the text would name is shown as dots. */
@@ -66,9 +66,10 @@ int main(void)
 	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-ERRORS 7\n.Os\n.Sh NAME\n.Nm localhsm-errors\n"
 	    ".Nd errors of cloudhsm-cli, configure-cli and localhsm\n.Sh DESCRIPTION\n"
 	    "Every error has a number and a name that never change.\nScripts see them when\n"
-	    ".Ev LOCALHSM_ERROR_DETAIL\nis 1: the answer then has a third key, error, with code,"
-	    " name and hint.\nDots stand for what the text names.\n"
-	    "A guess is a text of which it is not known how the service puts it.\n");
+	    ".Ev LOCALHSM_ERROR_DETAIL\n"
+	    "is 1: the answer then has a third key, error, with code, name and hint.\n"
+	    "Dots stand for the variable parts of a message.\n"
+	    "A guess is a message whose wording on AWS is unknown.\n");
 	print_class(CLASS_ANSWER, "Answers", &page);
 	print_class(CLASS_START, "Before a command can run", &page);
 	print_class(CLASS_USAGE, "On the command line", &page);

@@ -131,10 +131,10 @@ int main(void)
 	man_sentences(
 	    "The lists name these callers: nobody (not logged in), an unactivated admin (the same, "
 	    "before cluster activate), an admin, the user admin (the admin of that name, who is "
-	    "made by the activation), and a crypto user. In commands of users, the caller can also "
-	    "be the user whom the command is about. In commands of keys, a crypto user is the "
-	    "owner of the key, a sharee (with whom it is shared), a reader of a public key (which "
-	    "every crypto user sees), or a stranger, for whom the key does not exist.",
+	    "made by the activation), and a crypto user. In user commands, the caller can also be "
+	    "the affected user. In key commands, a crypto user is the owner of the key, a sharee "
+	    "(with whom it is shared), a reader of a public key (which every crypto user sees), "
+	    "or a stranger, for whom the key does not exist.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(

@@ -24,20 +24,20 @@ static const struct {
 	const char *title, *text;
 } groups[POLICY_GROUPS] = {
     [POLICY_KEYS] = {"Keys",
-	"Which keys can be generated, unwrapped, imported or replicated. 3DES keys can only be "
-	"unwrapped: no command generates them or encrypts with them, which clusters in FIPS "
-	"mode have refused since 2024-01-01. EC keys are on the curves of the table below, "
-	"ML-DSA keys are ML-DSA-44, ML-DSA-65 or ML-DSA-87."},
+	"Which keys can be generated, unwrapped, imported or replicated. cloudhsm-cli can unwrap "
+	"3DES keys, but cannot generate them or encrypt with them. Clusters in FIPS mode have "
+	"refused both since 2024-01-01. EC keys are on the curves of the table below, ML-DSA keys "
+	"are ML-DSA-44, ML-DSA-65 or ML-DSA-87."},
     [POLICY_WRAPPING] = {"Wrapping and unwrapping",
-	"Which mechanisms key wrap and key unwrap have."},
+	"Which mechanisms key wrap and key unwrap support."},
     [POLICY_SIGNING] = {"Signing and verifying",
-	"Which mechanisms crypto sign and crypto verify have. A weak hash matters for crypto "
+	"Which mechanisms crypto sign and crypto verify support. A weak hash matters for crypto "
 	"sign only: see below."},
     [POLICY_CHANGES] = {"Changing attributes",
 	"Which attributes key set-attribute can change where HSM types differ. extractable can "
 	"only become false."},
     [POLICY_CLUSTER] = {"Policies of the cluster",
-	"What cluster mtls and the service cluster of quorum token-sign can do."},
+	"What cluster mtls and the cluster service of quorum token-sign can do."},
 };
 
 static void put_date(const char *prefix, int64_t second, struct bytes *out)
@@ -113,9 +113,8 @@ static void print_weak_hashes(struct bytes *out)
 	man_sentences(
 	    "A hash function is weak for a key if its security strength (SP 800-57 part 1) is less "
 	    "than that of the key's curve. Where the policy does not allow it, crypto sign ecdsa "
-	    "is refused, and the log of the client says why; the client has done so since its "
-	    "version 5.16 of 2025-05-01. configure-cli "
-	    "--enable-ecdsa-with-weak-hash-function allows it all the same.",
+	    "is refused, and the client log says why; the client has done so since version 5.16 "
+	    "of 2025-05-01. configure-cli --enable-ecdsa-with-weak-hash-function allows it anyway.",
 	    out);
 	bytes_append_text(out, ".Bl -column \"secp224r1\" \"strength\" \"weakest hash\"\n"
 			       ".It Em curve Ta Em strength Ta Em weakest hash\n");
@@ -156,12 +155,13 @@ static void print_limits(struct bytes *out)
 
 	bytes_append_text(out, ".Ss Limits\n");
 	man_sentences(
-	    "What one HSM holds at most, and the sizes of keys that it takes. A pair counts as two "
+	    "The capacity of one HSM, and the key sizes that it accepts. A pair counts as two "
 	    "keys. Token keys are on every HSM of a cluster. A session key is on one HSM, the "
 	    "first that has room for it, and counts there until its login ends. The public "
-	    "exponent of an RSA key is odd: a key with an even exponent, or one below the table's, "
-	    "is refused with error 606, PUBLIC_EXPONENT, and a key of another size with error 523, "
-	    "KEY_SIZE. If unwrapping yields no key at all, the error is 601, UNWRAP_FAILED.",
+	    "exponent of an RSA key is odd: a key with an even exponent, or one below the "
+	    "minimum, is refused with error 606, PUBLIC_EXPONENT, and a key of another size with "
+	    "error 523, KEY_SIZE. If unwrapping yields no key at all, the error is 601, "
+	    "UNWRAP_FAILED.",
 	    out);
 	bytes_append_text(out, ".Bl -column \"smallest public exponent\""
 			       " \"2048 to 4096 by 256\" \"2048 to 4096 by 256\"\n"
@@ -193,8 +193,8 @@ int main(void)
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "The service has made no new clusters of hsm1.medium since April 2025 and has retired "
-	    "the type on 2026-03-31. Here they can still be made, so that you can rehearse leaving "
+	    "AWS stopped creating hsm1.medium clusters in April 2025, and retired the type on "
+	    "2026-03-31. localhsm still creates them, so that you can rehearse migrating from "
 	    "them.",
 	    &page);
 	for (enum policy_group group = 0; group < POLICY_GROUPS; group++)

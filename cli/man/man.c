@@ -13,8 +13,8 @@
 #include <string.h>
 
 /* Sections that convention puts last. */
-static const char *const last_sections[] = {
-    "SEE ALSO", "STANDARDS", "HISTORY", "AUTHORS", "CAVEATS", "BUGS", "SECURITY CONSIDERATIONS"};
+static const char *const last_sections[] = {"EXAMPLES", "SEE ALSO", "STANDARDS", "HISTORY",
+    "AUTHORS", "CAVEATS", "BUGS", "SECURITY CONSIDERATIONS"};
 
 void man_page_name(const struct program *program, const char *path, struct bytes *out)
 {

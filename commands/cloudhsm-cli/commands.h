@@ -42,7 +42,7 @@ extern const struct mistake mistakes[MISTAKES];
 extern const struct guess guesses[GUESSES];
 
 /* Sections of the manual page that no table can tell. */
-#define MANUAL_SECTIONS 7
+#define MANUAL_SECTIONS 9
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 
 #endif

@@ -14,8 +14,8 @@ static const struct option_spec options[] = {
 	{
 	    .name = "cluster-id",
 	    .type = OPTION_STRING,
-	    .help = "Cluster of the configuration file that commands of the session run against "
-		    "unless they name another one. Must be given when there are several",
+	    .help = "Default cluster for the commands of the session. Required if several "
+		    "clusters are configured",
 	    .flags = OPTION_NOT_EMPTY,
 	    .complete = complete_cluster_id,
 	},
@@ -24,8 +24,8 @@ static const struct option_spec options[] = {
 	    .name = "config",
 	    .type = OPTION_PATH,
 	    .metavar = "CONFIG",
-	    .help = "Configuration file of the session, in the place of the one that configure-cli "
-		    "writes and of CLOUDHSM_CONFIG_FILENAME",
+	    .help = "Configuration file for the session. Overrides the default file and "
+		    "CLOUDHSM_CONFIG_FILENAME",
 	},
 };
 
@@ -43,26 +43,21 @@ const struct command command_interactive = {
     .path = "interactive",
     .summary = "Start an interactive session",
     .description =
-	"Connects to the cluster and reads commands from the standard input until quit, exit or "
-	"the "
+	"Connects to the cluster and reads commands from standard input until quit, exit or the "
 	"end of the input. help lists the commands, help <COMMAND> explains one. A command that "
 	"fails does not end the session, and does not change the exit status of the session, which "
 	"is 0.\n\n"
 	"On a terminal, lines can be edited, completed with the Tab key and recalled from a "
-	"history "
-	"that never holds passwords. From a pipe or a here-document, lines are read as they come. "
-	"A "
-	"backslash at the end of a line continues it on the next. Words may be quoted with ' or "
-	"\", and in $'' any character can be written as in bash: $'\\n' is a line break, $'\\u20ac' a "
-	"euro sign.\n\n"
+	"history that never holds passwords. From a pipe or a here-document, lines are read as "
+	"they come. A backslash at the end of a line continues it on the next. Words may be "
+	"quoted with ' or \", and in $'' any character can be written as in bash: $'\\n"
+	"' is a line break, $'\\u20ac' a euro sign.\n\n"
 	"A session begins logged out: the credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN are for "
-	"single commands only. Each cluster has a login of its own, which lasts until logout or "
-	"the "
+	"single commands only. Each cluster has its own login, which lasts until logout or the "
 	"end of the session. When several clusters are configured, the prompt shows who is logged "
-	"in to the one that commands run against by default.\n\n"
+	"in to the default one.\n\n"
 	"The session does not start when no HSM of the cluster can be reached. Once it has "
-	"started, "
-	"it notices HSMs that come and go.",
+	"started, it notices HSMs that come and go.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -18,7 +18,7 @@ enum option { OPT_CLUSTER_ID, OPT_USERNAME, OPT_ROLE, OPT_PASSWORD, OPT_TOKEN };
 
 #define LOGIN_OPTIONS                                                                              \
 	[OPT_CLUSTER_ID] = CLUSTER_ID_OPTION,                                                      \
-	[OPT_USERNAME] = USERNAME_OPTION("Username to log in with, in either case"),               \
+	[OPT_USERNAME] = USERNAME_OPTION("Username to log in with (case-insensitive)"),            \
 	[OPT_ROLE] = ROLE_OPTION, [OPT_PASSWORD] = PASSWORD_OPTION
 
 static const struct option_spec options[] = {LOGIN_OPTIONS};
@@ -67,12 +67,12 @@ const struct command command_login = {
 	"Logs in to every HSM of the cluster. The login lasts until logout or the end of the "
 	"session; log out before you log in as another user. A session may be logged in to "
 	"several clusters at once, each with --cluster-id.\n\n"
-	"Usernames are taken in either case and shown in lower case; the role and the password "
-	"have to match exactly. A wrong password, an unknown user, a wrong role and a locked "
-	"user are all answered alike. An HSM locks a user after more than five wrong "
-	"passwords, and one HSM is enough to keep the user out, until an admin sets a new one "
-	"with user change-password; HSMs count each for itself.\n\n"
-	"As a single command login only tells whether the password is right, since the login "
+	"Usernames are case-insensitive and shown in lower case; the role and the password have "
+	"to match exactly. A wrong password, an unknown user, a wrong role and a locked user all "
+	"give the same error. An HSM locks a user after more than five wrong passwords, and one "
+	"HSM is enough to keep the user out, until an admin sets a new password with user "
+	"change-password. Each HSM counts failures separately.\n\n"
+	"As a single command, login only checks whether the password is right, since the login "
 	"ends with the process. Single commands take CLOUDHSM_ROLE and CLOUDHSM_PIN from the "
 	"environment instead, which login ignores.\n\n"
 	"Users with a second factor log in with login mfa-token-sign.",
@@ -132,16 +132,16 @@ const struct command command_login_mfa_token_sign = {
     .path = "login mfa-token-sign",
     .summary = "Login with token-sign mfa",
     .description =
-	"Logs in with a password and a second factor. The options of login stand in front of "
+	"Logs in with a password and a second factor. The options of login come before "
 	"mfa-token-sign. The command writes a file with a value for each HSM, and asks for the "
-	"path of its signed form. Sign each unsigned value in between, decoded, with the key that "
-	"user change-mfa token-sign has registered (openssl pkeyutl -sign -inkey user.key -pkeyopt "
-	"digest:sha256), and put the signatures into signed, in base64.\n\n"
-	"A session that reads a file or a pipe takes its next line for the path; an empty one "
-	"means the file that --token names. A wrong signature is answered, and counted, as a "
-	"wrong password is; a file that lacks one of the signatures is refused before anything is "
-	"counted. HSMs that join or come back later are not logged in to, and changes do not "
-	"reach them until you log in again: warnings name them.",
+	"path of the signed file. Before you answer, decode each unsigned value and sign it with "
+	"the key that user change-mfa token-sign has registered (openssl pkeyutl -sign -inkey "
+	"user.key -pkeyopt digest:sha256), and put the signatures into signed, in base64.\n\n"
+	"A session that reads a file or a pipe takes its next line as the path; an empty one "
+	"means the file that --token names. A wrong signature is reported and counted like a "
+	"wrong password; a file that lacks one of the signatures is refused before anything is "
+	"counted. The login does not extend to HSMs that join or come back later, and changes do "
+	"not reach them until you log in again: warnings name them.",
     .options = mfa_options,
     .n_options = ARRAY_LENGTH(mfa_options),
     .examples = mfa_examples,

@@ -31,7 +31,7 @@ const struct command command_logout = {
     .summary = "Logout of your cluster",
     .description =
 	"Ends the login to the cluster on every HSM. The session keys of that login are deleted. "
-	"Logins to other clusters go on.",
+	"Logins to other clusters are not affected.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

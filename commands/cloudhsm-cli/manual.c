@@ -5,18 +5,18 @@
 
 static const char description[] =
     "Manages users and keys of AWS CloudHSM clusters that localhsm simulates on this "
-    "machine. Commands, options, answers and texts are those of CloudHSM CLI in Client SDK "
-    "5.18.1, so that a runbook or script that passes here passes there, and one that fails "
-    "there fails here.\n\n"
+    "machine. Commands, options and answers follow CloudHSM CLI in Client SDK 5.18.1, so a "
+    "runbook or script should pass or fail here as it does on AWS. The wording of most refusals "
+    "is a guess: see CAVEATS.\n\n"
     "With a command, the program runs it, writes one JSON document to standard output, and "
-    "ends. If the command needs a login, it logs in with the credentials in the "
-    "environment, and logs out afterwards. It does not read standard input. The command "
-    "interactive starts a session instead, which reads one command after the other, and "
-    "keeps its logins until it ends.\n\n"
-    "The answer is an object of error_code, 0 or 1, and data. When error_code is 1, data "
-    "is a string that says why. Prompts, warnings, usage errors and errors that keep a "
-    "command from starting are written to standard error. A warning there names the HSMs "
-    "that a login or a change did not reach, and says what to do. The log has it, too.\n\n"
+    "exits. If the command needs a login, it logs in with the credentials in the environment, and "
+    "logs out afterwards. It does not read standard input. The interactive command starts a "
+    "session instead, which reads one command after the other, and keeps its logins until it "
+    "ends.\n\n"
+    "The answer is an object with error_code, 0 or 1, and data. When error_code is 1, data is a "
+    "string that says why. Prompts, warnings, usage errors and errors that keep a command from "
+    "starting are written to standard error. A warning there names the HSMs that a login or a "
+    "change did not reach, and says what to do. The log has it, too.\n\n"
     "Options may come in any order, as --option value or --option=value. An option that "
     "takes several words takes all words up to the next option. A password can be given as "
     "an option, which other users of the machine may see for a moment, or typed at a "
@@ -33,15 +33,14 @@ static const char environment[] =
     "DESTINATION_CLOUDHSM_ROLE\tThe role for the destination cluster of key replicate and "
     "user replicate.\n"
     "DESTINATION_CLOUDHSM_PIN\tThe username and password for it.\n"
-    "LOCALHSM_HOME\tDirectory of the estate. Left out, it is localhsm under "
-    "XDG_STATE_HOME, or ~/.local/state/localhsm.\n"
-    "CLOUDHSM_CONFIG_FILENAME\tAnother configuration file than the one that configure-cli "
-    "writes. A relative path begins in the current directory. interactive --config "
-    "overrides it, and configure-cli ignores it.\n"
+    "LOCALHSM_HOME\tDirectory of the estate. The default is localhsm under XDG_STATE_HOME, or "
+    "~/.local/state/localhsm.\n"
+    "CLOUDHSM_CONFIG_FILENAME\tA configuration file to use instead of the one that configure-cli "
+    "writes. A relative path starts from the current directory. interactive --config overrides "
+    "it, and configure-cli ignores it.\n"
     "LOCALHSM_CLIENT\tDirectory of the client host. Without it, the user's own client host "
-    "is used, the directory client of the estate, if a cluster is configured there; "
-    "otherwise the prefix of the programs, such as /opt/cloudhsm, if a cluster is "
-    "configured there.\n"
+    "is used, the client directory of the estate, if a cluster is configured there; otherwise the "
+    "prefix of the programs, such as /opt/cloudhsm, if a cluster is configured there.\n"
     "LOCALHSM_ERROR_DETAIL\tIf it is 1, an answer whose error_code is 1 has a third field, "
     "error, with the number, the name and the hint of the error.";
 
@@ -51,9 +50,8 @@ static const char files[] =
     "etc/customerCA.crt\tThe certificate of the CA that signed the cluster's certificate, "
     "if the configuration names no other file. The client does not connect to an HSM whose "
     "certificate this CA has not signed.\n"
-    "run/cloudhsm-cli.log\tThe log, if the configuration names no other file. The day is "
-    "added to the name. A user who may not write there has a log in a client host of their "
-    "own.\n"
+    "run/cloudhsm-cli.log\tThe log, if the configuration names no other file. The date is added "
+    "to the name. A user who may not write there gets a log in their own client host.\n"
     "run/cloudhsm-cli.history\tThe lines of interactive sessions, without passwords.";
 
 static const char key_filters[] =
@@ -65,7 +63,7 @@ static const char key_filters[] =
     "true or false, lengths as numbers, id, check-value, modulus and the like as "
     "hexadecimal digits in either case, key-type, class, curve and mldsa-algorithm as "
     "words in either case (3des is des3, prime256v1 is secp256r1), the label exactly. A "
-    "label can have any characters; put one with blanks in quotes.\n\n"
+    "label can have any characters; quote it if it contains spaces.\n\n"
     "Crypto users select among the keys that they own, those that are shared with them, "
     "and all public keys. A filter must match exactly one key. Exceptions are key list, "
     "and key generate-file --encoding pem, which also accepts both halves of a pair. If "
@@ -77,18 +75,17 @@ static const char key_attributes[] =
     "set later with key set-attribute. Only the crypto user who owns the key can set it. "
     "Unless the list says otherwise, the value is true or false, the default is false, and "
     "the attribute can be given, and set to either value.\n\n"
-    "key-type, class, curve, mldsa-algorithm, modulus-size-bits, public-exponent\tWhat the "
-    "key is: follows from the command and its options. Can neither be given as an "
-    "attribute nor set.\n"
-    "check-value, ec-point, key-length-bytes, modulus\tCome from the key itself: can "
-    "neither be given nor set. Keys without such a value do not show it; generic secrets "
-    "have no check-value.\n"
+    "key-type, class, curve, mldsa-algorithm, modulus-size-bits, public-exponent\tDetermined by "
+    "the command and its options. Can neither be given as an attribute nor set.\n"
+    "check-value, ec-point, key-length-bytes, modulus\tComputed from the key: can neither be "
+    "given nor set. Keys without such a value do not show it; generic secrets have no "
+    "check-value.\n"
     "label\tA text of " KEY_LABEL_TEXT ", given by the options of that name. Can be set.\n"
     "id\tBytes in hexadecimal, such as 0x01; empty unless given. Cannot be set on "
     "hsm1.medium.\n"
     "encrypt, decrypt\tWhether applications may encrypt and decrypt with the key.\n"
-    "derive\tWhether applications may derive keys from it. Of an RSA key it cannot be set "
-    "on hsm1.medium.\n"
+    "derive\tWhether applications may derive keys from it. For an RSA key it cannot be set on "
+    "hsm1.medium.\n"
     "sign, verify\tWhether the key may sign and verify; true by default for secret keys.\n"
     "wrap\tWhether the key may wrap others. Not for private keys.\n"
     "unwrap\tWhether the key may unwrap others. Not for public keys.\n"
@@ -96,14 +93,14 @@ static const char key_attributes[] =
     "but not on hsm1.medium, and never back to true.\n"
     "never-extractable\tWhether extractable was never true, for keys that were generated "
     "here. Can neither be given nor set.\n"
-    "sensitive\tWhether the key can never be read in clear, which is so for every key "
-    "here; true by default for secret and private keys. Can be given for private keys "
-    "only, and not be set.\n"
+    "sensitive\tWhether the key can never be read in clear, which applies to every key here; true "
+    "by default for secret and private keys. Can be given for private keys only, and cannot be "
+    "set.\n"
     "always-sensitive\tWhether sensitive was always true, for keys that were generated "
     "here. Can neither be given nor set.\n"
     "local\tWhether the key was generated in the HSMs; false for keys that were imported "
     "or unwrapped. Can neither be given nor set.\n"
-    "token\tWhether the key outlives the login; true by default. Left to --session when a "
+    "token\tWhether the key outlives the login; true by default. Controlled by --session when a "
     "key is made; can be set to true.\n"
     "private\tWhether the key needs a login to be seen; true by default. Cannot be set.\n"
     "destroyable\tWhether the key may be deleted; true by default.\n"
@@ -128,7 +125,7 @@ static const char client_sdk_3[] =
     "deleteUser\tuser delete\n"
     "changePswd\tuser change-password\n"
     "genSymKey\tkey generate-symmetric aes (-t 31), key generate-symmetric generic-secret "
-    "(-t 16). 3DES keys (-t 21) come in by key unwrap --key-type-class des3\n"
+    "(-t 16). 3DES keys (-t 21) are imported with key unwrap --key-type-class des3\n"
     "genRSAKeyPair\tkey generate-asymmetric-pair rsa\n"
     "genECCKeyPair\tkey generate-asymmetric-pair ec; -i 2 is --curve secp256r1, 13 "
     "secp224r1, 14 secp384r1, 15 secp521r1, 16 secp256k1\n"
@@ -137,14 +134,14 @@ static const char client_sdk_3[] =
     "setAttribute\tkey set-attribute\n"
     "shareKey\tkey share, key unshare\n"
     "deleteKey\tkey delete\n"
-    "wrapKey, unWrapKey\tkey wrap, key unwrap. The number of -m is a command: 4 "
-    "aes-pkcs5-pad, 5 aes-no-pad, 6 aes-zero-pad, 7 rsa-aes, 8 rsa-oaep, 10 aes-gcm, 11 "
-    "cloudhsm-aes-gcm, 12 rsa-pkcs. That of -t is --hash-function, with the --mgf of the "
-    "same hash: 2 sha1, 3 sha256, 4 sha384, 5 sha512, 6 sha224. -tag_size is in bytes, "
-    "--tag-length-bits in bits. Files are those of -noheader\n"
+    "wrapKey, unWrapKey\tkey wrap, key unwrap. -m becomes a subcommand: 4 aes-pkcs5-pad, 5 "
+    "aes-no-pad, 6 aes-zero-pad, 7 rsa-aes, 8 rsa-oaep, 10 aes-gcm, 11 cloudhsm-aes-gcm, 12 "
+    "rsa-pkcs. -t becomes --hash-function, with the --mgf of the same hash: 2 sha1, 3 sha256, 4 "
+    "sha384, 5 sha512, 6 sha224. -tag_size is in bytes, --tag-length-bits in bits. Files have no "
+    "header, as with -noheader\n"
     "exSymKey, exportPrivateKey\tkey wrap aes-pkcs5-pad, which is their -m 4; no key "
     "leaves the HSMs in clear\n"
-    "imSymKey, importPrivateKey\tkey unwrap; no private or secret key comes in in clear\n"
+    "imSymKey, importPrivateKey\tkey unwrap; no private or secret key is imported in clear\n"
     "exportPubKey\tkey generate-file --encoding pem\n"
     "importPubKey\tkey import pem\n"
     "getCaviumPrivKey\tkey generate-file --encoding reference-pem\n"
@@ -152,12 +149,34 @@ static const char client_sdk_3[] =
     "15 to 19 ecdsa\n"
     "extractMaskedObject, insertMaskedObject, syncKey\tkey replicate";
 
+static const char examples[] =
+    "Create a cluster and a crypto user:\n\n"
+    "  localhsm up --admin-password Adm1n-pass\n"
+    "  export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:Adm1n-pass\n"
+    "  cloudhsm-cli user create --username alice --role crypto-user \\\n"
+    "  --password Passw0rd\n\n"
+    "Generate a key as that user:\n\n"
+    "  export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:Passw0rd\n"
+    "  cloudhsm-cli key generate-symmetric aes --label data \\\n"
+    "  --key-length-bytes 32\n\n"
+    "Run several commands with one login:\n\n"
+    "  cloudhsm-cli interactive <<END\n"
+    "  login --username alice --role crypto-user --password Passw0rd\n"
+    "  key list --filter attr.label=data --verbose\n"
+    "  key delete --filter attr.label=data\n"
+    "  END";
+
+static const char see_also[] =
+    "cloudhsm_mgmt_util(1), configure-cli(1), key_mgmt_util(1), localhsm(1), localhsm-errors(7), "
+    "localhsm-permissions(7), localhsm-policy(7)\n\n"
+    "The guides are in share/doc/localhsm under the installation prefix. Start with README.md.";
+
 static const char caveats[] =
     "ML-DSA and Ed25519ph need a newer OpenSSL than some systems have: 3.5 and 3.2, and "
-    "3.4 for Ed25519ph of a digest. Where it is older, their commands are refused with an "
+    "3.4 for Ed25519ph of a digest. With an older version, their commands are refused with an "
     "answer that says so.\n\n"
     "Where the service's behaviour is not published, this program does what is most "
-    "likely. These are such guesses:";
+    "likely. These are guesses:";
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"DESCRIPTION", description},
@@ -166,5 +185,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"KEY FILTERS", key_filters},
     {"KEY ATTRIBUTES", key_attributes},
     {"CLIENT SDK 3", client_sdk_3},
+    {"EXAMPLES", examples},
+    {"SEE ALSO", see_also},
     {"CAVEATS", caveats},
 };

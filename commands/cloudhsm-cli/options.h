@@ -21,8 +21,8 @@ extern const struct option_choice role_choices[ROLE_CHOICES];
 #define CLUSTER_ID_OPTION                                                                          \
 	{                                                                                          \
 		.name = "cluster-id", .type = OPTION_STRING,                                       \
-		.help = "Cluster of the configuration file to run against. Left out, it is the "   \
-			"one that the interactive session was started with, or the only one",      \
+		.help = "Configured cluster to run against. The default is the cluster of the "    \
+			"interactive session, or the only one",                                    \
 		.flags = OPTION_NOT_EMPTY, .complete = complete_cluster_id,                        \
 	}
 
@@ -42,15 +42,14 @@ extern const struct option_choice role_choices[ROLE_CHOICES];
 #define PASSWORD_OPTION                                                                            \
 	{                                                                                          \
 		.name = "password", .type = OPTION_SECRET,                                         \
-		.help = "Password of the user, in clear. Left out, it is asked for on the "        \
-			"terminal",                                                                \
+		.help = "Password of the user, in plain text. If omitted, you are prompted",      \
 	}
 
 #define NEW_PASSWORD_OPTION                                                                        \
 	{                                                                                          \
 		.name = "password", .type = OPTION_SECRET,                                         \
-		.help = "New password of the user, in clear. Left out, it is asked for twice on "  \
-			"the terminal",                                                            \
+		.help = "New password of the user, in plain text. If omitted, you are prompted "   \
+			"twice",                                                                   \
 		.flags = OPTION_IN_USAGE,                                                          \
 	}
 
@@ -68,22 +67,22 @@ extern const struct option_choice role_choices[ROLE_CHOICES];
 #define SOURCE_CLUSTER_OPTION(what)                                                                \
 	{                                                                                          \
 		.name = "source-cluster-id", .type = OPTION_STRING,                                \
-		.help = "Cluster of the configuration file that has " what,                        \
+		.help = "Configured cluster that has " what,                                       \
 		.flags = OPTION_REQUIRED | OPTION_NOT_EMPTY, .complete = complete_cluster_id,      \
 	}
 #define DESTINATION_CLUSTER_OPTION(what)                                                           \
 	{                                                                                          \
 		.name = "destination-cluster-id", .type = OPTION_STRING,                           \
-		.help = "Cluster of the configuration file that is to get " what,                  \
+		.help = "Configured cluster that receives " what,                                  \
 		.flags = OPTION_REQUIRED | OPTION_NOT_EMPTY, .complete = complete_cluster_id,      \
 	}
 
 /* Paragraph of commands that the quorum of a service may guard. */
 #define APPROVAL_TEXT(service)                                                                     \
-	"Where the quorum value of the service " service " is above 1 (see quorum token-sign "     \
+	"If the quorum value of the service " service " is above 1 (see quorum token-sign "        \
 	"list-quorum-values), --approval names the file of a token of that service, made in this " \
-	"login by quorum token-sign generate and signed by as many registered admins. It is used " \
-	"up when the command succeeds."
+	"login by quorum token-sign generate and signed by that many registered admins. It is "    \
+	"used up when the command succeeds."
 
 /* The role that a ROLE_OPTION was given. */
 enum user_role option_role(const struct args *args, unsigned option);

@@ -50,7 +50,7 @@ static const struct option_spec options[] = {
 	    .name = "event-name",
 	    .type = OPTION_STRING,
 	    .complete = offer_names,
-	    .help = "Operation whose calls to print, such as CreateHsm; left out, those of all",
+	    .help = "Print only calls of this operation, such as CreateHsm",
 	},
     [OPT_SINCE] =
 	{
@@ -67,7 +67,7 @@ static const struct option_spec options[] = {
 	    .metavar = "NUMBER",
 	    .min = 1,
 	    .max = UINT32_MAX,
-	    .help = "How many calls to print at most, the newest",
+	    .help = "Print at most this many calls, the newest ones",
 	},
 };
 
@@ -183,24 +183,22 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_api_log = {
     .path = "api-log",
-    .summary = "Print the calls of the control plane",
+    .summary = "Print the log of API calls",
     .description =
-	"Prints the calls of operations of all services in all regions as AWS CloudTrail "
-	"records "
-	"them, the oldest first. Calls that were refused are printed, too, and so are the "
-	"events DeleteKey and DeleteExpiredKeyMaterial of KMS. Certificates and "
-	"policies are shown as they were given. jq .data turns the answer into a log file of "
-	"CloudTrail.\n\n"
+	"Prints the API calls of all services in all regions as AWS CloudTrail records them, "
+	"oldest first. Calls that were refused are printed, too, and so are the events DeleteKey "
+	"and DeleteExpiredKeyMaterial of KMS. Certificates and policies are shown as they were "
+	"given. jq .data turns the answer into a CloudTrail log file.\n\n"
 	"Some calls are not recorded: those that the program refuses before they reach the "
 	"service, and those that failed because the estate is damaged. Each page that is "
-	"fetched is a call of its own. up makes its cluster without such calls, and leaves no "
+	"fetched counts as one call. up makes its cluster without such calls, and leaves no "
 	"record. The caller is not known: each record names the same user of the account "
 	"111122223333.\n\n"
 	"A call is recorded after it has ended. If the record cannot be written, the call "
 	"succeeds without one: for example, when the estate is read-only, or when other "
-	"processes keep a call that only reads waiting for a second. A power failure can lose "
-	"the newest records of calls that changed nothing. Records are kept for 90 days of "
-	"the estate's clock.",
+	"processes block a read-only call for a second. A power failure can lose the newest "
+	"records of calls that changed nothing. Records are kept for 90 days of the estate's "
+	"clock.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -29,7 +29,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Make what a file declares and is not there yet", "apply estate.json"},
+    {"Create the missing parts of a declared estate", "apply estate.json"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -232,14 +232,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_apply = {
     .path = "apply",
-    .summary = "Make the estate that a file declares",
+    .summary = "Create clusters, users and keys from a JSON file",
     .description =
-	"Makes the clusters, users and keys that a JSON file declares, if they do not exist "
-	"yet: a second run changes nothing. What the file does not mention is not touched. The "
-	"answer says for each item whether it was created, changed or unchanged.\n\n"
-	"A cluster is identified by its tag Name, a user by the username, a key by its label, "
+	"Creates the clusters, users and keys that a JSON file declares, if they do not exist "
+	"yet: a second run changes nothing. Anything that the file does not mention is left "
+	"alone. The answer says for each item whether it was created, changed or unchanged.\n\n"
+	"A cluster is identified by its Name tag, a user by the username, a key by its label, "
 	"class and owner.\n\n"
-	"A new cluster is made as localhsm up makes one, with hsm-type, mode, hsms and "
+	"A new cluster is created as by localhsm up, with hsm-type, mode, hsms and "
 	"admin-password. If it names another cluster of the file as its source, it is made "
 	"from the newest backup of that cluster. Users and keys that the file declares for "
 	"both are then replicated, and the keys get the attributes that the file gives them "
@@ -251,9 +251,9 @@ const struct command command_apply = {
 	"does not unshare a key. The password of a user with a second factor cannot be tested "
 	"and is not changed: the answer says untried, and counts it as unchanged.\n\n"
 	"If a cluster of that name exists but was never activated, it is deleted and made "
-	"again: the answer says remade, and "
-	"counts it as created. If a cluster exists but is missing in the configuration of this "
-	"client host, it is added there, which counts as changed.\n\n"
+	"again: the answer says remade, and counts it as created. If a cluster exists but is "
+	"missing from the configuration of this client host, it is added there, which counts as "
+	"changed.\n\n"
 	"The member kms declares KMS keys and key-stores, and the answer has their ids. A file "
 	"with kms needs no clusters. A KMS key is identified by its aliases and its region, "
 	"which is us-east-1 unless the key names another. Its description, "
@@ -264,17 +264,17 @@ const struct command command_apply = {
 	"kmsuser is made. It is connected unless connected is false. KMS then changes the "
 	"password. A later run sets it again only if the key store has to be connected and KMS "
 	"cannot log in. kms.example.json is an example.\n\n"
-	"A mistake in the file ends the command before anything is done, and the error has its "
-	"line and place: line 12, clusters[0].users[2].role. The same goes for differences that "
-	"cannot be changed, more clusters or HSMs than the quotas allow, and more users or keys "
-	"than an HSM holds. If an HSM refuses something later, what was done before stays, and "
-	"the error says how much that was. So it is if you interrupt the command: it ends after "
-	"the step at hand. Run it again for the rest.\n\n"
+	"A mistake in the file stops the command before it changes anything, and the error gives "
+	"the line and member: line 12, clusters[0].users[2].role. The same goes for differences "
+	"that cannot be changed, more clusters or HSMs than the quotas allow, and more users or "
+	"keys than an HSM holds. If an HSM refuses something later, the earlier changes are kept, "
+	"and the error counts them. If you interrupt the command, it stops after the current "
+	"step. Run it again to finish.\n\n"
 	"The directory share/localhsm of the installation has an example, estate.example.json, "
 	"and a JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. "
 	"Members have the names that cloudhsm-cli prints. Instead of a password, the file can "
 	"name the environment variable that holds it, with password-env or admin-password-env. "
-	"The file can have up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe.",
+	"The file can be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -25,7 +25,7 @@ static const struct option_spec options[] = {
 	    .name = "cluster-id",
 	    .complete = offer_clusters,
 	    .type = OPTION_STRING,
-	    .help = "Cluster whose HSMs' log to print",
+	    .help = "Cluster whose audit logs to print",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
 	},
     [OPT_HSM_ID] =
@@ -33,8 +33,8 @@ static const struct option_spec options[] = {
 	    .name = "hsm-id",
 	    .complete = offer_hsms,
 	    .type = OPTION_STRING,
-	    .help = "HSM whose log to print; left out, those of all HSMs that the cluster has or "
-		    "had",
+	    .help = "Print only the log of this HSM. By default, all current and deleted HSMs of "
+		    "the cluster are included",
 	    .flags = OPTION_NOT_EMPTY,
 	},
 };
@@ -156,13 +156,12 @@ const struct command command_audit_log = {
 	"sends them to CloudWatch Logs: successful and failed logins, logouts, and commands "
 	"for users, keys, quorum and mutual TLS. The log of an HSM is kept after the HSM is "
 	"deleted.\n\n"
-	"Each event has the time in milliseconds since 1970, the HSM, and the message in the "
-	"form of the service. jq -r '.data.events[].message' prints the messages. The sequence "
-	"numbers of an HSM start at 0x0 and have no gaps. Times are those of the estate's "
-	"clock, in UTC. The log contains no secrets. An event names the user that it is about; "
-	"the user who gave the command is in the CN_LOGIN event with the same session handle. "
-	"A command that sets a second factor also sets the password, and leaves an event for "
-	"each.\n\n"
+	"Each event has the time in milliseconds since 1970, the HSM, and the message in AWS's "
+	"format. jq -r '.data.events[].message' prints the messages. The sequence numbers of an "
+	"HSM start at 0x0 and have no gaps. Times follow the estate's clock, in UTC. The log "
+	"contains no secrets. An event names the affected user; the user who gave the command is "
+	"in the CN_LOGIN event with the same session handle. A command that sets a second factor "
+	"also sets the password, and leaves an event for each.\n\n"
 	"Each user whose signature approved a command has a CN_APPROVE_TOKEN event, in the "
 	"session of the user who gave the command. A refused approval has such an event, too, "
 	"with the response RET_MXN_AUTH_FAILED and the user whose signature was wrong, or else "
@@ -174,8 +173,8 @@ const struct command command_audit_log = {
 	"such as logins and key wrap. A single command ends without a logout; its "
 	"CN_CLOSE_SESSION is written at the next login. When a key is made, one HSM logs the "
 	"command and the others log CN_INSERT_MASKED_OBJECT_USER. If the number of an opcode "
-	"is not known, only its name is shown. If it is not known what the service writes, the "
-	"name begins with LOCALHSM_.",
+	"is not known, only its name is shown. If the name that AWS uses is unknown, ours begins "
+	"with LOCALHSM_.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

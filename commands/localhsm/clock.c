@@ -37,13 +37,13 @@ static const struct option_spec advance_options[] = {
 	    .name = "by",
 	    .type = OPTION_STRING,
 	    .metavar = "SPAN",
-	    .help = "How far, like 90s, 10m, 23h59m or 7d; units are w, d, h, m and s",
+	    .help = "Amount of time, like 90s, 10m, 23h59m or 7d; units are w, d, h, m and s",
 	    .flags = OPTION_REQUIRED,
 	},
 };
 
 static const struct example show_examples[] = {
-    {"See what time it is in the estate", "clock show"},
+    {"Show the estate's time", "clock show"},
 };
 
 static const struct example set_examples[] = {
@@ -131,8 +131,8 @@ static int run_reset(struct command_context *context, const struct args *args UN
 #define WHAT_IT_RULES                                                                              \
 	"Everything in the estate uses this clock: quorum tokens, certificates, the states of "    \
 	"clusters, HSMs and backups, the retention of backups, and the times in audit logs. The "  \
-	"machine's own clock and the logs of the client do not change. seconds-ahead is how far "  \
-	"the estate is ahead of the machine; a number below 0 means that it is behind."
+	"machine's own clock and the client logs do not change. seconds-ahead is how far the "     \
+	"estate is ahead of the machine; a negative number means that it is behind."
 
 const struct command command_clock_show = {
     .path = "clock show",
@@ -150,12 +150,12 @@ const struct command command_clock_set = {
     .path = "clock set",
     .summary = "Set the clock of the estate",
     .description =
-	"Sets the clock of the estate, which goes on from there. The next command carries out "
-	"what has become due. Setting the clock back undoes nothing and extends no lifetime: "
-	"whatever is in progress keeps the time that it has left, and backups keep their age. "
-	"Dates that were shown stay as they are, so a deletion can come before its date. The same "
-	"holds if the clock of the machine is set back. Only certificates go by the date alone: "
-	"one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
+	"Sets the clock of the estate, which keeps running from that time. The next command runs "
+	"the tasks that are now due. Setting the clock back undoes nothing and extends no "
+	"lifetime: whatever is in progress keeps the time that it has left, and backups keep "
+	"their age. Dates that were shown stay as they are, so a deletion can come before its "
+	"date. The same applies if the machine's clock is set back. Only certificates depend on "
+	"the date alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -171,7 +171,7 @@ const struct command command_clock_advance = {
     .path = "clock advance",
     .summary = "Move the clock of the estate forward",
     .description =
-	"Moves the clock of the estate forward. The next command carries out what has become "
+	"Moves the clock of the estate forward. The next command runs the tasks that are now "
 	"due.\n\n" WHAT_IT_RULES,
     .options = advance_options,
     .n_options = ARRAY_LENGTH(advance_options),
@@ -186,11 +186,11 @@ const struct command command_clock_advance = {
 
 const struct command command_clock_reset = {
     .path = "clock reset",
-    .summary = "Set the clock back to that of the machine",
+    .summary = "Reset the clock to the machine's time",
     .description =
-	"Sets the clock of the estate to that of the machine, as in a new estate. If the "
-	"estate was ahead, its time goes back. That undoes nothing: whatever is in progress "
-	"keeps the time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
+	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate "
+	"was ahead, its time goes back. That undoes nothing: whatever is in progress keeps the "
+	"time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

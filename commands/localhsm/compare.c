@@ -26,7 +26,7 @@ static const struct option_spec options[] = {
 	    .name = "source-cluster-id",
 	    .complete = offer_clusters,
 	    .type = OPTION_STRING,
-	    .help = "Cluster that is as it should be",
+	    .help = "Cluster to use as the reference",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
 	},
     [OPT_DESTINATION_CLUSTER_ID] =
@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 	    .name = "destination-cluster-id",
 	    .complete = offer_clusters,
 	    .type = OPTION_STRING,
-	    .help = "Cluster that is to become the same",
+	    .help = "Cluster that should match the source",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
 	},
     [OPT_SOURCE_SNAPSHOT] =
@@ -42,20 +42,18 @@ static const struct option_spec options[] = {
 	    .name = "source-snapshot",
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
-	    .help = "File of snapshot save that has the source cluster. Left out, the estate has "
-		    "it",
+	    .help = "Read the source cluster from this snapshot file instead of the estate",
 	},
     [OPT_DELETE] =
 	{
 	    .name = "delete",
 	    .type = OPTION_FLAG,
-	    .help =
-		"Also show commands that delete a key of which neither cluster has another copy",
+	    .help = "Also show commands that delete the last copy of a key",
 	},
 };
 
 static const struct example examples[] = {
-    {"Show what a clone lacks that was made some time ago",
+    {"Show what an older clone is missing",
 	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
@@ -208,54 +206,52 @@ const struct command command_compare = {
 	"nothing to an audit log. Password records and key material are compared, and never "
 	"shown.\n\n"
 	"Each difference has a kind, the name of the user, key or service, the label of a key, "
-	"and what source and destination have. If one command of cloudhsm-cli is the next step "
-	"to fix it, the difference has that command; otherwise it has a reason, in words. The "
-	"command changes the destination, "
-	"unless the fault is in the source alone: its HSMs disagree (user-coverage, "
-	"key-coverage), or a user is locked. Kinds are quorum-value, user-coverage, user, "
-	"role, locked, password, mfa, quorum, key, material, owner, attribute, sharee, "
-	"key-quorum-value and key-coverage; member is the attribute, the sharee or the "
-	"value.\n\n"
+	"and the values in the source and the destination. It also has the cloudhsm-cli command "
+	"that is the next step to fix it, or the reason why there is none. The command changes "
+	"the destination, unless the fault is in the source alone: its HSMs disagree "
+	"(user-coverage, key-coverage), or a user is locked. Kinds are quorum-value, "
+	"user-coverage, user, role, locked, password, mfa, quorum, key, material, owner, "
+	"attribute, sharee, key-quorum-value and key-coverage; member is the attribute, the "
+	"sharee or the value.\n\n"
 	"Run the commands in the order in which they are listed: quorum values to be lowered "
 	"(quorum first), users, keys, deletions of users that only the destination has, and "
 	"quorum values to be raised (quorum last). If several differences of a user or a key "
 	"have the same command, run it once: it fixes all of them. Then compare again, until "
 	"equal is true or no difference has a command.\n\n"
-	"With --source-snapshot the source is a cluster as a snapshot has it, perhaps the "
-	"same one. Then no difference has a command. If the two are not clones, key material, "
-	"passwords and public keys of users are not compared: that is for a twin and the "
-	"snapshot of another estate.\n\n"
-	"Admins run the commands, but only its owner deletes, shares and changes a key: such a "
-	"command has the owner's name as run-by. Run it when logged in as that crypto user, or "
-	"it is refused and shown again.\n\n"
+	"With --source-snapshot the source is read from a snapshot, and may be an earlier state "
+	"of the destination. Then no difference has a command. If the two are not clones, key "
+	"material, passwords and public keys of users are not compared. This lets you compare a "
+	"twin with a snapshot of another estate.\n\n"
+	"Admins run the commands, but only a key's owner can delete, share or change it. For "
+	"those commands, run-by names the owner. Run it when logged in as that crypto user, or it "
+	"is refused and shown again.\n\n"
 	"A command is shown only if the HSMs accept it: not for a key that the destination's "
-	"HSM type or mode refuses, or has no room for. What cannot be changed in place is "
-	"deleted first, and replicated after the next comparison, if the HSMs accept the "
-	"replica. A key of which neither cluster would have a copy is deleted only with "
-	"--delete.\n\n"
-	"A difference has no command while another one must be fixed first: HSMs of the source "
-	"that disagree before the destination, keys before an owner who has the wrong role, "
-	"owners and sharees before keys, and users before the quorum values that need them. It "
-	"has none, either, while an HSM that the command must reach has a fault.\n\n"
-	"Some differences no command can fix. Two records of one password always differ, even "
-	"after user change-password. A password record is fixed only if the user can be "
-	"deleted and replicated without a loss: a crypto user who has no keys, with whom no "
-	"key is shared, and who is not registered. For other users the difference stays. It "
-	"does no harm if the passwords are the same. A registration is removed if the source "
-	"has none and the password record differs already; it is never made, because only the "
-	"user can do that. If HSMs of the source have different roles or registrations of a "
-	"user, compare does not know which is right.\n\n"
-	"Users are replicated only if the quorum value of the service user is 1. If values of "
-	"the destination, or of a key, are 2 or more, the commands need approvals as usual.\n\n"
+	"HSM type or mode refuses, or has no room for. An object that cannot be changed in place "
+	"is deleted first, and replicated after the next comparison, if the HSMs accept the "
+	"replica. The last copy of a key is deleted only with --delete.\n\n"
+	"A difference has no command while another one must be fixed first. Inconsistencies in "
+	"the source come before the destination, keys before an owner who has the wrong role, "
+	"owners and sharees before keys, and users before the quorum values that need them. Nor "
+	"does it have a command while an HSM that the command must reach has a fault.\n\n"
+	"Some differences cannot be fixed. Two records of one password always differ, even after "
+	"user change-password. A password record is fixed only if the user can be deleted and "
+	"replicated without loss: a crypto user who has no keys, with whom no key is shared, and "
+	"who is not registered. For other users the difference stays. It does no harm if the "
+	"passwords are the same. A registration is removed if the source has none and the "
+	"password record differs already; it is never made, because only the user can do that. If "
+	"HSMs of the source have different roles or registrations for a user, compare does not "
+	"know which is right.\n\n"
+	"Users are replicated only if the quorum value of the user service is 1. If values of the "
+	"destination, or of a key, are 2 or more, the commands need approvals as usual.\n\n"
 	"Keys are found by their references, which are the same in clones. Clusters that are "
 	"not clones of each other (clones is false) have no key in common, and their password "
 	"records are not compared. HSM types, modes and trust anchors are not compared "
 	"either.\n\n"
 	"jq -r '.data.differences[].command // empty' prints the commands, for cloudhsm-cli "
 	"interactive, bash or zsh. Labels with line breaks or invisible characters are written "
-	"in $'', which dash and other plain POSIX shells do not have. The exit status is "
-	"0 if the clusters could be compared, equal or not. In a script, test for equality "
-	"with jq -e .data.equal, whose status is 1 unless it is true.",
+	"in $'', which dash and other plain POSIX shells do not support. The exit status is 0 if "
+	"the clusters could be compared, equal or not. In a script, test for equality with jq -e "
+	".data.equal, whose status is 1 unless it is true.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -24,7 +24,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Remove the estate with all that is in it", "destroy --yes"},
+    {"Remove the estate and everything in it", "destroy --yes"},
 };
 
 static const struct reply_node cluster[] = {{.name = "", .type = REPLY_STRING}};
@@ -173,7 +173,7 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 
 const struct command command_destroy = {
     .path = "destroy",
-    .summary = "Remove the estate with all that is in it",
+    .summary = "Remove the estate and everything in it",
     .description =
 	"Removes the files of the estate: estate.db and the files whose names begin with it, "
 	"estate.key and estate.lock. All clusters, users, keys, backups and audit logs are "

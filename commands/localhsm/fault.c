@@ -23,7 +23,7 @@ static const struct option_choice kinds[] = {
     [FAULT_UNREACHABLE] = {"unreachable", "It does not answer", NULL},
     [FAULT_LOST_WRITE] = {"lost-write", "It confirms changes, and keeps none", NULL},
     [FAULT_SLOW] = {"slow", "It answers a second late", NULL},
-    [FAULT_TAMPER] = {"tamper", "It has wiped itself, and is lost for good", NULL},
+    [FAULT_TAMPER] = {"tamper", "It has erased itself permanently", NULL},
 };
 
 static const struct option_spec set_options[] = {
@@ -52,14 +52,14 @@ static const struct option_spec clear_options[] = {
 	    .name = "hsm-id",
 	    .complete = offer_hsms,
 	    .type = OPTION_STRING,
-	    .help = "HSM whose faults to clear; left out, those of all HSMs",
+	    .help = "HSM whose faults to clear. The default is all HSMs",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
 	{
 	    .name = "kind",
 	    .type = OPTION_ENUM,
-	    .help = "Kind of faults to clear; left out, all kinds",
+	    .help = "Kind of fault to clear. The default is all kinds",
 	    .choices = kinds,
 	    .n_choices = ARRAY_LENGTH(kinds),
 	},
@@ -71,7 +71,7 @@ static const struct example set_examples[] = {
 };
 
 static const struct example list_examples[] = {
-    {"See which faults there are", "fault list"},
+    {"List the current faults", "fault list"},
 };
 
 static const struct example clear_examples[] = {
@@ -191,15 +191,14 @@ const struct command command_fault_set = {
     .path = "fault set",
     .summary = "Give an HSM a fault",
     .description =
-	"Gives an HSM a fault, which clients meet until it is cleared. Open sessions meet it "
+	"Gives an HSM a fault, which affects clients until it is cleared. Open sessions notice it "
 	"at their next command.\n\n"
 	"unreachable: the HSM does not answer. Its logins and session keys are lost. It misses "
 	"all changes that the other HSMs get meanwhile: those users and keys are inconsistent "
 	"afterwards, until they are created again or replicated.\n\n"
 	"lost-write: the HSM confirms every change of users, keys and policies, and keeps none "
 	"of them.\n\n"
-	"slow: every answer of the cluster's HSMs comes a second later. Several slow HSMs are "
-	"no slower than one.\n\n"
+	"slow: the cluster answers one second late. Several slow HSMs are no slower than one.\n\n"
 	"tamper: the HSM has noticed that its case was opened, and has wiped itself. Its users "
 	"and keys are gone, and it does not answer any more. It is in the state DEGRADED, and "
 	"this fault cannot be cleared. After 15 minutes of the estate's clock, another HSM "
@@ -235,8 +234,8 @@ const struct command command_fault_clear = {
     .summary = "Clear the faults of an HSM",
     .description =
 	"Clears the faults of one HSM or of all, of one kind or of all, and prints how many "
-	"there were. What was lost meanwhile stays lost. An HSM that was tampered with cannot "
-	"be repaired: that fault stays, and --kind tamper is refused.",
+	"there were. Changes that an HSM missed are not restored. An HSM that was tampered with "
+	"cannot be repaired: that fault stays, and --kind tamper is refused.",
     .options = clear_options,
     .n_options = ARRAY_LENGTH(clear_options),
     .examples = clear_examples,

@@ -28,12 +28,12 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 
 const struct command command_metrics = {
     .path = "metrics",
-    .summary = "Print the metrics of HSMs, for Prometheus and others",
+    .summary = "Print HSM metrics in a format for Prometheus",
     .description =
-	"Prints what Amazon CloudWatch has of the HSMs of all regions, under its names and in the "
-	"text format of OpenMetrics: keys, sessions, users and health. Temperature and traffic are "
-	"not simulated, and are 0.\n\n"
-	"While serve runs, the same is at /metrics of its address.",
+	"Prints the Amazon CloudWatch metrics of the HSMs in all regions, in the OpenMetrics text "
+	"format: keys, sessions, users and health. Temperature and traffic are not simulated, and "
+	"are 0.\n\n"
+	"While serve runs, they are also available at /metrics.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,

@@ -42,14 +42,13 @@ static const struct option_spec options[] = {
 	    .choices = outputs,
 	    .n_choices = ARRAY_LENGTH(outputs),
 	    .default_text = "text on a terminal, otherwise json",
-	    .help = "Form of the report",
+	    .help = "Format of the report",
 	},
     [OPT_ALL] =
 	{
 	    .name = "all",
 	    .type = OPTION_FLAG,
-	    .help =
-		"Show each command. Left out, the same command many times in a row is shown once",
+	    .help = "Show every command. By default, repeats of a command are shown once",
 	},
     [OPT_PRICE] =
 	{
@@ -57,7 +56,7 @@ static const struct option_spec options[] = {
 	    .type = OPTION_STRING,
 	    .metavar = "PRICE",
 	    .flags = OPTION_NOT_EMPTY,
-	    .help = "Price of an HSM for an hour, such as 1.45, to show what the HSMs cost",
+	    .help = "Hourly price of an HSM, such as 1.45, for the cost estimate",
 	},
     [OPT_CALLS_PER_SECOND] =
 	{
@@ -67,12 +66,12 @@ static const struct option_spec options[] = {
 	    .min = 1,
 	    .max = CALLS_A_SECOND_MAX,
 	    .default_text = "1",
-	    .help = "How many commands of cloudhsm-cli the real service takes in a second",
+	    .help = "Number of cloudhsm-cli commands that AWS handles per second",
 	},
 };
 
 static const struct example examples[] = {
-    {"Show what a rehearsal has changed, and what it met", "report"},
+    {"Show the changes and refusals of a rehearsal", "report"},
     {"Write it for a change board, with the costs of the HSMs",
 	"report --output html --price 1.45"},
 };
@@ -373,17 +372,15 @@ const struct command command_report = {
     .path = "report",
     .summary = "Show what was rehearsed, and what to check on the real service",
     .description =
-	"Shows what the journal of the estate says: the commands that were run, in order, with "
-	"what "
-	"each changed and why it was refused; how the estate differs from what it was before, by "
-	"user and kind of key; about how long the commands take on the real service, and for how "
-	"many hours HSMs are paid meanwhile.\n\n"
-	"Its last list is for the real service: each guess that the rehearsal met. There it is not "
-	"known what the service does or says, and localhsm did what is most likely.\n\n"
+	"Summarizes the journal of the estate. The report lists the commands in order, with what "
+	"each changed or why it was refused, and the overall changes by user and kind of key. It "
+	"estimates how long the commands take on AWS, and how many HSM hours are billed.\n\n"
+	"The last section lists the guesses that the rehearsal relied on. Check these on AWS: its "
+	"behaviour or wording is unknown there, and localhsm chose the most likely one.\n\n"
 	"Times are estimates. The control plane takes as long as with set lag realistic, one "
 	"operation after the other, and each command of cloudhsm-cli takes a second: "
-	"--calls-per-second changes that. What people need to decide and to check is not "
-	"counted.\n\n"
+	"--calls-per-second changes that. The time that people need for decisions and checks is "
+	"not counted.\n\n"
 	"The journal begins with twin, or with set journal on.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -29,11 +29,11 @@ static const struct option_spec options[] = {
 	.help = "Port to listen on; 0 chooses a free one"},
     [OPT_PRINT_ENV] = {.name = "print-env",
 	.type = OPTION_FLAG,
-	.help = "Print what clients need to find the endpoint, and do not serve"},
+	.help = "Print the client settings for the endpoint, and exit"},
 };
 
 static const struct example examples[] = {
-    {"Print the settings of clients, for a shell to evaluate", "serve --print-env"},
+    {"Print the client settings as shell commands", "serve --print-env"},
     {"Print them for another port", "serve --print-env --port 8080"},
 };
 
@@ -124,13 +124,12 @@ const struct command command_serve = {
     .summary = "Serve AWS CLI, SDKs and Terraform",
     .description =
 	"Answers the requests of AWS clients for cloudhsmv2, kms and cloudhsm (Classic), over "
-	"HTTP on this machine alone. "
-	"cloudhsmv2 has the clusters of this estate; kms has keys with real cryptography, "
-	"which the estate keeps, too. Commands can change the estate at the same time.\n\n"
-	"It prints its address when it takes connections, and ends with Ctrl-C or SIGTERM, after "
-	"the request that it is answering. If there is no estate, it is made.\n\n"
-	"Clients need any credentials: signatures and key policies are not checked. The region is "
-	"that of the request.",
+	"HTTP on the loopback address. The clusters and KMS keys are stored in the estate, and "
+	"the cryptography is real. Commands can change the estate at the same time.\n\n"
+	"The server prints its address when it is ready. On Ctrl-C or SIGTERM it finishes the "
+	"current request and exits. The estate is created if it does not exist.\n\n"
+	"Any credentials work: signatures and key policies are not checked. The region is taken "
+	"from the request.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -26,11 +26,11 @@ static const struct option_spec save_options[] = {
 static const struct option_spec load_options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "File that snapshot save has written",
+	.help = "Snapshot file to load",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
-	.help = "Replace the existing estate, with all that it holds"},
+	.help = "Replace the existing estate and everything in it"},
 };
 
 static const struct example save_examples[] = {
@@ -39,7 +39,7 @@ static const struct example save_examples[] = {
 };
 
 static const struct example load_examples[] = {
-    {"Go back to what was saved", "snapshot load lab.snapshot --replace"},
+    {"Restore the saved state", "snapshot load lab.snapshot --replace"},
 };
 
 static const struct reply_node save_members[] = {
@@ -139,12 +139,12 @@ const struct command command_snapshot_save = {
 	"machine.\n\n"
 	"The file contains the key of the estate, because the estate could not be opened "
 	"without it. A user who can read the file has every key and secret of all the HSMs. "
-	"Only its owner can read the file (mode 0600): keep it so.\n\n"
+	"Only its owner can read the file (mode 0600): keep it that way.\n\n"
 	"An existing file is kept, unless --replace is given. If saving fails, no file is "
 	"left.\n\n"
 	"The configurations of client hosts, their CA files and their logs are not in the "
 	"file. snapshot load configures a client host that has no configuration yet. To keep "
-	"the settings of this client host, copy its directory etc, too.",
+	"the settings of this client host, copy its etc directory, too.",
     .options = save_options,
     .n_options = ARRAY_LENGTH(save_options),
     .examples = save_examples,
@@ -158,22 +158,20 @@ const struct command command_snapshot_save = {
 
 const struct command command_snapshot_load = {
     .path = "snapshot load",
-    .summary = "Load an estate from a file of snapshot save",
+    .summary = "Load an estate from a snapshot file",
     .description =
 	"Reads a file that snapshot save has written, and checks all of it before anything is "
 	"changed: that it is complete and unchanged, that its key belongs to its estate, and "
 	"that every row and every key was written by an HSM. Files of older versions of "
 	"localhsm are converted; those of newer versions are refused.\n\n"
-	"An existing estate is kept, unless --replace is given. Then the estate of the file "
-	"replaces it at once or, if the power fails or the command is interrupted, not at all. "
-	"Sessions that have the old estate open get an error at their next command. Nothing of "
-	"the old estate is left: save it first.\n\n"
-	"The file has no configuration of a client host. If this client host has none yet, it "
-	"is configured for the clusters of the file, as localhsm up would do it, and the "
-	"answer has the path as config. So is one whose clusters have the same ids in the "
-	"file but other CAs, as twins do. Any other configuration is not changed; "
-	"if it does "
-	"not fit the clusters of the file, a warning prints the commands that make it fit.",
+	"An existing estate is kept, unless --replace is given. The replacement is atomic, even "
+	"if the power fails or the command is interrupted. Sessions that have the old estate open "
+	"get an error at their next command. Nothing of the old estate is left: save it first.\n\n"
+	"The file has no client configuration. If this client host has none yet, it is configured "
+	"for the clusters of the file, as localhsm up would do it, and the answer has the path as "
+	"config. The same happens if the configured clusters have the same ids as those in the "
+	"file but different CAs, as twins do. Any other configuration is not changed; if it does "
+	"not match the clusters in the file, a warning prints the commands that update it.",
     .options = load_options,
     .n_options = ARRAY_LENGTH(load_options),
     .examples = load_examples,

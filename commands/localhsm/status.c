@@ -24,13 +24,13 @@ static const struct option_spec options[] = {
 	.complete = offer_regions,
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "that of AWS CLI",
+	.default_text = "as in AWS CLI",
 	.help = "Region whose clusters and subnets are shown"},
 };
 
 static const struct example examples[] = {
     {"Show the clusters of the estate", "status"},
-    {"See in which subnets of another region clusters can be created", "status --region eu-west-1"},
+    {"Show the subnets of another region", "status --region eu-west-1"},
     {"Print the same for a script", "status --output json"},
 };
 
@@ -155,12 +155,12 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_status = {
     .path = "status",
-    .summary = "Show what there is in the estate",
+    .summary = "Show the clusters and HSMs of the estate",
     .description =
 	"Shows the clusters of one region with their HSMs, and the subnets in which clusters "
 	"can be created: as a table on a terminal, otherwise as JSON. A cluster has a name if "
 	"it has the tag Name, which apply sets. cloudhsmv2 describe-clusters shows more about "
-	"a cluster. Luna appliances are listed too, those of all regions.",
+	"a cluster. The Luna appliances of all regions are also listed.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -47,7 +47,7 @@ static const struct command_group groups[] = {
     {"clock", "Show and set the time of the estate"},
     {"fault", "Give HSMs faults, and clear them"},
     {"set", "Change a setting of the estate"},
-    {"set journal", "Choose whether the estate has a journal for report"},
+    {"set journal", "Turn the command journal on or off"},
     {"set lag", "Choose how long the control plane takes"},
     {"set password-cost", "Choose how long it takes to check a password"},
     {"cloudhsmv2", "Run operations of the AWS CloudHSM control plane, as AWS CLI does"},

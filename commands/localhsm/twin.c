@@ -28,14 +28,14 @@ static const struct option_spec options[] = {
 	{
 	    .type = OPTION_PATH,
 	    .metavar = "DIRECTORY",
-	    .help = "Directory with the lists, as scripts/collect writes it",
+	    .help = "Directory with the lists, as written by the collect script",
 	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
     [OPT_PASSWORD] =
 	{
 	    .name = "password",
 	    .type = OPTION_SECRET,
-	    .help = "Password of all users whom --credentials does not name. Left out, it is "
+	    .help = "Password for users who are not listed in --credentials. The default is "
 		    "LOCALHSM_ADMIN_PASSWORD",
 	},
     [OPT_CREDENTIALS] =
@@ -49,8 +49,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Make a twin of the clusters that the lists in a directory show",
-	"twin lists --password Passw0rd!"},
+    {"Copy the clusters whose lists are saved in a directory", "twin lists --password Passw0rd!"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -251,31 +250,32 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_twin = {
     .path = "twin",
-    .summary = "Make clusters like those that lists of real ones show",
+    .summary = "Create local copies of real clusters from their user and key lists",
     .description =
-	"Reads lists of real clusters and makes clusters of the same shape: HSM type and mode, "
-	"HSMs with their ids and addresses, users with their roles, keys with their references, "
-	"attributes, owners and sharees, quorum values, trust anchors for clients, and backups. "
-	"Key material and passwords are new. Scripts and runbooks for the real clusters run here "
-	"unchanged.\n\n"
+	"Reads lists that were saved from real clusters, and creates local clusters with the same "
+	"HSM type and mode, HSMs with their ids and addresses, users with their roles, keys with "
+	"their references, attributes, owners and sharees, quorum values, trust anchors for "
+	"clients, and backups. Key material and passwords are new. Scripts and runbooks for the "
+	"real clusters run here unchanged.\n\n"
 	"The script collect in the directory share/localhsm of the installation writes such lists "
-	"on a host of the real client, with commands that only list. To make them by hand, save "
-	"the answers of 'aws cloudhsmv2 describe-clusters' and 'describe-backups' in a directory. "
-	"In a subdirectory with the id of a cluster as its name, save those of 'user list', "
-	"'cluster hsm-info', 'quorum token-sign list-quorum-values' and, for hsm2m.medium, "
-	"'cluster mtls list-trust-anchors'. Then run 'key list --verbose --max-items 20000' as "
-	"each crypto user, and save it there as <username>.json. Without --max-items the answer "
-	"has only 10 keys.\n\n"
+	"on a real client host, with read-only commands. To make them by hand, save the answers "
+	"of 'aws cloudhsmv2 describe-clusters' and 'describe-backups' in a directory. In a "
+	"subdirectory named after the cluster id, save those of 'user list', 'cluster hsm-info', "
+	"'quorum token-sign list-quorum-values' and, for hsm2m.medium, 'cluster mtls "
+	"list-trust-anchors'. Then run 'key list --verbose --max-items 20000' as each crypto "
+	"user, and save it there as <username>.json. Without --max-items the answer has only 10 "
+	"keys.\n\n"
 	"A file may have several answers with other text between them. twin reads logs of "
 	"terminals and CI jobs, answers of SSM and Ansible, text and YAML of AWS CLI, and UTF-16. "
-	"Of Client SDK 3 it reads listUsers, findAllKeys, findKey, getKeyInfo, getAttribute and "
+	"From Client SDK 3 it reads listUsers, findAllKeys, findKey, getKeyInfo, getAttribute and "
 	"getMValue: save the commands with their answers, or name each file after the key's "
 	"handle.\n\n"
 	"The answer begins with complete. It is false, and a warning says so, if there is a gap: a "
-	"list with fewer keys than its total_key_count, a crypto user without a list, a file that "
-	"gave nothing, a key that the HSMs refuse. The clusters are made all the same. differences "
-	"has the gaps first, and then what was presumed or skipped, each with its reason. No list "
-	"shows what a backup holds: here it has the users and keys of its cluster.\n\n"
+	"list with fewer keys than its total_key_count, a crypto user without a list, a file "
+	"without usable data, a key that the HSMs refuse. The clusters are still created. "
+	"differences lists the gaps first, and then what was presumed or skipped, each with its "
+	"reason. No list shows what a backup holds: here it has the users and keys of its "
+	"cluster.\n\n"
 	"If one of the real clusters was made from a backup of another, they are clones here too. "
 	"Users who are registered for a second factor or a quorum get new RSA keys: user-keys is "
 	"the directory of the private keys, <cluster id>/<username>.pem.\n\n"

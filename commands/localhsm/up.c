@@ -42,7 +42,7 @@ static const struct option_choice types[] = {
     {.value = "luna", .help = "Appliances of CloudHSM Classic, not a cluster"},
 };
 static const struct option_choice modes[] = {
-    {.value = "FIPS", .help = "Algorithms that are validated for FIPS only"},
+    {.value = "FIPS", .help = "Only FIPS-validated algorithms"},
     {.value = "NON_FIPS", .help = "All algorithms of the service; not for hsm1.medium"},
 };
 
@@ -65,22 +65,21 @@ static const struct option_spec options[] = {
 	.min = 1,
 	.max = CLUSTER_HSMS_MAX,
 	.default_text = DIGITS_OF(LAB_HSMS_DEFAULT),
-	.help = "Number of HSMs, in one zone after the other"},
+	.help = "Number of HSMs, spread over the availability zones"},
     [OPT_SOURCE_BACKUP_ID] = {.name = "source-backup-id",
 	.complete = offer_backups,
 	.type = OPTION_STRING,
-	.help = "Id or ARN of a backup that the cluster is made from. Users and keys are those of "
-		"the backup"},
+	.help = "Id or ARN of a backup to create the cluster from, with its users and keys"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "that of AWS CLI",
+	.default_text = "as in AWS CLI",
 	.help = "Region of the cluster"},
     [OPT_ADMIN_PASSWORD] = {.name = "admin-password",
 	.type = OPTION_SECRET,
 	.metavar = "PASSWORD",
-	.help = "Password of the first admin. Left out, it is LOCALHSM_ADMIN_PASSWORD, or asked "
-		"for on the terminal. Not needed with a backup"},
+	.help = "Password of the first admin. The default is LOCALHSM_ADMIN_PASSWORD, or a "
+		"prompt. Not needed with a backup"},
     [OPT_PARTITIONS] = {.name = "partitions",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
@@ -100,7 +99,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Make an hsm2m.medium cluster of two HSMs in FIPS mode", "up --admin-password Passw0rd!"},
-    {"Make an hsm1.medium cluster, to rehearse leaving it",
+    {"Make an hsm1.medium cluster, to rehearse migrating from it",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
     {"Make a clone of a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
     {"Make a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
@@ -232,16 +231,16 @@ const struct command command_up = {
 	"Creates a cluster and its HSMs, makes a CA and signs the cluster's certificate with "
 	"it, initialises the cluster, activates it with the password of its first admin, who "
 	"is named admin, and adds it to the configuration of the client host. After that, "
-	"cloudhsm-cli can use the cluster. If there is no estate, it is made. If a step fails, or "
-	"the command is interrupted, there is no cluster, and the configuration stays as it is."
-	"\n\n"
+	"cloudhsm-cli can use the cluster. The estate is created if it does not exist. If a step "
+	"fails, or the command is interrupted, there is no cluster, and the configuration stays "
+	"as it is.\n\n"
 	"If the configuration has several clusters, commands of cloudhsm-cli need the option "
 	"--cluster-id: a warning on standard error lists the ids.\n\n"
 	"A cluster that is made from a backup is not initialised or activated: it has the "
 	"users, the keys and the CA of the cluster that was backed up.\n\n"
-	"Each cluster has a CA file of its own in the directory etc of the client host. The "
-	"private key of the CA is not kept. If you need one, make the cluster with cloudhsmv2 "
-	"and openssl instead.\n\n"
+	"Each cluster has its own CA file in the etc directory of the client host. The private "
+	"key of the CA is not kept. If you need one, make the cluster with cloudhsmv2 and openssl "
+	"instead.\n\n"
 	"With --hsm-type luna it makes appliances of CloudHSM Classic: one by default, in NON_FIPS "
 	"mode. Each is initialised with the admin's password, and has partitions named partition1, "
 	"partition2 and so on, which ckdemo and cmu see as slots.",

@@ -12,7 +12,7 @@
 	"no real HSM is reached"
 #define SDK3_ENVIRONMENT                                                                           \
 	"LOCALHSM_HOME\tThe directory of the estate.\n"                                            \
-	"LOCALHSM_CLIENT\tThe directory of the client host, in the place of /opt/cloudhsm."
+	"LOCALHSM_CLIENT\tThe directory of the client host, in place of /opt/cloudhsm."
 
 /* The first member of both programs' state. */
 struct sdk3_app {

@@ -18,8 +18,8 @@ enum key_purpose { KEY_TO_SIGN, KEY_TO_VERIFY, KEY_TO_ENCRYPT, KEY_TO_DECRYPT, K
 
 /*
  * The checks are those of key_sign and key_verify, with their errors; a key whose quorum wants
- * approvals is refused as there. *use is for key_use_free. Whether the key may still be used later
- * is for the caller to ask: see client_is_unchanged.
+ * approvals is refused as there. *use is for key_use_free. The key is not checked again, so reopen
+ * it after the estate has changed.
  */
 MUST_CHECK int key_use_open(struct connection *connection, const struct sign_parameters *parameters,
     enum key_purpose purpose, uint64_t handle, struct key_use **use, struct error *err);

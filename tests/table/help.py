@@ -88,6 +88,11 @@ class HelpTest(LabTest):
             self.assertEqual(result.stderr, "", command)
         self.assertIn(begin, self.estate.run("localhsm").stderr)
 
+    def test_examples_of_the_cloudhsm_cli_page_work(self):
+        examples = section(ManTest.text_of("cloudhsm-cli"), "EXAMPLES")
+        result = self.estate.shell("\n".join(re.findall(r"(?m)^ {10,}(.*)", examples)))
+        self.assertEqual(re.findall(r'"error_code": (\d)', result.stdout), ["0"] * 6, str(result))
+
     def test_help_as_a_word(self):
         for words in (["help"], ["help", "key"], ["help", "key", "wrap", "rsa-aes"],
                       ["key", "help", "list"], ["key", "help"]):
@@ -114,7 +119,8 @@ class ManTest(unittest.TestCase):
     def setUp(self):
         self.commands = [command for command in tables.commands() if not command.later]
 
-    def text_of(self, page):
+    @staticmethod
+    def text_of(page):
         path = os.path.join(MAN_DIRECTORY, f"{page}.1")
         rendered = subprocess.run(["mandoc", "-T", "utf8", "-O", "width=100", path], check=True,
                                   capture_output=True, encoding="utf-8").stdout

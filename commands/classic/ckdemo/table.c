@@ -50,7 +50,7 @@ static const struct guess guesses[] = {
 	"that the FIPS policy refuses derivation by encryption, secp256k1, and new RSA keys with "
 	"an exponent below 65537"},
     {NULL, NULL,
-	"the room that each object takes, and how handles, OUIDs and fingerprints are computed"},
+	"the space that each object takes, and how handles, OUIDs and fingerprints are computed"},
     {NULL, NULL,
 	"that the Crypto Officer's login to an HA group gives each member the objects that it "
 	"lacks"},

@@ -63,7 +63,7 @@ const struct command lunash_partition_contents = {
     .path = "partition showContents",
     .summary = "List the objects of a partition",
     .description =
-	"Lists the label, type and handle of each object, also if no client has the partition.",
+	"Lists the label, type and handle of each object, even if no client has the partition.",
     TAKES(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer")),
     FOR_EXAMPLE(
 	"List the objects", "partition showContents -partition partition1 -password password"),

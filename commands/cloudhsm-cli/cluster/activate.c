@@ -18,8 +18,8 @@ static const struct option_spec options[] = {
 	{
 	    .name = "password",
 	    .type = OPTION_SECRET,
-	    .help = "Password that the first admin is to have, in clear. Left out, it is asked for "
-		    "twice on the terminal",
+	    .help = "Password for the first admin, in plain text. If omitted, you are prompted "
+		    "twice",
 	    .flags = OPTION_IN_USAGE,
 	},
 };

@@ -13,7 +13,7 @@
 static const struct option_spec options[] = {CLUSTER_ID_OPTION};
 
 static const struct example examples[] = {
-    {"See what the HSMs of the cluster are", "cluster hsm-info"},
+    {"Show the model and versions of each HSM", "cluster hsm-info"},
 };
 
 static const struct reply_node hsm_fields[] = {
@@ -77,11 +77,11 @@ const struct command command_cluster_hsm_info = {
     .path = "cluster hsm-info",
     .summary = "List info about each HSM in the cluster",
     .description =
-	"Lists make, versions and FIPS state of each HSM of the cluster that answers. No login "
-	"is needed.\n\n"
+	"Lists the vendor, model, versions and FIPS state of each HSM of the cluster that "
+	"answers. No login is needed.\n\n"
 	"All values are strings. The service shows neither the HSM's id nor its address here; "
-	"localhsm status does. What an hsm2m.medium says of its make and versions is not "
-	"published: those values are our guess, and scripts should not depend on them.",
+	"localhsm status does. AWS does not publish the model and versions of an hsm2m.medium: "
+	"those values are our guess, and scripts should not depend on them.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Take away the first trust anchor",
+    {"Remove the first trust anchor",
 	"cluster mtls deregister-trust-anchor --certificate-reference 0x01"},
 };
 
@@ -96,8 +96,8 @@ const struct command command_cluster_mtls_deregister_trust_anchor = {
     .description =
 	"Removes a trust anchor from every HSM of the cluster. Connections of clients whose "
 	"certificate verified under it are dropped, with their logins. If the cluster accepts "
-	"only clients with a certificate, removing the last anchor locks out all clients. The "
-	"way back is a new cluster from a backup that was taken before: it still has the "
+	"only clients with a certificate, removing the last anchor locks out all clients. To "
+	"recover, create a new cluster from an earlier backup that still has the "
 	"anchor.\n\n" APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),

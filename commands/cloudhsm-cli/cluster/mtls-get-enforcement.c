@@ -12,7 +12,7 @@
 static const struct option_spec options[] = {CLUSTER_ID_OPTION};
 
 static const struct example examples[] = {
-    {"Look whether clients need a certificate", "cluster mtls get-enforcement"},
+    {"Check whether clients need a certificate", "cluster mtls get-enforcement"},
 };
 
 static const struct reply_node answer_fields[] = {

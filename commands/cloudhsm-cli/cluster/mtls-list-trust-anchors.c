@@ -47,10 +47,10 @@ const struct command command_cluster_mtls_list_trust_anchors = {
     .path = "cluster mtls list-trust-anchors",
     .summary = "List the trust anchors for mutual TLS with the cluster",
     .description =
-	"Lists the certificates that clients are trusted by, with the reference that cluster "
-	"mtls deregister-trust-anchor takes. cluster-coverage is \"full\" when every HSM of "
-	"the cluster has the anchor, otherwise \"inconsistent\": register it again to repair "
-	"that. No login is needed.\n\n" MTLS_TEXT,
+	"Lists the CA certificates that verify clients, with the reference that cluster mtls "
+	"deregister-trust-anchor takes. cluster-coverage is \"full\" when every HSM of the "
+	"cluster has the anchor, otherwise \"inconsistent\": register it again to repair that. No "
+	"login is needed.\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -23,8 +23,8 @@ static const struct option_spec options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_LIST,
-	    .help = "File with the trust anchor, in PEM; several files make one chain, in their "
-		    "order",
+	    .help = "PEM file with the trust anchor. Several files form one chain, in the order "
+		    "given",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
@@ -71,14 +71,14 @@ const struct command command_cluster_mtls_register_trust_anchor = {
     .path = "cluster mtls register-trust-anchor",
     .summary = "Register a trust anchor for mutual TLS with the cluster",
     .description =
-	"Gives every HSM of the cluster a certificate that clients are trusted by: a "
-	"self-signed root, or a chain in order from the one that signs clients up to a "
-	"self-signed root. PEM, at most 6,980 bytes; keys of EC P-256, P-384 or P-521, or RSA "
-	"of 2048, 3072 or 4096 bits. A cluster has at most two anchors. The files may be "
-	"pipes, and have text beside the certificates.\n\n"
+	"Gives every HSM of the cluster a CA certificate that verifies clients: a self-signed "
+	"root, or a chain in order from the one that signs clients up to a self-signed root. It "
+	"must be PEM of at most 6,980 bytes. Keys must be EC P-256, P-384 or P-521, or RSA of "
+	"2048, 3072 or 4096 bits. A cluster has at most two anchors. The files may be pipes, and "
+	"may contain text around the certificates.\n\n"
 	"From then on a client that presents a certificate must present one that verifies "
 	"under an anchor: see configure-cli --client-cert-hsm-tls-file and "
-	"--client-key-hsm-tls-file. Clients without one are taken until cluster mtls "
+	"--client-key-hsm-tls-file. Clients without one are accepted until cluster mtls "
 	"set-enforcement says otherwise.\n\n"
 	"Anchors are not synchronised automatically. To give one to an HSM that lacks it, "
 	"register it again: the command then fails with the answer that the anchor is "

@@ -15,8 +15,8 @@ enum option { OPT_CLUSTER_ID, OPT_LEVEL, OPT_APPROVAL };
 
 /* In the order of enum mtls_level. */
 static const struct option_choice levels[] = {
-    {.value = "none", .help = "Take clients with and without a certificate"},
-    {.value = "cluster", .help = "Take only clients with a certificate under a trust anchor"},
+    {.value = "none", .help = "Accept clients with and without a certificate"},
+    {.value = "cluster", .help = "Accept only clients with a certificate under a trust anchor"},
 };
 
 static const struct option_spec options[] = {
@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Take only clients with a certificate", "cluster mtls set-enforcement --level cluster"},
+    {"Accept only clients with a certificate", "cluster mtls set-enforcement --level cluster"},
 };
 
 static const struct reply_node answer_fields[] = {
@@ -70,8 +70,8 @@ const struct command command_cluster_mtls_set_enforcement = {
 	"Sets whether the HSMs accept clients without a certificate. With --level cluster, "
 	"connections of such clients are dropped, with their logins, and new ones fail: Error: "
 	"\"HSM is disconnected\".\n\n"
-	"Only the user whose name is admin may do so, over a connection with a certificate of "
-	"its own: register a trust anchor, run configure-cli with --client-cert-hsm-tls-file "
+	"Only the user whose name is admin may do so, over a connection that uses a client "
+	"certificate: register a trust anchor, run configure-cli with --client-cert-hsm-tls-file "
 	"and --client-key-hsm-tls-file, and start again. Other admins get the text \"An Admin "
 	"must be logged in to set policy on an HSM\", as they do from the "
 	"service.\n\n" APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,

@@ -45,8 +45,8 @@ const struct command command_key_delete = {
     .summary = "Delete a key in the HSM cluster",
     .description =
 	"Deletes one key from every HSM, without asking. Only the crypto user who owns the key may "
-	"do so, and only while its attribute destroyable is true. A backup that was made before "
-	"still holds the key.\n\n"
+	"do so, and only while its attribute destroyable is true. Earlier backups still hold the "
+	"key.\n\n"
 	"The filter must match exactly one key. Deleting one half of a key pair leaves the other "
 	"half.",
     .options = options,

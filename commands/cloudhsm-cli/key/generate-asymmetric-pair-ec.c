@@ -35,7 +35,7 @@ static const struct example examples[] = {
     {"Generate a pair that signs and verifies on P-256",
 	"key generate-asymmetric-pair ec --public-label token-pub --private-label token-priv "
 	"--curve secp256r1 --public-attributes verify=true --private-attributes sign=true"},
-    {"Generate a pair on the curve of Bitcoin and Ethereum whose private key cannot be wrapped",
+    {"Generate a non-extractable pair on the curve that Bitcoin and Ethereum use",
 	"key generate-asymmetric-pair ec --public-label wallet --private-label wallet "
 	"--curve secp256k1 --private-attributes sign=true extractable=false"},
     {"Generate an Ed25519 pair, in a cluster in NON_FIPS mode",
@@ -59,17 +59,17 @@ const struct command command_key_generate_asymmetric_pair_ec = {
     .summary = "Generate an Elliptic-Curve Cryptography (ECC) key pair",
     .description =
 	"Generates an elliptic-curve key pair inside the HSMs. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Neither half may do anything unless its attributes say so: give --public-attributes "
+	"Both halves have all usage attributes off by default: give --public-attributes "
 	"verify=true and --private-attributes sign=true. Attributes that an EC key has no use "
-	"for, such as encrypt and decrypt, are accepted as they are by the service. The private "
-	"key may be extracted (which means: wrapped) unless it is made with "
-	"extractable=false.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
+	"for, such as encrypt and decrypt, are accepted as on AWS. The private key may be "
+	"extracted (wrapped) unless it is made with extractable=false.\n\n" KEY_PAIR_SHARE_TEXT
+	"\n\n"
 	"The answer holds the key objects of both halves. ec-point is the DER OCTET STRING "
 	"around the uncompressed point, as hsm2m.medium prints it, and P-256 is called secp256r1 "
 	"whichever name was given.\n\n"
-	"Pairs on the curve ed25519 are for crypto sign ed25519 and ed25519ph. Only clusters of "
-	"hsm2m.medium in NON_FIPS mode have them: see localhsm-policy(7). Their key-type is ec, "
-	"too, and their ec-point the DER OCTET STRING around the 32 bytes of RFC 8032.",
+	"Pairs on the curve ed25519 are for crypto sign ed25519 and ed25519ph. Only hsm2m.medium "
+	"clusters in NON_FIPS mode have them: see localhsm-policy(7). Their key-type is ec, too, "
+	"and their ec-point is the DER OCTET STRING around the 32 bytes of RFC 8032.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -33,7 +33,7 @@ static const struct example examples[] = {
 	"key generate-asymmetric-pair ml-dsa --public-label release-pub --private-label "
 	"release-priv --mldsa-algorithm ML-DSA-65 --public-attributes verify=true "
 	"--private-attributes sign=true"},
-    {"Generate one with whose private key another crypto user is to sign, too",
+    {"Generate a pair, and share its private key with another crypto user",
 	"key generate-asymmetric-pair ml-dsa --public-label team-pub --private-label team-priv "
 	"--mldsa-algorithm ML-DSA-87 --public-attributes verify=true --private-attributes "
 	"sign=true --share-crypto-users bob"},
@@ -54,18 +54,18 @@ const struct command command_key_generate_asymmetric_pair_ml_dsa = {
     .path = "key generate-asymmetric-pair ml-dsa",
     .summary = "Generate an ML-DSA key pair",
     .description =
-	"Generates a key pair for ML-DSA inside the HSMs: signatures (FIPS 204) that quantum "
-	"computers, too, are expected not to forge. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Neither half may do anything unless its attributes say so: give --public-attributes "
+	"Generates a key pair inside the HSMs for ML-DSA, the post-quantum signature scheme of "
+	"FIPS 204. " KEY_PAIR_OWNER_TEXT "\n\n"
+	"Both halves have all usage attributes off by default: give --public-attributes "
 	"verify=true and --private-attributes sign=true. ML-DSA keys cannot be wrapped, "
 	"unwrapped or imported, whatever their attributes: the private key stays in its cluster "
 	"and in clones of it.\n\n"
 	"Only hsm2m.medium has ML-DSA, and in FIPS mode since 2026-09-01 only: see "
-	"localhsm-policy(7). localhsm needs OpenSSL 3.5 for it and refuses the command where it "
-	"runs with an older one.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
+	"localhsm-policy(7). localhsm needs OpenSSL 3.5 for it and refuses the command with an "
+	"older version.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
 	"The answer holds the key objects of both halves, with mldsa-algorithm. Their "
-	"key-length-bytes is that of the keys as FIPS 204 encodes them, and their check-value "
-	"the beginning of the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
+	"key-length-bytes is the length of the FIPS 204 encoding, and their check-value is the "
+	"beginning of the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

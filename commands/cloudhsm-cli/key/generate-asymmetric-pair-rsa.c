@@ -36,7 +36,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Generate the pair with which another cluster is to hand over its keys",
+    {"Generate a wrapping pair, to receive keys from another cluster",
 	"key generate-asymmetric-pair rsa --public-label transport --private-label transport "
 	"--modulus-size-bits 2048 --public-exponent 65537 --public-attributes wrap=true "
 	"--private-attributes unwrap=true"},
@@ -60,11 +60,11 @@ const struct command command_key_generate_asymmetric_pair_rsa = {
     .summary = "Generate an RSA key pair",
     .description =
 	"Generates an RSA key pair inside the HSMs. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Neither half may do anything unless its attributes say so: give --public-attributes "
+	"Both halves have all usage attributes off by default: give --public-attributes "
 	"verify=true or wrap=true, and --private-attributes sign=true or unwrap=true. wrap is "
 	"for public keys only and unwrap for private keys only. The private key may be extracted "
-	"(which means: wrapped) unless it is made with extractable=false. There is no --label "
-	"and no --attributes for a pair.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
+	"(wrapped) unless it is made with extractable=false. There is no --label and no "
+	"--attributes for a pair.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
 	"The answer holds the key objects of both halves. Their check-value is the beginning of "
 	"the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
     .options = options,

@@ -23,7 +23,7 @@ static const struct option_choice encodings[] = {
 	.help = "PEM file that refers to a private RSA or EC key in the HSMs"},
     [PEM] = {.value = "pem", .help = "PEM file of a public key"},
     [CLOUDHSM_REFERENCE_PEM] = {.value = "cloudhsm-reference-pem",
-	.help = "PEM file of CloudHSM's own that refers to any private key in the HSMs"},
+	.help = "PEM file in CloudHSM's format that refers to any private key in the HSMs"},
 };
 
 static const struct option_spec options[] = {
@@ -41,18 +41,18 @@ static const struct option_spec options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_PATH,
-	    .help = "File to write. One that exists is replaced",
+	    .help = "File to write. An existing file is replaced",
 	    .flags = OPTION_REQUIRED,
 	},
-    [OPT_FILTER] = FILTER_OPTION("filter", "the key to write the file of", OPTION_REQUIRED),
+    [OPT_FILTER] = FILTER_OPTION("filter", "the key for the file", OPTION_REQUIRED),
 };
 
 static const struct example examples[] = {
     {"Export the public key of a pair",
 	"key generate-file --encoding pem --path exported.pem --filter attr.label=wrapping"},
-    {"The same by the private half: what is written is the public key",
+    {"Export the public key by selecting the private key",
 	"key generate-file --encoding pem --path sign.pem --filter attr.label=sign-priv"},
-    {"Write a file that stands for the private key, for the OpenSSL provider",
+    {"Write a file that refers to the private key, for the OpenSSL provider",
 	"key generate-file --encoding cloudhsm-reference-pem --path sign-reference.pem --filter "
 	"attr.label=sign-priv"},
 };
@@ -104,29 +104,28 @@ const struct command command_key_generate_file = {
     .summary = "Generate a key file from a key in the HSM cluster. This command does not export "
 	       "any private key data from the HSM",
     .description =
-	"Writes the public key of an RSA, EC or ML-DSA key to a file, or a file that stands "
-	"for its private key. Secret keys have neither and are refused.\n\n"
+	"Writes the public key of an RSA, EC or ML-DSA key to a file, or a file that refers to "
+	"its private key. Secret keys have neither and are refused.\n\n"
 	"pem: the public key as PEM SubjectPublicKeyInfo (BEGIN PUBLIC KEY), which openssl "
-	"reads. The filter may hit a public key, a private key, or both halves of one pair; "
-	"the file always holds the public key.\n\n"
+	"reads. The filter may match a public key, a private key, or both halves of one pair; the "
+	"file always holds the public key.\n\n"
 	"reference-pem and cloudhsm-reference-pem: the reference of a private key and its "
 	"public half, and nothing else of the key, which never leaves the HSMs. The filter "
-	"must hit the private key alone. Such a file is of no use without the HSMs.\n\n"
+	"must match only the private key. Such a file is of no use without the HSMs.\n\n"
 	"A reference-pem file looks like an ordinary private key. A program that has loaded "
 	"neither the engine nor the provider may make invalid signatures with it and report no "
 	"error: OpenSSL does with EC keys, Java also with RSA keys. The command warns of that on "
 	"standard error. cloudhsm-reference-pem is safe, because only the provider reads it.\n\n"
 	"A reference-pem file of an RSA key is BEGIN RSA PRIVATE KEY (PKCS #1), with the "
 	"modulus and the public exponent as they are, the reference in place of the private "
-	"exponent, and 0 for each other number. Of an EC key it is BEGIN EC PRIVATE KEY (RFC "
+	"exponent, and 0 for each other number. For an EC key it is BEGIN EC PRIVATE KEY (RFC "
 	"5915), with the curve and the public point as they are and the reference in place of "
 	"the private number. Ed25519 and ML-DSA keys have no such file.\n\n"
-	"A cloudhsm-reference-pem file may be of any private key. It is BEGIN CLOUDHSM KEY "
+	"A cloudhsm-reference-pem file can refer to any private key. It is BEGIN CLOUDHSM KEY "
 	"REFERENCE around a DER SEQUENCE of the version, which is 1, the reference, and the "
-	"SubjectPublicKeyInfo. The service's own bytes are not published for either form.\n\n"
-	"The file is written whole or not at all, with the permissions that the umask leaves "
-	"of 0644, and replaces one that is there. The encoding ksp-key-reference is for "
-	"Windows only and not known here.",
+	"SubjectPublicKeyInfo. AWS does not publish either format.\n\n"
+	"The file is written atomically, with mode 0644 less the umask, and replaces an existing "
+	"file. The encoding ksp-key-reference is for Windows only and is not supported.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -29,15 +29,15 @@ const struct command command_key_generate_symmetric_aes = {
     .description =
 	"Generates an AES key inside the HSMs. The crypto user who runs the command becomes its "
 	"owner: the only one who can share, change, wrap or delete it. Keys of 16, 24 and 32 bytes "
-	"are those of AES-128, AES-192 and AES-256.\n\n"
-	"Unless --attributes says otherwise the key may sign and verify, may be extracted (which "
-	"means: wrapped), and may neither encrypt, decrypt, derive, wrap nor unwrap. "
-	"extractable=false makes a key that can never be wrapped: its never-extractable is true. "
-	"The attribute token cannot be given; --session makes a session key.\n\n"
+	"are AES-128, AES-192 and AES-256.\n\n"
+	"Unless --attributes says otherwise the key may sign and verify, may be extracted "
+	"(wrapped), and may neither encrypt, decrypt, derive, wrap nor unwrap. extractable=false "
+	"makes a key that can never be wrapped: its never-extractable is true. The attribute "
+	"token cannot be given; --session makes a session key.\n\n"
 	"A token key is written to every HSM of the cluster and needs at least two of them, unless "
 	"the key availability check is switched off with configure-cli.\n\n"
-	"The answer holds the whole key object. Its check-value is the first 3 bytes of what the "
-	"key makes of one block of zeroes.\n\n" QUORUM_VALUES_TEXT("the key"),
+	"The answer holds the whole key object. Its check-value is the first 3 bytes of the "
+	"encryption of a zero block.\n\n" QUORUM_VALUES_TEXT("the key"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

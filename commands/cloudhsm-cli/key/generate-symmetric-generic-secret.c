@@ -25,11 +25,10 @@ const struct command command_key_generate_symmetric_generic_secret = {
     .description = "Generates a secret of up to " DIGITS_OF(
 	GENERIC_SECRET_BYTES_MAX) " random bytes inside the HSMs, for HMAC for instance. The "
 				  "crypto user who runs the command becomes its owner.\n\n"
-				  "Attributes, sessions and the two HSMs that a token key needs "
-				  "are as in key "
-				  "generate-symmetric aes. A generic secret has no check value: "
-				  "the field is absent from its "
-				  "key object.\n\n" QUORUM_VALUES_TEXT("the key"),
+				  "Attributes, session keys and the key availability check work "
+				  "as in key generate-symmetric aes. A generic secret has no "
+				  "check value: the field is absent from its key "
+				  "object.\n\n" QUORUM_VALUES_TEXT("the key"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -25,7 +25,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "max-items",
 	    .type = OPTION_U64,
-	    .help = "How many keys to list at most. When there are more, the answer ends with a "
+	    .help = "Maximum number of keys to list. When there are more, the answer ends with a "
 		    "next_token for --starting-token",
 	    .min = 1,
 	    .max = UINT32_MAX,
@@ -35,7 +35,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "starting-token",
 	    .type = OPTION_U64,
-	    .help = "Where to go on: the next_token of the page before",
+	    .help = "Where to continue: the next_token of the page before",
 	    .max = UINT64_MAX,
 	    .numbers = "the next_token of the page before",
 	},
@@ -51,7 +51,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Find a key by its label", "key list --filter attr.label=data"},
-    {"See everything about the private keys of RSA pairs",
+    {"Show all attributes of the RSA private keys",
 	"key list --filter attr.key-type=rsa attr.class=private-key --verbose"},
     {"List keys in pages of two: the second page", "key list --max-items 2 --starting-token 2"},
 };
@@ -133,7 +133,7 @@ const struct command command_key_list = {
 	"cluster-coverage is \"full\" if every HSM has the key, \"inconsistent\" if not, and "
 	"\"session\" for a session key. An attribute on which the HSMs disagree reads "
 	"\"inconsistent\": repair it with key set-attribute. So does the key-coverage of a "
-	"sharee whom some HSMs lack: repair it with key share or key unshare.",
+	"share that is missing on some HSMs: repair it with key share or key unshare.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

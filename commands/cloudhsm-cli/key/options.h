@@ -32,15 +32,15 @@ extern const struct option_choice hash_choices[HASH_CHOICES], mgf_choices[HASH_C
 #define SESSION_OPTION(what)                                                                       \
 	{                                                                                          \
 		.name = "session", .type = OPTION_FLAG,                                            \
-		.help = "Makes a session " what ", which is gone when the login ends and lives "   \
-			"on one HSM only",                                                         \
+		.help = "Creates a session " what ", which exists on one HSM only and is deleted " \
+			"when the login ends",                                                     \
 	}
 
 #define ATTRIBUTES_OPTION(option_name, option_metavar, what)                                       \
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_LIST, .metavar = (option_metavar),           \
-		.help = "Attributes of " what ", each as <KEY_ATTRIBUTE>=<VALUE>, that are to "    \
-			"differ from their defaults",                                              \
+		.help = "Attributes of " what ", each as <KEY_ATTRIBUTE>=<VALUE>, to override "    \
+			"the defaults",                                                            \
 		.complete = complete_attribute,                                                    \
 	}
 
@@ -61,15 +61,15 @@ enum key_together { TOGETHER_QUORUM = 1 };
 
 /* Paragraph of the commands that make a key which a quorum may guard. key: "the key". */
 #define QUORUM_VALUES_TEXT(key)                                                                    \
-	"The two quorum values say how many of the owner and the sharees of " key " must approve " \
-	"that it is managed (wrapped, unwrapped with, shared, unshared, its attributes set), and " \
-	"that it is used to sign. They are given together, are " QUORUM_TEXT " each and not more " \
-	"than there are owner and sharees, and cannot be changed afterwards."
+	"The two quorum values say how many of the owner and the sharees of " key " must "         \
+	"approve managing it (wrap, unwrap, share, unshare, set-attribute) and signing with it. "  \
+	"They must be given together. Each is " QUORUM_TEXT ", cannot exceed "                     \
+	"the number of these users, and cannot be changed later."
 
 /* Paragraphs of commands that a key's quorum may guard. service: "key-management". */
 #define KEY_APPROVAL_TEXT(option, service, key)                                                    \
 	"If " key " has a quorum, " option " names the file of a token of the service " service    \
-	" for it, made in this login by quorum token-sign generate and signed by as many of its "  \
+	" for it, made in this login by quorum token-sign generate and signed by enough of its "   \
 	"owner and sharees. It is used up when the command succeeds."
 
 /* text: what it is the hash function of; scheme: what the mask generation function belongs to. */

@@ -41,19 +41,18 @@ enum key_pair_last {
 	[(unsigned)OPT_OWN + (n_own) + LAST_PRIVATE_ATTRIBUTES] =                                  \
 	    ATTRIBUTES_OPTION("private-attributes", "PRIVATE_KEY_ATTRIBUTES", "the private key"),  \
 	[(unsigned)OPT_OWN + (n_own) + LAST_SHARE_CRYPTO_USERS] = SHARE_OPTION("the private key"), \
-	[(unsigned)OPT_OWN + (n_own) + LAST_MANAGE_QUORUM] =                                       \
-	    QUORUM_VALUE_OPTION("manage-private-key-quorum-value",                                 \
-		"Approvals that it takes to manage the private key"),                              \
+	[(unsigned)OPT_OWN + (n_own) + LAST_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                  \
+	    "manage-private-key-quorum-value", "Approvals needed to manage the private key"),      \
 	[(unsigned)OPT_OWN + (n_own) + LAST_USE_QUORUM] = QUORUM_VALUE_OPTION(                     \
-	    "use-private-key-quorum-value", "Approvals that it takes to use the private key")
+	    "use-private-key-quorum-value", "Approvals needed to use the private key")
 
 /* Paragraphs of every description. */
 #define KEY_PAIR_OWNER_TEXT                                                                        \
-	"The crypto user who runs the command owns both halves. They may carry one label: "        \
+	"The crypto user who runs the command owns both halves. They may have the same label: "    \
 	"filters then tell them apart by attr.class=public-key and attr.class=private-key."
 #define KEY_PAIR_SHARE_TEXT                                                                        \
-	"--share-crypto-users and --session mean the private key and both halves, respectively. "  \
-	"Every crypto user sees every public key. Token keys need two HSMs, unless the key "       \
+	"--share-crypto-users applies to the private key, and --session to both halves. Every "    \
+	"crypto user sees every public key. Token keys need two HSMs, unless the key "             \
 	"availability check is switched off with configure-cli.\n\n" QUORUM_VALUES_TEXT(           \
 	    "the private key")
 

@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
 	    .name = "value",
 	    .type = OPTION_LIST,
 	    .metavar = "KEY_ATTRIBUTE_VALUE",
-	    .help = "Value to give it; one with blanks in quotes",
+	    .help = "New value. Quote it if it contains spaces",
 	    .flags = OPTION_REQUIRED | OPTION_ONE_TOKEN | OPTION_ONE_WORD,
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
@@ -104,14 +104,12 @@ const struct command command_key_set_attribute = {
 	"Changes one attribute of one key, on every HSM. Only the crypto user who owns the key may "
 	"do so. The attribute trusted is for admins only, and the only one that they can set.\n\n"
 	"Can be set either way: label, id, encrypt, decrypt, derive, sign, verify, wrap, unwrap "
-	"and "
-	"destroyable. Can be set one way only: extractable and modifiable to false, "
+	"and destroyable. Can be set one way only: extractable and modifiable to false, "
 	"wrap-with-trusted to true, and token to true, which turns a session key into a token key. "
-	"A "
-	"public key cannot unwrap, a private key cannot wrap. On hsm1.medium neither id nor "
-	"extractable can be set, nor derive of an RSA key. What tells how a key came about, such "
-	"as "
-	"local, always-sensitive, never-extractable and check-value, can never be set.\n\n"
+	"A public key cannot unwrap, a private key cannot wrap. On hsm1.medium neither id nor "
+	"extractable can be set, nor derive of an RSA key. Attributes that describe a key's "
+	"origin, such as local, always-sensitive, never-extractable and check-value, can never be "
+	"set.\n\n"
 	"A key whose modifiable is false cannot be changed any more.\n\n" KEY_APPROVAL_TEXT(
 	    "--approval", "key-management", "the key") " An admin who sets trusted needs none.",
     .options = options,

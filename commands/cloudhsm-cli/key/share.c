@@ -24,9 +24,9 @@ const struct command command_key_share = {
 	"attributes allow, but may not delete, export, wrap, share, unshare or change it. Only the "
 	"owner of a key may share it, with at most 7 users.\n\n"
 	"key list --verbose shows the sharees in shared-users, the newest last. Secret and private "
-	"token keys can be shared; public keys are seen by every crypto user anyway. --role admin "
-	"is accepted by the option and then refused, since admins use no "
-	"keys.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management", "the key"),
+	"token keys can be shared; every crypto user already sees public keys. --role admin is "
+	"accepted by the option and then refused, since admins use no keys.\n\n" KEY_APPROVAL_TEXT(
+	    "--approval", "key-management", "the key"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -33,9 +33,9 @@ struct key_view;
 		    ATTRIBUTES_OPTION("attributes", "KEY_ATTRIBUTES", "the " what),                \
 		[SYMMETRIC_SHARE] = SHARE_OPTION("the " what),                                     \
 		[SYMMETRIC_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                                   \
-		    "manage-key-quorum-value", "Approvals that it takes to manage the key"),       \
+		    "manage-key-quorum-value", "Approvals needed to manage the key"),              \
 		[SYMMETRIC_USE_QUORUM] = QUORUM_VALUE_OPTION(                                      \
-		    "use-key-quorum-value", "Approvals that it takes to use the key"),             \
+		    "use-key-quorum-value", "Approvals needed to use the key"),                    \
 	}
 
 enum key_symmetric_option {

@@ -12,7 +12,7 @@ static const struct option_spec options[] =
     KEY_SHARING_OPTIONS("the key to unshare", "Username of the user whom the key is shared with");
 
 static const struct example examples[] = {
-    {"Take a key away from bob",
+    {"Stop sharing a key with bob",
 	"key unshare --filter attr.label=lent --username bob --role crypto-user"},
 };
 
@@ -20,10 +20,9 @@ const struct command command_key_unshare = {
     .path = "key unshare",
     .summary = "Unshare a key in the HSM cluster with another user",
     .description =
-	"Ends the sharing of a key with a crypto user, who from then on neither sees nor uses it. "
-	"Only the owner of a key may unshare it. A key with a quorum stays shared with as many "
-	"users as the quorum wants.\n\n" KEY_APPROVAL_TEXT(
-	    "--approval", "key-management", "the key"),
+	"Stops sharing a key with a crypto user, who can then no longer see or use it. Only the "
+	"owner of a key may unshare it. A key with a quorum stays shared with as many users as "
+	"the quorum requires.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management", "the key"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -53,8 +53,8 @@ const struct command command_quorum_token_sign_delete = {
     .summary = "Delete one or more Quorum Tokens",
     .description =
 	"Deletes tokens from every HSM of the cluster: your own, or those of all users. Files "
-	"of deleted tokens approve nothing any more. Admins only. If there are none, that is "
-	"not an error.",
+	"of deleted tokens can no longer approve anything. Admins only. If there are none, that "
+	"is not an error.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

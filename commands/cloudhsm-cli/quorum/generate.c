@@ -119,19 +119,19 @@ const struct command command_quorum_token_sign_generate = {
 	"    --filter attr.label=data --token usage.token\n\n"
 	"Admins get tokens for the services user, quorum and cluster, one at a time for each; "
 	"crypto users get tokens for key-usage and key-management of a key that is theirs or "
-	"shared with them, which --filter selects. The service cluster is for hsm2m.medium "
+	"shared with them, which --filter selects. The cluster service is for hsm2m.medium "
 	"only.\n\n"
-	"An approver decodes the member token of the file, which is the SHA-256 of its "
+	"An approver decodes the token member of the file, which is the SHA-256 of its "
 	"approval_data, and signs it: openssl pkeyutl -sign -inkey user.key -pkeyopt "
-	"digest:sha256 -in token.bin. The signature goes into the list signatures, in base64, "
-	"as an object with username, role (admin or crypto-user) and signature. The user who "
-	"generates the token can be one of the approvers. Hand the file to the --approval of "
-	"the operation.\n\n"
+	"digest:sha256 -in token.bin. The signature goes into the signatures list, in base64, as "
+	"an object with username, role (admin or crypto-user) and signature. The user who "
+	"generates the token can be one of the approvers. Pass the file to the operation with "
+	"--approval.\n\n"
 	"An HSM that joins meanwhile has no token of its own, and refuses the file: delete the "
 	"token and generate another.\n\n"
-	"A token for registration is asked of no HSM, needs no login, and has another form: "
-	"its value unsigned is signed, and the signature goes into signed. It does not expire. "
-	"See user change-quorum token-sign register.",
+	"A registration token involves no HSM, needs no login, and has a different format: sign "
+	"its unsigned value, and put the signature into signed. It does not expire. See user "
+	"change-quorum token-sign register.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

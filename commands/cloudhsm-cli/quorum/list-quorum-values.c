@@ -46,9 +46,9 @@ const struct command command_quorum_token_sign_list_quorum_values = {
     .summary = "List current quorum values",
     .description =
 	"Lists how many approvals the services user, quorum and (hsm2m.medium only) cluster "
-	"take. 1 means that no approval is needed. Where the HSMs disagree, the highest is "
-	"shown, and a warning on standard error names those where fewer approvals are enough: "
-	"set the value again to repair that. No login is needed.\n\n"
+	"require. 1 means that no approval is needed. If the HSMs disagree, the highest is shown, "
+	"and a warning on standard error names those where fewer approvals are enough: set the "
+	"value again to repair that. No login is needed.\n\n"
 	"Quorum values of keys are in key list --verbose.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -99,11 +99,11 @@ const struct command command_quorum_token_sign_list = {
     .description =
 	"Lists the quorum tokens of all users that can still be used, in the order in which "
 	"they were made. Users can use only their own tokens.\n\n"
-	"Of a token for an admin service it says how many approvals the service takes, and how "
-	"many seconds of its life are left; number-of-approvals is always 0, since signatures "
-	"are checked when the operation is carried out. Tokens for a key service have one entry "
-	"for each user, service and key. Its minimum-token-count is the number of these tokens; "
-	"if the HSMs differ, the lowest.",
+	"For an admin service, it shows the required approvals and the seconds until the token "
+	"expires; number-of-approvals is always 0, since signatures are checked when the "
+	"operation is carried out. Tokens for a key service have one entry for each user, service "
+	"and key. Its minimum-token-count is the number of these tokens; if the HSMs differ, the "
+	"lowest.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -33,7 +33,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "value",
 	    .type = OPTION_U64,
-	    .help = "Approvals that the service takes",
+	    .help = "Number of approvals that the service requires",
 	    .max = UINT8_MAX, /* what is out of range is for the HSM to say */
 	    .flags = OPTION_REQUIRED,
 	},
@@ -41,7 +41,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Let users be managed without approval, as it is at first",
+    {"Allow user management without approval, which is the default",
 	"quorum token-sign set-quorum-value --service user --value 1"},
 };
 
@@ -69,20 +69,18 @@ const struct command command_quorum_token_sign_set_quorum_value = {
     .summary = "Set a quorum value",
     .description =
 	"Sets how many approvals a service needs, on every HSM of the cluster. 1 switches the "
-	"quorum of the service off. A value is " QUORUM_TEXT " and not above the number of admins. Only "
-	"admins who are registered with user change-quorum token-sign register can approve; "
-	"any admin may set the value, registered or not.\n\n"
-	"Raise the values of the services user and quorum both: while that of quorum is 1, any "
-	"admin can lower the others alone, and while that of user is 1, any admin can make "
-	"approvers alone.\n\n" APPROVAL_TEXT(
+	"quorum of the service off. A value is " QUORUM_TEXT " and not above the number of "
+	"admins. Only admins who are registered with user change-quorum token-sign register can "
+	"approve; any admin may set the value, registered or not.\n\n"
+	"Raise the values of both user and quorum. While quorum is 1, a single admin can lower "
+	"the other values. While user is 1, a single admin can create approvers.\n\n" APPROVAL_TEXT(
 	    "quorum") " Lowering a value takes approval as well.\n\n"
 		      "A value can only be lowered with approvals: always keep more registered "
-		      "admins than "
-		      "the value.\n\n"
+		      "admins than the value.\n\n"
 		      "HSMs do not exchange quorum values. An HSM that is joining the cluster, or "
-		      "out of reach, keeps the old value, and one admin alone may do there what "
-		      "takes several elsewhere. A warning on standard error names such HSMs: set "
-		      "the value again once they can be reached.",
+		      "out of reach, keeps the old value, so a single admin may be able to act "
+		      "alone there. A warning on standard error names such HSMs: set the value "
+		      "again once they can be reached.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

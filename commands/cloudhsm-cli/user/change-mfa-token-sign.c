@@ -29,14 +29,13 @@ enum one_of { ONE_OF_CHANGES = 1 };
 
 static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] = CLUSTER_ID_OPTION,
-    [OPT_USERNAME] = USERNAME_OPTION("Username of the user whose MFA is to change"),
+    [OPT_USERNAME] = USERNAME_OPTION("Username of the user whose MFA to change"),
     [OPT_ROLE] = ROLE_OPTION,
     [OPT_CHANGE_PASSWORD] =
 	{
 	    .name = "change-password",
 	    .type = OPTION_SECRET,
-	    .help = "Password that the user is to have from now on, in clear. Left out, it is "
-		    "asked for twice on the terminal",
+	    .help = "New password of the user, in plain text. If omitted, you are prompted twice",
 	},
     [OPT_TOKEN] =
 	{
@@ -57,7 +56,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "change-quorum",
 	    .type = OPTION_FLAG,
-	    .help = "Changes the quorum public key along with that of MFA",
+	    .help = "Changes the quorum public key along with the MFA key",
 	},
 };
 
@@ -142,13 +141,13 @@ const struct command command_user_change_mfa_token_sign = {
 	"it. Crypto users may do so for themselves, admins for every user who is not logged in "
 	"elsewhere.\n\n"
 	"With --token the command asks for the new password twice (unless --change-password "
-	"gives it), writes a file with a value for each HSM, and asks for the path of its "
-	"signed form and of the public key, in PEM. Before you answer, decode each unsigned "
-	"value, sign it with openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256, and "
-	"put the signatures into signed, in base64. The key is RSA of 2048 bits. A session "
-	"that reads a file or a pipe takes its next two lines for the paths.\n\n"
+	"gives it), writes a file with a value for each HSM, and asks for the paths of the signed "
+	"file and of the public key, in PEM. Before you answer, decode each unsigned value, sign "
+	"it with openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256, and put the "
+	"signatures into signed, in base64. The key must be RSA-2048. A session that reads a file "
+	"or a pipe takes its next two lines as the paths.\n\n"
 	"MFA and quorum use one key. A user with MFA is registered for the quorum, too; one "
-	"who is registered with another key must take that one, or change both with "
+	"who is registered with another key must use that key, or change both with "
 	"--change-quorum.\n\n"
 	"--deregister removes the second factor, and the registration that came with it. With "
 	"--change-quorum, it also removes a registration without MFA.\n\n" APPROVAL_TEXT(

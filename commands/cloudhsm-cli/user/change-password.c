@@ -23,7 +23,7 @@ static const struct option_choice yes_or_no[] = {{.value = "true"}, {.value = "f
 	}
 
 static const struct option_spec options[] = {
-    USER_PASSWORD_OPTIONS("Username of the user whose password is to change"),
+    USER_PASSWORD_OPTIONS("Username of the user whose password to change"),
     [OPT_DEREGISTER_MFA] = DEREGISTER_OPTION("deregister-mfa", "DEREGISTER-MFA", "MFA"),
     [OPT_DEREGISTER_QUORUM] = DEREGISTER_OPTION("deregister-quorum", "DEREGISTER-QUORUM", "quorum"),
 };
@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Change your own password",
 	"user change-password --username alice --role crypto-user --password N3wPassw0rd"},
-    {"Change it, and take part in no quorum any more",
+    {"Change it, and remove your quorum registration",
 	"user change-password --username alice --role crypto-user --password N3wPassw0rd "
 	"--deregister-quorum true"},
 };
@@ -59,14 +59,14 @@ const struct command command_user_change_password = {
     .summary = "Change a user's password",
     .description =
 	"Sets a new password for a user on every HSM of the cluster. Crypto users may change their "
-	"own, admins that of anybody. The old password is not asked for. A user who was locked by "
-	"too many wrong passwords is unlocked.\n\n"
-	"A password has " PASSWORD_TEXT ", none of them a colon. Without --password it is asked "
-	"for twice on the terminal; with no terminal the command fails at once.\n\n"
+	"own, and admins may change anyone's. The old password is not asked for. A user who was "
+	"locked by too many wrong passwords is unlocked.\n\n"
+	"A password has " PASSWORD_TEXT ", none of them a colon. Without --password you are "
+	"prompted twice; with no terminal the command fails at once.\n\n"
 	"You can change your own password, but not that of another user who is logged in.\n\n"
 	"A user with a second factor keeps it, but has to register for the quorum again: the "
-	"registration goes with the old password. --deregister-mfa takes the second factor away, "
-	"--deregister-quorum the registration.\n\n" APPROVAL_TEXT(
+	"registration is removed with the old password. --deregister-mfa removes the second "
+	"factor, and --deregister-quorum the registration.\n\n" APPROVAL_TEXT(
 	    "user") " Your own password needs no approval.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -56,11 +56,11 @@ const struct command command_user_change_quorum_token_sign_register = {
 	"that the user's signatures count as approvals: an admin's for the services user, quorum "
 	"and cluster, a crypto user's for keys that are theirs or shared with them. A key that "
 	"was registered before is replaced.\n\n"
-	"The key is RSA of 2048 bits, made outside: openssl genrsa -out user.key 2048, then "
+	"The key must be RSA-2048. Generate it yourself: openssl genrsa -out user.key 2048, then "
 	"openssl rsa -in user.key -pubout -out user.pub. To prove that you have the private half, "
-	"get a token with quorum token-sign generate --service registration, decode its value "
-	"unsigned, sign that (openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256) and "
-	"put the signature into signed, in base64.\n\n"
+	"get a token with quorum token-sign generate --service registration, decode its unsigned "
+	"value, sign that (openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256) and put "
+	"the signature into signed, in base64.\n\n"
 	"MFA and quorum use one key: the key of a user with MFA must be the one that is "
 	"registered for MFA.",
     .options = options,

@@ -30,13 +30,13 @@ const struct command command_user_create = {
     .summary = "Create a new user",
     .description =
 	"Creates a user on every HSM of the cluster. Admins only.\n\n"
-	"A username has " USERNAME_TEXT " characters, which must be letters, digits or _, and is kept in "
+	"A username has " USERNAME_TEXT
+	" characters, which must be letters, digits or _, and is kept in "
 	"lower case: two that differ in case only are the same. A password has " PASSWORD_TEXT ", "
-	"none of them a colon. Without --password it is asked for twice on the terminal; with no "
-	"terminal the command fails at once.\n\n"
-	"A user whom some HSMs have and others do not (cluster-coverage inconsistent in user list) "
-	"is repaired by creating it again with the same role and password.\n\n" APPROVAL_TEXT(
-	    "user"),
+	"none of them a colon. Without --password you are prompted twice; with no terminal the "
+	"command fails at once.\n\n"
+	"If a user is missing on some HSMs (cluster-coverage is inconsistent in user list), "
+	"create the user again with the same role and password.\n\n" APPROVAL_TEXT("user"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -46,13 +46,13 @@ const struct command command_user_delete = {
     .summary = "Delete a user",
     .description =
 	"Deletes a user from every HSM of the cluster. Admins only.\n\n"
-	"Refused for a user who owns keys (delete the keys first, as their owner), and for one "
+	"You cannot delete a user who owns keys (delete the keys first, as their owner), or one "
 	"who is logged in anywhere, yourself included. A username that exists under the other "
 	"role only is not found.\n\n"
-	"Where there is a quorum for users, keep more registered admins than it wants: below "
+	"If user management needs a quorum, keep more registered admins than it requires: below "
 	"that number, no user can be created, deleted or changed any more, and this cannot be "
-	"undone. Keys that were shared with the user are not any longer, whatever their "
-	"quorum: one that has fewer users left than its quorum wants can never be approved "
+	"undone. The user's key shares are removed regardless of quorum. If that leaves a key "
+	"with fewer users than its quorum requires, its operations can never be approved "
 	"again.\n\n" APPROVAL_TEXT("user"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -63,10 +63,10 @@ const struct command command_user_replicate = {
 	"All HSMs of the source must have the user, and agree on role, lock, MFA and "
 	"quorum. An HSM of the destination that has the same user already is not changed; one "
 	"that has another of that name refuses, and the answer says how many did. Each HSM "
-	"takes the user whole or not at all, and what others took stays. Users cannot go from "
+	"stores the whole user or nothing, and successful copies are kept. Users cannot go from "
 	"hsm2m.medium to hsm1.medium.\n\n"
-	"A user who is new to the destination is refused where the quorum of the service user "
-	"is 2 or more there: user create takes the approval that this command cannot.",
+	"If the destination's quorum value for the user service is 2 or more, new users are "
+	"refused, because this command accepts no approval. Use user create instead.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

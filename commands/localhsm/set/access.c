@@ -14,17 +14,17 @@ static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
 	.one_of = 1,
-	.help = "A group of this machine, whose members may use the estate"},
+	.help = "Local group whose members may use the estate"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
 	.one_of = 1,
-	.help = "Only the owner may use the estate, as at first"},
+	.help = "Let only the owner use the estate, which is the default"},
 };
 
 static const struct example examples[] = {
     {"Let a web server that runs as www-data sign with the keys of this estate",
 	"set access --group www-data"},
-    {"Keep the estate for yourself again", "set access --owner-only"},
+    {"Make the estate private again", "set access --owner-only"},
 };
 
 static const struct reply_node members[] = {{.name = "access", .type = REPLY_STRING}};
@@ -52,16 +52,15 @@ const struct command command_set_access = {
     .path = "set access",
     .summary = "Choose who on this machine may use the estate",
     .description =
-	"An estate belongs to the user who made it, and its files are closed to all others. For "
-	"applications that "
-	"run as another user, such as web servers, open it to a group that both are in. Members of "
-	"the group can "
-	"do all that the owner can: read and change the whole estate.\n\n"
+	"An estate belongs to the user who made it, and no other user can read its files. For "
+	"applications that run as another user, such as web servers, open it to a group that both "
+	"users belong to. Members of the group can do everything that the owner can: read and "
+	"change the whole estate.\n\n"
 	"Members must set LOCALHSM_HOME, and need search permission (x) on every directory above "
-	"the estate. To write to it yourself, be a member, too.\n\n"
+	"the estate. To write to it yourself, you must also be a member.\n\n"
 	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
 	"estate: run it again.\n\n"
-	"If there is no estate, it is made.",
+	"The estate is created if it does not exist.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

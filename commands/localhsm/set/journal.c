@@ -13,7 +13,7 @@ static const struct reply_node members[] = {{.name = "journal", .type = REPLY_ST
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static const struct example on_examples[] = {
-    {"Have everything written down before you rehearse a migration", "set journal on"},
+    {"Start recording before you rehearse a migration", "set journal on"},
 };
 
 static const struct example off_examples[] = {
@@ -48,13 +48,14 @@ static int run_off(struct command_context *context, const struct args *args UNUS
 
 const struct command command_set_journal_on = {
     .path = "set journal on",
-    .summary = "Write down which commands are run, and what they change",
+    .summary = "Record commands and the changes that they make",
     .description =
-	"From now on, cloudhsm-cli, configure-cli and localhsm write each command into the estate: "
-	"its words without secrets, its answer, and what it changed. report shows it. twin turns "
-	"the journal on by itself.\n\n"
-	"A journal that is on goes on. One that was turned off is replaced.\n\n"
-	"If there is no estate, it is made.",
+	"From now on, cloudhsm-cli, configure-cli and localhsm record each command in the estate: "
+	"its arguments without secrets, its answer, and what it changed. report shows it. twin "
+	"turns the journal on automatically.\n\n"
+	"If the journal is already on, it continues. If it was turned off, a new one replaces "
+	"it.\n\n"
+	"The estate is created if it does not exist.",
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),
     .reply = &answer,
@@ -65,10 +66,10 @@ const struct command command_set_journal_on = {
 
 const struct command command_set_journal_off = {
     .path = "set journal off",
-    .summary = "Write down no more commands, which is the default",
+    .summary = "Stop recording commands, which is the default",
     .description =
 	"Ends the journal. report still shows it, until set journal on begins another.\n\n"
-	"If there is no estate, it is made.",
+	"The estate is created if it does not exist.",
     .examples = off_examples,
     .n_examples = ARRAY_LENGTH(off_examples),
     .reply = &answer,

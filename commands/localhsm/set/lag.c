@@ -13,11 +13,11 @@ static const struct reply_node members[] = {{.name = "lag", .type = REPLY_STRING
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static const struct example none_examples[] = {
-    {"Have everything done at once, which is the default", "set lag none"},
+    {"Turn the delays off", "set lag none"},
 };
 
 static const struct example realistic_examples[] = {
-    {"Rehearse the waiting, too", "set lag realistic"},
+    {"Rehearse with realistic delays", "set lag realistic"},
 };
 
 static int set(
@@ -51,8 +51,8 @@ const struct command command_set_lag_none = {
     .summary = "Let the control plane finish at once, which is the default",
     .description =
 	"From now on, the control plane finishes each operation at once. Operations that are "
-	"already in progress keep their delay; clock advance brings them to their end.\n\n"
-	"If there is no estate, it is made.",
+	"already in progress keep their delay; use clock advance to finish them.\n\n"
+	"The estate is created if it does not exist.",
     .examples = none_examples,
     .n_examples = ARRAY_LENGTH(none_examples),
     .reply = &answer,
@@ -66,7 +66,7 @@ const struct command command_set_lag_realistic = {
     .summary = "Let the control plane take as long as on the real service",
     .description =
 	"From now on, states such as CREATE_IN_PROGRESS last as long as on the real service. "
-	"The clock of the estate counts; clock advance moves it forward.\n\n"
+	"Delays follow the estate's clock, so clock advance skips them.\n\n"
 	"- Creating a cluster: 30 seconds; initialising it: 180; activating it: 80; deleting "
 	"it: 60\n"
 	"- Creating an HSM: 313 seconds, with a snapshot of another HSM after 49; deleting it: "
@@ -76,7 +76,7 @@ const struct command command_set_lag_realistic = {
 	"Clients wait, too: if a key is on too few HSMs for an operation, they try again for "
 	"87 seconds before the operation fails. Each HSM serves 10 reads and 1 write of "
 	"stored certificates a second. up and apply always finish at once.\n\n"
-	"If there is no estate, it is made.",
+	"The estate is created if it does not exist.",
     .examples = realistic_examples,
     .n_examples = ARRAY_LENGTH(realistic_examples),
     .reply = &answer,

@@ -53,7 +53,7 @@ const struct command command_set_password_cost_fast = {
 	"From now on, new passwords are stored so that a login is cheap: scrypt with N=2^10, "
 	"r=8, p=1. Use it for estates that you throw away. Existing passwords do not "
 	"change.\n\n"
-	"If there is no estate, it is made.",
+	"The estate is created if it does not exist.",
     .examples = fast_examples,
     .n_examples = ARRAY_LENGTH(fast_examples),
     .reply = &answer,
@@ -68,7 +68,7 @@ const struct command command_set_password_cost_standard = {
     .description =
 	"From now on, new passwords are stored so that they are slow to guess: scrypt with "
 	"N=2^14, r=8, p=1. Existing passwords do not change.\n\n"
-	"If there is no estate, it is made.",
+	"The estate is created if it does not exist.",
     .examples = standard_examples,
     .n_examples = ARRAY_LENGTH(standard_examples),
     .reply = &answer,

@@ -27,18 +27,17 @@ enum option { OPT_NUMBER };
 	}
 
 static const struct option_spec clusters_options[] =
-    NUMBER_OPTION(1000, "Clusters of a region. The account of an estate begins with 4");
+    NUMBER_OPTION(1000, "Clusters per region. A new estate allows 4");
 static const struct option_spec hsms_options[] =
-    NUMBER_OPTION(1000, "HSMs of a region. The account of an estate begins with 6");
-static const struct option_spec per_cluster_options[] =
-    NUMBER_OPTION(CLUSTER_HSMS_MAX, "HSMs of a cluster. An estate begins with " DIGITS_OF(
-					CLUSTER_HSMS_MAX) ", the most that there can be");
+    NUMBER_OPTION(1000, "HSMs per region. A new estate allows 6");
+static const struct option_spec per_cluster_options[] = NUMBER_OPTION(CLUSTER_HSMS_MAX,
+    "HSMs per cluster. A new estate allows " DIGITS_OF(CLUSTER_HSMS_MAX) ", which is the maximum");
 
 static const struct example clusters_examples[] = {
-    {"Have room for ten clusters", "set quota-clusters --number 10"},
+    {"Allow ten clusters", "set quota-clusters --number 10"},
 };
 static const struct example hsms_examples[] = {
-    {"Have room for twelve HSMs", "set quota-hsms --number 12"},
+    {"Allow twelve HSMs", "set quota-hsms --number 12"},
 };
 static const struct example per_cluster_examples[] = {
     {"Rehearse a cluster that is full with three HSMs", "set quota-hsms-per-cluster --number 3"},
@@ -89,10 +88,10 @@ static int run_per_cluster(struct command_context *context, const struct args *a
 }
 
 #define QUOTA_DESCRIPTION                                                                          \
-	"What is there already stays, whatever the quota; one more is refused with "               \
-	"CloudHsmResourceLimitExceededException where the quota is used up. On the real service "  \
-	"a quota is raised by a request to AWS.\n\n"                                               \
-	"If there is no estate, it is made."
+	"Existing resources are kept, even above the quota. Once the quota is reached, creating "  \
+	"another fails with CloudHsmResourceLimitExceededException. On the real service, you "     \
+	"ask AWS to raise a quota.\n\n"                                                            \
+	"The estate is created if it does not exist."
 
 const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",

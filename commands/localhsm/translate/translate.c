@@ -32,7 +32,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Translate a command of key_mgmt_util", "translate genSymKey -t 31 -s 32 -l data"},
-    {"Translate one of cloudhsm_mgmt_util that has a user id",
+    {"Translate a cloudhsm_mgmt_util command that has a user id",
 	"translate --users 4=bob shareKey 6 4 1"},
 };
 
@@ -137,10 +137,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_translate = {
     .path = "translate",
-    .summary = "Turn commands of Client SDK 3 into those of cloudhsm-cli",
+    .summary = "Translate Client SDK 3 commands for cloudhsm-cli",
     .description =
-	"Takes a line of key_mgmt_util or cloudhsm_mgmt_util, and prints the line of cloudhsm-cli "
-	"that does the same. It runs nothing, and needs no estate.\n\n"
+	"Takes a key_mgmt_util or cloudhsm_mgmt_util command, and prints the equivalent "
+	"cloudhsm-cli command. It runs nothing, and needs no estate.\n\n"
 	"Standard input may hold the lines of a session, or a shell script. In a script, calls of "
 	"singlecmd and sessions in here-documents are replaced. Variables and all other lines "
 	"stay.\n\n"

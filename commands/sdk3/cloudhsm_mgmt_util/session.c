@@ -106,8 +106,8 @@ const struct command cmu_server = {
     CMU_ENTRY("server", "Work on the first server alone", "server 0"),
     .summary = "Enters server mode",
     .description = "Sends the commands that follow to one server, until exit. The other servers "
-		   "miss their changes, and no banner warns of that. getCert, syncKey and syncUser "
-		   "need this mode.",
+		   "miss these changes, and no banner warns of that. getCert, syncKey and "
+		   "syncUser need this mode.",
     CMU_OPTIONS(server_options),
     .roles = CMU_ANY_LOGIN,
     .run = run_server,

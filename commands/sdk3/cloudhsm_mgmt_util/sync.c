@@ -48,7 +48,7 @@ const struct command cmu_sync_key = {
 	"Copies a key with its shares and its quorum, in the server mode of the source. The "
 	"destination is an HSM of the same cluster or of a clone, and the user is logged in to "
 	"both. A CO can copy any key, and a CU the keys that it owns. The destination's cluster "
-	"later brings the key to its other HSMs.",
+	"later copies the key to its other HSMs.",
     CMU_OPTIONS(key_options),
     .needs = CMU_SERVER_MODE,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

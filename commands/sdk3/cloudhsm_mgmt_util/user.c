@@ -46,8 +46,8 @@ static int run_delete(struct command_context *context, const struct args *args, 
 const struct command cmu_delete_user = {
     CMU_ENTRY("deleteUser", "Delete a crypto user", "deleteUser CU bob"),
     .summary = "Deletes a user",
-    .description = "Deletes a user on each server, without a question. A server refuses if the "
-		   "user owns keys or is logged in.",
+    .description = "Deletes a user on each server, without asking. A server refuses if the user "
+		   "owns keys or is logged in.",
     CMU_OPTIONS(delete_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(delete_user, .says_success = true, .recovery = CMU_RETRY_ROLLBACK_IGNORE),
@@ -78,7 +78,8 @@ const struct command cmu_list_users = {
     CMU_ENTRY("listUsers", "List the users of each server", "listUsers"),
     .summary = "Lists all users",
     .description = "Lists the users of each server with their ids. It needs no login. A server "
-		   "that missed a change can have other users, and other ids for the same users.",
+		   "that missed a change can have different users, and different ids for the same "
+		   "users.",
     .data = CMU_STEP(list_users),
     .run = cmu_run,
 };

@@ -99,11 +99,11 @@ static const struct manual_section manual[] = {
     {"HANDLES", "The handle of a key is its key-reference of cloudhsm-cli, in decimal. Handles are "
 		"random: a script must read them from the answers."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
-    {"CAVEATS", "The header of wrapKey and masked objects have formats of localhsm, which the real "
-		"service cannot read. -attest checks no firmware and no signature: it reads the "
-		"new key back, and compares its boolean attributes and check value. Session keys "
-		"cannot be shared or masked. "
-		"Data of less than 8 bytes cannot be wrapped with PKCS #5 padding.\n\n"
+    {"CAVEATS", "The header of wrapKey and masked objects use localhsm's own formats, which the "
+		"real service cannot read. -attest checks no firmware and no signature: it reads "
+		"the new key back, and compares its boolean attributes and check value. Session "
+		"keys cannot be shared or masked. Data of less than 8 bytes cannot be wrapped "
+		"with PKCS #5 padding.\n\n"
 		"Without -timeout, the real tool waits for -min_srv HSMs forever. Here it does so "
 		"only if the estate has realistic lag, and fails at once otherwise.\n\n"
 		"These are guesses:"},
