@@ -101,9 +101,12 @@ endforeach
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')
 subdir('libraries')
 subdir('man')
+subdir('docs')
 install_data('share/estate.schema.json', 'share/estate.example.json', 'share/kms.example.json',
   install_dir: get_option('datadir') / 'localhsm')
-install_data('scripts/collect', install_dir: get_option('datadir') / 'localhsm', install_mode: 'rwxr-xr-x')
+install_data('scripts/collect', 'scripts/sign-token',
+  install_dir: get_option('datadir') / 'localhsm', install_mode: 'rwxr-xr-x')
+install_subdir('scripts/runbooks', install_dir: get_option('datadir') / 'localhsm')
 if get_option('tests') != 'false'
   subdir('tests')
 else

@@ -11,7 +11,7 @@ scripts=$(cd -- "$(dirname -- "$0")/.." && pwd)
 
 # sign_token ARGUMENT...: what an approver does, who can do it by hand with openssl, too.
 sign_token() {
-	show scripts/sign-token "$@"
+	show sign-token "$@"
 	sh "$scripts/sign-token" "$@"
 }
 

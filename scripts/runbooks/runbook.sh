@@ -1,8 +1,15 @@
-# What the runbooks share: an estate of their own, which goes when they end, and words for showing and
-# checking. Sourced by bash, with localhsm, cloudhsm-cli and configure-cli on the PATH.
+# Shared by all runbooks: a temporary estate, and functions that show commands and check results.
+# Sourced by bash, with localhsm on the PATH.
 # shellcheck shell=bash
 
 set -euo pipefail
+
+# Use the programs next to localhsm. The package keeps configure off the PATH, and a cloudhsm-cli there may be AWS's.
+localhsm=$(command -v localhsm) || {
+	echo 'localhsm is not on the PATH. Add the directory that has it.' >&2
+	exit 1
+}
+PATH=$(dirname -- "$(realpath -- "$localhsm")"):$PATH
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -3,8 +3,10 @@
 other page links to. README.md starts a new user on its first screen.
 
 usage: links.py MAN_DIRECTORY
+       links.py --installed DOC_DIRECTORY    checks only the links, in an installed manual
 """
 
+import glob
 import os
 import re
 import sys
@@ -61,15 +63,28 @@ def screen_faults():
             yield f"README.md: '{words}' is not on the first screen"
 
 
-def main(directory):
+def all_pages():
+    return markdown.pages() + OTHERS + sorted(glob.glob("docs/design/*.md", root_dir=markdown.ROOT))
+
+
+def installed_faults(directory):
+    return [fault for page in all_pages() for fault in link_faults(os.path.abspath(f"{directory}/{page}"), set())]
+
+
+def source_faults(directory):
     faults, linked = list(screen_faults()), set()
-    for page in markdown.pages() + OTHERS:
+    for page in all_pages():
         faults += link_faults(page, linked)
         faults += man_faults(page, directory)
-    faults += [f"{page}: no page links to it" for page in markdown.pages() if page not in linked | {"README.md"}]
+    faults += [f"{page}: no page links to it" for page in all_pages() if page not in linked | {"README.md"}]
     tested = markdown.read("tests/docs/meson.build")
     faults += [f"{page}: tests/docs/meson.build does not run it" for page in markdown.pages()
                if f"'{page.removesuffix('.md')}'" not in tested]
+    return faults
+
+
+def main(arguments):
+    faults = installed_faults(arguments[1]) if arguments[0] == "--installed" else source_faults(arguments[0])
     for fault in faults:
         print(fault)
     print(f"{len(faults)} fault(s)")
@@ -77,4 +92,4 @@ def main(directory):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]))
+    sys.exit(main(sys.argv[1:]))

@@ -47,6 +47,10 @@ config=$(as_user "$main_job")
 [ "$config" = /home/user/.local/state/localhsm/client/etc/cloudhsm-cli.cfg ] || fail "configured: $config"
 grep -q HSM_IP_ADDRESS /opt/cloudhsm/etc/cloudhsm-cli.cfg || fail 'a user has changed the machine'
 
+step 'the runbooks and the manual'
+as_user /usr/share/localhsm/runbooks/sdk3-custodian.sh
+! find /usr/share/doc/localhsm -name '*.gz' ! -name 'changelog*' | grep . || fail 'links do not find compressed files'
+
 step 'root, under /opt/cloudhsm'
 config=$(sh -c "$main_job")
 [ "$config" = /opt/cloudhsm/etc/cloudhsm-cli.cfg ] || fail "configured: $config"

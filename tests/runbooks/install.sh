@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What `meson install` puts under a prefix works from there, through links, and with the configuration beside
 # it, as under /opt/cloudhsm. LOCALHSM_TEST_BUILD names the build directory.
+links=$(realpath -- "$(dirname -- "$0")/../docs/links.py")
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -41,6 +42,16 @@ rm -r "${lab:?}/bin"
 same 'configuration without one in the prefix' "$LOCALHSM_HOME/client/etc/cloudhsm-cli.cfg" \
 	"$(jq -r .data.config up.json)"
 "$lab/links/cloudhsm-cli" user list >/dev/null
+
+step 'the links of the manual resolve'
+python3 "$links" --installed "$lab/opt/cloudhsm/share/doc/localhsm"
+
+step 'runbooks find configure and sign-token, with only a link to localhsm on the PATH'
+mkdir "$lab/path"
+ln -s ../opt/cloudhsm/bin/localhsm "$lab/path/"
+for name in sdk3-custodian quorum; do
+	PATH=$lab/path:$PATH "$lab/opt/cloudhsm/share/localhsm/runbooks/$name.sh"
+done
 
 step 'a configuration beside the programs is theirs'
 mv "$LOCALHSM_HOME/client/etc" "$lab/opt/cloudhsm/etc"
