@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# An HSM is added while users are being made: those who come between the snapshot that it is filled from and
-# the moment at which it serves are missing on it, until somebody makes them once more.
+# Adds an HSM while users are being created. Users who are created after its snapshot and before it becomes
+# active are missing on it, until an admin creates them again.
 #
-# After "Cluster synchronization" in the user guide, and what operators measured: a snapshot 34 to 65
-# seconds behind create-hsm, and an HSM that serves after 313.
+# Based on "Cluster synchronization" in the user guide, and what operators measured: a snapshot 34 to 65
+# seconds after create-hsm, and an active HSM after 313.
 #
-# usage: scripts/runbooks/adding-an-hsm.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: adding-an-hsm.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-# How far a user is known: "full" or "inconsistent".
+# A user's coverage: "full" or "inconsistent".
 coverage_of() {
 	cloudhsm-cli user list |
 		jq -r --arg name "$1" '.data.users[] | select(.username == $name)["cluster-coverage"]'
@@ -19,13 +19,13 @@ pass() {
 	run localhsm clock advance --by "$1" >/dev/null
 }
 
-step 'Before: two HSMs, and a control plane that takes its time'
+step 'Before: two HSMs, and realistic delays'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 user_on "$cluster" before
 run localhsm set lag realistic >/dev/null
 
-step 'A third HSM is asked for, and users go on being made'
+step 'Request a third HSM, and keep creating users'
 run api create-hsm --cluster-id "$cluster" --availability-zone us-east-1c --query Hsm.State
 user_on "$cluster" soon
 note 'the snapshot is taken'
@@ -35,22 +35,22 @@ aes_on "$cluster" before key-of-before
 aes_on "$cluster" late key-of-late
 same 'coverage of the user late, as long as the HSM does not serve' full "$(coverage_of late)"
 
-step 'The HSM serves'
+step 'The HSM becomes active'
 pass 5m
 same 'HSMs that serve' 3 "$(api describe-clusters \
 	--query "length(Clusters[0].Hsms[?State=='ACTIVE'])")"
 same 'coverage of the user before' full "$(coverage_of before)"
 same 'coverage of the user soon' full "$(coverage_of soon)"
 same 'coverage of the user late' inconsistent "$(coverage_of late)"
-note 'token keys came by themselves, where their owner is known'
+note 'token keys were synchronized, if the HSM has their owner'
 same 'coverage of a key of the user before' full "$(as crypto-user before cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"
 
-step 'Nothing mends users, however long one waits'
+step 'Users are never synchronized, however long you wait'
 pass 1d
 same 'coverage of the user late' inconsistent "$(coverage_of late)"
 
-step 'The repair: the same user once more, with the same password'
+step 'The repair: create the user again, with the same password'
 user_on "$cluster" late
 same 'coverage of the user late' full "$(coverage_of late)"
 note 'and now the keys follow, too'

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Backups bring back what was deleted later, and lose what was made later; they are kept as long as the
-# cluster's policy says, and a deleted one can be had back for a week.
+# cluster's policy says, and a deleted one can be restored for a week.
 #
-# After AWS's post "Migrate CloudHSM Classic to CloudHSM": backups; and "AWS CloudHSM cluster backups" in
+# Based on AWS's post "Migrate CloudHSM Classic to CloudHSM": backups; and "AWS CloudHSM cluster backups" in
 # the user guide.
 #
-# usage: scripts/runbooks/backup-restore.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: backup-restore.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -21,7 +21,7 @@ user_on "$cluster" crypto_user
 aes_on "$cluster" crypto_user precious
 aes_on "$cluster" crypto_user common
 
-step 'A backup is made once a day, by itself'
+step 'A backup is made automatically once a day'
 run localhsm clock advance --by 1d >/dev/null
 backup=$(newest)
 note "the backup of today: $backup"
@@ -31,11 +31,11 @@ run as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=preci
 aes_on "$cluster" crypto_user later
 same 'keys of the cluster' 'common later' "$(labels_on "$cluster" crypto_user)"
 
-step 'A cluster made from the backup has the one, and not the other'
+step 'A cluster made from the backup has the deleted key, but not the new one'
 restored=$(cluster_up --source-backup-id "$backup")
 same 'keys of the restored cluster' 'common precious' "$(labels_on "$restored" crypto_user)"
 
-step 'What was lost comes home: the clusters are clones'
+step 'Replicate the lost key back: the clusters are clones'
 run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=precious \
 	--source-cluster-id "$restored" --destination-cluster-id "$cluster" | jq -r .data.message >&2
 same 'keys of the cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"

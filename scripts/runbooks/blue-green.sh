@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# From hsm1.medium to hsm2m.medium with both at work: the green cluster is made from a backup of the blue
+# From hsm1.medium to hsm2m.medium with both in service: the green cluster is made from a backup of the blue
 # one, keys are replicated both ways while applications move over, and the way back stays open.
 #
-# After AWS's post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m": high availability,
+# Based on AWS's post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m": high availability,
 # approach 2 (one client for both clusters), replicating keys, rollback.
 #
-# usage: scripts/runbooks/blue-green.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: blue-green.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -85,7 +85,7 @@ same 'keys on blue' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$b
 same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'Rollback: the application goes back to blue, but what only hsm2m.medium can do does not'
+step 'Rollback: the application goes back to blue, but keys that need hsm2m.medium cannot'
 aes_on "$green" crypto_user example-aes-4
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-4 --name extractable --value false >/dev/null
@@ -99,7 +99,7 @@ run as crypto-user crypto_user cloudhsm-cli key delete --cluster-id "$green" \
 same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'A change on one side only makes the same key two; replicating says so, and writes nothing'
+step 'If a key is changed on one side only, replication reports the conflict and writes nothing'
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-3 --name decrypt --value true >/dev/null
 refused 'Key replicate failed on 2 of 2 connections' on_both crypto-user crypto_user cloudhsm-cli key \

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # The private key of an intermediate CA cannot leave its Luna, so the offline root certifies a new key in a cluster.
 #
-# After AWS's guide to migrating from CloudHSM Classic, on rotating private keys.
+# Based on AWS's guide to migrating from CloudHSM Classic, on rotating private keys.
 #
-# usage: scripts/runbooks/classic-ca.sh        (localhsm's programs on the PATH; OpenSSL finds the engine cloudhsm)
+# usage: classic-ca.sh        (localhsm's programs on the PATH; OpenSSL finds the engine cloudhsm)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 

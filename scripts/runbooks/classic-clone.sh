@@ -3,7 +3,7 @@
 #
 # After the questions on high availability and cloning in AWS's FAQ of CloudHSM Classic.
 #
-# usage: scripts/runbooks/classic-clone.sh        (localhsm, cloudhsm, cmu and openssl on the PATH)
+# usage: classic-clone.sh        (localhsm, cloudhsm, cmu and openssl on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 

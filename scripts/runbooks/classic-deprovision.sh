@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # CloudHSM Classic: HSMs are zeroized, with and without their password, and returned to AWS.
 #
-# After AWS's guide to migrating from CloudHSM Classic: "Deprovisioning Unused CloudHSM Classic HSMs".
+# Based on AWS's guide to migrating from CloudHSM Classic: "Deprovisioning Unused CloudHSM Classic HSMs".
 #
-# usage: scripts/runbooks/classic-deprovision.sh        (localhsm and lunash on the PATH)
+# usage: classic-deprovision.sh        (localhsm and lunash on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 

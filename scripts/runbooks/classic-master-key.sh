@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Replaces a master key that cannot leave its Luna: each data key moves under a new master key in a cluster.
 #
-# After AWS's guide for upgrading from CloudHSM Classic: "Symmetric Keys for Envelope Encryption".
+# Based on AWS's guide for upgrading from CloudHSM Classic: "Symmetric Keys for Envelope Encryption".
 #
-# usage: scripts/runbooks/classic-master-key.sh        (all programs of localhsm on the PATH)
+# usage: classic-master-key.sh        (all programs of localhsm on the PATH)
 # shellcheck source=scripts/runbooks/ckdemo.sh
 . "$(dirname -- "$0")/ckdemo.sh"
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Moves an AES key from a Luna of CloudHSM Classic into a cluster, and uses it on both sides.
 #
-# After AWS's guide for upgrading from CloudHSM Classic: "Transferring Keys into CloudHSM", and appendix 2.
+# Based on AWS's guide for upgrading from CloudHSM Classic: "Transferring Keys into CloudHSM", and appendix 2.
 #
-# usage: scripts/runbooks/classic.sh        (all programs of localhsm and OpenSC's pkcs11-tool on the PATH)
+# usage: classic.sh        (all programs of localhsm and OpenSC's pkcs11-tool on the PATH)
 # MODULE names localhsm's PKCS #11 library, if it is not in /opt/cloudhsm/lib.
 appendix=$(grep -v '^#' "$(dirname -- "$0")/classic-appendix.txt")
 module=$(realpath -e "${MODULE:-/opt/cloudhsm/lib/libcloudhsm_pkcs11.so}") || {

@@ -2,10 +2,10 @@
 # A second region: a backup is copied there, a clone is made from the copy, and keys that are made later are
 # replicated by hand.
 #
-# After AWS's post "Migrate CloudHSM Classic to CloudHSM": multi-region; and "Working with AWS CloudHSM
+# Based on AWS's post "Migrate CloudHSM Classic to CloudHSM": multi-region; and "Working with AWS CloudHSM
 # backups: copying backups across regions" in the user guide.
 #
-# usage: scripts/runbooks/cross-region.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: cross-region.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -52,7 +52,7 @@ run configure-cli add-cluster --cluster-id "$clone" --region "$there" \
 	--hsm-ca-cert "$LOCALHSM_HOME/client/etc/customerCA.crt"
 same 'keys of the clone' wallet "$(labels_on "$clone" crypto_user)"
 
-step 'Later a key is rotated at home: it gets there by hand, and by nothing else'
+step 'Later a key is rotated in the first region, and must be replicated by hand'
 aes_on "$home" crypto_user wallet-2
 same 'keys of the clone' wallet "$(labels_on "$clone" crypto_user)"
 run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=wallet-2 \

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # One crypto user keeps the keys, another uses them: the custodian owns and shares, the application
-# encrypts and signs, and cannot take the key out, change it or give it on.
+# encrypts and signs, and cannot export, change or share the key.
 #
-# After AWS's post "Migrate CloudHSM Classic to CloudHSM": users and keys.
+# Based on AWS's post "Migrate CloudHSM Classic to CloudHSM": users and keys.
 #
-# usage: scripts/runbooks/custodian.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: custodian.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -23,7 +23,7 @@ user_on "$cluster" custodian application
 refused 'A CryptoUser must be logged in' as admin admin cloudhsm-cli key generate-symmetric aes --label master \
 	--key-length-bytes 32
 
-step 'The custodian makes the keys, and one to take them out under'
+step 'The custodian makes the keys, and a wrapping key'
 custodian key generate-symmetric aes --label master --key-length-bytes 32 >/dev/null
 custodian key generate-symmetric aes --label escrow --key-length-bytes 32 \
 	--attributes wrap=true unwrap=true >/dev/null
@@ -32,7 +32,7 @@ custodian key generate-asymmetric-pair rsa --public-label signing --private-labe
 same 'keys that the application sees' 'signing' "$(labels_on "$cluster" application)"
 note 'which is the public half: anybody may see that'
 
-step 'The custodian shares what the application is to use'
+step 'The custodian shares the keys that the application needs'
 for filter in 'attr.label=master' 'attr.label=signing attr.class=private-key'; do
 	# The filter is words on purpose.
 	# shellcheck disable=SC2086
@@ -49,7 +49,7 @@ custodian key generate-file --encoding pem --path signing.pem \
 	--filter attr.label=signing attr.class=public-key >/dev/null
 run openssl dgst -sha256 -verify signing.pem -signature signature invoice >&2
 
-step 'And no more than that'
+step 'The application cannot manage them'
 application key generate-symmetric aes --label mine --key-length-bytes 32 --attributes wrap=true >/dev/null
 refused 'owner' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
 	--wrapping-filter attr.label=mine --tag-length-bits 128 --path master.wrapped
@@ -57,11 +57,11 @@ refused 'owner' as crypto-user application cloudhsm-cli key set-attribute --filt
 refused 'owner' as crypto-user application cloudhsm-cli key share --filter attr.label=master --username custodian --role crypto-user
 refused 'owner' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
 
-step 'The custodian still can take the key out'
+step 'The custodian can still export the key'
 custodian key wrap aes-gcm --payload-filter attr.label=master --wrapping-filter attr.label=escrow \
 	--tag-length-bits 128 --path master.wrapped | jq -r .error_code >&2
 
-step 'And takes it away again'
+step 'The custodian unshares the key'
 custodian key unshare --filter attr.label=master --username application --role crypto-user |
 	jq -r .data.message >&2
 same 'keys that the application sees' 'mine signing signing' "$(labels_on "$cluster" application)"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # From hsm1.medium to hsm2m.medium in place: the control plane replaces one HSM after the other at its
-# address, takes few changes meanwhile, and can be asked to go back for 24 hours.
+# address, limits writes meanwhile, and allows a rollback for 24 hours.
 #
-# After AWS's post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m": customer triggered; and
+# Based on AWS's post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m": customer triggered; and
 # "Migrating from hsm1.medium to hsm2m.medium" in the user guide.
 #
-# usage: scripts/runbooks/in-place.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: in-place.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -23,7 +23,7 @@ pass() {
 	run localhsm clock advance --by "$1" >/dev/null
 }
 
-step 'Before: an hsm1.medium cluster of two HSMs at work, and a control plane that takes its time'
+step 'Before: an hsm1.medium cluster of two HSMs in use, and realistic delays'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsm-type hsm1.medium)
 user_on "$cluster" crypto_user
@@ -39,7 +39,7 @@ same 'rollback until' 2026-12-02T09:00 "$(localhsm cloudhsmv2 describe-clusters 
 refused 'MODIFY_IN_PROGRESS' localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" \
 	--availability-zone us-east-1c
 
-step 'Limited-write mode: nothing that stays is made, changed or deleted'
+step 'Limited-write mode: nothing persistent can be created, changed or deleted'
 refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
 	--label meanwhile --key-length-bytes 32
 refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=before
@@ -53,7 +53,7 @@ refused "$refused_change" as admin admin cloudhsm-cli user change-password --use
 refused "$refused_change" as admin admin cloudhsm-cli quorum token-sign set-quorum-value --service user \
 	--value 2
 
-step 'Reading, and keys of a session, go on'
+step 'Reads and session keys still work'
 same 'keys' before "$(labels_on "$cluster" crypto_user)"
 run as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes --label passing \
 	--key-length-bytes 32 --session | jq -r .error_code >&2
@@ -73,7 +73,7 @@ step 'Writes work again'
 aes_on "$cluster" crypto_user behind
 same keys 'before behind' "$(labels_on "$cluster" crypto_user)"
 
-step '23 hours and 59 minutes after the start: the way back is open, and loses what came since'
+step '23 hours and 59 minutes after the start: rollback works, and loses later changes'
 pass 22h59m
 same state ROLLBACK_IN_PROGRESS "$(migrate hsm1.medium)"
 refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
@@ -83,7 +83,7 @@ same state ACTIVE "$(state_of "$cluster")"
 same types 'hsm1.medium	hsm1.medium' "$(types)"
 same keys before "$(labels_on "$cluster" crypto_user)"
 
-step 'Once more, and 24 hours and 1 minute after the start: it is closed'
+step 'Once more, and 24 hours and 1 minute after the start: rollback is refused'
 same state MODIFY_IN_PROGRESS "$(migrate hsm2m.medium)"
 pass 24h1m
 same state ACTIVE "$(state_of "$cluster")"

@@ -2,10 +2,10 @@
 # Private keys leave a cluster for AWS KMS, and sign there: an EC key by one block of RSA, and an RSA key, which is
 # too long for that, in two steps. openssl verifies with the public keys that the cluster has exported.
 #
-# After "How to migrate asymmetric keys from CloudHSM to AWS KMS", an article of the AWS Security Blog. Its commands
+# Based on "How to migrate asymmetric keys from CloudHSM to AWS KMS", an article of the AWS Security Blog. Its commands
 # have --endpoint-url here, and nothing else is added.
 #
-# usage: scripts/runbooks/kms.sh     (localhsm, cloudhsm-cli, configure-cli, aws and openssl on the PATH)
+# usage: kms.sh     (localhsm, cloudhsm-cli, configure-cli, aws and openssl on the PATH)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -75,7 +75,7 @@ step 'The RSA key moves, and signs'
 rsa=$(import rsa RSA_2048 RSA_AES_KEY_WRAP_SHA_256 rsa-aes)
 sign "$rsa" RSASSA_PKCS1_V1_5_SHA_256 rsa
 
-step 'A key that was deleted there signs no more'
+step 'A key that was deleted there can no longer sign'
 kms schedule-key-deletion --key-id "$ec" --pending-window-in-days 7 --query KeyState --output text >&2
 refused 'is pending deletion.' kms sign --key-id "$ec" --message fileb://msg_base64.txt \
 	--signing-algorithm ECDSA_SHA_256

@@ -2,9 +2,9 @@
 # Two admins approve what one admin does: each registers a public key, the cluster asks for two approvals, and
 # a token that both have signed lets one user be created.
 #
-# After "Quorum authentication (M of N access control)" in the user guide of AWS CloudHSM.
+# Based on "Quorum authentication (M of N access control)" in the user guide of AWS CloudHSM.
 #
-# usage: scripts/runbooks/quorum.sh        (localhsm and cloudhsm-cli on the PATH; openssl and jq)
+# usage: quorum.sh        (localhsm and cloudhsm-cli on the PATH; openssl and jq)
 scripts=$(cd -- "$(dirname -- "$0")/.." && pwd)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
@@ -84,6 +84,6 @@ hsm_refuses 'Invalid username-signature pair for quorum authorization' \
 same 'role of carol' crypto-user \
 	"$(cloudhsm-cli user list | jq -r '.data.users[] | select(.username == "carol").role')"
 
-step 'The audit log of each HSM has it'
+step 'The audit log of each HSM records the approvals'
 same 'events about carol' 2 "$(run localhsm audit-log --cluster-id "$cluster" |
 	jq -r '.data.events[].message' | grep -c '^User Name : carol$')"

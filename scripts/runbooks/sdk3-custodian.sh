@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # A custodian owns a key and shares it. An application uses it, but cannot export, change or delete it.
 #
-# After AWS's guide for upgrading from CloudHSM Classic: users and keys.
+# Based on AWS's guide for upgrading from CloudHSM Classic: users and keys.
 #
-# usage: scripts/runbooks/sdk3-custodian.sh        (all programs of localhsm on the PATH)
+# usage: sdk3-custodian.sh        (all programs of localhsm on the PATH)
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Two of three crypto officers must approve each change of users, with cloudhsm_mgmt_util.
 #
-# After AWS's user guide for Client SDK 3: quorum authentication for crypto officers.
+# Based on AWS's user guide for Client SDK 3: quorum authentication for crypto officers.
 #
-# usage: scripts/runbooks/sdk3-quorum.sh        (all programs of localhsm on the PATH)
+# usage: sdk3-quorum.sh        (all programs of localhsm on the PATH)
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 

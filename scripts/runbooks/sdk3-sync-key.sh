@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # A key that is newer than a clone in another region gets there with syncKey of cloudhsm_mgmt_util.
 #
-# After AWS's guide for upgrading from CloudHSM Classic: clones in other regions.
+# Based on AWS's guide for upgrading from CloudHSM Classic: clones in other regions.
 #
-# usage: scripts/runbooks/sdk3-sync-key.sh        (all programs of localhsm on the PATH)
+# usage: sdk3-sync-key.sh        (all programs of localhsm on the PATH)
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 

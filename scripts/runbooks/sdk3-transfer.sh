@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Moves an AES key into a cluster with key_mgmt_util. OpenSSL plays the HSM that the key comes from.
 #
-# After AWS's guide for upgrading from CloudHSM Classic: "Transferring Keys into CloudHSM".
+# Based on AWS's guide for upgrading from CloudHSM Classic: "Transferring Keys into CloudHSM".
 #
-# usage: scripts/runbooks/sdk3-transfer.sh        (all programs of localhsm on the PATH)
+# usage: sdk3-transfer.sh        (all programs of localhsm on the PATH)
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 
