@@ -1,15 +1,119 @@
-/* Unwraps a key, by whatever mechanism, from a file or from an option. */
-#include "commands/cloudhsm-cli/key/unwrap.h"
+/* key unwrap: one command for each mechanism. They differ only in options and texts. */
+#include "commands/cloudhsm-cli/commands.h"
 
+#include "base/error.h"
 #include "cli/args.h"
 #include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/options.h"
+#include "commands/common/roles.h"
 #include "localhsm/quorum.h"
+
+#include <string.h>
+
+/*
+ * The options of a mechanism stand between two groups that all have, as in the service's usage
+ * lines, so that the second begins behind as many as the mechanism has.
+ */
+enum key_unwrap_option {
+	OPT_CLUSTER_ID,
+	OPT_FILTER,
+	OPT_DATA_PATH,
+	OPT_DATA,
+	OPT_ATTRIBUTES,
+	OPT_SHARE_CRYPTO_USERS,
+	OPT_MANAGE_QUORUM,
+	OPT_USE_QUORUM,
+	OPT_OWN,
+};
+enum key_unwrap_last {
+	LAST_KEY_TYPE_CLASS,
+	LAST_LABEL,
+	LAST_SESSION,
+	LAST_APPROVAL,
+	LAST_OPTIONS,
+};
+/* aes-gcm has one more, behind all of them. */
+enum key_unwrap_aes_gcm_option { OPT_IV = (unsigned)OPT_OWN + OWN_OPTIONS + LAST_OPTIONS };
+
+enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
+
+#define KEY_TYPE_CLASSES 5
+
+#define WRAPPED_DATA_OPTION(option_name, option_type, text)                                        \
+	{                                                                                          \
+		.name = (option_name), .type = (option_type), .help = (text),                      \
+		.one_of = ONE_OF_WRAPPED,                                                          \
+	}
+
+#define KEY_TYPE_CLASS_OPTION                                                                      \
+	{                                                                                          \
+		.name = "key-type-class", .type = OPTION_ENUM,                                     \
+		.help = "Type and class of the wrapped key, in either case; 3des is des3",         \
+		.choices = key_type_classes, .n_choices = KEY_TYPE_CLASSES,                        \
+		.flags = OPTION_REQUIRED | OPTION_ANY_CASE,                                        \
+	}
+
+#define UNWRAPPED_KEY "the unwrapped key"
+
+/* Those of all. key: "the AES key"; n_own: how many the mechanism has of its own. */
+#define KEY_UNWRAP_OPTIONS(key, n_own)                                                             \
+	[OPT_CLUSTER_ID] = CLUSTER_ID_OPTION,                                                      \
+	[OPT_FILTER] = FILTER_OPTION("filter", key " to unwrap with", OPTION_REQUIRED),            \
+	[OPT_DATA_PATH] =                                                                          \
+	    WRAPPED_DATA_OPTION("data-path", OPTION_PATH, "File with the wrapped key, in binary"), \
+	[OPT_DATA] = WRAPPED_DATA_OPTION("data", OPTION_STRING, "The wrapped key in base64"),      \
+	[OPT_ATTRIBUTES] =                                                                         \
+	    ATTRIBUTES_OPTION("attributes", "UNWRAPPED_KEY_ATTRIBUTES", UNWRAPPED_KEY),            \
+	[OPT_SHARE_CRYPTO_USERS] = SHARE_OPTION(UNWRAPPED_KEY),                                    \
+	[OPT_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                                                 \
+	    "manage-key-quorum-value", "Approvals that it takes to manage " UNWRAPPED_KEY),        \
+	[OPT_USE_QUORUM] = QUORUM_VALUE_OPTION(                                                    \
+	    "use-key-quorum-value", "Approvals that it takes to use " UNWRAPPED_KEY),              \
+	[(unsigned)OPT_OWN + (n_own) + LAST_KEY_TYPE_CLASS] = KEY_TYPE_CLASS_OPTION,               \
+	[(unsigned)OPT_OWN + (n_own) + LAST_LABEL] =                                               \
+	    LABEL_OPTION("label", "Label of " UNWRAPPED_KEY),                                      \
+	[(unsigned)OPT_OWN + (n_own) + LAST_SESSION] = SESSION_OPTION("key"),                      \
+	[(unsigned)OPT_OWN + (n_own) + LAST_APPROVAL] = APPROVAL_OPTION
+
+/*
+ * How openssl wraps the key in key.bin, for descriptions: lines for a shell, which the tests run as
+ * they stand before the first example.
+ */
+#define OPENSSL_UNDER_RSA                                                                          \
+	"With openssl, for a key in key.bin and the public half of the RSA key in wrapping.pem, "  \
+	"which key generate-file writes with --encoding pem:\n"
+#define OPENSSL_UNDER_AES                                                                          \
+	"With openssl up to version 3.4, for a key in key.bin and the bytes of the AES key in "    \
+	"kek.bin; later ones have no such command:\n"
+#define OPENSSL_OAEP(in, out)                                                                      \
+	"  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"                               \
+	"    -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256 \\\n"                      \
+	"    -pkeyopt rsa_mgf1_md:sha256 -in " in " -out " out "\n"
+/* Of AES key wrap with an initial value (RFC 3394, 2.2.3.1; RFC 5649, 3). */
+#define OPENSSL_WRAP "openssl enc -id-aes256-wrap -iv A6A6A6A6A6A6A6A6"
+#define OPENSSL_WRAP_PAD "openssl enc -id-aes256-wrap-pad -iv A65959A6"
+#define OPENSSL_KEY(file) " \\\n    -K $(basenc --base16 -w0 " file ")"
+
+/* Paragraphs that close every description. */
+#define KEY_UNWRAP_TEXT                                                                            \
+	"The crypto user who unwraps the key becomes its owner. The unwrapping key needs "         \
+	"unwrap=true, and must be your own or shared with you. What was wrapped must be a key of " \
+	"the type that --key-type-class names: the bare bytes of a secret key, or the PKCS #8 "    \
+	"DER form of a private key; ec-private takes Ed25519 keys, too. Where anything does not "  \
+	"fit, no key is made, and the answer does not say what it was.\n\n"                        \
+	"Attributes are not carried over from the key that was wrapped: the new key has those of " \
+	"--attributes and defaults for the rest. Its local, always-sensitive and "                 \
+	"never-extractable are false.\n\n"                                                         \
+	"The wrapped key is given either as a binary file with --data-path or as base64 with "     \
+	"--data.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management",                            \
+	    "the unwrapping key") "\n\n" QUORUM_VALUES_TEXT(UNWRAPPED_KEY)
 
 /* A wrapped RSA-4096 private key has less than 3 KiB. */
 #define WRAPPED_MAX ((size_t)64 * 1024)
 
-const struct option_choice key_type_classes[KEY_TYPE_CLASSES] = {
+static const struct option_choice key_type_classes[KEY_TYPE_CLASSES] = {
     {.value = "aes"},
     {.value = "des3", .aliases = (const char *const[]){"3des", NULL}},
     {.value = "ec-private"},
@@ -29,7 +133,7 @@ static const struct {
     {KEY_RSA, KEY_CLASS_PRIVATE},
 };
 
-int key_unwrap_check(const struct args *args, struct error *err)
+static int check(const struct args *args, struct error *err)
 {
 	int rc = option_filter_check(args, OPT_FILTER, err);
 
@@ -86,7 +190,7 @@ static int unwrap(const struct app *app, const struct args *args, const struct w
 	return rc;
 }
 
-int key_unwrap_run(struct command_context *context, const struct args *args, struct reply *reply,
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	const enum wrap_mechanism *mechanism = args_data(args);
@@ -111,3 +215,235 @@ int key_unwrap_run(struct command_context *context, const struct args *args, str
 	key_view_done(&key);
 	return 0;
 }
+
+static const struct option_spec gcm_iv_options[] = {
+    KEY_UNWRAP_OPTIONS("the AES key", OWN_OPTIONS),
+    GCM_OPTIONS(OPT_OWN),
+    [OPT_IV] =
+	{
+	    .name = "iv",
+	    .type = OPTION_HEX,
+	    .help = "IV that the key was wrapped with, of 12 bytes: 0x and 24 hexadecimal digits",
+	    .flags = OPTION_REQUIRED,
+	},
+};
+
+static const struct option_spec aes_options[] = {
+    KEY_UNWRAP_OPTIONS("the AES key", 0),
+};
+
+static const struct option_spec gcm_options[] = {
+    KEY_UNWRAP_OPTIONS("the AES key", OWN_OPTIONS),
+    GCM_OPTIONS(OPT_OWN),
+};
+
+static const struct option_spec oaep_options[] = {
+    KEY_UNWRAP_OPTIONS("the RSA private key", OWN_OPTIONS),
+    OAEP_OPTIONS(OPT_OWN),
+};
+
+static const struct option_spec rsa_options[] = {
+    KEY_UNWRAP_OPTIONS("the RSA private key", 0),
+};
+
+#define UNWRAP_COMMAND(mechanism, option_table, example_table)                                     \
+	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
+	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
+	.data = &(const enum wrap_mechanism){mechanism},                                           \
+	.reply = &key_reply, .run = run
+
+static const struct example aes_gcm_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
+	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-copy --data-path "
+	"wrapped-gcm.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
+	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-sealed --data-path "
+	"wrapped-gcm.bin --attributes decrypt=true extractable=false"},
+};
+
+static int check_with_iv(const struct args *args, struct error *err)
+{
+	const char *iv = args_text(args, OPT_IV);
+
+	if (strlen(iv) != strlen("0x") + (size_t)2 * WRAP_IV_LEN)
+		return error_raisef(err, ERR_USAGE,
+		    "invalid value '%s' for '--iv <IV>': it must be %d bytes, which is 0x and %d "
+		    "hexadecimal digits",
+		    iv, WRAP_IV_LEN, 2 * WRAP_IV_LEN);
+	return check(args, err);
+}
+
+const struct command command_key_unwrap_aes_gcm = {
+    .path = "key unwrap aes-gcm",
+    .summary = "Unwrap a key with the AES-GCM mechanism",
+    .description =
+	"Makes a key of what key wrap aes-gcm, or any other AES-GCM (NIST SP 800-38D) with an "
+	"IV of 12 bytes, has encrypted under an AES key of the cluster: the ciphertext, "
+	"followed by the tag.\n\n"
+	"--tag-length-bits, --aad and --iv must be what they were when the key was wrapped; "
+	"key wrap aes-gcm answers the IV. The openssl command cannot encrypt with GCM; its "
+	"library can.\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_AES_GCM, gcm_iv_options, aes_gcm_examples),
+    .check = check_with_iv,
+};
+
+static const struct example aes_no_pad_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label data-copy "
+	"--data-path wrapped-no-pad.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label "
+	"data-sealed --data-path wrapped-no-pad.bin --attributes decrypt=true "
+	"extractable=false"},
+};
+
+const struct command command_key_unwrap_aes_no_pad = {
+    .path = "key unwrap aes-no-pad",
+    .summary = "Unwrap a key with the AES-NO-PAD mechanism",
+    .description =
+	"Makes a key of what key wrap aes-no-pad, or any other AES key wrap (RFC 3394, NIST SP "
+	"800-38F KW), has wrapped under an AES key of the cluster.\n\n" OPENSSL_UNDER_AES
+	"  " OPENSSL_WRAP OPENSSL_KEY(
+	    "kek.bin") " -in key.bin -out wrapped-no-pad.bin\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
+    .check = check,
+};
+
+static const struct example aes_pkcs5_pad_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
+	"data-copy --data-path wrapped-pkcs5-pad.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
+	"data-sealed --data-path wrapped-pkcs5-pad.bin --attributes decrypt=true "
+	"extractable=false"},
+};
+
+const struct command command_key_unwrap_aes_pkcs5_pad = {
+    .path = "key unwrap aes-pkcs5-pad",
+    .summary = "Unwrap a key with the AES-PKCS5-PAD mechanism",
+    .description =
+	"Makes a key of what key wrap aes-pkcs5-pad has wrapped under an AES key of the cluster: "
+	"AES key wrap (RFC 3394) of the key and 1 to 8 bytes of the padding of PKCS "
+	"#5.\n\n" OPENSSL_UNDER_AES "  { cat key.bin; printf '\\b\\b\\b\\b\\b\\b\\b\\b'; } |\n"
+	"    " OPENSSL_WRAP OPENSSL_KEY("kek.bin") " -out wrapped-pkcs5-pad.bin\n\n"
+						   "The eight bytes are the padding of a key whose "
+						   "length is a multiple of 8.\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
+    .check = check,
+};
+
+static const struct example aes_zero_pad_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
+	"data-copy --data-path wrapped-zero-pad.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
+	"data-sealed --data-path wrapped-zero-pad.bin --attributes decrypt=true "
+	"extractable=false"},
+};
+
+const struct command command_key_unwrap_aes_zero_pad = {
+    .path = "key unwrap aes-zero-pad",
+    .summary = "Unwrap a key with the AES-ZERO-PAD mechanism",
+    .description =
+	"Makes a key of what key wrap aes-zero-pad, or any other AES key wrap with padding (RFC "
+	"5649, NIST SP 800-38F KWP), has wrapped under an AES key of the "
+	"cluster.\n\n" OPENSSL_UNDER_AES "  " OPENSSL_WRAP_PAD OPENSSL_KEY(
+	    "kek.bin") " -in key.bin -out wrapped-zero-pad.bin\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
+    .check = check,
+};
+
+static const struct example cloudhsm_aes_gcm_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
+	"--key-type-class aes --label data-copy --data-path wrapped-cloudhsm-gcm.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
+	"--key-type-class aes --label data-sealed --data-path wrapped-cloudhsm-gcm.bin "
+	"--attributes decrypt=true extractable=false"},
+};
+
+const struct command command_key_unwrap_cloudhsm_aes_gcm = {
+    .path = "key unwrap cloudhsm-aes-gcm",
+    .summary = "Unwrap a key with the CLOUDHSM-AES-GCM mechanism",
+    .description =
+	"Makes a key of what key wrap cloudhsm-aes-gcm, or CKM_CLOUDHSM_AES_GCM of CloudHSM's "
+	"PKCS #11 library, has encrypted under an AES key of the cluster: an IV of 12 bytes, "
+	"the ciphertext, followed by the tag.\n\n"
+	"--tag-length-bits and --aad must be what they were when the key was "
+	"wrapped.\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
+    .check = check,
+};
+
+static const struct example rsa_aes_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped.bin"},
+    {"The same, for a key that is to decrypt and can never be wrapped again",
+	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	"mgf1-sha256 --key-type-class AES --label data-sealed --data-path wrapped.bin "
+	"--attributes decrypt=true extractable=false"},
+};
+
+const struct command command_key_unwrap_rsa_aes = {
+    .path = "key unwrap rsa-aes",
+    .summary = "Unwrap a key with the RSA-AES mechanism",
+    .description =
+	"Makes a key of what key wrap rsa-aes, or any other maker of CKM_RSA_AES_KEY_WRAP, has "
+	"wrapped under the public half of an RSA key of the cluster. The hash functions must be "
+	"those that it was wrapped with. The AES key in it may be one of 128, 192 or 256 "
+	"bits.\n\n" OPENSSL_UNDER_RSA "  openssl rand -out aes.bin 32\n" OPENSSL_OAEP(
+	    "aes.bin", "wrapped-aes.bin") "  " OPENSSL_WRAP_PAD
+	    OPENSSL_KEY("aes.bin") " -in key.bin -out wrapped-key.bin\n"
+				   "  cat wrapped-aes.bin wrapped-key.bin > wrapped.bin\n\n"
+				   "The third command needs an openssl up to version "
+				   "3.4.\n\n" KEY_UNWRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
+    UNWRAP_COMMAND(WRAP_RSA_AES, oaep_options, rsa_aes_examples),
+    .check = check,
+};
+
+static const struct example rsa_oaep_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap rsa-oaep --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped-oaep.bin"},
+};
+
+const struct command command_key_unwrap_rsa_oaep = {
+    .path = "key unwrap rsa-oaep",
+    .summary = "Unwrap a key with the RSA-OAEP mechanism",
+    .description =
+	"Makes a key of one block of RSA-OAEP (RFC 8017, MGF1 of the same hash, empty label), "
+	"such as key wrap rsa-oaep or openssl pkeyutl makes under the public half of an RSA key "
+	"of the cluster. The hash functions must be those that it was wrapped with.\n\n"
+	"This is how a key that was made elsewhere is brought in, 3DES keys of 24 bytes with "
+	"--key-type-class des3 among them.\n\n" OPENSSL_UNDER_RSA OPENSSL_OAEP(
+	    "key.bin", "wrapped-oaep.bin") "\n" KEY_UNWRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
+    UNWRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
+    .check = check,
+};
+
+static const struct example rsa_pkcs_examples[] = {
+    {"Unwrap an AES key that lies in a file",
+	"key unwrap rsa-pkcs --filter attr.label=unwrapping --key-type-class aes --label "
+	"data-copy --data-path wrapped-pkcs.bin"},
+};
+
+const struct command command_key_unwrap_rsa_pkcs = {
+    .path = "key unwrap rsa-pkcs",
+    .summary = "Unwrap a key with the RSA-PKCS mechanism",
+    .description =
+	"Makes a key of one block of RSAES-PKCS1-v1_5 (RFC 8017, 7.2), such as key wrap "
+	"rsa-pkcs or openssl pkeyutl makes under the public half of an RSA key of the "
+	"cluster. Clusters in FIPS mode have not permitted this since 2024: see "
+	"localhsm-policy(7), and use rsa-oaep there."
+	"\n\n" OPENSSL_UNDER_RSA "  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"
+	"    -in key.bin -out wrapped-pkcs.bin\n\n" KEY_UNWRAP_TEXT,
+    UNWRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
+    .check = check,
+};

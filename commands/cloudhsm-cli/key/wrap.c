@@ -1,14 +1,61 @@
-/* Wraps a key, by whatever mechanism, into the answer or into a file. */
-#include "commands/cloudhsm-cli/key/wrap.h"
+/* key wrap: one command for each mechanism. They differ only in options and texts. */
+#include "commands/cloudhsm-cli/commands.h"
 
 #include "base/error.h"
 #include "base/files.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/cloudhsm-cli/app.h"
+#include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/options.h"
 #include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
 #include "localhsm/quorum.h"
+
+/* The options of a mechanism stand behind those of all. */
+enum key_wrap_option {
+	OPT_CLUSTER_ID,
+	OPT_PAYLOAD_FILTER,
+	OPT_WRAPPING_FILTER,
+	OPT_PATH,
+	OPT_WRAPPING_APPROVAL,
+	OPT_PAYLOAD_APPROVAL,
+	OPT_OWN,
+};
+
+#define WRAPPED_PATH_OPTION                                                                        \
+	{                                                                                          \
+		.name = "path", .type = OPTION_PATH,                                               \
+		.help = "File to write the wrapped key to, in binary. Left out, the answer holds " \
+			"it in base64",                                                            \
+	}
+
+/* Those of all. key: "the AES key". The metavars of approvals are spelt as the service spells them.
+ */
+#define KEY_WRAP_OPTIONS(key)                                                                      \
+	[OPT_CLUSTER_ID] = CLUSTER_ID_OPTION,                                                      \
+	[OPT_PAYLOAD_FILTER] =                                                                     \
+	    FILTER_OPTION("payload-filter", "the key to be wrapped", OPTION_REQUIRED),             \
+	[OPT_WRAPPING_FILTER] =                                                                    \
+	    FILTER_OPTION("wrapping-filter", key " that it is wrapped under", OPTION_REQUIRED),    \
+	[OPT_PATH] = WRAPPED_PATH_OPTION,                                                          \
+	[OPT_WRAPPING_APPROVAL] = APPROVAL_FILE_OPTION("wrapping-approval", "WRAPPING_APPROVALR",  \
+	    "File with the signed quorum token that approves the use of the wrapping key"),        \
+	[OPT_PAYLOAD_APPROVAL] = APPROVAL_FILE_OPTION("payload-approval", "PAYLOAD_APPROVALR",     \
+	    "File with the signed quorum token that approves the wrapping of the payload key")
+
+/* Paragraphs that close every description. */
+#define KEY_WRAP_TEXT                                                                              \
+	"Only the crypto user who owns the payload key may wrap it, and its extractable must be "  \
+	"true. It is a secret or a private key; public keys and ML-DSA keys cannot be wrapped. "   \
+	"The wrapping key needs wrap=true, and must be trusted, too, if the wrap-with-trusted of " \
+	"the payload key is true. What is wrapped is the bare bytes of a secret key, or the "      \
+	"PKCS #8 DER form of a private key.\n\n"                                                   \
+	"With --path the wrapped bytes are written to that file, which nobody but you may read "   \
+	"(mode 0600), and the answer names the file; what was there is "                           \
+	"replaced.\n\n" KEY_APPROVAL_TEXT("--payload-approval", "key-management",                  \
+	    "the payload key") " --wrapping-approval is the same for the wrapping key."
 
 /* What it holds is of use to nobody without the unwrapping key, but nobody else's business either.
  */
@@ -36,11 +83,11 @@ static const struct reply_node oaep_fields[] = {
     {.name = "path", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
 };
 
-const struct reply_node key_wrap_reply = OBJECT_NODE("", fields);
-const struct reply_node key_wrap_iv_reply = OBJECT_NODE("", iv_fields);
-const struct reply_node key_wrap_oaep_reply = OBJECT_NODE("", oaep_fields);
+static const struct reply_node key_wrap_reply = OBJECT_NODE("", fields);
+static const struct reply_node key_wrap_iv_reply = OBJECT_NODE("", iv_fields);
+static const struct reply_node key_wrap_oaep_reply = OBJECT_NODE("", oaep_fields);
 
-int key_wrap_check(const struct args *args, struct error *err)
+static int check(const struct args *args, struct error *err)
 {
 	int rc = option_filter_check(args, OPT_PAYLOAD_FILTER, err);
 
@@ -127,7 +174,7 @@ static int place(struct output *output, struct error *err)
 	return rc;
 }
 
-int key_wrap_run(struct command_context *context, const struct args *args, struct reply *reply,
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	const enum wrap_mechanism *mechanism = args_data(args);
@@ -144,3 +191,216 @@ int key_wrap_run(struct command_context *context, const struct args *args, struc
 	wrapped_key_done(&wrapped);
 	return rc;
 }
+
+static const struct option_spec gcm_options[] = {
+    KEY_WRAP_OPTIONS("the AES key"),
+    GCM_OPTIONS(OPT_OWN),
+};
+
+static const struct option_spec aes_options[] = {
+    KEY_WRAP_OPTIONS("the AES key"),
+};
+
+static const struct option_spec oaep_options[] = {
+    KEY_WRAP_OPTIONS("the RSA public key"),
+    OAEP_OPTIONS(OPT_OWN),
+};
+
+static const struct option_spec rsa_options[] = {
+    KEY_WRAP_OPTIONS("the RSA public key"),
+};
+
+#define WRAP_COMMAND(mechanism, option_table, example_table)                                       \
+	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
+	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
+	.data = &(const enum wrap_mechanism){mechanism},                                           \
+	.check = check, .run = run
+
+static const struct example aes_gcm_examples[] = {
+    {"Wrap a key into a file; the answer holds the IV",
+	"key wrap aes-gcm --payload-filter attr.label=data --wrapping-filter attr.label=kek "
+	"--tag-length-bits 128 --path data.gcm"},
+    {"Bind the wrapped key to four bytes that are needed to unwrap it",
+	"key wrap aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
+};
+
+const struct command command_key_wrap_aes_gcm = {
+    .path = "key wrap aes-gcm",
+    .summary = "Wrap a key with the AES-GCM mechanism",
+    .description =
+	"Encrypts a key under an AES key of the cluster with AES-GCM (NIST SP 800-38D). The "
+	"payload may be of any size.\n\n"
+	"The HSM makes a fresh IV of 12 bytes, which the answer has as iv: keep it with the "
+	"wrapped key, for key unwrap aes-gcm asks for it. The wrapped key is the ciphertext and "
+	"behind it the tag, of --tag-length-bits. What --aad says is authenticated along with it "
+	"and is no part of it: whoever unwraps the key must give the same.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_AES_GCM, gcm_options, aes_gcm_examples),
+    .reply = &key_wrap_iv_reply,
+};
+
+static const struct example aes_no_pad_examples[] = {
+    {"Wrap a key into a file",
+	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=kek --path data.kw"},
+    {"Wrap a key; the answer holds it in base64",
+	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=kek"},
+};
+
+const struct command command_key_wrap_aes_no_pad = {
+    .path = "key wrap aes-no-pad",
+    .summary = "Wrap a key with the AES-NO-PAD mechanism",
+    .description =
+	"Encrypts a key under an AES key of the cluster with AES key wrap (RFC 3394, NIST SP "
+	"800-38F KW).\n\n"
+	"The payload must have a multiple of 8 bytes, and 16 at the least, as AES and 3DES keys "
+	"have; the wrapped key has 8 bytes more. For generic secrets of other lengths use "
+	"aes-zero-pad.\n\n"
+	"For private keys use aes-zero-pad, too. What is wrapped is their PKCS #8 encoding: of an "
+	"EC key the curve decides whether it fits, and of two RSA keys of one size one may fit and "
+	"the other be refused.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
+    .reply = &key_wrap_reply,
+};
+
+static const struct example aes_pkcs5_pad_examples[] = {
+    {"Wrap a private key into a file",
+	"key wrap aes-pkcs5-pad --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=kek --path sign.wrapped"},
+    {"Wrap a key; the answer holds it in base64",
+	"key wrap aes-pkcs5-pad --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=kek"},
+};
+
+const struct command command_key_wrap_aes_pkcs5_pad = {
+    .path = "key wrap aes-pkcs5-pad",
+    .summary = "Wrap a key with the AES-PKCS5-PAD mechanism",
+    .description =
+	"Pads a key with 1 to 8 bytes, as PKCS #5 pads for a cipher of 8-byte blocks, and "
+	"encrypts it under an AES key of the cluster with AES key wrap (RFC 3394). The payload "
+	"may be of any size from 8 bytes up; the wrapped key has 9 to 16 bytes more.\n\n"
+	"No standard describes the two together: few programs but CloudHSM's unwrap what this "
+	"command wraps. aes-zero-pad takes the same keys and is standard.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
+    .reply = &key_wrap_reply,
+};
+
+static const struct example aes_zero_pad_examples[] = {
+    {"Wrap a private key into a file",
+	"key wrap aes-zero-pad --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=kek --path sign.kwp"},
+    {"Wrap a key; the answer holds it in base64",
+	"key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=kek"},
+};
+
+const struct command command_key_wrap_aes_zero_pad = {
+    .path = "key wrap aes-zero-pad",
+    .summary = "Wrap a key with the AES-ZERO-PAD mechanism",
+    .description =
+	"Encrypts a key under an AES key of the cluster with AES key wrap with padding (RFC "
+	"5649, NIST SP 800-38F KWP). The payload may be of any size. It is padded with zero "
+	"bytes to a multiple of 8, and the wrapped key has 8 bytes more than "
+	"that.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
+    .reply = &key_wrap_reply,
+};
+
+static const struct example cloudhsm_aes_gcm_examples[] = {
+    {"Wrap a key into a file",
+	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=kek --tag-length-bits 128 --path data.gcm"},
+    {"Bind the wrapped key to four bytes that are needed to unwrap it",
+	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
+};
+
+const struct command command_key_wrap_cloudhsm_aes_gcm = {
+    .path = "key wrap cloudhsm-aes-gcm",
+    .summary = "Wrap a key with the CLOUDHSM-AES-GCM mechanism",
+    .description =
+	"Encrypts a key under an AES key of the cluster with AES-GCM (NIST SP 800-38D), as "
+	"CKM_CLOUDHSM_AES_GCM of CloudHSM's PKCS #11 library does. The payload may be of any "
+	"size.\n\n"
+	"The wrapped key begins with a fresh IV of 12 bytes, which the HSM makes. The ciphertext "
+	"is behind it, and behind that the tag, of --tag-length-bits. What --aad says is "
+	"authenticated along with it and is no part of it: whoever unwraps the key must give the "
+	"same.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
+    .reply = &key_wrap_reply,
+};
+
+static const struct example rsa_aes_examples[] = {
+    {"Wrap a key into a file",
+	"key wrap rsa-aes --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path data.wrapped"},
+    {"Wrap a private key; the answer holds it in base64",
+	"key wrap rsa-aes --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256"},
+};
+
+const struct command command_key_wrap_rsa_aes = {
+    .path = "key wrap rsa-aes",
+    .summary = "Wrap a key with the RSA-AES mechanism",
+    .description =
+	"Encrypts a key under an RSA public key of the cluster, to be brought to another "
+	"cluster, to AWS KMS or to any other place that holds the private half. The payload "
+	"may be of any size, RSA private keys included. The wrapping key may be one that key "
+	"import pem has brought in with wrap=true.\n\n"
+	"The wrapped key is a fresh AES-256 key under RSA-OAEP (RFC 8017, with the hash given, "
+	"MGF1 of the same hash and an empty label), followed by the payload under that AES key "
+	"with AES key wrap with padding (RFC 5649): CKM_RSA_AES_KEY_WRAP of PKCS "
+	"#11.\n\n" KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
+    WRAP_COMMAND(WRAP_RSA_AES, oaep_options, rsa_aes_examples),
+    .reply = &key_wrap_oaep_reply,
+};
+
+static const struct example rsa_oaep_examples[] = {
+    {"Wrap an EC private key into a file",
+	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path key.wrapped"},
+    {"The same with the spellings of AWS KMS",
+	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=wrapping --hash-function SHA-256 --mgf SHA-256"},
+};
+
+const struct command command_key_wrap_rsa_oaep = {
+    .path = "key wrap rsa-oaep",
+    .summary = "Wrap a key with the RSA-OAEP mechanism",
+    .description =
+	"Encrypts a key under an RSA public key of the cluster with RSA-OAEP (RFC 8017, with the "
+	"hash given, MGF1 of the same hash and an empty label). The wrapping key may be one that "
+	"key import pem has brought in with wrap=true.\n\n"
+	"The wrapped key is one block of the size of the modulus. The payload can be no larger "
+	"than the modulus less twice the hash less 2 bytes, which is 190 bytes for 2048 bits and "
+	"sha256: enough for AES and 3DES keys and for EC private keys on P-256 (138 bytes) and "
+	"P-384 (185 bytes), too little for any RSA private key. Use rsa-aes for "
+	"those.\n\n" KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
+    WRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
+    .reply = &key_wrap_oaep_reply,
+};
+
+static const struct example rsa_pkcs_examples[] = {
+    {"Wrap a key into a file",
+	"key wrap rsa-pkcs --payload-filter attr.label=data --wrapping-filter "
+	"attr.label=wrapping --path data.wrapped"},
+    {"Wrap an EC private key; the answer holds it in base64",
+	"key wrap rsa-pkcs --payload-filter attr.label=sign-priv --wrapping-filter "
+	"attr.label=wrapping"},
+};
+
+const struct command command_key_wrap_rsa_pkcs = {
+    .path = "key wrap rsa-pkcs",
+    .summary = "Wrap a key with the RSA-PKCS mechanism",
+    .description =
+	"Encrypts a key under an RSA public key of the cluster with RSAES-PKCS1-v1_5 (RFC 8017, "
+	"7.2). Clusters in FIPS mode have not permitted this since 2024: see localhsm-policy(7), "
+	"and use rsa-oaep there.\n\n"
+	"The wrapped key is one block of the size of the modulus. The payload can be no larger "
+	"than the modulus less 11 bytes, which is 245 bytes for 2048 bits: enough for AES and "
+	"3DES keys and for EC private keys, too little for any RSA private key.\n\n" KEY_WRAP_TEXT,
+    WRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
+    .reply = &key_wrap_reply,
+};
