@@ -62,26 +62,26 @@ add_project_arguments('-iquote' + root / 'include', '-iquote' + root / 'src', '-
 # Otherwise a header such as time.h would hide the system's.
 layer = {'implicit_include_directories': false}
 
-# Folders of commands. A program comes after those whose tables it uses.
+# Each program and its folder in commands/. A program comes after those whose tables it uses.
 program_folders = [
-  'classic/ckdemo',
-  'classic/cloudhsm',
-  'classic/cmu',
-  'classic/lunash',
-  'cloudhsm-cli',
-  'configure-cli',
-  'configure-dyn',
-  'configure-jce',
-  'configure-openssl-provider',
-  'configure-pkcs11',
-  'sdk3/cloudhsm_mgmt_util',
-  'sdk3/configure',
-  'sdk3/key_mgmt_util',
-  'localhsm',
+  ['ckdemo', 'classic/ckdemo'],
+  ['cloudhsm', 'classic/cloudhsm'],
+  ['cmu', 'classic/cmu'],
+  ['lunash', 'classic/lunash'],
+  ['cloudhsm-cli', 'cloudhsm-cli'],
+  ['configure-cli', 'configure'],
+  ['configure-dyn', 'configure-dyn'],
+  ['configure-jce', 'configure-jce'],
+  ['configure-openssl-provider', 'configure-openssl-provider'],
+  ['configure-pkcs11', 'configure-pkcs11'],
+  ['cloudhsm_mgmt_util', 'sdk3/cloudhsm_mgmt_util'],
+  ['configure', 'sdk3/configure'],
+  ['key_mgmt_util', 'sdk3/key_mgmt_util'],
+  ['localhsm', 'localhsm'],
 ]
 program_names = []
-foreach folder : program_folders
-  program_names += folder.split('/')[-1]
+foreach row : program_folders
+  program_names += row[0]
 endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]

@@ -1,7 +1,7 @@
 /* What a command sees of its parsed words. */
 #include "cli/args.h"
 
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "cli/parse.h"
 
 #include <limits.h>

@@ -5,7 +5,7 @@
 #include "cli/answer.h"
 #include "cli/args.h"
 #include "cli/parse.h"
-#include "cli/rows.h"
+#include "cli/style/clap/rows.h"
 #include "cli/style/aws/render.h"
 #include "cli/text.h"
 #include "json/json.h"

@@ -16,10 +16,14 @@ subdir('sdk3')
 # The tables are libraries without the mains, for the man pages and the tests too.
 tables = {}
 mains = {}
-foreach folder : program_folders
-  name = folder.split('/')[-1]
-  subdir(folder)
-  tables += {name: static_library('commands-' + name, sources, c_args: version, link_with: uses + [common],
-    kwargs: layer)}
-  mains += {name: files(folder / 'main.c')}
+command_libraries = {}
+foreach row : program_folders
+  folder = row[1]
+  if folder not in command_libraries
+    subdir(folder)
+    command_libraries += {folder: static_library('commands-' + row[0], sources, c_args: version,
+      link_with: uses + [common], kwargs: layer)}
+  endif
+  tables += {row[0]: command_libraries[folder]}
+  mains += {row[0]: files(folder / 'main.c')}
 endforeach

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "commands/cloudhsm-cli/app.h"
-#include "commands/common/offer.h"
+#include "commands/common/complete.h"
 #include "localhsm/config.h"
 #include "localhsm/key.h"
 #include "localhsm/user.h"

@@ -3,10 +3,10 @@
 sources = files(
   'aws-path.c',
   'aws-settings.c',
+  'complete.c',
+  'complete-place.c',
   'ini.c',
   'journal-entry.c',
   'naming.c',
-  'offer.c',
-  'offer-place.c',
 )
 common = static_library('commands-common', sources, c_args: version, kwargs: layer)

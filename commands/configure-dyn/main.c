@@ -1,5 +1,5 @@
 /* configure-dyn: writes the configuration of the OpenSSL engine on a client host. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 #include "commands/programs.h"
 #include "localhsm/config.h"
 

@@ -1,5 +1,5 @@
 /* configure-jce: writes the configuration of the JCE provider on a client host. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 #include "commands/programs.h"
 #include "localhsm/config.h"
 

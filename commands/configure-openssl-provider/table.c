@@ -1,7 +1,7 @@
 /* configure-openssl-provider: its commands, in the order of its help. */
 #include "commands/programs.h"
 
-#include "commands/configure-cli/library.h"
+#include "commands/configure/library.h"
 
 static const struct command *const commands[] = {&command_configure_openssl_provider};
 

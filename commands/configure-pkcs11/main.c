@@ -1,5 +1,5 @@
 /* configure-pkcs11: writes the configuration of the PKCS #11 library on a client host. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 #include "commands/programs.h"
 #include "localhsm/config.h"
 

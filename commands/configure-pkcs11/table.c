@@ -1,7 +1,7 @@
 /* configure-pkcs11: its commands, in the order of its help. */
 #include "commands/programs.h"
 
-#include "commands/configure-cli/library.h"
+#include "commands/configure/library.h"
 
 static const struct command *const commands[] = {
     &command_configure_pkcs11, &command_add_cluster_pkcs11, &command_remove_cluster};

@@ -6,7 +6,7 @@
 #include "base/visible.h"
 #include "cli/args.h"
 #include "cli/reply.h"
-#include "commands/common/offer.h"
+#include "commands/common/complete.h"
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"

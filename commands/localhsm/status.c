@@ -5,7 +5,7 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/aws-settings.h"
-#include "commands/common/offer-place.h"
+#include "commands/common/complete-place.h"
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_COMMANDS_SDK3_HSM_H
 #define LOCALHSM_COMMANDS_SDK3_HSM_H
 
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/held-token.h"
 #include "localhsm/hsm-user.h"
 #include "localhsm/hsm.h"

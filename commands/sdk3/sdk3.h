@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_COMMANDS_SDK3_SDK3_H
 #define LOCALHSM_COMMANDS_SDK3_SDK3_H
 
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/host.h"
 #include "localhsm/user.h"
 

@@ -49,7 +49,7 @@ def main(man_directory):
     faults = list(run("shellcheck", "--external-sources", *sorted(shell_scripts())))
     faults += lint_pages(man_directory)
     faults += run(*CPPCHECK, *includes, "src", "cli")
-    for program in ("cloudhsm-cli", "configure-cli", "localhsm"):
+    for program in ("cloudhsm-cli", "configure", "localhsm"):
         faults += run(*CPPCHECK, *includes, f"-Icommands/{program}", f"commands/{program}")
     return tree.report(faults)
 

@@ -8,7 +8,6 @@ caller's environment reaches them, except PATH.
 
 import contextlib
 import functools
-import glob
 import json
 import os
 import re
@@ -20,8 +19,9 @@ import unittest
 
 BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                       os.pardir, os.pardir, "build"))
-COMMANDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "commands")
-PROGRAMS = tuple(sorted(main.split("/")[-2] for main in glob.glob("**/main.c", root_dir=COMMANDS, recursive=True)))
+with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "meson.build")) as build_file:
+    # The rows of program_folders.
+    PROGRAMS = tuple(sorted(re.findall(r"^  \['(.+)', '.+'\],$", build_file.read(), re.M)))
 # Scripts that do what an operator does beside the programs.
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin")
 

@@ -1,6 +1,6 @@
 /* A program with the parts of a look that the tools of Client SDK 3 do not use. */
 #include "cli/args.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 
 static int run(struct command_context *context UNUSED, const struct args *args, struct reply *reply,
     struct error *err)

@@ -3,7 +3,7 @@
 #define LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
 
 #include "cli/input.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "cli/parse.h"
 
 /* parse.c */

@@ -5,7 +5,7 @@
 #ifndef LOCALHSM_COMMANDS_CLASSIC_CKDEMO_DEMO_H
 #define LOCALHSM_COMMANDS_CLASSIC_CKDEMO_DEMO_H
 
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/host.h"
 #include "localhsm/luna-object.h"
 

@@ -3,7 +3,7 @@
 #define LOCALHSM_COMMANDS_CLASSIC_CLOUDHSM_APP_H
 
 #include "base/secret.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "localhsm/host.h"

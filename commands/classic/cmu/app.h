@@ -3,7 +3,7 @@
 #define LOCALHSM_COMMANDS_CLASSIC_CMU_APP_H
 
 #include "cli/args.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/host.h"
 #include "localhsm/luna-object.h"
 

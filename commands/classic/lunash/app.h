@@ -4,7 +4,7 @@
 
 #include "base/secret.h"
 #include "cli/args.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/host.h"
 #include "localhsm/luna.h"
 

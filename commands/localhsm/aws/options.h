@@ -3,8 +3,8 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
 
-#include "commands/common/offer-place.h"
-#include "commands/common/offer.h"
+#include "commands/common/complete-place.h"
+#include "commands/common/complete.h"
 #include "commands/localhsm/aws/skeleton.h"
 
 #define REGION_OPTION                                                                              \

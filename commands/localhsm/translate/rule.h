@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_TRANSLATE_RULE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_TRANSLATE_RULE_H
 
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "commands/localhsm/translate/translate.h"
 
 enum tool { KMU = 1U << 0, CMU = 1U << 1 };

@@ -2,7 +2,7 @@
 #include "commands/sdk3/configure/configure.h"
 
 #include "cli/args.h"
-#include "cli/look.h"
+#include "cli/lines.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/estate.h"
 #include "localhsm/host.h"

@@ -1,11 +1,11 @@
 /* configure-cli add-cluster: one more cluster in the configuration. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 #include "base/error.h"
 #include "cli/args.h"
 #include "commands/common/naming.h"
-#include "commands/common/offer.h"
-#include "commands/configure-cli/options.h"
+#include "commands/common/complete.h"
+#include "commands/configure/options.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/pem.h"

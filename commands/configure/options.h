@@ -1,9 +1,9 @@
 /* Options that configure-cli takes with and without add-cluster. */
-#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_OPTIONS_H
-#define LOCALHSM_COMMANDS_CONFIGURE_CLI_OPTIONS_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_OPTIONS_H
+#define LOCALHSM_COMMANDS_CONFIGURE_OPTIONS_H
 
 #include "cli/command.h"
-#include "commands/common/offer-place.h"
+#include "commands/common/complete-place.h"
 
 /* Groups of options that are given together. */
 enum together { MTLS = 1, TUNNEL };

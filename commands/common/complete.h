@@ -1,6 +1,6 @@
 /* Completions that an estate or a configuration gives. Without one there are none. */
-#ifndef LOCALHSM_COMMANDS_COMMON_OFFER_H
-#define LOCALHSM_COMMANDS_COMMON_OFFER_H
+#ifndef LOCALHSM_COMMANDS_COMMON_COMPLETE_H
+#define LOCALHSM_COMMANDS_COMMON_COMPLETE_H
 
 #include "cli/command.h"
 

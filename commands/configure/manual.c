@@ -1,5 +1,5 @@
 /* configure-cli: what its manual page says beside the tables. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT",

@@ -1,6 +1,6 @@
 /* A table for people, from JSON. */
-#ifndef LOCALHSM_CLI_ROWS_H
-#define LOCALHSM_CLI_ROWS_H
+#ifndef LOCALHSM_CLI_STYLE_CLAP_ROWS_H
+#define LOCALHSM_CLI_STYLE_CLAP_ROWS_H
 
 struct bytes;
 struct json;

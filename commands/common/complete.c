@@ -1,5 +1,5 @@
 /* Looks for ids by itself, whatever the program has open. */
-#include "commands/common/offer.h"
+#include "commands/common/complete.h"
 
 #include "base/error.h"
 #include "localhsm/config.h"

@@ -1,5 +1,5 @@
 /* Looks up places in the estate, whatever the program has open. */
-#include "commands/common/offer-place.h"
+#include "commands/common/complete-place.h"
 
 #include "base/error.h"
 #include "commands/common/aws-settings.h"

@@ -1,6 +1,6 @@
 /* Programs that write configurations: the hooks around a command, and its question to the estate.
  */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 #include "base/error.h"
 #include "commands/common/aws-settings.h"

@@ -1,6 +1,6 @@
 /* Completions that say where something is: regions, and what the chosen one has. */
-#ifndef LOCALHSM_COMMANDS_COMMON_OFFER_PLACE_H
-#define LOCALHSM_COMMANDS_COMMON_OFFER_PLACE_H
+#ifndef LOCALHSM_COMMANDS_COMMON_COMPLETE_PLACE_H
+#define LOCALHSM_COMMANDS_COMMON_COMPLETE_PLACE_H
 
 #include "cli/command.h"
 

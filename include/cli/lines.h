@@ -8,8 +8,8 @@
  * - Questions are part of the answer. The user answers them on standard input, in single commands
  *   too.
  */
-#ifndef LOCALHSM_CLI_LOOK_H
-#define LOCALHSM_CLI_LOOK_H
+#ifndef LOCALHSM_CLI_LINES_H
+#define LOCALHSM_CLI_LINES_H
 
 #include "cli/command.h"
 

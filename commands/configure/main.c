@@ -1,5 +1,5 @@
 /* configure-cli: writes the configuration of a client host. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 #include "commands/programs.h"
 
 int main(int argc, char **argv)

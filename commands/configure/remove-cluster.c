@@ -1,8 +1,8 @@
 /* configure-cli remove-cluster: one cluster less in the configuration. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 #include "cli/args.h"
-#include "commands/common/offer.h"
+#include "commands/common/complete.h"
 #include "localhsm/config.h"
 
 enum option { OPT_CLUSTER_ID };

@@ -1,7 +1,7 @@
 /* configure-cli: its commands, in the order of its help. */
 #include "commands/programs.h"
 
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 static const struct command *const commands[] = {
     &command_configure, &command_add_cluster, &command_remove_cluster};

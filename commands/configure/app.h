@@ -1,6 +1,6 @@
 /* The programs that write configurations: what their commands share. */
-#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_APP_H
-#define LOCALHSM_COMMANDS_CONFIGURE_CLI_APP_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_APP_H
+#define LOCALHSM_COMMANDS_CONFIGURE_APP_H
 
 #include "base/attributes.h"
 #include "cli/command.h"

@@ -1,8 +1,8 @@
 /* What the tables of the programs that configure a library share. program: see config.h. */
-#ifndef LOCALHSM_COMMANDS_CONFIGURE_CLI_LIBRARY_H
-#define LOCALHSM_COMMANDS_CONFIGURE_CLI_LIBRARY_H
+#ifndef LOCALHSM_COMMANDS_CONFIGURE_LIBRARY_H
+#define LOCALHSM_COMMANDS_CONFIGURE_LIBRARY_H
 
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 #include "localhsm/config.h"
 
 #define LIBRARY_ENVIRONMENT                                                                        \

@@ -1,11 +1,11 @@
 /* configure-cli without a subcommand: settings of the only cluster, and of the log. */
-#include "commands/configure-cli/app.h"
+#include "commands/configure/app.h"
 
 #include "base/error.h"
 #include "cli/args.h"
-#include "commands/common/offer-place.h"
-#include "commands/common/offer.h"
-#include "commands/configure-cli/options.h"
+#include "commands/common/complete-place.h"
+#include "commands/common/complete.h"
+#include "commands/configure/options.h"
 #include "localhsm/config.h"
 #include "localhsm/pem.h"
 
@@ -68,7 +68,7 @@ static const struct option_choice wrap_mappings[] = {
 };
 
 static const struct option_spec options[] = {
-#include "commands/configure-cli/configure-options.def"
+#include "commands/configure/configure-options.def"
     [OPT_ENABLE_CERTIFICATES] = {.name = "enable-certificate-storage",
 	.type = OPTION_FLAG,
 	.help = "Applications may keep certificates beside their keys"},
@@ -89,7 +89,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct option_spec jce_options[] = {
-#include "commands/configure-cli/configure-options.def"
+#include "commands/configure/configure-options.def"
     [OPT_ENABLE_EXTRACTION] = {.name = "enable-clear-key-extraction-in-software",
 	.type = OPTION_FLAG,
 	.flags = OPTION_HIDDEN,
