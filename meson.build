@@ -70,10 +70,10 @@ program_folders = [
   ['lunash', 'classic/lunash'],
   ['cloudhsm-cli', 'cloudhsm-cli'],
   ['configure-cli', 'configure'],
-  ['configure-dyn', 'configure-dyn'],
-  ['configure-jce', 'configure-jce'],
-  ['configure-openssl-provider', 'configure-openssl-provider'],
-  ['configure-pkcs11', 'configure-pkcs11'],
+  ['configure-dyn', 'configure'],
+  ['configure-jce', 'configure'],
+  ['configure-openssl-provider', 'configure'],
+  ['configure-pkcs11', 'configure'],
   ['cloudhsm_mgmt_util', 'sdk3/cloudhsm_mgmt_util'],
   ['configure', 'sdk3/configure'],
   ['key_mgmt_util', 'sdk3/key_mgmt_util'],
@@ -94,7 +94,8 @@ subdir('commands')
 programs = []
 program_named = {}
 foreach name : program_names
-  programs += executable(name, mains[name], c_args: version, link_with: [tables[name], cli] + engine, install: true)
+  programs += executable(name, mains[name], c_args: version + ['-DPROGRAM=' + name.underscorify()],
+    link_with: [tables[name], cli] + engine, install: true)
   program_named += {name: programs[-1]}
 endforeach
 

@@ -50,7 +50,7 @@ int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *er
 {
 	const struct host *host = &app->host;
 	const char *old_id = config_cluster_id(host->config, 0);
-	bool is_cli = !host->program || strcmp(host->program, CONFIG_CLI) == 0, exists = true;
+	bool is_cli = strcmp(host->program, CONFIG_CLI) == 0, exists = true;
 	char *path;
 	int rc = old_id[0] ? estate_has_cluster(host->estate, old_id, &exists, err) : 0;
 

@@ -1,11 +1,14 @@
-/* configure-cli: writes the configuration of a client host. */
+/* configure-*: writes a configuration of a client host. The build sets PROGRAM to one table. */
 #include "commands/configure/app.h"
 #include "commands/programs.h"
 
+#include <string.h>
+
 int main(int argc, char **argv)
 {
-	struct app app = {.name = "configure-cli"};
+	struct app app = {.name = PROGRAM.name};
 
 	host_init(&app.host, host_program_prefix);
-	return program_main(&configure_cli, &app, argc, argv);
+	app.host.program = PROGRAM.name + strlen("configure-");
+	return program_main(&PROGRAM, &app, argc, argv);
 }

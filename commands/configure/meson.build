@@ -1,4 +1,4 @@
-# The commands of configure-cli.
+# The commands of the five configure-* programs.
 
 sources = files(
   'add-cluster.c',

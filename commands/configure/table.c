@@ -1,7 +1,8 @@
-/* configure-cli: its commands, in the order of its help. */
+/* The five configure-* programs: their commands, in the order of their help. */
 #include "commands/programs.h"
 
 #include "commands/configure/app.h"
+#include "localhsm/config.h"
 
 static const struct command *const commands[] = {
     &command_configure, &command_add_cluster, &command_remove_cluster};
@@ -26,3 +27,71 @@ const struct program configure_cli = {
     .manual = manual_sections,
     .n_manual = MANUAL_SECTIONS,
 };
+
+#define LIBRARY_ENVIRONMENT                                                                        \
+	"LOCALHSM_CLIENT, LOCALHSM_HOME\tAs for configure-cli(1).\n"                               \
+	"CLOUDHSM_CONFIG_FILENAME\tAnother configuration file, for applications: the library "     \
+	"reads it, and this program does not write it."
+
+#define LIBRARY_FILES(program)                                                                     \
+	"etc/cloudhsm-" program ".cfg\tThe configuration, in JSON, in the directory of the "       \
+	"client host.\n"                                                                           \
+	"etc/cloudhsm-cli.cfg\tThe configuration that the library uses while it has none of its "  \
+	"own.\n"                                                                                   \
+	"run/cloudhsm-" program ".log\tThe log of the library, unless --log-file names another "   \
+	"file. With rotation, the time is added to the name."
+
+/* The members of struct program. */
+#define LIBRARY_PROGRAM(library, program, table, sections)                                         \
+	.name = "configure-" program, .version = "configure-" program " 5.18.1",                   \
+	.notice = "This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this "   \
+		  "machine: no real HSM is reached",                                               \
+	.about = "Configure " library " on this client host", .commands = (table),                 \
+	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record,           \
+	.manual = (sections), .n_manual = ARRAY_LENGTH(sections)
+
+static const struct command *const dyn_commands[] = {&command_configure_dyn};
+
+static const struct manual_section dyn_sections[] = {
+    {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
+    {"FILES", LIBRARY_FILES(CONFIG_DYN)},
+};
+
+const struct program configure_dyn = {
+    LIBRARY_PROGRAM("the OpenSSL engine", CONFIG_DYN, dyn_commands, dyn_sections)};
+
+static const struct command *const jce_commands[] = {&command_configure_jce};
+
+static const struct manual_section jce_sections[] = {
+    {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
+    {"FILES", LIBRARY_FILES(CONFIG_JCE)},
+};
+
+const struct program configure_jce = {
+    LIBRARY_PROGRAM("the JCE provider", CONFIG_JCE, jce_commands, jce_sections)};
+
+static const struct command *const provider_commands[] = {&command_configure_openssl_provider};
+
+static const struct manual_section provider_sections[] = {
+    {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
+    {"FILES", LIBRARY_FILES(CONFIG_OPENSSL_PROVIDER)},
+    {"NOTES", "On Debian 12, a configuration of OpenSSL that includes the system's openssl.cnf "
+	      "loads no provider until you add 'providers = provider_sect' under [openssl_init]. "
+	      "Check it with 'openssl list -providers'."},
+};
+
+const struct program configure_openssl_provider = {
+    LIBRARY_PROGRAM(
+	"the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, provider_commands, provider_sections)};
+
+static const struct command *const pkcs11_commands[] = {
+    &command_configure_pkcs11, &command_add_cluster_pkcs11, &command_remove_cluster};
+
+static const struct manual_section pkcs11_sections[] = {
+    {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
+    {"FILES", LIBRARY_FILES(
+		  CONFIG_PKCS11) " A function that fails writes why, and then what it returns."},
+};
+
+const struct program configure_pkcs11 = {
+    LIBRARY_PROGRAM("the PKCS #11 library", CONFIG_PKCS11, pkcs11_commands, pkcs11_sections)};

@@ -1,6 +1,0 @@
-# The commands of configure-jce.
-
-sources = files(
-  'table.c',
-)
-uses = [tables['configure-cli']]

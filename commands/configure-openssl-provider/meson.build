@@ -1,6 +1,0 @@
-# The commands of configure-openssl-provider.
-
-sources = files(
-  'table.c',
-)
-uses = [tables['configure-cli']]
