@@ -124,10 +124,10 @@ static bool is_given(const struct completion *completion, const struct option_sp
 {
 	for (size_t i = 0; i < completion->before.count; i++) {
 		const struct command *command = completion->resolution.command;
-		const struct look *look = completion->program->look;
+		const struct line_style *look = completion->program->line_style;
 		const char *word = completion->before.at[i];
 
-		if (look ? look_option(look, command, word) == option - command->options
+		if (look ? lines_option(look, command, word) == option - command->options
 			 : word_gives(word, option))
 			return true;
 	}
@@ -160,7 +160,7 @@ static void add_options(struct completion *completion)
 		const struct option_spec *option = table_option(command, i);
 		struct bytes flag = BYTES_INIT;
 
-		if (completion->program->look && option->name)
+		if (completion->program->line_style && option->name)
 			bytes_append_format(&flag, "-%s", option->name);
 		else
 			option_append_flag(option, &flag);
@@ -168,7 +168,7 @@ static void add_options(struct completion *completion)
 			add_fitting(completion, bytes_text(&flag));
 		bytes_done(&flag);
 	}
-	add_fitting(completion, completion->program->look ? "-h" : "--help");
+	add_fitting(completion, completion->program->line_style ? "-h" : "--help");
 }
 
 static bool add_children(struct completion *completion, const char *path)
@@ -232,7 +232,7 @@ static bool complete_help(struct completion *completion)
 
 static void add_session_words(struct completion *completion)
 {
-	if (completion->before.count == 0 && !completion->program->look) {
+	if (completion->before.count == 0 && !completion->program->line_style) {
 		add_fitting(completion, "quit");
 		add_fitting(completion, "exit");
 	}
@@ -289,26 +289,26 @@ static void collect(struct completion *completion)
 		add_options(completion);
 }
 
-/* Finds the command that the last of a program's arguments belongs to, if it has a look. */
+/* Finds the command that the last of a program's arguments belongs to, if it has a line style. */
 static void enter_arguments(struct completion *completion, struct program *starter)
 {
 	const struct program *program = completion->program;
-	const char *single = program->look->single;
+	const char *single = program->line_style->single;
 	struct words *before = &completion->before;
 	struct resolution first;
 	size_t n_first;
 
-	if ((!single || *single != '\0') && !look_take_single(program->look, before)) {
+	if ((!single || *single != '\0') && !lines_take_single(program->line_style, before)) {
 		if (single && before->count == 0)
 			add_fitting(completion, single);
-		*starter = look_starter(program);
+		*starter = lines_starter(program);
 		completion->program = starter;
 		return;
 	}
 	resolve(program, before, &first);
 	if (!first.command || (first.command->flags & COMMAND_LEADS) == 0)
 		return;
-	n_first = look_first_length(program, before);
+	n_first = lines_first_length(program, before);
 	if (n_first < before->count || (!first.awaits && completion->typed[0] != '-'))
 		words_skip(before, n_first);
 }
@@ -324,7 +324,7 @@ void complete(const struct program *program, void *app, const struct words *word
 		return;
 	words_borrow(&completion.before, words->at, words->count - 1);
 	completion.typed = words->at[words->count - 1];
-	if (program->look && !session)
+	if (program->line_style && !session)
 		enter_arguments(&completion, &starter);
 	resolve(completion.program, &completion.before, &completion.resolution);
 	collect(&completion);

@@ -19,7 +19,7 @@
 
 size_t shell_line_max(const struct shell *shell)
 {
-	return shell->program->look ? INPUT_LOOK_MAX : INPUT_MAX;
+	return shell->program->line_style ? INPUT_LINES_MAX : INPUT_MAX;
 }
 
 static int refuse_long_line(size_t limit, struct error *err)

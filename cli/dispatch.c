@@ -209,8 +209,8 @@ static int carry_out(struct shell *shell, enum form form, const struct args *arg
 		rc = program->prepare(&shell->context, command, args, err);
 	if (rc == 0)
 		rc = command->run(&shell->context, args, reply, err);
-	if (program->look && program->look->trailer)
-		program->look->trailer(&shell->context, command, reply, rc == 0 ? NULL : err);
+	if (program->line_style && program->line_style->trailer)
+		program->line_style->trailer(&shell->context, command, reply, rc == 0 ? NULL : err);
 	if (program->finish)
 		program->finish(&shell->context, command);
 	progress_end();

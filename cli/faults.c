@@ -215,7 +215,7 @@ static void inspect_flags(struct inspection *in, const struct option_spec *optio
 static void inspect_positional(struct inspection *in, const struct option_spec *option)
 {
 	bool one_word = option->type != OPTION_FLAG && option->type != OPTION_LIST &&
-			(option->type != OPTION_SECRET || in->program->look);
+			(option->type != OPTION_SECRET || in->program->line_style);
 	const char *title = option->metavar ? option->metavar : "";
 
 	if (!option_is_positional(option) || (option->flags & OPTION_REST) != 0)
@@ -224,7 +224,7 @@ static void inspect_positional(struct inspection *in, const struct option_spec *
 		fault(in, "the word <%s> by itself has a name", title);
 	if (!one_word)
 		fault(in, "the word <%s> by itself is a flag, a list or a secret", title);
-	if ((option->flags & OPTION_REQUIRED) == 0 && !in->program->look)
+	if ((option->flags & OPTION_REQUIRED) == 0 && !in->program->line_style)
 		fault(in, "the word <%s> by itself is not required", title);
 	if (table_has_children(in->program, in->command->path))
 		fault(in, "the word <%s> by itself could be a command below it", title);
@@ -409,8 +409,8 @@ static void inspect_command(struct inspection *in, size_t index)
 	if (!command->reply && !later && command->style != ANSWER_SILENT &&
 	    command->style != ANSWER_AWS && command->style != ANSWER_LINES)
 		fault(in, "it declares no answer");
-	if (in->program->look && command->style != ANSWER_LINES)
-		fault(in, "the program has a look, and it does not answer in lines");
+	if (in->program->line_style && command->style != ANSWER_LINES)
+		fault(in, "the program has a line style, and it does not answer in lines");
 	if ((command->flags & COMMAND_REPL) != 0 && !in->program->repl_prompt)
 		fault(in, "it starts a session and the program has no prompt");
 	in->command = NULL;

@@ -30,7 +30,7 @@ static bool may_show_words(const struct words *words, const struct parsed *parse
 
 	if (!command)
 		return parsed->outcome != PARSE_USAGE;
-	/* With a look, a misplaced loginHSM puts its password among the words of any command. */
+	/* With a line style, a misplaced loginHSM puts its password among the words of any command. */
 	if (command->style == ANSWER_LINES && parsed->outcome != PARSE_RUN)
 		return !table_takes_secret(command) && parsed->outcome == PARSE_USAGE &&
 		       parsed->usage.at + 1 >= words->count;

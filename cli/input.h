@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The longest command in bytes, of a program with a look and of others. */
-#define INPUT_LOOK_MAX ((size_t)64 * 1024)
+/* The longest command in bytes, of a program with a line style and of others. */
+#define INPUT_LINES_MAX ((size_t)64 * 1024)
 #define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;
@@ -20,7 +20,7 @@ enum input_result {
 	INPUT_INTERRUPTED, /* Ctrl-C: what was typed is dropped */
 	INPUT_NO_MEMORY,
 	INPUT_TOO_LONG, /* see exceeded */
-	INPUT_FAILED, /* see failure */
+	INPUT_FAILED,   /* see failure */
 };
 
 struct input {
@@ -40,7 +40,7 @@ struct input {
 	bool (*forget)(struct input *input);
 	void (*free)(struct input *input);
 	bool shows_prompt;
-	int failure; /* the errno of INPUT_FAILED */
+	int failure;     /* the errno of INPUT_FAILED */
 	size_t exceeded; /* the limit of INPUT_TOO_LONG */
 };
 

@@ -44,16 +44,16 @@ int parser_take_none(
 	return parser_refuse(parser, USAGE_VALUE_MISSING, option, NULL, at);
 }
 
-/* With a look, a value may begin with a dash unless it names an option, and a secret even then. */
+/* With a line style, a value may begin with a dash unless it names an option, and a secret even then. */
 static bool value_follows(const struct parser *parser, const struct option_spec *option)
 {
-	const struct look *look = parser->program->look;
+	const struct line_style *look = parser->program->line_style;
 	const char *word = parser->words->at[parser->i];
 
 	if (!look)
 		return !word_is_option(word);
 	return option->type == OPTION_SECRET ||
-	       look_option(look, parser->parsed->args.command, word) < 0;
+	       lines_option(look, parser->parsed->args.command, word) < 0;
 }
 
 /* The values behind an option whose word is words[at]. */
@@ -183,7 +183,7 @@ static int take_help(struct parser *parser)
 			continue;
 		if (word_is_option(word))
 			return refuse_option(parser, strcspn(word, "="), parser->i);
-		word = look_command_word(parser->program, parser->parsed->path, word, &child);
+		word = lines_command_word(parser->program, parser->parsed->path, word, &child);
 		if (!table_descend(parser->program, parser->parsed->path, word, joined))
 			return parser_refuse(parser, USAGE_UNKNOWN_COMMAND, NULL, word, parser->i);
 		parser->parsed->uses[parser->i].kind = VALUE_CHECKED;
@@ -234,8 +234,8 @@ static int take_word(struct parser *parser)
 
 	if (resolution_has_word(&parser->resolution, at))
 		return 0;
-	if (parser->program->look)
-		return parser_take_look_word(parser, word, at);
+	if (parser->program->line_style)
+		return lines_take_word(parser, word, at);
 	/* In front of a path that goes no further there are options of the commands below it. */
 	if (!parser->parsed->args.command && at < parser->resolution.end)
 		return 0;

@@ -36,7 +36,8 @@ MUST_CHECK int parser_settle(struct parser *parser, enum parse_outcome outcome);
  */
 MUST_CHECK int parser_refuse(struct parser *parser, enum usage_fault fault,
     const struct option_spec *option, const char *word, size_t at);
-/* An option, which words[at] is, without a value: its first choice if it may be bare; refused otherwise. */
+/* An option, which words[at] is, without a value: its first choice if it may be bare; refused
+ * otherwise. */
 MUST_CHECK int parser_take_none(
     struct parser *parser, const struct option_spec *option, struct value *value, size_t at);
 
@@ -44,8 +45,8 @@ MUST_CHECK int parser_take_none(
 MUST_CHECK int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at);
 /* A word that is neither an option nor an option's value nor a part of the path. */
 MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
-/* style/lines/parse.c: any word after the path, in a program that has a look. */
-MUST_CHECK int parser_take_look_word(struct parser *parser, char *word, size_t at);
+/* style/lines/parse.c: any word after the path, in a program that has a line style. */
+MUST_CHECK int lines_take_word(struct parser *parser, char *word, size_t at);
 
 /* Notes that words[at] is the name of the option, without a value. */
 void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
@@ -60,8 +61,8 @@ MUST_CHECK int parser_set_value(struct parser *parser, const struct option_spec 
 void parser_clear_value(struct value *value);
 
 /*
- * style/aws/parse.c: word, which is words[at] and no part of the path, of a command of ANSWER_AWS; and
- * what is to be said when there are no more. 0, SETTLED, or an error.
+ * style/aws/parse.c: word, which is words[at] and no part of the path, of a command of ANSWER_AWS;
+ * and what is to be said when there are no more. 0, SETTLED, or an error.
  */
 MUST_CHECK int parser_take_aws_word(struct parser *parser, char *word, size_t at);
 MUST_CHECK int parser_end_aws(struct parser *parser);

@@ -107,12 +107,12 @@ static int run_two(struct shell *shell, const struct words *all, size_t n_first)
 static int run_look(struct shell *shell, struct words *words)
 {
 	const struct program *program = shell->program;
-	const struct program starter = look_starter(program);
+	const struct program starter = lines_starter(program);
 	size_t n_first;
 
-	if (!look_take_single(program->look, words))
+	if (!lines_take_single(program->line_style, words))
 		return run_words(shell, &starter, words);
-	n_first = look_first_length(program, words);
+	n_first = lines_first_length(program, words);
 	if (n_first < words->count)
 		return run_two(shell, words, n_first);
 	return run_words(shell, program, words);
@@ -128,7 +128,7 @@ static void no_core(void)
 
 static int run(struct shell *shell, struct words *words)
 {
-	if (words->count == 0 && !shell->program->look && !table_command(shell->program, ""))
+	if (words->count == 0 && !shell->program->line_style && !table_command(shell->program, ""))
 		return show_help_unasked(shell);
 	if (words->count > 0 && strcmp(words->at[0], "__complete") == 0) {
 		words_skip(words, 1);
@@ -138,7 +138,7 @@ static int run(struct shell *shell, struct words *words)
 		words_skip(words, 1);
 		return run_man(shell, words);
 	}
-	if (shell->program->look)
+	if (shell->program->line_style)
 		return run_look(shell, words);
 	return run_words(shell, shell->program, words);
 }

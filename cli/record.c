@@ -141,20 +141,20 @@ static void append_refusal(struct redaction *redaction, const struct args *args,
 		redaction_append_refusal(redaction, out);
 }
 
-static void tell(struct shell *shell, const struct parsed *parsed, struct said said)
+static void tell(struct shell *shell, const struct parsed *parsed, struct command_result result)
 {
 	struct bytes refusal = BYTES_INIT, guesses = BYTES_INIT;
 
 	if (parsed->outcome == PARSE_RUN)
 		append_guesses(shell->program, parsed, &guesses);
-	if (said.error != ERR_OK || parsed->outcome == PARSE_USAGE)
+	if (result.error != ERR_OK || parsed->outcome == PARSE_USAGE)
 		append_refusal(&shell->redaction, &parsed->args, &refusal);
-	said.refusal = bytes_text(&refusal);
-	said.guesses = bytes_text(&guesses);
-	said.answer = bytes_text(&shell->answered);
-	if (!may_keep_answer(&shell->redaction, parsed->args.command, said.answer))
-		said.answer = "";
-	shell->program->record(&shell->context, &said);
+	result.refusal = bytes_text(&refusal);
+	result.guesses = bytes_text(&guesses);
+	result.answer = bytes_text(&shell->answered);
+	if (!may_keep_answer(&shell->redaction, parsed->args.command, result.answer))
+		result.answer = "";
+	shell->program->record(&shell->context, &result);
 	bytes_done(&guesses);
 	bytes_done(&refusal);
 }
@@ -175,7 +175,8 @@ void record_end(struct shell *shell, const struct words *words, const struct par
 	shell->was_understood = parsed->uses && append_line(redaction, words, parsed->uses, &line);
 	if (shell->program->record && is_told(parsed, (int)err->code))
 		tell(shell, parsed,
-		    (struct said){.line = bytes_text(&line), .status = status, .error = err->code});
+		    (struct command_result){
+			.line = bytes_text(&line), .status = status, .error = err->code});
 	redaction_done(redaction);
 	bytes_done(&line);
 }

@@ -1,4 +1,4 @@
-/* What commands said, for a program that writes it down: see struct said. */
+/* What commands said, for a program that writes it down: see struct command_result. */
 #ifndef LOCALHSM_CLI_RECORD_H
 #define LOCALHSM_CLI_RECORD_H
 

@@ -173,7 +173,7 @@ int render_error(const struct program *program, enum form form, const char *path
 {
 	enum error_class class = error_class_of(error->code);
 
-	if (form == FORM_LINES || program->look) {
+	if (form == FORM_LINES || program->line_style) {
 		bytes_append_text(message, "Error: ");
 		visible_append_line(message, error->text);
 		bytes_append_char(message, '\n');

@@ -42,8 +42,8 @@ static const struct option_spec *option_of_word(const struct program *program,
 		return word[1] == '-'
 			   ? table_option_below(program, resolution->path, word + 2, len - 2)
 			   : short_anywhere(program, word, attached);
-	if (program->look) {
-		index = look_option(program->look, command, word);
+	if (program->line_style) {
+		index = lines_option(program->line_style, command, word);
 	} else if (word[1] == '-') {
 		index = table_option_by_name(command, word + 2, len - 2);
 	} else {
@@ -86,7 +86,7 @@ static bool descend(const struct program *program, const struct words *words, si
 {
 	char joined[TABLE_PATH_MAX];
 	struct table_child child;
-	const char *word = look_command_word(program, resolution->path, words->at[i], &child);
+	const char *word = lines_command_word(program, resolution->path, words->at[i], &child);
 
 	if (resolution->depth == RESOLVE_DEPTH ||
 	    !table_descend(program, resolution->path, word, joined))

@@ -22,7 +22,8 @@ struct words {
 	size_t count;
 	char **owned;          /* the array, if it is ours to free */
 	struct secret storage; /* the characters, if they are ours: a line may hold a password */
-	/* For look_visit: the words with their quotes. One that is at[i] itself has no value yet. */
+	/* For lines_visit: the words with their quotes. One that is at[i] itself has no value yet.
+	 */
 	char *const *typed;
 };
 

@@ -64,7 +64,7 @@ int main(int argc, char **argv)
 	if (argc < 2)
 		return 2;
 	rc = print(argv[1], NULL, argc - 2, argv + 2);
-	for (size_t i = 0; !PROGRAM.look && i < PROGRAM.n_commands; i++) {
+	for (size_t i = 0; !PROGRAM.line_style && i < PROGRAM.n_commands; i++) {
 		const struct command *command = PROGRAM.commands[i];
 
 		if (!(command->flags & (COMMAND_HIDDEN | COMMAND_LATER)) && *command->path)

@@ -259,8 +259,8 @@ static void append_program_synopsis(
 		append_typed_name(program, "", out);
 		man_synopsis(own, out);
 	}
-	if (program->look) {
-		look_man_synopsis(program, out);
+	if (program->line_style) {
+		lines_man_synopsis(program, out);
 	} else if (table_has_children(program, "")) {
 		append_typed_name(program, "", out);
 		bytes_append_text(out, ".Ar command\n.Op Ar options\n");
@@ -290,7 +290,7 @@ static void print_program(const struct program *program, struct bytes *out)
 {
 	const struct manual_section *description = find_section(program, "DESCRIPTION");
 	const struct command *own = table_command(program, "");
-	const struct command *start = program->look ? program->look->start : NULL;
+	const struct command *start = program->line_style ? program->line_style->start : NULL;
 	struct statuses statuses = {start != NULL, false, false};
 
 	for (size_t i = 0; i < program->n_commands; i++)
@@ -311,8 +311,8 @@ static void print_program(const struct program *program, struct bytes *out)
 		man_options(own, out);
 		man_answer(own, out);
 	}
-	if (program->look)
-		look_man_commands(program, out);
+	if (program->line_style)
+		lines_man_commands(program, out);
 	else
 		append_commands(program, out);
 	append_sections(program, false, out);

@@ -223,11 +223,11 @@ void app_finish(struct command_context *context, const struct command *command U
 	warn(context, app->destination);
 }
 
-void app_record(struct command_context *context, const struct said *said)
+void app_record(struct command_context *context, const struct command_result *result)
 {
 	struct app *app = context->app;
 
-	record_in_journal(context, &app->host, "cloudhsm-cli", said);
+	record_in_journal(context, &app->host, "cloudhsm-cli", result);
 }
 
 int app_begin_session(struct app *app, const char *cluster_id, struct error *err)

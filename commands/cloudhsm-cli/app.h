@@ -13,7 +13,7 @@ struct command;
 struct command_context;
 struct connection;
 struct error;
-struct said;
+struct command_result;
 
 /* The prompt of a session whose own cluster nobody is logged in to, or which has only one. */
 #define APP_PROMPT "aws-cloudhsm > "
@@ -46,7 +46,7 @@ MUST_CHECK int app_begin_session(struct app *app, const char *cluster_id, struct
 MUST_CHECK int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_finish(struct command_context *context, const struct command *command);
-void app_record(struct command_context *context, const struct said *said);
+void app_record(struct command_context *context, const struct command_result *result);
 void app_prompt(void *app, char *buffer, size_t size);
 const char *app_history_path(void *app);
 const char *app_first_step(void *app);

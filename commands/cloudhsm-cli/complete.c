@@ -18,13 +18,13 @@
 
 typedef void add_fn(void *to, const char *candidate);
 
-static void offer(const char *candidate, const char *word, add_fn *add, void *to)
+static void add_matching(const char *candidate, const char *word, add_fn *add, void *to)
 {
 	if (strncmp(candidate, word, strlen(word)) == 0)
 		add(to, candidate);
 }
 
-static void offer_joined(
+static void complete_joined(
     const char *begin, const char *middle, const char *end, const char *word, add_fn *add, void *to)
 {
 	struct bytes candidate = BYTES_INIT;
@@ -33,7 +33,7 @@ static void offer_joined(
 	bytes_append_text(&candidate, middle);
 	bytes_append_text(&candidate, end);
 	if (!bytes_failed(&candidate))
-		offer(bytes_text(&candidate), word, add, to);
+		add_matching(bytes_text(&candidate), word, add, to);
 	bytes_done(&candidate);
 }
 
@@ -42,10 +42,10 @@ void complete_cluster_id(void *context, const char *word, add_fn *add, void *to)
 	const struct app *app = context;
 
 	if (!app->host.config)
-		offer_configured(context, word, add, to);
+		complete_configured(context, word, add, to);
 	for (size_t i = 0; app->host.config && i < config_cluster_count(app->host.config); i++) {
 		if (config_cluster_id(app->host.config, i)[0])
-			offer(config_cluster_id(app->host.config, i), word, add, to);
+			add_matching(config_cluster_id(app->host.config, i), word, add, to);
 	}
 }
 
@@ -60,12 +60,12 @@ void complete_username(void *context, const char *word, add_fn *add, void *to)
 		return;
 	for (size_t i = 0; i < count; i++) {
 		if (users[i].role != ROLE_APPLIANCE_USER)
-			offer(users[i].username, word, add, to);
+			add_matching(users[i].username, word, add, to);
 	}
 	free(users);
 }
 
-static void offer_labels(const struct app *app, const char *word, add_fn *add, void *to)
+static void complete_labels(const struct app *app, const char *word, add_fn *add, void *to)
 {
 	static const struct key_filter every_key = KEY_FILTER_INIT;
 	struct error ignored = ERROR_INIT;
@@ -75,7 +75,7 @@ static void offer_labels(const struct app *app, const char *word, add_fn *add, v
 	    key_list(app->session, &every_key, 0, LABELS_MAX, &page, &ignored) != 0)
 		return;
 	for (size_t i = 0; i < page.count; i++)
-		offer_joined("attr.label=", page.keys[i].label, "", word, add, to);
+		complete_joined("attr.label=", page.keys[i].label, "", word, add, to);
 	key_page_done(&page);
 }
 
@@ -84,25 +84,25 @@ void complete_filter(void *context, const char *word, add_fn *add, void *to)
 	static const char label_stem[] = "attr.label=";
 
 	if (strncmp(word, label_stem, strlen(label_stem)) == 0) {
-		offer_labels(context, word, add, to);
+		complete_labels(context, word, add, to);
 		return;
 	}
-	offer("key-reference=", word, add, to);
+	add_matching("key-reference=", word, add, to);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
 		/* Which no key shows. */
 		if (i != ATTR_WRAP_TEMPLATE && i != ATTR_UNWRAP_TEMPLATE)
-			offer_joined("attr.", key_attribute_name(i), "=", word, add, to);
+			complete_joined("attr.", key_attribute_name(i), "=", word, add, to);
 	}
 }
 
 void complete_attribute(void *context UNUSED, const char *word, add_fn *add, void *to)
 {
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		offer_joined(key_attribute_name(i), "=", "", word, add, to);
+		complete_joined(key_attribute_name(i), "=", "", word, add, to);
 }
 
 void complete_attribute_name(void *context UNUSED, const char *word, add_fn *add, void *to)
 {
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		offer(key_attribute_name(i), word, add, to);
+		add_matching(key_attribute_name(i), word, add, to);
 }

@@ -34,7 +34,7 @@ static void ask(int (*look)(struct estate *estate, const struct taker *taker, st
 	host_close(&host);
 }
 
-void offer_regions(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
+void complete_regions(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
 	const char *region;
 
@@ -54,7 +54,7 @@ static int look_for_zones(struct estate *estate, const struct taker *taker, stru
 	return rc;
 }
 
-void offer_zones(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
+void complete_zones(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
 	ask(look_for_zones, add, to);
 }
@@ -71,7 +71,7 @@ static int look_for_subnets(struct estate *estate, const struct taker *taker, st
 	return rc;
 }
 
-void offer_subnets(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
+void complete_subnets(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
 	ask(look_for_subnets, add, to);
 }
@@ -92,7 +92,7 @@ static int look_for_addresses(struct estate *estate, const struct taker *taker, 
 	return estate_each_cluster(estate, add_addresses, &copy, err);
 }
 
-void offer_addresses(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
+void complete_addresses(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
 	ask(look_for_addresses, add, to);
 }

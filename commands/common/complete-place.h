@@ -4,10 +4,10 @@
 
 #include "cli/command.h"
 
-option_complete_fn offer_regions;
+option_complete_fn complete_regions;
 /* Of the region that AWS CLI would choose: completion does not see the line's own --region. */
-option_complete_fn offer_zones, offer_subnets;
+option_complete_fn complete_zones, complete_subnets;
 /* Addresses of its HSMs. */
-option_complete_fn offer_addresses;
+option_complete_fn complete_addresses;
 
 #endif

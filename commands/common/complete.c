@@ -6,7 +6,7 @@
 #include "localhsm/estate.h"
 #include "localhsm/host.h"
 
-static void offer(enum estate_resource resource, estate_offer_fn *add, void *to)
+static void complete_resource(enum estate_resource resource, estate_offer_fn *add, void *to)
 {
 	struct error ignored = ERROR_INIT;
 	struct host host;
@@ -18,32 +18,32 @@ static void offer(enum estate_resource resource, estate_offer_fn *add, void *to)
 }
 
 /* The shell leaves out what does not begin with the word. */
-void offer_clusters(void *app UNUSED, const char *word UNUSED,
+void complete_clusters(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {
-	offer(ESTATE_CLUSTERS, add, to);
+	complete_resource(ESTATE_CLUSTERS, add, to);
 }
 
-void offer_hsms(void *app UNUSED, const char *word UNUSED,
+void complete_hsms(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {
-	offer(ESTATE_HSMS, add, to);
+	complete_resource(ESTATE_HSMS, add, to);
 }
 
-void offer_backups(void *app UNUSED, const char *word UNUSED,
+void complete_backups(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {
-	offer(ESTATE_BACKUPS, add, to);
+	complete_resource(ESTATE_BACKUPS, add, to);
 }
 
-void offer_resources(
+void complete_resources(
     void *app, const char *word, void (*add)(void *to, const char *candidate), void *to)
 {
-	offer_clusters(app, word, add, to);
-	offer_backups(app, word, add, to);
+	complete_clusters(app, word, add, to);
+	complete_backups(app, word, add, to);
 }
 
-void offer_configured(void *app UNUSED, const char *word UNUSED,
+void complete_configured(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {
 	struct error ignored = ERROR_INIT;

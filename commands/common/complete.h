@@ -4,10 +4,10 @@
 
 #include "cli/command.h"
 
-option_complete_fn offer_clusters, offer_hsms, offer_backups;
+option_complete_fn complete_clusters, complete_hsms, complete_backups;
 /* Clusters and backups. */
-option_complete_fn offer_resources;
+option_complete_fn complete_resources;
 /* Clusters of the client's configuration. */
-option_complete_fn offer_configured;
+option_complete_fn complete_configured;
 
 #endif

@@ -9,16 +9,16 @@
 #include <stdio.h>
 
 void record_in_journal(struct command_context *context, struct host *host, const char *program,
-    const struct said *said)
+    const struct command_result *result)
 {
 	const struct journal_entry entry = {
 	    .program = program,
-	    .line = said->line,
-	    .status = said->status,
-	    .error = said->error,
-	    .refusal = said->refusal,
-	    .answer = said->answer,
-	    .guesses = said->guesses,
+	    .line = result->line,
+	    .status = result->status,
+	    .error = result->error,
+	    .refusal = result->refusal,
+	    .answer = result->answer,
+	    .guesses = result->guesses,
 	};
 	struct error err = ERROR_INIT;
 	char text[sizeof(err.text) + 40];

@@ -4,10 +4,10 @@
 
 struct command_context;
 struct host;
-struct said;
+struct command_result;
 
 /* For the record hook of a program; a journal that cannot be written is a warning. */
 void record_in_journal(struct command_context *context, struct host *host, const char *program,
-    const struct said *said);
+    const struct command_result *result);
 
 #endif

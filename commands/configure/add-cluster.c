@@ -3,8 +3,8 @@
 
 #include "base/error.h"
 #include "cli/args.h"
-#include "commands/common/naming.h"
 #include "commands/common/complete.h"
+#include "commands/common/naming.h"
 #include "commands/configure/options.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
@@ -23,7 +23,7 @@ enum option {
 
 static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
-	.complete = offer_clusters,
+	.complete = complete_clusters,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
 	.help = "The cluster to add. Its HSMs are looked up and written to the file"},

@@ -25,11 +25,11 @@ int app_prepare(struct command_context *context, const struct command *command,
 	return rc == 0 ? host_edit_config(&app->host, err) : rc;
 }
 
-void app_record(struct command_context *context, const struct said *said)
+void app_record(struct command_context *context, const struct command_result *result)
 {
 	struct app *app = context->app;
 
-	record_in_journal(context, &app->host, app->name, said);
+	record_in_journal(context, &app->host, app->name, result);
 	host_close(&app->host);
 }
 

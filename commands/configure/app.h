@@ -19,13 +19,13 @@ struct app {
 /* The hooks of struct program. */
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
-void app_record(struct command_context *context, const struct said *said);
+void app_record(struct command_context *context, const struct command_result *result);
 
 MUST_CHECK int app_save(struct app *app, struct error *err);
 /*
- * Before the only cluster is replaced: takes the CA file that localhsm wrote for the new one, unless
- * the user has named a file. configure-cli does so only if the old cluster is gone. Otherwise
- * cloudhsm-cli fails to connect as on the service, and its hint names the file.
+ * Before the only cluster is replaced: takes the CA file that localhsm wrote for the new one,
+ * unless the user has named a file. configure-cli does so only if the old cluster is gone.
+ * Otherwise cloudhsm-cli fails to connect as on the service, and its hint names the file.
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 
@@ -39,9 +39,8 @@ struct servers {
 };
 /* Asks the estate, as the real tool asks DescribeClusters; region may be NULL. ERR_CLUSTER_ABSENT,
  * ERR_CLUSTER_NO_HSM, ERR_LAB for a region that does not exist. */
-MUST_CHECK int servers_find(
-    struct app *app, const char *cluster_id, const char *region, struct servers *servers,
-    struct error *err);
+MUST_CHECK int servers_find(struct app *app, const char *cluster_id, const char *region,
+    struct servers *servers, struct error *err);
 void servers_done(struct servers *servers);
 /* The addresses as the functions of config.h take them. */
 const char *const *servers_list(const struct servers *servers);

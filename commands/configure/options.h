@@ -16,7 +16,7 @@ enum together { MTLS = 1, TUNNEL };
 	}
 #define REGION_OPTION                                                                              \
 	{                                                                                          \
-		.name = "region", .complete = offer_regions, .type = OPTION_STRING,                \
+		.name = "region", .complete = complete_regions, .type = OPTION_STRING,             \
 		.default_text = "that of AWS CLI", .help = "The region to look the cluster up in", \
 	}
 #define MTLS_CERTIFICATE_OPTION                                                                    \

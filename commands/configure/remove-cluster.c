@@ -9,7 +9,7 @@ enum option { OPT_CLUSTER_ID };
 
 static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
-	.complete = offer_configured,
+	.complete = complete_configured,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
 	.help = "The cluster to remove"},

@@ -17,7 +17,7 @@
 enum option { OPT_EVENT_NAME, OPT_SINCE, OPT_LIMIT };
 
 /* The names of all operations, and of what KMS does by itself, that begin with word. */
-static void offer_names(
+static void complete_names(
     void *app UNUSED, const char *word, void (*add)(void *to, const char *candidate), void *to)
 {
 	static const struct api_service *const services[] = {
@@ -49,7 +49,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "event-name",
 	    .type = OPTION_STRING,
-	    .complete = offer_names,
+	    .complete = complete_names,
 	    .help = "Print only calls of this operation, such as CreateHsm",
 	},
     [OPT_SINCE] =
@@ -151,7 +151,7 @@ static int check(const struct args *args, struct error *err)
 	const char *unknown = args_text(args, OPT_EVENT_NAME);
 	int64_t time;
 
-	offer_names(NULL, "", clear_if_same, &unknown);
+	complete_names(NULL, "", clear_if_same, &unknown);
 	if (unknown)
 		return error_raisef(err, ERR_USAGE,
 		    "invalid value '%s' for '--event-name <EVENT_NAME>': give an operation of "

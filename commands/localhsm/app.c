@@ -166,11 +166,11 @@ void app_finish(struct command_context *context, const struct command *command U
 	aws_settings_done(&app->aws);
 }
 
-void app_record(struct command_context *context, const struct said *said)
+void app_record(struct command_context *context, const struct command_result *result)
 {
 	struct app *app = context->app;
 
 	if (!app->is_unrecorded)
-		record_in_journal(context, &app->host, "localhsm", said);
+		record_in_journal(context, &app->host, "localhsm", result);
 	host_close(&app->host);
 }

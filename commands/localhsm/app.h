@@ -29,8 +29,8 @@ MUST_CHECK int app_init(struct app *app, struct error *err);
 void app_done(struct app *app);
 
 /*
- * Opens the configuration to add clusters. They replace those that are gone: in the configurations of
- * libraries and old tools too, when the command finishes.
+ * Opens the configuration to add clusters. They replace those that are gone: in the configurations
+ * of libraries and old tools too, when the command finishes.
  */
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
@@ -43,6 +43,6 @@ int app_settings(struct command_context *context, const struct args *args, const
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_finish(struct command_context *context, const struct command *command);
-void app_record(struct command_context *context, const struct said *said);
+void app_record(struct command_context *context, const struct command_result *result);
 
 #endif

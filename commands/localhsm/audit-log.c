@@ -23,7 +23,7 @@ static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] =
 	{
 	    .name = "cluster-id",
-	    .complete = offer_clusters,
+	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster whose audit logs to print",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
     [OPT_HSM_ID] =
 	{
 	    .name = "hsm-id",
-	    .complete = offer_hsms,
+	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
 	    .help = "Print only the log of this HSM. By default, all current and deleted HSMs of "
 		    "the cluster are included",

@@ -24,7 +24,7 @@ static const struct option_spec options[] = {
     [OPT_SOURCE_CLUSTER_ID] =
 	{
 	    .name = "source-cluster-id",
-	    .complete = offer_clusters,
+	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster to use as the reference",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
@@ -32,7 +32,7 @@ static const struct option_spec options[] = {
     [OPT_DESTINATION_CLUSTER_ID] =
 	{
 	    .name = "destination-cluster-id",
-	    .complete = offer_clusters,
+	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster that should match the source",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,

@@ -30,7 +30,7 @@ static const struct option_spec set_options[] = {
     [OPT_HSM_ID] =
 	{
 	    .name = "hsm-id",
-	    .complete = offer_hsms,
+	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
 	    .help = "HSM that gets the fault",
 	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
@@ -50,7 +50,7 @@ static const struct option_spec clear_options[] = {
     [OPT_HSM_ID] =
 	{
 	    .name = "hsm-id",
-	    .complete = offer_hsms,
+	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
 	    .help = "HSM whose faults to clear. The default is all HSMs",
 	    .flags = OPTION_NOT_EMPTY,

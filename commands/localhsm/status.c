@@ -21,7 +21,7 @@ enum option { OPT_REGION };
 
 static const struct option_spec options[] = {
     [OPT_REGION] = {.name = "region",
-	.complete = offer_regions,
+	.complete = complete_regions,
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "as in AWS CLI",

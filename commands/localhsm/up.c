@@ -67,7 +67,7 @@ static const struct option_spec options[] = {
 	.default_text = DIGITS_OF(LAB_HSMS_DEFAULT),
 	.help = "Number of HSMs, spread over the availability zones"},
     [OPT_SOURCE_BACKUP_ID] = {.name = "source-backup-id",
-	.complete = offer_backups,
+	.complete = complete_backups,
 	.type = OPTION_STRING,
 	.help = "Id or ARN of a backup to create the cluster from, with its users and keys"},
     [OPT_REGION] = {.name = "region",

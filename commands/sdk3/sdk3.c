@@ -29,11 +29,11 @@ int sdk3_open(struct command_context *context, const char *file, struct error *e
 	return host_open_sdk3(&app->host, file, err);
 }
 
-void sdk3_record(struct command_context *context, const struct said *said)
+void sdk3_record(struct command_context *context, const struct command_result *result)
 {
 	struct sdk3_app *app = context->app;
 
-	record_in_journal(context, &app->host, app->name, said);
+	record_in_journal(context, &app->host, app->name, result);
 }
 
 const char *sdk3_history_path(void *app)

@@ -32,7 +32,7 @@ void sdk3_done(struct sdk3_app *app);
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 
 /* Hooks of struct program. */
-void sdk3_record(struct command_context *context, const struct said *said);
+void sdk3_record(struct command_context *context, const struct command_result *result);
 const char *sdk3_history_path(void *app);
 
 /* The role of a user type: CU, CO, PCO, PRECO, AU. ERR_USER_TYPE. */

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 struct args;
-struct look;
+struct line_style;
 struct reply;
 struct secret;
 struct shell;
@@ -105,7 +105,7 @@ enum answer_style {
 	ANSWER_AWS,
 	ANSWER_TABLE,  /* rows of an array of objects on a terminal, else as ANSWER_CLOUDHSM */
 	ANSWER_SILENT, /* nothing on success */
-	ANSWER_LINES,  /* lines of text: see reply_print in look.h */
+	ANSWER_LINES,  /* lines of text: see reply_print in lines.h */
 };
 
 #define CONTEXT_HINT_MAX 200
@@ -125,7 +125,7 @@ enum command_flag {
 	 */
 	COMMAND_PRIVATE = 1U << 3,
 	COMMAND_PRIVATE_INPUT = 1U << 6, /* the same, but only when it is refused */
-	/* For programs that have a look: */
+	/* For programs that have a line style: */
 	COMMAND_LEADS = 1U << 4, /* among the program's arguments, another command may follow it */
 	COMMAND_HELP = 1U << 5,  /* shows the help of the words that follow it; has no run */
 };
@@ -193,7 +193,7 @@ struct guess {
 };
 
 /* What became of a command. Texts are "" where there is none. */
-struct said {
+struct command_result {
 	const char *line; /* its words, without secrets */
 	int status;
 	enum error_code error;
@@ -222,8 +222,8 @@ struct program {
 	size_t n_groups;
 	const struct mistake *mistakes;
 	size_t n_mistakes;
-	const char *repl_prompt; /* "aws-cloudhsm > "; NULL: no REPL */
-	const struct look *look; /* NULL: that of cloudhsm-cli */
+	const char *repl_prompt;             /* "aws-cloudhsm > "; NULL: no REPL */
+	const struct line_style *line_style; /* NULL: that of cloudhsm-cli */
 
 	/*
 	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers
@@ -242,7 +242,7 @@ struct program {
 	 * Called after each command, with what it said; not after help, nor for a session, whose
 	 * lines come one by one. May be NULL.
 	 */
-	void (*record)(struct command_context *context, const struct said *said);
+	void (*record)(struct command_context *context, const struct command_result *result);
 	/* The REPL's prompt now, written to buffer. NULL: repl_prompt. */
 	void (*prompt)(void *app, char *buffer, size_t size);
 	/* File for the REPL's history, or NULL for none. May be NULL. */

@@ -1,6 +1,6 @@
 /*
- * The look of tools that answer in lines of text, such as key_mgmt_util. A program has it if its
- * table names a struct look, and all its commands then have the style ANSWER_LINES.
+ * The style of tools that answer in lines of text, such as key_mgmt_util. A program has it if its
+ * table names a struct line_style, and all its commands then have the style ANSWER_LINES.
  *
  * - An option is one dash and its name: {.name = "min_srv"} is -min_srv, {.name = "l"} is -l.
  * - A positional argument is optional unless it is OPTION_REQUIRED. It may share one_of with an
@@ -13,20 +13,20 @@
 
 #include "cli/command.h"
 
-enum look_grammar {
-	LOOK_PREFIXES = 1U << 0, /* a unique beginning of a command's word is enough: listU */
-	LOOK_ANY_CASE = 1U << 1, /* names of commands and options match in either case */
-	LOOK_EQUALS = 1U << 2,   /* -name=value means -name value */
-	LOOK_OPTION_PREFIXES = 1U << 3, /* a unique beginning names an option, except -h */
+enum lines_grammar {
+	LINES_PREFIXES = 1U << 0, /* a unique beginning of a command's word is enough: listU */
+	LINES_ANY_CASE = 1U << 1, /* names of commands and options match in either case */
+	LINES_EQUALS = 1U << 2,   /* -name=value means -name value */
+	LINES_OPTION_PREFIXES = 1U << 3, /* a unique beginning names an option, except -h */
 };
 
 /* A heading in the list of commands. */
-struct look_section {
+struct lines_section {
 	const char *before; /* the path of the command that follows it */
 	const char *text;   /* whole lines */
 };
 
-struct look {
+struct line_style {
 	unsigned grammar;
 	/*
 	 * Takes the program's arguments, and runs before the session. Its path is "", and it is not
@@ -41,7 +41,7 @@ struct look {
 
 	/* The list of commands: the lines above it, its headings, and where its columns begin. */
 	const char *help_head;
-	const struct look_section *sections;
+	const struct lines_section *sections;
 	size_t n_sections;
 	size_t name_column, summary_column;
 
@@ -87,17 +87,17 @@ MUST_CHECK int reply_choose(
 void context_end_session(struct command_context *context);
 
 /* The words of a command in a script, with their quotes. */
-struct look_words {
+struct lines_words {
 	char *const *at;
 	size_t count;
 	bool is_single; /* they are arguments of the program: see COMMAND_LEADS */
 	bool expands;   /* a value that has a shell variable is not checked, and has no args_text */
 };
-typedef int look_visit_fn(
+typedef int lines_visit_fn(
     void *to, const struct command *command, const struct args *args, struct error *err);
 /* Parses the words, and calls visit for each command in the place of run. ERR_USAGE. */
-MUST_CHECK int look_visit(const struct program *program, const struct look_words *typed,
-    look_visit_fn *visit, void *to, struct error *err);
+MUST_CHECK int lines_visit(const struct program *program, const struct lines_words *typed,
+    lines_visit_fn *visit, void *to, struct error *err);
 /* During a visit: the value or the flag as it was typed; NULL if it is not given. */
 const char *args_typed(const struct args *args, unsigned option);
 

@@ -17,7 +17,7 @@
 #define EC_PUBLIC "81750558"
 
 static struct kmu_app app;
-static struct look look;
+static struct line_style line_style;
 static struct program program;
 static struct bytes masked;
 
@@ -43,10 +43,10 @@ static bool run(const char *command)
 
 void fuzz_setup(void)
 {
-	look = *key_mgmt_util.look;
-	look.trailer = check_result;
+	line_style = *key_mgmt_util.line_style;
+	line_style.trailer = check_result;
 	program = key_mgmt_util;
-	program.look = &look;
+	program.line_style = &line_style;
 	program.record = NULL;
 	sdk3_init(&app.base, program.name);
 	fuzz_open(&app.base.host);

@@ -35,11 +35,15 @@ int main(int argc, char **argv)
 	    .style = ANSWER_LINES,
 	    .run = run};
 	static const struct command *const commands[] = {&init};
-	static const struct look look = {.grammar = LOOK_ANY_CASE | LOOK_EQUALS | LOOK_PREFIXES,
+	static const struct line_style line_style = {
+	    .grammar = LINES_ANY_CASE | LINES_EQUALS | LINES_PREFIXES,
 	    .single = "",
 	    .trailer = trailer};
-	static const struct program toy = {
-	    .name = "toy", .about = "A toy", .commands = commands, .n_commands = 1, .look = &look};
+	static const struct program toy = {.name = "toy",
+	    .about = "A toy",
+	    .commands = commands,
+	    .n_commands = 1,
+	    .line_style = &line_style};
 
 	return program_main(&toy, NULL, argc, argv);
 }

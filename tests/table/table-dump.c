@@ -80,7 +80,7 @@ int main(void)
 	json_writer_init(&writer, &out, 2);
 	json_write_object(&writer, NULL);
 	write_text(&writer, "program", PROGRAM.name);
-	write_bool(&writer, "look", PROGRAM.look);
+	write_bool(&writer, "look", PROGRAM.line_style);
 	json_write_array(&writer, "commands");
 	for (size_t i = 0; i < PROGRAM.n_commands; i++)
 		write_command(&writer, PROGRAM.commands[i]);

@@ -441,8 +441,8 @@ void help_print(
 	const struct command *command = table_command(program, path);
 	bool root = *path == '\0';
 
-	if (program->look) {
-		look_help(program, path, is_interactive(mode), out);
+	if (program->line_style) {
+		lines_help(program, path, is_interactive(mode), out);
 		return;
 	}
 	text_wrap(out, root ? program->about : table_summary(program, path), 0, 0);

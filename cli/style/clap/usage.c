@@ -233,8 +233,8 @@ int usage_print(const struct program *program, const struct words *words,
 	    .missing = append_missing,
 	};
 
-	if (program->look) {
-		look_usage(program, words, parsed, out);
+	if (program->line_style) {
+		lines_usage(program, words, parsed, out);
 		return USAGE_EXIT;
 	}
 	if (table_style(program, parsed->path) == ANSWER_AWS) {

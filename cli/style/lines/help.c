@@ -1,4 +1,4 @@
-/* The help of a program that has a look: "Syntax:", "Where:", and the list of commands. */
+/* The help of a program that has a line style: "Syntax:", "Where:", and the list of commands. */
 #include "cli/style/lines/private.h"
 
 #include "cli/text.h"
@@ -13,7 +13,7 @@ static bool is_shown(const struct option_spec *option)
 	return (option->flags & OPTION_HIDDEN) == 0;
 }
 
-void look_append_option(const struct option_spec *option, struct bytes *out)
+void lines_append_option(const struct option_spec *option, struct bytes *out)
 {
 	char metavar[TABLE_PATH_MAX];
 
@@ -33,7 +33,7 @@ static void append_alternatives(const struct command *command, size_t index, str
 		if (i < index)
 			return;
 		bytes_append_text(out, i == index ? " {" : " | ");
-		look_append_option(&command->options[i], out);
+		lines_append_option(&command->options[i], out);
 	}
 	bytes_append_char(out, '}');
 }
@@ -47,18 +47,18 @@ static void append_part(const struct command *command, size_t index, struct byte
 		append_alternatives(command, index, out);
 	} else if (is_shown(option)) {
 		bytes_append_text(out, required ? " " : " [");
-		look_append_option(option, out);
+		lines_append_option(option, out);
 		bytes_append_text(out, required ? "" : "]");
 	}
 }
 
-void look_append_options(const struct command *command, struct bytes *out)
+void lines_append_options(const struct command *command, struct bytes *out)
 {
 	for (size_t i = 0; i < command->n_options; i++)
 		append_part(command, i, out);
 }
 
-void look_append_syntax(
+void lines_append_syntax(
     const struct program *program, const struct command *command, struct bytes *out)
 {
 	struct bytes part = BYTES_INIT;
@@ -77,12 +77,12 @@ void look_append_syntax(
 	}
 	bytes_append_char(out, '\n');
 	bytes_done(&part);
-	if (!command->path[0] && program->look->single)
+	if (!command->path[0] && program->line_style->single)
 		bytes_append_format(out, "        %s %s%s<command> [<options>]\n", program->name,
-		    program->look->single, program->look->single[0] ? " " : "");
+		    program->line_style->single, program->line_style->single[0] ? " " : "");
 }
 
-void look_append_meaning(const struct option_spec *option, struct bytes *out)
+void lines_append_meaning(const struct option_spec *option, struct bytes *out)
 {
 	bytes_append_text(out, option->help);
 	for (size_t i = 0; i < option->n_choices; i++) {
@@ -119,10 +119,10 @@ static void append_where(const struct command *command, struct bytes *out)
 		if (option->name)
 			bytes_append_format(out, "-%s", option->name);
 		else
-			look_append_option(option, out);
+			lines_append_option(option, out);
 		text_indent(out, width + 2 - title_width(option));
 		bytes_clear(&meaning);
-		look_append_meaning(option, &meaning);
+		lines_append_meaning(option, &meaning);
 		text_wrap(out, bytes_text(&meaning), column, column);
 		bytes_append_char(out, '\n');
 	}
@@ -131,38 +131,39 @@ static void append_where(const struct command *command, struct bytes *out)
 
 static void append_list(const struct program *program, const char *path, struct bytes *out)
 {
-	const struct look *look = program->look;
+	const struct line_style *style = program->line_style;
 	struct table_child child;
 	size_t at = 0;
 
-	bytes_append_text(out, look->help_head ? look->help_head : "");
+	bytes_append_text(out, style->help_head ? style->help_head : "");
 	while (table_next_child(program, path, &at, &child)) {
-		size_t end = look->name_column + strlen(child.name);
+		size_t end = style->name_column + strlen(child.name);
 
-		for (size_t i = 0; i < look->n_sections; i++) {
-			if (strcmp(look->sections[i].before, child.path) == 0)
-				bytes_append_text(out, look->sections[i].text);
+		for (size_t i = 0; i < style->n_sections; i++) {
+			if (strcmp(style->sections[i].before, child.path) == 0)
+				bytes_append_text(out, style->sections[i].text);
 		}
 		if (child.hidden)
 			continue;
-		text_indent(out, look->name_column);
+		text_indent(out, style->name_column);
 		bytes_append_text(out, child.name);
-		text_indent(out, end < look->summary_column ? look->summary_column - end : 1);
+		text_indent(out, end < style->summary_column ? style->summary_column - end : 1);
 		bytes_append_format(out, "%s\n", child.summary);
 	}
 }
 
-void look_help(const struct program *program, const char *path, bool interactive, struct bytes *out)
+void lines_help(
+    const struct program *program, const char *path, bool interactive, struct bytes *out)
 {
 	const struct command *command = table_command(program, path);
 
 	if (!path[0] && !interactive)
-		command = program->look->start;
+		command = program->line_style->start;
 	if (command) {
 		text_paragraphs(
 		    out, command->description ? command->description : program->about, 0);
 		bytes_append_char(out, '\n');
-		look_append_syntax(program, command, out);
+		lines_append_syntax(program, command, out);
 		append_where(command, out);
 	}
 	if (table_has_children(program, path)) {

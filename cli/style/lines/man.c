@@ -1,4 +1,4 @@
-/* A program that has a look describes all its commands on its own man page. */
+/* A program that has a line style describes all its commands on its own man page. */
 #include "cli/style/lines/private.h"
 
 #include "cli/man/text.h"
@@ -10,21 +10,21 @@ static void append_macro(const char *macro, const char *argument, struct bytes *
 	bytes_append_char(out, '\n');
 }
 
-void look_man_synopsis(const struct program *program, struct bytes *out)
+void lines_man_synopsis(const struct program *program, struct bytes *out)
 {
-	const struct look *look = program->look;
+	const struct line_style *style = program->line_style;
 	struct bytes options = BYTES_INIT;
 
-	if (look->start) {
+	if (style->start) {
 		append_macro("Nm", program->name, out);
-		look_append_options(look->start, &options);
+		lines_append_options(style->start, &options);
 		if (options.len > 0)
 			append_macro("Ar", bytes_text(&options) + 1, out);
 	}
-	if (look->single) {
+	if (style->single) {
 		append_macro("Nm", program->name, out);
-		if (look->single[0] != '\0')
-			append_macro("Cm", look->single, out);
+		if (style->single[0] != '\0')
+			append_macro("Cm", style->single, out);
 		bytes_append_text(out, ".Ar command\n.Op Ar options\n");
 	}
 	bytes_done(&options);
@@ -38,23 +38,23 @@ static void append_options(const struct command *command, struct bytes *out)
 		if ((command->options[i].flags & OPTION_HIDDEN) != 0)
 			continue;
 		bytes_append_text(&terms, terms.len > 0 ? "\n" : "");
-		look_append_option(&command->options[i], &terms);
+		lines_append_option(&command->options[i], &terms);
 		bytes_append_char(&terms, '\t');
-		look_append_meaning(&command->options[i], &terms);
+		lines_append_meaning(&command->options[i], &terms);
 	}
 	if (terms.len > 0)
 		man_terms(bytes_text(&terms), "Cm", out);
 	bytes_done(&terms);
 }
 
-void look_man_commands(const struct program *program, struct bytes *out)
+void lines_man_commands(const struct program *program, struct bytes *out)
 {
 	struct bytes syntax = BYTES_INIT;
 
 	bytes_append_format(out,
 	    ".Pp\nA command or an answer on standard input can have up to %zu bytes.\n"
 	    "A longer line ends the program with an error.\n",
-	    INPUT_LOOK_MAX);
+	    INPUT_LINES_MAX);
 	if (program->n_commands > 0)
 		bytes_append_text(out, ".Sh COMMANDS\n");
 	for (size_t i = 0; i < program->n_commands; i++) {
@@ -65,7 +65,7 @@ void look_man_commands(const struct program *program, struct bytes *out)
 		append_macro("Ss", command->path, out);
 		man_paragraphs(command->description, out);
 		bytes_clear(&syntax);
-		look_append_syntax(program, command, &syntax);
+		lines_append_syntax(program, command, &syntax);
 		man_literal(bytes_text(&syntax), out);
 		append_options(command, out);
 		for (size_t j = 0; command->n_options > 0 && j < command->n_examples; j++) {

@@ -1,4 +1,5 @@
-/* What a look changes in the grammar: single dashes, short command words, two commands in a line.
+/* What a line style changes in the grammar: single dashes, short command words, two commands in a
+ * line.
  */
 #include "cli/style/lines/private.h"
 
@@ -7,55 +8,56 @@
 #include <string.h>
 #include <strings.h>
 
-static bool begins_with(const struct look *look, const char *name, const char *word, size_t len)
+static bool begins_with(
+    const struct line_style *style, const char *name, const char *word, size_t len)
 {
-	if ((look->grammar & LOOK_ANY_CASE) != 0)
+	if ((style->grammar & LINES_ANY_CASE) != 0)
 		return strncasecmp(name, word, len) == 0;
 	return strncmp(name, word, len) == 0;
 }
 
-const char *look_command_word(
+const char *lines_command_word(
     const struct program *program, const char *path, const char *word, struct table_child *child)
 {
-	const struct look *look = program->look;
+	const struct line_style *style = program->line_style;
 	size_t at = 0, count = 0, len = strlen(word);
 	struct table_child next;
 
-	while (look && len > 0 && table_next_child(program, path, &at, &next)) {
-		if (!begins_with(look, next.name, word, len))
+	while (style && len > 0 && table_next_child(program, path, &at, &next)) {
+		if (!begins_with(style, next.name, word, len))
 			continue;
 		*child = next;
 		if (next.name[len] == '\0')
 			return child->name;
-		if ((look->grammar & LOOK_PREFIXES) != 0)
+		if ((style->grammar & LINES_PREFIXES) != 0)
 			count++;
 	}
 	return count == 1 ? child->name : word;
 }
 
-int look_option(const struct look *look, const struct command *command, const char *word)
+int lines_option(const struct line_style *style, const struct command *command, const char *word)
 {
 	size_t len, count = 0;
 	int found = -1;
 
 	if (!command || word[0] != '-')
 		return -1;
-	len = strcspn(word + 1, (look->grammar & LOOK_EQUALS) != 0 ? "=" : "");
+	len = strcspn(word + 1, (style->grammar & LINES_EQUALS) != 0 ? "=" : "");
 	for (size_t i = 0; i < command->n_options; i++) {
 		const char *name = command->options[i].name;
 
-		if (!name || !begins_with(look, name, word + 1, len))
+		if (!name || !begins_with(style, name, word + 1, len))
 			continue;
 		found = (int)i;
 		if (name[len] == '\0')
 			return found;
-		if ((look->grammar & LOOK_OPTION_PREFIXES) != 0)
+		if ((style->grammar & LINES_OPTION_PREFIXES) != 0)
 			count++;
 	}
 	return count == 1 && len > 0 && strcmp(word, "-h") != 0 ? found : -1;
 }
 
-size_t look_first_length(const struct program *program, const struct words *words)
+size_t lines_first_length(const struct program *program, const struct words *words)
 {
 	struct resolution resolution;
 	const struct command *command;
@@ -66,7 +68,7 @@ size_t look_first_length(const struct program *program, const struct words *word
 		return words->count;
 	for (size_t i = resolution.depth; i < words->count; i++) {
 		const char *word = words->at[i];
-		int index = look_option(program->look, command, word);
+		int index = lines_option(program->line_style, command, word);
 
 		if (index < 0)
 			return word[0] == '-' ? words->count : i;
@@ -76,23 +78,23 @@ size_t look_first_length(const struct program *program, const struct words *word
 	return words->count;
 }
 
-bool look_take_single(const struct look *look, struct words *words)
+bool lines_take_single(const struct line_style *style, struct words *words)
 {
-	if (!look->single || words->count == 0)
-		return !look->start;
-	if (look->single[0] == '\0')
+	if (!style->single || words->count == 0)
+		return !style->start;
+	if (style->single[0] == '\0')
 		return true;
-	if (strcmp(words->at[0], look->single) != 0)
-		return !look->start;
+	if (strcmp(words->at[0], style->single) != 0)
+		return !style->start;
 	words_skip(words, 1);
 	return true;
 }
 
-struct program look_starter(const struct program *program)
+struct program lines_starter(const struct program *program)
 {
 	struct program starter = *program;
 
-	starter.commands = &program->look->start;
+	starter.commands = &program->line_style->start;
 	starter.n_commands = 1;
 	return starter;
 }
@@ -105,9 +107,9 @@ static bool awaits_secret(const struct parser *parser)
 	return index >= 0 && command->options[index].type == OPTION_SECRET;
 }
 
-int parser_take_look_word(struct parser *parser, char *word, size_t at)
+int lines_take_word(struct parser *parser, char *word, size_t at)
 {
-	int index = look_option(parser->program->look, parser->parsed->args.command, word);
+	int index = lines_option(parser->program->line_style, parser->parsed->args.command, word);
 	char *equals = strchr(word, '=');
 
 	parser->after_secret = NULL;

@@ -101,11 +101,12 @@ static void show(const char *text)
 	(void)failed;
 }
 
-enum input_result look_read(
+enum input_result lines_read(
     struct shell *shell, const char *prompt, const char *before, struct secret *line)
 {
 	struct input *input = shell->input;
-	bool shows = (shell->program->look || !shell->context.interactive) && !input->shows_prompt;
+	bool shows =
+	    (shell->program->line_style || !shell->context.interactive) && !input->shows_prompt;
 	enum input_result result;
 
 	if (shows)
@@ -122,7 +123,7 @@ static int read_answer(
 {
 	if (!shell->input)
 		shell->input = input_plain(STDIN_FILENO, shell_line_max(shell));
-	switch (shell->input ? look_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
+	switch (shell->input ? lines_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
 	case INPUT_LINE:
 		if (answer->len == 0 || answer->data[answer->len - 1] != '\r' ||
 		    secret_resize(answer, answer->len - 1) == 0)

@@ -1,4 +1,4 @@
-/* Usage errors of a program that has a look. They quote no word that may be a password. */
+/* Usage errors of a program that has a line style. They quote no word that may be a password. */
 #include "cli/style/lines/private.h"
 
 #include "base/visible.h"
@@ -39,7 +39,7 @@ static void append_wrong_option(const struct parsed *parsed, struct bytes *out)
 {
 	const struct usage *usage = &parsed->usage;
 
-	look_append_option(usage->option, out);
+	lines_append_option(usage->option, out);
 	if (usage->fault == USAGE_VALUE_MISSING) {
 		bytes_append_text(out, " needs a value");
 	} else if (usage->fault == USAGE_UNEXPECTED_VALUE) {
@@ -48,7 +48,7 @@ static void append_wrong_option(const struct parsed *parsed, struct bytes *out)
 		bytes_append_text(out, " is given twice");
 	} else {
 		bytes_append_text(out, " cannot be used with ");
-		look_append_option(usage->other, out);
+		lines_append_option(usage->other, out);
 	}
 }
 
@@ -59,7 +59,7 @@ static void append_invalid(const struct parsed *parsed, struct bytes *out)
 	bytes_append_text(out, "invalid value");
 	append_word(parsed, out);
 	bytes_append_text(out, " for ");
-	look_append_option(option, out);
+	lines_append_option(option, out);
 	bytes_append_text(out, ": ");
 	visible_append_line(out, parsed->usage.reason);
 	for (size_t i = 0; i < option->n_choices; i++)
@@ -75,12 +75,12 @@ static void append_missing(const struct parsed *parsed, struct bytes *out)
 		if (!args_option_missing(&parsed->args, i))
 			continue;
 		bytes_append_text(out, before);
-		look_append_option(table_option(parsed->args.command, i), out);
+		lines_append_option(table_option(parsed->args.command, i), out);
 		before = ", ";
 	}
 }
 
-void look_append_fault(
+void lines_append_fault(
     const struct program *program, const struct parsed *parsed, struct bytes *out)
 {
 	static const struct usage_wording wording = {append_no_command, append_unknown_command,
@@ -95,7 +95,7 @@ static bool is_mistyped_command(const struct usage *usage)
 	return usage->fault == USAGE_UNKNOWN_COMMAND && usage->word && strlen(usage->word) > 1;
 }
 
-void look_usage(const struct program *program, const struct words *words,
+void lines_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, struct bytes *out)
 {
 	char buffer[TABLE_PATH_MAX];
@@ -104,12 +104,12 @@ void look_usage(const struct program *program, const struct words *words,
 	    usage_nearest(program, words, parsed, &is_mistake, buffer, sizeof(buffer));
 
 	bytes_append_text(out, "Error: ");
-	look_append_fault(program, parsed, out);
+	lines_append_fault(program, parsed, out);
 	bytes_append_text(out, "\n\n");
 	if (nearest && (is_mistake || is_mistyped_command(&parsed->usage)))
 		bytes_append_format(out, "Did you mean '%s'?\n", nearest);
 	if (parsed->args.command)
-		look_append_syntax(program, parsed->args.command, out);
+		lines_append_syntax(program, parsed->args.command, out);
 	else
 		bytes_append_text(out, "'help' lists the commands.\n");
 }

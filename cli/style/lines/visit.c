@@ -9,9 +9,9 @@
 
 struct visit {
 	const struct program *program;
-	const struct look_words *typed;
+	const struct lines_words *typed;
 	char **texts; /* each typed word without its quotes; the word itself if it has a variable */
-	look_visit_fn *visit;
+	lines_visit_fn *visit;
 	void *to;
 };
 
@@ -41,7 +41,7 @@ static int refuse(const struct program *program, const struct parsed *parsed, st
 
 	bytes_append_format(&text, "%s%s", parsed->path, parsed->path[0] != '\0' ? ": " : "");
 	if (parsed->outcome == PARSE_USAGE)
-		look_append_fault(program, parsed, &text);
+		lines_append_fault(program, parsed, &text);
 	else
 		bytes_append_text(&text, "it only shows help");
 	rc = error_raise(err, ERR_USAGE, bytes_text(&text));
@@ -78,15 +78,16 @@ static int visit_all(const struct visit *visit, struct error *err)
 	int rc;
 
 	words_borrow(&words, visit->texts, visit->typed->count);
-	n_first = visit->typed->is_single ? look_first_length(visit->program, &words) : words.count;
+	n_first =
+	    visit->typed->is_single ? lines_first_length(visit->program, &words) : words.count;
 	rc = visit_one(visit, 0, n_first, err);
 	if (rc == 0 && n_first < words.count)
 		rc = visit_one(visit, n_first, words.count - n_first, err);
 	return rc;
 }
 
-int look_visit(const struct program *program, const struct look_words *typed, look_visit_fn *visit,
-    void *to, struct error *err)
+int lines_visit(const struct program *program, const struct lines_words *typed,
+    lines_visit_fn *visit, void *to, struct error *err)
 {
 	struct words *plain = calloc(typed->count + 1, sizeof(*plain));
 	char **texts = calloc(typed->count + 1, sizeof(*texts));

@@ -56,14 +56,14 @@ static const struct guess guesses[] = {
 	"lacks"},
 };
 
-static void record(struct command_context *context, const struct said *said)
+static void record(struct command_context *context, const struct command_result *result)
 {
 	struct demo *demo = context->app;
 
-	record_in_journal(context, &demo->host, ckdemo.name, said);
+	record_in_journal(context, &demo->host, ckdemo.name, result);
 }
 
-static const struct look look = {.start = &start};
+static const struct line_style line_style = {.start = &start};
 
 const struct program ckdemo = {
     .name = "ckdemo",
@@ -71,7 +71,7 @@ const struct program ckdemo = {
     .notice = "This is localhsm " LOCALHSM_VERSION
 	      ", a simulation of a Luna SA on this machine: no real HSM is reached",
     .about = "Use the keys of a Luna partition from a menu",
-    .look = &look,
+    .line_style = &line_style,
     .record = record,
     .manual = manual,
     .n_manual = ARRAY_LENGTH(manual),

@@ -73,11 +73,11 @@ void tool_finish(struct command_context *context, const struct command *command 
 	secret_done(&tool->domain);
 }
 
-void tool_record(struct command_context *context, const struct said *said)
+void tool_record(struct command_context *context, const struct command_result *result)
 {
 	struct tool *tool = context->app;
 
-	record_in_journal(context, &tool->host, "cloudhsm", said);
+	record_in_journal(context, &tool->host, "cloudhsm", result);
 }
 
 static const struct json *member_after(const struct json *object, const char *name)

@@ -70,7 +70,7 @@ int tool_prepare(struct command_context *context, const struct command *command,
 int tool_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void tool_finish(struct command_context *context, const struct command *command);
-void tool_record(struct command_context *context, const struct said *said);
+void tool_record(struct command_context *context, const struct command_result *result);
 /* Shows a warning, and fails unless the user gives the expected answer to the question. */
 MUST_CHECK int tool_confirm(
     struct tool *tool, const char *warning, const char *question, const char *expected);

@@ -45,11 +45,11 @@ void cmu_finish(struct command_context *context, const struct command *command U
 	luna_template_done(&call->object);
 }
 
-void cmu_record(struct command_context *context, const struct said *said)
+void cmu_record(struct command_context *context, const struct command_result *result)
 {
 	struct cmu_call *call = context->app;
 
-	record_in_journal(context, &call->host, "cmu", said);
+	record_in_journal(context, &call->host, "cmu", result);
 }
 
 uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise)

@@ -58,7 +58,7 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void cmu_finish(struct command_context *context, const struct command *command);
-void cmu_record(struct command_context *context, const struct said *said);
+void cmu_record(struct command_context *context, const struct command_result *result);
 uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise);
 /* Opens the session as the Crypto Officer. Asks for what -slot and -password do not say. */
 MUST_CHECK int cmu_log_in(struct cmu_call *call);

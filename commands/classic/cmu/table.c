@@ -34,8 +34,8 @@ static const struct guess guesses[] = {
     {"delete", NULL, "the question of delete"},
 };
 
-static const struct look look = {
-    .grammar = LOOK_PREFIXES | LOOK_ANY_CASE | LOOK_EQUALS,
+static const struct line_style line_style = {
+    .grammar = LINES_PREFIXES | LINES_ANY_CASE | LINES_EQUALS,
     .single = "",
     .help_head = "Syntax: cmu <command> [-option=value]...\n\n",
     .name_column = 2,
@@ -50,7 +50,7 @@ const struct program cmu = {
     .about = "Manage certificates and keys on a Luna partition",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
-    .look = &look,
+    .line_style = &line_style,
     .manual = manual,
     .n_manual = ARRAY_LENGTH(manual),
     .guesses = guesses,

@@ -61,9 +61,9 @@ int lunash_run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
-void lunash_record(struct command_context *context, const struct said *said)
+void lunash_record(struct command_context *context, const struct command_result *result)
 {
-	record_in_journal(context, &((struct lunash_app *)context->app)->host, "lunash", said);
+	record_in_journal(context, &((struct lunash_app *)context->app)->host, "lunash", result);
 }
 
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size)

@@ -66,7 +66,7 @@ int lunash_prepare(struct command_context *context, const struct command *comman
     const struct args *args, struct error *err);
 int lunash_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
-void lunash_record(struct command_context *context, const struct said *said);
+void lunash_record(struct command_context *context, const struct command_result *result);
 void lunash_prompt(void *app, char *buffer, size_t size);
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size);
 const char *lunash_text(const struct lunash_app *app, const char *option);

@@ -1,4 +1,4 @@
-/* lunash: its look, its commands, and its manual. */
+/* lunash: its line style, its commands, and its manual. */
 #include "commands/programs.h"
 
 #include "commands/classic/lunash/app.h"
@@ -114,8 +114,8 @@ static const struct guess guesses[] = {
     {"syslog tail", NULL, "the lines of the syslog"},
 };
 
-static const struct look look = {
-    .grammar = LOOK_PREFIXES | LOOK_OPTION_PREFIXES | LOOK_ANY_CASE,
+static const struct line_style line_style = {
+    .grammar = LINES_PREFIXES | LINES_OPTION_PREFIXES | LINES_ANY_CASE,
     .start = &start,
     .single = "",
     .help_head = "The following commands are available:\n\n",
@@ -130,7 +130,7 @@ const struct program lunash = {
     .notice = "This is localhsm " LOCALHSM_VERSION
 	      ", a simulation of a Luna SA on this machine: no real HSM is reached",
     .about = "Administer a Luna SA appliance of CloudHSM Classic",
-    .look = &look,
+    .line_style = &line_style,
     .repl_prompt = "lunash:>",
     .prompt = lunash_prompt,
     .commands = commands,

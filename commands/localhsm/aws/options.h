@@ -10,7 +10,7 @@
 #define REGION_OPTION                                                                              \
 	{                                                                                          \
 		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
-		.complete = offer_regions,                                                         \
+		.complete = complete_regions,                                                      \
 		.default_text = "AWS_REGION, AWS_DEFAULT_REGION, the profile's, us-east-1",        \
 		.help = "Region of the service: each has clusters, backups, a VPC and quotas of "  \
 			"its own",                                                                 \
@@ -74,12 +74,12 @@
 
 #define BACKUP_ID_OPTION(text)                                                                     \
 	{                                                                                          \
-		.name = "backup-id", .type = OPTION_STRING, .complete = offer_backups,             \
+		.name = "backup-id", .type = OPTION_STRING, .complete = complete_backups,          \
 		.flags = OPTION_REQUIRED, .help = (text),                                          \
 	}
 #define RESOURCE_ID_OPTION                                                                         \
 	{                                                                                          \
-		.name = "resource-id", .type = OPTION_STRING, .complete = offer_resources,         \
+		.name = "resource-id", .type = OPTION_STRING, .complete = complete_resources,      \
 		.flags = OPTION_REQUIRED, .help = "Id of a cluster or of a backup",                \
 	}
 #define RESOURCE_ARN_OPTION                                                                        \
@@ -103,7 +103,7 @@
 
 #define CLUSTER_ID_OPTION(text)                                                                    \
 	{                                                                                          \
-		.name = "cluster-id", .type = OPTION_STRING, .complete = offer_clusters,           \
+		.name = "cluster-id", .type = OPTION_STRING, .complete = complete_clusters,        \
 		.flags = OPTION_REQUIRED, .help = (text),                                          \
 	}
 

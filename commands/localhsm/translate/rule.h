@@ -52,7 +52,7 @@ struct step {
 const struct program *translate_program(enum tool tool);
 void translate_note(struct translation *translation, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Appends the translation to the text of a struct step. ERR_USAGE says why there is none. */
-look_visit_fn translate_command;
+lines_visit_fn translate_command;
 
 /* A value of an option. word and text are NULL if it is not given. */
 struct operand {

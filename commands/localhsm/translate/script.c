@@ -35,11 +35,11 @@ static void leave_open(struct script *script, const char *reason)
 static bool replace(
     struct script *script, struct step *step, const struct script_words *words, size_t first)
 {
-	const struct look_words typed = {
+	const struct lines_words typed = {
 	    words->at + first, words->count - first, step->program != NULL, step->expands};
 	struct error err = ERROR_INIT;
 	int rc = words->is_cut ? error_raise(&err, ERR_USAGE, "The command has too many words")
-			       : look_visit(translate_program(step->tool), &typed,
+			       : lines_visit(translate_program(step->tool), &typed,
 				     translate_command, step, &err);
 
 	if (rc == 0 && !step->has_command)

@@ -1,4 +1,4 @@
-/* cloudhsm_mgmt_util: its look, its commands in the order of its help, and its guesses. */
+/* cloudhsm_mgmt_util: its line style, its commands in the order of its help, and its guesses. */
 #include "commands/programs.h"
 
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
@@ -11,15 +11,15 @@ static const struct command *const commands[] = {&sdk3_help, &cmu_quit, &cmu_ser
     &cmu_get_m_value, &cmu_set_m_value, &cmu_get_token, &cmu_approve_token, &cmu_list_tokens,
     &cmu_delete_token};
 
-static const struct look_section sections[] = {
+static const struct lines_section sections[] = {
     {"server", "\n        Server Commands\n"},
     {"loginHSM", "\n        User Commands\n"},
     {"findAllKeys", "\n        Key Commands\n"},
     {"registerQuorumPubKey", "\n        M of N Commands\n"},
 };
 
-static const struct look look = {
-    .grammar = LOOK_PREFIXES,
+static const struct line_style line_style = {
+    .grammar = LINES_PREFIXES,
     .start = &cmu_start,
     .help_head = "Help Commands Available:\n\nSyntax: help <command>\n\n",
     .sections = sections,
@@ -75,7 +75,7 @@ const struct program cloudhsm_mgmt_util = {
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .repl_prompt = CMU_PROMPT,
-    .look = &look,
+    .line_style = &line_style,
     .prepare = cmu_prepare,
     .record = sdk3_record,
     .prompt = cmu_prompt,

@@ -15,9 +15,9 @@ static const struct manual_section sections[] = {
 	"\tThe servers of cloudhsm_mgmt_util, on the client host."},
 };
 
-static void record(struct command_context *context, const struct said *said)
+static void record(struct command_context *context, const struct command_result *result)
 {
-	record_in_journal(context, context->app, configure.name, said);
+	record_in_journal(context, context->app, configure.name, result);
 }
 
 const struct program configure = {

@@ -1,4 +1,4 @@
-/* key_mgmt_util: its look, and its commands in the order of its help. */
+/* key_mgmt_util: its line style, and its commands in the order of its help. */
 #include "commands/programs.h"
 
 #include "commands/sdk3/key_mgmt_util/app.h"
@@ -82,7 +82,7 @@ static const struct command *const commands[] = {
 };
 
 #define HEADING(text) "\n        " text "\n"
-static const struct look_section sections[] = {
+static const struct lines_section sections[] = {
     {"getHSMInfo", HEADING("Configuration and Admin Commands")},
     {"getToken", HEADING("M of N commands")},
     {"genRSAKeyPair", HEADING("Key Generation Commands") HEADING("Asymmetric Keys:")},
@@ -134,7 +134,7 @@ static const struct guess guesses[] = {
 	"unique"},
 };
 
-static const struct look look = {
+static const struct line_style line_style = {
     .single = "singlecmd",
     .start = &start,
     .help_head = "Help Commands Available:\n\nSyntax: <command> -h\n\n\n",
@@ -153,7 +153,7 @@ const struct program key_mgmt_util = {
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .repl_prompt = "Command:  ",
-    .look = &look,
+    .line_style = &line_style,
     .manual = manual,
     .n_manual = ARRAY_LENGTH(manual),
     .guesses = guesses,

@@ -7,7 +7,7 @@
 
 static const struct option_spec options[] = {
     {.name = "destination-region",
-	.complete = offer_regions,
+	.complete = complete_regions,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
 	.help = "Region that gets the copy"},

@@ -8,7 +8,7 @@
 static const struct option_spec options[] = {
     CLUSTER_ID_OPTION("Cluster that gets the HSM"),
     {.name = "availability-zone",
-	.complete = offer_zones,
+	.complete = complete_zones,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
 	.help = "Zone of the HSM: one in which the cluster has a subnet"},

@@ -7,7 +7,7 @@
 
 static const struct option_spec options[] = {
     CLUSTER_ID_OPTION("Cluster that loses the HSM"),
-    {.name = "hsm-id", .complete = offer_hsms, .type = OPTION_STRING, .help = "The HSM, by its id"},
+    {.name = "hsm-id", .complete = complete_hsms, .type = OPTION_STRING, .help = "The HSM, by its id"},
     {.name = "eni-id",
 	.type = OPTION_STRING,
 	.help = "The HSM, by the id of its network interface"},
