@@ -22,6 +22,7 @@
 void shell_init(struct shell *shell, const struct program *program, void *app)
 {
 	*shell = (struct shell){.program = program};
+	shell->context.program_name = program->name;
 	shell->context.app = app;
 	shell->context.shell = shell;
 }

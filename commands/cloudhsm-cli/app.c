@@ -11,7 +11,6 @@
 #include "cli/command.h"
 #include "cli/interrupt.h"
 #include "commands/cloudhsm-cli/credentials.h"
-#include "commands/common/journal-entry.h"
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
@@ -221,13 +220,6 @@ void app_finish(struct command_context *context, const struct command *command U
 	warn(context, app->connection);
 	warn(context, app->source);
 	warn(context, app->destination);
-}
-
-void app_record(struct command_context *context, const struct command_result *result)
-{
-	struct app *app = context->app;
-
-	record_in_journal(context, &app->host, "cloudhsm-cli", result);
 }
 
 int app_begin_session(struct app *app, const char *cluster_id, struct error *err)

@@ -3,6 +3,7 @@
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_APP_H
 
 #include "base/attributes.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 
 #include <stdbool.h>
@@ -13,16 +14,11 @@ struct command;
 struct command_context;
 struct connection;
 struct error;
-struct command_result;
 
 /* The prompt of a session whose own cluster nobody is logged in to, or which has only one. */
 #define APP_PROMPT "aws-cloudhsm > "
 
 struct app {
-	/* For the command that runs, as its needs say; borrowed from the client. */
-	struct connection *connection;           /* NEEDS_CLUSTER */
-	struct connection *source, *destination; /* NEEDS_TWO_CLUSTERS */
-
 	/* Opened when a command first needs it, and kept open until the program ends. */
 	struct host host;
 
@@ -30,7 +26,12 @@ struct app {
 	char *cluster_id;           /* what `interactive --cluster-id` gave, or NULL */
 	struct connection *session; /* the cluster that commands run against by default */
 	char *history_path;
+
+	/* For the command that runs, as its needs say; borrowed from the client. */
+	struct connection *connection;           /* NEEDS_CLUSTER */
+	struct connection *source, *destination; /* NEEDS_TWO_CLUSTERS */
 };
+ASSERT_HOST_FIRST(struct app);
 
 void app_init(struct app *app);
 /* Logs out, closes, wipes. */
@@ -46,7 +47,6 @@ MUST_CHECK int app_begin_session(struct app *app, const char *cluster_id, struct
 MUST_CHECK int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_finish(struct command_context *context, const struct command *command);
-void app_record(struct command_context *context, const struct command_result *result);
 void app_prompt(void *app, char *buffer, size_t size);
 const char *app_history_path(void *app);
 const char *app_first_step(void *app);

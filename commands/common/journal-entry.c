@@ -8,11 +8,10 @@
 
 #include <stdio.h>
 
-void record_in_journal(struct command_context *context, struct host *host, const char *program,
-    const struct command_result *result)
+void record_in_journal(struct command_context *context, const struct command_result *result)
 {
 	const struct journal_entry entry = {
-	    .program = program,
+	    .program = context->program_name,
 	    .line = result->line,
 	    .status = result->status,
 	    .error = result->error,
@@ -23,7 +22,7 @@ void record_in_journal(struct command_context *context, struct host *host, const
 	struct error err = ERROR_INIT;
 	char text[sizeof(err.text) + 40];
 
-	if (host_add_entry(host, &entry, &err) == 0)
+	if (host_add_entry(context->app, &entry, &err) == 0)
 		return;
 	(void)snprintf(text, sizeof(text), "The journal lacks this command: %s", err.text);
 	context_warn(context, text);

@@ -29,7 +29,7 @@ void app_record(struct command_context *context, const struct command_result *re
 {
 	struct app *app = context->app;
 
-	record_in_journal(context, &app->host, app->name, result);
+	record_in_journal(context, result);
 	host_close(&app->host);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 #include "cli/command.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 
 #include <stdbool.h>
@@ -15,6 +16,7 @@ struct app {
 	struct host host; /* closed after each command */
 	const char *name; /* of the program */
 };
+ASSERT_HOST_FIRST(struct app);
 
 /* The hooks of struct program. */
 int app_prepare(struct command_context *context, const struct command *command,

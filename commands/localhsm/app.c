@@ -171,6 +171,6 @@ void app_record(struct command_context *context, const struct command_result *re
 	struct app *app = context->app;
 
 	if (!app->is_unrecorded)
-		record_in_journal(context, &app->host, "localhsm", result);
+		record_in_journal(context, result);
 	host_close(&app->host);
 }

@@ -6,6 +6,7 @@
 #include "base/secret.h"
 #include "cli/command.h"
 #include "commands/common/aws-settings.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 #include "localhsm/lab.h"
 #include "localhsm/renewal.h"
@@ -23,6 +24,7 @@ struct app {
 	struct aws_settings
 	    aws; /* of commands that answer as AWS CLI; its region is --region's, if given */
 };
+ASSERT_HOST_FIRST(struct app);
 
 /* Takes the password out of the environment, where others could read it. ERR_MEMORY. */
 MUST_CHECK int app_init(struct app *app, struct error *err);

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "cli/interrupt.h"
-#include "commands/common/journal-entry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,13 +26,6 @@ int sdk3_open(struct command_context *context, const char *file, struct error *e
 	struct sdk3_app *app = context->app;
 
 	return host_open_sdk3(&app->host, file, err);
-}
-
-void sdk3_record(struct command_context *context, const struct command_result *result)
-{
-	struct sdk3_app *app = context->app;
-
-	record_in_journal(context, &app->host, app->name, result);
 }
 
 const char *sdk3_history_path(void *app)

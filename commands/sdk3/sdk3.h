@@ -3,6 +3,7 @@
 #define LOCALHSM_COMMANDS_SDK3_SDK3_H
 
 #include "cli/lines.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 #include "localhsm/user.h"
 
@@ -16,10 +17,11 @@
 
 /* The first member of both programs' state. */
 struct sdk3_app {
-	const char *name; /* of the program */
 	struct host host;
+	const char *name; /* of the program */
 	char *history_path;
 };
+ASSERT_HOST_FIRST(struct sdk3_app);
 
 void sdk3_init(struct sdk3_app *app, const char *name);
 void sdk3_done(struct sdk3_app *app);
@@ -32,7 +34,6 @@ void sdk3_done(struct sdk3_app *app);
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 
 /* Hooks of struct program. */
-void sdk3_record(struct command_context *context, const struct command_result *result);
 const char *sdk3_history_path(void *app);
 
 /* The role of a user type: CU, CO, PCO, PRECO, AU. ERR_USER_TYPE. */

@@ -111,6 +111,7 @@ enum answer_style {
 #define CONTEXT_HINT_MAX 200
 /* What a command finds when it runs. */
 struct command_context {
+	const char *program_name;
 	void *app;        /* the program's own state: commands/<program>/app.h */
 	bool interactive; /* in a REPL, not a single command */
 	struct shell *shell;

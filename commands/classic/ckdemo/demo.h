@@ -6,6 +6,7 @@
 #define LOCALHSM_COMMANDS_CLASSIC_CKDEMO_DEMO_H
 
 #include "cli/lines.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 #include "localhsm/luna-object.h"
 
@@ -39,6 +40,7 @@ struct demo {
 	struct luna_session *session; /* that session, or NULL */
 	struct error stop;            /* why no more questions can be asked */
 };
+ASSERT_HOST_FIRST(struct demo);
 
 struct entry {
 	unsigned number;

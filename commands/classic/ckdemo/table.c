@@ -56,13 +56,6 @@ static const struct guess guesses[] = {
 	"lacks"},
 };
 
-static void record(struct command_context *context, const struct command_result *result)
-{
-	struct demo *demo = context->app;
-
-	record_in_journal(context, &demo->host, ckdemo.name, result);
-}
-
 static const struct line_style line_style = {.start = &start};
 
 const struct program ckdemo = {
@@ -72,7 +65,7 @@ const struct program ckdemo = {
 	      ", a simulation of a Luna SA on this machine: no real HSM is reached",
     .about = "Use the keys of a Luna partition from a menu",
     .line_style = &line_style,
-    .record = record,
+    .record = record_in_journal,
     .manual = manual,
     .n_manual = ARRAY_LENGTH(manual),
     .guesses = guesses,

@@ -2,7 +2,6 @@
 #include "commands/classic/cloudhsm/app.h"
 
 #include "base/bytes.h"
-#include "commands/common/journal-entry.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -71,13 +70,6 @@ void tool_finish(struct command_context *context, const struct command *command 
 	secret_done(&tool->so_password);
 	secret_done(&tool->password);
 	secret_done(&tool->domain);
-}
-
-void tool_record(struct command_context *context, const struct command_result *result)
-{
-	struct tool *tool = context->app;
-
-	record_in_journal(context, &tool->host, "cloudhsm", result);
 }
 
 static const struct json *member_after(const struct json *object, const char *name)

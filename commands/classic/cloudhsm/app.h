@@ -4,6 +4,7 @@
 
 #include "base/secret.h"
 #include "cli/lines.h"
+#include "commands/common/journal-entry.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "localhsm/host.h"
@@ -20,6 +21,7 @@ struct tool {
 	struct json *answers;  /* of the service: they last until the command ends */
 	struct secret so_password, password, domain;
 };
+ASSERT_HOST_FIRST(struct tool);
 
 /* The data of each command. */
 struct tool_action {
@@ -70,7 +72,6 @@ int tool_prepare(struct command_context *context, const struct command *command,
 int tool_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void tool_finish(struct command_context *context, const struct command *command);
-void tool_record(struct command_context *context, const struct command_result *result);
 /* Shows a warning, and fails unless the user gives the expected answer to the question. */
 MUST_CHECK int tool_confirm(
     struct tool *tool, const char *warning, const char *question, const char *expected);

@@ -63,5 +63,5 @@ const struct program cloudhsm = {
     .n_guesses = ARRAY_LENGTH(guesses),
     .prepare = tool_prepare,
     .finish = tool_finish,
-    .record = tool_record,
+    .record = record_in_journal,
 };

@@ -1,7 +1,6 @@
 /* Runs a command of cmu: the choice of a token, the login, and the HSM's code for a refusal. */
 #include "commands/classic/cmu/app.h"
 
-#include "commands/common/journal-entry.h"
 #include "localhsm/estate.h"
 
 #include <inttypes.h>
@@ -43,13 +42,6 @@ void cmu_finish(struct command_context *context, const struct command *command U
 	luna_session_close(call->session);
 	luna_template_done(&call->given);
 	luna_template_done(&call->object);
-}
-
-void cmu_record(struct command_context *context, const struct command_result *result)
-{
-	struct cmu_call *call = context->app;
-
-	record_in_journal(context, &call->host, "cmu", result);
 }
 
 uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise)

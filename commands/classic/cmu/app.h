@@ -4,6 +4,7 @@
 
 #include "cli/args.h"
 #include "cli/lines.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 #include "localhsm/luna-object.h"
 
@@ -16,6 +17,7 @@ struct cmu_call {
 	struct luna_template given;  /* the attributes that options name */
 	struct luna_template object; /* those that cmu_get has read */
 };
+ASSERT_HOST_FIRST(struct cmu_call);
 
 /* The data of each command. */
 struct cmu_action {
@@ -58,7 +60,6 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void cmu_finish(struct command_context *context, const struct command *command);
-void cmu_record(struct command_context *context, const struct command_result *result);
 uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise);
 /* Opens the session as the Crypto Officer. Asks for what -slot and -password do not say. */
 MUST_CHECK int cmu_log_in(struct cmu_call *call);

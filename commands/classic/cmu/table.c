@@ -57,5 +57,5 @@ const struct program cmu = {
     .n_guesses = ARRAY_LENGTH(guesses),
     .prepare = cmu_prepare,
     .finish = cmu_finish,
-    .record = cmu_record,
+    .record = record_in_journal,
 };

@@ -1,7 +1,6 @@
 /* Finds the appliance and the partition of a command, and checks the login. */
 #include "commands/classic/lunash/app.h"
 
-#include "commands/common/journal-entry.h"
 #include "localhsm/estate.h"
 
 #include <stdio.h>
@@ -59,11 +58,6 @@ int lunash_run(struct command_context *context, const struct args *args, struct 
 	secret_done(&app->new_password);
 	secret_done(&app->domain);
 	return rc;
-}
-
-void lunash_record(struct command_context *context, const struct command_result *result)
-{
-	record_in_journal(context, &((struct lunash_app *)context->app)->host, "lunash", result);
 }
 
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size)

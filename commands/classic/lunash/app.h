@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "cli/args.h"
 #include "cli/lines.h"
+#include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 #include "localhsm/luna.h"
 
@@ -27,6 +28,7 @@ struct lunash_app {
 	struct luna_partition partition;
 	struct secret password, new_password, domain;
 };
+ASSERT_HOST_FIRST(struct lunash_app);
 
 /* The data of each command. */
 struct lunash_action {
@@ -66,7 +68,6 @@ int lunash_prepare(struct command_context *context, const struct command *comman
     const struct args *args, struct error *err);
 int lunash_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
-void lunash_record(struct command_context *context, const struct command_result *result);
 void lunash_prompt(void *app, char *buffer, size_t size);
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size);
 const char *lunash_text(const struct lunash_app *app, const char *option);

@@ -15,11 +15,6 @@ static const struct manual_section sections[] = {
 	"\tThe servers of cloudhsm_mgmt_util, on the client host."},
 };
 
-static void record(struct command_context *context, const struct command_result *result)
-{
-	record_in_journal(context, context->app, configure.name, result);
-}
-
 const struct program configure = {
     .name = "configure",
     .version = "configure " SDK3_VERSION,
@@ -27,7 +22,7 @@ const struct program configure = {
     .about = "Configure key_mgmt_util and cloudhsm_mgmt_util, the tools of Client SDK 3",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
-    .record = record,
+    .record = record_in_journal,
     .manual = sections,
     .n_manual = ARRAY_LENGTH(sections),
 };

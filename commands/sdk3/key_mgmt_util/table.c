@@ -160,6 +160,6 @@ const struct program key_mgmt_util = {
     .n_guesses = ARRAY_LENGTH(guesses),
     .prepare = kmu_prepare,
     .finish = kmu_finish,
-    .record = sdk3_record,
+    .record = record_in_journal,
     .history_path = sdk3_history_path,
 };
