@@ -59,7 +59,7 @@ struct tool_action {
 	.options = (const struct option_spec[]){__VA_ARGS__}, \
 	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
 /* words are the options of the example. */
-#define COMMAND(name, text, words) \
+#define TOOL_COMMAND(name, text, words) \
 	.path = (name), .summary = (text), .style = ANSWER_LINES, .run = tool_run, \
 	.examples = &(const struct example){(text), name " -r us-east-1" words}, .n_examples = 1
 #define ACTION(...) .data = (&(const struct tool_action){__VA_ARGS__})
@@ -112,10 +112,8 @@ MUST_CHECK int tool_set_member(
 MUST_CHECK int tool_assign(
     struct tool *tool, const char *label, const struct luna_partition *partition);
 
-extern const struct command tool_add_hsm, tool_add_tag, tool_clone_hapg, tool_clone_hsm,
-    tool_create_client, tool_create_hapg, tool_create_hsm, tool_delete_client, tool_delete_hapg,
-    tool_delete_hsm, tool_deregister, tool_describe_client, tool_describe_hapg, tool_describe_hsm,
-    tool_get_configuration, tool_initialize, tool_list_clients, tool_list_hapgs, tool_list_hsms,
-    tool_list_tags, tool_modify_hsm, tool_register, tool_remove_hsm, tool_remove_tags;
+#define COMMAND(name) extern const struct command name;
+#include "commands/classic/cloudhsm/commands.def"
+#undef COMMAND
 
 #endif

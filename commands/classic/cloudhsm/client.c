@@ -145,7 +145,7 @@ static int get_configuration(struct tool *tool)
 }
 
 const struct command tool_register = {
-    COMMAND("register-client-to-hapg", "Let a client use an HA partition group",
+    TOOL_COMMAND("register-client-to-hapg", "Let a client use an HA partition group",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description =
 	"Registers the client on each HSM of the group, and assigns the group's partitions to it.",
@@ -154,7 +154,7 @@ const struct command tool_register = {
 };
 
 const struct command tool_deregister = {
-    COMMAND("deregister-client-from-hapg", "Take an HA partition group away from a client",
+    TOOL_COMMAND("deregister-client-from-hapg", "Take an HA partition group away from a client",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description =
 	"Revokes the group's partitions, and deletes the client from HSMs where it has no others.",
@@ -163,7 +163,7 @@ const struct command tool_deregister = {
 };
 
 const struct command tool_get_configuration = {
-    COMMAND("get-client-configuration", "Write the configuration of a client",
+    TOOL_COMMAND("get-client-configuration", "Write the configuration of a client",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description = "Writes Chrystoki.conf and CAFile.pem. The programs of localhsm do not read "
 		   "them: they see the partitions that are assigned to the client.",

@@ -260,7 +260,7 @@ static int clone_hsm(struct tool *tool)
 }
 
 const struct command tool_clone_hapg = {
-    COMMAND("clone-hapg", "Clone an HA partition group",
+    TOOL_COMMAND("clone-hapg", "Clone an HA partition group",
 	" -S <HAPG_ARN> -D <OTHER_HAPG_ARN> --hapg-password password --force"),
     .description = "Synchronizes the partitions of two groups, which need the same password and "
 		   "domain. The source also gets the objects of the destination.",
@@ -271,7 +271,7 @@ const struct command tool_clone_hapg = {
 };
 
 const struct command tool_clone_hsm = {
-    COMMAND("clone-hsm", "Clone an HSM",
+    TOOL_COMMAND("clone-hsm", "Clone an HSM",
 	" -S <HSM_ARN> -D <OTHER_HSM_ARN> --so-password so-password --force"),
     .description = "Copies the partitions of an HSM to another initialized HSM, with their keys, "
 		   "their groups, and the clients that the service knows. Asks for the password "

@@ -156,7 +156,7 @@ static int remove_hsm(struct tool *tool)
 }
 
 const struct command tool_initialize = {
-    COMMAND("initialize-hsm", "Initialize an HSM",
+    TOOL_COMMAND("initialize-hsm", "Initialize an HSM",
 	" -H <NEW_HSM_ARN> --label hsm3 -d localhsm --so-password so-password"),
     .description = "Gives a zeroized HSM its label, its security officer and its cloning domain.",
     OPTIONS(HSM_ARN, NEEDED('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
@@ -165,7 +165,7 @@ const struct command tool_initialize = {
 };
 
 const struct command tool_add_hsm = {
-    COMMAND("add-hsm-to-hapg", "Add an HSM to an HA partition group",
+    TOOL_COMMAND("add-hsm-to-hapg", "Add an HSM to an HA partition group",
 	" -H <OTHER_HSM_ARN> -G <HAPG_ARN> -d localhsm --partition-password password --so-password "
 	"so-password"),
     .description = "Creates a partition on the HSM, and makes it a member of the group. All "
@@ -178,7 +178,7 @@ const struct command tool_add_hsm = {
 };
 
 const struct command tool_remove_hsm = {
-    COMMAND("remove-hsm-from-hapg", "Remove an HSM from an HA partition group",
+    TOOL_COMMAND("remove-hsm-from-hapg", "Remove an HSM from an HA partition group",
 	" -H <HSM_ARN> -G <HAPG_ARN> --so-password so-password --force"),
     .description = "Deletes the partition that add-hsm-to-hapg created, with its keys.",
     OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD, FORCE, COMMON_OPTIONS),

@@ -113,7 +113,7 @@ static int remove_tags(struct tool *tool)
 	    TEXT(0, "syslog-ip", NULL, "IP address of a syslog server", 0)
 
 const struct command tool_create_hsm = {
-    COMMAND("create-hsm", "Create an HSM",
+    TOOL_COMMAND("create-hsm", "Create an HSM",
 	" -n subnet-0000001a --ssh-public-key-file ssh.pub --iam-role-arn "
 	"arn:aws:iam::111122223333:role/cloudhsm"),
     .description =
@@ -127,7 +127,7 @@ const struct command tool_create_hsm = {
 };
 
 const struct command tool_modify_hsm = {
-    COMMAND("modify-hsm", "Change the network settings of an HSM",
+    TOOL_COMMAND("modify-hsm", "Change the network settings of an HSM",
 	" -H <HSM_ARN> --hsm-ip 10.0.0.20 --force"),
     .description = "Changes an HSM that is RUNNING. A new subnet must be in the same zone.",
     OPTIONS(HSM_ARN, NETWORK_OPTIONS(0), FORCE, COMMON_OPTIONS),
@@ -135,35 +135,35 @@ const struct command tool_modify_hsm = {
 };
 
 const struct command tool_delete_hsm = {
-    COMMAND("delete-hsm", "Delete a zeroized HSM", " -H <NEW_HSM_ARN> --force"),
+    TOOL_COMMAND("delete-hsm", "Delete a zeroized HSM", " -H <NEW_HSM_ARN> --force"),
     .description = "Deletes an HSM. Zeroize it first with hsm factoryReset of lunash.",
     OPTIONS(HSM_ARN, FORCE, COMMON_OPTIONS),
     ACTION(call, "This deletes the HSM, provided that it is zeroized.", "DeleteHsm"),
 };
 
 const struct command tool_describe_hsm = {
-    COMMAND("describe-hsm", "Describe an HSM", " -H <HSM_ARN>"),
+    TOOL_COMMAND("describe-hsm", "Describe an HSM", " -H <HSM_ARN>"),
     .description = "Shows the status, the address and the partitions of an HSM.",
     OPTIONS(HSM_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHsm"),
 };
 
 const struct command tool_list_hsms = {
-    COMMAND("list-hsms", "List the HSMs", ""),
+    TOOL_COMMAND("list-hsms", "List the HSMs", ""),
     .description = "Shows the ARNs of the region's HSMs that are not TERMINATED.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHsms"),
 };
 
 const struct command tool_create_hapg = {
-    COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
+    TOOL_COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
     .description = "Creates an empty group. Give it members with add-hsm-to-hapg.",
     OPTIONS(NEEDED('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
     ACTION(call, NULL, "CreateHapg"),
 };
 
 const struct command tool_delete_hapg = {
-    COMMAND("delete-hapg", "Delete an HA partition group", " -G <HAPG_ARN> --force"),
+    TOOL_COMMAND("delete-hapg", "Delete an HA partition group", " -G <HAPG_ARN> --force"),
     .description = "Deletes a group. Its partitions and their keys stay on the HSMs.",
     OPTIONS(HAPG_ARN, FORCE, COMMON_OPTIONS),
     ACTION(call, "This deletes the group. Its partitions and their keys stay on the HSMs.",
@@ -171,21 +171,21 @@ const struct command tool_delete_hapg = {
 };
 
 const struct command tool_describe_hapg = {
-    COMMAND("describe-hapg", "Describe an HA partition group", " -G <HAPG_ARN>"),
+    TOOL_COMMAND("describe-hapg", "Describe an HA partition group", " -G <HAPG_ARN>"),
     .description = "Shows the label, the state and the partitions of a group.",
     OPTIONS(HAPG_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHapg"),
 };
 
 const struct command tool_list_hapgs = {
-    COMMAND("list-hapgs", "List the HA partition groups", ""),
+    TOOL_COMMAND("list-hapgs", "List the HA partition groups", ""),
     .description = "Shows the ARNs of the region's groups.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHapgs"),
 };
 
 const struct command tool_create_client = {
-    COMMAND("create-client", "Create a client", " --certificate-file app.pem"),
+    TOOL_COMMAND("create-client", "Create a client", " --certificate-file app.pem"),
     .description = "Gives the service the certificate of a client. Its common name is the host "
 		   "name of the client: localhost, or the value of LOCALHSM_LUNA_CLIENT.",
     OPTIONS(NEEDED('t', "certificate-file", OPTION_PATH, "Certificate of the client, as PEM"),
@@ -194,7 +194,7 @@ const struct command tool_create_client = {
 };
 
 const struct command tool_delete_client = {
-    COMMAND("delete-client", "Delete a client", " -C <CLIENT_ARN>"),
+    TOOL_COMMAND("delete-client", "Delete a client", " -C <CLIENT_ARN>"),
     .description = "Deletes a client from the service. It stays registered on the HSMs, so run "
 		   "deregister-client-from-hapg first.",
     OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
@@ -202,21 +202,21 @@ const struct command tool_delete_client = {
 };
 
 const struct command tool_describe_client = {
-    COMMAND("describe-client", "Describe a client", " -C <CLIENT_ARN>"),
+    TOOL_COMMAND("describe-client", "Describe a client", " -C <CLIENT_ARN>"),
     .description = "Shows the label and the certificate of a client.",
     OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeLunaClient"),
 };
 
 const struct command tool_list_clients = {
-    COMMAND("list-clients", "List the clients", ""),
+    TOOL_COMMAND("list-clients", "List the clients", ""),
     .description = "Shows the ARNs of the region's clients.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListLunaClients"),
 };
 
 const struct command tool_add_tag = {
-    COMMAND("add-tag-to-resource", "Tag an HSM",
+    TOOL_COMMAND("add-tag-to-resource", "Tag an HSM",
 	" --resource-arn <HSM_ARN> --key team --value payments"),
     .description = "Adds a tag, or replaces its value.",
     OPTIONS(RESOURCE_ARN, NEEDED(0, "key", OPTION_STRING, "Key of the tag"),
@@ -225,7 +225,7 @@ const struct command tool_add_tag = {
 };
 
 const struct command tool_remove_tags = {
-    COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
+    TOOL_COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
 	" --resource-arn <HSM_ARN> --keys team"),
     .description = "Removes tags, and ignores keys that the HSM does not have.",
     OPTIONS(RESOURCE_ARN, NEEDED(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
@@ -233,7 +233,7 @@ const struct command tool_remove_tags = {
 };
 
 const struct command tool_list_tags = {
-    COMMAND("list-tags-for-resource", "List the tags of an HSM", " --resource-arn <HSM_ARN>"),
+    TOOL_COMMAND("list-tags-for-resource", "List the tags of an HSM", " --resource-arn <HSM_ARN>"),
     .description = "Shows the key and the value of each tag.",
     OPTIONS(RESOURCE_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "ListTagsForResource"),

@@ -22,12 +22,12 @@ static const struct command version = {
     .run = show_version,
 };
 
-static const struct command *const commands[] = {&tool_add_hsm, &tool_add_tag, &tool_clone_hapg,
-    &tool_clone_hsm, &tool_create_client, &tool_create_hapg, &tool_create_hsm, &tool_delete_client,
-    &tool_delete_hapg, &tool_delete_hsm, &tool_deregister, &tool_describe_client,
-    &tool_describe_hapg, &tool_describe_hsm, &tool_get_configuration, &tool_initialize,
-    &tool_list_clients, &tool_list_hapgs, &tool_list_hsms, &tool_list_tags, &tool_modify_hsm,
-    &tool_register, &tool_remove_hsm, &tool_remove_tags, &version};
+static const struct command *const commands[] = {
+#define COMMAND(name) &(name),
+#include "commands/classic/cloudhsm/commands.def"
+#undef COMMAND
+    &version,
+};
 
 static const struct manual_section manual[] = {
     {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate."},

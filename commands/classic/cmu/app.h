@@ -79,7 +79,8 @@ MUST_CHECK int cmu_read_columns(const char *names, struct cmu_columns *columns, 
 void cmu_format(uint64_t handle, const struct luna_template *object, enum luna_attribute which,
     struct bytes *out);
 
-extern const struct command cmu_delete, cmu_export, cmu_generate, cmu_get_attribute, cmu_import,
-    cmu_list, cmu_set_attribute;
+#define COMMAND(name) extern const struct command name;
+#include "commands/classic/cmu/commands.def"
+#undef COMMAND
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "commands/classic/cmu/app.h"
 
-static const struct command help = {
+const struct command cmu_help = {
     .path = "help",
     .summary = "List the commands",
     .description = "With the name of a command, shows its options.",
@@ -13,8 +13,11 @@ static const struct command help = {
     .flags = COMMAND_HELP,
 };
 
-static const struct command *const commands[] = {&cmu_delete, &cmu_export, &cmu_generate,
-    &cmu_get_attribute, &help, &cmu_import, &cmu_list, &cmu_set_attribute};
+static const struct command *const commands[] = {
+#define COMMAND(name) &(name),
+#include "commands/classic/cmu/commands.def"
+#undef COMMAND
+};
 
 static const struct manual_section manual[] = {
     {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"

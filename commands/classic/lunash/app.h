@@ -90,16 +90,8 @@ MUST_CHECK int lunash_proceed(struct lunash_app *app, struct error *err, const c
 /* Warns before a wrong password would zeroize the HSM. */
 MUST_CHECK int lunash_ask_so(struct lunash_app *app, const char *option, struct error *err);
 
-extern const struct command lunash_hsm_init, lunash_hsm_login, lunash_hsm_logout, lunash_hsm_show,
-    lunash_hsm_change_pw, lunash_hsm_show_policies, lunash_hsm_change_policy,
-    lunash_hsm_factory_reset, lunash_hsm_update, lunash_hsm_rollback;
-extern const struct command lunash_partition_create, lunash_partition_delete, lunash_partition_list,
-    lunash_partition_show, lunash_partition_contents, lunash_partition_clear,
-    lunash_partition_resize, lunash_partition_change_pw, lunash_partition_reset_pw,
-    lunash_partition_create_user, lunash_partition_show_policies, lunash_partition_change_policy;
-extern const struct command lunash_client_register, lunash_client_delete, lunash_client_list,
-    lunash_client_show, lunash_client_assign, lunash_client_revoke;
-extern const struct command lunash_audit_init, lunash_audit_change_pw, lunash_syslog_tail,
-    lunash_syslog_cleanup;
+#define COMMAND(name) extern const struct command name;
+#include "commands/classic/lunash/commands.def"
+#undef COMMAND
 
 #endif

@@ -21,13 +21,9 @@
 #define CMU_SERVICE CMU_CHOICE("service", "specifies the service", sdk3_services, SDK3_CO_SERVICES)
 #define CMU_OUTPUT CMU_OPTIONAL(OPTION_PATH, "output file", "writes the answer to this file")
 
-extern const struct command cmu_start, cmu_quit, cmu_server, cmu_exit, cmu_info, cmu_enable_e2e;
-extern const struct command cmu_login, cmu_logout, cmu_create_user, cmu_change_password;
-extern const struct command cmu_delete_user, cmu_list_users, cmu_sync_key, cmu_sync_user;
-extern const struct command cmu_find_all_keys, cmu_get_key_info, cmu_share_key;
-extern const struct command cmu_get_attribute, cmu_set_attribute, cmu_list_attributes;
-extern const struct command cmu_get_hsm_info, cmu_get_partition_info, cmu_get_cert;
-extern const struct command cmu_register_key, cmu_set_m_value, cmu_get_m_value;
-extern const struct command cmu_get_token, cmu_approve_token, cmu_list_tokens, cmu_delete_token;
+extern const struct command cmu_start;
+#define COMMAND(name) extern const struct command name;
+#include "commands/sdk3/cloudhsm_mgmt_util/commands.def"
+#undef COMMAND
 
 #endif

@@ -3,13 +3,12 @@
 
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 
-static const struct command *const commands[] = {&sdk3_help, &cmu_quit, &cmu_server, &cmu_exit,
-    &cmu_info, &cmu_enable_e2e, &cmu_get_hsm_info, &cmu_get_partition_info, &cmu_get_cert,
-    &cmu_login, &cmu_logout, &cmu_list_users, &cmu_create_user, &cmu_change_password,
-    &cmu_delete_user, &cmu_sync_user, &cmu_find_all_keys, &cmu_get_key_info, &cmu_share_key,
-    &cmu_list_attributes, &cmu_get_attribute, &cmu_set_attribute, &cmu_sync_key, &cmu_register_key,
-    &cmu_get_m_value, &cmu_set_m_value, &cmu_get_token, &cmu_approve_token, &cmu_list_tokens,
-    &cmu_delete_token};
+static const struct command *const commands[] = {
+    &sdk3_help,
+#define COMMAND(name) &(name),
+#include "commands/sdk3/cloudhsm_mgmt_util/commands.def"
+#undef COMMAND
+};
 
 static const struct lines_section sections[] = {
     {"server", "\n        Server Commands\n"},
