@@ -380,7 +380,6 @@ static void inspect_example(struct inspection *in, const struct example *example
 static void inspect_command(struct inspection *in, size_t index)
 {
 	const struct command *command = in->program->commands[index];
-	bool later = (command->flags & COMMAND_LATER) != 0;
 	bool helps = (command->flags & COMMAND_HELP) != 0;
 	bool hidden = (command->flags & COMMAND_HIDDEN) != 0;
 
@@ -392,9 +391,9 @@ static void inspect_command(struct inspection *in, size_t index)
 		fault(in, "its summary ends in a full stop");
 	if (is_blank(command->description))
 		fault(in, "it has no description");
-	if (!command->run && !later && !helps)
+	if (!command->run && !helps)
 		fault(in, "it has no run");
-	if (command->n_examples == 0 && !later && !hidden)
+	if (command->n_examples == 0 && !hidden)
 		fault(in, "it has no example");
 	for (size_t i = 0; !helps && i < command->n_examples; i++)
 		inspect_example(in, &command->examples[i]);
@@ -406,7 +405,7 @@ static void inspect_command(struct inspection *in, size_t index)
 		inspect_reply(in, command->reply, "data", 0);
 	if (command->reply && command->style == ANSWER_SILENT)
 		fault(in, "it declares an answer and is silent");
-	if (!command->reply && !later && command->style != ANSWER_SILENT &&
+	if (!command->reply && command->style != ANSWER_SILENT &&
 	    command->style != ANSWER_AWS && command->style != ANSWER_LINES)
 		fault(in, "it declares no answer");
 	if (in->program->line_style && command->style != ANSWER_LINES)

@@ -254,18 +254,6 @@ static int take_word(struct parser *parser)
 	return take_short(parser, word, at);
 }
 
-/* A command that is known and no more: its words are not looked at, but for a wish for help. */
-static int parse_later(struct parser *parser)
-{
-	for (size_t i = 0; i < parser->words->count; i++) {
-		if (strcmp(parser->words->at[i], "--help") == 0)
-			return parser_settle(parser, PARSE_HELP);
-		if (strcmp(parser->words->at[i], "-h") == 0)
-			return parser_settle(parser, PARSE_HELP_SHORT);
-	}
-	return error_raise(parser->err, ERR_NOT_SIMULATED, parser->parsed->path);
-}
-
 static int parse_help(struct parser *parser)
 {
 	parser->i = parser->resolution.depth;
@@ -347,9 +335,7 @@ int parse(const struct program *program, const struct words *words, struct parse
 		rc = note_keywords(&parser);
 	if (rc != 0)
 		return rc;
-	if (command && (command->flags & COMMAND_LATER) != 0)
-		rc = parse_later(&parser);
-	else if (command && (command->flags & COMMAND_HELP) != 0)
+	if (command && (command->flags & COMMAND_HELP) != 0)
 		rc = parse_help(&parser);
 	else
 		rc = parse_words(&parser);

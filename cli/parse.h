@@ -21,7 +21,7 @@ struct words;
 /* What one option was given. Texts are borrowed from the words. */
 struct value {
 	bool given;
-	const char *text; /* for an OPTION_ENUM the canonical spelling */
+	const char *text;  /* for an OPTION_ENUM the canonical spelling */
 	const char *typed; /* see args_typed */
 	uint64_t number;
 	int choice;
@@ -82,14 +82,14 @@ struct word_use {
 struct parsed {
 	enum parse_outcome outcome;
 	char path[TABLE_PATH_MAX];
-	struct args args;   /* of the command at path; without one, args.command is NULL */
-	struct usage usage; /* for PARSE_USAGE */
-	struct bytes text;  /* what usage.word is, when that is no word of the words */
+	struct args args;      /* of the command at path; without one, args.command is NULL */
+	struct usage usage;    /* for PARSE_USAGE */
+	struct bytes text;     /* what usage.word is, when that is no word of the words */
 	struct word_use *uses; /* one for each word; NULL if memory ran out */
 };
 
 /*
- * Fills parsed, which parsed_done frees whatever came of it. 0; ERR_NOT_SIMULATED for a command or
+ * Fills parsed, which parsed_done frees whatever came of it. 0; ERR_NOT_SIMULATED for an
  * option that is known and not simulated; ERR_MEMORY. A refusal is an outcome, not an error.
  */
 MUST_CHECK int parse(const struct program *program, const struct words *words,

@@ -67,7 +67,7 @@ int main(int argc, char **argv)
 	for (size_t i = 0; !PROGRAM.line_style && i < PROGRAM.n_commands; i++) {
 		const struct command *command = PROGRAM.commands[i];
 
-		if (!(command->flags & (COMMAND_HIDDEN | COMMAND_LATER)) && *command->path)
+		if (!(command->flags & COMMAND_HIDDEN) && *command->path)
 			rc = print(argv[1], command->path, argc - 2, argv + 2) || rc;
 	}
 	for (int i = 2; i < argc; i++) {

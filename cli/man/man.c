@@ -149,7 +149,7 @@ static void append_see_also(const struct program *program, const char *path, str
 		const struct command *command = i == 0 ? NULL : program->commands[i - 1];
 		struct bytes name = BYTES_INIT;
 
-		if (command && ((command->flags & (COMMAND_HIDDEN | COMMAND_LATER)) != 0 ||
+		if (command && ((command->flags & COMMAND_HIDDEN) != 0 ||
 				   command->path[0] == '\0' || strcmp(command->path, path) == 0 ||
 				   !are_near(command->path, path)))
 			continue;
@@ -233,17 +233,13 @@ static void append_commands(const struct program *program, struct bytes *out)
 		any = true;
 		bytes_append_text(out, ".It Ic ");
 		man_argument(command->path, out);
-		bytes_append_format(&text, "\n%s.", command->summary);
-		if ((command->flags & COMMAND_LATER) != 0)
-			bytes_append_text(&text, " Not simulated by this version.");
 		bytes_append_char(out, '\n');
-		man_sentences(bytes_text(&text) + 1, out);
-		if ((command->flags & COMMAND_LATER) == 0) {
-			man_page_name(program, command->path, &name);
-			bytes_append_text(out, "See\n");
-			man_reference(bytes_text(&name), out);
-			bytes_append_text(out, " .\n");
-		}
+		bytes_append_format(&text, "%s.", command->summary);
+		man_sentences(bytes_text(&text), out);
+		man_page_name(program, command->path, &name);
+		bytes_append_text(out, "See\n");
+		man_reference(bytes_text(&name), out);
+		bytes_append_text(out, " .\n");
 		bytes_done(&name);
 		bytes_done(&text);
 	}

@@ -120,12 +120,11 @@ struct command_context {
 
 enum command_flag {
 	COMMAND_HIDDEN = 1U << 0, /* not in help, completion or man pages */
-	COMMAND_LATER = 1U << 1,  /* known, refused with ERR_NOT_SIMULATED */
-	COMMAND_REPL = 1U << 2,   /* starts the REPL: run prepares, then the shell reads lines */
+	COMMAND_REPL = 1U << 1,   /* starts the REPL: run prepares, then the shell reads lines */
 	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value.
 	 */
-	COMMAND_PRIVATE = 1U << 3,
-	COMMAND_PRIVATE_INPUT = 1U << 6, /* the same, but only when it is refused */
+	COMMAND_PRIVATE = 1U << 2,
+	COMMAND_PRIVATE_INPUT = 1U << 3, /* the same, but only when it is refused */
 	/* For programs that have a line style: */
 	COMMAND_LEADS = 1U << 4, /* among the program's arguments, another command may follow it */
 	COMMAND_HELP = 1U << 5,  /* shows the help of the words that follow it; has no run */

@@ -44,7 +44,7 @@ class LookTest(lab.LabTest):
                 with self.subTest(command=command.name):
                     self.assertRegex(listed, rf"(?m)^ +{command.path} ")
                     self.assertIn(f'.Ss "{command.path}"\n', page)
-                    if command.path == "help" or command.later:
+                    if command.path == "help":
                         continue
                     result = self.session(tool, f"{command.path} -h", f"help {command.path}", f"{command.path} -zz")
                     self.assertEqual(result.stdout.count(f"Syntax: {command.path}"), 2)

@@ -114,10 +114,8 @@ class HelpTest(LabTest):
 
 
 class ManTest(unittest.TestCase):
-    """Commands that are known and not simulated yet have help, and no page."""
-
     def setUp(self):
-        self.commands = [command for command in tables.commands() if not command.later]
+        self.commands = list(tables.commands())
 
     @staticmethod
     def text_of(page):

@@ -58,8 +58,7 @@ ELSEWHERE["localhsm translate"] = {"table"}
 
 class CoverageTest(unittest.TestCase):
     def setUp(self):
-        self.commands = {command.name: command for command in tables.commands()
-                         if not command.later}
+        self.commands = {command.name: command for command in tables.commands()}
         self.seen = {name: {"0": 0, "1": 0, "2": 0, "options": set(), "succeeded": set()}
                      for name in self.commands}
         for program, words, block in blocks():

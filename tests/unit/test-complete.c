@@ -17,7 +17,7 @@
 static const struct {
 	const char *line, *candidates;
 } lines[] = {
-    {"", "cloud echo enter exit fruit help pick quit session soon"},
+    {"", "cloud echo enter exit fruit help pick quit session"},
     {"e", "echo enter exit"},
     {"fr", "fruit"},
     {"fruit ", "eat help list pack"},

@@ -49,7 +49,6 @@ START_TEST(of_the_program_in_a_session)
 	    "  enter    Enter, with a password\n"
 	    "  fruit    Everything about fruits\n"
 	    "  cloud    Things far away\n"
-	    "  soon     Not yet (not simulated by this version)\n"
 	    "  help     Print this message or the help of the given subcommand(s)\n"
 	    "  quit     End the session; so does exit, and the end of input\n"
 	    "\n"

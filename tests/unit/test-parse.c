@@ -156,7 +156,6 @@ static const struct {
     {"pick --whole a", "pick", PARSE_RUN},
     {"pick --whole a --left b --right c", "pick", PARSE_USAGE},
     {"cloud get-thing help", "cloud get-thing", PARSE_HELP},
-    {"soon --help", "soon", PARSE_HELP},
     {"echo --word a --text --help", "echo", PARSE_USAGE},
     {"--query cloud cloud --output json get-thing --thing-id t", "cloud get-thing", PARSE_RUN},
     {"--no-cli-pager --query=x cloud get-thing --thing-id t", "cloud get-thing", PARSE_RUN},
@@ -206,7 +205,7 @@ static const struct {
 	     "  tip: a similar subcommand exists: 'echo'\n" ROOT_USAGE},
     {"# echo", "error: unrecognized subcommand '#'\n" ROOT_USAGE},
     {"--", "error: 'toy' requires a subcommand but one was not provided\n"
-	   "  [subcommands: session, echo, pick, enter, fruit, cloud, soon, help]\n" ROOT_USAGE},
+	   "  [subcommands: session, echo, pick, enter, fruit, cloud, help]\n" ROOT_USAGE},
     {"fruit", "error: 'fruit' requires a subcommand but one was not provided\n"
 	      "  [subcommands: eat, list, pack, help]\n\nUsage: toy fruit <COMMAND>\n" CLAP_END},
     {"help frut", "error: unrecognized subcommand 'frut'\n\n"
@@ -310,7 +309,7 @@ static const struct {
     {"fruit pack --file a", "error: unexpected argument '--file' found\n" PACK_USAGE},
     {"--query x",
 	"error: 'toy' requires a subcommand but one was not provided\n"
-	"  [subcommands: session, echo, pick, enter, fruit, cloud, soon, help]\n" ROOT_USAGE},
+	"  [subcommands: session, echo, pick, enter, fruit, cloud, help]\n" ROOT_USAGE},
 };
 
 START_TEST(refuses)
@@ -333,8 +332,6 @@ END_TEST
 static const struct {
 	const char *line, *text;
 } laters[] = {
-    {"soon", "soon is not simulated by this version of localhsm"},
-    {"soon --whatever x", "soon is not simulated by this version of localhsm"},
     {"echo --approval f", "--approval is not simulated by this version of localhsm"},
     {"echo --approval f g", "--approval is not simulated by this version of localhsm"},
     {"pick --later", "--later is not simulated by this version of localhsm"},
@@ -454,7 +451,7 @@ static unsigned next_random(unsigned *state)
 START_TEST(survives_anything)
 {
 	static const char *const alphabet[] = {"echo", "pick", "enter", "again", "fruit", "list",
-	    "cloud", "get-thing", "help", "soon", "--text", "--count", "--colour", "--word", "-w",
+	    "cloud", "get-thing", "help", "--text", "--count", "--colour", "--word", "-w",
 	    "-a", "-v", "-vw", "--secret", "--approval", "--left", "--right", "--path", "--name",
 	    "--thing-id", "--output", "json", "--", "-", "-5", "", "a b", "--=", "--text=", "--x=y",
 	    "-w=", "7", "red", "--help", "\xc3", "pack", "--gently"};

@@ -489,13 +489,6 @@ static const struct command session_command = {
     .run = put_run,
 };
 
-static const struct command soon_command = {
-    .path = "soon",
-    .summary = "Not yet",
-    .description = "Comes later.",
-    .flags = COMMAND_LATER,
-};
-
 static const struct command wrong_command = {
     .path = "wrong",
     .summary = "Answer what was not declared",
@@ -516,7 +509,6 @@ static const struct command *const commands[] = {
     &pack_command,
     &get_command,
     &put_command,
-    &soon_command,
     &wrong_command,
 };
 

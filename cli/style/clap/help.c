@@ -157,13 +157,6 @@ static void append_row(struct bytes *out, const char *name, const char *text, si
 	bytes_append_char(out, '\n');
 }
 
-static bool child_is_later(const struct program *program, const char *path)
-{
-	const struct command *command = table_command(program, path);
-
-	return command && (command->flags & COMMAND_LATER) != 0;
-}
-
 static void append_children(
     const struct program *program, const char *path, bool session, struct bytes *out)
 {
@@ -178,15 +171,8 @@ static void append_children(
 	bytes_append_text(out, "\nCommands:\n");
 	at = 0;
 	while (table_next_child(program, path, &at, &child)) {
-		struct bytes text = BYTES_INIT;
-
-		if (child.hidden)
-			continue;
-		bytes_append_text(&text, child.summary);
-		if (child_is_later(program, child.path))
-			bytes_append_text(&text, NOT_SIMULATED);
-		append_row(out, child.name, bytes_text(&text), width);
-		bytes_done(&text);
+		if (!child.hidden)
+			append_row(out, child.name, child.summary, width);
 	}
 	append_row(out, "help", "Print this message or the help of the given subcommand(s)", width);
 	if (session)
@@ -453,8 +439,6 @@ void help_print(
 		text_paragraphs(out, command->description, 0);
 		bytes_append_char(out, '\n');
 	}
-	if (child_is_later(program, path))
-		bytes_append_text(out, "This command is not simulated by this version.\n\n");
 	help_usage_line(program, path, is_interactive(mode), out);
 	if (table_has_children(program, path))
 		append_children(program, path, root && is_interactive(mode), out);
