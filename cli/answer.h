@@ -42,16 +42,16 @@ struct reply {
 	size_t depth;
 	struct answer_page *pages; /* none for an answer that did not come by pages */
 	size_t n_pages;
-	bool is_other;          /* see reply_instead */
-	bool is_document;       /* see reply_document */
-	bool is_refused;        /* see reply_refused */
-	bool flows;             /* a long array has begun: see reply_long_array */
+	bool is_other;    /* see reply_instead */
+	bool is_document; /* see reply_document */
+	bool is_refused;  /* see reply_refused */
+	bool flows;       /* a long array has begun: see reply_long_array */
 	/* Writes what is in body, and empties it; NULL: an answer is written as a whole. */
 	void (*pour)(struct reply *reply);
-	struct shell *shell;    /* for pour */
-	int lost;               /* errno of pour */
-	enum aws_output output; /* how one of ANSWER_AWS is shown */
-	struct error error;     /* the first fault: all that comes after it is ignored */
+	struct shell *shell; /* for pour */
+	int lost;            /* errno of pour */
+	unsigned output;     /* the choice of --output, for the format */
+	struct error error;  /* the first fault: all that comes after it is ignored */
 };
 
 void answer_init(struct reply *reply, const struct reply_node *root, bool envelope);

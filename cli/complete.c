@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/quoted.h"
 #include "cli/resolve.h"
-#include "cli/style/lines/private.h"
+#include "cli/style/style.h"
 #include "cli/table.h"
 #include "cli/tokenise.h"
 
@@ -16,6 +16,7 @@
 
 struct completion {
 	const struct program *program;
+	const struct cli_style *style;
 	void *app;
 	struct words before; /* the words in front of the one that is typed */
 	const char *typed;   /* what of that one is to be completed */
@@ -110,25 +111,15 @@ static void add_values(struct completion *completion, const struct option_spec *
 	completion->candidates->is_file = !option->complete && option->type == OPTION_PATH;
 }
 
-static bool word_gives(const char *word, const struct option_spec *option)
-{
-	size_t len = option->name ? strlen(option->name) : 0;
-
-	if (option->short_name != '\0' && word[0] == '-' && word[1] == option->short_name)
-		return true;
-	return len > 0 && begins_with(word, "--") && strncmp(word + 2, option->name, len) == 0 &&
-	       (word[len + 2] == '\0' || word[len + 2] == '=');
-}
-
 static bool is_given(const struct completion *completion, const struct option_spec *option)
 {
 	for (size_t i = 0; i < completion->before.count; i++) {
 		const struct command *command = completion->resolution.command;
-		const struct line_style *look = completion->program->line_style;
-		const char *word = completion->before.at[i];
+		bool attached;
+		int index = completion->style->find_option(
+		    completion->program, command, completion->before.at[i], &attached);
 
-		if (look ? lines_option(look, command, word) == option - command->options
-			 : word_gives(word, option))
+		if (index >= 0 && table_option(command, (size_t)index) == option)
 			return true;
 	}
 	return false;
@@ -160,15 +151,13 @@ static void add_options(struct completion *completion)
 		const struct option_spec *option = table_option(command, i);
 		struct bytes flag = BYTES_INIT;
 
-		if (completion->program->line_style && option->name)
-			bytes_append_format(&flag, "-%s", option->name);
-		else
-			option_append_flag(option, &flag);
-		if (is_open(completion, option))
-			add_fitting(completion, bytes_text(&flag));
+		if (!is_open(completion, option))
+			continue;
+		bytes_append_format(&flag, "%s%s", completion->style->option_prefix, option->name);
+		add_fitting(completion, bytes_text(&flag));
 		bytes_done(&flag);
 	}
-	add_fitting(completion, completion->program->line_style ? "-h" : "--help");
+	add_fitting(completion, completion->style->help_option);
 }
 
 static bool add_children(struct completion *completion, const char *path)
@@ -232,7 +221,7 @@ static bool complete_help(struct completion *completion)
 
 static void add_session_words(struct completion *completion)
 {
-	if (completion->before.count == 0 && !completion->program->line_style) {
+	if (completion->before.count == 0 && completion->style->has_builtin_quit) {
 		add_fitting(completion, "quit");
 		add_fitting(completion, "exit");
 	}
@@ -289,43 +278,25 @@ static void collect(struct completion *completion)
 		add_options(completion);
 }
 
-/* Finds the command that the last of a program's arguments belongs to, if it has a line style. */
-static void enter_arguments(struct completion *completion, struct program *starter)
-{
-	const struct program *program = completion->program;
-	const char *single = program->line_style->single;
-	struct words *before = &completion->before;
-	struct resolution first;
-	size_t n_first;
-
-	if ((!single || *single != '\0') && !lines_take_single(program->line_style, before)) {
-		if (single && before->count == 0)
-			add_fitting(completion, single);
-		*starter = lines_starter(program);
-		completion->program = starter;
-		return;
-	}
-	resolve(program, before, &first);
-	if (!first.command || (first.command->flags & COMMAND_LEADS) == 0)
-		return;
-	n_first = lines_first_length(program, before);
-	if (n_first < before->count || (!first.awaits && completion->typed[0] != '-'))
-		words_skip(before, n_first);
-}
-
 void complete(const struct program *program, void *app, const struct words *words, bool session,
     struct candidates *candidates)
 {
-	struct completion completion = {
-	    .program = program, .app = app, .session = session, .candidates = candidates};
-	struct program starter;
+	struct program narrowed = *program;
+	struct completion completion = {.program = &narrowed,
+	    .style = style_of_program(program),
+	    .app = app,
+	    .session = session,
+	    .candidates = candidates};
+	const char *extra = NULL;
 
 	if (words->count == 0)
 		return;
 	words_borrow(&completion.before, words->at, words->count - 1);
 	completion.typed = words->at[words->count - 1];
-	if (program->line_style && !session)
-		enter_arguments(&completion, &starter);
+	if (completion.style->narrow && !session)
+		extra = completion.style->narrow(&narrowed, &completion.before, completion.typed);
+	if (extra)
+		add_fitting(&completion, extra);
 	resolve(completion.program, &completion.before, &completion.resolution);
 	collect(&completion);
 	sort(candidates);

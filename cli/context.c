@@ -11,6 +11,7 @@
 #include "cli/progress.h"
 #include "cli/prompt.h"
 #include "cli/shell.h"
+#include "cli/style/style.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,32 @@
 
 size_t shell_line_max(const struct shell *shell)
 {
-	return shell->program->line_style ? INPUT_LINES_MAX : INPUT_MAX;
+	return style_of_program(shell->program)->line_max;
+}
+
+/* If nothing can be written, the next answer reports it. */
+static void show_prompt(const char *text)
+{
+	int failed = output_visible(STDOUT_FILENO, text, strlen(text));
+
+	(void)failed;
+}
+
+enum input_result shell_read(
+    struct shell *shell, const char *prompt, const char *before, struct secret *line)
+{
+	struct input *input = shell->input;
+	bool always = style_of_program(shell->program)->prompts_in_pipes;
+	bool shows = (always || !shell->context.interactive) && !input->shows_prompt;
+	enum input_result result;
+
+	if (shows)
+		show_prompt(prompt);
+	result = input->read(input, prompt, before, line);
+	/* In the place of the line break that a terminal echoes. */
+	if (shows && !(isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)))
+		show_prompt("\n");
+	return result;
 }
 
 static int refuse_long_line(size_t limit, struct error *err)

@@ -4,14 +4,13 @@
 
 #include "cli/answer.h"
 #include "cli/confusable.h"
-#include "cli/help.h"
+#include "cli/input.h"
 #include "cli/output.h"
 #include "cli/parse.h"
 #include "cli/progress.h"
 #include "cli/record.h"
 #include "cli/render.h"
-#include "cli/style/aws/render.h"
-#include "cli/style/lines/private.h"
+#include "cli/style/style.h"
 #include "cli/tokenise.h"
 #include "cli/usage.h"
 
@@ -69,11 +68,11 @@ static void write_message(struct bytes *message)
 	output_message(bytes_text(message), message->len);
 }
 
-static int show_error(
-    struct shell *shell, enum form form, const char *path, const struct error *error)
+static int show_error(struct shell *shell, const struct answer_format *format, const char *path,
+    const struct error *error)
 {
 	struct bytes answer = BYTES_INIT, message = BYTES_INIT;
-	int status = render_error(shell->program, form, path, error, &answer, &message);
+	int status = render_error(shell->program, format, path, error, &answer, &message);
 
 	write_message(&message);
 	status = shell_write(shell, &answer, status);
@@ -86,7 +85,7 @@ static int show_error(
 
 int shell_show_error(struct shell *shell, const struct error *error)
 {
-	return show_error(shell, FORM_ENVELOPE, "", error);
+	return show_error(shell, style_of_program(shell->program)->format, "", error);
 }
 
 static int refuse_text(
@@ -148,7 +147,7 @@ static int show_help(struct shell *shell, const struct parsed *parsed)
 
 	if (parsed->outcome == PARSE_HELP_SHORT)
 		mode = interactive ? HELP_INTERACTIVE_SHORT : HELP_SHORT;
-	help_print(shell->program, parsed->path, mode, &answer);
+	style_of_program(shell->program)->help(shell->program, parsed->path, mode, &answer);
 	status = shell_write(shell, &answer, 0);
 	bytes_done(&answer);
 	if (parsed->path[0] == '\0' && !interactive) {
@@ -172,46 +171,27 @@ static int show_version(struct shell *shell)
 	return status;
 }
 
-/* How an answer of ANSWER_AWS is shown: as --output says, else as the user has set it. */
-static int choose_output(
-    struct shell *shell, const struct args *args, enum aws_output *output, struct error *err)
-{
-	int given = args_choice(args, (unsigned)args->command->n_options + AWS_OUTPUT);
-	const char *set = NULL;
-	int rc = 0;
-
-	if (shell->program->settings)
-		rc = shell->program->settings(&shell->context, args, &set, err);
-	if (given >= 0)
-		*output = (enum aws_output)given;
-	else if (rc == 0 && set)
-		rc = aws_output_of(set, output, err);
-	return rc;
-}
-
 /* Check, prepare, run, finish; the answer is in reply. */
-static int carry_out(struct shell *shell, enum form form, const struct args *args,
-    struct reply *reply, struct error *err)
+static int carry_out(struct shell *shell, const struct answer_format *format,
+    const struct args *args, struct reply *reply, struct error *err)
 {
 	const struct program *program = shell->program;
 	const struct command *command = args->command;
-	int rc = render_check(args, err);
+	int rc = format->check ? format->check(args, err) : 0;
 
 	if (rc == 0 && command->check)
 		rc = command->check(args, err);
-	if (rc == 0 && command->style == ANSWER_AWS)
-		rc = choose_output(shell, args, &reply->output, err);
+	if (rc == 0 && format->begin)
+		rc = format->begin(args, reply, err);
 	if (rc != 0)
 		return rc;
-	if (render_takes_tree(form, args, reply))
-		answer_make_tree(reply);
 	progress_begin(command->progress);
 	if (program->prepare)
 		rc = program->prepare(&shell->context, command, args, err);
 	if (rc == 0)
 		rc = command->run(&shell->context, args, reply, err);
-	if (program->line_style && program->line_style->trailer)
-		program->line_style->trailer(&shell->context, command, reply, rc == 0 ? NULL : err);
+	if (format->end)
+		format->end(command, reply, rc == 0 ? NULL : err);
 	if (program->finish)
 		program->finish(&shell->context, command);
 	progress_end();
@@ -253,19 +233,19 @@ static int run_command(
     struct shell *shell, const struct words *words, const struct parsed *parsed, struct error *err)
 {
 	const struct args *args = &parsed->args;
-	enum form form = form_of_args(args, isatty(STDOUT_FILENO) == 1);
+	const struct answer_format *format = format_of_args(args);
 	struct bytes answer = BYTES_INIT;
 	struct reply reply;
 	int rc, status = 0;
 
 	context_explain(&shell->context, "");
-	answer_init(&reply, args->command->reply, form == FORM_ENVELOPE);
+	answer_init(&reply, args->command->reply, format->has_envelope);
 	reply.pour = pour;
 	reply.shell = shell;
-	rc = carry_out(shell, form, args, &reply, err);
+	rc = carry_out(shell, format, args, &reply, err);
 	if (rc == 0)
-		rc = render_answer(form, args, &reply, &answer, err);
-	else if (form == FORM_LINES)
+		rc = render_answer(format, args, &reply, &answer, err);
+	else if (format->shows_partial)
 		pour(&reply);
 	answer_done(&reply);
 	if (rc != 0 && err->code == ERR_OK)
@@ -277,7 +257,7 @@ static int run_command(
 	else if (error_class_of(err->code) == CLASS_USAGE)
 		status = refuse_text(shell, words, parsed, err->text);
 	else
-		status = show_error(shell, form, parsed->path, err);
+		status = show_error(shell, format, parsed->path, err);
 	bytes_done(&shell->after);
 	bytes_done(&answer);
 	return status;
@@ -304,11 +284,9 @@ static int run_session(
 static int run_outcome(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int rc, struct error *err)
 {
-	if (rc != 0) {
-		enum answer_style style = table_style(shell->program, parsed->path);
-
-		return show_error(shell, form_of_style(style, false), parsed->path, err);
-	}
+	if (rc != 0)
+		return show_error(
+		    shell, format_of_path(shell->program, parsed->path), parsed->path, err);
 	switch (parsed->outcome) {
 	case PARSE_HELP:
 	case PARSE_HELP_SHORT:
@@ -335,5 +313,18 @@ int shell_run(struct shell *shell, const struct words *words, const struct parse
 	if (status != 0)
 		confusable_report_words(words, parsed);
 	record_end(shell, words, parsed, status, err);
+	return status;
+}
+
+int shell_run_words(struct shell *shell, const struct program *program, const struct words *words)
+{
+	struct error error = ERROR_INIT;
+	struct parsed parsed;
+	int rc, status;
+
+	rc = parse(program, words, &parsed, &error);
+	parsed_wipe_words(&parsed);
+	status = shell_run(shell, words, &parsed, rc, &error);
+	parsed_done(&parsed);
 	return status;
 }

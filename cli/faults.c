@@ -3,7 +3,9 @@
 #include "cli/answer.h"
 #include "cli/command.h"
 #include "cli/parse.h"
+#include "cli/render.h"
 #include "cli/resolve.h"
+#include "cli/style/style.h"
 #include "cli/table.h"
 #include "cli/tokenise.h"
 
@@ -214,8 +216,9 @@ static void inspect_flags(struct inspection *in, const struct option_spec *optio
 /* A word by itself must not be taken for anything else, nor anything else for it. */
 static void inspect_positional(struct inspection *in, const struct option_spec *option)
 {
+	bool is_free = style_of_program(in->program)->has_free_positionals;
 	bool one_word = option->type != OPTION_FLAG && option->type != OPTION_LIST &&
-			(option->type != OPTION_SECRET || in->program->line_style);
+			(option->type != OPTION_SECRET || is_free);
 	const char *title = option->metavar ? option->metavar : "";
 
 	if (!option_is_positional(option) || (option->flags & OPTION_REST) != 0)
@@ -224,7 +227,7 @@ static void inspect_positional(struct inspection *in, const struct option_spec *
 		fault(in, "the word <%s> by itself has a name", title);
 	if (!one_word)
 		fault(in, "the word <%s> by itself is a flag, a list or a secret", title);
-	if ((option->flags & OPTION_REQUIRED) == 0 && !in->program->line_style)
+	if ((option->flags & OPTION_REQUIRED) == 0 && !is_free)
 		fault(in, "the word <%s> by itself is not required", title);
 	if (table_has_children(in->program, in->command->path))
 		fault(in, "the word <%s> by itself could be a command below it", title);
@@ -261,7 +264,7 @@ static void inspect_option(struct inspection *in, const struct option_spec *opti
 	if (!option->name && option->short_name == '\0' && !option_is_positional(option))
 		fault(in, "an option has no name");
 	/* Tools that answer in lines have their own spellings, such as --conf_file. */
-	if (option->name && in->command->style != ANSWER_LINES &&
+	if (option->name && !format_of_command(in->command)->has_free_syntax &&
 	    !name_is_well_formed(option->name))
 		fault(in, "option '%s' is not lower case letters, digits and hyphens", title);
 	if (!option->name && !option->metavar && option_takes_value(option))
@@ -380,6 +383,7 @@ static void inspect_example(struct inspection *in, const struct example *example
 static void inspect_command(struct inspection *in, size_t index)
 {
 	const struct command *command = in->program->commands[index];
+	const struct answer_format *format = format_of_command(command);
 	bool helps = (command->flags & COMMAND_HELP) != 0;
 	bool hidden = (command->flags & COMMAND_HIDDEN) != 0;
 
@@ -403,12 +407,11 @@ static void inspect_command(struct inspection *in, size_t index)
 		inspect_twins(in, i);
 	if (command->reply)
 		inspect_reply(in, command->reply, "data", 0);
-	if (command->reply && command->style == ANSWER_SILENT)
+	if (command->reply && format == &format_silent)
 		fault(in, "it declares an answer and is silent");
-	if (!command->reply && command->style != ANSWER_SILENT &&
-	    command->style != ANSWER_AWS && command->style != ANSWER_LINES)
+	if (!command->reply && format->has_envelope)
 		fault(in, "it declares no answer");
-	if (in->program->line_style && command->style != ANSWER_LINES)
+	if (style_of_program(in->program) == &style_lines && format != &format_lines)
 		fault(in, "the program has a line style, and it does not answer in lines");
 	if ((command->flags & COMMAND_REPL) != 0 && !in->program->repl_prompt)
 		fault(in, "it starts a session and the program has no prompt");

@@ -7,6 +7,7 @@
 #include "base/quoted.h"
 #include "cli/output.h"
 #include "cli/parse.h"
+#include "cli/render.h"
 #include "cli/tokenise.h"
 
 #include <fcntl.h>
@@ -30,8 +31,8 @@ static bool may_show_words(const struct words *words, const struct parsed *parse
 
 	if (!command)
 		return parsed->outcome != PARSE_USAGE;
-	/* With a line style, a misplaced loginHSM puts its password among the words of any command. */
-	if (command->style == ANSWER_LINES && parsed->outcome != PARSE_RUN)
+	/* A misplaced loginHSM puts its password among the words of any command. */
+	if (format_of_command(command)->has_free_syntax && parsed->outcome != PARSE_RUN)
 		return !table_takes_secret(command) && parsed->outcome == PARSE_USAGE &&
 		       parsed->usage.at + 1 >= words->count;
 	/* The parser does not read the words after a request for help. */

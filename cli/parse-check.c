@@ -2,6 +2,7 @@
 #include "cli/parse.h"
 
 #include "base/bytes.h"
+#include "cli/style/style.h"
 
 static bool find_conflict(const struct args *args, struct usage *usage)
 {
@@ -60,7 +61,7 @@ bool args_option_missing(const struct args *args, size_t index)
 		return false;
 	if ((option->flags & OPTION_REQUIRED) != 0)
 		return true;
-	if (args->command->style != ANSWER_AWS && option->one_of != 0 &&
+	if (!args->style->defers_one_of && option->one_of != 0 &&
 	    !alternative_given(args, index, &first) && first)
 		return true;
 	return option->together != 0 && companion_given(args, option);
@@ -98,8 +99,7 @@ int args_check(const struct args *args, struct usage *usage, struct error *err)
 		if (args->values[i].given && (option->flags & OPTION_LATER) != 0)
 			return option_refuse_later(option, NULL, err);
 	}
-	/* AWS CLI leaves alternatives to the validation of the whole input. */
-	if (args->command->style != ANSWER_AWS && find_conflict(args, usage))
+	if (!args->style->defers_one_of && find_conflict(args, usage))
 		return ERR_USAGE;
 	for (size_t i = 0; i < args->n_values && !nothing_required(args); i++) {
 		if (args_option_missing(args, i)) {

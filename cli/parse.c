@@ -3,7 +3,7 @@
 
 #include "base/utf8.h"
 #include "cli/parser.h"
-#include "cli/style/lines/private.h"
+#include "cli/style/style.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,25 +44,15 @@ int parser_take_none(
 	return parser_refuse(parser, USAGE_VALUE_MISSING, option, NULL, at);
 }
 
-/* With a line style, a value may begin with a dash unless it names an option, and a secret even then. */
-static bool value_follows(const struct parser *parser, const struct option_spec *option)
-{
-	const struct line_style *look = parser->program->line_style;
-	const char *word = parser->words->at[parser->i];
-
-	if (!look)
-		return !word_is_option(word);
-	return option->type == OPTION_SECRET ||
-	       lines_option(look, parser->parsed->args.command, word) < 0;
-}
-
 /* The values behind an option whose word is words[at]. */
 static int take_following(
     struct parser *parser, const struct option_spec *option, struct value *value, size_t at)
 {
+	const struct cli_style *style = style_of_program(parser->program);
 	size_t before = value->n_list;
 
-	while (parser->i < parser->words->count && value_follows(parser, option)) {
+	while (parser->i < parser->words->count &&
+	       style->is_value(parser, option, parser->words->at[parser->i])) {
 		size_t index = parser->i++;
 		int rc = parser_set_value(parser, option, value, parser->words->at[index], index);
 
@@ -120,7 +110,7 @@ int parser_take_option(struct parser *parser, size_t index, char *attached, size
 	return parser_set_value(parser, option, value, attached, at);
 }
 
-static int refuse_option(struct parser *parser, size_t len, size_t at)
+int parser_refuse_option(struct parser *parser, size_t len, size_t at)
 {
 	int rc = parser_refuse(parser, USAGE_UNKNOWN_OPTION, NULL, parser->words->at[at], at);
 
@@ -130,50 +120,11 @@ static int refuse_option(struct parser *parser, size_t len, size_t at)
 	return rc;
 }
 
-static int take_long(struct parser *parser, char *word, size_t at)
-{
-	const struct command *command = parser->parsed->args.command;
-	size_t len = strcspn(word, "=");
-	char *attached = word[len] == '=' ? word + len + 1 : NULL;
-	int index = command ? table_option_by_name(command, word + 2, len - 2) : -1;
-
-	if (index >= 0)
-		return parser_take_option(parser, (size_t)index, attached, at);
-	if (strcmp(word, "--help") == 0)
-		return parser_settle(parser, PARSE_HELP);
-	if (strcmp(word, "--version") == 0 && parser->parsed->path[0] == '\0')
-		return parser_settle(parser, PARSE_VERSION);
-	return refuse_option(parser, len, at);
-}
-
-/* One or more letters: "-v", "-aVALUE", "-a=VALUE". */
-static int take_short(struct parser *parser, char *word, size_t at)
-{
-	const struct command *command = parser->parsed->args.command;
-
-	for (size_t i = 1; word[i] != '\0'; i++) {
-		int index = command ? table_option_by_short(command, word[i]) : -1;
-		char *attached = NULL;
-		int rc;
-
-		if (index < 0 && word[i] == 'h')
-			return parser_settle(parser, PARSE_HELP_SHORT);
-		if (index < 0 && word[i] == 'V' && parser->parsed->path[0] == '\0')
-			return parser_settle(parser, PARSE_VERSION);
-		if (index < 0)
-			return refuse_option(parser, i == 1 ? 2 : strlen(word), at);
-		if (option_takes_value(table_option(command, (size_t)index)) && word[i + 1] != '\0')
-			attached = word + i + (word[i + 1] == '=' ? 2 : 1);
-		rc = parser_take_option(parser, (size_t)index, attached, at);
-		if (rc != 0 || attached)
-			return rc;
-	}
-	return 0;
-}
-
 /* The words behind "help": a path from where we are. */
 static int take_help(struct parser *parser)
 {
+	const struct cli_style *style = style_of_program(parser->program);
+
 	for (; parser->i < parser->words->count; parser->i++) {
 		const char *word = parser->words->at[parser->i];
 		char joined[TABLE_PATH_MAX];
@@ -182,8 +133,8 @@ static int take_help(struct parser *parser)
 		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
 			continue;
 		if (word_is_option(word))
-			return refuse_option(parser, strcspn(word, "="), parser->i);
-		word = lines_command_word(parser->program, parser->parsed->path, word, &child);
+			return parser_refuse_option(parser, strcspn(word, "="), parser->i);
+		word = style->command_word(parser->program, parser->parsed->path, word, &child);
 		if (!table_descend(parser->program, parser->parsed->path, word, joined))
 			return parser_refuse(parser, USAGE_UNKNOWN_COMMAND, NULL, word, parser->i);
 		parser->parsed->uses[parser->i].kind = VALUE_CHECKED;
@@ -213,45 +164,18 @@ int parser_take_stray(struct parser *parser, char *word, size_t at)
 	int positional = command ? table_option_by_position(command, parser->n_positional) : -1;
 	const char *path = parser->parsed->path;
 	bool may_go_on = table_has_children(parser->program, path);
-	bool aws = table_style(parser->program, path) == ANSWER_AWS;
 
 	if (parser->after_secret)
 		return parser_refuse(
 		    parser, USAGE_WORD_AFTER_SECRET, parser->after_secret, NULL, at);
 	if (positional >= 0)
 		return take_positional(parser, positional, word, at);
-	if (strcmp(word, "help") == 0 && (may_go_on || aws))
+	if (strcmp(word, "help") == 0 &&
+	    (may_go_on || parser->parsed->args.style->takes_trailing_help))
 		return take_help(parser);
 	if (may_go_on)
 		return parser_refuse(parser, USAGE_UNKNOWN_COMMAND, NULL, word, at);
 	return parser_refuse(parser, USAGE_UNEXPECTED_WORD, NULL, word, at);
-}
-
-static int take_word(struct parser *parser)
-{
-	size_t at = parser->i++;
-	char *word = parser->words->at[at];
-
-	if (resolution_has_word(&parser->resolution, at))
-		return 0;
-	if (parser->program->line_style)
-		return lines_take_word(parser, word, at);
-	/* In front of a path that goes no further there are options of the commands below it. */
-	if (!parser->parsed->args.command && at < parser->resolution.end)
-		return 0;
-	if (parser->parsed->args.command && parser->parsed->args.command->style == ANSWER_AWS &&
-	    strcmp(word, "help") != 0)
-		return parser_take_aws_word(parser, word, at);
-	if (strcmp(word, "--") == 0 && !parser->only_words) {
-		parser->only_words = true;
-		return 0;
-	}
-	if (parser->only_words || !word_is_option(word))
-		return parser_take_stray(parser, word, at);
-	parser->after_secret = NULL;
-	if (word[1] == '-')
-		return take_long(parser, word, at);
-	return take_short(parser, word, at);
 }
 
 static int parse_help(struct parser *parser)
@@ -264,10 +188,15 @@ static int parse_help(struct parser *parser)
 
 static int parse_words(struct parser *parser)
 {
+	const struct cli_style *style = parser->parsed->args.style;
 	int rc;
 
 	while (parser->i < parser->words->count) {
-		rc = take_word(parser);
+		size_t at = parser->i++;
+
+		if (resolution_has_word(&parser->resolution, at))
+			continue;
+		rc = style->take_word(parser, parser->words->at[at], at);
 		if (rc != 0)
 			return rc;
 	}
@@ -279,7 +208,7 @@ static int parse_words(struct parser *parser)
 			parser->parsed->usage.at = parser->words->count;
 		return parser_settle(parser, PARSE_USAGE);
 	}
-	return rc == 0 ? parser_end_aws(parser) : rc;
+	return rc == 0 && style->end_words ? style->end_words(parser) : rc;
 }
 
 static int make_args(struct args *args, const struct command *command, struct error *err)
@@ -330,6 +259,7 @@ int parse(const struct program *program, const struct words *words, struct parse
 	resolve(program, words, &parser.resolution);
 	command = parser.resolution.command;
 	memcpy(parsed->path, parser.resolution.path, sizeof(parsed->path));
+	parsed->args.style = style_of_path(program, parsed->path);
 	rc = make_args(&parsed->args, command, err);
 	if (rc == 0)
 		rc = note_keywords(&parser);

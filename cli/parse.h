@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct cli_style;
 struct words;
 
 /* What one option was given. Texts are borrowed from the words. */
@@ -34,6 +35,7 @@ struct value {
 
 struct args {
 	const struct command *command;
+	const struct cli_style *style;
 	struct value *values; /* one an option, in the order of table_option */
 	size_t n_values;
 };

@@ -21,9 +21,9 @@ struct parser {
 	size_t i;                               /* the next word */
 	size_t n_positional;                    /* words by themselves that were taken as values */
 	bool only_words;                        /* behind "--" */
-	const char *stray;                      /* of ANSWER_AWS: the first value of no option, */
+	const char *stray;                      /* of style_aws: the first value of no option, */
 	size_t stray_at;                        /* which is words[stray_at] */
-	size_t unknown_at;                      /* of ANSWER_AWS: the first word without a place */
+	size_t unknown_at;                      /* of style_aws: the first word without a place */
 	const struct option_spec *after_secret; /* the option, when a secret stands just before i */
 };
 
@@ -45,8 +45,8 @@ MUST_CHECK int parser_take_none(
 MUST_CHECK int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at);
 /* A word that is neither an option nor an option's value nor a part of the path. */
 MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
-/* style/lines/parse.c: any word after the path, in a program that has a line style. */
-MUST_CHECK int lines_take_word(struct parser *parser, char *word, size_t at);
+/* Refuses words[at] as an unknown option, and quotes its first len bytes. */
+MUST_CHECK int parser_refuse_option(struct parser *parser, size_t len, size_t at);
 
 /* Notes that words[at] is the name of the option, without a value. */
 void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
@@ -59,12 +59,5 @@ MUST_CHECK int parser_set_value(struct parser *parser, const struct option_spec 
 
 /* Frees what an option was given, before it is given again. */
 void parser_clear_value(struct value *value);
-
-/*
- * style/aws/parse.c: word, which is words[at] and no part of the path, of a command of ANSWER_AWS;
- * and what is to be said when there are no more. 0, SETTLED, or an error.
- */
-MUST_CHECK int parser_take_aws_word(struct parser *parser, char *word, size_t at);
-MUST_CHECK int parser_end_aws(struct parser *parser);
 
 #endif

@@ -12,38 +12,56 @@ struct args;
 struct bytes;
 struct reply;
 
-enum form {
-	FORM_ENVELOPE, /* {"error_code": …, "data": …} */
-	FORM_AWS,      /* bare JSON; errors on standard error */
-	FORM_ROWS,     /* a table for people; errors on standard error */
-	FORM_SILENT,   /* nothing; errors on standard error */
-	FORM_LINES,    /* lines of text; errors that they do not tell on standard error */
+struct exit_status {
+	const char *number, *meaning;
 };
 
-/* What a command whose words were not understood, or an error before one, would answer in. */
-enum form form_of_style(enum answer_style style, bool terminal);
-/* What args ask for; terminal: whether standard output is one. */
-enum form form_of_args(const struct args *args, bool terminal);
+/* What one enum answer_style means. Each function may be NULL, except error. */
+struct answer_format {
+	const struct option_spec *options; /* added after the command's own */
+	size_t n_options;
+	bool has_envelope;     /* answers and errors are {"error_code": …, "data": …} */
+	bool shows_partial;    /* the answer so far is shown if the command fails */
+	bool takes_all_errors; /* even those of CLASS_API and CLASS_START */
+	bool has_free_syntax;  /* options have any spelling, and any word may be a password */
+	const char *man_note;  /* a line for ANSWER, or NULL */
+	const struct exit_status *statuses; /* in place of the usual ones, up to {NULL}; or NULL */
 
-/* Before a command runs: whether its answer can be rendered as args ask. ERR_USAGE for a bad
- * --query. */
-MUST_CHECK int render_check(const struct args *args, struct error *err);
+	/* Returns the format that the options ask for. */
+	const struct answer_format *(*choose)(const struct args *args);
+	/* Checks the added options, before the command checks its own. */
+	int (*check)(const struct args *args, struct error *err);
+	/* Called before prepare, and after run. end gets a NULL err after success. */
+	int (*begin)(const struct args *args, struct reply *reply, struct error *err);
+	void (*end)(const struct command *command, struct reply *reply, const struct error *err);
+	/* Appends the answer. */
+	int (*render)(
+	    const struct args *args, struct reply *reply, struct bytes *out, struct error *err);
+	/* Appends the error, and returns the exit status. */
+	int (*error)(const struct program *program, const char *path, const struct error *error,
+	    struct bytes *out);
+};
 
-/* Whether that form is made of the answer's tree, which answer_make_tree must then ask for. */
-bool render_takes_tree(enum form form, const struct args *args, const struct reply *reply);
-/*
- * Appends the answer that reply holds to out, without a line break at the end. ERR_USAGE for a
- * --query that cannot be read; ERR_MEMORY.
- */
-MUST_CHECK int render_answer(enum form form, const struct args *args, struct reply *reply,
-    struct bytes *out, struct error *err);
+extern const struct answer_format format_envelope, format_table, format_rows, format_silent,
+    format_aws, format_lines;
+
+const struct answer_format *format_of_command(const struct command *command);
+/* The format of errors in the words, which come before any choice. */
+const struct answer_format *format_of_path(const struct program *program, const char *path);
+const struct answer_format *format_of_args(const struct args *args);
+
+/* The render function of formats that show the answer as the command wrote it. */
+int render_body(const struct args *args, struct reply *reply, struct bytes *out, struct error *err);
+/* Appends the answer. ERR_USAGE for a --query that fails; ERR_MEMORY. */
+MUST_CHECK int render_answer(const struct answer_format *format, const struct args *args,
+    struct reply *reply, struct bytes *out, struct error *err);
 
 /*
  * Appends the error to answer (standard output) or to message (standard error), whichever belongs
  * to its class and form. path names the command, for the operation's name in AWS's text. Not for
  * CLASS_USAGE. Returns the exit status.
  */
-int render_error(const struct program *program, enum form form, const char *path,
-    const struct error *error, struct bytes *answer, struct bytes *message);
+int render_error(const struct program *program, const struct answer_format *format,
+    const char *path, const struct error *error, struct bytes *answer, struct bytes *message);
 
 #endif

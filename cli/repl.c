@@ -10,7 +10,7 @@
 #include "cli/interrupt.h"
 #include "cli/output.h"
 #include "cli/parse.h"
-#include "cli/style/lines/private.h"
+#include "cli/style/style.h"
 #include "cli/tokenise.h"
 
 #include <stdio.h>
@@ -48,7 +48,7 @@ static enum input_result read_command(struct shell *shell, struct secret *comman
 	current_prompt(shell, prompt, sizeof(prompt));
 	for (;;) {
 		struct secret line = SECRET_INIT;
-		enum input_result result = lines_read(shell, prompt, secret_text(command), &line);
+		enum input_result result = shell_read(shell, prompt, secret_text(command), &line);
 		bool goes_on =
 		    result == INPUT_LINE && line_continues(secret_text(&line), line.len, &quote);
 
@@ -224,7 +224,7 @@ static bool run_line(struct shell *shell, const struct secret *command)
 		return forget(shell);
 	}
 	skip_program_name(shell->program, &words);
-	if (shell->program->line_style && words.count > 0)
+	if (!style_of_program(shell->program)->has_builtin_quit && words.count > 0)
 		goes_on = run_words(shell, command, &words) && !shell->has_ended;
 	else if (ends_session(&words))
 		goes_on = false;

@@ -1,7 +1,7 @@
 /* From words to a command. */
 #include "cli/resolve.h"
 
-#include "cli/style/lines/private.h"
+#include "cli/style/style.h"
 #include "cli/tokenise.h"
 
 #include <ctype.h>
@@ -42,14 +42,7 @@ static const struct option_spec *option_of_word(const struct program *program,
 		return word[1] == '-'
 			   ? table_option_below(program, resolution->path, word + 2, len - 2)
 			   : short_anywhere(program, word, attached);
-	if (program->line_style) {
-		index = lines_option(program->line_style, command, word);
-	} else if (word[1] == '-') {
-		index = table_option_by_name(command, word + 2, len - 2);
-	} else {
-		*attached = word[2] != '\0';
-		index = table_option_by_short(command, word[1]);
-	}
+	index = style_of_program(program)->find_option(program, command, word, attached);
 	return index < 0 ? NULL : table_option(command, (size_t)index);
 }
 
@@ -86,7 +79,8 @@ static bool descend(const struct program *program, const struct words *words, si
 {
 	char joined[TABLE_PATH_MAX];
 	struct table_child child;
-	const char *word = lines_command_word(program, resolution->path, words->at[i], &child);
+	const char *word =
+	    style_of_program(program)->command_word(program, resolution->path, words->at[i], &child);
 
 	if (resolution->depth == RESOLVE_DEPTH ||
 	    !table_descend(program, resolution->path, word, joined))

@@ -10,10 +10,10 @@
 #include "base/error.h"
 #include "base/redact.h"
 #include "cli/command.h"
+#include "cli/input.h"
 
 #include <stdbool.h>
 
-struct input;
 struct parsed;
 struct words;
 
@@ -41,6 +41,8 @@ void shell_done(struct shell *shell);
  */
 int shell_run(struct shell *shell, const struct words *words, const struct parsed *parsed, int rc,
     struct error *err);
+/* Parses arguments with the tables of program, wipes their secrets, and calls shell_run. */
+int shell_run_words(struct shell *shell, const struct program *program, const struct words *words);
 
 /* Writes an answer to standard output; returns status, or that of ERR_OUTPUT if it was not taken.
  */
@@ -57,6 +59,9 @@ MUST_CHECK int shell_ask_secret(
 
 /* The longest command, and the longest answer to a question, in bytes. */
 size_t shell_line_max(const struct shell *shell);
+/* As input.read, but shows the prompt without a terminal too, where the style does. */
+enum input_result shell_read(
+    struct shell *shell, const char *prompt, const char *before, struct secret *line);
 /* Raises the error of INPUT_FAILED or INPUT_TOO_LONG. */
 int shell_input_error(const struct shell *shell, struct error *err);
 /* For each visible answer to a question: keeps it out of the record, and names odd characters. */

@@ -2,72 +2,12 @@
 #include "cli/table.h"
 
 #include "base/bytes.h"
+#include "cli/render.h"
+#include "cli/style/style.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-const struct option_choice aws_outputs[AWS_OUTPUTS] = {
-    [AWS_OUTPUT_JSON] = {.value = "json"},
-    [AWS_OUTPUT_TEXT] = {.value = "text"},
-    [AWS_OUTPUT_TABLE] = {.value = "table"},
-    [AWS_OUTPUT_YAML] = {.value = "yaml"},
-    [AWS_OUTPUT_YAML_STREAM] = {.value = "yaml-stream"},
-};
-
-static const char *const aws_later_outputs[] = {"off", NULL};
-
-static const struct option_spec aws_options[] = {
-    [AWS_QUERY] =
-	{
-	    .name = "query",
-	    .type = OPTION_STRING,
-	    .help = "A JMESPath expression that selects from the answer",
-	    .flags = OPTION_ANYWHERE,
-	},
-    [AWS_OUTPUT] =
-	{
-	    .name = "output",
-	    .type = OPTION_ENUM,
-	    .help = "The form of the answer. Without it, AWS_DEFAULT_OUTPUT or the profile says it",
-	    .choices = aws_outputs,
-	    .n_choices = AWS_OUTPUTS,
-	    .later_choices = aws_later_outputs,
-	    .default_text = "json",
-	    .flags = OPTION_ANYWHERE,
-	},
-    [AWS_NO_PAGER] =
-	{
-	    .name = "no-cli-pager",
-	    .type = OPTION_FLAG,
-	    .help = "Accepted for the sake of scripts: no pager is ever started",
-	    .flags = OPTION_ANYWHERE,
-	},
-    [AWS_NO_PAGINATE] =
-	{
-	    .name = "no-paginate",
-	    .type = OPTION_FLAG,
-	    .help = "Show the first page of a list only, as the service sends it",
-	    .flags = OPTION_ANYWHERE,
-	},
-};
-
-static const struct option_choice table_outputs[] = {
-    [TABLE_OUTPUT_TABLE] = {.value = "table"},
-    [TABLE_OUTPUT_JSON] = {.value = "json"},
-};
-
-static const struct option_spec table_options[] = {
-    [TABLE_OUTPUT] =
-	{
-	    .name = "output",
-	    .type = OPTION_ENUM,
-	    .help = "The form of the answer",
-	    .choices = table_outputs,
-	    .n_choices = ARRAY_LENGTH(table_outputs),
-	    .default_text = "table on a terminal, json otherwise",
-	},
-};
 
 /* The rest of full behind path and a blank; NULL if it does not lie under path. */
 static const char *path_below(const char *full, const char *path)
@@ -172,53 +112,30 @@ const char *table_summary(const struct program *program, const char *path)
 	return "";
 }
 
-enum answer_style table_style(const struct program *program, const char *path)
+const struct command *table_first_command(const struct program *program, const char *path)
 {
 	const struct command *command = table_command(program, path);
 
 	if (command)
-		return command->style;
+		return command;
 	/* The program's own messages do not take the style of whatever command comes first. */
 	for (size_t i = 0; *path != '\0' && i < program->n_commands; i++) {
 		if (path_below(program->commands[i]->path, path))
-			return program->commands[i]->style;
+			return program->commands[i];
 	}
-	return ANSWER_CLOUDHSM;
-}
-
-static const struct option_spec *added_options(const struct command *command, size_t *count)
-{
-	switch (command->style) {
-	case ANSWER_AWS:
-		*count = ARRAY_LENGTH(aws_options);
-		return aws_options;
-	case ANSWER_TABLE:
-		*count = ARRAY_LENGTH(table_options);
-		return table_options;
-	case ANSWER_CLOUDHSM:
-	case ANSWER_SILENT:
-	case ANSWER_LINES:
-		break;
-	}
-	*count = 0;
 	return NULL;
 }
 
 size_t table_option_count(const struct command *command)
 {
-	size_t added;
-
-	added_options(command, &added);
-	return command->n_options + added;
+	return command->n_options + format_of_command(command)->n_options;
 }
 
 const struct option_spec *table_option(const struct command *command, size_t index)
 {
-	size_t added;
-
 	if (index < command->n_options)
 		return &command->options[index];
-	return &added_options(command, &added)[index - command->n_options];
+	return &format_of_command(command)->options[index - command->n_options];
 }
 
 int table_option_by_name(const struct command *command, const char *name, size_t len)
@@ -278,7 +195,7 @@ const struct option_spec *table_option_below(
 		option = find_anywhere(command, name, len, true);
 		if (option)
 			return option;
-		if (!beginning && command->style == ANSWER_AWS && len > 0)
+		if (!beginning && style_of_command(program, command)->abbreviates_globals && len > 0)
 			beginning = find_anywhere(command, name, len, false);
 	}
 	return beginning;

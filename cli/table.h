@@ -15,20 +15,6 @@ struct bytes;
 /* The longest path, and the longest word of one. program_faults holds the tables to it. */
 #define TABLE_PATH_MAX 128
 
-/* The options that the shell adds, behind the command's own in this order. */
-enum aws_option { AWS_QUERY, AWS_OUTPUT, AWS_NO_PAGER, AWS_NO_PAGINATE };
-enum aws_output {
-	AWS_OUTPUT_JSON,
-	AWS_OUTPUT_TEXT,
-	AWS_OUTPUT_TABLE,
-	AWS_OUTPUT_YAML,
-	AWS_OUTPUT_YAML_STREAM,
-	AWS_OUTPUTS
-};
-extern const struct option_choice aws_outputs[AWS_OUTPUTS];
-enum table_option { TABLE_OUTPUT };
-enum table_output { TABLE_OUTPUT_TABLE, TABLE_OUTPUT_JSON };
-
 /* One word that may follow a path. */
 struct table_child {
 	char name[TABLE_PATH_MAX];
@@ -50,8 +36,8 @@ bool table_next_child(
     const struct program *program, const char *path, size_t *at, struct table_child *child);
 /* The line that describes a command or group; "" if nothing does. */
 const char *table_summary(const struct program *program, const char *path);
-/* The answer style of a command, or of the first command under a group. */
-enum answer_style table_style(const struct program *program, const char *path);
+/* The command of this path, or the first command of this group, or NULL. */
+const struct command *table_first_command(const struct program *program, const char *path);
 
 /* Own options first, then the shell's. */
 size_t table_option_count(const struct command *command);

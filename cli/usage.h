@@ -13,7 +13,6 @@ struct bytes;
 struct words;
 
 #define USAGE_EXIT 2
-#define USAGE_EXIT_AWS 252
 /* The end of the help that stands before a refusal of AWS CLI. */
 #define USAGE_AWS_FRAME_END "<operation> help\n\n"
 
@@ -26,10 +25,6 @@ int usage_print_text(const struct program *program, const struct words *words,
 
 /* The refused word, in quotes and on one line whatever it holds. */
 void usage_append_word(const struct usage *usage, struct bytes *out);
-
-/* The frame of AWS CLI. */
-void usage_print_aws(const struct program *program, const struct words *words,
-    const struct parsed *parsed, struct bytes *out);
 
 /* How one of the modelled tools words each fault. None ends with a line break. */
 struct usage_wording {

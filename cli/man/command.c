@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/man/text.h"
+#include "cli/render.h"
 #include "cli/table.h"
 #include "cli/text.h"
 
@@ -255,12 +256,13 @@ static void append_node(
 
 void man_answer(const struct command *command, struct bytes *out)
 {
+	const struct answer_format *format = format_of_command(command);
 	struct bytes tree = BYTES_INIT;
 
 	if (!command->reply)
 		return;
 	bytes_append_text(out, ".Sh ANSWER\n");
-	if (command->style == ANSWER_AWS) {
+	if (!format->has_envelope) {
 		bytes_append_text(out, "The answer is JSON of this form:\n");
 		append_node(command->reply, "", 0, &tree);
 	} else {
@@ -270,8 +272,8 @@ void man_answer(const struct command *command, struct bytes *out)
 		bytes_append_text(&tree, "error_code: number\n");
 		append_node(command->reply, "data", 0, &tree);
 	}
-	if (command->style == ANSWER_TABLE)
-		bytes_append_text(out, "On a terminal it is shown as a table.\n");
+	if (format->man_note)
+		bytes_append_text(out, format->man_note);
 	man_literal(bytes_text(&tree), out);
 	bytes_done(&tree);
 }

@@ -4,7 +4,8 @@
 #include "base/bytes.h"
 #include "cli/man/command.h"
 #include "cli/man/text.h"
-#include "cli/style/lines/private.h"
+#include "cli/render.h"
+#include "cli/style/style.h"
 #include "cli/table.h"
 
 #include <ctype.h>
@@ -65,15 +66,16 @@ static void append_status(const char *number, const char *meaning, struct bytes 
 
 /* What of EXIT STATUS a page needs. */
 struct statuses {
-	bool session, plain, aws;
+	bool session, plain;
+	const struct exit_status *own; /* of a format that has its own */
 };
 
 static void add_statuses(const struct command *command, struct statuses *statuses)
 {
 	if ((command->flags & COMMAND_REPL) != 0)
 		statuses->session = true;
-	if (command->style == ANSWER_AWS)
-		statuses->aws = true;
+	if (format_of_command(command)->statuses)
+		statuses->own = format_of_command(command)->statuses;
 	else
 		statuses->plain = true;
 }
@@ -93,11 +95,8 @@ static void append_exit_status(const struct statuses *statuses, struct bytes *ou
 	    out);
 	if (statuses->plain)
 		append_status("2", "The words of the command were not understood.", out);
-	if (statuses->aws) {
-		append_status("252", "The words of the operation were not understood.", out);
-		append_status("254", "The service refused the operation.", out);
-		append_status("255", "The operation failed for another reason.", out);
-	}
+	for (const struct exit_status *own = statuses->own; own && own->number; own++)
+		append_status(own->number, own->meaning, out);
 	bytes_append_text(out, ".El\n");
 }
 
@@ -218,35 +217,6 @@ static void append_sections(const struct program *program, bool last, struct byt
 	}
 }
 
-static void append_commands(const struct program *program, struct bytes *out)
-{
-	bool any = false;
-
-	for (size_t i = 0; i < program->n_commands; i++) {
-		const struct command *command = program->commands[i];
-		struct bytes text = BYTES_INIT, name = BYTES_INIT;
-
-		if ((command->flags & COMMAND_HIDDEN) != 0 || command->path[0] == '\0')
-			continue;
-		if (!any)
-			bytes_append_text(out, ".Sh COMMANDS\n.Bl -tag -width Ds\n");
-		any = true;
-		bytes_append_text(out, ".It Ic ");
-		man_argument(command->path, out);
-		bytes_append_char(out, '\n');
-		bytes_append_format(&text, "%s.", command->summary);
-		man_sentences(bytes_text(&text), out);
-		man_page_name(program, command->path, &name);
-		bytes_append_text(out, "See\n");
-		man_reference(bytes_text(&name), out);
-		bytes_append_text(out, " .\n");
-		bytes_done(&name);
-		bytes_done(&text);
-	}
-	if (any)
-		bytes_append_text(out, ".El\n");
-}
-
 static void append_program_synopsis(
     const struct program *program, const struct command *own, struct bytes *out)
 {
@@ -255,12 +225,7 @@ static void append_program_synopsis(
 		append_typed_name(program, "", out);
 		man_synopsis(own, out);
 	}
-	if (program->line_style) {
-		lines_man_synopsis(program, out);
-	} else if (table_has_children(program, "")) {
-		append_typed_name(program, "", out);
-		bytes_append_text(out, ".Ar command\n.Op Ar options\n");
-	}
+	style_of_program(program)->man_synopsis(program, out);
 	append_typed_name(program, "", out);
 	bytes_append_text(out, ".Fl \\-help\n");
 	append_typed_name(program, "", out);
@@ -286,8 +251,9 @@ static void print_program(const struct program *program, struct bytes *out)
 {
 	const struct manual_section *description = find_section(program, "DESCRIPTION");
 	const struct command *own = table_command(program, "");
-	const struct command *start = program->line_style ? program->line_style->start : NULL;
-	struct statuses statuses = {start != NULL, false, false};
+	const struct cli_style *style = style_of_program(program);
+	const struct command *start = style->start ? style->start(program) : NULL;
+	struct statuses statuses = {start != NULL, false, NULL};
 
 	for (size_t i = 0; i < program->n_commands; i++)
 		add_statuses(program->commands[i], &statuses);
@@ -307,10 +273,7 @@ static void print_program(const struct program *program, struct bytes *out)
 		man_options(own, out);
 		man_answer(own, out);
 	}
-	if (program->line_style)
-		lines_man_commands(program, out);
-	else
-		append_commands(program, out);
+	style->man_commands(program, out);
 	append_sections(program, false, out);
 	append_exit_status(&statuses, out);
 	if (own)
@@ -321,7 +284,7 @@ static void print_program(const struct program *program, struct bytes *out)
 static void print_command(
     const struct program *program, const struct command *command, struct bytes *out)
 {
-	struct statuses statuses = {false, false, false};
+	struct statuses statuses = {false, false, NULL};
 
 	add_statuses(command, &statuses);
 	append_head(program, command->path, command->summary, out);
@@ -342,7 +305,7 @@ static void print_command(
 static void print_group(
     const struct program *program, const struct command_group *group, struct bytes *out)
 {
-	struct statuses statuses = {false, false, false};
+	struct statuses statuses = {false, false, NULL};
 	const struct command *command = NULL;
 
 	append_head(program, group->path, group->summary, out);

@@ -1,5 +1,5 @@
 /* Help: its shape, and that it fits the terminal. */
-#include "cli/help.h"
+#include "cli/style/style.h"
 
 #include "base/bytes.h"
 #include "cli/text.h"
@@ -12,7 +12,7 @@ static void print(const char *path, enum help_mode mode, const char *expected)
 {
 	struct bytes text = BYTES_INIT;
 
-	help_print(&toy, path, mode, &text);
+	style_clap.help(&toy, path, mode, &text);
 	ck_assert_str_eq(bytes_text(&text), expected);
 	bytes_done(&text);
 }
@@ -137,7 +137,7 @@ START_TEST(of_choices)
 {
 	struct bytes text = BYTES_INIT;
 
-	help_print(&toy, "echo", HELP_FULL, &text);
+	style_clap.help(&toy, "echo", HELP_FULL, &text);
 	ck_assert_ptr_nonnull(strstr(bytes_text(&text),
 	    "      --colour <COLOUR>\n"
 	    "          A colour\n"
@@ -160,7 +160,7 @@ static void check_width(const char *path, enum help_mode mode)
 	struct bytes text = BYTES_INIT;
 	char *line, *rest;
 
-	help_print(&toy, path, mode, &text);
+	style_clap.help(&toy, path, mode, &text);
 	ck_assert(!bytes_failed(&text));
 	line = strtok_r((char *)text.data, "\n", &rest);
 	for (; line != NULL; line = strtok_r(NULL, "\n", &rest)) {

@@ -242,21 +242,21 @@ END_TEST
 
 static const struct {
 	enum error_code code;
-	enum form form;
+	const struct answer_format *format;
 	const char *answer, *message;
 	int status;
 } errors[] = {
-    {ERR_USER_EXISTS, FORM_ENVELOPE, "{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}",
+    {ERR_USER_EXISTS, &format_envelope, "{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}",
 	"", 1},
-    {ERR_USER_EXISTS, FORM_ROWS, "", "Error: \"a \\\"text\\\"\"\n", 1},
-    {ERR_USER_EXISTS, FORM_SILENT, "", "Error: \"a \\\"text\\\"\"\n", 1},
-    {ERR_USER_EXISTS, FORM_AWS, "", "\na \"text\"\n", 255},
-    {ERR_HSM_DISCONNECTED, FORM_ENVELOPE, "", "Error: \"a \\\"text\\\"\"\n", 1},
-    {ERR_API_NOT_FOUND, FORM_AWS, "",
+    {ERR_USER_EXISTS, &format_rows, "", "Error: \"a \\\"text\\\"\"\n", 1},
+    {ERR_USER_EXISTS, &format_silent, "", "Error: \"a \\\"text\\\"\"\n", 1},
+    {ERR_USER_EXISTS, &format_aws, "", "\na \"text\"\n", 255},
+    {ERR_HSM_DISCONNECTED, &format_envelope, "", "Error: \"a \\\"text\\\"\"\n", 1},
+    {ERR_API_NOT_FOUND, &format_aws, "",
 	"\nAn error occurred (ThingNotFoundException) when calling the GetThing operation: "
 	"a \"text\"\n",
 	254},
-    {ERR_API_LIMIT, FORM_AWS, "",
+    {ERR_API_LIMIT, &format_aws, "",
 	"\nAn error occurred (API_LIMIT) when calling the GetThing operation: a \"text\"\n", 254},
 };
 
@@ -267,7 +267,7 @@ START_TEST(shows_errors)
 
 	unsetenv("LOCALHSM_ERROR_DETAIL");
 	ck_assert_int_eq(
-	    render_error(&toy, errors[_i].form, "cloud get-thing", &error, &answer, &message),
+	    render_error(&toy, errors[_i].format, "cloud get-thing", &error, &answer, &message),
 	    errors[_i].status);
 	ck_assert_str_eq(bytes_text(&answer), errors[_i].answer);
 	ck_assert_str_eq(bytes_text(&message), errors[_i].message);
@@ -283,7 +283,7 @@ START_TEST(shows_detail_when_asked)
 
 	error_raise(&error, ERR_NOT_LOGGED_IN);
 	setenv("LOCALHSM_ERROR_DETAIL", "1", 1);
-	render_error(&toy, FORM_ENVELOPE, "x", &error, &answer, &message);
+	render_error(&toy, &format_envelope, "x", &error, &answer, &message);
 	ck_assert_str_eq(bytes_text(&answer), "{\n"
 					      "  \"error_code\": 1,\n"
 					      "  \"data\": \"No user is logged in\",\n"

@@ -6,6 +6,8 @@
 #include "cli/parser.h"
 
 #include "base/bytes.h"
+#include "cli/style/aws/usage.h"
+#include "cli/style/style.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -181,10 +183,12 @@ static void add_unknown(struct parser *parser, const char *word, size_t at)
 	bytes_append_format(text, "%s%s", text->len > 0 ? ", " : "", word);
 }
 
-int parser_take_aws_word(struct parser *parser, char *word, size_t at)
+static int take_word(struct parser *parser, char *word, size_t at)
 {
 	struct meaning meaning = {.kind = VALUE};
 
+	if (!parser->parsed->args.command || strcmp(word, "help") == 0)
+		return style_clap.take_word(parser, word, at);
 	if (strcmp(word, "--") == 0 && !parser->only_words) {
 		parser->only_words = true;
 		return 0;
@@ -210,7 +214,7 @@ int parser_take_aws_word(struct parser *parser, char *word, size_t at)
 	return 0;
 }
 
-int parser_end_aws(struct parser *parser)
+static int end_words(struct parser *parser)
 {
 	const char *text;
 	int rc;
@@ -225,3 +229,12 @@ int parser_end_aws(struct parser *parser)
 	parser->parsed->usage.word_len = strcspn(text, "=,");
 	return rc;
 }
+
+const struct cli_style style_aws = {
+    .take_word = take_word,
+    .end_words = end_words,
+    .usage = aws_usage,
+    .abbreviates_globals = true,
+    .defers_one_of = true,
+    .takes_trailing_help = true,
+};

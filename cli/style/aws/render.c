@@ -14,17 +14,6 @@
 #define JSON_INDENT 4
 #define REASON_MAX 200
 
-int aws_output_of(const char *word, enum aws_output *output, struct error *err)
-{
-	for (size_t i = 0; i < AWS_OUTPUTS; i++) {
-		if (strcmp(aws_outputs[i].value, word) == 0) {
-			*output = (enum aws_output)i;
-			return 0;
-		}
-	}
-	return error_raise(err, ERR_AWS_OUTPUT, word);
-}
-
 int aws_refuse_query(const char *query, const char *reason, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
@@ -277,8 +266,9 @@ bool render_aws_takes_tree(const struct args *args, const struct reply *reply)
 int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
     struct bytes *out, struct error *err)
 {
-	const struct manner manner = {reply->output, query_of(args), args->command->path, screen};
-	enum aws_output output = reply->output;
+	const struct manner manner = {
+	    (enum aws_output)reply->output, query_of(args), args->command->path, screen};
+	enum aws_output output = manner.output;
 	struct json *json;
 	int rc = 0;
 

@@ -14,8 +14,16 @@ struct bytes;
 struct json;
 struct reply;
 
-/* Which form a word means; ERR_AWS_OUTPUT for one that is none. */
-MUST_CHECK int aws_output_of(const char *word, enum aws_output *output, struct error *err);
+/* The options that the shell adds, after the command's own in this order. */
+enum aws_option { AWS_QUERY, AWS_OUTPUT, AWS_NO_PAGER, AWS_NO_PAGINATE };
+enum aws_output {
+	AWS_OUTPUT_JSON,
+	AWS_OUTPUT_TEXT,
+	AWS_OUTPUT_TABLE,
+	AWS_OUTPUT_YAML,
+	AWS_OUTPUT_YAML_STREAM,
+	AWS_OUTPUTS
+};
 
 /* Where the answer goes. On a terminal text of users is shown as visible.h has it. */
 struct screen {
@@ -27,8 +35,8 @@ struct screen {
  * Appends the answer that reply holds. ERR_USAGE for a
  * --query that cannot be read; ERR_AWS_TABLE; ERR_MEMORY.
  */
-MUST_CHECK int render_aws(const struct screen *screen, const struct args *args,
-    struct reply *reply, struct bytes *out, struct error *err);
+MUST_CHECK int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
+    struct bytes *out, struct error *err);
 /* Whether it is shown as another form than JSON, or a part of it. */
 bool render_aws_takes_tree(const struct args *args, const struct reply *reply);
 

@@ -1,11 +1,13 @@
 /* Refusals as AWS CLI writes them, with the nearest right word added. */
-#include "cli/usage.h"
+#include "cli/style/aws/usage.h"
 
 #include "base/bytes.h"
 #include "base/visible.h"
 #include "cli/text.h"
 
 #include <string.h>
+
+#define USAGE_EXIT_AWS 252
 
 /* The group of a command's path, or the path itself if that is a group: "cloudhsmv2". */
 static void append_group(const struct program *program, const char *path, struct bytes *out)
@@ -138,8 +140,8 @@ static void aws_unexpected(const struct parsed *parsed, struct bytes *out)
 	}
 }
 
-void usage_print_aws(const struct program *program, const struct words *words,
-    const struct parsed *parsed, struct bytes *out)
+int aws_usage(const struct program *program, const struct words *words,
+    const struct parsed *parsed, bool interactive UNUSED, struct bytes *out)
 {
 	static const struct usage_wording wording = {
 	    .no_command = aws_no_command,
@@ -159,7 +161,7 @@ void usage_print_aws(const struct program *program, const struct words *words,
 	 */
 	if (fault == USAGE_TEXT && parsed->usage.word) {
 		bytes_append_format(out, "\n%s\n", parsed->usage.word);
-		return;
+		return USAGE_EXIT_AWS;
 	}
 	append_frame(program, parsed->path, out);
 	if (fault != USAGE_UNKNOWN_OPTION)
@@ -170,4 +172,5 @@ void usage_print_aws(const struct program *program, const struct words *words,
 		bytes_append_format(out, "\nUse '%s'\n", nearest);
 	else if (nearest && fault != USAGE_VALUE_INVALID)
 		bytes_append_format(out, "\nMaybe you meant:\n\n  * %s\n", nearest);
+	return USAGE_EXIT_AWS;
 }

@@ -1,8 +1,7 @@
 /* Help texts. */
-#include "cli/help.h"
+#include "cli/style/clap/clap.h"
 
 #include "base/bytes.h"
-#include "cli/style/lines/private.h"
 #include "cli/text.h"
 
 #include <string.h>
@@ -421,16 +420,12 @@ static void append_start(const struct program *program, struct bytes *out)
 		bytes_append_char(out, '\n');
 }
 
-void help_print(
+void clap_help(
     const struct program *program, const char *path, enum help_mode mode, struct bytes *out)
 {
 	const struct command *command = table_command(program, path);
 	bool root = *path == '\0';
 
-	if (program->line_style) {
-		lines_help(program, path, is_interactive(mode), out);
-		return;
-	}
 	text_wrap(out, root ? program->about : table_summary(program, path), 0, 0);
 	bytes_append_text(out, "\n\n");
 	if (root && !is_interactive(mode))

@@ -3,19 +3,10 @@
 
 #include "base/bytes.h"
 #include "base/visible.h"
-#include "cli/help.h"
-#include "cli/style/lines/private.h"
+#include "cli/style/clap/clap.h"
 #include "cli/text.h"
-#include "cli/tokenise.h"
 
 #include <string.h>
-
-void usage_append_word(const struct usage *usage, struct bytes *out)
-{
-	bytes_append_char(out, '\'');
-	visible_append_line(out, usage->word);
-	bytes_append_char(out, '\'');
-}
 
 /* "'--role <ROLE>'" */
 static void quote_option(const struct option_spec *option, struct bytes *out)
@@ -156,44 +147,6 @@ static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 	}
 }
 
-void usage_append_fault(const struct usage_wording *wording, const struct program *program,
-    const struct parsed *parsed, struct bytes *out)
-{
-	switch (parsed->usage.fault) {
-	case USAGE_NO_COMMAND:
-		wording->no_command(program, parsed, out);
-		break;
-	case USAGE_UNKNOWN_COMMAND:
-		wording->unknown_command(parsed, out);
-		break;
-	case USAGE_UNKNOWN_OPTION:
-	case USAGE_UNEXPECTED_WORD:
-	case USAGE_WORD_AFTER_SECRET:
-		wording->unexpected(parsed, out);
-		break;
-	case USAGE_UNEXPECTED_VALUE:
-	case USAGE_VALUE_MISSING:
-	case USAGE_REPEATED:
-	case USAGE_CONFLICT:
-		wording->wrong_option(parsed, out);
-		break;
-	case USAGE_VALUE_INVALID:
-		wording->invalid(parsed, out);
-		break;
-	case USAGE_REQUIRED_MISSING:
-		wording->missing(parsed, out);
-		break;
-	case USAGE_NOT_UTF8:
-		bytes_append_text(out, "invalid UTF-8 was detected in one or more arguments");
-		break;
-	case USAGE_NONE:
-	case USAGE_AMBIGUOUS:
-	case USAGE_TEXT:
-		visible_append_line(out, parsed->usage.word ? parsed->usage.word : "");
-		break;
-	}
-}
-
 static void append_tip(const struct program *program, const struct words *words,
     const struct parsed *parsed, struct bytes *out)
 {
@@ -221,7 +174,7 @@ static bool shows_usage_line(enum usage_fault fault)
 	return fault != USAGE_VALUE_INVALID && fault != USAGE_VALUE_MISSING;
 }
 
-int usage_print(const struct program *program, const struct words *words,
+int clap_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool interactive, struct bytes *out)
 {
 	static const struct usage_wording wording = {
@@ -233,14 +186,6 @@ int usage_print(const struct program *program, const struct words *words,
 	    .missing = append_missing,
 	};
 
-	if (program->line_style) {
-		lines_usage(program, words, parsed, out);
-		return USAGE_EXIT;
-	}
-	if (table_style(program, parsed->path) == ANSWER_AWS) {
-		usage_print_aws(program, words, parsed, out);
-		return USAGE_EXIT_AWS;
-	}
 	bytes_append_text(out, "error: ");
 	usage_append_fault(&wording, program, parsed, out);
 	bytes_append_char(out, '\n');
@@ -251,13 +196,4 @@ int usage_print(const struct program *program, const struct words *words,
 	}
 	bytes_append_text(out, "\nFor more information, try '--help'.\n");
 	return USAGE_EXIT;
-}
-
-int usage_print_text(const struct program *program, const struct words *words,
-    const struct parsed *parsed, const char *text, bool interactive, struct bytes *out)
-{
-	struct parsed refused = *parsed;
-
-	refused.usage = (struct usage){.fault = USAGE_TEXT, .word = text, .at = words->count};
-	return usage_print(program, words, &refused, interactive, out);
 }

@@ -153,11 +153,11 @@ static void append_list(const struct program *program, const char *path, struct 
 }
 
 void lines_help(
-    const struct program *program, const char *path, bool interactive, struct bytes *out)
+    const struct program *program, const char *path, enum help_mode mode, struct bytes *out)
 {
 	const struct command *command = table_command(program, path);
 
-	if (!path[0] && !interactive)
+	if (!path[0] && (mode == HELP_FULL || mode == HELP_SHORT))
 		command = program->line_style->start;
 	if (command) {
 		text_paragraphs(

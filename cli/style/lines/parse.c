@@ -23,7 +23,7 @@ const char *lines_command_word(
 	size_t at = 0, count = 0, len = strlen(word);
 	struct table_child next;
 
-	while (style && len > 0 && table_next_child(program, path, &at, &next)) {
+	while (len > 0 && table_next_child(program, path, &at, &next)) {
 		if (!begins_with(style, next.name, word, len))
 			continue;
 		*child = next;
@@ -76,27 +76,6 @@ size_t lines_first_length(const struct program *program, const struct words *wor
 			i++;
 	}
 	return words->count;
-}
-
-bool lines_take_single(const struct line_style *style, struct words *words)
-{
-	if (!style->single || words->count == 0)
-		return !style->start;
-	if (style->single[0] == '\0')
-		return true;
-	if (strcmp(words->at[0], style->single) != 0)
-		return !style->start;
-	words_skip(words, 1);
-	return true;
-}
-
-struct program lines_starter(const struct program *program)
-{
-	struct program starter = *program;
-
-	starter.commands = &program->line_style->start;
-	starter.n_commands = 1;
-	return starter;
 }
 
 static bool awaits_secret(const struct parser *parser)

@@ -4,7 +4,7 @@
 
 #include "cli/input.h"
 #include "cli/lines.h"
-#include "cli/parse.h"
+#include "cli/style/style.h"
 
 /* parse.c */
 
@@ -15,10 +15,7 @@ const char *lines_command_word(
 int lines_option(const struct line_style *style, const struct command *command, const char *word);
 /* How many of the words belong to the first command: all, unless it is COMMAND_LEADS. */
 size_t lines_first_length(const struct program *program, const struct words *words);
-/* Whether the program's arguments are commands. If so, skips the word that says it. */
-bool lines_take_single(const struct line_style *style, struct words *words);
-/* The program as its own arguments see it: with the start as its only command. */
-struct program lines_starter(const struct program *program);
+int lines_take_word(struct parser *parser, char *word, size_t at);
 
 /* help.c */
 
@@ -32,21 +29,16 @@ void lines_append_syntax(
 void lines_append_meaning(const struct option_spec *option, struct bytes *out);
 /* The help of a command, a group, or the program. */
 void lines_help(
-    const struct program *program, const char *path, bool interactive, struct bytes *out);
+    const struct program *program, const char *path, enum help_mode mode, struct bytes *out);
 
 /* usage.c */
 void lines_append_fault(
     const struct program *program, const struct parsed *parsed, struct bytes *out);
-void lines_usage(const struct program *program, const struct words *words,
-    const struct parsed *parsed, struct bytes *out);
+int lines_usage(const struct program *program, const struct words *words,
+    const struct parsed *parsed, bool interactive, struct bytes *out);
 
 /* man.c: the forms in SYNOPSIS, and COMMANDS. */
 void lines_man_synopsis(const struct program *program, struct bytes *out);
 void lines_man_commands(const struct program *program, struct bytes *out);
-
-/* reply.c: as input.read, but a program with a line style shows the prompt without a terminal too.
- */
-enum input_result lines_read(
-    struct shell *shell, const char *prompt, const char *before, struct secret *line);
 
 #endif

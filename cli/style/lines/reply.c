@@ -3,7 +3,7 @@
 
 #include "base/visible.h"
 #include "cli/answer.h"
-#include "cli/output.h"
+#include "cli/render.h"
 #include "cli/shell.h"
 
 #include <stdarg.h>
@@ -93,37 +93,12 @@ void context_end_session(struct command_context *context)
 	context->shell->has_ended = true;
 }
 
-/* If nothing can be written, the next answer reports it. */
-static void show(const char *text)
-{
-	int failed = output_visible(STDOUT_FILENO, text, strlen(text));
-
-	(void)failed;
-}
-
-enum input_result lines_read(
-    struct shell *shell, const char *prompt, const char *before, struct secret *line)
-{
-	struct input *input = shell->input;
-	bool shows =
-	    (shell->program->line_style || !shell->context.interactive) && !input->shows_prompt;
-	enum input_result result;
-
-	if (shows)
-		show(prompt);
-	result = input->read(input, prompt, before, line);
-	/* In the place of the line break that a terminal echoes. */
-	if (shows && !(isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)))
-		show("\n");
-	return result;
-}
-
 static int read_answer(
     struct shell *shell, const char *prompt, struct secret *answer, struct error *err)
 {
 	if (!shell->input)
 		shell->input = input_plain(STDIN_FILENO, shell_line_max(shell));
-	switch (shell->input ? lines_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
+	switch (shell->input ? shell_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
 	case INPUT_LINE:
 		if (answer->len == 0 || answer->data[answer->len - 1] != '\r' ||
 		    secret_resize(answer, answer->len - 1) == 0)
@@ -197,3 +172,29 @@ int reply_choose(
 		bytes_append_text(&reply->body, question->invalid ? question->invalid : "");
 	}
 }
+
+static void add_trailer(const struct command *command, struct reply *reply, const struct error *err)
+{
+	const struct line_style *style = reply->shell->program->line_style;
+
+	if (style && style->trailer)
+		style->trailer(&reply->shell->context, command, reply, err);
+}
+
+static int append_error(const struct program *program UNUSED, const char *path UNUSED,
+    const struct error *error, struct bytes *message)
+{
+	bytes_append_text(message, "Error: ");
+	visible_append_line(message, error->text);
+	bytes_append_char(message, '\n');
+	return error_exit_status(error->code);
+}
+
+const struct answer_format format_lines = {
+    .shows_partial = true,
+    .takes_all_errors = true,
+    .has_free_syntax = true,
+    .end = add_trailer,
+    .render = render_body,
+    .error = append_error,
+};

@@ -95,8 +95,8 @@ static bool is_mistyped_command(const struct usage *usage)
 	return usage->fault == USAGE_UNKNOWN_COMMAND && usage->word && strlen(usage->word) > 1;
 }
 
-void lines_usage(const struct program *program, const struct words *words,
-    const struct parsed *parsed, struct bytes *out)
+int lines_usage(const struct program *program, const struct words *words,
+    const struct parsed *parsed, bool interactive UNUSED, struct bytes *out)
 {
 	char buffer[TABLE_PATH_MAX];
 	bool is_mistake = false;
@@ -112,4 +112,5 @@ void lines_usage(const struct program *program, const struct words *words,
 		lines_append_syntax(program, parsed->args.command, out);
 	else
 		bytes_append_text(out, "'help' lists the commands.\n");
+	return USAGE_EXIT;
 }

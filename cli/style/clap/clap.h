@@ -1,0 +1,20 @@
+/* What the files of the clap style share. struct cli_style describes the clap_ functions. */
+#ifndef LOCALHSM_CLI_STYLE_CLAP_CLAP_H
+#define LOCALHSM_CLI_STYLE_CLAP_CLAP_H
+
+#include "cli/style/style.h"
+
+void clap_help(
+    const struct program *program, const char *path, enum help_mode mode, struct bytes *out);
+int clap_usage(const struct program *program, const struct words *words,
+    const struct parsed *parsed, bool interactive, struct bytes *out);
+void clap_man_synopsis(const struct program *program, struct bytes *out);
+void clap_man_commands(const struct program *program, struct bytes *out);
+
+/* Appends "Usage: cloudhsm-cli user create [OPTIONS] --username <USERNAME>" and a line break. */
+void help_usage_line(
+    const struct program *program, const char *path, bool interactive, struct bytes *out);
+/* Appends "<--data <DATA>|--data-path <DATA_PATH>>": the options of a one_of group. */
+void help_append_one_of(const struct command *command, unsigned one_of, struct bytes *out);
+
+#endif

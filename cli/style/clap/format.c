@@ -1,0 +1,118 @@
+/* The formats of the clap style: JSON in an envelope, a table, or no answer. */
+#include "cli/render.h"
+
+#include "base/visible.h"
+#include "cli/answer.h"
+#include "cli/parse.h"
+#include "cli/style/clap/rows.h"
+#include "json/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum table_option { TABLE_OUTPUT };
+enum table_output { TABLE_OUTPUT_TABLE, TABLE_OUTPUT_JSON };
+
+static const struct option_choice table_outputs[] = {
+    [TABLE_OUTPUT_TABLE] = {.value = "table"},
+    [TABLE_OUTPUT_JSON] = {.value = "json"},
+};
+
+static const struct option_spec table_options[] = {
+    [TABLE_OUTPUT] =
+	{
+	    .name = "output",
+	    .type = OPTION_ENUM,
+	    .help = "The form of the answer",
+	    .choices = table_outputs,
+	    .n_choices = ARRAY_LENGTH(table_outputs),
+	    .default_text = "table on a terminal, json otherwise",
+	},
+};
+
+/* Error: "text", as the modelled tool prints what stops it before a command can run. */
+static int append_start_error(const struct program *program UNUSED, const char *path UNUSED,
+    const struct error *error, struct bytes *message)
+{
+	size_t len;
+
+	bytes_append_text(message, "Error: \"");
+	for (const char *text = error->text; *text != '\0'; text += len) {
+		len = strcspn(text, "\"\\");
+		visible_append(message, VISIBLE_LINE, text, len);
+		if (text[len] != '\0')
+			bytes_append_format(message, "\\%c", text[len++]);
+	}
+	bytes_append_text(message, "\"\n");
+	return error_exit_status(error->code);
+}
+
+static int append_envelope(const struct program *program UNUSED, const char *path UNUSED,
+    const struct error *error, struct bytes *answer)
+{
+	const char *detail = getenv("LOCALHSM_ERROR_DETAIL");
+	struct json_writer writer;
+
+	json_writer_init(&writer, answer, 2);
+	json_write_object(&writer, NULL);
+	json_write_raw(&writer, "error_code", "1");
+	json_write_string(&writer, "data", error->text, strlen(error->text));
+	if (detail && strcmp(detail, "1") == 0) {
+		const char *name = error_name(error->code), *hint = error_advice(error);
+		char number[24];
+
+		(void)snprintf(number, sizeof(number), "%d", (int)error->code);
+		json_write_object(&writer, "error");
+		json_write_raw(&writer, "code", number);
+		json_write_string(&writer, "name", name, strlen(name));
+		json_write_string(&writer, "hint", hint, strlen(hint));
+		json_write_end(&writer);
+	}
+	json_write_end(&writer);
+	return error_exit_status(error->code);
+}
+
+const struct answer_format format_silent = {.error = append_start_error};
+
+const struct answer_format format_envelope = {
+    .has_envelope = true, .render = render_body, .error = append_envelope};
+
+static int begin_rows(const struct args *args UNUSED, struct reply *reply, struct error *err UNUSED)
+{
+	answer_make_tree(reply);
+	return 0;
+}
+
+static int render_rows(
+    const struct args *args UNUSED, struct reply *reply, struct bytes *out, struct error *err)
+{
+	struct json *json = answer_take_tree(reply, err);
+
+	if (!json)
+		return (int)err->code;
+	rows_print(json, out);
+	json_free(json);
+	return 0;
+}
+
+const struct answer_format format_rows = {
+    .begin = begin_rows, .render = render_rows, .error = append_start_error};
+
+static const struct answer_format *choose_table(const struct args *args)
+{
+	int output = args_choice(args, (unsigned)args->command->n_options + TABLE_OUTPUT);
+	bool wants_rows = output >= 0 ? output == TABLE_OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1;
+
+	return wants_rows ? &format_rows : &format_envelope;
+}
+
+const struct answer_format format_table = {
+    .options = table_options,
+    .n_options = ARRAY_LENGTH(table_options),
+    .has_envelope = true,
+    .man_note = "On a terminal it is shown as a table.\n",
+    .choose = choose_table,
+    .error = append_envelope,
+};

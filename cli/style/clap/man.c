@@ -1,0 +1,43 @@
+/* The man page of a program of the clap style refers to its commands' pages. */
+#include "cli/style/clap/clap.h"
+
+#include "cli/man/man.h"
+#include "cli/man/text.h"
+
+void clap_man_synopsis(const struct program *program, struct bytes *out)
+{
+	if (!table_has_children(program, ""))
+		return;
+	bytes_append_text(out, ".Nm ");
+	man_argument(program->name, out);
+	bytes_append_text(out, "\n.Ar command\n.Op Ar options\n");
+}
+
+void clap_man_commands(const struct program *program, struct bytes *out)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < program->n_commands; i++) {
+		const struct command *command = program->commands[i];
+		struct bytes text = BYTES_INIT, name = BYTES_INIT;
+
+		if ((command->flags & COMMAND_HIDDEN) != 0 || command->path[0] == '\0')
+			continue;
+		if (!any)
+			bytes_append_text(out, ".Sh COMMANDS\n.Bl -tag -width Ds\n");
+		any = true;
+		bytes_append_text(out, ".It Ic ");
+		man_argument(command->path, out);
+		bytes_append_char(out, '\n');
+		bytes_append_format(&text, "%s.", command->summary);
+		man_sentences(bytes_text(&text), out);
+		man_page_name(program, command->path, &name);
+		bytes_append_text(out, "See\n");
+		man_reference(bytes_text(&name), out);
+		bytes_append_text(out, " .\n");
+		bytes_done(&name);
+		bytes_done(&text);
+	}
+	if (any)
+		bytes_append_text(out, ".El\n");
+}
