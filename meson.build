@@ -92,11 +92,9 @@ subdir('commands')
 
 # At the top of the build directory: under commands/, folders have these names.
 programs = []
-program_named = {}
 foreach name : program_names
   programs += executable(name, mains[name], c_args: version + ['-DPROGRAM=' + name.underscorify()],
     link_with: [tables[name], cli] + engine, install: true)
-  program_named += {name: programs[-1]}
 endforeach
 
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')

@@ -54,6 +54,18 @@ static int run_man(struct shell *shell, const struct words *words)
 	return status;
 }
 
+/* __pages: the paths for which the build calls __man. */
+static int run_pages(struct shell *shell)
+{
+	struct bytes answer = BYTES_INIT;
+	int status;
+
+	man_list_pages(shell->program, &answer);
+	status = shell_write(shell, &answer, 0);
+	bytes_done(&answer);
+	return status;
+}
+
 /* A dump of a process that dies would hold what it held: passwords, opened keys. */
 static void no_core(void)
 {
@@ -72,6 +84,8 @@ static int run(struct shell *shell, struct words *words)
 		words_skip(words, 1);
 		return run_man(shell, words);
 	}
+	if (words->count == 1 && strcmp(words->at[0], "__pages") == 0)
+		return run_pages(shell);
 	return style_of_program(shell->program)->run(shell, words);
 }
 

@@ -2,14 +2,6 @@
 
 version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
 
-# An operation of the control plane is one line here: "create-hsm".
-operations = []
-foreach line : import('fs').read('../include/localhsm/cloudhsmv2.def').split('\n')
-  if line.startswith('OPERATION(')
-    operations += line.split('(')[1].split(',')[0].replace('_', '-')
-  endif
-endforeach
-
 subdir('common')
 subdir('sdk3')
 

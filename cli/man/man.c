@@ -137,6 +137,30 @@ static bool are_near(const char *a, const char *b)
 	return siblings || is_parent(a, b) || is_parent(b, a);
 }
 
+bool man_has_page(const struct program *program, const struct command *command)
+{
+	for (size_t i = 0; i < program->n_groups; i++) {
+		const struct command_group *group = &program->groups[i];
+
+		if (group->description && is_parent(group->path, command->path))
+			return false;
+	}
+	return style_of_program(program)->has_command_pages && command->path[0] != '\0' &&
+	       (command->flags & COMMAND_HIDDEN) == 0;
+}
+
+void man_list_pages(const struct program *program, struct bytes *out)
+{
+	for (size_t i = 0; i < program->n_groups; i++) {
+		if (program->groups[i].description)
+			bytes_append_format(out, "%s\n", program->groups[i].path);
+	}
+	for (size_t i = 0; i < program->n_commands; i++) {
+		if (man_has_page(program, program->commands[i]))
+			bytes_append_format(out, "%s\n", program->commands[i]->path);
+	}
+}
+
 /* The program's page and those of the commands next to this one.
  */
 static void append_see_also(const struct program *program, const char *path, struct bytes *out)
@@ -148,8 +172,8 @@ static void append_see_also(const struct program *program, const char *path, str
 		const struct command *command = i == 0 ? NULL : program->commands[i - 1];
 		struct bytes name = BYTES_INIT;
 
-		if (command && ((command->flags & COMMAND_HIDDEN) != 0 ||
-				   command->path[0] == '\0' || strcmp(command->path, path) == 0 ||
+		if (command && (!man_has_page(program, command) ||
+				   strcmp(command->path, path) == 0 ||
 				   !are_near(command->path, path)))
 			continue;
 		man_page_name(program, command ? command->path : "", &name);

@@ -18,6 +18,11 @@ struct bytes;
  */
 MUST_CHECK int man_print(const struct program *program, const char *path, struct bytes *out);
 
+/* Whether the command has a page of its own. */
+bool man_has_page(const struct program *program, const struct command *command);
+/* Appends the path of each group and command that has a page, one a line. */
+void man_list_pages(const struct program *program, struct bytes *out);
+
 /* The page's name, "cloudhsm-cli-key-wrap-rsa-aes", appended to out. Its section is 1. */
 void man_page_name(const struct program *program, const char *path, struct bytes *out);
 

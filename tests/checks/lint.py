@@ -5,6 +5,7 @@ of them may have anything to say.
 usage: lint.py MAN_DIRECTORY
 """
 
+import glob
 import os
 import subprocess
 import sys
@@ -40,8 +41,7 @@ def run(*command):
 
 
 def lint_pages(directory):
-    pages = sorted(name for name in os.listdir(directory) if name.endswith((".1", ".7")))
-    return run("mandoc", "-T", "lint", *(os.path.join(directory, name) for name in pages))
+    return run("mandoc", "-T", "lint", *sorted(glob.glob(f"{directory}/**/*.[17]", recursive=True)))
 
 
 def main(man_directory):

@@ -48,7 +48,7 @@ def link_faults(page, linked):
 def man_faults(page, directory):
     for number, line in enumerate(markdown.read(page).split("\n"), 1):
         for name, section in MAN_PAGE.findall(line):
-            if not os.path.exists(os.path.join(directory, f"{name}.{section}")):
+            if not os.path.exists(os.path.join(directory, "man1" if section == "1" else "", f"{name}.{section}")):
                 yield f"{page}:{number}: there is no man page {name}({section})"
 
 

@@ -30,7 +30,7 @@ table_env = environment({
 })
 judged = [programs, dumps]
 
-test('help', python, args: [files('help.py'), meson.project_build_root() / 'man'],
+test('help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],
   depends: [judged, man_pages], env: table_env, suite: 'table', timeout: 120)
 test('examples', python, args: files('examples.py'),
   depends: judged, env: table_env, suite: 'table', timeout: 300)

@@ -21,7 +21,7 @@ void clap_man_commands(const struct program *program, struct bytes *out)
 		const struct command *command = program->commands[i];
 		struct bytes text = BYTES_INIT, name = BYTES_INIT;
 
-		if ((command->flags & COMMAND_HIDDEN) != 0 || command->path[0] == '\0')
+		if (!man_has_page(program, command))
 			continue;
 		if (!any)
 			bytes_append_text(out, ".Sh COMMANDS\n.Bl -tag -width Ds\n");
