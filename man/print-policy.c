@@ -1,5 +1,6 @@
 /* Prints localhsm-policy(7) in mdoc, from the tables of what HSM types and modes allow. */
 #include "base/bytes.h"
+#include "base/time.h"
 #include "cli/man/man.h"
 #include "cli/man/text.h"
 #include "crypto/crypto.h"
@@ -8,7 +9,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 /* The columns of the page's tables: the kinds of cluster that there are. */
 static const struct {
@@ -42,12 +42,9 @@ static const struct {
 
 static void put_date(const char *prefix, int64_t second, struct bytes *out)
 {
-	time_t at = (time_t)second;
-	char date[16] = "";
-	struct tm tm;
+	char date[TIME_TEXT_SIZE];
 
-	if (gmtime_r(&at, &tm))
-		(void)strftime(date, sizeof(date), "%Y-%m-%d", &tm);
+	time_format(second * USEC_PER_SEC, "%F", date);
 	bytes_append_text(out, prefix);
 	man_escape(date, out);
 }

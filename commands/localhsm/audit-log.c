@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "base/visible.h"
 #include "cli/args.h"
 #include "cli/reply.h"
@@ -15,7 +16,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 
 enum option { OPT_CLUSTER_ID, OPT_HSM_ID };
 
@@ -64,13 +64,10 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 /* "01/16/18 01:48:49.824999", in UTC */
 static void put_time(int64_t at, struct bytes *out)
 {
-	time_t second = (time_t)(at / 1000000);
-	struct tm tm = {.tm_mday = 1};
+	char text[TIME_TEXT_SIZE];
 
-	(void)gmtime_r(&second, &tm);
-	bytes_append_format(out,
-	    "Time: %02d/%02d/%02d %02d:%02d:%02d.%06" PRId64 ", usecs:%" PRId64 "\n", tm.tm_mon + 1,
-	    tm.tm_mday, tm.tm_year % 100, tm.tm_hour, tm.tm_min, tm.tm_sec, at % 1000000, at);
+	bytes_append_format(out, "Time: %s.%06" PRId64 ", usecs:%" PRId64 "\n",
+	    time_format(at, "%m/%d/%y %T", text), time_fraction(at), at);
 }
 
 static void put_quorum(const struct audit_event *event, struct bytes *out)

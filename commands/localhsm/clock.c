@@ -2,6 +2,7 @@
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/reply-nodes.h"
@@ -61,14 +62,14 @@ static const struct example reset_examples[] = {
 /* Every one of them answers how the clock stands. */
 static int show(struct app *app, int rc, struct reply *reply, struct error *err)
 {
-	char text[LAB_TIME_MAX];
+	char text[TIME_TEXT_SIZE];
 	int64_t now = 0, offset = 0;
 
 	if (rc == 0)
 		rc = estate_clock(app->host.estate, &now, &offset, err);
 	if (rc != 0)
 		return rc;
-	lab_time_write(now, text);
+	time_format(now, TIME_RFC3339, text);
 	reply_object(reply, NULL);
 	reply_string(reply, "time", text);
 	reply_decimal(reply, "seconds-ahead", offset);

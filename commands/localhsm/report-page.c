@@ -2,15 +2,13 @@
 #include "commands/localhsm/report.h"
 
 #include "base/error.h"
-#include "commands/localhsm/lab-time.h"
+#include "base/time.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 /* So many of the same command in a row are shown by themselves. */
 #define ALIKE_MAX 3
-/* The length of "2026-12-01T09:30", without what follows. */
-#define TO_MINUTES 16
 /* Of what a command changed, so many things are named. */
 #define CHANGES_MAX 5
 
@@ -244,11 +242,9 @@ static void put_guesses(struct page *page, const struct report_view *view)
 static void put_summary(struct page *page, const struct report_view *view)
 {
 	const struct journal_report *report = view->report;
-	char time[LAB_TIME_MAX], span[SPAN_MAX];
+	char time[TIME_TEXT_SIZE], span[SPAN_MAX];
 
-	lab_time_write(report->began, time);
-	time[TO_MINUTES] = '\0';
-	*strchr(time, 'T') = ' ';
+	time_format(report->began, "%F %R", time);
 	page_say(page, "Since %s UTC: %zu commands, of which %zu were refused.", time,
 	    report->n_commands, view->n_refused);
 	page_end_block(page, PAGE_PARAGRAPH);

@@ -6,12 +6,12 @@
 
 #include "base/array.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/lab-time.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -19,7 +19,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MICROSECONDS INT64_C(1000000)
 /* A guess: a single command opens connections and logs in first. */
 #define CALLS_A_SECOND 1
 #define CALLS_A_SECOND_MAX 10000
@@ -161,7 +160,7 @@ static int check(const struct args *args, struct error *err)
 
 void report_span(int64_t microseconds, char text[SPAN_MAX])
 {
-	long long seconds = microseconds / MICROSECONDS, minutes = seconds / 60;
+	long long seconds = microseconds / USEC_PER_SEC, minutes = seconds / 60;
 
 	if (minutes >= 60)
 		(void)snprintf(text, SPAN_MAX, "%lld h %lld min", minutes / 60, minutes % 60);
@@ -258,9 +257,9 @@ static void put_lines(struct reply *reply, const char *name, const char *lines)
 
 static void put_command(struct reply *reply, const struct journal_command *command)
 {
-	char time[LAB_TIME_MAX];
+	char time[TIME_TEXT_SIZE];
 
-	lab_time_write(command->at, time);
+	time_format(command->at, TIME_RFC3339, time);
 	reply_object(reply, NULL);
 	reply_string(reply, "time", time);
 	reply_string(reply, "program", command->program);
@@ -269,7 +268,7 @@ static void put_command(struct reply *reply, const struct journal_command *comma
 	put_optional(reply, "refusal", command->refusal);
 	put_changes(reply, "changes", command->changes, command->n_changes);
 	put_lines(reply, "guesses", command->guesses);
-	reply_number(reply, "seconds", (uint64_t)(command->lasts / MICROSECONDS));
+	reply_number(reply, "seconds", (uint64_t)(command->lasts / USEC_PER_SEC));
 	reply_string(reply, "answer", command->answer);
 	reply_end(reply);
 }
@@ -294,17 +293,17 @@ static void put_differences(struct reply *reply, const struct journal_report *re
 static void put_report(struct reply *reply, const struct report_view *view)
 {
 	const struct journal_report *report = view->report;
-	char time[LAB_TIME_MAX];
+	char time[TIME_TEXT_SIZE];
 
-	lab_time_write(report->began, time);
+	time_format(report->began, TIME_RFC3339, time);
 	reply_object(reply, NULL);
 	reply_string(reply, "journal", report->is_on ? "on" : "off");
 	reply_string(reply, "began", time);
 	reply_number(reply, "refused", view->n_refused);
-	reply_number(reply, "seconds", (uint64_t)(report->lasts / MICROSECONDS));
-	reply_decimal(reply, "hsm-hours", (int64_t)(report->hsm_hours * (double)MICROSECONDS));
+	reply_number(reply, "seconds", (uint64_t)(report->lasts / USEC_PER_SEC));
+	reply_decimal(reply, "hsm-hours", (int64_t)(report->hsm_hours * (double)USEC_PER_SEC));
 	if (view->has_price)
-		reply_decimal(reply, "cost", (int64_t)(view->cost * (double)MICROSECONDS));
+		reply_decimal(reply, "cost", (int64_t)(view->cost * (double)USEC_PER_SEC));
 	reply_array(reply, "commands");
 	for (size_t i = 0; i < report->n_commands; i++)
 		put_command(reply, &report->commands[i]);
@@ -353,7 +352,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const char *price = args_text(args, OPT_PRICE);
 	int output = args_choice(args, OPT_OUTPUT);
 	uint64_t calls = args_number(args, OPT_CALLS_PER_SECOND, CALLS_A_SECOND);
-	int rc = estate_journal_read(app->host.estate, MICROSECONDS / (int64_t)calls, &report, err);
+	int rc = estate_journal_read(app->host.estate, USEC_PER_SEC / (int64_t)calls, &report, err);
 
 	if (output < 0)
 		output = isatty(STDOUT_FILENO) ? OUTPUT_TEXT : OUTPUT_JSON;

@@ -3,14 +3,15 @@
  * (cloudhsmv2, API version 2017-04-28) and the lab's own.
  *
  * Every operation settles first: what fell due by the estate's clock is carried out in the same
- * transaction. Operations of the control plane fail with ERR_API_*; their text is the message of the
- * exception.
+ * transaction. Operations of the control plane fail with ERR_API_*; their text is the message of
+ * the exception.
  */
 #ifndef LOCALHSM_ESTATE_H
 #define LOCALHSM_ESTATE_H
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "base/time.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,12 +43,23 @@ enum cluster_state {
 	CLUSTER_DEGRADED,
 	CLUSTER_PENDING_ROLLBACK,
 };
-enum hsm_state { HSM_CREATE_IN_PROGRESS, HSM_ACTIVE, HSM_DEGRADED, HSM_DELETE_IN_PROGRESS, HSM_DELETED };
-enum backup_state { BACKUP_CREATE_IN_PROGRESS, BACKUP_READY, BACKUP_DELETED, BACKUP_PENDING_DELETION };
+enum hsm_state {
+	HSM_CREATE_IN_PROGRESS,
+	HSM_ACTIVE,
+	HSM_DEGRADED,
+	HSM_DELETE_IN_PROGRESS,
+	HSM_DELETED
+};
+enum backup_state {
+	BACKUP_CREATE_IN_PROGRESS,
+	BACKUP_READY,
+	BACKUP_DELETED,
+	BACKUP_PENDING_DELETION
+};
 
-const char *hsm_type_name(enum hsm_type type);             /* "hsm1.medium" */
-const char *cluster_mode_name(enum cluster_mode mode);     /* "FIPS", "NON_FIPS" */
-const char *cluster_state_name(enum cluster_state state);  /* "ACTIVE" */
+const char *hsm_type_name(enum hsm_type type);            /* "hsm1.medium" */
+const char *cluster_mode_name(enum cluster_mode mode);    /* "FIPS", "NON_FIPS" */
+const char *cluster_state_name(enum cluster_state state); /* "ACTIVE" */
 /* Whether HSMs are being replaced by those of another type: then there may be both, and few changes
  * are taken. */
 bool cluster_state_is_migrating(enum cluster_state state);
@@ -64,27 +76,27 @@ MUST_CHECK int estate_open(const char *home, bool create, const struct file_owne
     const struct ports *ports, struct estate **estate, struct error *err);
 void estate_close(struct estate *estate); /* takes NULL */
 /*
- * What a layer above keeps with the open estate, such as its logins: done is called before the estate is closed.
- * There is room for one.
+ * What a layer above keeps with the open estate, such as its logins: done is called before the
+ * estate is closed. There is room for one.
  */
 void estate_keep(struct estate *estate, void *kept, void (*done)(void *kept));
 void *estate_kept(const struct estate *estate);
 
 /*
- * The region that operations are about, "us-east-1" until a program chooses another: each has its own
- * clusters, backups, VPC and quotas. ERR_LAB for a name that is none of a region.
+ * The region that operations are about, "us-east-1" until a program chooses another: each has its
+ * own clusters, backups, VPC and quotas. ERR_LAB for a name that is none of a region.
  */
 MUST_CHECK int estate_choose_region(struct estate *estate, const char *region, struct error *err);
 /*
- * The same estate with a region of its own, for a call that must not disturb others. *view is for the
- * caller to close, before estate. Errors as estate_choose_region.
+ * The same estate with a region of its own, for a call that must not disturb others. *view is for
+ * the caller to close, before estate. Errors as estate_choose_region.
  */
 MUST_CHECK int estate_in_region(
     struct estate *estate, const char *region, struct estate **view, struct error *err);
 const char *estate_chosen_region(const struct estate *estate);
 /* The region of a cluster that is not deleted, wherever it is; "" when there is none of that id. */
-MUST_CHECK int estate_region_of(struct estate *estate, const char *cluster_id,
-    char region[REGION_MAX + 1], struct error *err);
+MUST_CHECK int estate_region_of(
+    struct estate *estate, const char *cluster_id, char region[REGION_MAX + 1], struct error *err);
 /* All that there are to choose from, "us-east-1" first; NULL behind the last. */
 const char *estate_region_at(size_t index);
 /*
@@ -96,8 +108,8 @@ MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
 void estate_bundle_undo(struct estate *estate); /* ends a bundle, and keeps nothing of it */
 /*
- * Lets what is asked for happen at once, whatever the setting lag says, until the bundle ends: for a
- * caller that makes a whole cluster in one step.
+ * Lets what is asked for happen at once, whatever the setting lag says, until the bundle ends: for
+ * a caller that makes a whole cluster in one step.
  */
 void estate_skip_lag(struct estate *estate);
 
@@ -108,8 +120,8 @@ struct store *estate_store(struct estate *estate);
 int64_t estate_now(struct estate *estate);
 
 /* Where the clock may be set: 2000-01-01T00:00:00Z and 2999-12-31T23:59:59Z. */
-#define ESTATE_CLOCK_MIN (INT64_C(946684800) * 1000000)
-#define ESTATE_CLOCK_MAX (INT64_C(32503679999) * 1000000)
+#define ESTATE_CLOCK_MIN (INT64_C(946684800) * USEC_PER_SEC)
+#define ESTATE_CLOCK_MAX (INT64_C(32503679999) * USEC_PER_SEC)
 /* What the clock says, and how far that is from the machine's: microseconds, below 0 behind it. */
 MUST_CHECK int estate_clock(
     struct estate *estate, int64_t *now, int64_t *offset, struct error *err);
@@ -145,7 +157,7 @@ struct cluster_view {
 	enum cluster_mode mode;
 	enum cluster_state state;
 	char state_message[301];
-	int64_t created; /* microseconds since 1970 */
+	int64_t created;             /* microseconds since 1970 */
 	int64_t rollback_expiration; /* until when the HSM type can be taken back; 0: it cannot */
 	unsigned retention_days;
 	char source_backup_id[RESOURCE_ID_MAX + 1]; /* "" when not made from one */
@@ -153,7 +165,7 @@ struct cluster_view {
 	bool dual_stack;
 	struct subnet_view {
 		char zone[32], subnet_id[32];
-	} *subnets;
+	} * subnets;
 	size_t n_subnets;
 	struct hsm_view *hsms;
 	size_t n_hsms;
@@ -174,7 +186,8 @@ struct backup_view {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	bool never_expires;
-	char source_backup[RESOURCE_ID_MAX + 1], source_cluster[RESOURCE_ID_MAX + 1], source_region[32];
+	char source_backup[RESOURCE_ID_MAX + 1], source_cluster[RESOURCE_ID_MAX + 1],
+	    source_region[32];
 	int64_t copied, deleted; /* 0: never */
 	struct tag *tags;
 	size_t n_tags;
@@ -184,14 +197,14 @@ void backup_views_free(struct backup_view *backups, size_t count);
 
 /* Members as the API has them; NULL or 0 where not given. Strings are checked by the operation. */
 struct create_cluster_request {
-	const char *hsm_type;                /* required */
-	const char *const *subnet_ids;       /* required, 1 to 10 */
+	const char *hsm_type;          /* required */
+	const char *const *subnet_ids; /* required, 1 to 10 */
 	size_t n_subnet_ids;
 	const char *mode;
 	const char *network_type;
-	const char *source_backup_id;        /* id or ARN */
-	const char *retention_type;          /* "DAYS" */
-	const char *retention_value;         /* "7" to "379" */
+	const char *source_backup_id; /* id or ARN */
+	const char *retention_type;   /* "DAYS" */
+	const char *retention_value;  /* "7" to "379" */
 	const struct tag *tags;
 	size_t n_tags;
 };
@@ -205,7 +218,7 @@ MUST_CHECK int estate_initialize_cluster(struct estate *estate, const char *clus
 struct describe_clusters_request {
 	const char *const *cluster_ids, *const *vpc_ids, *const *states;
 	size_t n_cluster_ids, n_vpc_ids, n_states;
-	uint64_t max_results;  /* 0: not given; at most 25 */
+	uint64_t max_results; /* 0: not given; at most 25 */
 	const char *next_token;
 };
 /* *next_token is for the caller to free, NULL on the last page. */
@@ -216,7 +229,8 @@ MUST_CHECK int estate_describe_clusters(struct estate *estate,
 /* An error of its own ends the visit. */
 typedef int estate_take_cluster_fn(
     void *taker, const struct cluster_view *cluster, struct error *err);
-/* Calls take with each cluster, however many pages there are. Errors as above, and those of take. */
+/* Calls take with each cluster, however many pages there are. Errors as above, and those of take.
+ */
 MUST_CHECK int estate_each_cluster(
     struct estate *estate, estate_take_cluster_fn *take, void *taker, struct error *err);
 
@@ -232,8 +246,8 @@ struct modify_cluster_request {
 MUST_CHECK int estate_modify_cluster(struct estate *estate,
     const struct modify_cluster_request *request, struct cluster_view *cluster, struct error *err);
 
-MUST_CHECK int estate_delete_cluster(struct estate *estate, const char *cluster_id,
-    struct cluster_view *cluster, struct error *err);
+MUST_CHECK int estate_delete_cluster(
+    struct estate *estate, const char *cluster_id, struct cluster_view *cluster, struct error *err);
 
 MUST_CHECK int estate_create_hsm(struct estate *estate, const char *cluster_id,
     const char *availability_zone, const char *ip_address, struct hsm_view *hsm, struct error *err);
@@ -242,8 +256,8 @@ MUST_CHECK int estate_delete_hsm(struct estate *estate, const char *cluster_id, 
     const char *eni_id, const char *eni_ip, char deleted[RESOURCE_ID_MAX + 1], struct error *err);
 
 struct describe_backups_request {
-	const char *const *backup_ids, *const *source_backup_ids, *const *cluster_ids, *const *states,
-	    *const *never_expires;
+	const char *const *backup_ids,
+	    *const *source_backup_ids, *const *cluster_ids, *const *states, *const *never_expires;
 	size_t n_backup_ids, n_source_backup_ids, n_cluster_ids, n_states, n_never_expires;
 	bool shared; /* those that other accounts share, of which there are none */
 	bool sort_ascending;
@@ -255,10 +269,10 @@ MUST_CHECK int estate_describe_backups(struct estate *estate,
     char **next_token, struct error *err);
 
 /* The answers of these four have no tags; the view is for backup_view_done. */
-MUST_CHECK int estate_delete_backup(struct estate *estate, const char *backup_id,
-    struct backup_view *backup, struct error *err);
-MUST_CHECK int estate_restore_backup(struct estate *estate, const char *backup_id,
-    struct backup_view *backup, struct error *err);
+MUST_CHECK int estate_delete_backup(
+    struct estate *estate, const char *backup_id, struct backup_view *backup, struct error *err);
+MUST_CHECK int estate_restore_backup(
+    struct estate *estate, const char *backup_id, struct backup_view *backup, struct error *err);
 MUST_CHECK int estate_modify_backup_attributes(struct estate *estate, const char *backup_id,
     bool never_expires, struct backup_view *backup, struct error *err);
 /* tags: NULL for those of the backup itself. *copy is the backup that there is then. */
@@ -271,8 +285,8 @@ MUST_CHECK int estate_cluster_at(struct estate *estate, const char *address,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err);
 
 /* The subnets of the estate's VPC, one a zone, made with the estate. *subnets is the caller's. */
-MUST_CHECK int estate_subnets(struct estate *estate, struct subnet_view **subnets, size_t *count,
-    struct error *err);
+MUST_CHECK int estate_subnets(
+    struct estate *estate, struct subnet_view **subnets, size_t *count, struct error *err);
 
 enum estate_resource { ESTATE_CLUSTERS, ESTATE_HSMS, ESTATE_BACKUPS };
 typedef void estate_offer_fn(void *to, const char *id);
@@ -285,8 +299,8 @@ MUST_CHECK int estate_offer(struct estate *estate, enum estate_resource resource
  * realistic), and the numbers quota-clusters, quota-hsms (both of a region) and
  * quota-hsms-per-cluster. ERR_LAB for another name or value.
  */
-MUST_CHECK int estate_set(struct estate *estate, const char *name, const char *value,
-    struct error *err);
+MUST_CHECK int estate_set(
+    struct estate *estate, const char *name, const char *value, struct error *err);
 
 /* The most that there may be, and what there is, in the chosen region. */
 struct estate_quotas {
@@ -309,7 +323,7 @@ bool estate_is_lab_ca(const char *pem);
 MUST_CHECK int estate_uses_ca(
     struct estate *estate, const char *pem, bool *is_used, struct error *err);
 /* The trust anchor that a cluster was initialised with; what customerCA.crt holds. */
-MUST_CHECK int estate_trust_anchor(struct estate *estate, const char *cluster_id,
-    struct bytes *pem, struct error *err);
+MUST_CHECK int estate_trust_anchor(
+    struct estate *estate, const char *cluster_id, struct bytes *pem, struct error *err);
 
 #endif

@@ -1,6 +1,7 @@
 /* Reads the record of calls again. */
 #include "localhsm/api.h"
 
+#include "base/time.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "store/rows/estate.h"
@@ -80,7 +81,7 @@ static int walk_all(struct walk *walk, struct error *err)
 int api_log_read(struct estate *estate, const struct api_log_filter *filter,
     int (*each)(void *to, const char *record, struct error *err), void *to, struct error *err)
 {
-	int64_t kept = estate_now(estate) - API_LOG_DAYS * INT64_C(86400) * 1000000;
+	int64_t kept = estate_now(estate) - API_LOG_DAYS * USEC_PER_DAY;
 	struct walk walk = {.store = estate_store(estate),
 	    .filter = filter,
 	    .since = filter->since > kept ? filter->since : kept};

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/ports.h"
 #include "base/redact.h"
+#include "base/time.h"
 #include "json/json.h"
 #include "localhsm/resource.h"
 #include "store/rows/estate.h"
@@ -16,9 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#define MICROSECONDS 1000000
 /* For how long the record of a call that changed nothing waits for others who write. */
 #define WAIT_MS 1000
 
@@ -82,13 +81,9 @@ static void put_identity(struct json_writer *writer)
 
 static void put_time(struct json_writer *writer, int64_t now)
 {
-	time_t seconds = (time_t)(now / MICROSECONDS);
-	char text[64];
-	struct tm utc;
+	char text[TIME_TEXT_SIZE];
 
-	if (!gmtime_r(&seconds, &utc) || strftime(text, sizeof(text), "%FT%TZ", &utc) == 0)
-		text[0] = '\0';
-	json_write_text(writer, "eventTime", text);
+	json_write_text(writer, "eventTime", time_format(now, TIME_RFC3339, text));
 }
 
 /* given: NULL for a new one. */
@@ -178,7 +173,7 @@ static int write_record(
 	rc = store_api_call_add(store, estate_chosen_region(estate), record, err);
 	if (rc == 0)
 		rc = store_api_call_purge(
-		    store, store_now(store) - API_LOG_DAYS * INT64_C(86400) * MICROSECONDS, err);
+		    store, store_now(store) - API_LOG_DAYS * USEC_PER_DAY, err);
 	if (rc == 0)
 		return store_commit(store, err);
 	store_rollback(store);

@@ -14,6 +14,7 @@ sources = files(
   'redact.c',
   'secret.c',
   'source.c',
+  'time.c',
   'utf8.c',
   'visible.c',
   'files/files.c',

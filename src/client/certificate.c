@@ -1,13 +1,12 @@
 /* Certificates that applications keep in a cluster: on each HSM, the same. */
 #include "client/private.h"
 
+#include "base/time.h"
 #include "localhsm/certificate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define SECOND INT64_C(1000000)
 
 static const struct {
 	const char *setting;
@@ -34,7 +33,7 @@ static int count_call(struct connection *connection, enum certificate_call call,
 		calls = strtoll(end, NULL, 10);
 		free(value);
 	}
-	if (now - first >= SECOND) {
+	if (now - first >= USEC_PER_SEC) {
 		first = now;
 		calls = 0;
 	}

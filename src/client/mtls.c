@@ -2,6 +2,7 @@
 #include "client/private.h"
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 #include "localhsm/mtls.h"
 
@@ -147,7 +148,7 @@ static int register_before(
 		return rc;
 	bytes_clear(&registration->normal);
 	if (crypto_check_trust_anchor(registration->pem,
-		store_now(connection->client->store) / 1000000, &registration->normal,
+		store_now(connection->client->store) / USEC_PER_SEC, &registration->normal,
 		&ignored) != 0)
 		bytes_clear(&registration->normal);
 	registration->reference = choose_reference(&list, bytes_text(&registration->normal));

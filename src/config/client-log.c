@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/descriptor.h"
 #include "base/files.h"
+#include "base/time.h"
 #include "base/visible.h"
 #include "config/private.h"
 
@@ -17,13 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #define FILE_MODE 0600
-#define SUFFIX_MAX 32
-#define MICROSECONDS INT64_C(1000000)
-#define SECONDS_A_DAY 86400
 
 static const char cannot_write[] =
     "Error writing to log file. Nothing is logged: check log_file in the configuration and the "
@@ -39,39 +36,19 @@ struct client_log {
 	enum config_log_rotation rotation;
 	char *path;              /* without the suffix; NULL when memory ran out */
 	char *other_path;        /* where it goes when it cannot be written there; NULL: nowhere */
-	char suffix[SUFFIX_MAX]; /* of the file that is open, or could not be opened */
+	char suffix[TIME_TEXT_SIZE]; /* of the file that is open, or could not be opened */
 	struct descriptor *file;
 };
 
-static void broken_down(int64_t microseconds, struct tm *tm)
-{
-	int64_t seconds = microseconds / MICROSECONDS;
-	time_t time = (time_t)(microseconds % MICROSECONDS < 0 ? seconds - 1 : seconds);
-
-	if (!gmtime_r(&time, tm))
-		memset(tm, 0, sizeof(*tm));
-}
-
 /* What the name of the file ends in at that time. A week is named by the Sunday it begins with. */
-static void suffix_at(enum config_log_rotation rotation, int64_t now, char suffix[SUFFIX_MAX])
+static void suffix_at(enum config_log_rotation rotation, int64_t now, char suffix[TIME_TEXT_SIZE])
 {
-	struct tm tm;
-
-	suffix[0] = '\0';
-	broken_down(now, &tm);
-	switch (rotation) {
-	case CONFIG_ROTATE_NEVER:
-		return;
-	case CONFIG_ROTATE_HOURLY:
-		strftime(suffix, SUFFIX_MAX, ".%Y-%m-%d-%H", &tm);
-		return;
-	case CONFIG_ROTATE_WEEKLY:
-		broken_down(now - tm.tm_wday * SECONDS_A_DAY * MICROSECONDS, &tm);
-		break;
-	case CONFIG_ROTATE_DAILY:
-		break;
-	}
-	strftime(suffix, SUFFIX_MAX, ".%Y-%m-%d", &tm);
+	if (rotation == CONFIG_ROTATE_WEEKLY)
+		now -= time_weekday(now) * USEC_PER_DAY;
+	if (rotation == CONFIG_ROTATE_NEVER)
+		suffix[0] = '\0';
+	else
+		time_format(now, rotation == CONFIG_ROTATE_HOURLY ? ".%F-%H" : ".%F", suffix);
 }
 
 /* Never blocks on a FIFO that nobody reads; NULL with errno set. */
@@ -129,7 +106,7 @@ static void open_log(struct client_log *log, const char *path_without_suffix, in
 /* Has the file of that time open, if it can be opened: it is tried once for each name. */
 static void rotate(struct client_log *log, int64_t now, bool reopens)
 {
-	char suffix[SUFFIX_MAX];
+	char suffix[TIME_TEXT_SIZE];
 
 	suffix_at(log->rotation, now, suffix);
 	if (!reopens && strcmp(suffix, log->suffix) == 0)
@@ -214,14 +191,10 @@ static void append_line(const struct client_log *log, struct bytes *line, int64_
 	    [LOG_LEVEL_INFO] = "INFO",
 	    [LOG_LEVEL_DEBUG] = "DEBUG",
 	    [LOG_LEVEL_TRACE] = "TRACE"};
-	int64_t fraction = now % MICROSECONDS;
-	char time[SUFFIX_MAX];
-	struct tm tm;
+	int64_t fraction = time_fraction(now);
+	char time[TIME_TEXT_SIZE];
 
-	if (fraction < 0)
-		fraction += MICROSECONDS;
-	broken_down(now, &tm);
-	strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S", &tm);
+	time_format(now, "%FT%T", time);
 	if (log->is_library)
 		bytes_append_format(line, "%s.%03dZ %5s [%ld] ThreadId(%u) [%s] ", time,
 		    (int)(fraction / 1000), names[level], (long)getpid(), thread_number(), module);

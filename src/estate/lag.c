@@ -2,25 +2,24 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "localhsm/estate-classic.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define SECONDS INT64_C(1000000)
-
 /* Measured where that is known: an activation, a snapshot, a join and a deletion; else a guess. */
 static const int64_t realistic[] = {
-    [LAG_CLUSTER_CREATE] = 30 * SECONDS,
-    [LAG_CLUSTER_INITIALIZE] = 180 * SECONDS,
-    [LAG_CLUSTER_ACTIVATE] = 80 * SECONDS,
-    [LAG_CLUSTER_DELETE] = 60 * SECONDS,
-    [LAG_HSM_CREATE] = 313 * SECONDS,
-    [LAG_HSM_SNAPSHOT] = 49 * SECONDS,
-    [LAG_HSM_DELETE] = 120 * SECONDS,
-    [LAG_BACKUP] = 60 * SECONDS,
-    [LAG_HSM_MODIFY] = 1800 * SECONDS,
-    [LAG_CLASSIC_SETUP] = 900 * SECONDS,
+    [LAG_CLUSTER_CREATE] = 30 * USEC_PER_SEC,
+    [LAG_CLUSTER_INITIALIZE] = 180 * USEC_PER_SEC,
+    [LAG_CLUSTER_ACTIVATE] = 80 * USEC_PER_SEC,
+    [LAG_CLUSTER_DELETE] = 60 * USEC_PER_SEC,
+    [LAG_HSM_CREATE] = 313 * USEC_PER_SEC,
+    [LAG_HSM_SNAPSHOT] = 49 * USEC_PER_SEC,
+    [LAG_HSM_DELETE] = 120 * USEC_PER_SEC,
+    [LAG_BACKUP] = 60 * USEC_PER_SEC,
+    [LAG_HSM_MODIFY] = 1800 * USEC_PER_SEC,
+    [LAG_CLASSIC_SETUP] = 900 * USEC_PER_SEC,
 };
 
 int64_t estate_lag_realistic(enum lag lag)

@@ -5,6 +5,7 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/secret.h"
+#include "base/time.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
 #include "store/rows/estate.h"
@@ -248,8 +249,8 @@ int estate_refuse_state(const struct cluster_row *cluster, struct error *err);
 MUST_CHECK int estate_move_cluster(struct estate *estate, const char *cluster_id,
     enum cluster_state from, enum cluster_state to, bool *moved, struct error *err);
 /* Periodic backups, and the synchronisation of token keys. */
-#define BACKUP_PERIOD (INT64_C(24) * 3600 * 1000000)
-#define SYNC_PERIOD (INT64_C(300) * 1000000)
+#define BACKUP_PERIOD USEC_PER_DAY
+#define SYNC_PERIOD (300 * USEC_PER_SEC)
 MUST_CHECK int estate_begin_routine(
     struct estate *estate, const char *cluster_id, struct error *err);
 

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/ports.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 
 #include <errno.h>
@@ -14,7 +15,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define MICROSECONDS INT64_C(1000000)
 #define NANOSECONDS_A_MICROSECOND 1000
 #define MILLISECONDS 1000
 #define NANOSECONDS_A_MILLISECOND 1000000
@@ -24,7 +24,7 @@ static int64_t machine_now(void *context UNUSED)
 	struct timespec now = {0, 0};
 
 	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * MICROSECONDS + now.tv_nsec / NANOSECONDS_A_MICROSECOND;
+	return (int64_t)now.tv_sec * USEC_PER_SEC + now.tv_nsec / NANOSECONDS_A_MICROSECOND;
 }
 
 static int machine_random(void *context UNUSED, void *data, size_t len)
@@ -103,7 +103,7 @@ static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t
 		known_start = this_start = read_start();
 	if (this_start == 0 || sysinfo(&info) != 0)
 		return false;
-	*microseconds = (int64_t)info.uptime * MICROSECONDS;
+	*microseconds = (int64_t)info.uptime * USEC_PER_SEC;
 	*start = this_start;
 	return true;
 }

@@ -3,26 +3,22 @@
 
 #include "base/error.h"
 #include "base/ports.h"
+#include "base/time.h"
 #include "localhsm/resource.h"
 #include "store/rows/estate.h"
-
-#include <time.h>
 
 #define ACCOUNT "\"" ESTATE_ACCOUNT "\""
 
 int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err)
 {
-	time_t seconds = (time_t)(store_now(store) / 1000000);
-	char id[UUID_SIZE], arn[KMS_ARN_SIZE], when[64];
+	char id[UUID_SIZE], arn[KMS_ARN_SIZE], when[TIME_TEXT_SIZE];
 	struct bytes record = BYTES_INIT;
-	struct tm utc;
 	int rc = ports_uuid(store_ports(store), id, err);
 
 	if (rc != 0)
 		return rc;
-	if (!gmtime_r(&seconds, &utc) || strftime(when, sizeof(when), "%FT%TZ", &utc) == 0)
-		when[0] = '\0';
+	time_format(store_now(store), TIME_RFC3339, when);
 	kms_arn(key, arn);
 	bytes_append_format(&record,
 	    "{\"eventVersion\":\"1.09\","

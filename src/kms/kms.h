@@ -11,6 +11,7 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/secret.h"
+#include "base/time.h"
 #include "localhsm/estate.h"
 #include "store/store.h"
 
@@ -23,7 +24,7 @@
 #define KMS_STORE_ID_LEN 21              /* "cks-" and 17 hexadecimal digits */
 #define KMS_SYMMETRIC_LEN 32             /* bytes of a symmetric key */
 #define KMS_MATERIAL_DESCRIPTION_MAX 256 /* characters */
-#define KMS_DAY (INT64_C(86400) * 1000000)
+#define KMS_DAY USEC_PER_DAY
 
 /* These three are stored by their numbers: new ones go to the end. */
 enum kms_spec {

@@ -1,13 +1,15 @@
 /* Appliances as their provider sees them: added, found, moved, broken and removed. */
 #include "luna/record.h"
 
+#include "base/time.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SERIAL_BASE 150000
-#define TAMPER_SILENCE_US (INT64_C(10) * 60 * 1000000)
+#define TAMPER_SILENCE_US (10 * USEC_PER_MINUTE)
 
 static int set_address(struct luna_appliance *view, const char *address, struct error *err)
 {

@@ -1,5 +1,6 @@
 /* Mutual TLS at one HSM: trust anchors, whom it takes, and whether it takes others. */
 #include "base/error.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
 
@@ -9,7 +10,7 @@
 
 static int64_t seconds_now(const struct partition *partition)
 {
-	return store_now(partition->store) / 1000000;
+	return store_now(partition->store) / USEC_PER_SEC;
 }
 
 static const char *const level_names[] = {

@@ -5,19 +5,20 @@
  */
 #include "store/private.h"
 
+#include "base/time.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SECOND INT64_C(1000000)
 /* An offset beyond this is nobody's: the clock stays far from where its arithmetic ends. */
-#define OFFSET_MAX (INT64_C(1000) * 366 * 86400 * SECOND)
+#define OFFSET_MAX (INT64_C(1000) * 366 * USEC_PER_DAY)
 /* How far the clock can have been set back, all in all. */
 #define BACK_MAX (100 * OFFSET_MAX)
 /* What the machine's clock may lack without having been set back: uptimes can be whole seconds. */
-#define SLACK (2 * SECOND)
+#define SLACK (2 * USEC_PER_SEC)
 /* How much of a life is not counted when the machine is started anew, and its clock is wrong. */
-#define MARK_PERIOD (60 * SECOND)
+#define MARK_PERIOD (60 * USEC_PER_SEC)
 
 static const char offset_setting[] = "clock-offset-us";
 static const char mark_setting[] = "clock-mark";

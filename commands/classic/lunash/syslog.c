@@ -1,23 +1,19 @@
 /* syslog tail and syslog cleanup. */
 #include "commands/classic/lunash/app.h"
 
+#include "base/time.h"
 #include "localhsm/hsm-rules.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define ENTRIES_DEFAULT 10
 
 static void show_entry(const struct lunash_app *app, const struct luna_log_entry *entry)
 {
-	time_t seconds = (time_t)(entry->at / 1000000);
-	char when[32], host[32];
-	struct tm parts;
+	char when[TIME_TEXT_SIZE], host[32];
 
-	if (!gmtime_r(&seconds, &parts) ||
-	    strftime(when, sizeof(when), "%Y %b %e %H:%M:%S", &parts) == 0)
-		when[0] = '\0';
+	time_format(entry->at, "%Y %b %e %H:%M:%S", when);
 	lunash_hostname(app, host, sizeof(host));
 	reply_print(app->reply, "%s %s %s\n", when, host, entry->text);
 }

@@ -2,13 +2,13 @@
 #include "commands/localhsm/aws/answer.h"
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "cli/reply.h"
 #include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define TIME_MAX 64
 
@@ -18,13 +18,11 @@
  */
 static const char *time_text(const char *number, char shown[TIME_MAX])
 {
-	char *end, *rest, text[TIME_MAX / 2];
-	time_t seconds = (time_t)strtoll(number, &end, 10);
+	char *end, *rest, text[TIME_TEXT_SIZE];
+	int64_t seconds = strtoll(number, &end, 10);
 	long thousandths = *end == '.' ? strtol(end + 1, &rest, 10) : 0;
-	struct tm utc;
 
-	if (!gmtime_r(&seconds, &utc) || strftime(text, sizeof(text), "%FT%T", &utc) == 0)
-		text[0] = '\0';
+	time_format(seconds * USEC_PER_SEC, "%FT%T", text);
 	if (thousandths > 0)
 		(void)snprintf(shown, TIME_MAX, "%s.%03ld000+00:00", text, thousandths);
 	else

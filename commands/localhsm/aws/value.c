@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "json/json.h"
 
 #include <ctype.h>
@@ -98,16 +99,15 @@ static bool read_zone(const char *text, long *offset)
 
 static bool read_date(const char *text, const char *format, double *seconds)
 {
-	struct tm fields = {0};
-	const char *rest = strptime(text, format, &fields);
-	int day = fields.tm_mday;
+	int64_t time = 0;
+	const char *rest = time_parse(text, format, &time);
 	long offset;
 
 	if (!rest || !read_zone(skip_fraction(rest), &offset))
 		return false;
-	*seconds = (double)(timegm(&fields) - offset);
-	/* timegm turns the 30th of February into a day of March. */
-	return fields.tm_mday == day;
+	time /= USEC_PER_SEC;
+	*seconds = (double)(time - offset);
+	return true;
 }
 
 bool aws_time_read(const char *text, double *seconds)

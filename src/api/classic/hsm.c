@@ -2,20 +2,16 @@
 #include "api/classic/private.h"
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
-
-#include <time.h>
 
 #define CERTIFICATE_DAYS 3653
 
 static void set_date(struct classic_call *call, const char *member)
 {
-	time_t now = (time_t)(store_now(call->store) / 1000000);
-	char text[40];
-	struct tm utc;
+	char text[TIME_TEXT_SIZE];
 
-	if (gmtime_r(&now, &utc) && strftime(text, sizeof(text), "%FT%TZ", &utc) > 0)
-		classic_set(call, member, text);
+	classic_set(call, member, time_format(store_now(call->store), TIME_RFC3339, text));
 }
 
 /* Nothing speaks TLS with the appliance, so the key is not kept, and is of a kind that is made
@@ -28,7 +24,7 @@ static int make_server_certificate(struct classic_call *call)
 
 	if (rc == 0)
 		rc = crypto_root_ca(&key, classic_text(call, "EniIp"),
-		    store_now(call->store) / 1000000, CERTIFICATE_DAYS, &pem, call->err);
+		    store_now(call->store) / USEC_PER_SEC, CERTIFICATE_DAYS, &pem, call->err);
 	classic_set(call, "ServerCert", bytes_text(&pem));
 	set_date(call, "ServerCertLastUpdated");
 	secret_done(&key);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/ports.h"
+#include "base/time.h"
 #include "localhsm/resource.h"
 
 #include <inttypes.h>
@@ -59,7 +60,7 @@ void classic_set_number(struct classic_call *call, const char *member, int64_t n
 
 void classic_touch(struct classic_call *call)
 {
-	classic_set_number(call, "LastModifiedTimestamp", store_now(call->store) / 1000000);
+	classic_set_number(call, "LastModifiedTimestamp", store_now(call->store) / USEC_PER_SEC);
 }
 
 void classic_show(const struct classic_call *call, const char *member)

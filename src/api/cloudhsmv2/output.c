@@ -4,12 +4,11 @@
  */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
+#include "base/time.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#define MICROSECONDS 1000000
-#define MILLISECONDS 1000
 
 /* What is declared */
 
@@ -120,8 +119,8 @@ void output_time(struct json_writer *answer, const char *name, int64_t microseco
 {
 	char seconds[32];
 
-	(void)snprintf(seconds, sizeof(seconds), "%" PRId64 ".%03d", microseconds / MICROSECONDS,
-	    (int)(microseconds % MICROSECONDS / MILLISECONDS));
+	(void)snprintf(seconds, sizeof(seconds), "%" PRId64 ".%03d", microseconds / USEC_PER_SEC,
+	    (int)(microseconds % USEC_PER_SEC / USEC_PER_MSEC));
 	if (microseconds != 0)
 		json_write_raw(answer, name, seconds);
 }

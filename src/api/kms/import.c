@@ -7,6 +7,7 @@
 
 #include "api/kms/import-token.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 #include "localhsm/estate.h"
 
@@ -14,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECOND INT64_C(1000000)
 #define TOKEN_LIFE KMS_DAY
 #define EXPIRY_MAX (365 * KMS_DAY)
 #define HMAC_MAX 128 /* bytes */
@@ -146,7 +146,7 @@ static int read_expiry(
 		    "KEY_MATERIAL_DOES_NOT_EXPIRE");
 	if (!does_expire)
 		return 0;
-	left = json_number(valid_to) * (double)SECOND - (double)store_now(store);
+	left = json_number(valid_to) * (double)USEC_PER_SEC - (double)store_now(store);
 	if (!(left > 0 && left <= (double)EXPIRY_MAX))
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "The validTo date must be in the future, and at most 365 days from now");

@@ -1,6 +1,7 @@
 /* Quorum over all HSMs of a cluster: tokens, which each HSM makes for itself, values, and keys. */
 #include "client/private.h"
 
+#include "base/time.h"
 #include "client/quorum/token-file.h"
 #include "crypto/crypto.h"
 #include "localhsm/hsm-rules.h"
@@ -167,7 +168,7 @@ static int add_heard(const struct partition *partition, struct heard_tokens *lis
 	memcpy(heard->view.username, row->username, sizeof(heard->view.username));
 	heard->view.service = row->service;
 	heard->view.key_reference = row->handle;
-	heard->view.seconds = (uint64_t)(partition_token_left(partition, row) / 1000000);
+	heard->view.seconds = (uint64_t)(partition_token_left(partition, row) / USEC_PER_SEC);
 	return partition_token_required(partition, row, &heard->view.required, err);
 }
 

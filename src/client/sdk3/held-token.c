@@ -1,6 +1,7 @@
 /* Requests about the tokens that HSMs hold for the tools of Client SDK 3. */
 #include "localhsm/held-token.h"
 
+#include "base/time.h"
 #include "client/private.h"
 #include "partition/quorum/held-token.h"
 
@@ -13,7 +14,7 @@ static int describe(const struct hsm_link *link, const struct held_token_row *ro
 	*token = (struct held_token){.id = (unsigned)row->token.id,
 	    .service = row->token.service,
 	    .key_reference = row->token.handle,
-	    .seconds = (uint64_t)partition_token_left(&link->partition, &row->token) / 1000000,
+	    .seconds = (uint64_t)partition_token_left(&link->partition, &row->token) / USEC_PER_SEC,
 	    .approvers = row->approvers};
 	memcpy(token->username, row->token.username, sizeof(token->username));
 	return partition_token_required(&link->partition, &row->token, &token->required, err);

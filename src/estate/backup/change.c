@@ -2,13 +2,14 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "localhsm/resource.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* How long a deleted backup can be restored. */
-#define PENDING (INT64_C(7) * 24 * 3600 * 1000000)
+#define PENDING (7 * USEC_PER_DAY)
 
 /* Parts of arn:aws:cloudhsm:REGION:ACCOUNT:backup/ID, which has the shape of one. */
 #define ARN_REGION 3

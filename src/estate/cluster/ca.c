@@ -2,13 +2,13 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MICROSECONDS 1000000
 #define HARDWARE_DAYS 3652
 #define CA_NAME "localhsm customer CA"
 #define CA_DAYS 3652
@@ -17,7 +17,7 @@
 
 static int64_t now_in_seconds(struct estate *estate)
 {
-	return estate_now(estate) / MICROSECONDS;
+	return estate_now(estate) / USEC_PER_SEC;
 }
 
 /* "HSM:<16 digits>:PARTN:1, for FIPS mode", the subject of the CSR and of the HSM. */

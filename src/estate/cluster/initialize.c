@@ -3,12 +3,11 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define MICROSECONDS 1000000
 
 static const char message[] =
     "Cluster is initializing. State will change to INITIALIZED upon completion.";
@@ -75,7 +74,7 @@ static int check_certificates(struct estate *estate, const struct cluster_row *r
 		    trust_anchor, "The trust anchor cannot be read", anchor, &cause);
 	if (rc == 0)
 		rc = crypto_check_cluster_certificate(row->csr, bytes_text(certificate),
-		    bytes_text(anchor), store_now(estate->store) / MICROSECONDS, &cause);
+		    bytes_text(anchor), store_now(estate->store) / USEC_PER_SEC, &cause);
 	if (rc == ERR_CERTIFICATE_INVALID)
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s.", cause.text);
 	if (rc != 0 && err)

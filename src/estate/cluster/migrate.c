@@ -6,13 +6,14 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "localhsm/fault.h"
 #include "partition/partition.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define ROLLBACK_WINDOW (INT64_C(24) * 3600 * 1000000)
+#define ROLLBACK_WINDOW USEC_PER_DAY
 
 int estate_limit_writes(
     struct estate *estate, const struct hsm_row *hsm, bool limited, struct error *err)

@@ -5,6 +5,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "partition/partition.h"
 #include "store/rows/audit.h"
 
@@ -12,7 +13,7 @@
 #include <string.h>
 
 /* How long a broken HSM stands before it is replaced, lag or none. */
-#define REPLACEMENT (INT64_C(900) * 1000000)
+#define REPLACEMENT (900 * USEC_PER_SEC)
 
 int estate_watch_health(struct estate *estate, struct cluster_row *cluster, struct error *err)
 {

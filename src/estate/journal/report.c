@@ -3,12 +3,12 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "store/rows/journal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define HOUR (3600 * INT64_C(1000000))
 #define STATUS_USAGE 2
 
 static void changes_free(struct journal_change *changes, size_t count)
@@ -156,7 +156,8 @@ static void add_up(struct journal_report *report, uint64_t hsms)
 
 		present += command->hsms;
 		report->lasts += command->lasts;
-		report->hsm_hours += (double)present * (double)command->lasts / (double)HOUR;
+		report->hsm_hours +=
+		    (double)present * (double)command->lasts / (double)USEC_PER_HOUR;
 	}
 }
 

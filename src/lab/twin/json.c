@@ -1,6 +1,7 @@
 /* Members of lists, in the forms that different versions of the clients give them. */
 #include "lab/twin/private.h"
 
+#include "base/time.h"
 #include "json/json.h"
 
 #include <errno.h>
@@ -9,9 +10,7 @@
 #include <strings.h>
 #include <time.h>
 
-#define MICROSECONDS 1000000
 #define MINUTES_AN_HOUR 60
-#define SECONDS_A_MINUTE 60
 
 const char *twin_text(const struct json *object, const char *member)
 {
@@ -65,20 +64,20 @@ bool twin_copy(const char *text, char *to, size_t size)
 
 static int64_t from_seconds(double seconds)
 {
-	return seconds > 0 && seconds * MICROSECONDS < (double)ESTATE_CLOCK_MAX
-		   ? (int64_t)(seconds * MICROSECONDS)
+	return seconds > 0 && seconds * (double)USEC_PER_SEC < (double)ESTATE_CLOCK_MAX
+		   ? (int64_t)(seconds * (double)USEC_PER_SEC)
 		   : 0;
 }
 
 /* RFC 3339 as AWS CLI prints it, with a fraction or without, and with an offset, "Z" or neither. */
 static int64_t read_time(const char *text)
 {
-	struct tm utc = {0}, offset = {0};
-	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &utc);
+	struct tm offset = {0};
+	int64_t time = 0;
+	const char *rest = time_parse(text, "%Y-%m-%dT%H:%M:%S", &time);
 	char *end;
 	double fraction = 0;
 	int minutes = 0;
-	int64_t seconds;
 
 	if (!rest)
 		return text[strspn(text, TWIN_DIGITS ".")] == '\0'
@@ -91,8 +90,7 @@ static int64_t read_time(const char *text)
 	if ((*rest == '+' || *rest == '-') && strptime(rest + 1, "%H:%M", &offset))
 		minutes =
 		    (*rest == '-' ? 1 : -1) * (offset.tm_hour * MINUTES_AN_HOUR + offset.tm_min);
-	seconds = (int64_t)timegm(&utc) + (int64_t)minutes * SECONDS_A_MINUTE;
-	return seconds * MICROSECONDS + from_seconds(fraction);
+	return time + minutes * USEC_PER_MINUTE + from_seconds(fraction);
 }
 
 int64_t twin_time(const struct json *object, const char *member)

@@ -1,6 +1,7 @@
 /* Quorum at one HSM: the values of its services, and the tokens that it hands out. */
 #include "base/error.h"
 #include "base/ports.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
 
@@ -92,7 +93,7 @@ int partition_quorum_set_value(struct partition *partition, const struct partiti
 int64_t partition_token_left(const struct partition *partition, const struct token_row *row)
 {
 	int64_t age = store_lived(partition->store) - row->created;
-	int64_t life = (int64_t)QUORUM_TOKEN_SECONDS * 1000000;
+	int64_t life = (int64_t)QUORUM_TOKEN_SECONDS * USEC_PER_SEC;
 
 	return age < life ? life - age : 0;
 }
@@ -161,7 +162,7 @@ static int write_record(
 	put(record + 4, 4, partition->row.tokens_made);
 	put(record + 12, 4, token->handle);
 	memcpy(record + 32, token->username, strlen(token->username));
-	put(record + 64, 8, (uint64_t)(store_now(partition->store) / 1000000));
+	put(record + 64, 8, (uint64_t)(store_now(partition->store) / USEC_PER_SEC));
 	return ports_random(store_ports(partition->store), record + 16, 16, err);
 }
 

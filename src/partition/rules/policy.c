@@ -2,6 +2,7 @@
 #include "partition/rules/policy.h"
 
 #include "base/error.h"
+#include "base/time.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -122,7 +123,7 @@ struct policy_span policy_span(enum policy_item item, enum hsm_type type, enum c
 bool policy_allows(const struct partition_row *partition, enum policy_item item, int64_t now)
 {
 	struct policy_span span = policy_span(item, partition->type, partition->mode);
-	int64_t second = now / 1000000;
+	int64_t second = now / USEC_PER_SEC;
 
 	return second >= span.from && second < span.until;
 }
