@@ -88,7 +88,7 @@ int check_synchronized(
 	int rc = 0;
 
 	for (size_t i = 1; rc == 0 && same && key->differs && i < connection->n_links; i++)
-		rc = partition_look_same_key(
+		rc = partition_inspect_same_key(
 		    &links[0].partition, &links[i].partition, key->handle, &same, err);
 	return rc == 0 && !same ? error_raise(err, ERR_KEY_NOT_SYNCHRONIZED) : rc;
 }

@@ -33,7 +33,7 @@ int partition_fill_users(
 	}
 	free(standing);
 	if (!rc)
-		rc = partition_look_user_room(partition, (int64_t)count, err);
+		rc = partition_check_user_room(partition, (int64_t)count, err);
 	for (size_t i = 0; !rc && i < count; i++)
 		rc = add_user(partition, &users[i], err);
 	return rc;

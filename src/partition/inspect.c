@@ -3,7 +3,7 @@
 #include "partition/private.h"
 #include "partition/rules/key-attributes.h"
 
-int partition_look_keys(
+int partition_inspect_keys(
     const struct partition *partition, struct key_ref **refs, size_t *count, struct error *err)
 {
 	const struct key_query all = {.viewer = NULL};
@@ -11,20 +11,20 @@ int partition_look_keys(
 	return store_key_find(partition->store, partition->row.id, &all, refs, count, err);
 }
 
-int partition_look_key(
+int partition_inspect_key(
     const struct partition *partition, uint64_t handle, struct key_object *key, struct error *err)
 {
 	return partition_token_key_load(partition, handle, key, err);
 }
 
-int partition_look_set_attribute(const struct partition *partition, struct key_object *key,
+int partition_apply_attribute(const struct partition *partition, struct key_object *key,
     const struct attribute_value *value, struct error *err)
 {
 	return key_rules_set(partition,
 	    value->attribute == ATTR_TRUSTED ? ROLE_ADMIN : ROLE_CRYPTO_USER, key, value, err);
 }
 
-int partition_look_same_key(const struct partition *a, const struct partition *b, uint64_t handle,
+int partition_inspect_same_key(const struct partition *a, const struct partition *b, uint64_t handle,
     bool *same, struct error *err)
 {
 	struct key_object first, second;

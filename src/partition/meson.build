@@ -28,6 +28,8 @@ sources = files(
   'key/sync.c',
   'key/view.c',
   'key/wrap.c',
+  'merged/keys.c',
+  'merged/users.c',
   'quorum/approval.c',
   'quorum/held-token.c',
   'quorum/quorum.c',

@@ -76,18 +76,18 @@ MUST_CHECK int partition_synchronise(
 /*
  * gather/gather.c: has into, a copy of the first member, hold what all HSMs of the cluster do
  * together, each thing as the HSM has it that was told last; what was deleted on one stays away.
- * Of admins, where changes of users take approvals, and of trust anchors, where those of the cluster
- * do, what most HSMs say counts, or else the first: one admin may have told an HSM alone that missed
- * the quorum. left_out, which may be NULL: names of users who are not in it as some HSM has them for
- * that reason, or for want of room.
+ * Of admins, where changes of users take approvals, and of trust anchors, where those of the
+ * cluster do, what most HSMs say counts, or else the first: one admin may have told an HSM alone
+ * that missed the quorum. left_out, which may be NULL: names of users who are not in it as some HSM
+ * has them for that reason, or for want of room.
  */
 MUST_CHECK int partition_gather(const struct partition *members, size_t count,
     struct partition *into, struct bytes *left_out, struct error *err);
 /* Which of them is to be the first: the first that wants approvals wherever any does. */
 size_t partition_first_guarded(const struct partition *members, size_t count);
 /*
- * fill.c: has a new HSM hold what lists of another one show. What hardware and mode allow holds as for any HSM;
- * nobody is asked for permission, and nothing is logged.
+ * fill.c: has a new HSM hold what lists of another one show. What hardware and mode allow holds as
+ * for any HSM; nobody is asked for permission, and nothing is logged.
  */
 
 /* In the place of the users that it has. ERR_USER_LIMIT. */
@@ -461,15 +461,14 @@ MUST_CHECK int partition_extract(struct partition *partition,
  * order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the unwrapping key ERR_KEY_NOT_SINGLE "0",
  * ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED, the refusals of partition_approve;
  * ERR_UNWRAP_FAILED. Whether the HSM takes such a key is for partition_key_insert to say, and
- * partition_unwrapped has to be called when it does. template, which may be NULL, gets the unwrapping key's template
- * for what it unwraps: see key/conditions.h.
+ * partition_unwrapped has to be called when it does. template, which may be NULL, gets the
+ * unwrapping key's template for what it unwraps: see key/conditions.h.
  */
 MUST_CHECK int partition_unwrap(const struct partition *partition,
     const struct partition_session *session, const struct wrap_parameters *parameters,
     uint64_t unwrapping, enum key_type type, enum key_class class, const void *wrapped,
     size_t wrapped_len, const struct quorum_approval *approval, struct secret *material,
-    struct bytes *template,
-    struct error *err);
+    struct bytes *template, struct error *err);
 /* Uses up the approval of an unwrapping, and writes down what key it was done with. */
 MUST_CHECK int partition_unwrapped(struct partition *partition,
     const struct partition_session *session, uint64_t unwrapping,
@@ -482,10 +481,10 @@ MUST_CHECK int partition_wrap_data(struct partition *partition,
 /* inspect.c: for the lab, which sees into an HSM without a login. */
 
 /* All token keys, in ascending order of handle. *refs is for free(). */
-MUST_CHECK int partition_look_keys(
+MUST_CHECK int partition_inspect_keys(
     const struct partition *partition, struct key_ref **refs, size_t *count, struct error *err);
 /* ERR_KEY_NOT_SINGLE "0" when there is none. Wiped by key_object_done. */
-MUST_CHECK int partition_look_key(
+MUST_CHECK int partition_inspect_key(
     const struct partition *partition, uint64_t handle, struct key_object *key, struct error *err);
 
 /*
@@ -497,19 +496,19 @@ MUST_CHECK int partition_look_key(
 MUST_CHECK int partition_count_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err);
 /* partition_key_set_attribute, of the owner, or of an admin where it is for them. Changes key. */
-MUST_CHECK int partition_look_set_attribute(const struct partition *partition,
-    struct key_object *key, const struct attribute_value *value, struct error *err);
+MUST_CHECK int partition_apply_attribute(const struct partition *partition, struct key_object *key,
+    const struct attribute_value *value, struct error *err);
 /* Whether two HSMs that hold a token key agree on it, by key_object_equal. */
-MUST_CHECK int partition_look_same_key(const struct partition *a, const struct partition *b,
+MUST_CHECK int partition_inspect_same_key(const struct partition *a, const struct partition *b,
     uint64_t handle, bool *same, struct error *err);
 /* partition_key_share, but for who the user is. Changes key. ERR_SHARE_LIMIT. */
-MUST_CHECK int partition_look_share(
+MUST_CHECK int partition_apply_share(
     struct key_object *key, const char *username, struct error *err);
 /* partition_key_unshare. Changes key. */
-MUST_CHECK int partition_look_unshare(
+MUST_CHECK int partition_apply_unshare(
     struct key_object *key, const char *username, struct error *err);
 /* partition_key_delete. */
-MUST_CHECK int partition_look_deletable(const struct key_object *key, struct error *err);
+MUST_CHECK int partition_check_deletable(const struct key_object *key, struct error *err);
 /*
  * partition_insert_masked, but for the owner and the sharees, who may be yet to come. The HSM is as
  * it will be by then.
@@ -518,13 +517,13 @@ struct partition_outlook {
 	struct key_counts keys; /* that it holds */
 	bool is_free;           /* what stands under the key's reference has been deleted */
 };
-MUST_CHECK int partition_look_insertable(const struct partition *partition,
+MUST_CHECK int partition_check_insertable(const struct partition *partition,
     const struct key_object *key, const struct partition_outlook *outlook, struct error *err);
 /* Whether a user has room where there will be so many more than now, or fewer. ERR_USER_LIMIT. */
-MUST_CHECK int partition_look_user_room(
+MUST_CHECK int partition_check_user_room(
     const struct partition *partition, int64_t more, struct error *err);
 /* partition_user_insert, of a user who is new there, in the same way. */
-MUST_CHECK int partition_look_user_insertable(const struct partition *partition,
+MUST_CHECK int partition_check_user_insertable(const struct partition *partition,
     const struct user_copy *copy, int64_t more, struct error *err);
 
 /*
@@ -583,8 +582,8 @@ MUST_CHECK int partition_verify(const struct partition *partition,
     struct error *err);
 
 /*
- * certificate.c: what applications keep beside their keys. Only the list asks whether the HSM type has
- * them: ERR_POLICY.
+ * certificate.c: what applications keep beside their keys. Only the list asks whether the HSM type
+ * has them: ERR_POLICY.
  */
 MUST_CHECK int partition_certificate_list(const struct partition *partition,
     struct certificate **certificates, size_t *count, struct error *err);

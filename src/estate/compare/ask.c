@@ -63,7 +63,7 @@ int compare_ask_copy(struct compare *compare, enum side to, const struct key_obj
 		const struct partition_outlook outlook =
 		    outlook_of(compare, to, i, is_free, is_asymmetric);
 		int rc =
-		    partition_look_insertable(&compare->sides[to].hsms[i], key, &outlook, refusal);
+		    partition_check_insertable(&compare->sides[to].hsms[i], key, &outlook, refusal);
 
 		if (rc != 0 && error_is_fault((enum error_code)rc)) {
 			*err = *refusal;

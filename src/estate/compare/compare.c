@@ -252,11 +252,11 @@ static void read_quorum_values(struct compare *compare)
 /* Admins of the destination who can approve, as it is. */
 static unsigned count_approvers(const struct compare *compare)
 {
-	const struct held_users *held = &compare->users[SIDE_DESTINATION];
+	const struct merged_users *merged = &compare->users[SIDE_DESTINATION];
 	unsigned count = 0;
 
-	for (size_t i = 0; i < held->count; i++) {
-		const struct held_user *user = &held->users[i];
+	for (size_t i = 0; i < merged->count; i++) {
+		const struct merged_user *user = &merged->users[i];
 
 		count += partition_user_approves(&user->row) && user->other_role == ROLE_NONE &&
 			 !user->registration_differs &&

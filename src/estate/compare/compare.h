@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "localhsm/compare.h"
 #include "localhsm/quorum.h"
+#include "partition/merged/merged.h"
 #include "partition/partition.h"
 #include "topology/topology.h"
 
@@ -27,26 +28,6 @@ struct compared_cluster {
 
 enum side { SIDE_SOURCE, SIDE_DESTINATION, SIDES };
 
-/* A user as one cluster has it. */
-struct held_user {
-	struct user_row row; /* as the first HSM that has it holds it */
-	size_t first;        /* that HSM */
-	size_t holders;
-	enum user_role other_role; /* as another holds it; ROLE_NONE: each has the same */
-	bool differs;              /* among the HSMs that have it: in anything */
-	bool lock_differs, registration_differs;
-};
-
-struct held_users {
-	struct held_user *users; /* by name */
-	size_t count;
-};
-/* Those that HSMs of a cluster hold together, except the one that is nobody's. held begins as
- * zeros, and held_users_done wipes and frees what is in it, also after a failure. */
-MUST_CHECK int held_users_list(
-    const struct partition *hsms, size_t n_hsms, struct held_users *held, struct error *err);
-void held_users_done(struct held_users *held);
-
 /* Where somebody can own keys and have them shared when the commands about users have been run. */
 struct key_holder {
 	const char *name;
@@ -56,7 +37,7 @@ struct key_holder {
 struct compare {
 	struct store *store; /* that has the destination */
 	struct compared_cluster sides[SIDES];
-	struct held_users users[SIDES];
+	struct merged_users users[SIDES];
 	unsigned quorum[SIDES][QUORUM_VALUES];
 	bool clones;
 	bool is_apart;       /* the source is in another estate: nothing can be replicated */
@@ -101,7 +82,7 @@ void compare_close_users(struct compare *compare);
 /* One user, of whom one side may have nothing. */
 struct user_pair {
 	struct compare *compare;
-	const struct held_user *held[SIDES];
+	const struct merged_user *merged[SIDES];
 	const char *name;
 	/* Whether user replicate takes it from a side, if the other has no such user. */
 	bool is_copyable[SIDES];
@@ -135,33 +116,15 @@ bool compare_is_ready(const struct compare *compare, enum side side, const char 
 
 MUST_CHECK int compare_keys(struct compare *compare, struct error *err);
 
-/* A key as one cluster has it. */
-struct held_key {
-	uint64_t handle;
-	int64_t version; /* as the first HSM that has it holds it */
-	size_t first;    /* that HSM */
-	size_t holders;
-	bool differs; /* among the HSMs that have it */
-};
-
-struct held_keys {
-	struct held_key *keys; /* by handle */
-	size_t count;
-};
-/* The token keys that HSMs of a cluster hold together. held begins as zeros; its keys are for
- * free(), also after a failure. */
-MUST_CHECK int held_keys_list(
-    const struct partition *hsms, size_t n_hsms, struct held_keys *held, struct error *err);
-
 /* One key, which one side may not have. */
-struct held_pair {
+struct merged_pair {
 	struct compare *compare;
-	const struct held_key *held[SIDES];
+	const struct merged_key *merged[SIDES];
 };
-/* held.c */
-MUST_CHECK int compare_held_pair(const struct held_pair *pair, struct error *err);
+/* key-pair.c */
+MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
 /* Notes a key that the destination lacks, and would take if it had room for it. */
-MUST_CHECK int compare_count_missing(const struct held_pair *pair, struct error *err);
+MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
 /*
  * ask.c: whether commands about keys would work, by the rules of the HSMs

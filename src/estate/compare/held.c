@@ -10,25 +10,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_full(const struct held_pair *pair, enum side side)
+static bool is_full(const struct merged_pair *pair, enum side side)
 {
-	const struct held_key *held = pair->held[side];
+	const struct merged_key *merged = pair->merged[side];
 
-	return held && held->holders == pair->compare->sides[side].cluster.n_hsms && !held->differs;
+	return merged && merged->holders == pair->compare->sides[side].cluster.n_hsms &&
+	       !merged->differs;
 }
 
 static int open_key(
-    const struct held_pair *pair, enum side side, struct key_object *key, struct error *err)
+    const struct merged_pair *pair, enum side side, struct key_object *key, struct error *err)
 {
-	const struct held_key *held = pair->held[side];
+	const struct merged_key *merged = pair->merged[side];
 
-	return partition_look_key(
-	    &pair->compare->sides[side].hsms[held->first], held->handle, key, err);
+	return partition_inspect_key(
+	    &pair->compare->sides[side].hsms[merged->first], merged->handle, key, err);
 }
 
 /* What differs between HSMs of the source comes first: which of them is right is not for us to say.
  */
-static void ask_source(const struct held_pair *pair, struct error *refusal)
+static void ask_source(const struct merged_pair *pair, struct error *refusal)
 {
 	if (!is_full(pair, SIDE_SOURCE))
 		error_raisef(refusal, ERR_LAB, "HSMs of the source disagree about the key");
@@ -46,7 +47,7 @@ static bool has_same_material(const struct key_object *a, const struct key_objec
 static void ask_deletion(const struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal)
 {
-	if (partition_look_deletable(key, refusal) != 0 || compare->deletes_last_copies)
+	if (partition_check_deletable(key, refusal) != 0 || compare->deletes_last_copies)
 		return;
 	if (!source)
 		error_raisef(refusal, ERR_LAB,
@@ -60,20 +61,20 @@ static void ask_deletion(const struct compare *compare, const struct key_object 
 }
 
 /* Whether key delete works in the destination, and loses nothing. */
-static int ask_deletions(const struct held_pair *pair, const struct key_object *source,
+static int ask_deletions(const struct merged_pair *pair, const struct key_object *source,
     struct error *refusal, struct error *err)
 {
-	const struct held_key *held = pair->held[SIDE_DESTINATION];
+	const struct merged_key *merged = pair->merged[SIDE_DESTINATION];
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
 	int rc = 0;
 
-	if (held->holders < 2 && !side->takes_one_hsm)
+	if (merged->holders < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	/* Where all have the same, one is enough. */
-	for (size_t i = held->first; rc == 0 && !refusal->code && i < side->cluster.n_hsms; i++) {
+	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_hsms; i++) {
 		struct key_object key;
 
-		rc = partition_look_key(&side->hsms[i], held->handle, &key, err);
+		rc = partition_inspect_key(&side->hsms[i], merged->handle, &key, err);
 		if (rc == ERR_KEY_NOT_SINGLE) {
 			error_clear(err);
 			rc = 0;
@@ -83,7 +84,7 @@ static int ask_deletions(const struct held_pair *pair, const struct key_object *
 			ask_deletion(pair->compare, &key, source, refusal);
 			key_object_done(&key);
 		}
-		if (!held->differs)
+		if (!merged->differs)
 			break;
 	}
 	return rc;
@@ -113,7 +114,7 @@ static void count_copy(struct compare *compare, enum side to, const struct key_v
 	counts->asymmetric += key->class != KEY_CLASS_SECRET;
 }
 
-static int tell(const struct held_pair *pair, struct finding *finding, enum fix fix,
+static int tell(const struct merged_pair *pair, struct finding *finding, enum fix fix,
     const struct error *refusal, struct error *err)
 {
 	finding->fix = refusal->code ? FIX_NONE : fix;
@@ -121,8 +122,8 @@ static int tell(const struct held_pair *pair, struct finding *finding, enum fix 
 	return compare_add(pair->compare, finding, err);
 }
 
-static int tell_absence(
-    const struct held_pair *pair, const char *name, const struct key_object *key, struct error *err)
+static int tell_absence(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
 	struct finding finding = {
@@ -143,15 +144,15 @@ static int tell_absence(
 	return rc == 0 ? tell(pair, &finding, FIX_KEY_REPLICATE, &refusal, err) : rc;
 }
 
-static const char *coverage_text(const struct held_pair *pair, enum side side)
+static const char *coverage_text(const struct merged_pair *pair, enum side side)
 {
-	if (!pair->held[side])
+	if (!pair->merged[side])
 		return "absent";
 	return coverage_name(is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static struct finding coverage_of(
-    const struct held_pair *pair, const char *name, const struct key_object *key, enum side changed)
+static struct finding coverage_of(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, enum side changed)
 {
 	return (struct finding){
 	    .kind = DIFFERENCE_KEY_COVERAGE,
@@ -164,8 +165,8 @@ static struct finding coverage_of(
 	};
 }
 
-static int tell_surplus(
-    const struct held_pair *pair, const char *name, const struct key_object *key, struct error *err)
+static int tell_surplus(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
 	struct finding coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
@@ -188,20 +189,20 @@ static int tell_surplus(
  * HSMs that lack a key get it from the other cluster, if that has it whole and the same. What
  * several have, and each has otherwise, is not one key that could be completed.
  */
-static int tell_coverage(const struct held_pair *pair, const char *name, enum side side,
+static int tell_coverage(const struct merged_pair *pair, const char *name, enum side side,
     const struct key_object *other, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
 	struct finding finding = coverage_of(pair, name, other, side);
 	int rc = 0;
 
-	if (pair->held[side]->differs)
+	if (pair->merged[side]->differs)
 		error_raisef(&refusal, ERR_LAB,
 		    "HSMs of the %s have the key with other attributes or sharees: set these once "
 		    "more, "
 		    "for all HSMs",
 		    side == SIDE_SOURCE ? "source" : "destination");
-	else if (!pair->held[1 - side] || !is_full(pair, 1 - side))
+	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
 		error_raisef(&refusal, ERR_LAB, "No cluster has the key on every HSM");
 	else
 		rc = compare_ask_copy(pair->compare, side, other, false, &refusal, err);
@@ -215,13 +216,13 @@ static int tell_coverage(const struct held_pair *pair, const char *name, enum si
 }
 
 /* Whether the destination's can be deleted, for the source's to be replicated. */
-static int plan_exchange(const struct held_pair *pair, const struct key_object *source,
+static int plan_exchange(const struct merged_pair *pair, const struct key_object *source,
     struct key_exchange *exchange, struct error *err)
 {
 	int rc = 0;
 
-	exchange->is_due = pair->held[SIDE_DESTINATION]->differs;
-	exchange->is_held = exchange->is_due || pair->held[SIDE_SOURCE]->differs;
+	exchange->is_due = pair->merged[SIDE_DESTINATION]->differs;
+	exchange->is_held = exchange->is_due || pair->merged[SIDE_SOURCE]->differs;
 	if (pair->compare->is_apart)
 		return 0;
 	ask_source(pair, &exchange->refusal);
@@ -239,7 +240,7 @@ static int plan_exchange(const struct held_pair *pair, const struct key_object *
 }
 
 /* Both clusters have it, but not the same on all HSMs. */
-static int compare_both(const struct held_pair *pair, const char *name,
+static int compare_both(const struct merged_pair *pair, const char *name,
     const struct key_object *source, const struct key_object *destination, struct error *err)
 {
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
@@ -250,7 +251,7 @@ static int compare_both(const struct held_pair *pair, const char *name,
 
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
-		    &side->hsms[pair->held[SIDE_DESTINATION]->first], source, destination,
+		    &side->hsms[pair->merged[SIDE_DESTINATION]->first], source, destination,
 		    &exchange, &is_replaced, err);
 	if (rc == 0 && !is_replaced)
 		rc = note_keeper(pair->compare, destination->view.owner, err);
@@ -264,9 +265,9 @@ static int compare_both(const struct held_pair *pair, const char *name,
 	return tell_coverage(pair, name, SIDE_DESTINATION, source, err);
 }
 
-int compare_held_pair(const struct held_pair *pair, struct error *err)
+int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 {
-	const struct held_key *a = pair->held[SIDE_SOURCE], *b = pair->held[SIDE_DESTINATION];
+	const struct merged_key *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	char name[KEY_NAME_SIZE];
 	struct key_object key, other;
 	int rc;
@@ -295,14 +296,14 @@ int compare_held_pair(const struct held_pair *pair, struct error *err)
 	return rc;
 }
 
-int compare_count_missing(const struct held_pair *pair, struct error *err)
+int compare_count_missing(const struct merged_pair *pair, struct error *err)
 {
 	struct compare *compare = pair->compare;
 	struct error refusal = ERROR_INIT;
 	struct key_object key;
 	int rc;
 
-	if (pair->held[SIDE_DESTINATION])
+	if (pair->merged[SIDE_DESTINATION])
 		return 0;
 	rc = open_key(pair, SIDE_SOURCE, &key, err);
 	if (rc != 0)

@@ -182,7 +182,7 @@ static int find_fix(
 	bytes_append(&value.binary, source->id, source->id_len);
 	if (bytes_failed(&value.binary))
 		rc = error_raise(err, ERR_MEMORY);
-	else if (partition_look_set_attribute(pair->hsm, &pair->changed, &value, &refusal) == 0)
+	else if (partition_apply_attribute(pair->hsm, &pair->changed, &value, &refusal) == 0)
 		*fix = FIX_KEY_SET_ATTRIBUTE;
 	else
 		*fix = FIX_KEY_DELETE;
@@ -275,7 +275,7 @@ static int share(struct key_pair *pair, struct key_difference *difference, struc
 		    "The user is not a crypto user on every HSM of the destination";
 		return 0;
 	}
-	rc = partition_look_share(&pair->changed, difference->member, err);
+	rc = partition_apply_share(&pair->changed, difference->member, err);
 	if (rc == ERR_SHARE_LIMIT) {
 		error_clear(err);
 		difference->reason = error_text(ERR_SHARE_LIMIT);
@@ -290,7 +290,7 @@ static int unshare(struct key_pair *pair, struct key_difference *difference, str
 {
 	struct error refusal = ERROR_INIT;
 
-	if (partition_look_unshare(&pair->changed, difference->member, &refusal) == 0) {
+	if (partition_apply_unshare(&pair->changed, difference->member, &refusal) == 0) {
 		difference->fix = FIX_KEY_UNSHARE;
 		return 0;
 	}

@@ -16,7 +16,7 @@
  */
 static int64_t users_to_come(const struct user_pair *pair, enum side side)
 {
-	return pair->held[side] ? (int64_t)pair->compare->missing_users - 1
+	return pair->merged[side] ? (int64_t)pair->compare->missing_users - 1
 				: (int64_t)pair->compare->sides[side].new_users;
 }
 
@@ -43,7 +43,7 @@ static int ask_copy(
 		int rc;
 
 		hsm.row.quorum[QUORUM_USER] = value;
-		rc = partition_look_user_insertable(&hsm, &copy, more, refusal);
+		rc = partition_check_user_insertable(&hsm, &copy, more, refusal);
 		if (rc != 0 && error_is_fault((enum error_code)rc)) {
 			*err = *refusal;
 			return rc;
@@ -59,7 +59,7 @@ static int ask_room(const struct user_pair *pair, struct error *refusal, struct 
 	int64_t more = users_to_come(pair, SIDE_DESTINATION);
 
 	for (size_t i = 0; i < side->cluster.n_hsms && !refusal->code; i++) {
-		int rc = partition_look_user_room(&side->hsms[i], more, refusal);
+		int rc = partition_check_user_room(&side->hsms[i], more, refusal);
 
 		if (rc != 0 && error_is_fault((enum error_code)rc)) {
 			*err = *refusal;
@@ -76,7 +76,7 @@ static int ask_copies(struct user_pair *pair, struct error *err)
 	for (enum side i = SIDE_SOURCE; i < SIDES && rc == 0; i++) {
 		struct error refusal = ERROR_INIT;
 
-		if (!pair->held[i] || !user_pair_is_full(pair, i))
+		if (!pair->merged[i] || !user_pair_is_full(pair, i))
 			continue;
 		rc = ask_copy(pair, i, &refusal, err);
 		pair->is_copyable[i] = !refusal.code;
@@ -87,21 +87,21 @@ static int ask_copies(struct user_pair *pair, struct error *err)
 /* As user replicate finds them: but for the lock. */
 static bool is_same(const struct user_pair *pair)
 {
-	struct user_copy a = {.row = pair->held[SIDE_SOURCE]->row};
-	struct user_copy b = {.row = pair->held[SIDE_DESTINATION]->row};
+	struct user_copy a = {.row = pair->merged[SIDE_SOURCE]->row};
+	struct user_copy b = {.row = pair->merged[SIDE_DESTINATION]->row};
 
 	a.row.failures = b.row.failures = 0;
 	return partition_user_equal(&a, &b);
 }
 
-static bool is_locked(const struct held_user *held)
+static bool is_locked(const struct merged_user *merged)
 {
-	return held->lock_differs || partition_user_is_locked(&held->row);
+	return merged->lock_differs || partition_user_is_locked(&merged->row);
 }
 
-static bool is_registered(const struct held_user *held)
+static bool is_registered(const struct merged_user *merged)
 {
-	return held->registration_differs || held->row.mfa || held->row.quorum;
+	return merged->registration_differs || merged->row.mfa || merged->row.quorum;
 }
 
 /* What the destination's user owns, and what is shared with it, on any HSM. */
@@ -141,7 +141,7 @@ static void take(struct user_step *step, enum fix fix, unsigned fixes)
  */
 static void step_in_source(const struct user_pair *pair, struct user_step *step)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE];
 
 	step->changed = SIDE_SOURCE;
 	step->role = a->row.role;
@@ -154,7 +154,7 @@ static void step_in_source(const struct user_pair *pair, struct user_step *step)
 	step->has_more = true;
 	if (a->differs)
 		take(step, FIX_CHANGE_PASSWORD, LOCK_KINDS);
-	else if (pair->held[SIDE_DESTINATION] && pair->is_copyable[SIDE_DESTINATION] &&
+	else if (pair->merged[SIDE_DESTINATION] && pair->is_copyable[SIDE_DESTINATION] &&
 		 is_same(pair))
 		take(step, FIX_USER_REPLICATE, BIT(DIFFERENCE_USER_COVERAGE));
 	else
@@ -164,7 +164,7 @@ static void step_in_source(const struct user_pair *pair, struct user_step *step)
 /* The copy of a user who is locked would have another password once this one is unlocked. */
 static void step_to_absent(const struct user_pair *pair, struct user_step *step)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE];
 	bool is_copied = pair->is_copyable[SIDE_SOURCE];
 
 	step->role = a->row.role;
@@ -187,16 +187,16 @@ static void step_to_absent(const struct user_pair *pair, struct user_step *step)
 
 static bool has_other_role(const struct user_pair *pair)
 {
-	const struct held_user *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *b = pair->merged[SIDE_DESTINATION];
 
-	return b->other_role != ROLE_NONE || b->row.role != pair->held[SIDE_SOURCE]->row.role;
+	return b->other_role != ROLE_NONE || b->row.role != pair->merged[SIDE_SOURCE]->row.role;
 }
 
 /* Its keys go before it, and what is shared with it is unshared. */
 static void step_to_role(const struct user_pair *pair, bool has_keys, struct user_step *step)
 {
-	const struct held_user *b = pair->held[SIDE_DESTINATION];
-	bool is_first_wrong = b->row.role != pair->held[SIDE_SOURCE]->row.role;
+	const struct merged_user *b = pair->merged[SIDE_DESTINATION];
+	bool is_first_wrong = b->row.role != pair->merged[SIDE_SOURCE]->row.role;
 
 	step->has_more = true;
 	step->role = is_first_wrong ? b->row.role : b->other_role;
@@ -211,8 +211,8 @@ static void step_to_role(const struct user_pair *pair, bool has_keys, struct use
 /* What user change-password makes of the registration; a second factor takes it away. */
 static bool becomes_same(const struct user_pair *pair, enum fix fix)
 {
-	const struct user_row *a = &pair->held[SIDE_SOURCE]->row;
-	const struct user_row *b = &pair->held[SIDE_DESTINATION]->row;
+	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
+	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
 	bool mfa = b->mfa && fix != FIX_DEREGISTER_MFA;
 	bool quorum = b->quorum && !b->mfa && fix != FIX_DEREGISTER_QUORUM;
 
@@ -222,7 +222,7 @@ static bool becomes_same(const struct user_pair *pair, enum fix fix)
 
 static enum fix find_deregistration(const struct user_pair *pair)
 {
-	const struct user_row *b = &pair->held[SIDE_DESTINATION]->row;
+	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
 
 	if (b->mfa && becomes_same(pair, FIX_DEREGISTER_MFA))
 		return FIX_DEREGISTER_MFA;
@@ -232,8 +232,8 @@ static enum fix find_deregistration(const struct user_pair *pair)
 
 static bool has_same_registration(const struct user_pair *pair)
 {
-	const struct user_row *a = &pair->held[SIDE_SOURCE]->row;
-	const struct user_row *b = &pair->held[SIDE_DESTINATION]->row;
+	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
+	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
 
 	return a->mfa == b->mfa && a->quorum == b->quorum &&
 	       ((!a->mfa && !a->quorum) || user_pair_has_same_key(pair));
@@ -242,11 +242,11 @@ static bool has_same_registration(const struct user_pair *pair)
 /* HSMs of the destination that disagree, of whom nothing is deleted. */
 static void step_to_coverage(const struct user_pair *pair, struct user_step *step)
 {
-	const struct held_user *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *b = pair->merged[SIDE_DESTINATION];
 
 	if (!b->registration_differs)
 		take(step, b->differs ? FIX_CHANGE_PASSWORD : FIX_USER_CREATE, LOCK_KINDS);
-	else if (!is_registered(pair->held[SIDE_SOURCE]))
+	else if (!is_registered(pair->merged[SIDE_SOURCE]))
 		take(step, FIX_DEREGISTER_BOTH, LOCK_KINDS | REGISTRATION_KINDS);
 	step->has_more = step->fix != FIX_NONE;
 }
@@ -254,7 +254,7 @@ static void step_to_coverage(const struct user_pair *pair, struct user_step *ste
 /* A user who stays: no new password where the old is the same, but to take off a lock. */
 static void step_to_keeper(const struct user_pair *pair, bool is_loose, struct user_step *step)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE], *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	bool unlocks = is_locked(b) && !is_locked(a);
 	bool is_free =
 	    unlocks || is_loose || !pair->compare->clones || !user_pair_has_same_password(pair);
@@ -274,13 +274,13 @@ static bool is_alike(const struct user_pair *pair)
 {
 	return (!pair->compare->clones || user_pair_has_same_password(pair)) &&
 	       has_same_registration(pair) &&
-	       is_locked(pair->held[SIDE_SOURCE]) == is_locked(pair->held[SIDE_DESTINATION]);
+	       is_locked(pair->merged[SIDE_SOURCE]) == is_locked(pair->merged[SIDE_DESTINATION]);
 }
 
 /* Only who has nothing to lose is deleted, to be copied again. */
 static void step_to_other(const struct user_pair *pair, bool has_keys, struct user_step *step)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE], *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	bool is_full = user_pair_is_full(pair, SIDE_DESTINATION);
 	bool is_loose =
 	    pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER && !has_keys;
@@ -320,7 +320,7 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 
 int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE], *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	bool has_keys = false;
 	int rc = 0;
 

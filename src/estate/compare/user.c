@@ -49,7 +49,7 @@ static int tell(const struct user_pair *pair, const struct user_step *step,
 
 static const char *coverage_text(const struct user_pair *pair, enum side side)
 {
-	if (!pair->held[side])
+	if (!pair->merged[side])
 		return "absent";
 	return coverage_name(user_pair_is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
@@ -65,18 +65,18 @@ static int compare_coverage(
 	return tell(pair, step, DIFFERENCE_USER_COVERAGE, a, b, err);
 }
 
-static const char *role_text(const struct held_user *held)
+static const char *role_text(const struct merged_user *merged)
 {
-	if (!held)
+	if (!merged)
 		return "absent";
-	return held->other_role != ROLE_NONE ? user_role_name(ROLE_INCONSISTENT)
-					     : user_role_name(held->row.role);
+	return merged->other_role != ROLE_NONE ? user_role_name(ROLE_INCONSISTENT)
+					     : user_role_name(merged->row.role);
 }
 
 static int compare_roles(
     const struct user_pair *pair, const struct user_step *step, struct error *err)
 {
-	const struct held_user *a = pair->held[SIDE_SOURCE], *b = pair->held[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 
 	if (!a || !b)
 		return tell(pair, step, DIFFERENCE_USER, role_text(a), role_text(b), err);
@@ -85,18 +85,18 @@ static int compare_roles(
 		   : tell(pair, step, DIFFERENCE_ROLE, role_text(a), role_text(b), err);
 }
 
-static const char *lock_text(const struct held_user *held)
+static const char *lock_text(const struct merged_user *merged)
 {
-	if (held->lock_differs)
+	if (merged->lock_differs)
 		return "inconsistent";
-	return partition_user_is_locked(&held->row) ? "true" : "false";
+	return partition_user_is_locked(&merged->row) ? "true" : "false";
 }
 
 static int compare_locks(
     const struct user_pair *pair, const struct user_step *step, struct error *err)
 {
-	const char *a = lock_text(pair->held[SIDE_SOURCE]);
-	const char *b = lock_text(pair->held[SIDE_DESTINATION]);
+	const char *a = lock_text(pair->merged[SIDE_SOURCE]);
+	const char *b = lock_text(pair->merged[SIDE_DESTINATION]);
 
 	return strcmp(a, b) == 0 ? 0 : tell(pair, step, DIFFERENCE_LOCKED, a, b, err);
 }
@@ -113,8 +113,8 @@ static int compare_passwords(
 static int compare_registration(const struct user_pair *pair, const struct user_step *step,
     enum difference_kind kind, struct error *err)
 {
-	const struct user_row *a = &pair->held[SIDE_SOURCE]->row;
-	const struct user_row *b = &pair->held[SIDE_DESTINATION]->row;
+	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
+	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
 	bool in_a = kind == DIFFERENCE_MFA ? a->mfa : a->quorum;
 	bool in_b = kind == DIFFERENCE_MFA ? b->mfa : b->quorum;
 
@@ -134,7 +134,7 @@ static int tell_all(const struct user_pair *pair, const struct user_step *step, 
 
 	if (rc == 0)
 		rc = compare_roles(pair, step, err);
-	if (!pair->held[SIDE_SOURCE] || !pair->held[SIDE_DESTINATION])
+	if (!pair->merged[SIDE_SOURCE] || !pair->merged[SIDE_DESTINATION])
 		return rc;
 	if (rc == 0)
 		rc = compare_locks(pair, step, err);
@@ -156,21 +156,21 @@ static bool is_made(const struct user_step *step, enum side side)
 /* Whether all HSMs of a side have the user, when the step has been taken. */
 static bool stands(const struct user_pair *pair, const struct user_step *step, enum side side)
 {
-	const struct held_user *held = pair->held[side];
+	const struct merged_user *merged = pair->merged[side];
 
 	if (is_made(step, side))
 		return true;
-	return held && !user_pair_is_missing(pair, side) &&
+	return merged && !user_pair_is_missing(pair, side) &&
 	       !(step->fix == FIX_USER_DELETE && step->changed == side);
 }
 
 static bool is_ready(const struct user_pair *pair, const struct user_step *step, enum side side)
 {
-	const struct held_user *held = pair->held[side];
-	enum user_role role = held ? held->row.role : step->role;
+	const struct merged_user *merged = pair->merged[side];
+	enum user_role role = merged ? merged->row.role : step->role;
 
 	return stands(pair, step, side) && role == ROLE_CRYPTO_USER &&
-	       (!held || held->other_role == ROLE_NONE);
+	       (!merged || merged->other_role == ROLE_NONE);
 }
 
 static bool changes_password(enum fix fix)
@@ -182,15 +182,15 @@ static bool changes_password(enum fix fix)
 /* An admin of the destination who can approve: a new password may have ended that. */
 static bool approves(const struct user_pair *pair, const struct user_step *step)
 {
-	const struct held_user *b = pair->held[SIDE_DESTINATION];
-	const struct held_user *held = b ? b : pair->held[SIDE_SOURCE];
+	const struct merged_user *b = pair->merged[SIDE_DESTINATION];
+	const struct merged_user *merged = b ? b : pair->merged[SIDE_SOURCE];
 
 	if (!b && step->fix == FIX_USER_CREATE)
 		return false;
 	if (step->changed == SIDE_DESTINATION && changes_password(step->fix))
 		return false;
-	return stands(pair, step, SIDE_DESTINATION) && partition_user_approves(&held->row) &&
-	       held->other_role == ROLE_NONE && !held->registration_differs;
+	return stands(pair, step, SIDE_DESTINATION) && partition_user_approves(&merged->row) &&
+	       merged->other_role == ROLE_NONE && !merged->registration_differs;
 }
 
 static void note(const struct user_pair *pair, const struct user_step *step)
@@ -228,8 +228,8 @@ static int compare_pair(struct user_pair *pair, struct error *err)
 	if (rc != 0)
 		return rc;
 	pair->compare->sides[step.changed].new_users +=
-	    is_made(&step, step.changed) && !pair->held[step.changed];
-	if (pair->held[SIDE_SOURCE])
+	    is_made(&step, step.changed) && !pair->merged[step.changed];
+	if (pair->merged[SIDE_SOURCE])
 		note(pair, &step);
 	return tell_all(pair, &step, err);
 }
@@ -237,8 +237,8 @@ static int compare_pair(struct user_pair *pair, struct error *err)
 /* Both are lists by name. */
 static int walk(struct compare *compare, bool extra, struct error *err)
 {
-	const struct held_users *source = &compare->users[SIDE_SOURCE];
-	const struct held_users *other = &compare->users[SIDE_DESTINATION];
+	const struct merged_users *source = &compare->users[SIDE_SOURCE];
+	const struct merged_users *other = &compare->users[SIDE_DESTINATION];
 	size_t i = 0, j = 0;
 	int rc = 0;
 
@@ -250,10 +250,10 @@ static int walk(struct compare *compare, bool extra, struct error *err)
 				: strcmp(source->users[i].row.name, other->users[j].row.name);
 
 		if (order <= 0)
-			pair.held[SIDE_SOURCE] = &source->users[i++];
+			pair.merged[SIDE_SOURCE] = &source->users[i++];
 		if (order >= 0)
-			pair.held[SIDE_DESTINATION] = &other->users[j++];
-		pair.name = pair.held[order <= 0 ? SIDE_SOURCE : SIDE_DESTINATION]->row.name;
+			pair.merged[SIDE_DESTINATION] = &other->users[j++];
+		pair.name = pair.merged[order <= 0 ? SIDE_SOURCE : SIDE_DESTINATION]->row.name;
 		if ((order > 0) == extra)
 			rc = compare_pair(&pair, err);
 	}

@@ -6,7 +6,8 @@
 
 #include "base/array.h"
 #include "base/error.h"
-#include "estate/compare/compare.h"
+#include "partition/merged/merged.h"
+#include "topology/topology.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -98,15 +99,15 @@ static void name_kind(const struct key_view *key, char kind[64])
 static int add_keys(struct census *census, const struct topology_cluster *cluster,
     const struct partition *hsms, struct error *err)
 {
-	struct held_keys held = {NULL, 0};
-	int rc = held_keys_list(hsms, cluster->n_hsms, &held, err);
+	struct merged_keys merged = {NULL, 0};
+	int rc = merged_keys_list(hsms, cluster->n_hsms, &merged, err);
 
-	for (size_t i = 0; rc == 0 && i < held.count; i++) {
-		const struct held_key *at = &held.keys[i];
+	for (size_t i = 0; rc == 0 && i < merged.count; i++) {
+		const struct merged_key *at = &merged.keys[i];
 		struct key_object key;
 		char kind[64];
 
-		rc = partition_look_key(&hsms[at->first], at->handle, &key, err);
+		rc = partition_inspect_key(&hsms[at->first], at->handle, &key, err);
 		if (rc != 0)
 			break;
 		name_kind(&key.view, kind);
@@ -115,20 +116,20 @@ static int add_keys(struct census *census, const struct topology_cluster *cluste
 		    at->handle ^ (uint64_t)at->version << 32, err);
 		key_object_done(&key);
 	}
-	free(held.keys);
+	free(merged.keys);
 	return rc;
 }
 
 static int add_users(struct census *census, const struct topology_cluster *cluster,
     const struct partition *hsms, struct error *err)
 {
-	struct held_users held = {NULL, 0};
-	int rc = held_users_list(hsms, cluster->n_hsms, &held, err);
+	struct merged_users merged = {NULL, 0};
+	int rc = merged_users_list(hsms, cluster->n_hsms, &merged, err);
 
-	for (size_t i = 0; rc == 0 && i < held.count; i++)
-		rc = add(census, cluster->cluster_id, held.users[i].row.name,
-		    user_role_name(held.users[i].row.role), 0, err);
-	held_users_done(&held);
+	for (size_t i = 0; rc == 0 && i < merged.count; i++)
+		rc = add(census, cluster->cluster_id, merged.users[i].row.name,
+		    user_role_name(merged.users[i].row.role), 0, err);
+	merged_users_done(&merged);
 	return rc;
 }
 

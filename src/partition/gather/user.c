@@ -120,7 +120,7 @@ static int put(
     const struct users *users, const struct user_row *row, bool stands, struct error *err)
 {
 	struct partition *into = users->gathering->into;
-	int rc = stands ? 0 : partition_look_user_room(into, 0, err);
+	int rc = stands ? 0 : partition_check_user_room(into, 0, err);
 
 	if (rc == ERR_USER_LIMIT) {
 		error_clear(err);

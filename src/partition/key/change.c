@@ -92,7 +92,7 @@ int partition_key_promote(struct partition *partition, struct partition_session 
 	return rc != 0 ? rc : partition_session_room_save(partition, session, err);
 }
 
-int partition_look_share(struct key_object *key, const char *username, struct error *err)
+int partition_apply_share(struct key_object *key, const char *username, struct error *err)
 {
 	if (key->view.n_sharees >= KEY_SHAREES_MAX)
 		return error_raise(err, ERR_SHARE_LIMIT);
@@ -110,7 +110,7 @@ int partition_key_share(struct partition *partition, struct partition_session *s
 		return rc;
 	rc = partition_check_sharee(partition, &key, username, role, err);
 	if (rc == 0)
-		rc = partition_look_share(&key, username, err);
+		rc = partition_apply_share(&key, username, err);
 	if (rc == 0)
 		rc = partition_token_key_save(partition, &key, err);
 	if (rc == 0)
@@ -119,7 +119,7 @@ int partition_key_share(struct partition *partition, struct partition_session *s
 	return rc;
 }
 
-int partition_look_unshare(struct key_object *key, const char *username, struct error *err)
+int partition_apply_unshare(struct key_object *key, const char *username, struct error *err)
 {
 	if (!key_object_is_shared_with(key, username))
 		return error_raise(err, ERR_SHARE_NOT_SHARED);
@@ -136,7 +136,7 @@ int partition_key_unshare(struct partition *partition, struct partition_session 
 
 	if (rc != 0)
 		return rc;
-	rc = role == ROLE_CRYPTO_USER ? partition_look_unshare(&key, username, err)
+	rc = role == ROLE_CRYPTO_USER ? partition_apply_unshare(&key, username, err)
 				      : error_raise(err, ERR_SHARE_ROLE);
 	if (rc == 0)
 		rc = partition_token_key_save(partition, &key, err);
@@ -146,7 +146,7 @@ int partition_key_unshare(struct partition *partition, struct partition_session 
 	return rc;
 }
 
-int partition_look_deletable(const struct key_object *key, struct error *err)
+int partition_check_deletable(const struct key_object *key, struct error *err)
 {
 	return key_view_flag(&key->view, ATTR_DESTROYABLE)
 		   ? 0
@@ -158,7 +158,7 @@ static int remove_key(struct partition *partition, struct partition_session *ses
 {
 	uint64_t handle = key->view.reference;
 	bool is_own = partition_session_key(session, handle) != NULL;
-	int rc = partition_look_deletable(key, err);
+	int rc = partition_check_deletable(key, err);
 
 	if (rc == 0)
 		rc = partition_audit_key(partition, session,

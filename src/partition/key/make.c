@@ -141,7 +141,7 @@ static int add_sharees(const struct partition *partition, const struct key_templ
 		if (rc == 0)
 			rc = partition_check_sharee(partition, key, name, ROLE_CRYPTO_USER, err);
 		if (rc == 0)
-			rc = partition_look_share(key, name, err);
+			rc = partition_apply_share(key, name, err);
 	}
 	return rc;
 }

@@ -89,7 +89,7 @@ static int check_new(const struct partition *partition, const struct key_object 
 	return rc != 0 ? rc : partition_check_limits(partition, present, &one, err);
 }
 
-int partition_look_insertable(const struct partition *partition, const struct key_object *key,
+int partition_check_insertable(const struct partition *partition, const struct key_object *key,
     const struct partition_outlook *outlook, struct error *err)
 {
 	bool stands = false;

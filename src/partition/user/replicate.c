@@ -80,10 +80,10 @@ static int check_new(const struct partition *partition, int64_t more, struct err
 {
 	int rc = check_unguarded(partition, err);
 
-	return rc != 0 ? rc : partition_look_user_room(partition, more, err);
+	return rc != 0 ? rc : partition_check_user_room(partition, more, err);
 }
 
-int partition_look_user_insertable(const struct partition *partition, const struct user_copy *copy,
+int partition_check_user_insertable(const struct partition *partition, const struct user_copy *copy,
     int64_t more, struct error *err)
 {
 	int rc = check_origin(partition, copy, err);

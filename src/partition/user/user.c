@@ -66,7 +66,7 @@ int partition_is_activated(const struct partition *partition, bool *is_activated
 	return rc;
 }
 
-int partition_look_user_room(const struct partition *partition, int64_t more, struct error *err)
+int partition_check_user_room(const struct partition *partition, int64_t more, struct error *err)
 {
 	size_t count = 0, limit = hsm_limits(partition->row.type)->users;
 	int rc = store_user_count(partition->store, partition->row.id, &count, err);
@@ -113,7 +113,7 @@ int partition_user_create(struct partition *partition, const struct partition_se
 	if (rc == 0 && found)
 		rc = error_raise(err, ERR_USER_EXISTS);
 	if (rc == 0)
-		rc = partition_look_user_room(partition, 0, err);
+		rc = partition_check_user_room(partition, 0, err);
 	if (rc == 0)
 		rc = add_user(partition, name, role, verifier, err);
 	return rc != 0 ? rc : partition_finish(partition, session, &entry, approval, err);
