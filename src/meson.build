@@ -15,6 +15,9 @@ foreach name : [
   'client',
   'api',
   'lab',
+  'compare',
+  'twin',
+  'report',
   'host',
   'server',
 ]

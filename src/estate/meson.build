@@ -31,14 +31,6 @@ sources = files(
   'cluster/modify.c',
   'cluster/network.c',
   'cluster/state.c',
-  'compare/ask.c',
-  'compare/compare.c',
-  'compare/held.c',
-  'compare/key.c',
-  'compare/keys.c',
-  'compare/step.c',
-  'compare/user.c',
-  'compare/users.c',
   'hsm/audit.c',
   'hsm/delete.c',
   'hsm/fault.c',
@@ -55,7 +47,5 @@ sources = files(
   'snapshot/check.c',
   'snapshot/inspect.c',
   'snapshot/snapshot.c',
-  'twin/material.c',
-  'twin/twin.c',
 )
 estate = static_library('estate', sources, kwargs: layer)

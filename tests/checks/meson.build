@@ -3,7 +3,7 @@
 layers = {
   'base': base, 'crypto': crypto, 'json': json, 'sqlite-driver': sqlite_driver, 'store': store,
   'partition': partition, 'topology': topology, 'config': config, 'client': client, 'kms': kms, 'luna': luna, 'estate': estate, 'api': api, 'server': server,
-  'lab': lab, 'host': host,
+  'lab': lab, 'compare': compare, 'twin': twin, 'report': report, 'host': host,
   'cli': cli,
 }
 libraries = []

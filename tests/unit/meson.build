@@ -62,7 +62,7 @@ unit_tests += {'snapshot': {
 
 unit_tests += {
   'compare': {
-    'libs': [estate, topology, partition, kms, store, crypto, base],
+    'libs': [compare, estate, topology, partition, kms, store, crypto, base],
     'needs': [sqlite],
   },
 }

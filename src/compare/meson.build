@@ -1,0 +1,14 @@
+# Differences between two clusters, and the commands that fix them.
+
+sources = files(
+  'ask.c',
+  'compare.c',
+  'fix.c',
+  'key.c',
+  'key-pair.c',
+  'keys.c',
+  'step.c',
+  'user.c',
+  'users.c',
+)
+compare = static_library('compare', sources, kwargs: layer)

@@ -1,0 +1,266 @@
+/* The three forms of a document: how text becomes safe in each, and what stands around it. */
+#include "report/page.h"
+
+#include "base/utf8.h"
+#include "base/visible.h"
+
+#include <string.h>
+
+#define COLUMN_GAP 2
+#define INDENT "  "
+
+/* Text */
+
+static void append_html(const char *text, struct bytes *out)
+{
+	for (; *text != '\0'; text++) {
+		if (*text == '&')
+			bytes_append_text(out, "&amp;");
+		else if (*text == '<')
+			bytes_append_text(out, "&lt;");
+		else if (*text == '>')
+			bytes_append_text(out, "&gt;");
+		else if (*text == '"')
+			bytes_append_text(out, "&quot;");
+		else
+			bytes_append_char(out, *text);
+	}
+}
+
+static size_t longest_run(const char *text, char c)
+{
+	size_t longest = 0;
+
+	for (size_t run = 0; *text != '\0'; text++) {
+		run = *text == c ? run + 1 : 0;
+		longest = run > longest ? run : longest;
+	}
+	return longest;
+}
+
+static void append_fence(size_t length, struct bytes *out)
+{
+	while (length-- > 0)
+		bytes_append_char(out, '`');
+}
+
+/*
+ * As code, in which nothing else counts: no link, no name of a person, no formula. The fence is
+ * longer than any in the text. GitHub's tables end a cell at each | that has no \ before it, in
+ * code, too.
+ */
+static void append_markdown(const char *text, bool in_table, struct bytes *out)
+{
+	size_t fence = longest_run(text, '`') + 1;
+	bool padded = fence > 1 || text[strspn(text, " ")] == '\0';
+
+	append_fence(fence, out);
+	bytes_append_text(out, padded ? " " : "");
+	for (; *text != '\0'; text++) {
+		if (*text == '|' && in_table)
+			bytes_append_char(out, '\\');
+		bytes_append_char(out, *text);
+	}
+	bytes_append_text(out, padded ? " " : "");
+	append_fence(fence, out);
+}
+
+void page_form_say(enum page_form form, const char *text, struct bytes *out)
+{
+	if (form == PAGE_HTML)
+		append_html(text, out);
+	else
+		bytes_append_text(out, text);
+}
+
+void page_form_quote(enum page_form form, bool in_table, const char *text, struct bytes *out)
+{
+	struct bytes visible = BYTES_INIT;
+
+	if (*text == '\0')
+		return;
+	visible_append_line(&visible, text);
+	switch (form) {
+	case PAGE_TEXT:
+		bytes_append_text(out, bytes_text(&visible));
+		break;
+	case PAGE_MARKDOWN:
+		append_markdown(bytes_text(&visible), in_table, out);
+		break;
+	case PAGE_HTML:
+		bytes_append_text(out, "<code>");
+		append_html(bytes_text(&visible), out);
+		bytes_append_text(out, "</code>");
+		break;
+	}
+	out->failed = out->failed || bytes_failed(&visible);
+	bytes_done(&visible);
+}
+
+/* Around blocks */
+
+/* The policy forbids scripts and everything from elsewhere, should a mistake ever let some in. */
+static const char html_head[] =
+    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+    "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src "
+    "'unsafe-inline'\">\n"
+    "<meta name=\"viewport\" content=\"width=device-width\">\n"
+    "<style>\n"
+    "body { font: 16px/1.5 sans-serif; max-width: 60em; margin: 2em auto; padding: 0 1em }\n"
+    "code { font-size: 14px; unicode-bidi: isolate; overflow-wrap: anywhere }\n"
+    "table { border-collapse: collapse }\n"
+    "th, td { border: 1px solid #bbb; padding: .2em .6em; text-align: left }\n"
+    "</style>\n<title>";
+
+void page_form_head(enum page_form form, const char *title, struct bytes *out)
+{
+	switch (form) {
+	case PAGE_TEXT:
+		bytes_append_format(out, "%s", title);
+		break;
+	case PAGE_MARKDOWN:
+		bytes_append_format(out, "# %s", title);
+		break;
+	case PAGE_HTML:
+		bytes_append_text(out, html_head);
+		append_html(title, out);
+		bytes_append_text(out, "</title>\n</head>\n<body>\n<h1>");
+		append_html(title, out);
+		bytes_append_text(out, "</h1>\n");
+		break;
+	}
+}
+
+/* What ends a block, by what follows it: nothing of a list, an item, or a detail. */
+static const char *end_html(enum page_block last, enum page_block next)
+{
+	static const char *const items[] = {"</li>\n</ul>\n", "</li>\n", "\n"};
+	static const char *const details[] = {
+	    "</li>\n</ul>\n</li>\n</ul>\n", "</li>\n</ul>\n</li>\n", "</li>\n"};
+	unsigned to = next == PAGE_ITEM ? 1 : next == PAGE_DETAIL ? 2 : 0;
+
+	switch (last) {
+	case PAGE_HEADING:
+		return "</h2>\n";
+	case PAGE_PARAGRAPH:
+		return "</p>\n";
+	case PAGE_ITEM:
+		return items[to];
+	case PAGE_DETAIL:
+		return details[to];
+	case PAGE_TABLE:
+		return "</table>\n";
+	case PAGE_CELL:
+	case PAGE_END:
+		break;
+	}
+	return "";
+}
+
+static const char *begin_html(enum page_block last, enum page_block next)
+{
+	bool in_list = last == PAGE_ITEM || last == PAGE_DETAIL;
+
+	switch (next) {
+	case PAGE_HEADING:
+		return "<h2>";
+	case PAGE_PARAGRAPH:
+		return "<p>";
+	case PAGE_ITEM:
+		return in_list ? "<li>" : "<ul>\n<li>";
+	case PAGE_DETAIL:
+		return last == PAGE_DETAIL ? "<li>" : "<ul>\n<li>";
+	case PAGE_TABLE:
+		return "<table>\n";
+	case PAGE_CELL:
+		break;
+	case PAGE_END:
+		return "</body>\n</html>";
+	}
+	return "";
+}
+
+/* What begins a block in text and in Markdown. */
+static const char *lead(enum page_form form, enum page_block block)
+{
+	static const char *const leads[][2] = {
+	    [PAGE_HEADING] = {"", "## "},
+	    [PAGE_ITEM] = {INDENT, "- "},
+	    [PAGE_DETAIL] = {INDENT INDENT INDENT, "  - "},
+	    [PAGE_END] = {NULL},
+	};
+	const char *text = leads[block][form == PAGE_MARKDOWN];
+
+	return text ? text : "";
+}
+
+static bool is_list(enum page_block block)
+{
+	return block == PAGE_ITEM || block == PAGE_DETAIL;
+}
+
+void page_form_between(
+    enum page_form form, enum page_block last, enum page_block next, struct bytes *out)
+{
+	/* The title is the head's. */
+	bool is_first = last == PAGE_CELL;
+
+	if (form == PAGE_HTML) {
+		bytes_append_text(out, end_html(last, next));
+		bytes_append_text(out, begin_html(last, next));
+		return;
+	}
+	if (next == PAGE_END)
+		return;
+	bytes_append_text(out, is_first || !is_list(last) || !is_list(next) ? "\n\n" : "\n");
+	bytes_append_text(out, lead(form, next));
+}
+
+/* Tables */
+
+static void append_text_row(
+    char *const *cells, const size_t *widths, size_t n_columns, struct bytes *out)
+{
+	bytes_append_text(out, INDENT);
+	for (size_t i = 0; i < n_columns; i++) {
+		size_t width = utf8_count(cells[i], strlen(cells[i]));
+
+		bytes_append_text(out, cells[i]);
+		for (; i + 1 < n_columns && width < widths[i] + COLUMN_GAP; width++)
+			bytes_append_char(out, ' ');
+	}
+}
+
+static void append_markdown_row(char *const *cells, size_t n_columns, struct bytes *out)
+{
+	for (size_t i = 0; i < n_columns; i++)
+		bytes_append_format(out, "| %s ", cells[i]);
+	bytes_append_char(out, '|');
+}
+
+static void append_html_row(
+    const char *element, char *const *cells, size_t n_columns, struct bytes *out)
+{
+	bytes_append_text(out, "<tr>");
+	for (size_t i = 0; i < n_columns; i++)
+		bytes_append_format(out, "<%s>%s</%s>", element, cells[i], element);
+	bytes_append_text(out, "</tr>\n");
+}
+
+void page_form_row(enum page_form form, size_t row, char *const *cells, const size_t *widths,
+    size_t n_columns, struct bytes *out)
+{
+	if (form == PAGE_HTML) {
+		append_html_row(row == 0 ? "th" : "td", cells, n_columns, out);
+		return;
+	}
+	bytes_append_text(out, row > 0 ? "\n" : "");
+	if (form == PAGE_TEXT) {
+		append_text_row(cells, widths, n_columns, out);
+		return;
+	}
+	append_markdown_row(cells, n_columns, out);
+	bytes_append_text(out, row == 0 ? "\n|" : "");
+	for (size_t i = 0; row == 0 && i < n_columns; i++)
+		bytes_append_text(out, " --- |");
+}

@@ -1,0 +1,31 @@
+# Reads the lists of real clusters, and writes local copies of them.
+
+sources = files(
+  'password.c',
+  'twin.c',
+  'read/answer.c',
+  'read/cluster.c',
+  'read/count.c',
+  'read/directory.c',
+  'read/encoding.c',
+  'read/file.c',
+  'read/json.c',
+  'read/key.c',
+  'read/match.c',
+  'read/merge.c',
+  'read/origin.c',
+  'read/prefix.c',
+  'read/presume.c',
+  'read/read.c',
+  'read/rows.c',
+  'read/scan.c',
+  'read/sdk3.c',
+  'read/sdk3-key.c',
+  'read/terminal.c',
+  'read/user.c',
+  'read/yaml.c',
+  'write/cluster.c',
+  'write/material.c',
+  'write/write.c',
+)
+twin = static_library('twin', sources, kwargs: layer)

@@ -1,0 +1,93 @@
+/*
+ * Finds the answers of programs in text that people saved. These functions know formats, and
+ * nothing about twins. Each takes linear time.
+ */
+#ifndef LOCALHSM_TWIN_READ_TEXT_H
+#define LOCALHSM_TWIN_READ_TEXT_H
+
+#include "base/attributes.h"
+#include "base/bytes.h"
+
+#include <regex.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <string.h>
+
+#define TWIN_BLANKS " \t"
+#define TWIN_DIGITS "0123456789"
+
+struct json;
+
+/* What a reader skipped or presumed in a file. file.c has the messages. */
+enum twin_finding {
+	FINDING_DAMAGED,
+	FINDING_TRUNCATED,
+	FINDING_TABLE,
+	FINDING_AWS_ERROR,
+	FINDING_NO_CLUSTER,
+	FINDING_SHORT_LIST,
+	FINDING_UNKNOWN_JSON,
+	FINDING_UNEVEN_WRAP,
+	FINDING_WRAPPED_VALUE,
+	FINDING_MASKED,
+	FINDING_WINDOWS_1252,
+	FINDING_ZONE,
+	FINDING_NO_MEMORY,
+	FINDING_COUNT
+};
+
+/* Receives what is found. Lines count from 1; 0 stands for the whole text. */
+struct twin_sink {
+	/* Returns whether the value was of use. */
+	bool (*value)(void *context, const struct json *value);
+	/* A line that does not continue a JSON text. */
+	void (*line)(void *context, const char *text, size_t line);
+	void (*finding)(void *context, enum twin_finding finding, size_t line);
+	void *context;
+};
+
+struct twin_lines {
+	const char **items; /* point into text */
+	size_t count;
+	struct bytes text;
+};
+
+static inline bool twin_starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static inline const char *twin_skip_blanks(const char *text)
+{
+	return text + strspn(text, TWIN_BLANKS);
+}
+
+/* The length of text without the blanks at its end. */
+static inline size_t twin_trimmed_length(const char *text)
+{
+	size_t len = strlen(text);
+
+	while (len > 0 && strchr(TWIN_BLANKS, text[len - 1]))
+		len--;
+	return len;
+}
+
+/* encoding.c: appends data as UTF-8. Each line may have another encoding. */
+void twin_decode(const void *data, size_t len, struct bytes *text, const struct twin_sink *sink);
+
+/* terminal.c: the lines of text, without controls of terminals. False without memory. */
+MUST_CHECK bool twin_split_lines(const struct bytes *text, struct twin_lines *lines);
+void twin_lines_done(struct twin_lines *lines);
+
+/* prefix.c: removes what logs put before each line. The caller frees known with regfree. */
+MUST_CHECK bool twin_compile_prefixes(regex_t *known);
+void twin_strip_prefixes(struct twin_lines *lines, const regex_t *known);
+
+/* scan.c: JSON among other lines. Of a damaged text, the whole elements of arrays are kept. */
+void twin_scan_json(const struct twin_lines *lines, const struct twin_sink *sink);
+/* yaml.c: YAML in block style. All scalars but null become strings. */
+void twin_scan_yaml(const struct twin_lines *lines, const struct twin_sink *sink);
+/* rows.c: describe-clusters and describe-backups with --output text. */
+void twin_scan_rows(const struct twin_lines *lines, const struct twin_sink *sink);
+
+#endif
