@@ -5,7 +5,6 @@
 #include "cli/answer.h"
 #include "json/json.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +12,6 @@
 
 #define ENVELOPE_INDENT 2
 #define BARE_INDENT 4
-#define MILLION 1000000
 /* What a long answer is written in. */
 #define PIECE 65536
 
@@ -174,15 +172,6 @@ static void write_bytes(struct reply *reply, const char *name, struct bytes *tex
 	bytes_done(text);
 }
 
-static void write_literal(
-    struct reply *reply, const char *name, enum reply_type type, const char *literal)
-{
-	const char *written;
-
-	if (place(reply, name, type, &written))
-		json_write_raw(&reply->writer, written, literal);
-}
-
 void reply_string(struct reply *reply, const char *name, const char *value)
 {
 	write_text(reply, name, value, strlen(value));
@@ -225,28 +214,26 @@ void reply_bytes_base64(struct reply *reply, const char *name, const void *data,
 
 void reply_number(struct reply *reply, const char *name, uint64_t value)
 {
-	char literal[24];
+	const char *written;
 
-	snprintf(literal, sizeof(literal), "%" PRIu64, value);
-	write_literal(reply, name, REPLY_NUMBER, literal);
+	if (place(reply, name, REPLY_NUMBER, &written))
+		json_write_unsigned(&reply->writer, written, value);
 }
 
 void reply_decimal(struct reply *reply, const char *name, int64_t millionths)
 {
-	uint64_t size = millionths < 0 ? 0 - (uint64_t)millionths : (uint64_t)millionths;
-	char literal[32];
-	int len = snprintf(literal, sizeof(literal), "%s%" PRIu64 ".%06" PRIu64,
-	    millionths < 0 ? "-" : "", size / MILLION, size % MILLION);
+	const char *written;
 
-	/* Zeros at the end say nothing; one digit stays behind the point. */
-	while (literal[len - 1] == '0' && literal[len - 2] != '.')
-		literal[--len] = '\0';
-	write_literal(reply, name, REPLY_NUMBER, literal);
+	if (place(reply, name, REPLY_NUMBER, &written))
+		json_write_decimal(&reply->writer, written, millionths);
 }
 
 void reply_bool(struct reply *reply, const char *name, bool value)
 {
-	write_literal(reply, name, REPLY_BOOL, value ? "true" : "false");
+	const char *written;
+
+	if (place(reply, name, REPLY_BOOL, &written))
+		json_write_bool(&reply->writer, written, value);
 }
 
 void reply_json(struct reply *reply, const char *name, const struct json *value)
@@ -255,6 +242,17 @@ void reply_json(struct reply *reply, const char *name, const struct json *value)
 
 	if (place(reply, name, REPLY_JSON, &written))
 		json_write_value(&reply->writer, written, value);
+}
+
+struct json_writer *reply_members(struct reply *reply)
+{
+	struct answer_level *level = reply->depth > 0 ? &reply->levels[reply->depth - 1] : NULL;
+
+	for (size_t i = 0; level && i < level->node->n_children; i++) {
+		if (i >= level->next && (level->node->children[i].flags & REPLY_OPTIONAL) == 0)
+			level->next = i + 1;
+	}
+	return &reply->writer;
 }
 
 void reply_page(struct reply *reply, size_t count, const char *next_token)

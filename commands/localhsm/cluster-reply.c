@@ -1,8 +1,5 @@
-/* A cluster with its HSMs, as up and status show it. */
+/* Declares clusters and Luna appliances for the answers of up and status. */
 #include "commands/localhsm/cluster-reply.h"
-
-#include "cli/reply.h"
-#include "localhsm/estate.h"
 
 static const struct reply_node hsm_fields[] = {
     {.name = "hsm-id", .type = REPLY_STRING},
@@ -13,20 +10,16 @@ static const struct reply_node hsm_fields[] = {
 
 const struct reply_node cluster_reply_hsm = OBJECT_NODE("", hsm_fields);
 
-void cluster_reply_fill(struct reply *reply, const struct cluster_view *cluster)
-{
-	reply_string(reply, "cluster-id", cluster->cluster_id);
-	reply_string(reply, "hsm-type", hsm_type_name(cluster->type));
-	reply_string(reply, "mode", cluster_mode_name(cluster->mode));
-	reply_string(reply, "state", cluster_state_name(cluster->state));
-	reply_array(reply, "hsms");
-	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, "hsm-id", cluster->hsms[i].hsm_id);
-		reply_string(reply, "eni-ip", cluster->hsms[i].eni_ip);
-		reply_string(reply, "availability-zone", cluster->hsms[i].availability_zone);
-		reply_string(reply, "state", hsm_state_name(cluster->hsms[i].state));
-		reply_end(reply);
-	}
-	reply_end(reply);
-}
+static const struct reply_node name[] = {{.name = "", .type = REPLY_STRING}};
+
+static const struct reply_node appliance_fields[] = {
+    {.name = "serial", .type = REPLY_NUMBER},
+    {.name = "address", .type = REPLY_STRING},
+    {.name = "state", .type = REPLY_STRING},
+    {.name = "mode", .type = REPLY_STRING},
+    {.name = "firmware", .type = REPLY_STRING},
+    {.name = "label", .type = REPLY_STRING},
+    LIST_NODE("partitions", name),
+};
+
+const struct reply_node luna_reply_item[1] = {OBJECT_NODE("", appliance_fields)};

@@ -1,15 +1,12 @@
-/* A cluster with its HSMs, as up and status show it. */
+/* Declares clusters and Luna appliances for the answers of up and status. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
 #define LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
 
 #include "commands/common/reply-nodes.h"
 
-struct cluster_view;
-struct reply;
-
 extern const struct reply_node cluster_reply_hsm;
 
-/* The first fields of the answer's object, which cluster_reply_fill fills. */
+/* The first fields of the answer's object, which report_cluster writes. */
 #define CLUSTER_REPLY_FIELDS CLUSTER_REPLY_FIELDS_WITH(0)
 #define CLUSTER_REPLY_FIELDS_WITH(flags)                                                           \
 	{"cluster-id", REPLY_STRING, (flags)}, {"hsm-type", REPLY_STRING, (flags)},                \
@@ -18,6 +15,11 @@ extern const struct reply_node cluster_reply_hsm;
 		"hsms", REPLY_ARRAY, (flags), &cluster_reply_hsm, 1                                \
 	}
 
-void cluster_reply_fill(struct reply *reply, const struct cluster_view *cluster);
+extern const struct reply_node luna_reply_item[1];
+#define LUNA_REPLY_FIELD                                                                           \
+	{                                                                                          \
+		.name = "appliances", .type = REPLY_ARRAY, .flags = REPLY_OPTIONAL,                \
+		.children = luna_reply_item, .n_children = 1                                       \
+	}
 
 #endif

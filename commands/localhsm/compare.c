@@ -3,7 +3,6 @@
 
 #include "commands/localhsm/commands.h"
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
@@ -12,8 +11,8 @@
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/compare-fix.h"
 #include "localhsm/config.h"
+#include "localhsm/report.h"
 #include "localhsm/snapshot.h"
 
 #include <string.h>
@@ -95,64 +94,6 @@ static int check(const struct args *args, struct error *err)
 		   : 0;
 }
 
-static int show_difference(struct reply *reply, const struct difference *difference,
-    const struct args *args, struct error *err)
-{
-	struct bytes command = BYTES_INIT;
-	int rc = 0;
-
-	compare_fix_line(difference, args_text(args, OPT_SOURCE_CLUSTER_ID),
-	    args_text(args, OPT_DESTINATION_CLUSTER_ID), &command);
-	if (bytes_failed(&command))
-		rc = error_raise(err, ERR_MEMORY);
-	reply_object(reply, NULL);
-	reply_string(reply, "kind", difference_kind_name(difference->kind));
-	reply_string(reply, "name", difference->name);
-	if (difference->label)
-		reply_string(reply, "label", difference->label);
-	if (difference->member)
-		reply_string(reply, "member", difference->member);
-	reply_string(reply, "source", difference->source);
-	reply_string(reply, "destination", difference->destination);
-	if (command.len > 0)
-		reply_string(reply, "command", bytes_text(&command));
-	if (difference->owner)
-		reply_string(reply, "run-by", difference->owner);
-	if (difference->reason)
-		reply_string(reply, "reason", difference->reason);
-	reply_end(reply);
-	bytes_done(&command);
-	return rc;
-}
-
-static int show(struct reply *reply, const struct comparison *comparison, const struct args *args,
-    struct error *err)
-{
-	int rc = 0;
-
-	reply_object(reply, NULL);
-	reply_string(reply, "source-cluster-id", args_text(args, OPT_SOURCE_CLUSTER_ID));
-	reply_string(reply, "destination-cluster-id", args_text(args, OPT_DESTINATION_CLUSTER_ID));
-	reply_bool(reply, "clones", comparison->clones);
-	reply_bool(reply, "equal", comparison->count == 0);
-	reply_array(reply, "differences");
-	for (size_t i = 0; rc == 0 && i < comparison->count; i++)
-		rc = show_difference(reply, &comparison->differences[i], args, err);
-	reply_end(reply);
-	reply_end(reply);
-	return rc;
-}
-
-/* As the client host is configured. One that does not know the cluster withholds no command. */
-static bool takes_one_hsm(const struct config *config, const char *cluster_id)
-{
-	for (size_t i = 0; config && i < config_cluster_count(config); i++) {
-		if (strcmp(config_cluster_id(config, i), cluster_id) == 0)
-			return !config_key_availability_check(config, i);
-	}
-	return true;
-}
-
 /* The snapshot has every secret of an estate: an interrupt must not leave it lying there. */
 static int compare_snapshot(struct host *host, const char *path, struct compare_request *request,
     struct comparison *comparison, struct error *err)
@@ -164,7 +105,7 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	rc = snapshot_look_open(host->home.estate, path, home_owner(&host->home), &host->ports,
 	    &look, &request->source_estate, err);
 	if (rc == 0)
-		rc = estate_compare(host->estate, request, comparison, err);
+		rc = compare_clusters(host->estate, request, comparison, err);
 	snapshot_look_close(look, request->source_estate);
 	return rc;
 }
@@ -184,15 +125,16 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	if (config_load(app->host.home.client, &app->host.config, &ignored) != 0)
 		app->host.config = NULL;
-	request.source_takes_one_hsm = takes_one_hsm(app->host.config, request.source_id);
-	request.destination_takes_one_hsm = takes_one_hsm(app->host.config, request.destination_id);
+	compare_request_configure(&request, app->host.config);
 	rc = args_has(args, OPT_SOURCE_SNAPSHOT)
 		 ? compare_snapshot(
 		       &app->host, args_text(args, OPT_SOURCE_SNAPSHOT), &request, &comparison, err)
-		 : estate_compare(app->host.estate, &request, &comparison, err);
+		 : compare_clusters(app->host.estate, &request, &comparison, err);
 	if (rc != 0)
 		return rc;
-	rc = show(reply, &comparison, args, err);
+	reply_object(reply, NULL);
+	rc = report_comparison(reply_members(reply), &comparison, &request, err);
+	reply_end(reply);
 	comparison_done(&comparison);
 	return rc;
 }

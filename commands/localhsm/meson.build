@@ -14,7 +14,6 @@ sources = files(
   'fault.c',
   'lab-time.c',
   'leftover.c',
-  'luna-reply.c',
   'manual.c',
   'metrics.c',
   'report.c',

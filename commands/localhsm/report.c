@@ -1,12 +1,11 @@
 /* report: what was done in the estate since its journal began, and what it means for the real
  * service. */
-#include "report/rehearsal.h"
+#include "localhsm/report.h"
 
 #include "commands/localhsm/commands.h"
 
-#include "base/array.h"
+#include "base/bytes.h"
 #include "base/error.h"
-#include "base/time.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/reply-nodes.h"
@@ -14,8 +13,6 @@
 #include "commands/localhsm/app.h"
 
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -158,171 +155,8 @@ static int check(const struct args *args, struct error *err)
 			 err, ERR_USAGE, "--price takes a number such as 1.45, without a currency");
 }
 
-void report_span(int64_t microseconds, char text[SPAN_MAX])
-{
-	long long seconds = microseconds / USEC_PER_SEC, minutes = seconds / 60;
-
-	if (minutes >= 60)
-		(void)snprintf(text, SPAN_MAX, "%lld h %lld min", minutes / 60, minutes % 60);
-	else if (minutes > 0)
-		(void)snprintf(text, SPAN_MAX, "%lld min %lld s", minutes, seconds % 60);
-	else
-		(void)snprintf(text, SPAN_MAX, "%lld s", seconds);
-}
-
-/* Guesses */
-
-static int add_guess(
-    struct report_view *view, bool is_refusal, const char *text, size_t len, struct error *err)
-{
-	struct met_guess *grown;
-
-	for (size_t i = 0; i < view->n_guesses; i++) {
-		if (view->guesses[i].is_refusal == is_refusal &&
-		    strlen(view->guesses[i].text) == len &&
-		    memcmp(view->guesses[i].text, text, len) == 0) {
-			view->guesses[i].count++;
-			return 0;
-		}
-	}
-	grown = array_grow(view->guesses, view->n_guesses, sizeof(*grown));
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	view->guesses = grown;
-	grown[view->n_guesses] = (struct met_guess){strndup(text, len), is_refusal, 1};
-	return grown[view->n_guesses++].text ? 0 : error_raise(err, ERR_MEMORY);
-}
-
-static int look_through(struct report_view *view, struct error *err)
-{
-	const struct journal_report *report = view->report;
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < report->n_commands; i++) {
-		const char *at = report->commands[i].guesses;
-
-		view->n_refused += report->commands[i].status != 0;
-		for (size_t len; rc == 0 && *at != '\0'; at += len + (at[len] == '\n')) {
-			len = strcspn(at, "\n");
-			rc = add_guess(view, false, at, len, err);
-		}
-		if (rc == 0 && error_is_guess(report->commands[i].error))
-			rc = add_guess(view, true, report->commands[i].refusal,
-			    strlen(report->commands[i].refusal), err);
-	}
-	return rc;
-}
-
-static void view_done(struct report_view *view)
-{
-	for (size_t i = 0; i < view->n_guesses; i++)
-		free(view->guesses[i].text);
-	free(view->guesses);
-}
-
-/* As JSON */
-
-static void put_optional(struct reply *reply, const char *name, const char *text)
-{
-	if (*text != '\0')
-		reply_string(reply, name, text);
-}
-
-static void put_changes(
-    struct reply *reply, const char *name, const struct journal_change *changes, size_t count)
-{
-	reply_array(reply, name);
-	for (size_t i = 0; i < count; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, "what", changes[i].what);
-		put_optional(reply, "cluster-id", changes[i].cluster_id);
-		put_optional(reply, "name", changes[i].name);
-		put_optional(reply, "label", changes[i].label);
-		if (changes[i].hsms > 0)
-			reply_number(reply, "hsms", changes[i].hsms);
-		reply_end(reply);
-	}
-	reply_end(reply);
-}
-
-static void put_lines(struct reply *reply, const char *name, const char *lines)
-{
-	reply_array(reply, name);
-	for (size_t len; *lines != '\0'; lines += len + (lines[len] == '\n')) {
-		len = strcspn(lines, "\n");
-		reply_format(reply, NULL, "%.*s", (int)len, lines);
-	}
-	reply_end(reply);
-}
-
-static void put_command(struct reply *reply, const struct journal_command *command)
-{
-	char time[TIME_TEXT_SIZE];
-
-	time_format(command->at, TIME_RFC3339, time);
-	reply_object(reply, NULL);
-	reply_string(reply, "time", time);
-	reply_string(reply, "program", command->program);
-	reply_string(reply, "line", command->line);
-	reply_number(reply, "status", (uint64_t)command->status);
-	put_optional(reply, "refusal", command->refusal);
-	put_changes(reply, "changes", command->changes, command->n_changes);
-	put_lines(reply, "guesses", command->guesses);
-	reply_number(reply, "seconds", (uint64_t)(command->lasts / USEC_PER_SEC));
-	reply_string(reply, "answer", command->answer);
-	reply_end(reply);
-}
-
-static void put_differences(struct reply *reply, const struct journal_report *report)
-{
-	reply_array(reply, "differences");
-	for (size_t i = 0; i < report->n_differences; i++) {
-		const struct journal_difference *difference = &report->differences[i];
-
-		reply_object(reply, NULL);
-		reply_string(reply, "cluster-id", difference->cluster_id);
-		put_optional(reply, "username", difference->username);
-		reply_string(reply, "kind", difference->kind);
-		reply_number(reply, "before", difference->before);
-		reply_number(reply, "after", difference->after);
-		reply_end(reply);
-	}
-	reply_end(reply);
-}
-
-static void put_report(struct reply *reply, const struct report_view *view)
-{
-	const struct journal_report *report = view->report;
-	char time[TIME_TEXT_SIZE];
-
-	time_format(report->began, TIME_RFC3339, time);
-	reply_object(reply, NULL);
-	reply_string(reply, "journal", report->is_on ? "on" : "off");
-	reply_string(reply, "began", time);
-	reply_number(reply, "refused", view->n_refused);
-	reply_number(reply, "seconds", (uint64_t)(report->lasts / USEC_PER_SEC));
-	reply_decimal(reply, "hsm-hours", (int64_t)(report->hsm_hours * (double)USEC_PER_SEC));
-	if (view->has_price)
-		reply_decimal(reply, "cost", (int64_t)(view->cost * (double)USEC_PER_SEC));
-	reply_array(reply, "commands");
-	for (size_t i = 0; i < report->n_commands; i++)
-		put_command(reply, &report->commands[i]);
-	reply_end(reply);
-	put_changes(reply, "changes-without-command", report->others, report->n_others);
-	put_differences(reply, report);
-	reply_array(reply, "guesses");
-	for (size_t i = 0; i < view->n_guesses; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, view->guesses[i].is_refusal ? "refusal" : "guess",
-		    view->guesses[i].text);
-		reply_number(reply, "commands", view->guesses[i].count);
-		reply_end(reply);
-	}
-	reply_end(reply);
-	reply_end(reply);
-}
-
-static int show(const struct report_view *view, int output, struct reply *reply, struct error *err)
+static int show(
+    const struct rehearsal *rehearsal, int output, struct reply *reply, struct error *err)
 {
 	static const enum page_form forms[] = {[OUTPUT_TEXT] = PAGE_TEXT,
 	    [OUTPUT_MARKDOWN] = PAGE_MARKDOWN,
@@ -331,10 +165,12 @@ static int show(const struct report_view *view, int output, struct reply *reply,
 	int rc = 0;
 
 	if (output == OUTPUT_JSON) {
-		put_report(reply, view);
+		reply_object(reply, NULL);
+		report_rehearsal(reply_members(reply), rehearsal);
+		reply_end(reply);
 		return 0;
 	}
-	report_page(view, forms[output], &text);
+	report_rehearsal_page(&text, rehearsal, forms[output]);
 	if (bytes_failed(&text))
 		rc = error_raise(err, ERR_MEMORY);
 	else
@@ -347,23 +183,22 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	struct journal_report report = JOURNAL_REPORT_INIT;
-	struct report_view view = {.report = &report, .shows_all = args_has(args, OPT_ALL)};
+	struct rehearsal_options chosen = {
+	    .calls_per_second = args_number(args, OPT_CALLS_PER_SECOND, CALLS_A_SECOND),
+	    .shows_all = args_has(args, OPT_ALL),
+	};
+	struct rehearsal rehearsal;
 	const char *price = args_text(args, OPT_PRICE);
 	int output = args_choice(args, OPT_OUTPUT);
-	uint64_t calls = args_number(args, OPT_CALLS_PER_SECOND, CALLS_A_SECOND);
-	int rc = estate_journal_read(app->host.estate, USEC_PER_SEC / (int64_t)calls, &report, err);
+	int rc;
 
 	if (output < 0)
 		output = isatty(STDOUT_FILENO) ? OUTPUT_TEXT : OUTPUT_JSON;
-	view.has_price = price && read_price(price, &view.cost);
-	view.cost *= report.hsm_hours;
+	chosen.has_price = price && read_price(price, &chosen.price);
+	rc = rehearsal_read(app->host.estate, &chosen, &rehearsal, err);
 	if (rc == 0)
-		rc = look_through(&view, err);
-	if (rc == 0)
-		rc = show(&view, output, reply, err);
-	view_done(&view);
-	journal_report_done(&report);
+		rc = show(&rehearsal, output, reply, err);
+	rehearsal_done(&rehearsal);
 	return rc;
 }
 

@@ -11,11 +11,10 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
-#include "commands/localhsm/luna-reply.h"
 #include "localhsm/estate.h"
+#include "localhsm/report.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum option { OPT_REGION };
 
@@ -65,70 +64,11 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-/* The answer, and how many clusters it has. */
-struct shown {
-	struct reply *reply;
-	size_t count;
-};
-
-static int show_cluster(void *taker, const struct cluster_view *view, struct error *unused)
-{
-	struct shown *shown = taker;
-	struct reply *reply = shown->reply;
-
-	(void)unused;
-	shown->count++;
-	reply_object(reply, NULL);
-	cluster_reply_fill(reply, view);
-	/* In a table, where HSMs are but a number. */
-	reply_array(reply, "addresses");
-	for (size_t i = 0; i < view->n_hsms; i++)
-		reply_string(reply, NULL, view->hsms[i].eni_ip);
-	reply_end(reply);
-	for (size_t i = 0; i < view->n_tags; i++) {
-		if (strcmp(view->tags[i].key, "Name") == 0)
-			reply_string(reply, "name", view->tags[i].value);
-	}
-	reply_end(reply);
-	return 0;
-}
-
-static int show_clusters(
-    struct command_context *context, struct app *app, struct reply *reply, struct error *err)
-{
-	struct shown shown = {.reply = reply};
-	int rc = estate_each_cluster(app->host.estate, show_cluster, &shown, err);
-
-	if (rc == 0 && shown.count == 0)
-		context_hint_after(context,
-		    "'localhsm up' makes a cluster, and --region shows those of another region");
-	if (rc == 0)
-		leftover_tell(context, app);
-	return rc;
-}
-
-static int show_subnets(struct app *app, struct reply *reply, struct error *err)
-{
-	struct subnet_view *subnets = NULL;
-	size_t count = 0;
-	int rc = estate_subnets(app->host.estate, &subnets, &count, err);
-
-	if (rc != 0)
-		return rc;
-	for (size_t i = 0; i < count; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, "subnet-id", subnets[i].subnet_id);
-		reply_string(reply, "availability-zone", subnets[i].zone);
-		reply_end(reply);
-	}
-	free(subnets);
-	return 0;
-}
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
+	size_t n_clusters = 0;
 	char *region;
 	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
 
@@ -138,18 +78,13 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
-	reply_string(reply, "estate", app->host.home.estate);
-	reply_array(reply, "clusters");
-	rc = show_clusters(context, app, reply, err);
+	rc = report_status(reply_members(reply), app->host.estate, app->host.home.estate, &n_clusters, err);
 	reply_end(reply);
+	if (rc == 0 && n_clusters == 0)
+		context_hint_after(context,
+		    "'localhsm up' makes a cluster, and --region shows those of another region");
 	if (rc == 0)
-		rc = luna_reply_all(reply, estate_store(app->host.estate), err);
-	if (rc != 0)
-		return rc;
-	reply_array(reply, "subnets");
-	rc = show_subnets(app, reply, err);
-	reply_end(reply);
-	reply_end(reply);
+		leftover_tell(context, app);
 	return rc;
 }
 

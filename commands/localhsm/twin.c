@@ -213,7 +213,7 @@ static int make(
 	}
 	if (rc == 0) {
 		lab = app_lab(app);
-		rc = lab_make_twin(&lab, twin, keys, err);
+		rc = twin_write(&lab, twin, keys, err);
 	}
 	if (rc == ERR_INTERRUPTED)
 		rc = error_raise(err, ERR_LAB, "Interrupted. No cluster was made");

@@ -4,10 +4,10 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/luna-reply.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/lab-luna.h"
+#include "localhsm/report.h"
 
 #include <string.h>
 
@@ -54,7 +54,8 @@ static int make(struct host *host, const struct lab_luna_request *request, const
 	reply_object(reply, NULL);
 	reply_array(reply, "appliances");
 	for (size_t i = 0; rc == 0 && i < request->appliances; i++)
-		rc = luna_reply_fill(reply, estate_store(host->estate), serials[i], err);
+		rc = report_appliance(
+		    reply_members(reply), estate_store(host->estate), serials[i], err);
 	reply_end(reply);
 	reply_end(reply);
 	return rc;

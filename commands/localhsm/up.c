@@ -13,12 +13,13 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
-#include "commands/localhsm/luna-reply.h"
 #include "commands/localhsm/up-luna.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/lab.h"
+#include "localhsm/luna.h"
+#include "localhsm/report.h"
 #include "localhsm/user.h"
 
 #include <stdlib.h>
@@ -117,7 +118,7 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static void show(struct reply *reply, const struct cluster_view *cluster, const char *config)
 {
 	reply_object(reply, NULL);
-	cluster_reply_fill(reply, cluster);
+	report_cluster(reply_members(reply), cluster);
 	reply_string(reply, "config", config);
 	reply_end(reply);
 }

@@ -1,10 +1,10 @@
 /*
- * The answer of a command, filled in the order of its declared tree (struct reply_node) and rendered
- * as it is filled. A name that the tree does not have at that place, a type that differs, or a field
- * left out that is not optional turns the answer into ERR_INTERNAL.
+ * The answer of a command, filled in the order of its declared tree (struct reply_node) and
+ * rendered as it is filled. A name that the tree does not have at that place, a type that differs,
+ * or a field left out that is not optional turns the answer into ERR_INTERNAL.
  *
- * name is NULL for the root and for elements of an array. reply_object opens objects and maps; names
- * within a map are the caller's own.
+ * name is NULL for the root and for elements of an array. reply_object opens objects and maps;
+ * names within a map are the caller's own.
  */
 #ifndef LOCALHSM_CLI_REPLY_H
 #define LOCALHSM_CLI_REPLY_H
@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 struct json;
+struct json_writer;
 struct reply;
 
 void reply_object(struct reply *reply, const char *name);
@@ -28,14 +29,19 @@ void reply_long_array(struct reply *reply, const char *name);
 void reply_end(struct reply *reply); /* of the innermost object or array */
 
 void reply_string(struct reply *reply, const char *name, const char *value);
-void reply_format(struct reply *reply, const char *name, const char *format, ...)
-    PRINTF_LIKE(3, 4);
-void reply_bytes_hex(struct reply *reply, const char *name, const void *data, size_t len); /* "0x…" */
+void reply_format(struct reply *reply, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
+void reply_bytes_hex(
+    struct reply *reply, const char *name, const void *data, size_t len); /* "0x…" */
 void reply_bytes_base64(struct reply *reply, const char *name, const void *data, size_t len);
 void reply_number(struct reply *reply, const char *name, uint64_t value);
 void reply_decimal(struct reply *reply, const char *name, int64_t millionths); /* 1502423370.069 */
 void reply_bool(struct reply *reply, const char *name, bool value);
 void reply_json(struct reply *reply, const char *name, const struct json *value);
+/*
+ * For a function of the engine that writes into the open object or array. It must write all
+ * required members; they are not checked against the declared tree.
+ */
+struct json_writer *reply_members(struct reply *reply);
 
 /*
  * Of the list that is being filled, count more elements have come with one page of the service, and

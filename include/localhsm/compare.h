@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct bytes;
+struct config;
 struct error;
 struct estate;
 
@@ -92,6 +94,8 @@ struct compare_request {
 	/* Whether clients use keys of the cluster that are on one HSM only. */
 	bool source_takes_one_hsm, destination_takes_one_hsm;
 };
+/* Sets the last two members from the configuration of a client host, which may be NULL. */
+void compare_request_configure(struct compare_request *request, const struct config *config);
 
 /*
  * Compares all HSMs of both clusters that are ACTIVE, also those that no client can reach, in one
@@ -104,7 +108,14 @@ struct compare_request {
  * If the source is in another estate and no clone of the destination, key material, passwords and
  * public keys of users are not compared: a twin has new ones.
  */
-MUST_CHECK int estate_compare(struct estate *estate, const struct compare_request *request,
+MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err);
+
+/*
+ * Appends the line for cloudhsm-cli, without the program's name; nothing where no one command fixes
+ * it. Passwords are left out, and asked for.
+ */
+void compare_fix_line(const struct difference *difference, const char *source_id,
+    const char *destination_id, struct bytes *line);
 
 #endif

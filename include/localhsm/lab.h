@@ -17,9 +17,9 @@ struct file_owner;
 struct json;
 struct ports;
 struct secret;
-struct twin;
 
-/* What the lab works on. All borrowed; clusters are those of the region that the estate has chosen. */
+/* What the lab works on. All borrowed; clusters are those of the region that the estate has chosen.
+ */
 struct lab {
 	struct estate *estate;
 	struct config *config;          /* of the client host, from config_edit */
@@ -63,8 +63,7 @@ MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint6
  * Deletes a cluster that was never active with its HSMs, without a backup, and removes it from the
  * configuration of the client host.
  */
-MUST_CHECK int lab_remove_cluster(
-    const struct lab *lab, const char *cluster_id, struct error *err);
+MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
 /*
  * Adds a cluster that has been active to the configuration in memory, which the caller saves, and
@@ -92,8 +91,8 @@ typedef char *lab_variable_fn(const char *name);
 
 /*
  * Reads a document and checks everything that can be checked without the estate. variable is for
- * members such as password-env; NULL: there are no variables. Errors are ERR_LAB, with the path, the
- * line and the member, and ERR_FILE_READ. The caller frees *plan.
+ * members such as password-env; NULL: there are no variables. Errors are ERR_LAB, with the path,
+ * the line and the member, and ERR_FILE_READ. The caller frees *plan.
  */
 MUST_CHECK int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
@@ -101,8 +100,8 @@ MUST_CHECK int lab_plan_read(
  * The same for a document that the caller has made: errors have the member, but no path and line.
  * Takes the document over, and frees it on failure.
  */
-MUST_CHECK int lab_plan_take(struct json *document, lab_variable_fn *variable,
-    struct lab_plan **plan, struct error *err);
+MUST_CHECK int lab_plan_take(
+    struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
 void lab_plan_free(struct lab_plan *plan); /* takes NULL; wipes passwords */
 
 enum lab_action {
@@ -131,39 +130,35 @@ struct lab_report {
 		enum lab_kind kind;
 		const char *name;
 		enum lab_action action;
-	} *items; /* one for everything that the document declares, in the order of the work */
+	} * items; /* one for everything that the document declares, in the order of the work */
 	size_t n_items;
 	struct lab_named_cluster {
 		const char *name, *cluster_id; /* "": it was not made */
-	} *clusters; /* in the order of the document */
+	} * clusters;                          /* in the order of the document */
 	size_t n_clusters;
 	/* Both are NULL unless the document has the member kms. */
 	struct lab_key_store {
 		const char *name, *id;
-	} *key_stores;
+	} * key_stores;
 	struct lab_kms_key {
 		const char *alias, *id, *arn;
-	} *kms_keys;
+	} * kms_keys;
 	size_t n_key_stores, n_kms_keys;
 };
-#define LAB_REPORT_INIT {.n_items = 0}
+#define LAB_REPORT_INIT                                                                            \
+	{                                                                                          \
+		.n_items = 0                                                                       \
+	}
 void lab_report_done(struct lab_report *report);
 
 /*
- * Makes and changes what the estate lacks of the plan. Differences that cannot be changed are ERR_LAB,
- * with the member, before anything is done. If a later step fails, or ERR_INTERRUPTED ends the work,
- * what was done before stays, and the report says what that is. The report must be initialised, and
- * is freed by the caller in any case. A plan can be applied once: read it again for another time.
+ * Makes and changes what the estate lacks of the plan. Differences that cannot be changed are
+ * ERR_LAB, with the member, before anything is done. If a later step fails, or ERR_INTERRUPTED ends
+ * the work, what was done before stays, and the report says what that is. The report must be
+ * initialised, and is freed by the caller in any case. A plan can be applied once: read it again
+ * for another time.
  */
-MUST_CHECK int lab_apply(const struct lab *lab, struct lab_plan *plan, struct lab_report *report,
-    struct error *err);
-
-/*
- * Makes the clusters of a twin, which twin_read and twin_complete have filled, and adds them to the configuration of the client
- * host, which is saved. Private keys of users are written to <keys_directory>/<cluster id>/<username>.pem. What the HSMs refuse is
- * added to the notes of the twin. If a step fails, nothing is left of it.
- */
-MUST_CHECK int lab_make_twin(
-    const struct lab *lab, struct twin *twin, const char *keys_directory, struct error *err);
+MUST_CHECK int lab_apply(
+    const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err);
 
 #endif

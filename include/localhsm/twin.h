@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 struct error;
-struct ports;
+struct lab;
 
 struct twin_user {
 	char name[USERNAME_MAX + 1];
@@ -28,7 +28,7 @@ struct twin_user {
 	bool is_locked;
 	bool mfa, quorum;              /* what the public key is registered for */
 	size_t material;               /* of that key pair; 0: there is none */
-	const struct secret *password; /* borrowed; NULL until lab_make_twin */
+	const struct secret *password; /* borrowed; NULL until twin_write */
 };
 
 struct twin_key {
@@ -107,51 +107,6 @@ void twin_done(struct twin *twin);
 /* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
 size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *cluster);
 
-/* New key material, by the number that keys and users have for it, from 1. */
-struct twin_materials {
-	struct twin_material {
-		struct secret secret;     /* of a secret or private key */
-		struct bytes public_half; /* SubjectPublicKeyInfo; empty for a secret key */
-		char *refusal;            /* why it cannot be made here; NULL: it was made */
-	} * items;
-	size_t count;
-};
-#define TWIN_MATERIALS_INIT                                                                        \
-	{                                                                                          \
-		NULL, 0                                                                            \
-	}
-void twin_materials_done(struct twin_materials *materials);
-
-/*
- * estate/twin/material.c: makes the material of all keys, and RSA keys for the users who have one
- * registered, which get their numbers. All processors work. ERR_INTERRUPTED.
- */
-MUST_CHECK int estate_make_materials(
-    struct estate *estate, struct twin *twin, struct twin_materials *materials, struct error *err);
-/* The private key of a user as a PEM file has it. */
-MUST_CHECK int twin_material_pem(
-    const struct twin_material *material, struct secret *pem, struct error *err);
-
-/* Called with each thing that the HSMs refuse, and their reason. */
-struct twin_refusals {
-	void (*refuse)(
-	    void *to, const struct twin_cluster *cluster, const char *what, const char *reason);
-	void *to;
-};
-
-/*
- * estate/twin/twin.c: adds the cluster with its HSMs and backups, in the chosen region. clone_of is a
- * cluster of the same lineage that was added before, or NULL. A cluster without an id gets one.
- * Keys that the HSMs refuse are left out, and reported to refusals. ERR_LAB if the cluster exists.
- */
-MUST_CHECK int estate_add_twin(struct estate *estate, struct twin_cluster *cluster,
-    const struct twin_materials *materials, const char *clone_of,
-    const struct twin_refusals *refusals, struct error *err);
-
-/* Keeps the number of gaps in the setting "twin-gaps:<cluster id>". 0: the twin is complete. */
-MUST_CHECK int estate_set_twin_gaps(
-    struct estate *estate, const char *cluster_id, size_t gaps, struct error *err);
-
 struct twin_file {
 	char *path; /* within the directory of lists; it may name the cluster and the user */
 	struct bytes data;
@@ -189,5 +144,13 @@ MUST_CHECK int twin_read_passwords(
 /* Gives the users their passwords, which stay those of passwords. ERR_LAB if a user has none. */
 MUST_CHECK int twin_give_passwords(
     struct twin *twin, const struct twin_passwords *passwords, struct error *err);
+
+/*
+ * Makes the clusters of a twin, adds them to the configuration of the client host, and saves that.
+ * Private keys of users are written to <keys_directory>/<cluster id>/<username>.pem. What the HSMs
+ * refuse is added to the notes of the twin. If a step fails, nothing is left of it.
+ */
+MUST_CHECK int twin_write(
+    const struct lab *lab, struct twin *twin, const char *keys_directory, struct error *err);
 
 #endif

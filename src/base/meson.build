@@ -3,6 +3,7 @@
 sources = files(
   'array.c',
   'bytes.c',
+  'copy.c',
   'descriptor.c',
   'encoding.c',
   'error.c',

@@ -2,9 +2,12 @@
 #include "compare/private.h"
 
 #include "base/array.h"
+#include "base/copy.h"
 #include "base/error.h"
-#include "estate/private.h"
+#include "localhsm/estate.h"
+#include "localhsm/hsm-rules.h"
 #include "localhsm/quorum.h"
+#include "store/store.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -148,16 +151,16 @@ static int add(struct compare *compare, const struct finding *finding, struct er
 	difference = &found->differences[found->count++];
 	*difference = (struct difference){
 	    .kind = finding->kind,
-	    .name = estate_copy_text(finding->name, &failed),
-	    .label = estate_copy_text(finding->label, &failed),
-	    .member = estate_copy_text(finding->member, &failed),
-	    .source = estate_copy_text(finding->source, &failed),
-	    .destination = estate_copy_text(finding->destination, &failed),
+	    .name = copy_optional_text(finding->name, &failed),
+	    .label = copy_optional_text(finding->label, &failed),
+	    .member = copy_optional_text(finding->member, &failed),
+	    .source = copy_optional_text(finding->source, &failed),
+	    .destination = copy_optional_text(finding->destination, &failed),
 	    .fix = is_refused ? FIX_NONE : finding->fix,
 	    .owner = !is_refused && is_for_owner(finding)
-			 ? estate_copy_text(finding->owner, &failed)
+			 ? copy_optional_text(finding->owner, &failed)
 			 : NULL,
-	    .reason = estate_copy_text(is_refused ? refusal : finding->reason, &failed),
+	    .reason = copy_optional_text(is_refused ? refusal : finding->reason, &failed),
 	    .changes_source = finding->changed == SIDE_SOURCE,
 	    .role = finding->role,
 	};
@@ -345,14 +348,15 @@ static void close_all(struct compare *compare)
 	free(compare->keepers);
 }
 
-int estate_compare(struct estate *estate, const struct compare_request *request,
+int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err)
 {
+	struct store *store = estate_store(estate);
 	struct store *source =
-	    request->source_estate ? request->source_estate->store : estate->store;
+	    request->source_estate ? estate_store(request->source_estate) : store;
 	struct compare compare = {
-	    .store = estate->store,
-	    .is_apart = source != estate->store,
+	    .store = store,
+	    .is_apart = source != store,
 	    .found = comparison,
 	    .deletes_last_copies = request->deletes_last_copies,
 	    .sides = {{.takes_one_hsm = request->source_takes_one_hsm},
@@ -364,20 +368,20 @@ int estate_compare(struct estate *estate, const struct compare_request *request,
 	if (!compare.is_apart && strcmp(request->source_id, request->destination_id) == 0)
 		return error_raisef(
 		    err, ERR_LAB, "Cluster %s cannot be compared with itself", request->source_id);
-	rc = store_begin_read(estate->store, err);
+	rc = store_begin_read(store, err);
 	if (rc == 0 && compare.is_apart)
 		rc = store_begin_read(source, err);
 	if (rc == 0)
 		rc = open_cluster(
 		    source, request->source_id, &compare.sides[SIDE_SOURCE], compare.is_apart, err);
 	if (rc == 0)
-		rc = open_cluster(estate->store, request->destination_id,
+		rc = open_cluster(store, request->destination_id,
 		    &compare.sides[SIDE_DESTINATION], false, err);
 	if (rc == 0)
 		rc = compare_all(&compare, err);
 	close_all(&compare);
 	store_end_read(source);
-	store_end_read(estate->store);
+	store_end_read(store);
 	if (rc != 0)
 		comparison_done(comparison);
 	return rc;

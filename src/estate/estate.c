@@ -38,14 +38,6 @@ void estate_bundle_undo(struct estate *estate)
 	store_bundle_undo(estate->store);
 }
 
-char *estate_copy_text(const char *text, bool *failed)
-{
-	char *copy = text ? strdup(text) : NULL;
-
-	*failed = *failed || (text && !copy);
-	return copy;
-}
-
 /* Estates have subnets from the start: asking for them makes them. */
 static int make_subnets(struct estate *estate, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* What the files of the estate share; nobody else sees it. */
+/* What the files of the estate share. Outside this layer, only src/twin/write may use it. */
 #ifndef LOCALHSM_ESTATE_PRIVATE_H
 #define LOCALHSM_ESTATE_PRIVATE_H
 
@@ -47,8 +47,6 @@ struct estate {
 
 /* Commits when rc is 0, else rolls back; answers what came of it. */
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
-/* For the caller to free(); NULL of NULL. *failed becomes true when memory runs out. */
-char *estate_copy_text(const char *text, bool *failed);
 
 /*
  * journal/note.c: estate_finish for an operation of the control plane, which the journal notes if

@@ -10,6 +10,7 @@ sources = files(
   'scan.c',
   'text.c',
   'writer.c',
+  'writer-number.c',
   'query/expression.c',
   'query/function.c',
   'query/function-inspect.c',

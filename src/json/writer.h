@@ -38,6 +38,8 @@ void json_write_end(struct json_writer *writer);
 void json_write_string(struct json_writer *writer, const char *name, const char *value, size_t len);
 void json_write_text(struct json_writer *writer, const char *name, const char *value);
 void json_write_bool(struct json_writer *writer, const char *name, bool value);
+void json_write_unsigned(struct json_writer *writer, const char *name, uint64_t value);
+void json_write_decimal(struct json_writer *writer, const char *name, int64_t millionths);
 void json_write_raw(
     struct json_writer *writer, const char *name, const char *literal); /* 12, true */
 void json_write_value(struct json_writer *writer, const char *name, const struct json *json);

@@ -1,8 +1,12 @@
 # Status, comparisons and rehearsals as JSON, text, Markdown and HTML.
 
 sources = files(
+  'comparison.c',
   'page.c',
   'page-form.c',
+  'rehearsal.c',
+  'rehearsal-json.c',
   'rehearsal-page.c',
+  'status.c',
 )
 report = static_library('report', sources, kwargs: layer)

@@ -9,11 +9,11 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "localhsm/report.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-enum page_form { PAGE_TEXT, PAGE_MARKDOWN, PAGE_HTML };
 enum page_block {
 	PAGE_HEADING,
 	PAGE_PARAGRAPH,

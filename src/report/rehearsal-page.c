@@ -1,16 +1,19 @@
-/* The report as a document. */
-#include "report/rehearsal.h"
+/* A rehearsal as a document. */
+#include "localhsm/report.h"
 
 #include "base/error.h"
 #include "base/time.h"
+#include "report/page.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 /* So many of the same command in a row are shown by themselves. */
 #define ALIKE_MAX 3
 /* Of what a command changed, so many things are named. */
 #define CHANGES_MAX 5
+#define SPAN_MAX 32
 
 /* How many words of two lines are the same from the beginning, up to the first option. */
 static size_t path_length(const char *line)
@@ -95,7 +98,7 @@ static void put_sums(
 }
 
 static void put_command(
-    struct page *page, const struct report_view *view, const struct journal_command *command)
+    struct page *page, const struct rehearsal *rehearsal, const struct journal_command *command)
 {
 	put_line(page, command);
 	page_end_block(page, PAGE_ITEM);
@@ -103,7 +106,7 @@ static void put_command(
 		page_say(page, "refused");
 		page_end_block(page, PAGE_DETAIL);
 	}
-	if (command->n_changes > CHANGES_MAX && !view->shows_all) {
+	if (command->n_changes > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_sums(page, command, 1, PAGE_DETAIL);
 		return;
 	}
@@ -122,9 +125,9 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 	put_sums(page, commands, count, PAGE_DETAIL);
 }
 
-static void put_commands(struct page *page, const struct report_view *view)
+static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 {
-	const struct journal_report *report = view->report;
+	const struct journal_report *report = &rehearsal->journal;
 
 	page_say(page, "Commands");
 	page_end_block(page, PAGE_HEADING);
@@ -133,21 +136,21 @@ static void put_commands(struct page *page, const struct report_view *view)
 		page_end_block(page, PAGE_PARAGRAPH);
 	}
 	for (size_t i = 0, alike; i < report->n_commands; i += alike) {
-		alike = view->shows_all ? 1 : count_alike(report, i);
+		alike = rehearsal->options.shows_all ? 1 : count_alike(report, i);
 		if (alike > ALIKE_MAX) {
 			put_alike(page, &report->commands[i], alike);
 			continue;
 		}
 		alike = 1;
-		put_command(page, view, &report->commands[i]);
+		put_command(page, rehearsal, &report->commands[i]);
 	}
 }
 
-static void put_refusals(struct page *page, const struct report_view *view)
+static void put_refusals(struct page *page, const struct rehearsal *rehearsal)
 {
-	const struct journal_report *report = view->report;
+	const struct journal_report *report = &rehearsal->journal;
 
-	if (view->n_refused == 0)
+	if (rehearsal->n_refused == 0)
 		return;
 	page_say(page, "Refused");
 	page_end_block(page, PAGE_HEADING);
@@ -163,9 +166,9 @@ static void put_refusals(struct page *page, const struct report_view *view)
 	}
 }
 
-static void put_others(struct page *page, const struct report_view *view)
+static void put_others(struct page *page, const struct rehearsal *rehearsal)
 {
-	const struct journal_report *report = view->report;
+	const struct journal_report *report = &rehearsal->journal;
 	const struct journal_command all = {
 	    .changes = report->others, .n_changes = report->n_others};
 
@@ -175,7 +178,7 @@ static void put_others(struct page *page, const struct report_view *view)
 	page_end_block(page, PAGE_HEADING);
 	page_say(page, "By programs that were ended, by libraries, and by the service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
-	if (report->n_others > CHANGES_MAX && !view->shows_all) {
+	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_sums(page, &all, 1, PAGE_ITEM);
 		return;
 	}
@@ -215,59 +218,72 @@ static void put_differences(struct page *page, const struct journal_report *repo
 	page_end_table(page);
 }
 
-static void put_guesses(struct page *page, const struct report_view *view)
+static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 {
 	page_say(page, "To check on the real service");
 	page_end_block(page, PAGE_HEADING);
-	if (view->n_guesses == 0) {
+	if (rehearsal->n_guesses == 0) {
 		page_say(page, "The commands met no guess of localhsm.");
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}
 	page_say(page, "It is not known what the service does here. localhsm did what is likely:");
 	page_end_block(page, PAGE_PARAGRAPH);
-	for (size_t i = 0; i < view->n_guesses; i++) {
-		if (view->guesses[i].is_refusal) {
+	for (size_t i = 0; i < rehearsal->n_guesses; i++) {
+		if (rehearsal->guesses[i].is_refusal) {
 			page_say(page, "these words of a refusal: ");
-			page_quote(page, view->guesses[i].text);
+			page_quote(page, rehearsal->guesses[i].text);
 		} else {
-			page_say(page, "%s", view->guesses[i].text);
+			page_say(page, "%s", rehearsal->guesses[i].text);
 		}
-		page_say(page, " (%zu %s)", view->guesses[i].count,
-		    view->guesses[i].count == 1 ? "command" : "commands");
+		page_say(page, " (%zu %s)", rehearsal->guesses[i].count,
+		    rehearsal->guesses[i].count == 1 ? "command" : "commands");
 		page_end_block(page, PAGE_ITEM);
 	}
 }
 
-static void put_summary(struct page *page, const struct report_view *view)
+static void format_span(int64_t microseconds, char text[SPAN_MAX])
 {
-	const struct journal_report *report = view->report;
+	long long seconds = microseconds / USEC_PER_SEC, minutes = seconds / 60;
+
+	if (minutes >= 60)
+		(void)snprintf(text, SPAN_MAX, "%lld h %lld min", minutes / 60, minutes % 60);
+	else if (minutes > 0)
+		(void)snprintf(text, SPAN_MAX, "%lld min %lld s", minutes, seconds % 60);
+	else
+		(void)snprintf(text, SPAN_MAX, "%lld s", seconds);
+}
+
+static void put_summary(struct page *page, const struct rehearsal *rehearsal)
+{
+	const struct journal_report *report = &rehearsal->journal;
 	char time[TIME_TEXT_SIZE], span[SPAN_MAX];
 
 	time_format(report->began, "%F %R", time);
 	page_say(page, "Since %s UTC: %zu commands, of which %zu were refused.", time,
-	    report->n_commands, view->n_refused);
+	    report->n_commands, rehearsal->n_refused);
 	page_end_block(page, PAGE_PARAGRAPH);
-	report_span(report->lasts, span);
+	format_span(report->lasts, span);
 	page_say(page,
 	    "On the real service they take about %s, without the time that people need. ", span);
 	page_say(page, "The HSMs run for %.2f hours meanwhile", report->hsm_hours);
-	if (view->has_price)
-		page_say(page, ", which costs %.2f", view->cost);
+	if (rehearsal->options.has_price)
+		page_say(page, ", which costs %.2f", rehearsal->cost);
 	page_say(page, ".");
 	page_end_block(page, PAGE_PARAGRAPH);
 }
 
-void report_page(const struct report_view *view, enum page_form form, struct bytes *out)
+void report_rehearsal_page(
+    struct bytes *out, const struct rehearsal *rehearsal, enum page_form form)
 {
 	struct page page;
 
 	page_begin(&page, form, "Report of the rehearsal", out);
-	put_summary(&page, view);
-	put_commands(&page, view);
-	put_refusals(&page, view);
-	put_others(&page, view);
-	put_differences(&page, view->report);
-	put_guesses(&page, view);
+	put_summary(&page, rehearsal);
+	put_commands(&page, rehearsal);
+	put_refusals(&page, rehearsal);
+	put_others(&page, rehearsal);
+	put_differences(&page, &rehearsal->journal);
+	put_guesses(&page, rehearsal);
 	page_end(&page);
 }

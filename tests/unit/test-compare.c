@@ -83,17 +83,17 @@ static struct compare_request request_for(const char *from, const char *to)
 	    .destination_takes_one_hsm = true};
 }
 
-static void compare_clusters(const char *from, const char *to)
+static void compare_by_id(const char *from, const char *to)
 {
 	const struct compare_request request = request_for(from, to);
 
 	comparison_done(&found);
-	succeed(estate_compare(estate, &request, &found, &err));
+	succeed(compare_clusters(estate, &request, &found, &err));
 }
 
 static void compare(void)
 {
-	compare_clusters(source.cluster_id, destination.cluster_id);
+	compare_by_id(source.cluster_id, destination.cluster_id);
 }
 
 static void expect_count(size_t count)
@@ -196,7 +196,7 @@ END_TEST
 /* The other way round: the destination has two HSMs. */
 static void compare_back(void)
 {
-	compare_clusters(destination.cluster_id, source.cluster_id);
+	compare_by_id(destination.cluster_id, source.cluster_id);
 }
 
 START_TEST(a_destination_s_missing_user_is_copied_once_more)
@@ -683,7 +683,7 @@ START_TEST(last_copies_are_only_deleted_when_that_is_asked_for)
 	ck_assert_int_eq(secret_set_text(&two.material, "deep secret"), 0);
 	put_key_in_source(&two);
 	request.deletes_last_copies = false;
-	succeed(estate_compare(estate, &request, &found, &err));
+	succeed(compare_clusters(estate, &request, &found, &err));
 	expect_count(3);
 	expect_reason(0, "Only the destination has the key");
 	expect_reason(1, "Only the destination has this key material");
@@ -705,7 +705,7 @@ START_TEST(clients_that_want_two_hsms_are_not_offered_one)
 	put_users();
 	put_key_in_source(&key);
 	request.destination_takes_one_hsm = false;
-	succeed(estate_compare(estate, &request, &found, &err));
+	succeed(compare_clusters(estate, &request, &found, &err));
 	expect_count(1);
 	expect_reason(0, "at least 2 HSMs");
 	key_object_done(&key);
@@ -849,14 +849,14 @@ START_TEST(strangers_have_no_key_in_common_and_passwords_of_their_own)
 	put_user_in_source(&zoe);
 	put_key_in_source(&key);
 	key_object_done(&key);
-	compare_clusters(source.cluster_id, stranger.cluster_id);
+	compare_by_id(source.cluster_id, stranger.cluster_id);
 	ck_assert(!found.clones);
 	expect_count(2);
 	expect(0, DIFFERENCE_USER, "zoe", "crypto-user", "absent", FIX_USER_CREATE);
 	expect(1, DIFFERENCE_KEY, KEY_1, "present", "absent", FIX_NONE);
 	zoe.verifier.hash[0] = 2;
 	put_user(&stranger, &zoe);
-	compare_clusters(source.cluster_id, stranger.cluster_id);
+	compare_by_id(source.cluster_id, stranger.cluster_id);
 	expect_count(1);
 }
 END_TEST
@@ -865,7 +865,7 @@ static void refuse_with(const char *a, const char *b, const char *part)
 {
 	const struct compare_request request = request_for(a, b);
 
-	refuse(estate_compare(estate, &request, &found, &err), ERR_LAB, part);
+	refuse(compare_clusters(estate, &request, &found, &err), ERR_LAB, part);
 	expect_count(0);
 }
 

@@ -1,6 +1,7 @@
 /* Clusters made from backups: which backup may become which cluster, and what it hands down. */
 #include "estate/private.h"
 
+#include "base/copy.h"
 #include "base/error.h"
 #include "partition/rules/policy.h"
 #include "store/rows/partition.h"
@@ -71,13 +72,13 @@ int estate_inherit(
 	bool failed = false;
 
 	memcpy(cluster->lineage, source->lineage, sizeof(cluster->lineage));
-	cluster->hsm_certificate = estate_copy_text(source->hsm_certificate, &failed);
+	cluster->hsm_certificate = copy_optional_text(source->hsm_certificate, &failed);
 	cluster->aws_hardware_certificate =
-	    estate_copy_text(source->aws_hardware_certificate, &failed);
+	    copy_optional_text(source->aws_hardware_certificate, &failed);
 	cluster->manufacturer_hardware_certificate =
-	    estate_copy_text(source->manufacturer_hardware_certificate, &failed);
-	cluster->cluster_certificate = estate_copy_text(source->cluster_certificate, &failed);
-	cluster->trust_anchor = estate_copy_text(source->trust_anchor, &failed);
+	    copy_optional_text(source->manufacturer_hardware_certificate, &failed);
+	cluster->cluster_certificate = copy_optional_text(source->cluster_certificate, &failed);
+	cluster->trust_anchor = copy_optional_text(source->trust_anchor, &failed);
 	if (source->sealed_key) {
 		cluster->sealed_key = malloc(source->sealed_key_len);
 		failed = failed || !cluster->sealed_key;

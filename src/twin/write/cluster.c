@@ -1,12 +1,12 @@
 /* Clusters that are like real ones: written as a whole, with the ids and addresses that lists show.
  */
-#include "estate/private.h"
+#include "twin/write/private.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ports.h"
 #include "crypto/crypto.h"
-#include "localhsm/twin.h"
+#include "estate/private.h"
 #include "partition/partition.h"
 #include "store/rows/audit.h"
 
@@ -482,7 +482,7 @@ static int add(
 	return rc == 0 ? estate_begin_routine(estate, making->row.cluster_id, err) : rc;
 }
 
-int estate_add_twin(struct estate *estate, struct twin_cluster *cluster,
+int twin_write_cluster(struct estate *estate, struct twin_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
     const struct twin_refusals *refusals, struct error *err)
 {
@@ -500,8 +500,7 @@ int estate_add_twin(struct estate *estate, struct twin_cluster *cluster,
 	return rc;
 }
 
-int estate_set_twin_gaps(
-    struct estate *estate, const char *cluster_id, size_t gaps, struct error *err)
+int twin_write_gaps(struct estate *estate, const char *cluster_id, size_t gaps, struct error *err)
 {
 	char name[sizeof("twin-gaps:") + RESOURCE_ID_MAX], value[24];
 	int rc = store_begin(estate->store, STORE_FLUSH, err);

@@ -1,5 +1,5 @@
 /* New key material for a twin: keys that are one key on the real clusters are one here. */
-#include "localhsm/twin.h"
+#include "twin/write/private.h"
 
 #include "base/error.h"
 #include "base/ports.h"
@@ -103,7 +103,7 @@ static void fill_jobs(const struct twin *twin, struct crypto_job *jobs, size_t k
 		    .type = KEY_RSA, .modulus_bits = USER_KEY_BITS, .public_exponent = EXPONENT};
 }
 
-int estate_make_materials(
+int twin_make_materials(
     struct estate *estate, struct twin *twin, struct twin_materials *materials, struct error *err)
 {
 	size_t keys = last_of_keys(twin), count = number_users(twin, keys);

@@ -1,14 +1,14 @@
 /* Writes a twin into the estate and the configuration of the client host, as one change. */
-#include "localhsm/lab.h"
+#include "twin/write/private.h"
 
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/ports.h"
-#include "lab/private.h"
-#include "twin/private.h"
 #include "localhsm/config.h"
+#include "localhsm/lab.h"
+#include "twin/private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -147,12 +147,12 @@ static int make_cluster(struct making *making, struct twin_cluster *cluster, str
 	if (rc == 0)
 		rc = raise_quotas(lab->estate, cluster->n_hsms, err);
 	if (rc == 0)
-		rc = estate_add_twin(lab->estate, cluster, &making->materials,
+		rc = twin_write_cluster(lab->estate, cluster, &making->materials,
 		    find_clone(making->twin, cluster), &refusals, err);
 	if (rc == 0 && making->twin->no_memory)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = estate_set_twin_gaps(
+		rc = twin_write_gaps(
 		    lab->estate, cluster->cluster_id, twin_count_gaps(making->twin, cluster), err);
 	if (rc == 0)
 		rc = lab_enter_cluster(lab, cluster->cluster_id, &ca_file, err);
@@ -200,7 +200,7 @@ static int make_at_once(struct making *making, struct error *err)
 	return rc;
 }
 
-int lab_make_twin(
+int twin_write(
     const struct lab *lab, struct twin *twin, const char *keys_directory, struct error *err)
 {
 	struct making making = {.lab = lab, .twin = twin, .keys_directory = keys_directory};
@@ -208,7 +208,7 @@ int lab_make_twin(
 
 	/* The slow part first: nobody else can use the estate during the change. */
 	if (rc == 0)
-		rc = estate_make_materials(lab->estate, twin, &making.materials, err);
+		rc = twin_make_materials(lab->estate, twin, &making.materials, err);
 	if (rc == 0)
 		rc = make_at_once(&making, err);
 	for (size_t i = 0; i < making.n_files; i++)
