@@ -22,14 +22,15 @@ static void ask(int (*look)(struct estate *estate, const struct taker *taker, st
 {
 	const struct taker taker = {add, to};
 	struct error ignored = ERROR_INIT;
+	struct estate *estate = NULL;
 	char *region = NULL;
 	struct host host;
 
 	host_init(&host, host_program_prefix);
 	if (aws_region(NULL, &region, &ignored) == 0 &&
 	    host_open_estate(&host, false, &ignored) == 0 &&
-	    estate_choose_region(host.estate, region, &ignored) == 0)
-		(void)!look(host.estate, &taker, &ignored);
+	    estate_in_region(host.estate, region, &estate, &ignored) == 0)
+		(void)!look(estate, &taker, &ignored);
 	free(region);
 	host_close(&host);
 }

@@ -138,6 +138,7 @@ static int ask(
 int servers_find(struct app *app, const char *cluster_id, const char *region,
     struct servers *servers, struct error *err)
 {
+	struct estate *estate = NULL;
 	char *chosen;
 	int rc = aws_region(region, &chosen, err);
 
@@ -145,10 +146,10 @@ int servers_find(struct app *app, const char *cluster_id, const char *region,
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
 	if (rc == 0)
-		rc = estate_choose_region(app->host.estate, chosen, err);
+		rc = estate_in_region(app->host.estate, chosen, &estate, err);
 	free(chosen);
 	if (rc == 0)
-		rc = ask(app->host.estate, cluster_id, servers, err);
+		rc = ask(estate, cluster_id, servers, err);
 	if (rc != 0)
 		servers_done(servers);
 	return rc;

@@ -18,6 +18,7 @@
 /* What is to be done with each cluster that a client can use. */
 struct visit {
 	struct app *app;
+	struct lab lab; /* in the region of the cluster */
 	int (*take)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
 	size_t n_new;          /* clusters that the configuration did not have */
 	bool by_address;       /* it has one of an only cluster, and no ids */
@@ -41,11 +42,11 @@ static int visit_all(struct visit *visit, struct error *err)
 	const char *region;
 	int rc = 0;
 
+	visit->lab = app_lab(visit->app);
 	for (size_t i = 0; rc == 0 && (region = estate_region_at(i)) != NULL; i++) {
-		rc = estate_choose_region(visit->app->host.estate, region, err);
+		rc = estate_in_region(visit->app->host.estate, region, &visit->lab.estate, err);
 		if (rc == 0)
-			rc =
-			    estate_each_cluster(visit->app->host.estate, visit_cluster, visit, err);
+			rc = estate_each_cluster(visit->lab.estate, visit_cluster, visit, err);
 	}
 	return rc;
 }
@@ -54,9 +55,8 @@ static int visit_all(struct visit *visit, struct error *err)
 
 static int enter(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
-	const struct lab lab = app_lab(visit->app);
 	char *ca_file = NULL;
-	int rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
+	int rc = lab_enter_cluster(&visit->lab, cluster->cluster_id, &ca_file, err);
 
 	if (rc == 0 && ca_file)
 		bytes_append(&visit->ca_files, ca_file, strlen(ca_file) + 1);
@@ -110,7 +110,6 @@ bool client_host_knows(const struct config *config, const struct cluster_view *c
 static int advise_adding(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
 	const struct config *config = visit->app->host.config;
-	const struct lab lab = app_lab(visit->app);
 	bool has_ids = config_cluster_id(config, 0)[0] != '\0';
 	char *ca_file = NULL;
 	int rc;
@@ -119,7 +118,7 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 		visit->by_address = !has_ids;
 		return 0;
 	}
-	rc = lab_write_ca_file(&lab, cluster->cluster_id, &ca_file, err);
+	rc = lab_write_ca_file(&visit->lab, cluster->cluster_id, &ca_file, err);
 	if (rc != 0)
 		return rc;
 	/* What was set by address alone, and leads nowhere, makes room for the first. */
@@ -128,9 +127,9 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	if (has_ids || visit->n_new > 0)
 		quoted_append_words(&visit->commands, "add-cluster");
 	quoted_append_words(&visit->commands, "--cluster-id", cluster->cluster_id);
-	if (strcmp(estate_chosen_region(visit->app->host.estate), estate_region_at(0)) != 0)
+	if (strcmp(estate_chosen_region(visit->lab.estate), estate_region_at(0)) != 0)
 		quoted_append_words(
-		    &visit->commands, "--region", estate_chosen_region(visit->app->host.estate));
+		    &visit->commands, "--region", estate_chosen_region(visit->lab.estate));
 	quoted_append_words(&visit->commands, "--hsm-ca-cert", ca_file);
 	free(ca_file);
 	visit->n_new++;

@@ -69,7 +69,7 @@ static void tell(struct command_context *context, const struct leftovers *leftov
 	}
 }
 
-void leftover_tell(struct command_context *context, const struct app *app)
+void leftover_tell(struct command_context *context, const struct app *app, struct estate *estate)
 {
 	struct leftovers leftovers = {
 	    .config = app->host.config, .unfinished = BYTES_INIT, .unknown = BYTES_INIT};
@@ -79,7 +79,7 @@ void leftover_tell(struct command_context *context, const struct app *app)
 	if (!leftovers.config && config_load(app->host.home.client, &loaded, &ignored) == 0)
 		leftovers.config = loaded;
 	leftovers.has_only_unknown = !leftovers.config || config_is_template(leftovers.config);
-	if (estate_each_cluster(app->host.estate, take, &leftovers, &ignored) == 0)
+	if (estate_each_cluster(estate, take, &leftovers, &ignored) == 0)
 		tell(context, &leftovers);
 	bytes_done(&leftovers.unfinished);
 	bytes_done(&leftovers.unknown);

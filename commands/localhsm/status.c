@@ -68,23 +68,24 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
+	struct estate *estate = NULL;
 	size_t n_clusters = 0;
 	char *region;
 	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
 
 	if (rc == 0)
-		rc = estate_choose_region(app->host.estate, region, err);
+		rc = estate_in_region(app->host.estate, region, &estate, err);
 	free(region);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
-	rc = report_status(reply_members(reply), app->host.estate, app->host.home.estate, &n_clusters, err);
+	rc = report_status(reply_members(reply), estate, app->host.home.estate, &n_clusters, err);
 	reply_end(reply);
 	if (rc == 0 && n_clusters == 0)
 		context_hint_after(context,
 		    "'localhsm up' makes a cluster, and --region shows those of another region");
 	if (rc == 0)
-		leftover_tell(context, app);
+		leftover_tell(context, app, estate);
 	return rc;
 }
 

@@ -41,13 +41,14 @@ int up_luna_check(const struct args *args, struct error *err)
 static int make(struct host *host, const struct lab_luna_request *request, const char *region,
     struct reply *reply, struct error *err)
 {
+	struct estate *estate = NULL;
 	uint64_t serials[CLUSTER_HSMS_MAX];
 	int rc = host_open_estate(host, true, err);
 
 	if (rc == 0)
-		rc = estate_choose_region(host->estate, region, err);
+		rc = estate_in_region(host->estate, region, &estate, err);
 	if (rc == 0)
-		rc = lab_make_luna(host->estate, &host->ports, request, serials, err);
+		rc = lab_make_luna(estate, &host->ports, request, serials, err);
 	if (rc != 0)
 		return error_class_of(err->code) == CLASS_API ? error_raise(err, ERR_LAB, err->text)
 							      : rc;

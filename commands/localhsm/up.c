@@ -150,13 +150,14 @@ static int take_password(struct command_context *context, const struct args *arg
 }
 
 /* The estate is made only when the configuration has room for the cluster. */
-static int open_estate(struct app *app, const char *region, struct error *err)
+static int open_lab(struct app *app, const char *region, struct lab *lab, struct error *err)
 {
 	int rc = lab_check_config(app->host.config, err);
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, true, err);
-	return rc == 0 ? estate_choose_region(app->host.estate, region, err) : rc;
+	*lab = app_lab(app);
+	return rc == 0 ? estate_in_region(app->host.estate, region, &lab->estate, err) : rc;
 }
 
 static int make(struct command_context *context, const struct lab_cluster_request *request,
@@ -164,18 +165,16 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 {
 	struct app *app = context->app;
 	struct cluster_view cluster;
-	struct lab lab;
+	struct lab lab = {.estate = NULL};
 	size_t before = 0;
 	int rc = app_edit_config(app, err);
 
 	if (rc == 0) {
 		before = advice_count_clusters(app->host.config);
-		rc = open_estate(app, region, err);
+		rc = open_lab(app, region, &lab, err);
 	}
-	if (rc == 0) {
-		lab = app_lab(app);
+	if (rc == 0)
 		rc = lab_make_cluster(&lab, request, &cluster, err);
-	}
 
 	if (rc == ERR_INTERRUPTED)
 		return error_raise(err, ERR_LAB, "Interrupted. No cluster was made");
@@ -184,14 +183,14 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 		return error_raisef(err, ERR_LAB,
 		    "%s Run 'localhsm cloudhsmv2 describe-backups --region %s' to see which there "
 		    "are",
-		    err->text, estate_chosen_region(app->host.estate));
+		    err->text, region);
 	if (rc != 0 && error_class_of(err->code) == CLASS_API)
 		return error_raise(err, ERR_LAB, err->text);
 	if (rc != 0)
 		return rc;
 	show(reply, &cluster, config_path(app->host.config));
 	advise_several(context, app->host.estate, app->host.config, before);
-	leftover_tell(context, app);
+	leftover_tell(context, app, lab.estate);
 	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
 	cluster_view_done(&cluster);
 	return 0;

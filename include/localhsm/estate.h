@@ -74,25 +74,23 @@ bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
  */
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
-void estate_close(struct estate *estate); /* takes NULL */
-/*
- * What a layer above keeps with the open estate, such as its logins: done is called before the
- * estate is closed. There is room for one.
- */
-void estate_keep(struct estate *estate, void *kept, void (*done)(void *kept));
-void *estate_kept(const struct estate *estate);
+void estate_close(struct estate *estate); /* ignores NULL, and handles of other regions */
+
+/* State that a higher layer keeps with an open estate. The address of this struct is its key. */
+struct attachment_type {
+	size_t size;
+	void (*done)(void *state); /* called before the store is closed */
+};
+/* The state of that type, which begins as zeros and is the same in all regions. NULL: no memory. */
+void *estate_attachment(struct estate *estate, const struct attachment_type *type);
 
 /*
- * The region that operations are about, "us-east-1" until a program chooses another: each has its
- * own clusters, backups, VPC and quotas. ERR_LAB for a name that is none of a region.
- */
-MUST_CHECK int estate_choose_region(struct estate *estate, const char *region, struct error *err);
-/*
- * The same estate with a region of its own, for a call that must not disturb others. *view is for
- * the caller to close, before estate. Errors as estate_choose_region.
+ * Each region has its own clusters, backups, VPC and quotas. A handle is for one region, which
+ * never changes: estate_open gives that of "us-east-1". *regional is borrowed until the estate is
+ * closed. ERR_LAB for an unknown region; ERR_MEMORY.
  */
 MUST_CHECK int estate_in_region(
-    struct estate *estate, const char *region, struct estate **view, struct error *err);
+    struct estate *estate, const char *region, struct estate **regional, struct error *err);
 const char *estate_chosen_region(const struct estate *estate);
 /* The region of a cluster that is not deleted, wherever it is; "" when there is none of that id. */
 MUST_CHECK int estate_region_of(

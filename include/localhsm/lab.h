@@ -18,7 +18,7 @@ struct json;
 struct ports;
 struct secret;
 
-/* What the lab works on. All borrowed; clusters are those of the region that the estate has chosen.
+/* What the lab works on. All borrowed; clusters are those of the estate's region.
  */
 struct lab {
 	struct estate *estate;

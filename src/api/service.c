@@ -57,8 +57,6 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	record.answer = *answer;
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API)
 		trail_add(view, &record);
-	if (view != estate)
-		estate_close(view);
 	return rc;
 }
 

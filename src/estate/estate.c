@@ -6,6 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct attachment {
+	struct attachment *next;
+	const struct attachment_type *type;
+	max_align_t state[];
+};
+
 int estate_finish(struct estate *estate, int rc, struct error *err)
 {
 	estate->whole->frozen = (struct frozen){0};
@@ -74,42 +80,59 @@ int estate_open(const char *home, bool create, const struct file_owner *owner,
 }
 
 int estate_in_region(
-    struct estate *estate, const char *region, struct estate **view, struct error *err)
+    struct estate *estate, const char *region, struct estate **regional, struct error *err)
 {
-	struct estate *made = calloc(1, sizeof(*made));
-	int rc;
+	struct estate **at = &estate->whole;
+	int rc = estate_check_region(region, err);
 
-	if (!made)
-		return error_raise(err, ERR_MEMORY);
-	made->store = estate->store;
-	made->whole = estate->whole;
-	rc = estate_choose_region(made, region, err);
-	if (rc == 0)
-		*view = made;
-	else
-		free(made);
-	return rc;
+	if (rc != 0)
+		return rc;
+	while (*at && strcmp((*at)->region, region) != 0)
+		at = &(*at)->next;
+	if (!*at) {
+		*at = malloc(sizeof(**at));
+		if (!*at)
+			return error_raise(err, ERR_MEMORY);
+		**at = (struct estate){.store = estate->store, .whole = estate->whole};
+		memcpy((*at)->region, region, strlen(region) + 1);
+	}
+	*regional = *at;
+	return 0;
 }
 
-void estate_keep(struct estate *estate, void *kept, void (*done)(void *kept))
+void *estate_attachment(struct estate *estate, const struct attachment_type *type)
 {
-	estate->whole->kept = kept;
-	estate->whole->kept_done = done;
-}
+	struct attachment **at = &estate->whole->attachments;
 
-void *estate_kept(const struct estate *estate)
-{
-	return estate->whole->kept;
+	while (*at && (*at)->type != type)
+		at = &(*at)->next;
+	if (!*at) {
+		*at = calloc(1, sizeof(**at) + type->size);
+		if (!*at)
+			return NULL;
+		(*at)->type = type;
+	}
+	return (*at)->state;
 }
 
 void estate_close(struct estate *estate)
 {
-	if (estate && estate->whole == estate) {
-		if (estate->kept)
-			estate->kept_done(estate->kept);
-		store_close(estate->store);
+	if (!estate || estate->whole != estate)
+		return;
+	while (estate->attachments) {
+		struct attachment *first = estate->attachments;
+
+		first->type->done(first->state);
+		estate->attachments = first->next;
+		free(first);
 	}
-	free(estate);
+	store_close(estate->store);
+	while (estate) {
+		struct estate *next = estate->next;
+
+		free(estate);
+		estate = next;
+	}
 }
 
 struct store *estate_store(struct estate *estate)

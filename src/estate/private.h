@@ -33,14 +33,14 @@ struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
 	struct estate *whole; /* itself, or the one that estate_in_region made it from */
+	struct estate *next;  /* the handle of another region; the list begins at whole */
 	/* Of the whole only: */
 	bool skips_lag;
 	/* As the last transaction found it: see estate_journal_look. */
 	enum journal_state { JOURNAL_UNKNOWN, JOURNAL_OFF, JOURNAL_ON } journal;
 	int64_t settles_by; /* the time at which what fell due is being carried out */
 	struct frozen frozen;
-	void *kept; /* see estate_keep */
-	void (*kept_done)(void *kept);
+	struct attachment *attachments;
 };
 
 /* estate.c */
@@ -163,6 +163,7 @@ MUST_CHECK int estate_check(
 /* The IPv6 address that goes with an HSM's IPv4 one; "" for what is none. */
 void estate_address_v6(const char *ip, char ip_v6[40]);
 bool estate_is_region(const char *region);
+MUST_CHECK int estate_check_region(const char *region, struct error *err); /* ERR_LAB */
 /* A zone is its region and a letter: "us-east-1a". */
 bool estate_is_zone_of(const char *zone, const char *region);
 /* "vpc-00000000000000001" of us-east-1 */

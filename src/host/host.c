@@ -118,13 +118,25 @@ int host_save_config(const struct host *host, struct error *err)
 	return config_save(host->config, home_client_owner(&host->home), err);
 }
 
+/* The cluster may be in any region. */
+static int read_trust_anchor(
+    struct estate *estate, const char *cluster_id, struct bytes *pem, struct error *err)
+{
+	char region[REGION_MAX + 1];
+	int rc = estate_region_of(estate, cluster_id, region, err);
+
+	if (rc == 0)
+		rc = estate_in_region(estate, region, &estate, err);
+	return rc == 0 ? estate_trust_anchor(estate, cluster_id, pem, err) : rc;
+}
+
 char *host_find_ca_file(const struct host *host, const char *cluster_id)
 {
 	struct error ignored = ERROR_INIT;
 	struct bytes anchor = BYTES_INIT;
 	char *path = NULL;
 
-	if (host->estate && estate_trust_anchor(host->estate, cluster_id, &anchor, &ignored) == 0)
+	if (host->estate && read_trust_anchor(host->estate, cluster_id, &anchor, &ignored) == 0)
 		path = config_find_ca_file(host->home.client, cluster_id, bytes_text(&anchor));
 	bytes_done(&anchor);
 	if (!path)

@@ -29,7 +29,7 @@ static void read_input(struct bytes *input)
 static int call(char **words, struct bytes *output, struct error *err)
 {
 	struct bytes input = BYTES_INIT;
-	struct estate *estate = NULL;
+	struct estate *estate = NULL, *regional = NULL;
 	struct ports ports;
 	int rc;
 
@@ -37,9 +37,9 @@ static int call(char **words, struct bytes *output, struct error *err)
 	read_input(&input);
 	rc = estate_open(words[0], true, NULL, &ports, &estate, err);
 	if (rc == 0)
-		rc = estate_choose_region(estate, words[1], err);
+		rc = estate_in_region(estate, words[1], &regional, err);
 	if (rc == 0)
-		rc = api_call(estate, &caller, words[2], bytes_text(&input), output, err);
+		rc = api_call(regional, &caller, words[2], bytes_text(&input), output, err);
 	estate_close(estate);
 	bytes_done(&input);
 	return rc;

@@ -45,6 +45,8 @@ static inline void close_estate(void)
 	char path[512];
 	DIR *dir;
 
+	if (estate)
+		ck_assert_int_eq(estate_in_region(estate, "us-east-1", &estate, &err), 0);
 	estate_close(estate);
 	dir = opendir(home);
 	while (dir && (entry = readdir(dir)) != NULL) {

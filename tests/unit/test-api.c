@@ -200,7 +200,7 @@ START_TEST(backups_are_changed)
 	expect("Backup.BackupState", "READY");
 	works("DescribeBackups", "{\"Shared\": true}", "");
 	expect("Backups", "[]");
-	succeed(estate_choose_region(estate, "eu-west-1", &err));
+	succeed(estate_in_region(estate, "eu-west-1", &estate, &err));
 	works("DescribeBackups", "{\"Filters\": {\"sourceBackupIds\": [\"%s\"]}}", id);
 	expect("Backups.0.TagList.0.Key", "a");
 }
@@ -437,7 +437,7 @@ START_TEST(log_is_filtered)
 	fails("ListTags", "{\"ResourceId\": \"backup-aaaaaaaaaaa\"}", ERR_API_NOT_FOUND, "");
 	machine.now += SECOND;
 	works("DescribeClusters", "{}", "");
-	succeed(estate_choose_region(estate, "eu-west-1", &err));
+	succeed(estate_in_region(estate, "eu-west-1", &estate, &err));
 	works("DescribeBackups", "{}", "");
 	ck_assert_uint_eq(read_log(&filter), 1);
 	expect_in(records[0], "errorCode", "CloudHsmResourceNotFoundException");

@@ -158,7 +158,7 @@ START_TEST(backup_must_be_the_accounts_own)
 	(void)snprintf(
 	    other, sizeof(other), "arn:aws:cloudhsm:eu-west-1:111122223333:backup/%s", backup_id);
 	refuse_arn(other, ERR_API_NOT_FOUND, "does not exist");
-	succeed(estate_choose_region(estate, "eu-west-1", &err));
+	succeed(estate_in_region(estate, "eu-west-1", &estate, &err));
 	refuse_arn(arn, ERR_API_NOT_FOUND, "does not exist");
 }
 END_TEST

@@ -201,7 +201,7 @@ START_TEST(a_backup_goes_to_another_region_and_a_clone_comes_of_it)
 	backup_view_done(&copy);
 	request.source_backup_id = id;
 	refuse_creation(&request, ERR_API_NOT_FOUND, id);
-	succeed(estate_choose_region(estate, "eu-west-1", &err));
+	succeed(estate_in_region(estate, "eu-west-1", &estate, &err));
 	request.subnet_ids = subnets;
 	request.n_subnet_ids = 1;
 	create_cluster(&request, clone);
@@ -212,14 +212,12 @@ START_TEST(a_backup_goes_to_another_region_and_a_clone_comes_of_it)
 	ck_assert(has_user(hsm.eni_ip, "alice"));
 	ck_assert_int_eq(state_of_backup(id), BACKUP_READY);
 	ck_assert_int_eq(state_of(clone), CLUSTER_ACTIVE);
-	succeed(estate_choose_region(estate, "us-east-1", &err));
+	succeed(estate_in_region(estate, "us-east-1", &estate, &err));
 	refuse(delete_hsm(clone, hsm.hsm_id), ERR_API_NOT_FOUND, clone);
-	ck_assert_int_eq(estate_choose_region(estate, "us-mars-1", &err), ERR_LAB);
 	ck_assert_int_eq(estate_in_region(estate, "us-mars-1", &view, &err), ERR_LAB);
 	succeed(estate_in_region(estate, "eu-west-1", &view, &err));
 	ck_assert_str_eq(estate_chosen_region(view), "eu-west-1");
 	ck_assert_str_eq(estate_chosen_region(estate), "us-east-1");
-	estate_close(view);
 }
 END_TEST
 

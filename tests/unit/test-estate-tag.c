@@ -162,7 +162,7 @@ START_TEST(resource_must_be_there)
 	    "does not exist");
 	refuse(estate_untag_resource(estate, "backup-aaaaaaaaaaa", keys, 1, &err),
 	    ERR_API_NOT_FOUND, "does not exist");
-	succeed(estate_choose_region(estate, "eu-west-1", &err));
+	succeed(estate_in_region(estate, "eu-west-1", &estate, &err));
 	refuse_list(cluster_id, 0, NULL, ERR_API_NOT_FOUND, "does not exist");
 }
 END_TEST

@@ -93,7 +93,7 @@ static bool pick_backup(struct backup_row *picked)
 
 static void go_to(const char *region)
 {
-	succeed(estate_choose_region(estate, region, &err));
+	succeed(estate_in_region(estate, region, &estate, &err));
 }
 
 /* The operations */

@@ -136,6 +136,7 @@ static int take_cluster(void *to, const struct cluster_view *cluster, struct err
 
 static int find_peers(struct host *host, struct peers *peers, struct error *err)
 {
+	struct estate *estate = NULL;
 	char region[REGION_MAX + 1];
 	int rc = host_open_estate(host, false, err);
 
@@ -146,9 +147,9 @@ static int find_peers(struct host *host, struct peers *peers, struct error *err)
 	if (rc == 0)
 		rc = estate_region_of(host->estate, peers->cluster_id, region, err);
 	if (rc == 0)
-		rc = estate_choose_region(host->estate, region, err);
+		rc = estate_in_region(host->estate, region, &estate, err);
 	if (rc == 0)
-		rc = estate_each_cluster(host->estate, take_cluster, peers, err);
+		rc = estate_each_cluster(estate, take_cluster, peers, err);
 	if (rc == 0 && peers->count == 0)
 		rc = error_raise(err, ERR_SDK3_ADDRESS, peers->address);
 	return rc;

@@ -64,18 +64,19 @@ static int enter_first(void *taker, const struct cluster_view *cluster, struct e
 }
 
 /* Configures a client host that has no configuration for the first cluster, if there is one. */
-static int enter_first_cluster(struct lab *lab, struct error *err)
+static int enter_first_cluster(const struct lab *lab, struct error *err)
 {
+	struct lab regional = *lab;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && estate_region_at(i); i++) {
-		rc = estate_choose_region(lab->estate, estate_region_at(i), err);
+		rc = estate_in_region(lab->estate, estate_region_at(i), &regional.estate, err);
 		if (rc == 0)
-			rc = estate_each_cluster(lab->estate, enter_first, lab, err);
+			rc = estate_each_cluster(regional.estate, enter_first, &regional, err);
 		if (rc == 0 && !config_is_template(lab->config))
 			return config_save(lab->config, NULL, err);
 	}
-	return rc == 0 ? estate_choose_region(lab->estate, estate_region_at(0), err) : rc;
+	return rc;
 }
 
 static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, struct error *err)

@@ -45,10 +45,9 @@ static void link_free(struct link *link)
 	free(link);
 }
 
-/* All of an estate: the first is a place without a login. */
-static void links_free(void *kept)
+static void links_free(void *list)
 {
-	struct link *link = kept;
+	struct link *link = *(struct link **)list;
 
 	while (link) {
 		struct link *next = link->next;
@@ -60,16 +59,11 @@ static void links_free(void *kept)
 
 static struct link **find_link(struct estate *estate, const char *id)
 {
-	struct link *first = estate_kept(estate), **at;
+	static const struct attachment_type links = {sizeof(struct link *), links_free};
+	struct link **at = estate_attachment(estate, &links);
 
-	if (!first) {
-		first = calloc(1, sizeof(*first));
-		if (!first)
-			return NULL;
-		estate_keep(estate, first, links_free);
-	}
-	for (at = &first->next; *at && strcmp((*at)->id, id) != 0; at = &(*at)->next)
-		continue;
+	while (at && *at && strcmp((*at)->id, id) != 0)
+		at = &(*at)->next;
 	return at;
 }
 

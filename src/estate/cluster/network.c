@@ -61,7 +61,7 @@ bool estate_is_region(const char *region)
 	return region_number(region) >= 0;
 }
 
-int estate_choose_region(struct estate *estate, const char *region, struct error *err)
+int estate_check_region(const char *region, struct error *err)
 {
 	if (!estate_is_region(region))
 		return error_raisef(err, ERR_LAB,
@@ -69,7 +69,6 @@ int estate_choose_region(struct estate *estate, const char *region, struct error
 		    "Name "
 		    "one with --region",
 		    region, regions[0], regions[9]);
-	memcpy(estate->region, region, strlen(region) + 1);
 	return 0;
 }
 

@@ -327,7 +327,7 @@ static int provide_state(struct key_work *work, struct error *err)
 	return 0;
 }
 
-/* Sets work->estate, which the caller closes. */
+/* Sets work->estate. */
 static int enter_region(struct estate *estate, struct key_work *work, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
@@ -352,6 +352,5 @@ int plan_provide_kms_key(
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(steps); i++)
 		rc = steps[i](&work, err);
 	json_free(work.described);
-	estate_close(work.estate);
 	return rc;
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/ports.h"
+#include "estate/private.h"
 #include "localhsm/config.h"
 #include "localhsm/lab.h"
 #include "twin/private.h"
@@ -72,17 +73,15 @@ static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 	return rc;
 }
 
-static int choose_region(struct making *making, struct twin_cluster *cluster, struct error *err)
+static void replace_unknown_region(struct twin *twin, struct twin_cluster *cluster)
 {
-	const char *region = cluster->region, *other = estate_region_at(0);
-	struct error unknown = ERROR_INIT;
+	const char *other = estate_region_at(0);
 
-	if (estate_choose_region(making->lab->estate, region, &unknown) == 0)
-		return 0;
-	twin_note(making->twin, cluster, region,
+	if (estate_is_region(cluster->region))
+		return;
+	twin_note(twin, cluster, cluster->region,
 	    "this version does not know this region; the cluster is in %s", other);
 	memcpy(cluster->region, other, strlen(other) + 1);
-	return estate_choose_region(making->lab->estate, other, err);
 }
 
 /* The private keys of users who have one registered, to sign tokens with. */
@@ -140,22 +139,24 @@ static const char *find_clone(const struct twin *twin, const struct twin_cluster
 static int make_cluster(struct making *making, struct twin_cluster *cluster, struct error *err)
 {
 	const struct twin_refusals refusals = {refuse, making->twin};
-	const struct lab *lab = making->lab;
+	struct lab lab = *making->lab;
 	char *ca_file = NULL;
-	int rc = choose_region(making, cluster, err);
+	int rc;
 
+	replace_unknown_region(making->twin, cluster);
+	rc = estate_in_region(making->lab->estate, cluster->region, &lab.estate, err);
 	if (rc == 0)
-		rc = raise_quotas(lab->estate, cluster->n_hsms, err);
+		rc = raise_quotas(lab.estate, cluster->n_hsms, err);
 	if (rc == 0)
-		rc = twin_write_cluster(lab->estate, cluster, &making->materials,
+		rc = twin_write_cluster(lab.estate, cluster, &making->materials,
 		    find_clone(making->twin, cluster), &refusals, err);
 	if (rc == 0 && making->twin->no_memory)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = twin_write_gaps(
-		    lab->estate, cluster->cluster_id, twin_count_gaps(making->twin, cluster), err);
+		    lab.estate, cluster->cluster_id, twin_count_gaps(making->twin, cluster), err);
 	if (rc == 0)
-		rc = lab_enter_cluster(lab, cluster->cluster_id, &ca_file, err);
+		rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
 	if (rc == 0 && ca_file)
 		rc = keep_file(making, ca_file, err);
 	return rc == 0 ? write_user_keys(making, cluster, err) : rc;
