@@ -98,15 +98,15 @@ static int check(const struct args *args, struct error *err)
 static int compare_snapshot(struct host *host, const char *path, struct compare_request *request,
     struct comparison *comparison, struct error *err)
 {
-	struct snapshot_look *look = NULL;
+	struct snapshot_copy copy;
 	int rc;
 
 	interrupt_hold(&host->ports);
-	rc = snapshot_look_open(host->home.estate, path, home_owner(&host->home), &host->ports,
-	    &look, &request->source_estate, err);
+	rc = snapshot_copy_open(host->home.estate, path, home_owner(&host->home), &host->ports, &copy, err);
+	request->source_estate = copy.estate;
 	if (rc == 0)
 		rc = compare_clusters(host->estate, request, comparison, err);
-	snapshot_look_close(look, request->source_estate);
+	snapshot_copy_close(&copy);
 	return rc;
 }
 

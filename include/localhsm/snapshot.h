@@ -44,15 +44,18 @@ MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     struct error *err);
 
 /*
- * estate/snapshot/inspect.c: opens the estate in a snapshot, in a directory of its own within home.
- * snapshot_look_close takes NULL, closes the estate and removes the directory. Errors as
- * snapshot_load and estate_open.
+ * Opens a temporary copy of the estate in a snapshot, in a directory of its own within home. The
+ * caller calls snapshot_copy_close, also on failure. Errors as snapshot_load and estate_open.
  */
-struct snapshot_look;
-MUST_CHECK int snapshot_look_open(const char *home, const char *path,
-    const struct file_owner *owner, const struct ports *ports, struct snapshot_look **look,
-    struct estate **estate, struct error *err);
-void snapshot_look_close(struct snapshot_look *look, struct estate *estate);
+struct snapshot_copy {
+	struct estate *estate;
+	char *directory;
+	int lock; /* the open directory, or -1 */
+};
+MUST_CHECK int snapshot_copy_open(const char *home, const char *path,
+    const struct file_owner *owner, const struct ports *ports, struct snapshot_copy *copy,
+    struct error *err);
+void snapshot_copy_close(struct snapshot_copy *copy);
 
 /* Whether a cluster is, or was, in the estate, in whatever region. */
 MUST_CHECK int estate_knows_cluster(

@@ -7,14 +7,17 @@ usage: snapshots.py [BREAKER]     (the library made from breaker.c; without it n
 """
 
 import concurrent.futures
+import fcntl
 import hashlib
 import json
 import os
 import re
 import resource
+import shutil
 import signal
 import subprocess
 import sys
+import uuid
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
@@ -25,6 +28,38 @@ BREAKER = ""
 FILE = "lab.snapshot"
 OWN = {"estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"}
 REPLACED = "was removed or replaced while it was open"
+
+
+class CompareTest(LabTest):
+    """Each comparison with a snapshot works on a temporary copy of its own."""
+
+    def setUp(self):
+        self.estate = self.lab.estate("saved")
+        self.home = self.estate.environment()["LOCALHSM_HOME"]
+
+    def is_equal(self):
+        cluster = next(iter(self.estate.clusters.values()))
+        return self.estate.run("localhsm", "compare", "--source-snapshot", FILE, "--source-cluster-id", cluster,
+                               "--destination-cluster-id", cluster, check=True).data["equal"]
+
+    def test_parallel_comparisons(self):
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            self.assertEqual(list(pool.map(lambda _: self.is_equal(), range(16))), [True] * 16)
+        self.assertLessEqual(set(os.listdir(self.home)), OWN)
+
+    def test_only_abandoned_copies_are_removed(self):
+        copy = os.path.join(self.home, f"snapshot-copy-{uuid.uuid4()}")
+        shutil.copytree(self.home, os.path.join(copy, "inner"))
+        os.symlink(self.estate.work, os.path.join(copy, "link"))
+        os.mkdir(os.path.join(self.home, "snapshot-copy-mine"))
+        lock = os.open(copy, os.O_RDONLY)
+        self.addCleanup(os.close, lock)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        self.assertTrue(self.is_equal())
+        self.assertCountEqual(os.listdir(copy), ["inner", "link"])
+        fcntl.flock(lock, fcntl.LOCK_UN)
+        self.assertTrue(self.is_equal())
+        self.assertEqual(set(os.listdir(self.home)) - OWN, {"snapshot-copy-mine"})
 
 
 class ClientHostTest(LabTest):
