@@ -114,6 +114,32 @@ START_TEST(calls_at_once_keep_to_their_regions)
 }
 END_TEST
 
+static int released;
+
+static void release(void *state)
+{
+	released += *(const int *)state;
+}
+
+START_TEST(attachments_are_kept_by_type_for_all_regions)
+{
+	static const struct attachment_type types[] = {
+	    {sizeof(int), release}, {sizeof(int), release}};
+	struct estate *regional = NULL;
+	int *first = estate_attachment(estate, &types[0]);
+	int *second = estate_attachment(estate, &types[1]);
+
+	ck_assert(first && second && first != second);
+	*first += 1;
+	*second += 2;
+	succeed(estate_in_region(estate, "eu-west-1", &regional, &err));
+	ck_assert_ptr_eq(estate_attachment(regional, &types[0]), first);
+	estate_close(estate);
+	estate = NULL;
+	ck_assert_int_eq(released, 3);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("api-call");
@@ -123,6 +149,7 @@ int main(void)
 	tcase_add_test(cases, calls_leave_no_region_behind);
 	tcase_add_test(cases, trees_are_checked_as_texts_are);
 	tcase_add_test(cases, calls_at_once_keep_to_their_regions);
+	tcase_add_test(cases, attachments_are_kept_by_type_for_all_regions);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }
