@@ -3,7 +3,7 @@
 
 #include "libraries/openssl/login.h"
 #include "localhsm/application.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <errno.h>
 #include <fcntl.h>

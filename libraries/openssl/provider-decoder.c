@@ -5,7 +5,7 @@
  */
 #include "libraries/openssl/provider.h"
 
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <openssl/asn1t.h>
 #include <openssl/core_object.h>

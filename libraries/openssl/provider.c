@@ -3,7 +3,7 @@
 
 #include "libraries/openssl/ec-guard.h"
 #include "localhsm/config.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <openssl/provider.h>
 #include <pthread.h>

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "libraries/openssl/hsm.h"
 #include "localhsm/application.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 #include "localhsm/key-numbers.h"
 
 #include <inttypes.h>

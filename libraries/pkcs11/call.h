@@ -7,7 +7,7 @@
 
 #include "libraries/pkcs11/lock.h"
 #include "libraries/pkcs11/module.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 /* Whether C_Initialize was called, in this process. */
 bool call_is_open(void);

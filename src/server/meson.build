@@ -1,7 +1,7 @@
 # The endpoint of localhsm serve.
 
 sources = files(
-  'answer.c',
+  'aws.c',
   'server.c',
 )
 server = static_library('server', sources, dependencies: [microhttpd, threads], kwargs: layer)

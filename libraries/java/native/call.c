@@ -1,7 +1,7 @@
 /* The table of operations, and what goes before and after each. */
 #include "libraries/java/native/call.h"
 
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <jni.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
  * the process is seen, and none is changed. OpenSSL's error queue is empty after guest_enter, and
  * guest_leave restores its entries and marks.
  */
-#ifndef LOCALHSM_GUEST_H
-#define LOCALHSM_GUEST_H
+#ifndef LOCALHSM_CRYPTO_CONTEXT_H
+#define LOCALHSM_CRYPTO_CONTEXT_H
 
 #include "base/attributes.h"
 

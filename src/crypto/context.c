@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "crypto/private.h"
-#include "localhsm/guest.h"
+#include "localhsm/crypto-context.h"
 
 #include <openssl/crypto.h>
 
