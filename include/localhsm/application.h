@@ -1,6 +1,7 @@
 /*
- * The connection of an application to one cluster, shared by all its threads: what the libraries for
- * Java and OpenSSL have in common. Calls are made between guest_enter and guest_leave.
+ * The connection of an application to one cluster, shared by all its threads: what the libraries
+ *for Java and OpenSSL have in common. Calls are made between crypto_context_enter and
+ *crypto_context_leave.
  *
  *	application_init(&application, find_prefix, CONFIG_JCE);
  *	rc = application_open(&application, &err);
@@ -14,6 +15,7 @@
 #define LOCALHSM_APPLICATION_H
 
 #include "base/attributes.h"
+#include "base/revision.h"
 #include "localhsm/client.h"
 #include "localhsm/host.h"
 #include "localhsm/use-cache.h"
@@ -25,7 +27,7 @@ struct application {
 	pthread_mutex_t lock;
 	struct host host;
 	struct connection *connection; /* NULL: not open */
-	struct client_sight sight;
+	struct revision revision;
 	/* Cleared when the estate changes. After a change to a session key the caller clears it. */
 	struct use_cache keys;
 };
@@ -42,8 +44,8 @@ MUST_CHECK int application_open(struct application *application, struct error *e
 void application_close(struct application *application);
 
 /*
- * Takes the lock of an open application, also when it fails, and connects to the HSMs that there are
- * now. Errors as client_connect.
+ * Takes the lock of an open application, also when it fails, and connects to the HSMs that there
+ * are now. Errors as client_connect.
  */
 MUST_CHECK int application_enter(struct application *application, struct error *err);
 void application_leave(struct application *application);

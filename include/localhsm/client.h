@@ -1,6 +1,7 @@
 /*
- * The client: what cloudhsm-cli is. It reads the configuration of a client host, connects to the HSMs
- * of the clusters named there, logs in to each cluster and holds the session keys of its logins.
+ * The client: what cloudhsm-cli is. It reads the configuration of a client host, connects to the
+ * HSMs of the clusters named there, logs in to each cluster and holds the session keys of its
+ * logins.
  *
  * Calls of one client must not overlap: threads that share one hold a lock of their own around each
  * call. A connection belongs to its client.
@@ -16,6 +17,7 @@
 
 struct error;
 struct ports;
+struct revision;
 struct secret;
 struct estate;
 struct config;
@@ -26,7 +28,8 @@ struct store;
 /* config, store and ports are borrowed and must outlive the client. */
 MUST_CHECK int client_new(struct store *store, const struct config *config,
     const struct ports *ports, struct client **client, struct error *err);
-/* The certificate of the CA, for callers that have it in memory and not in the file of the configuration. Borrowed. */
+/* The certificate of the CA, for callers that have it in memory and not in the file of the
+ * configuration. Borrowed. */
 void client_trust(struct client *client, const char *anchor);
 /* Ends all logins and wipes their session keys. Takes NULL. */
 void client_free(struct client *client);
@@ -41,32 +44,29 @@ MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
     struct connection **connection, struct error *err);
 
 /*
- * For callers that keep what they have read: client_look comes before they read it, and client_is_same
- * tells for how long it holds: until anybody changes anything. client_is_settled tells whether something has fallen
- * due. Together they take a few microseconds.
+ * For callers that cache what they read: take the revision before reading. The cache is valid while
+ * the revision is current and the client is settled. Both checks take microseconds.
  */
-struct client_sight {
-	bool is_known;
-	unsigned char seen[48];
-};
-void client_look(struct client *client, struct client_sight *sight);
-bool client_is_same(struct client *client, const struct client_sight *sight);
-/* The part that any thread may ask, at any time while the client is open: both must be true. */
+void client_revision(struct client *client, struct revision *revision);
+bool client_is_current(struct client *client, const struct revision *revision);
+/* Whether nothing has fallen due. Any thread may ask, at any time while the client is open. */
 bool client_is_settled(struct client *client);
 
 /* "" for a cluster that was configured by address and not by id. Borrowed. */
 const char *connection_cluster_id(const struct connection *connection);
 
-/* ERR_CREDENTIALS (also for a missing user, and one whom any HSM has locked), ERR_ALREADY_LOGGED_IN. */
+/* ERR_CREDENTIALS (also for a missing user, and one whom any HSM has locked),
+ * ERR_ALREADY_LOGGED_IN. */
 MUST_CHECK int client_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
 /* Ends the login and its session keys. ERR_NOT_LOGGED_IN. */
 MUST_CHECK int client_logout(struct connection *connection, struct error *err);
 
 /*
- * What of a login or a change has not reached every HSM since client_connect, with what to do; for the
- * caller to free(), NULL if there is nothing to say. *passes: nothing is to be done, and nothing was
- * changed: HSMs were out of reach at a login, and are logged in to as soon as they answer.
+ * What of a login or a change has not reached every HSM since client_connect, with what to do; for
+ * the caller to free(), NULL if there is nothing to say. *passes: nothing is to be done, and
+ * nothing was changed: HSMs were out of reach at a login, and are logged in to as soon as they
+ * answer.
  */
 char *connection_take_warning(struct connection *connection, bool *passes);
 
@@ -78,8 +78,8 @@ enum user_role connection_role(const struct connection *connection);
 const char *connection_username(const struct connection *connection);
 
 /* Sets the first admin's password. ERR_ALREADY_ACTIVATED; needs no login. */
-MUST_CHECK int client_activate(struct connection *connection, const struct secret *password,
-    struct error *err);
+MUST_CHECK int client_activate(
+    struct connection *connection, const struct secret *password, struct error *err);
 
 /* Whether any HSM of the connection is an hsm1.medium. */
 bool connection_has_hsm1(const struct connection *connection);
@@ -92,7 +92,7 @@ struct hsm_info {
 	char firmware_id[48], fips_state[64];
 };
 /* One entry for each HSM that answers; *infos is the caller's, to be freed with free(). */
-MUST_CHECK int client_hsm_info(struct connection *connection, struct hsm_info **infos,
-    size_t *count, struct error *err);
+MUST_CHECK int client_hsm_info(
+    struct connection *connection, struct hsm_info **infos, size_t *count, struct error *err);
 
 #endif

@@ -89,7 +89,8 @@ static int refer_to(
 	return 0;
 }
 
-/* Whether a simulated HSM is at work in this thread, for any library of ours: see guest.h. */
+/* Whether a simulated HSM is at work in this thread, for any library of ours: see crypto-context.h.
+ */
 static bool is_inside_hsm(void)
 {
 	return OSSL_LIB_CTX_set0_default(NULL) != OSSL_LIB_CTX_get0_global_default();

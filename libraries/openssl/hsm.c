@@ -65,7 +65,8 @@ static void start(void)
 	/* For disconnect to keep. The first request reports a failure. */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
-	is_started = hsm_result(guest_start(&err), &err) && hsm_result(login_start(&err), &err) &&
+	is_started = hsm_result(crypto_context_start(&err), &err) &&
+		     hsm_result(login_start(&err), &err) &&
 		     pthread_atfork(close_gate, leave_gate, begin_child) == 0;
 }
 
@@ -74,7 +75,7 @@ bool hsm_start(void)
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 	/* Not inside pthread_once: the configuration may load this library, too. */
-	guest_load_config();
+	crypto_context_load_config();
 	pthread_once(&once, start);
 	return is_started;
 }
@@ -114,7 +115,7 @@ static int reconnect(struct error *err)
 
 int hsm_probe(struct error *err)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	int rc = 0;
 
 	close_gate();
@@ -126,7 +127,7 @@ int hsm_probe(struct error *err)
 			disconnect(true);
 	}
 	leave_gate();
-	guest_leave(before);
+	crypto_context_leave(before);
 	return rc;
 }
 
@@ -166,7 +167,7 @@ typedef int job_fn(void *job, struct error *err);
 /* A job that finds the estate replaced, as by a snapshot, runs again on the new one. */
 static int run(job_fn *work, void *job, struct error *err)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	int rc = ERR_ESTATE_REPLACED;
 
 	for (int attempt = 0; attempt < 2 && rc == ERR_ESTATE_REPLACED; attempt++) {
@@ -177,7 +178,7 @@ static int run(job_fn *work, void *job, struct error *err)
 			is_open = false;
 		leave_gate();
 	}
-	guest_leave(before);
+	crypto_context_leave(before);
 	return rc;
 }
 

@@ -41,7 +41,7 @@ static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_
 	char *label = NULL, *header = NULL;
 	unsigned char *der = NULL;
 	long len = 0;
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	bool is_ours = stream && PEM_read_bio(stream, &label, &header, &der, &len) &&
 		       strcmp(label, KEY_REFERENCE_LABEL) == 0;
 	int type = OSSL_OBJECT_PKEY, ok;
@@ -51,7 +51,7 @@ static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_
 	    OSSL_PARAM_END,
 	};
 
-	guest_leave(before);
+	crypto_context_leave(before);
 	BIO_free(stream);
 	ok = !is_ours || take(params, context);
 	OPENSSL_free(label);
@@ -104,7 +104,7 @@ static struct provided_key *read_key(enum kind kind, const unsigned char *der, l
 
 static struct provided_key *read_stream(const struct decoder *decoder, OSSL_CORE_BIO *in)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	BIO *stream = BIO_new_from_core_bio(decoder->streams, in);
 	ASN1_STRING *der =
 	    stream ? ASN1_item_d2i_bio(ASN1_ITEM_rptr(ASN1_SEQUENCE), stream, NULL) : NULL;
@@ -114,7 +114,7 @@ static struct provided_key *read_stream(const struct decoder *decoder, OSSL_CORE
 
 	ASN1_STRING_clear_free(der);
 	BIO_free(stream);
-	guest_leave(before);
+	crypto_context_leave(before);
 	return key;
 }
 

@@ -98,12 +98,12 @@ static void offer_kind(struct offer *offer, size_t kind)
 
 static void prepare(void)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	OSSL_ALGORITHM *decoder = &decoders[1];
 
 	software.library = OSSL_LIB_CTX_set0_default(NULL);
 	default_provider = OSSL_PROVIDER_load(software.library, "default");
-	guest_leave(before);
+	crypto_context_leave(before);
 	if (!default_provider)
 		return;
 	legacy_keys_accept();

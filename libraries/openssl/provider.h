@@ -30,7 +30,8 @@ extern const char *const kind_names[KINDS];
 /* Above the number of every function that is wrapped. */
 #define FUNCTIONS_MAX 64
 
-/* The default provider, in the library context of guest.h. Its functions are indexed by number. */
+/* The default provider, in the library context of crypto-context.h. Its functions are indexed by
+ * number. */
 struct software {
 	OSSL_LIB_CTX *library;
 	void *provider;

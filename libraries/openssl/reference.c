@@ -19,7 +19,7 @@
 static struct finding {
 	struct reference reference;
 	struct referred_key key;
-	struct client_sight sight;
+	struct revision revision;
 	bool is_found;
 } findings[USE_CACHE_MAX];
 static size_t next_finding;
@@ -39,10 +39,10 @@ bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uin
 int reference_set_public(
     struct reference *reference, const void *half, size_t len, struct error *err)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	int rc = digest_whole(HASH_SHA512, half, len, reference->public_digest, err);
 
-	guest_leave(before);
+	crypto_context_leave(before);
 	reference->public_len = len;
 	return rc;
 }
@@ -150,19 +150,17 @@ static struct finding *finding_of(const struct reference *reference)
 
 static int refresh(struct application *application, struct finding *finding, struct error *err)
 {
-	const struct client_sight *now = &application->sight;
 	int rc;
 
-	if (now->is_known && finding->sight.is_known &&
-	    memcmp(now->seen, finding->sight.seen, sizeof(now->seen)) == 0)
+	if (revision_equal(&finding->revision, &application->revision))
 		return 0;
 	finding->is_found = false;
-	finding->sight.is_known = false;
+	finding->revision.is_known = false;
 	rc = try_key(application->connection, finding->key.handle, finding, err);
 	if (rc == 0 && !finding->is_found)
 		rc = try_all(application, finding, err);
 	if (rc == 0)
-		finding->sight = *now;
+		finding->revision = application->revision;
 	return rc;
 }
 

@@ -39,7 +39,7 @@ CK_RV call_leave(const char *name, void *before, CK_RV code)
 	if (module.is_open && (code != CKR_OK || module.tells_all))
 		log_return(name, code);
 	lock_leave();
-	guest_leave(before);
+	crypto_context_leave(before);
 	return code;
 }
 

@@ -13,7 +13,8 @@
 bool call_is_open(void);
 /* Takes the lock. begins: a request, and not the rest of one. */
 CK_RV call_enter(CK_SESSION_HANDLE handle, bool begins, struct session **session);
-/* Whatever a function begins with, it ends with this; before is of guest_enter. Returns code. */
+/* Whatever a function begins with, it ends with this; before is of crypto_context_enter. Returns
+ * code. */
 CK_RV call_leave(const char *name, void *before, CK_RV code);
 /* No other thread is in the engine while a process forks: the child finds all of it in order. */
 void call_watch_forks(void);
@@ -21,7 +22,7 @@ void call_watch_forks(void);
 /* The body of a function that needs the module, or a session of it: expression is what it does. */
 #define WITH_MODULE(expression)                                                                    \
 	do {                                                                                       \
-		void *before = guest_enter();                                                      \
+		void *before = crypto_context_enter();                                             \
                                                                                                    \
 		lock_enter();                                                                      \
 		return call_leave(__func__, before,                                                \
@@ -35,7 +36,7 @@ void call_watch_forks(void);
 
 #define IN_SESSION(handle, begins, expression)                                                     \
 	do {                                                                                       \
-		void *before = guest_enter();                                                      \
+		void *before = crypto_context_enter();                                             \
 		struct session *s = NULL;                                                          \
 		CK_RV code = call_enter((handle), (begins), &s);                                   \
 		return call_leave(__func__, before, code == CKR_OK ? (expression) : code);         \

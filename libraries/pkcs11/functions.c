@@ -29,9 +29,9 @@ EXPORTED_CALL C_Initialize(void *args)
 	if (code != CKR_OK)
 		return code;
 	call_watch_forks();
-	if (guest_start(&err) != 0)
+	if (crypto_context_start(&err) != 0)
 		return CKR_HOST_MEMORY;
-	before = guest_enter();
+	before = crypto_context_enter();
 	lock_enter();
 	if (call_is_open())
 		return call_leave(__func__, before, CKR_CRYPTOKI_ALREADY_INITIALIZED);
@@ -49,14 +49,14 @@ static CK_RV finalize(const void *reserved)
 
 EXPORTED_CALL C_Finalize(void *reserved)
 {
-	void *before = guest_enter();
+	void *before = crypto_context_enter();
 	CK_RV code;
 
 	lock_enter();
 	code = call_leave(
 	    __func__, before, call_is_open() ? finalize(reserved) : CKR_CRYPTOKI_NOT_INITIALIZED);
 	if (code == CKR_OK)
-		guest_end();
+		crypto_context_end();
 	return code;
 }
 

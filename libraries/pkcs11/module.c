@@ -40,10 +40,10 @@ void module_refresh(bool is_settled)
 {
 	const struct config *config = module.host.config;
 
-	if (is_settled && client_is_same(module.host.client, &module.sight))
+	if (is_settled && client_is_current(module.host.client, &module.revision))
 		return;
 	held_forget();
-	client_look(module.host.client, &module.sight);
+	client_revision(module.host.client, &module.revision);
 	for (size_t i = 0; i < module.n_slots; i++) {
 		const char *id = module.n_slots > 1 ? config_cluster_id(config, i) : NULL;
 		struct error err = ERROR_INIT;

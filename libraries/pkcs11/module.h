@@ -7,6 +7,7 @@
 #define LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 
 #include "base/attributes.h"
+#include "base/revision.h"
 #include "base/error.h"
 #include "libraries/pkcs11/cryptoki.h"
 #include "localhsm/certificate.h"
@@ -82,7 +83,7 @@ struct module {
 	struct use_cache held;
 	uint64_t changes; /* how often all that was known was let go of */
 	/* When all that is known was known: see module_refresh. */
-	struct client_sight sight;
+	struct revision revision;
 };
 extern struct module module;
 

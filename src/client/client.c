@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/files.h"
+#include "base/revision.h"
 #include "crypto/crypto.h"
 
 #include <stdlib.h>
@@ -61,18 +62,14 @@ void client_free(struct client *client)
 	free(client);
 }
 
-void client_look(struct client *client, struct client_sight *sight)
+void client_revision(struct client *client, struct revision *revision)
 {
-	struct store_sight seen;
-
-	store_look(client->store, &seen);
-	sight->is_known = seen.is_known;
-	memcpy(sight->seen, seen.seen, sizeof(sight->seen));
+	store_revision(client->store, revision);
 }
 
-bool client_is_same(struct client *client, const struct client_sight *sight)
+bool client_is_current(struct client *client, const struct revision *revision)
 {
-	struct store_sight seen = {.is_known = sight->is_known};
+	struct revision now;
 
 	/* Whether a certificate counts changes with time alone; and a slow HSM is late each time.
 	 */
@@ -81,8 +78,8 @@ bool client_is_same(struct client *client, const struct client_sight *sight)
 		    connection_is_slow(&client->connections[i]))
 			return false;
 	}
-	memcpy(seen.seen, sight->seen, sizeof(seen.seen));
-	return store_is_same(client->store, &seen);
+	store_revision(client->store, &now);
+	return revision_equal(&now, revision);
 }
 
 bool client_is_settled(struct client *client)

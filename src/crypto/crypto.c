@@ -20,7 +20,7 @@
 
 void crypto_start(void)
 {
-	if (crypto_is_guest())
+	if (crypto_has_own_context())
 		return;
 	/* OpenSSL itself remembers that this was done. */
 	OPENSSL_init_crypto(

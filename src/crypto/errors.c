@@ -95,7 +95,7 @@ void crypto_return_error_queue(void)
 
 static bool is_queue_ours(void)
 {
-	return depth > 0 || !crypto_is_guest();
+	return depth > 0 || !crypto_has_own_context();
 }
 
 unsigned long crypto_first_error(void)

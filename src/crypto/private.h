@@ -24,8 +24,8 @@ struct secret;
  * machine's openssl.cnf, which costs time and may change what the algorithms are.
  */
 void crypto_start(void);
-/* guest.c: whether this process is somebody else's. */
-bool crypto_is_guest(void);
+/* context.c: whether this process is somebody else's. */
+bool crypto_has_own_context(void);
 /* ERR_CRYPTO naming what failed, or ERR_MEMORY where that was the reason. Empties OpenSSL's queue.
  */
 int crypto_fail(struct error *err, const char *what);

@@ -30,7 +30,7 @@ void application_close(struct application *application)
 {
 	use_cache_clear(&application->keys);
 	application->connection = NULL;
-	application->sight.is_known = false;
+	application->revision.is_known = false;
 	host_close(&application->host);
 }
 
@@ -43,13 +43,13 @@ int application_enter(struct application *application, struct error *err)
 	int rc;
 
 	pthread_mutex_lock(&application->lock);
-	if (is_settled && client_is_same(client, &application->sight))
+	if (is_settled && client_is_current(client, &application->revision))
 		return 0;
 	use_cache_clear(&application->keys);
-	client_look(client, &application->sight);
+	client_revision(client, &application->revision);
 	rc = client_connect(client, NULL, &same, err);
 	if (rc != 0)
-		application->sight.is_known = false;
+		application->revision.is_known = false;
 	return rc;
 }
 

@@ -23,6 +23,7 @@ struct db_rows; /* a statement that is running */
 struct error;
 struct file_owner;
 struct ports;
+struct revision;
 
 struct db_place {
 	const char *home;
@@ -73,12 +74,8 @@ MUST_CHECK int db_stands(struct db *db, struct error *err);
  */
 MUST_CHECK int db_changes(struct db *db, int64_t *own, int64_t *others, struct error *err);
 int64_t db_own_changes(struct db *db);
-/*
- * Copies what every commit changes, in any process, without a lock: nothing was committed as long
- * as it stays the same. False if that cannot be told.
- */
-#define DB_GLANCE_LEN 48
-bool db_glance(struct db *db, unsigned char seen[DB_GLANCE_LEN]);
+/* Takes no lock. The revision is unknown if the driver cannot read it. */
+void db_revision(struct db *db, struct revision *revision);
 
 /* Statements */
 

@@ -3,10 +3,6 @@
 
 #include "store/private.h"
 
-#include <string.h>
-
-_Static_assert(sizeof(((struct store_sight *)0)->seen) == DB_GLANCE_LEN, "one length for both");
-
 static int fill(struct store *store, struct store_mark *mark, struct error *err)
 {
 	int rc = db_changes(store->db, &mark->own, &mark->others, err);
@@ -21,12 +17,12 @@ void mark_skip(struct store *store, int64_t before)
 	store->calm_changes += db_own_changes(store->db) - before;
 }
 
-void store_look(struct store *store, struct store_sight *sight)
+void store_revision(struct store *store, struct revision *revision)
 {
-	sight->is_known = db_glance(store->db, sight->seen);
+	db_revision(store->db, revision);
 }
 
-/* What is due has been asked in the transaction that followed store_look. */
+/* What is due has been asked in the transaction that followed store_revision. */
 static bool is_due(struct store *store)
 {
 	const struct ports *ports = store->ports;
@@ -42,16 +38,6 @@ bool store_is_settled(struct store *store)
 	struct error replaced = ERROR_INIT;
 
 	return !is_due(store) && db_in_place(store->db, &replaced) == 0;
-}
-
-bool store_is_same(struct store *store, const struct store_sight *sight)
-{
-	struct store_sight now;
-
-	if (!sight->is_known)
-		return false;
-	store_look(store, &now);
-	return now.is_known && memcmp(now.seen, sight->seen, sizeof(now.seen)) == 0;
 }
 
 int store_is_unchanged(

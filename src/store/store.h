@@ -21,6 +21,7 @@ struct bytes;
 struct error;
 struct file_owner;
 struct ports;
+struct revision;
 struct secret;
 struct store;
 
@@ -78,18 +79,12 @@ MUST_CHECK int store_is_unchanged(
     struct store *store, struct store_mark *mark, bool *unchanged, struct error *err);
 
 /*
- * The same for callers that keep what they have read from one transaction to the next, in a few
- * microseconds: store_look before they read, and then store_is_same for as long as nobody has
- * changed anything, this process included, and nothing has become due.
+ * For callers that cache rows between transactions: take the revision before reading. The rows are
+ * valid while the revision stays equal and the store is settled. Both checks take microseconds.
  */
-struct store_sight {
-	bool is_known;
-	unsigned char seen[48];
-};
-void store_look(struct store *store, struct store_sight *sight);
-bool store_is_same(struct store *store, const struct store_sight *sight);
+void store_revision(struct store *store, struct revision *revision);
 /*
- * And whether nothing has fallen due since then, and the estate is still in its place. Any thread
+ * Whether nothing has fallen due since that read, and the estate is still in its place. Any thread
  * may ask, at any time while the store is open.
  */
 bool store_is_settled(struct store *store);

@@ -92,10 +92,10 @@ static int run(const struct operation *operation, struct call *call)
 		pthread_rwlock_wrlock(&calls);
 	else
 		pthread_rwlock_rdlock(&calls);
-	before = guest_enter();
+	before = crypto_context_enter();
 	rc = operation->need >= NEEDS_SESSION ? run_in_session(operation, call)
 					      : operation->run(call);
-	guest_leave(before);
+	crypto_context_leave(before);
 	pthread_rwlock_unlock(&calls);
 	return rc;
 }
@@ -133,10 +133,10 @@ void call_end_all(void)
 	clock_gettime(CLOCK_REALTIME, &limit);
 	limit.tv_sec += END_WAIT_SECONDS;
 	if (pthread_rwlock_timedwrlock(&calls, &limit) == 0) {
-		void *before = guest_enter();
+		void *before = crypto_context_enter();
 
 		session_close_all();
-		guest_leave(before);
+		crypto_context_leave(before);
 	}
 	scratch_remove_all();
 }

@@ -16,7 +16,8 @@ JNIEXPORT jbyteArray JNICALL Java_localhsm_internal_Native_run(
  */
 JNIEXPORT jint JNICALL JNI_OnLoad(JavaVM *vm UNUSED, void *reserved UNUSED)
 {
-	return guest_start(NULL) == 0 && atexit(call_end_all) == 0 ? JNI_VERSION_10 : JNI_ERR;
+	return crypto_context_start(NULL) == 0 && atexit(call_end_all) == 0 ? JNI_VERSION_10
+									    : JNI_ERR;
 }
 
 /* Returns null when memory runs out. */

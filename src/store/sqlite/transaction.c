@@ -1,6 +1,8 @@
 /* Transactions of SQLite, and what is done when the disk refuses a commit. */
 #include "store/sqlite/private.h"
 
+#include "base/revision.h"
+
 #include <stdio.h>
 
 static int set_flush(struct db *db, bool flush, struct error *err)
@@ -129,15 +131,13 @@ int db_changes(struct db *db, int64_t *own, int64_t *others, struct error *err)
  * The header of the index of the write-ahead log, which the format of SQLite's WAL mode describes:
  * it counts the commits, and has the log's checksum.
  */
-bool db_glance(struct db *db, unsigned char seen[DB_GLANCE_LEN])
+void db_revision(struct db *db, struct revision *revision)
 {
 	const volatile unsigned char *index = vfs_wal_index(&db->vfs);
 
-	if (!index)
-		return false;
-	for (size_t i = 0; i < DB_GLANCE_LEN; i++)
-		seen[i] = index[i];
-	return true;
+	revision->is_known = index != NULL;
+	for (size_t i = 0; index && i < REVISION_SIZE; i++)
+		revision->opaque[i] = index[i];
 }
 
 int64_t db_own_changes(struct db *db)
