@@ -85,6 +85,7 @@ struct host {
 	const char *program; /* whose configuration it is: see config.h; NULL: cloudhsm-cli's */
 	struct home home;    /* its paths are NULL until they are needed */
 	struct config *config;
+	bool is_config_adopted;
 	struct client_log *log;
 	struct estate *estate;
 	struct client *client;
@@ -95,6 +96,11 @@ struct host {
 void host_init(struct host *host, host_prefix_fn *find_prefix);
 /* Closes all that is open, so that it can be opened again. The ports stay, except the log's. */
 void host_close(struct host *host);
+/*
+ * Prepares to open the same directories again, after ERR_ESTATE_REPLACED or a fork. It is like
+ * host_close, but keeps the home, and an adopted configuration with its log.
+ */
+void host_reset(struct host *host);
 
 /*
  * The functions below leave open what is open already.

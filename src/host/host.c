@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 void host_init(struct host *host, host_prefix_fn *find_prefix)
 {
@@ -32,15 +33,26 @@ static void close_log(struct host *host)
 	host->log = NULL;
 }
 
-void host_close(struct host *host)
+void host_reset(struct host *host)
 {
 	client_free(host->client);
 	host->client = NULL;
 	estate_close(host->estate);
 	host->estate = NULL;
+	/* A daemon may have given up root since it found its home. */
+	if (geteuid() != 0)
+		host->home.has_owner = false;
+	if (host->is_config_adopted)
+		return;
 	close_log(host);
 	config_free(host->config);
 	host->config = NULL;
+}
+
+void host_close(struct host *host)
+{
+	host->is_config_adopted = false;
+	host_reset(host);
 	home_done(&host->home);
 }
 
@@ -186,6 +198,7 @@ void host_adopt_config(struct host *host, struct config *config)
 	const char *ignored = NULL;
 
 	host->config = config;
+	host->is_config_adopted = true;
 	open_log(host, &ignored);
 }
 

@@ -2,6 +2,8 @@
 
 sources = files(
   'aws.c',
+  'metrics.c',
+  'routes.c',
   'server.c',
 )
 server = static_library('server', sources, dependencies: [microhttpd, threads], kwargs: layer)

@@ -35,7 +35,21 @@ struct answer {
 	const char *type;
 };
 
+/* routes.c */
+
 /* Answers a complete request. The caller frees the body of the answer. */
 void server_answer(struct host *host, const struct request *request, struct answer *answer);
+/* Answers {"__type":type,member:text}. An empty text is left out, as AWS does. */
+void answer_error(
+    struct answer *answer, unsigned status, const char *type, const char *member, const char *text);
+/* The same with the usual member, "message". */
+void answer_refuse(struct answer *answer, unsigned status, const char *type, const char *text);
+
+/*
+ * A handler fills the answer, also when it fails, and returns the engine's error or 0. After
+ * ERR_ESTATE_REPLACED it is called once more, and host_open_estate then opens the new estate.
+ */
+typedef int handler_fn(struct host *host, const struct request *request, struct answer *answer);
+handler_fn handle_aws, handle_metrics;
 
 #endif

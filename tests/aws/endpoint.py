@@ -169,6 +169,12 @@ class ServerTest(EndpointTest):
         self.assertEqual((0, 1024), (values["HsmUnhealthy"], values["HsmUsersMax"]))
         self.assertTrue(shown.endswith("# EOF\n"))
 
+    def test_metrics_after_snapshot_load(self):
+        saved = self.estate.path("metrics.snapshot")
+        self.estate.lab_command("snapshot", "save", saved)
+        self.estate.lab_command("snapshot", "load", saved, "--replace")
+        self.test_metrics()
+
     # Starting and ending
 
     def test_killed(self):
