@@ -1,20 +1,27 @@
 /*
- * The connection of an application to one cluster, shared by all its threads: what the libraries
- *for Java and OpenSSL have in common. Calls are made between crypto_context_enter and
- *crypto_context_leave.
+ * The connection of an application to its clusters, shared by all its threads. The libraries for
+ * PKCS #11, OpenSSL and Java make each request like this, inside the context of crypto-context.h:
  *
- *	application_init(&application, find_prefix, CONFIG_JCE);
- *	rc = application_open(&application, &err);
- *	…
+ *	application_begin(&application);
  *	rc = application_enter(&application, &err);
  *	if (rc == 0)
- *		rc = key_find(application.connection, …);
- *	application_leave(&application);
+ *		rc = use_cache_open(&application.keys, application.connection, …);
+ *	application_unlock(&application);
+ *	… use the key, in parallel with other threads …
+ *	application_note_result(&application, rc);
+ *	application_end(&application);
+ *
+ * There are two locks. Requests share the gate from begin to end; opening, closing and fork() take
+ * it exclusively. Inside the gate, the mutex lets one thread at a time use the client and the log.
+ *
+ * A replaced estate, as after a snapshot is loaded, is opened again. Logins and session keys do not
+ * carry over: the new estate may have other clusters, users and passwords.
  */
 #ifndef LOCALHSM_APPLICATION_H
 #define LOCALHSM_APPLICATION_H
 
 #include "base/attributes.h"
+#include "base/error.h"
 #include "base/revision.h"
 #include "localhsm/client.h"
 #include "localhsm/host.h"
@@ -22,35 +29,73 @@
 
 #include <pthread.h>
 
+/* What differs between the libraries. The callbacks may be NULL. */
+struct application_options {
+	const char *program; /* whose configuration it reads; see config.h */
+	host_prefix_fn *find_prefix;
+	bool uses_all_clusters;   /* otherwise the configuration must have only one */
+	bool follows_environment; /* each opening reads LOCALHSM_HOME again, if it is set */
+	void (*on_refresh)(void); /* the estate may have changed: drop what was read */
+	void (*on_close)(void);   /* drop what refers to the connections */
+};
+
+struct application_cluster {
+	struct connection *connection;
+	struct error error; /* of the last attempt to connect; its code is 0 after a success */
+};
+
 /* Must stay where it is. */
 struct application {
-	pthread_mutex_t lock;
+	struct application_options options;
+	pthread_rwlock_t gate;
+	pthread_mutex_t mutex;
+	_Atomic bool is_usable; /* it is open, in this process, and the estate was not replaced */
+	bool is_inherited;      /* the process has forked since it was opened */
 	struct host host;
-	struct connection *connection; /* NULL: not open */
+	struct application_cluster *clusters; /* in the order of the configuration */
+	size_t n_clusters;                    /* 0 unless it is open */
+	struct connection *connection;        /* that of the first cluster */
 	struct revision revision;
 	/* Cleared when the estate changes. After a change to a session key the caller clears it. */
 	struct use_cache keys;
 };
 
-/* program: whose configuration it reads; see config.h. */
-void application_init(
-    struct application *application, host_prefix_fn *find_prefix, const char *program);
+void application_init(struct application *application, const struct application_options *options);
+/* Makes fork() wait for requests. For one static application in a library. False without memory. */
+bool application_watch_forks(struct application *application);
+
+/* Take and release the gate. */
+void application_begin(struct application *application);
+void application_begin_exclusive(struct application *application);
+void application_end(struct application *application);
+
+/* The next three need the gate exclusively, unless no other thread knows the application. */
+
 /*
- * Connects, unless it is connected. CLOUDHSM_CONFIG_FILENAME can name the configuration. Errors as
- * host_open_client and client_connect; the log stays open for them.
+ * Resets the application and connects. CLOUDHSM_CONFIG_FILENAME can name the configuration. Errors
+ * as host_open_client and client_connect; the log stays open for them.
  */
 MUST_CHECK int application_open(struct application *application, struct error *err);
-/* Ends the login. It can be opened again. No other thread may be using it. */
+/* End the logins, and then do as host_reset and host_close. They write nothing to the estate. */
+void application_reset(struct application *application);
 void application_close(struct application *application);
 
 /*
- * Takes the lock of an open application, also when it fails, and connects to the HSMs that there
- * are now. Errors as client_connect.
+ * Takes the mutex, also when it fails, and connects to the HSMs that there are now. It opens the
+ * application if necessary, so earlier pointers into it are invalid. Errors as application_open;
+ * an open application fails only if none of its clusters answers.
  */
 MUST_CHECK int application_enter(struct application *application, struct error *err);
-void application_leave(struct application *application);
+/* The same, but faster, for a later part of an operation: it notices only commits. */
+MUST_CHECK int application_resume(struct application *application, struct error *err);
+void application_lock(struct application *application);
+void application_unlock(struct application *application);
+/* If rc says that the estate is lost, the next request opens it again. Returns whether it does. */
+bool application_note_result(struct application *application, int rc);
 
-/* Enters, opens the key, and leaves: the caller uses it without the lock. For key_use_free. */
+/* Logs a crypto user in with "username:password". Errors as client_login. */
+MUST_CHECK int application_login(struct connection *connection, const char *pin, struct error *err);
+/* Enters, opens the key, and unlocks: the caller uses it without the mutex. For key_use_free. */
 MUST_CHECK int application_use(struct application *application, const struct key_wanted *wanted,
     struct key_use **use, struct error *err);
 

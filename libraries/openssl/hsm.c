@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,33 +16,12 @@
 #define REASON_FAILED 100
 
 static struct application application;
-/* Requests share it. Opening, closing and fork() wait until none is under way. */
-static pthread_rwlock_t gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
-/* False also while what is open is the parent's, or an estate that was replaced. */
-static _Atomic bool is_open;
 static bool is_started;
 static int error_library;
 
 static char *find_prefix(void)
 {
 	return host_library_prefix(&application);
-}
-
-static void close_gate(void)
-{
-	pthread_rwlock_wrlock(&gate);
-}
-
-static void leave_gate(void)
-{
-	pthread_rwlock_unlock(&gate);
-}
-
-/* The lock knows its writer by a thread id, and the child has another. */
-static void begin_child(void)
-{
-	gate = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
-	is_open = false;
 }
 
 static void register_errors(void)
@@ -58,16 +36,22 @@ static void register_errors(void)
 
 static void start(void)
 {
+	const struct application_options options = {.program = front_end.program,
+	    .find_prefix = find_prefix,
+	    .follows_environment = true,
+	    .on_close = reference_forget};
 	struct error err = ERROR_INIT;
 
 	register_errors();
-	application_init(&application, find_prefix, front_end.program);
-	/* For disconnect to keep. The first request reports a failure. */
+	application_init(&application, &options);
+	/*
+	 * nginx clears the environment of its workers, so they use the directories that are found
+	 * here. The first request reports a failure.
+	 */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
 	is_started = hsm_result(crypto_context_start(&err), &err) &&
-		     hsm_result(login_start(&err), &err) &&
-		     pthread_atfork(close_gate, leave_gate, begin_child) == 0;
+		     hsm_result(login_start(&err), &err) && application_watch_forks(&application);
 }
 
 bool hsm_start(void)
@@ -80,31 +64,13 @@ bool hsm_start(void)
 	return is_started;
 }
 
-static void disconnect(bool keeps_directories)
+/* The workers of a server often run as a user who cannot open the estate. */
+static int explain_open(int rc, struct error *err)
 {
-	struct home kept = {0};
+	const char *estate = application.host.home.estate;
 
-	if (keeps_directories) {
-		kept = application.host.home;
-		kept.has_owner = kept.has_owner && geteuid() == 0;
-		application.host.home = (struct home){0};
-	}
-	application_close(&application);
-	application.host.home = kept;
-	reference_forget();
-}
-
-static int reconnect(struct error *err)
-{
-	const char *estate;
-	int rc;
-
-	/* nginx clears the environment of its workers: they use what the master has found. */
-	disconnect(!getenv("LOCALHSM_HOME"));
-	rc = application_open(&application, err);
-	estate = application.host.home.estate;
-	if (rc != 0 && estate && faccessat(AT_FDCWD, estate, R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
-	    errno == EACCES)
+	if (rc != 0 && !application.is_usable && estate &&
+	    faccessat(AT_FDCWD, estate, R_OK | W_OK | X_OK, AT_EACCESS) != 0 && errno == EACCES)
 		return error_raisef(err, ERR_LAB,
 		    "User %lu may not use the estate at %s. Run 'localhsm set access --group "
 		    "<GROUP>' with a group of that user, and let the group search the directories "
@@ -118,41 +84,23 @@ int hsm_probe(struct error *err)
 	void *before = crypto_context_enter();
 	int rc = 0;
 
-	close_gate();
-	if (!is_open) {
-		rc = reconnect(err);
+	application_begin_exclusive(&application);
+	if (!application.is_usable) {
+		rc = explain_open(application_open(&application, err), err);
 		/* Workers should inherit no open estate. After a failure the log is still needed.
 		 */
 		if (rc == 0)
-			disconnect(true);
+			application_reset(&application);
 	}
-	leave_gate();
+	application_end(&application);
 	crypto_context_leave(before);
-	return rc;
-}
-
-/* Shares the gate, also when it fails. */
-static int enter_gate(struct error *err)
-{
-	int rc = 0;
-
-	pthread_rwlock_rdlock(&gate);
-	while (rc == 0 && !is_open) {
-		leave_gate();
-		close_gate();
-		if (!is_open)
-			rc = reconnect(err);
-		is_open = rc == 0;
-		leave_gate();
-		pthread_rwlock_rdlock(&gate);
-	}
 	return rc;
 }
 
 /* As application_enter, with a login. */
 static int enter_as_user(struct error *err)
 {
-	int rc = application_enter(&application, err);
+	int rc = explain_open(application_enter(&application, err), err);
 
 	if (rc != 0 || connection_role(application.connection) != ROLE_NONE)
 		return rc;
@@ -168,16 +116,13 @@ typedef int job_fn(void *job, struct error *err);
 static int run(job_fn *work, void *job, struct error *err)
 {
 	void *before = crypto_context_enter();
-	int rc = ERR_ESTATE_REPLACED;
+	int rc;
 
-	for (int attempt = 0; attempt < 2 && rc == ERR_ESTATE_REPLACED; attempt++) {
-		rc = enter_gate(err);
-		if (rc == 0)
-			rc = work(job, err);
-		if (rc == ERR_ESTATE_REPLACED)
-			is_open = false;
-		leave_gate();
-	}
+	application_begin(&application);
+	rc = work(job, err);
+	if (application_note_result(&application, rc))
+		rc = work(job, err);
+	application_end(&application);
 	crypto_context_leave(before);
 	return rc;
 }
@@ -207,7 +152,7 @@ static int open_key(const struct reference *reference, struct key_wanted wanted,
 	wanted.handle = key.handle;
 	if (rc == 0)
 		rc = use_cache_open(&application.keys, application.connection, &wanted, use, err);
-	application_leave(&application);
+	application_unlock(&application);
 	return rc;
 }
 
@@ -315,7 +260,7 @@ static int generate(void *data, struct error *err)
 	if (rc == 0)
 		rc = key_generate_rsa(application.connection, &templates[0], &templates[1],
 		    job->bits, job->exponent, &public_key, job->key, err);
-	application_leave(&application);
+	application_unlock(&application);
 	if (rc == 0)
 		key_view_done(&public_key);
 	return rc;
@@ -361,9 +306,9 @@ int hsm_result(int rc, struct error *err)
 	if (advice[0] != '\0' && err->text[0] != '\0')
 		joint = err->text[strlen(err->text) - 1] == '.' ? " " : ". ";
 	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, advice);
-	close_gate();
+	application_begin_exclusive(&application);
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    joint, advice);
-	leave_gate();
+	application_end(&application);
 	return 0;
 }

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/secret.h"
-#include "localhsm/client.h"
+#include "localhsm/application.h"
 #include "localhsm/digest.h"
 
 #include <errno.h>
@@ -36,20 +36,6 @@ int login_start(struct error *err)
 	return failure == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-static int log_in(struct connection *connection, const char *pin, struct error *err)
-{
-	size_t colon = strcspn(pin, ":");
-	char *username = strndup(pin, colon);
-	struct secret password = SECRET_INIT;
-	int rc = username && secret_set_text(&password, pin + colon + 1) == 0
-		     ? client_login(connection, username, ROLE_CRYPTO_USER, &password, err)
-		     : error_raise(err, ERR_MEMORY);
-
-	secret_done(&password);
-	free(username);
-	return rc;
-}
-
 static int log_in_unless_refused(struct connection *connection, const char *pin, struct error *err)
 {
 	unsigned char digest[DIGEST_MAX];
@@ -61,7 +47,7 @@ static int log_in_unless_refused(struct connection *connection, const char *pin,
 		pthread_mutex_consistent(&family->lock);
 	rc = secret_bytes_equal(digest, family->refused, sizeof(digest))
 		 ? error_raise(err, ERR_CREDENTIALS)
-		 : log_in(connection, pin, err);
+		 : application_login(connection, pin, err);
 	if (rc == ERR_CREDENTIALS) {
 		memcpy(family->refused, digest, sizeof(digest));
 		error_advise(err,

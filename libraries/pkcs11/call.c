@@ -1,62 +1,44 @@
-/* The lock, and the frame of each exported function. */
+/* The frame of each exported function. */
 #include "libraries/pkcs11/call.h"
 
 #include <pthread.h>
 
-/* Held for microseconds: a thread that waits had better not go to sleep at once. */
-static pthread_mutex_t lock = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP;
-
-void lock_enter(void)
+/* Takes the mutex. If only the HSMs fail, the call goes on: it may not need them. */
+static CK_RV refresh(enum call_kind kind)
 {
-	pthread_mutex_lock(&lock);
+	struct application *application = &module.application;
+	struct error err = ERROR_INIT;
+	int rc = kind == CALL_REQUEST ? application_enter(application, &err)
+				      : application_resume(application, &err);
+
+	if (rc == 0 || application->n_clusters > 0)
+		return CKR_OK;
+	return code_of(&err) == CKR_HOST_MEMORY ? CKR_HOST_MEMORY : CKR_DEVICE_ERROR;
 }
 
-void lock_leave(void)
+CK_RV call_enter(enum call_kind kind)
 {
-	pthread_mutex_unlock(&lock);
-}
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	bool is_initialized;
 
-static void leave_in_child(void)
-{
-	module.is_parents = true;
-	lock_leave();
-}
-
-static void watch_forks(void)
-{
-	pthread_atfork(lock_enter, lock_leave, leave_in_child);
-}
-
-void call_watch_forks(void)
-{
-	static pthread_once_t watching = PTHREAD_ONCE_INIT;
-
-	pthread_once(&watching, watch_forks);
+	pthread_once(&once, module_init);
+	if (kind == CALL_EXCLUSIVE)
+		application_begin_exclusive(&module.application);
+	else
+		application_begin(&module.application);
+	is_initialized = module.is_open && !module.application.is_inherited;
+	if (is_initialized && (kind == CALL_REQUEST || kind == CALL_CONTINUATION))
+		return refresh(kind);
+	application_lock(&module.application);
+	return is_initialized ? CKR_OK : CKR_CRYPTOKI_NOT_INITIALIZED;
 }
 
 CK_RV call_leave(const char *name, void *before, CK_RV code)
 {
 	if (module.is_open && (code != CKR_OK || module.tells_all))
 		log_return(name, code);
-	lock_leave();
+	application_unlock(&module.application);
+	application_end(&module.application);
 	crypto_context_leave(before);
 	return code;
-}
-
-bool call_is_open(void)
-{
-	return module.is_open && !module.is_parents;
-}
-
-CK_RV call_enter(CK_SESSION_HANDLE handle, bool begins, struct session **session)
-{
-	/* That takes longer than all else that an open key needs. */
-	bool is_settled = begins && call_is_open() && client_is_settled(module.host.client);
-
-	lock_enter();
-	if (!call_is_open())
-		return CKR_CRYPTOKI_NOT_INITIALIZED;
-	/* What has fallen due can wait until the next request. */
-	module_refresh(is_settled || !begins);
-	return session_find(handle, session);
 }

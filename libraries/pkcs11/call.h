@@ -5,40 +5,41 @@
 #ifndef LOCALHSM_LIBRARIES_PKCS11_CALL_H
 #define LOCALHSM_LIBRARIES_PKCS11_CALL_H
 
-#include "libraries/pkcs11/lock.h"
 #include "libraries/pkcs11/module.h"
 #include "localhsm/crypto-context.h"
 
-/* Whether C_Initialize was called, in this process. */
-bool call_is_open(void);
-/* Takes the lock. begins: a request, and not the rest of one. */
-CK_RV call_enter(CK_SESSION_HANDLE handle, bool begins, struct session **session);
-/* Whatever a function begins with, it ends with this; before is of crypto_context_enter. Returns
- * code. */
-CK_RV call_leave(const char *name, void *before, CK_RV code);
-/* No other thread is in the engine while a process forks: the child finds all of it in order. */
-void call_watch_forks(void);
+enum call_kind {
+	CALL_EXCLUSIVE,    /* opens or closes the module */
+	CALL_LOCAL,        /* does not depend on changes of the estate */
+	CALL_REQUEST,      /* needs the estate as it is now */
+	CALL_CONTINUATION, /* continues an operation that a request began */
+};
 
-/* The body of a function that needs the module, or a session of it: expression is what it does. */
-#define WITH_MODULE(expression)                                                                    \
+/* Takes the locks, also when it fails. A forked child counts as not initialised. */
+CK_RV call_enter(enum call_kind kind);
+/* Releases them and returns code. before is the result of crypto_context_enter. */
+CK_RV call_leave(const char *name, void *before, CK_RV code);
+
+/* The body of a function: expression is what it does, and can use the session as s. */
+#define WITH_MODULE(expression) IN_MODULE(CALL_LOCAL, expression)
+#define WITH_TOKENS(expression) IN_MODULE(CALL_REQUEST, expression)
+#define WITH_SESSION(handle, expression) IN_SESSION(handle, CALL_REQUEST, expression)
+#define WITH_OPERATION(handle, expression) IN_SESSION(handle, CALL_CONTINUATION, expression)
+
+#define IN_MODULE(kind, expression)                                                                \
 	do {                                                                                       \
 		void *before = crypto_context_enter();                                             \
-                                                                                                   \
-		lock_enter();                                                                      \
-		return call_leave(__func__, before,                                                \
-		    call_is_open() ? (expression) : CKR_CRYPTOKI_NOT_INITIALIZED);                 \
+		CK_RV code = call_enter(kind);                                                     \
+		return call_leave(__func__, before, code == CKR_OK ? (expression) : code);         \
 	} while (0)
 
-#define WITH_SESSION(handle, expression) IN_SESSION(handle, true, expression)
-
-/* For a function that goes on with what another has begun. */
-#define WITH_OPERATION(handle, expression) IN_SESSION(handle, false, expression)
-
-#define IN_SESSION(handle, begins, expression)                                                     \
+#define IN_SESSION(handle, kind, expression)                                                       \
 	do {                                                                                       \
 		void *before = crypto_context_enter();                                             \
 		struct session *s = NULL;                                                          \
-		CK_RV code = call_enter((handle), (begins), &s);                                   \
+		CK_RV code = call_enter(kind);                                                     \
+		if (code == CKR_OK)                                                                \
+			code = session_find((handle), &s);                                         \
 		return call_leave(__func__, before, code == CKR_OK ? (expression) : code);         \
 	} while (0)
 

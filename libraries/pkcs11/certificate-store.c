@@ -60,7 +60,7 @@ static size_t find_rule(CK_ATTRIBUTE_TYPE type)
 
 bool store_has(const struct session *session)
 {
-	return config_certificate_storage(module.host.config, session->slot);
+	return config_certificate_storage(module.application.host.config, session->slot);
 }
 
 CK_RV store_count(const struct session *session, enum certificate_call call)

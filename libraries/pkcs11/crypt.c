@@ -2,7 +2,6 @@
 #include "libraries/pkcs11/crypt.h"
 
 #include "base/bytes.h"
-#include "libraries/pkcs11/lock.h"
 #include "libraries/pkcs11/mechanism.h"
 
 #include <string.h>
@@ -93,9 +92,9 @@ static CK_RV crypt_apart(struct operation *operation, enum key_purpose purpose, 
 	int rc;
 
 	*operation = (struct operation){.mechanism = NULL};
-	lock_leave();
+	application_unlock(&module.application);
 	rc = cipher_whole(taken.cipher, data, len, &made, &err);
-	lock_enter();
+	application_lock(&module.application);
 	code = rc == 0 ? give(made.data, made.len, out, out_len) : code_for(purpose, &err);
 	if (code == CKR_OK)
 		write_iv(&taken);

@@ -37,7 +37,7 @@ static CK_RV read_ecdh(
 	parameters->point = ecdh.pPublicData;
 	parameters->point_len = ecdh.ulPublicDataLen;
 	if (ecdh.kdf == CKD_NULL)
-		return config_ecdh_without_kdf(module.host.config, session->slot)
+		return config_ecdh_without_kdf(module.application.host.config, session->slot)
 			   ? CKR_OK
 			   : CKR_MECHANISM_PARAM_INVALID;
 	for (size_t i = 0; i < ARRAY_LENGTH(kdfs); i++) {

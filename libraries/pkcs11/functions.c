@@ -1,6 +1,7 @@
 /* The functions that are about the library, its slots and sessions. */
 #include "libraries/pkcs11/call.h"
 #include "libraries/pkcs11/mechanism.h"
+#include "libraries/pkcs11/slot-id.h"
 
 /* The module */
 
@@ -28,14 +29,11 @@ EXPORTED_CALL C_Initialize(void *args)
 
 	if (code != CKR_OK)
 		return code;
-	call_watch_forks();
 	if (crypto_context_start(&err) != 0)
 		return CKR_HOST_MEMORY;
 	before = crypto_context_enter();
-	lock_enter();
-	if (call_is_open())
+	if (call_enter(CALL_EXCLUSIVE) == CKR_OK)
 		return call_leave(__func__, before, CKR_CRYPTOKI_ALREADY_INITIALIZED);
-	module_forget();
 	return call_leave(__func__, before, module_open());
 }
 
@@ -50,11 +48,9 @@ static CK_RV finalize(const void *reserved)
 EXPORTED_CALL C_Finalize(void *reserved)
 {
 	void *before = crypto_context_enter();
-	CK_RV code;
+	CK_RV code = call_enter(CALL_EXCLUSIVE);
 
-	lock_enter();
-	code = call_leave(
-	    __func__, before, call_is_open() ? finalize(reserved) : CKR_CRYPTOKI_NOT_INITIALIZED);
+	code = call_leave(__func__, before, code == CKR_OK ? finalize(reserved) : code);
 	if (code == CKR_OK)
 		crypto_context_end();
 	return code;
@@ -84,19 +80,19 @@ static CK_RV list_slots(CK_SLOT_ID *list, CK_ULONG *count)
 	if (!count)
 		return CKR_ARGUMENTS_BAD;
 	room = *count;
-	*count = (CK_ULONG)module.n_slots;
+	*count = (CK_ULONG)module.application.n_clusters;
 	if (!list)
 		return CKR_OK;
-	if (room < module.n_slots)
+	if (room < module.application.n_clusters)
 		return CKR_BUFFER_TOO_SMALL;
-	for (size_t i = 0; i < module.n_slots; i++)
+	for (size_t i = 0; i < module.application.n_clusters; i++)
 		list[i] = slot_id(i);
 	return CKR_OK;
 }
 
 EXPORTED_CALL C_GetSlotList(unsigned char token_present UNUSED, CK_SLOT_ID *list, CK_ULONG *count)
 {
-	WITH_MODULE(list_slots(list, count));
+	WITH_TOKENS(list_slots(list, count));
 }
 
 static CK_RV get_slot_info(CK_SLOT_ID id, CK_SLOT_INFO *info)
@@ -126,7 +122,7 @@ static CK_RV get_token_info(CK_SLOT_ID id, CK_TOKEN_INFO *info)
 
 EXPORTED_CALL C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO *info)
 {
-	WITH_MODULE(get_token_info(id, info));
+	WITH_TOKENS(get_token_info(id, info));
 }
 
 static CK_RV list_mechanisms(CK_SLOT_ID id, CK_MECHANISM_TYPE *list, CK_ULONG *count)
@@ -177,7 +173,7 @@ EXPORTED_CALL C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHA
 EXPORTED_CALL C_OpenSession(
     CK_SLOT_ID id, CK_FLAGS flags, void *application, CK_NOTIFY notify, CK_SESSION_HANDLE *session)
 {
-	WITH_MODULE(application || notify || !session ? CKR_ARGUMENTS_BAD
+	WITH_TOKENS(application || notify || !session ? CKR_ARGUMENTS_BAD
 						      : session_open(id, flags, session));
 }
 
@@ -228,11 +224,13 @@ EXPORTED_CALL C_Logout(CK_SESSION_HANDLE session)
 /* They are an HSM's: without one there are none. */
 static CK_RV make_random(const struct session *session, unsigned char *data, CK_ULONG len)
 {
+	const struct error *lost = &module.application.clusters[session->slot].error;
 	struct error err = ERROR_INIT;
 
-	if (module.lost[session->slot] != CKR_OK)
-		return module.lost[session->slot];
-	return ports_random(&module.host.ports, data, len, &err) == 0 ? CKR_OK : code_of(&err);
+	if (lost->code != 0)
+		return code_of(lost);
+	return ports_random(&module.application.host.ports, data, len, &err) == 0 ? CKR_OK
+										  : code_of(&err);
 }
 
 EXPORTED_CALL C_GenerateRandom(CK_SESSION_HANDLE session, unsigned char *data, CK_ULONG len)

@@ -1,12 +1,12 @@
 /*
  * Keys that stay open from one use to the next, until anybody has changed anything: see
- * module_refresh. Then the HSM says again whether a key may be used.
+ * application_enter. Then the HSM says again whether a key may be used.
  */
 #include "libraries/pkcs11/module.h"
 
 void held_forget(void)
 {
-	use_cache_clear(&module.held);
+	use_cache_clear(&module.application.keys);
 	if (module.known.is_known)
 		key_view_done(&module.known.view);
 	module.known.is_known = false;
@@ -19,7 +19,7 @@ static CK_RV hold(const struct session *session, struct operation *operation, st
 {
 	struct error err = ERROR_INIT;
 	int rc = use_cache_open(
-	    &module.held, session_connection(session), &operation->wanted, use, &err);
+	    &module.application.keys, session_connection(session), &operation->wanted, use, &err);
 
 	operation->changes = module.changes;
 	return rc == 0 ? CKR_OK : code_of(&err);

@@ -1,13 +1,9 @@
 /* What C_Initialize opens and C_Finalize closes. */
 #include "libraries/pkcs11/module.h"
 
-#include "base/files.h"
-#include "base/ports.h"
-#include "localhsm/client.h"
 #include "localhsm/config.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct module module;
 
@@ -16,51 +12,40 @@ static char *find_prefix(void)
 	return host_library_prefix(&module);
 }
 
-static int connect_all(struct error *err)
+static void on_refresh(void)
 {
-	const struct config *config = module.host.config;
-	size_t count = config_cluster_count(config);
-	int rc = 0;
-
-	module.slots = calloc(count + 1, sizeof(struct connection *));
-	module.lost = calloc(count + 1, sizeof(*module.lost));
-	if (!module.slots || !module.lost)
-		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		const char *id = config_cluster_id(config, i);
-
-		rc = client_connect(
-		    module.host.client, count > 1 ? id : NULL, &module.slots[i], err);
-		module.n_slots += rc == 0;
-	}
-	return rc;
-}
-
-void module_refresh(bool is_settled)
-{
-	const struct config *config = module.host.config;
-
-	if (is_settled && client_is_current(module.host.client, &module.revision))
-		return;
 	held_forget();
-	client_revision(module.host.client, &module.revision);
-	for (size_t i = 0; i < module.n_slots; i++) {
-		const char *id = module.n_slots > 1 ? config_cluster_id(config, i) : NULL;
-		struct error err = ERROR_INIT;
-
-		/* What is wrong, a request for a key meets by itself. */
-		module.lost[i] = client_connect(module.host.client, id, &module.slots[i], &err) == 0
-				     ? CKR_OK
-				     : code_of(&err);
+	for (size_t i = 0; i < module.application.n_clusters; i++) {
+		if (module.application.clusters[i].error.code != 0)
+			(void)code_of(&module.application.clusters[i].error);
 	}
 }
 
-static int open_all(struct error *err)
+/* Sessions end as when a token is removed. Their keys are the parent's, or of a replaced estate. */
+static void on_close(void)
 {
-	const char *warning = NULL;
-	int rc = host_open_client(&module.host, getenv("CLOUDHSM_CONFIG_FILENAME"), &warning, err);
+	held_forget();
+	for (size_t i = 0; i < SESSIONS_MAX; i++) {
+		struct session *session = &module.sessions[i];
 
-	return rc == 0 ? connect_all(err) : rc;
+		if (!session->is_open)
+			continue;
+		session_end_operations(session);
+		free(session->own);
+		*session = (struct session){.turn = session->turn};
+	}
+}
+
+void module_init(void)
+{
+	static const struct application_options options = {.program = CONFIG_PKCS11,
+	    .find_prefix = find_prefix,
+	    .uses_all_clusters = true,
+	    .on_refresh = on_refresh,
+	    .on_close = on_close};
+
+	application_init(&module.application, &options);
+	(void)application_watch_forks(&module.application);
 }
 
 CK_RV module_open(void)
@@ -68,12 +53,12 @@ CK_RV module_open(void)
 	struct error err = ERROR_INIT;
 	CK_RV code;
 
-	host_init(&module.host, find_prefix);
-	module.host.program = CONFIG_PKCS11;
-	if (open_all(&err) == 0) {
-		module.tells_all = config_log_level(module.host.config) >= LOG_LEVEL_DEBUG;
+	/* A child may have another environment than its parent had. */
+	application_close(&module.application);
+	if (application_open(&module.application, &err) == 0) {
+		module.tells_all =
+		    config_log_level(module.application.host.config) >= LOG_LEVEL_DEBUG;
 		module.is_open = true;
-		module.is_parents = false;
 		return CKR_OK;
 	}
 	/* Whatever it was, the real library has one word for it. */
@@ -83,36 +68,10 @@ CK_RV module_open(void)
 	return code;
 }
 
-/* Without the logins: they end with their process, or are the parent's. */
-static void close_all(void)
-{
-	held_forget();
-	free(module.slots);
-	free(module.lost);
-	module.slots = NULL;
-	module.lost = NULL;
-	module.n_slots = 0;
-	host_close(&module.host);
-	module.is_open = false;
-}
-
 void module_close(void)
 {
 	for (size_t i = 0; i < SESSIONS_MAX; i++)
 		session_close(&module.sessions[i]);
-	close_all();
-}
-
-void module_forget(void)
-{
-	if (!module.is_open)
-		return;
-	for (size_t i = 0; i < SESSIONS_MAX; i++) {
-		struct session *session = &module.sessions[i];
-
-		session_end_operations(session);
-		free(session->own);
-		*session = (struct session){.turn = session->turn};
-	}
-	close_all();
+	application_close(&module.application);
+	module.is_open = false;
 }

@@ -1,22 +1,19 @@
 /*
  * The state of the module in its process: what C_Initialize opens, and the sessions over it.
  *
- * Each call of the application holds the module's lock, except while a key is being used.
+ * Each call of the application holds the mutex of application.h, except while a key is being used.
  */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 #define LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 
 #include "base/attributes.h"
-#include "base/revision.h"
 #include "base/error.h"
 #include "libraries/pkcs11/cryptoki.h"
+#include "localhsm/application.h"
 #include "localhsm/certificate.h"
 #include "localhsm/cipher.h"
-#include "localhsm/client.h"
 #include "localhsm/digest.h"
-#include "localhsm/host.h"
 #include "localhsm/key.h"
-#include "localhsm/use-cache.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -70,36 +67,23 @@ struct known_certificates {
 };
 
 struct module {
-	_Atomic bool is_open;
-	bool tells_all;          /* the log is to have each call */
-	_Atomic bool is_parents; /* the process has forked since */
-	struct host host;
-	struct connection **slots; /* one for each cluster of the configuration */
-	CK_RV *lost;               /* of each: why no HSM answers; CKR_OK: one does */
-	size_t n_slots;
+	struct application application; /* each of its clusters is a slot */
+	bool is_open;
+	bool tells_all; /* the log is to have each call */
 	struct session sessions[SESSIONS_MAX];
 	struct known_key known;
 	struct known_certificates certificates;
-	struct use_cache held;
 	uint64_t changes; /* how often all that was known was let go of */
-	/* When all that is known was known: see module_refresh. */
-	struct revision revision;
 };
 extern struct module module;
 
 /* module.c */
 
+/* Once, before any other use of the module. */
+void module_init(void);
 /* Opens the configuration and connects to every cluster. The reason of a failure is in the log. */
 CK_RV module_open(void);
 void module_close(void);
-/*
- * Before each request: if anybody has changed anything since the last one, nothing that was read
- * before counts any more, and HSMs that have come since are logged in to. is_settled: of the
- * client, asked without the lock.
- */
-void module_refresh(bool is_settled);
-/* In a child process: lets go of what the parent has opened, and changes nothing of it. */
-void module_forget(void);
 
 /* session.c */
 
@@ -137,13 +121,12 @@ void held_forget(void);
 
 /* CKR_SLOT_ID_INVALID */
 CK_RV slot_find(CK_SLOT_ID id, size_t *slot);
-CK_SLOT_ID slot_id(size_t slot);
 CK_RV slot_info(CK_SLOT_INFO *info);
 CK_RV slot_token_info(size_t slot, CK_TOKEN_INFO *info);
 /* Text of a fixed length, padded with blanks. */
 void fill_text(unsigned char *field, size_t size, const char *text);
 
-/* return-code.c: writes the error to the log, and gives what an application is told of it. */
+/* return-code.c: logs the error, notes a lost estate, and returns the code for the application. */
 CK_RV code_of(const struct error *err);
 /* The line after it: what a function answers. */
 void log_return(const char *name, CK_RV code);

@@ -40,7 +40,9 @@ static const struct {
 
 CK_RV code_of(const struct error *err)
 {
-	ports_log(&module.host.ports, LOG_LEVEL_ERROR, "cloudhsm_pkcs11", "%s", err->text);
+	ports_log(
+	    &module.application.host.ports, LOG_LEVEL_ERROR, "cloudhsm_pkcs11", "%s", err->text);
+	application_note_result(&module.application, (int)err->code);
 	for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
 		if (codes[i].error == err->code)
 			return codes[i].code;
@@ -50,6 +52,7 @@ CK_RV code_of(const struct error *err)
 
 void log_return(const char *name, CK_RV code)
 {
-	ports_log(&module.host.ports, code == CKR_OK ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR,
-	    "cloudhsm_pkcs11", "%s returned 0x%08lx", name, code);
+	ports_log(&module.application.host.ports,
+	    code == CKR_OK ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR, "cloudhsm_pkcs11",
+	    "%s returned 0x%08lx", name, code);
 }

@@ -2,10 +2,10 @@
 #include "libraries/pkcs11/module.h"
 
 #include "base/secret.h"
+#include "libraries/pkcs11/slot-id.h"
 #include "localhsm/client.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define TURN_SHIFT 16
 
@@ -36,7 +36,7 @@ CK_RV session_find(CK_SESSION_HANDLE handle, struct session **session)
 
 struct connection *session_connection(const struct session *session)
 {
-	return module.slots[session->slot];
+	return module.application.clusters[session->slot].connection;
 }
 
 CK_RV session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *handle)
@@ -147,32 +147,13 @@ CK_RV session_info(const struct session *session, CK_SESSION_INFO *info)
 	return CKR_OK;
 }
 
-static CK_RV login(struct connection *connection, const struct secret *pin)
-{
-	const char *text = secret_text(pin), *colon = strchr(text, ':');
-	struct secret password = SECRET_INIT;
-	struct error err = ERROR_INIT;
-	char username[USERNAME_MAX + 2] = "";
-	int rc;
-
-	/* Without the user nobody can be meant, and no HSM counts a failure. */
-	if (!colon || colon == text || (size_t)(colon - text) >= sizeof(username))
-		return CKR_PIN_INCORRECT;
-	memcpy(username, text, (size_t)(colon - text));
-	rc = secret_set_text(&password, colon + 1);
-	if (rc != 0)
-		return CKR_HOST_MEMORY;
-	rc = client_login(connection, username, ROLE_CRYPTO_USER, &password, &err);
-	secret_done(&password);
-	return rc == 0 ? CKR_OK : code_of(&err);
-}
-
 CK_RV session_login(
     const struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len)
 {
 	struct connection *connection = session_connection(session);
 	struct secret text = SECRET_INIT;
-	CK_RV code;
+	struct error err = ERROR_INIT;
+	int rc;
 
 	if (type != CKU_USER)
 		return CKR_USER_TYPE_INVALID;
@@ -183,9 +164,9 @@ CK_RV session_login(
 	if (secret_set(&text, pin, len) != 0)
 		return CKR_HOST_MEMORY;
 	held_forget();
-	code = login(connection, &text);
+	rc = application_login(connection, secret_text(&text), &err);
 	secret_done(&text);
-	return code;
+	return rc == 0 ? CKR_OK : code_of(&err);
 }
 
 CK_RV session_logout(const struct session *session)

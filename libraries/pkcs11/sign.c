@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "base/secret.h"
-#include "libraries/pkcs11/lock.h"
 #include "libraries/pkcs11/mechanism.h"
 
 #include <string.h>
@@ -245,9 +244,9 @@ CK_RV operation_sign(struct session *session, const void *data, size_t len, bool
 		code = finish_message(operation, &data, &len, is_whole, value);
 	taken = detach(operation);
 	if (code == CKR_OK) {
-		lock_leave();
+		application_unlock(&module.application);
 		rc = make(&taken, data, len, is_whole, &made, &err);
-		lock_enter();
+		application_lock(&module.application);
 		code = rc == 0 ? give(made.data, made.len, signature, signature_len)
 			       : code_of_signature(&err);
 	}
@@ -303,11 +302,11 @@ CK_RV operation_verify(struct session *session, const void *data, size_t len, bo
 		code = finish_message(operation, &data, &len, is_whole, value);
 	taken = detach(operation);
 	if (code == CKR_OK) {
-		lock_leave();
+		application_unlock(&module.application);
 		rc = taken.cipher
 			 ? compare(&taken, data, len, is_whole, signature, signature_len, &err)
 			 : key_use_verify(taken.use, data, len, signature, signature_len, &err);
-		lock_enter();
+		application_lock(&module.application);
 		code = rc == 0 ? CKR_OK : code_of(&err);
 	}
 	operation_end(&taken);

@@ -1,13 +1,12 @@
 /* Slots and tokens: each cluster of the configuration is one. */
 #include "libraries/pkcs11/module.h"
 
+#include "libraries/pkcs11/slot-id.h"
 #include "localhsm/client.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* As in logs of the real library. Nobody should rely on it. */
-#define FIRST_SLOT UINT64_C(0x2000000000000001)
 /* The label of the token, whatever the type of the HSMs. */
 #define TOKEN_LABEL "hsm1"
 #define PIN_MIN 8
@@ -21,16 +20,11 @@ void fill_text(unsigned char *field, size_t size, const char *text)
 	memcpy(field, text, len);
 }
 
-CK_SLOT_ID slot_id(size_t slot)
-{
-	return (CK_SLOT_ID)(FIRST_SLOT + slot);
-}
-
 CK_RV slot_find(CK_SLOT_ID id, size_t *slot)
 {
-	if (id < FIRST_SLOT || id - FIRST_SLOT >= module.n_slots)
+	if (slot_index(id) >= module.application.n_clusters)
 		return CKR_SLOT_ID_INVALID;
-	*slot = (size_t)(id - FIRST_SLOT);
+	*slot = slot_index(id);
 	return CKR_OK;
 }
 
@@ -65,7 +59,7 @@ CK_RV slot_token_info(size_t slot, CK_TOKEN_INFO *info)
 	struct hsm_info *hsms = NULL;
 	size_t count = 0;
 
-	if (client_hsm_info(module.slots[slot], &hsms, &count, &err) != 0)
+	if (client_hsm_info(module.application.clusters[slot].connection, &hsms, &count, &err) != 0)
 		return code_of(&err);
 	*info = (CK_TOKEN_INFO){
 	    .flags = CKF_RNG | CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED,

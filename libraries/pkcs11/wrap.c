@@ -56,7 +56,7 @@ static const struct mechanism *find_wrapping(const struct session *session, CK_M
 	enum aes_key_wrap mapping;
 
 	if (type == CKM_AES_KEY_WRAP &&
-	    config_aes_key_wrap(module.host.config, session->slot, &mapping))
+	    config_aes_key_wrap(module.application.host.config, session->slot, &mapping))
 		type = mapped[mapping];
 	return mechanism_find(type, USE_WRAP);
 }

@@ -1,61 +1,239 @@
-/* The connection of an application to one cluster, shared by all its threads. */
+/* The connection of an application to its clusters, shared by all its threads. */
 #include "localhsm/application.h"
 
-#include <stdlib.h>
+#include "base/secret.h"
+#include "host/home-private.h"
+#include "localhsm/config.h"
 
-void application_init(
-    struct application *application, host_prefix_fn *find_prefix, const char *program)
+#include <stdlib.h>
+#include <string.h>
+
+/* Fork handlers take no argument. Each library has its own copy of this variable. */
+static struct application *watched;
+
+void application_init(struct application *application, const struct application_options *options)
 {
-	/* The lock is held for microseconds: a thread that waits should not sleep at once. */
-	*application = (struct application){.lock = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP};
-	host_init(&application->host, find_prefix);
-	application->host.program = program;
+	/* The mutex is held for microseconds: a thread that waits should not sleep at once. */
+	*application = (struct application){.options = *options,
+	    .gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP,
+	    .mutex = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP};
+	host_init(&application->host, options->find_prefix);
+	application->host.program = options->program;
 }
 
-int application_open(struct application *application, struct error *err)
-{
-	const char *warning = NULL;
-	int rc;
+/* Locks and forks */
 
-	if (application->connection)
-		return 0;
-	rc =
-	    host_open_client(&application->host, getenv("CLOUDHSM_CONFIG_FILENAME"), &warning, err);
-	return rc == 0
-		   ? client_connect(application->host.client, NULL, &application->connection, err)
-		   : rc;
+void application_begin(struct application *application)
+{
+	pthread_rwlock_rdlock(&application->gate);
+}
+
+void application_begin_exclusive(struct application *application)
+{
+	pthread_rwlock_wrlock(&application->gate);
+}
+
+void application_end(struct application *application)
+{
+	pthread_rwlock_unlock(&application->gate);
+}
+
+void application_lock(struct application *application)
+{
+	pthread_mutex_lock(&application->mutex);
+}
+
+void application_unlock(struct application *application)
+{
+	pthread_mutex_unlock(&application->mutex);
+}
+
+static void before_fork(void)
+{
+	application_begin_exclusive(watched);
+}
+
+static void after_fork_in_parent(void)
+{
+	application_end(watched);
+}
+
+/* The gate knows its writer by a thread id, and the child has another. */
+static void after_fork_in_child(void)
+{
+	watched->gate = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+	watched->is_usable = false;
+	watched->is_inherited = true;
+}
+
+bool application_watch_forks(struct application *application)
+{
+	watched = application;
+	return pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child) == 0;
+}
+
+/* Opening and closing */
+
+void application_reset(struct application *application)
+{
+	if (application->n_clusters > 0 && application->options.on_close)
+		application->options.on_close();
+	use_cache_clear(&application->keys);
+	free(application->clusters);
+	application->clusters = NULL;
+	application->n_clusters = 0;
+	application->connection = NULL;
+	application->revision.is_known = false;
+	application->is_usable = false;
+	application->is_inherited = false;
+	host_reset(&application->host);
 }
 
 void application_close(struct application *application)
 {
-	use_cache_clear(&application->keys);
-	application->connection = NULL;
-	application->revision.is_known = false;
+	application_reset(application);
 	host_close(&application->host);
+}
+
+static int connect_cluster(struct application *application, size_t index, struct error *err)
+{
+	const struct host *host = &application->host;
+	bool needs_id =
+	    application->options.uses_all_clusters && config_cluster_count(host->config) > 1;
+
+	return client_connect(host->client,
+	    needs_id ? config_cluster_id(host->config, index) : NULL,
+	    &application->clusters[index].connection, err);
+}
+
+int application_open(struct application *application, struct error *err)
+{
+	struct host *host = &application->host;
+	const char *warning = NULL;
+	size_t count;
+	int rc;
+
+	application_reset(application);
+	if (application->options.follows_environment && getenv(HOME_VARIABLE))
+		host_close(host);
+	rc = host_open_client(host, getenv("CLOUDHSM_CONFIG_FILENAME"), &warning, err);
+	if (rc != 0)
+		return rc;
+	count = application->options.uses_all_clusters ? config_cluster_count(host->config) : 1;
+	application->clusters = calloc(count > 0 ? count : 1, sizeof(*application->clusters));
+	if (!application->clusters)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < count; i++) {
+		rc = connect_cluster(application, i, err);
+		if (rc != 0)
+			return rc;
+	}
+	application->n_clusters = count;
+	application->connection = application->clusters[0].connection;
+	application->is_usable = true;
+	return 0;
+}
+
+/* The caller shares the gate, before and after. */
+static int ensure_open(struct application *application, struct error *err)
+{
+	int rc = 0;
+
+	while (rc == 0 && !application->is_usable) {
+		application_end(application);
+		application_begin_exclusive(application);
+		if (!application->is_usable)
+			rc = application_open(application, err);
+		application_end(application);
+		application_begin(application);
+	}
+	return rc;
+}
+
+/* Requests */
+
+bool application_note_result(struct application *application, int rc)
+{
+	if (rc != ERR_ESTATE_REPLACED)
+		return false;
+	application->is_usable = false;
+	return true;
+}
+
+static int refresh(struct application *application, struct error *err)
+{
+	size_t failures = 0;
+
+	use_cache_clear(&application->keys);
+	client_revision(application->host.client, &application->revision);
+	for (size_t i = 0; i < application->n_clusters; i++) {
+		struct error *error = &application->clusters[i].error;
+
+		if (connect_cluster(application, i, error) == 0)
+			error_clear(error);
+		else
+			failures++;
+	}
+	if (application->options.on_refresh)
+		application->options.on_refresh();
+	if (failures == 0 || failures < application->n_clusters)
+		return 0;
+	/* The cause may be outside the estate, such as a missing file: try again each time. */
+	application->revision.is_known = false;
+	*err = application->clusters[0].error;
+	return (int)err->code;
+}
+
+static int enter_once(struct application *application, bool resumes, struct error *err)
+{
+	int rc = ensure_open(application, err);
+	struct client *client = application->host.client;
+	/* This takes longer than all the rest, and does not need the mutex. */
+	bool is_settled = rc == 0 && (resumes || client_is_settled(client));
+
+	application_lock(application);
+	if (rc != 0 || (is_settled && client_is_current(client, &application->revision)))
+		return rc;
+	return refresh(application, err);
+}
+
+static int enter(struct application *application, bool resumes, struct error *err)
+{
+	int rc = enter_once(application, resumes, err);
+
+	if (!application_note_result(application, rc))
+		return rc;
+	application_unlock(application);
+	error_clear(err);
+	return enter_once(application, resumes, err);
 }
 
 int application_enter(struct application *application, struct error *err)
 {
-	struct client *client = application->host.client;
-	/* This takes longer than all the rest, and needs no lock. */
-	bool is_settled = client_is_settled(client);
-	struct connection *same = NULL;
-	int rc;
-
-	pthread_mutex_lock(&application->lock);
-	if (is_settled && client_is_current(client, &application->revision))
-		return 0;
-	use_cache_clear(&application->keys);
-	client_revision(client, &application->revision);
-	rc = client_connect(client, NULL, &same, err);
-	if (rc != 0)
-		application->revision.is_known = false;
-	return rc;
+	return enter(application, false, err);
 }
 
-void application_leave(struct application *application)
+int application_resume(struct application *application, struct error *err)
 {
-	pthread_mutex_unlock(&application->lock);
+	return enter(application, true, err);
+}
+
+int application_login(struct connection *connection, const char *pin, struct error *err)
+{
+	size_t len = strcspn(pin, ":");
+	struct secret password = SECRET_INIT;
+	char username[USERNAME_MAX + 2] = "";
+	int rc;
+
+	/* Such a PIN names no user, so no HSM counts a failure. */
+	if (pin[len] != ':' || len == 0 || len >= sizeof(username))
+		return error_raise(err, ERR_CREDENTIALS);
+	memcpy(username, pin, len);
+	if (secret_set_text(&password, pin + len + 1) != 0)
+		return error_raise(err, ERR_MEMORY);
+	rc = client_login(connection, username, ROLE_CRYPTO_USER, &password, err);
+	secret_done(&password);
+	return rc;
 }
 
 int application_use(struct application *application, const struct key_wanted *wanted,
@@ -65,6 +243,6 @@ int application_use(struct application *application, const struct key_wanted *wa
 
 	if (rc == 0)
 		rc = use_cache_open(&application->keys, application->connection, wanted, use, err);
-	application_leave(application);
+	application_unlock(application);
 	return rc;
 }

@@ -11,6 +11,9 @@ static_library('vendor', 'vendor.c', include_directories: include_directories('.
   c_args: ['-I' + p11_kit.get_variable(pkgconfig: 'includedir') / 'p11-kit-1' / 'p11-kit'],
   dependencies: p11_kit.partial_dependency(compile_args: true, includes: true))
 
+test('slot-id', executable('slot-id', 'slot-id.c',
+  dependencies: p11_kit.partial_dependency(compile_args: true, includes: true)), suite: 'applications')
+
 walk = executable('walk', 'walk.c',
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true), cc.find_library('dl', required: false),
     dependency('threads')])

@@ -416,6 +416,55 @@ class SessionTest(unittest.TestCase):
         session.login(ALICE_PIN)
         session.run("Sign", ECDSA, private, bytes(32))
 
+    def test_snapshot_load_ends_sessions_and_new_ones_work(self):
+        self.start()
+        session = self.user()
+        public, private = self.pair(session)
+        self.estate.lab_command("snapshot", "save", "saved")
+        session.call("C_DestroyObject", private)
+        self.estate.lab_command("snapshot", "load", "saved", "--replace")
+        self.refuses(ck.SESSION_HANDLE_INVALID, session.find, {})
+        signature = self.user().run("Sign", ECDSA, private, bytes(32))
+        # This time no old session meets the change first.
+        self.estate.lab_command("snapshot", "load", "saved", "--replace")
+        self.assertEqual(ck.OK, self.user().verify(ECDSA, public, bytes(32), signature))
+
+    def test_a_destroyed_estate_is_a_device_error_until_it_is_back(self):
+        self.start()
+        session = self.user()
+        keys = self.pair(session)
+        self.estate.lab_command("snapshot", "save", "saved")
+        self.estate.lab_command("destroy", "--yes")
+        self.refuses(ck.DEVICE_ERROR, session.find, {})
+        self.refuses(ck.DEVICE_ERROR, self.module.open)
+        self.estate.lab_command("snapshot", "load", "saved")
+        self.assertCountEqual(keys, self.user().find({ck.LABEL: "pair"}))
+
+    def test_snapshot_load_while_threads_sign(self):
+        def sign(session):
+            try:
+                while not done.wait(0.001):
+                    session.run("Sign", ECDSA, private, bytes(32))
+                session.find({})
+            except ck.Refused:
+                codes.append(session.ask("C_Logout"))
+
+        self.start()
+        _, private = self.pair(self.user())
+        self.estate.lab_command("snapshot", "save", "saved")
+        done, codes = threading.Event(), []
+        threads = [threading.Thread(target=sign, args=[self.module.open()]) for _ in range(4)]
+        for thread in threads:
+            thread.start()
+        try:
+            self.estate.lab_command("snapshot", "load", "saved", "--replace")
+        finally:
+            done.set()
+            for thread in threads:
+                thread.join()
+        self.assertEqual([ck.SESSION_HANDLE_INVALID] * 4, codes)
+        self.assertEqual(64, len(self.user().run("Sign", ECDSA, private, bytes(32))))
+
     def test_a_slow_hsm(self):
         self.start()
         session = self.user()

@@ -66,20 +66,23 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	if (!application)
 		return error_raise(&call->err, ERR_HSM_DISCONNECTED);
 	call->application = application;
+	application_begin(application);
 	if (operation->need == NEEDS_SESSION) {
 		rc = operation->run(call);
 	} else {
 		rc = application_enter(application, &call->err);
 		if (rc == 0)
 			rc = operation->run(call);
-		application_leave(application);
+		application_unlock(application);
 	}
 	if (rc != 0) {
-		pthread_mutex_lock(&application->lock);
+		application_lock(application);
 		ports_log(&application->host.ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s: %s",
 		    operation->name, call->err.text);
-		pthread_mutex_unlock(&application->lock);
+		application_unlock(application);
 	}
+	application_note_result(application, rc);
+	application_end(application);
 	return rc;
 }
 

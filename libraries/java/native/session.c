@@ -118,7 +118,8 @@ int run_open(struct call *call)
 	session = calloc(1, sizeof(*session));
 	if (!session)
 		return error_raise(&call->err, ERR_MEMORY);
-	application_init(&session->application, find_prefix, CONFIG_JCE);
+	application_init(&session->application,
+	    &(struct application_options){.program = CONFIG_JCE, .find_prefix = find_prefix});
 	rc = connect_to(&session->application, directory, &settings, &call->err);
 	if (rc != 0) {
 		session_free(session);

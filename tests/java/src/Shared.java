@@ -3,7 +3,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
-/** Java and cloudhsm-cli see each other's changes at once. */
+/** Java and cloudhsm-cli see each other's changes at once, also after a snapshot is loaded. */
 class Shared extends Program {
     @Override
     void run() throws Exception {
@@ -14,6 +14,10 @@ class Shared extends Program {
         long reference = Long.decode(listed.replaceAll("(?s).*\"key-reference\": \"(\\w+).*", "$1"));
         same(key, keyStore().getKey(KeyReferenceSpec.getInstance(reference)));
         same(16, begun.doFinal().length);
+        byte[] code = begun.doFinal();
+        command("localhsm", "snapshot", "save", "shared.snapshot");
+        command("localhsm", "snapshot", "load", "shared.snapshot", "--replace");
+        same(code, begun.doFinal());
         command("cloudhsm-cli", "key", "delete", "--filter", "attr.label=shared");
         refused(InternalException.class, "not found", begun::doFinal);
     }
