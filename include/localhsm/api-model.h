@@ -37,7 +37,6 @@ struct api_shape {
 	/* What a text must match: as AWS's model writes it, and as an extended regex of POSIX. */
 	const char *pattern, *regex;
 };
-bool api_shape_matches(const struct api_shape *shape, const char *text);
 
 struct api_member {
 	const char *name; /* "ClusterId" */

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/utf8.h"
+#include "base/validation.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -63,26 +64,6 @@ static int wrong_type(const struct json *value, const struct api_shape *shape, s
 	    token_of(value), class_of(shape));
 }
 
-/* What breaks a limit: all of it is told at once, as the service does. */
-struct violations {
-	struct bytes text;
-	unsigned count;
-};
-
-/* value is NULL where it is not to be shown. */
-static void add_violation(
-    struct violations *violations, const char *value, const char *place, const char *constraint)
-{
-	struct bytes *text = &violations->text;
-
-	if (violations->count++ > 0)
-		bytes_append_text(text, "; ");
-	bytes_append_text(text, "Value ");
-	if (value)
-		bytes_append_format(text, "%s ", value);
-	bytes_append_format(text, "at '%s' failed to satisfy constraint: %s", place, constraint);
-}
-
 /* "ClusterId" as the service's validation has it: "clusterId". */
 static void member_place(const char *within, const char *name, char place[PLACE_MAX])
 {
@@ -91,29 +72,6 @@ static void member_place(const char *within, const char *name, char place[PLACE_
 }
 
 /* Limits */
-
-static void add_bound(struct violations *violations, const struct api_shape *shape,
-    const struct json *value, const char *place, bool is_too_much)
-{
-	static const char *const of[] = {[JSON_NUMBER] = "value",
-	    [JSON_STRING] = "length",
-	    [JSON_ARRAY] = "length",
-	    [JSON_OBJECT] = "length"};
-	bool is_shown = (shape->flags & (API_SECRET | API_BLOB)) == 0;
-	struct bytes shown = BYTES_INIT;
-	char constraint[96];
-
-	(void)snprintf(constraint, sizeof(constraint),
-	    "Member must have %s %s than or equal to %llu", of[shape->type],
-	    is_too_much ? "less" : "greater",
-	    (unsigned long long)(is_too_much ? shape->max : shape->min));
-	if (is_shown && shape->type == JSON_STRING)
-		bytes_append_format(&shown, "'%s'", json_string(value));
-	else if (is_shown && shape->type == JSON_NUMBER)
-		bytes_append_format(&shown, "'%.0f'", json_number(value));
-	add_violation(violations, shown.len > 0 ? bytes_text(&shown) : NULL, place, constraint);
-	bytes_done(&shown);
-}
 
 /* Bytes of base64, characters of another text, elements of all else. */
 static uint64_t size_of(const struct api_shape *shape, const struct json *value)
@@ -130,60 +88,40 @@ static uint64_t size_of(const struct api_shape *shape, const struct json *value)
 	return len / 4 * 3 - (len >= 4 ? padding : 0);
 }
 
-static void check_words(struct violations *violations, const struct api_shape *shape,
-    const char *word, const char *place)
-{
-	struct bytes constraint = BYTES_INIT, shown = BYTES_INIT;
-
-	for (size_t i = 0; shape->words[i]; i++) {
-		if (strcmp(shape->words[i], word) == 0)
-			return;
-	}
-	bytes_append_text(&constraint, "Member must satisfy enum value set: [");
-	for (size_t i = 0; shape->words[i]; i++)
-		bytes_append_format(&constraint, "%s%s", i > 0 ? ", " : "", shape->words[i]);
-	bytes_append_text(&constraint, "]");
-	bytes_append_format(&shown, "'%s'", word);
-	add_violation(violations, bytes_text(&shown), place, bytes_text(&constraint));
-	bytes_done(&constraint);
-	bytes_done(&shown);
-}
-
-static void add_mismatch(struct violations *violations, const struct api_shape *shape,
-    const char *text, const char *place)
-{
-	struct bytes shown = BYTES_INIT;
-
-	if (!(shape->flags & API_SECRET))
-		bytes_append_format(&shown, "'%s'", text);
-	add_violation(violations, shown.len > 0 ? bytes_text(&shown) : NULL, place,
-	    "Member must satisfy regular expression pattern: ");
-	bytes_append_text(&violations->text, shape->pattern);
-	bytes_done(&shown);
-}
-
 /* Of a value that has its type. */
-static void check_limits(struct violations *violations, const struct api_shape *shape,
+static void check_limits(struct validation *validation, const struct api_shape *shape,
     const struct json *value, const char *place)
 {
-	uint64_t size;
+	const char *text = json_string(value);
+	const struct validated subject = {
+	    place, (shape->flags & (API_SECRET | API_BLOB)) ? NULL : text};
 
 	if (shape->words)
-		check_words(violations, shape, json_string(value), place);
-	if (!api_shape_matches(shape, json_string(value)))
-		add_mismatch(violations, shape, json_string(value), place);
-	if (shape->max == 0 || shape->type == JSON_NUMBER)
-		return;
-	size = size_of(shape, value);
-	if (size < shape->min || size > shape->max)
-		add_bound(violations, shape, value, place, size > shape->max);
+		validate_word(validation, &subject, text, shape->words);
+	if (shape->regex)
+		validate_pattern(validation, &subject, text, shape->pattern, shape->regex);
+	if (shape->max != 0 && shape->type != JSON_NUMBER)
+		validate_length(
+		    validation, &subject, size_of(shape, value), shape->min, shape->max);
+}
+
+static void add_out_of_range(
+    struct validation *validation, const struct api_shape *shape, double number, const char *place)
+{
+	bool is_max = shape->max != 0 && number > (double)shape->max;
+	char shown[32];
+	const struct validated subject = {place, shown};
+
+	(void)snprintf(shown, sizeof(shown), "%.0f", number);
+	validation_add_bound(
+	    validation, &subject, "value", is_max, is_max ? shape->max : shape->min);
 }
 
 /* A structure that is being checked; place is "tagList.member", or "" for the input itself. */
 struct checking {
 	const struct api_shape *structure;
 	const char *place;
-	struct violations *violations;
+	struct validation *validation;
 	struct error *err;
 };
 
@@ -198,13 +136,12 @@ static int note_fault(void *context, const struct json_fault *fault)
 		member++;
 	member_place(checking->place, member->name, place);
 	if (fault->kind == JSON_FAULT_MISSING)
-		add_violation(checking->violations, "null", place, "Member must not be null");
+		validation_add_missing(checking->validation, place);
 	else if (fault->kind == JSON_FAULT_TYPE || !(fabs(number) <= INTEGER_MAX) ||
 		 number != trunc(number))
 		return wrong_type(fault->value, member->shape, checking->err);
 	else
-		add_bound(checking->violations, member->shape, fault->value, place,
-		    member->shape->max != 0 && number > (double)member->shape->max);
+		add_out_of_range(checking->validation, member->shape, number, place);
 	return 0;
 }
 
@@ -216,7 +153,7 @@ static int check_parts(const struct checking *checking, const struct api_shape *
 static int check_structure(const struct checking *within, const struct api_shape *structure,
     const struct json *object, const char *place)
 {
-	struct checking checking = {structure, place, within->violations, within->err};
+	struct checking checking = {structure, place, within->validation, within->err};
 	const struct json_reader reader = {note_fault, &checking, JSON_NULL_IS_NONE};
 	struct json_field fields[API_MEMBERS_MAX];
 	size_t count = api_fields(structure, fields);
@@ -266,7 +203,7 @@ static int check_parts(const struct checking *checking, const struct api_shape *
 {
 	if (json_type_of(value) != shape->type)
 		return wrong_type(value, shape, checking->err);
-	check_limits(checking->violations, shape, value, place);
+	check_limits(checking->validation, shape, value, place);
 	if (shape->elements)
 		return check_elements(checking, shape, value, place);
 	return shape->members ? check_structure(checking, shape, value, place) : 0;
@@ -275,17 +212,15 @@ static int check_parts(const struct checking *checking, const struct api_shape *
 
 int input_check(const struct api_shape *structure, const struct json *input, struct error *err)
 {
-	struct violations violations = {.text = BYTES_INIT};
-	const struct checking checking = {.violations = &violations, .err = err};
+	struct validation validation = {.text = BYTES_INIT};
+	const struct checking checking = {.validation = &validation, .err = err};
 	int rc;
 
 	if (json_type_of(input) != JSON_OBJECT)
 		return error_raisef(err, ERR_API_SERIALIZATION, "Expected a structure");
 	rc = check_structure(&checking, structure, input, "");
-	if (rc == 0 && violations.count > 0)
-		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "%u validation error%s detected: %s", violations.count,
-		    violations.count == 1 ? "" : "s", bytes_text(&violations.text));
-	bytes_done(&violations.text);
+	if (rc == 0)
+		return validation_end(&validation, err);
+	bytes_done(&validation.text);
 	return rc;
 }

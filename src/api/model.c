@@ -1,7 +1,6 @@
 /* Looks up what the model of a service says. */
 #include "localhsm/api-model.h"
 
-#include <regex.h>
 #include <string.h>
 
 #define INTEGER_MAX 2147483647
@@ -47,20 +46,6 @@ bool api_takes_secret(const struct api_operation *operation)
 			return true;
 	}
 	return false;
-}
-
-bool api_shape_matches(const struct api_shape *shape, const char *text)
-{
-	regex_t expression;
-	bool matches;
-
-	if (!shape->regex)
-		return true;
-	if (regcomp(&expression, shape->regex, REG_EXTENDED | REG_NOSUB) != 0)
-		return false;
-	matches = regexec(&expression, text, 0, NULL, 0) == 0;
-	regfree(&expression);
-	return matches;
 }
 
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name)

@@ -17,6 +17,7 @@ sources = files(
   'source.c',
   'time.c',
   'utf8.c',
+  'validation.c',
   'visible.c',
   'files/files.c',
   'files/read.c',

@@ -1,6 +1,7 @@
 /* The service's records of Luna clients. Registering one with an appliance is up to the tools. */
 #include "api/classic/private.h"
 
+#include "base/validation.h"
 #include "localhsm/x509-parts.h"
 
 #include <ctype.h>
@@ -36,7 +37,7 @@ static int put_client(struct classic_call *call, const char *arn)
 	if (rc == 0)
 		rc = arn ? classic_find(call, LUNA_ROW_API_CLIENT, arn)
 			 : classic_new(call, LUNA_ROW_API_CLIENT);
-	if (rc == 0 && !arn && !given && !api_shape_matches(&label, parts.common_name))
+	if (rc == 0 && !arn && !given && pattern_match(label.regex, parts.common_name) != 0)
 		rc = CLASSIC_REFUSE(call,
 		    "The common name of the certificate labels the client, and must match %s.",
 		    label.pattern);

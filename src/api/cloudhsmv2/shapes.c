@@ -4,7 +4,9 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/validation.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,17 +71,14 @@ static const struct api_shape tag = INPUT(tag_members);
 const struct api_shape shape_tags = {.type = JSON_ARRAY, .min = 1, .elements = &tag};
 
 static int copy_member(
-    const char *member, const char *value, char *to, size_t size, struct error *err)
+    const char *place, const char *value, char *to, size_t size, struct error *err)
 {
-	size_t len = strlen(value);
+	const struct validated subject = {place};
+	struct validation validation = {BYTES_INIT};
 
-	if (len >= size)
-		return error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "1 validation error detected: Value at 'tagList.member.%s' failed to satisfy "
-		    "constraint: Member must have length less than or equal to %zu",
-		    member, size - 1);
-	memcpy(to, value, len + 1);
-	return 0;
+	validate_length(&validation, &subject, strlen(value), 0, size - 1);
+	(void)snprintf(to, size, "%s", value);
+	return validation_end(&validation, err);
 }
 
 int input_tags(const struct json *input, struct tag **tags, size_t *count, struct error *err)
@@ -95,11 +94,11 @@ int input_tags(const struct json *input, struct tag **tags, size_t *count, struc
 	if (!taken)
 		return error_raise(err, ERR_MEMORY);
 	for (const struct json *at = json_first(list); at && rc == 0; at = json_next(at), n++) {
-		rc = copy_member(
-		    "key", input_text(at, "Key"), taken[n].key, sizeof(taken[n].key), err);
+		rc = copy_member("tagList.member.key", input_text(at, "Key"), taken[n].key,
+		    sizeof(taken[n].key), err);
 		if (rc == 0)
-			rc = copy_member("value", input_text(at, "Value"), taken[n].value,
-			    sizeof(taken[n].value), err);
+			rc = copy_member("tagList.member.value", input_text(at, "Value"),
+			    taken[n].value, sizeof(taken[n].value), err);
 	}
 	if (rc != 0) {
 		free(taken);
