@@ -1,5 +1,5 @@
 /*
- * Finds a grant by its terms, through an index.
+ * Grants as rows of the store, and an index that finds a grant by its terms.
  *
  * An entry of the index is a row that the grant owns, so it is deleted with the grant. Its name is
  * a digest of the key and the terms. It has no region, so no list shows it. Each search first
@@ -9,11 +9,15 @@
 #include "kms/kms.h"
 
 #include "base/error.h"
+#include "base/ports.h"
 #include "store/rows/kms.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NO_REGION ""
+/* A record has the time of creation, and from here on the terms. */
+#define TERMS_AT 8
 
 /* Fills in the entry for the terms. Its owner is 0 if the index lacks it. */
 static int look_up(struct store *store, const struct kms_key *key, const void *terms, size_t len,
@@ -46,8 +50,8 @@ static int enter(
     struct store *store, const struct kms_key *key, const struct kms_row *grant, struct error *err)
 {
 	struct kms_row entry = {.number = 0};
-	int rc = look_up(store, key, grant->record.data + KMS_GRANT_TERMS_AT,
-	    grant->record.len - KMS_GRANT_TERMS_AT, &entry, err);
+	int rc = look_up(
+	    store, key, grant->record.data + TERMS_AT, grant->record.len - TERMS_AT, &entry, err);
 
 	/* Grants without a name may have equal terms. Each needs an entry, to count as entered. */
 	if (entry.owner != 0) {
@@ -81,7 +85,7 @@ static int update_index(struct store *store, const struct kms_key *key, struct e
 	return rc;
 }
 
-int kms_grant_find(struct store *store, const struct kms_key *key, const struct bytes *terms,
+static int find_by_terms(struct store *store, const struct kms_key *key, const struct bytes *terms,
     struct kms_row *grant, bool *found, struct error *err)
 {
 	struct kms_row entry = {.number = 0};
@@ -94,4 +98,103 @@ int kms_grant_find(struct store *store, const struct kms_key *key, const struct 
 		rc = store_kms_at(store, entry.owner, grant, found, err);
 	kms_row_done(&entry);
 	return rc;
+}
+
+static void copy_id(const struct kms_row *row, char id[KMS_GRANT_ID_LEN + 1])
+{
+	(void)snprintf(id, KMS_GRANT_ID_LEN + 1, "%.*s", KMS_GRANT_ID_LEN, row->name);
+}
+
+static int add(struct store *store, const struct kms_key *key, const struct bytes *terms,
+    char id[KMS_GRANT_ID_LEN + 1], struct error *err)
+{
+	struct kms_row row = {.kind = KMS_GRANT, .owner = key->number, .record = BYTES_INIT};
+	struct bytes hex = BYTES_INIT;
+	unsigned char chance[KMS_GRANT_ID_LEN / 2];
+	int64_t now = 0;
+	int rc = ports_random(store_ports(store), chance, sizeof(chance), err);
+
+	if (rc == 0)
+		rc = store_stamp(store, 0, &now, err);
+	if (rc != 0)
+		return rc;
+	bytes_append_hex(&hex, chance, sizeof(chance));
+	memcpy(row.region, key->region, sizeof(row.region));
+	(void)snprintf(row.name, sizeof(row.name), "%s", bytes_text(&hex));
+	bytes_append_u64(&row.record, (uint64_t)now);
+	bytes_append(&row.record, terms->data, terms->len);
+	rc = bytes_failed(&hex) ? error_raise(err, ERR_MEMORY) : store_kms_put(store, &row, err);
+	copy_id(&row, id);
+	bytes_done(&hex);
+	kms_row_done(&row);
+	return rc;
+}
+
+int kms_grant_create(struct store *store, const struct kms_key *key, const struct bytes *terms,
+    bool has_name, char id[KMS_GRANT_ID_LEN + 1], struct error *err)
+{
+	struct kms_row row = {.number = 0};
+	bool found = false;
+	int rc = has_name ? find_by_terms(store, key, terms, &row, &found, err) : 0;
+
+	if (rc != 0)
+		return rc;
+	if (!found)
+		return add(store, key, terms, id, err);
+	copy_id(&row, id);
+	kms_row_done(&row);
+	return 0;
+}
+
+int kms_grant_delete(
+    struct store *store, const char *region, int64_t key, const char *id, struct error *err)
+{
+	struct kms_row row = {.number = 0};
+	bool found = false;
+	int rc = store_kms_get(store, KMS_GRANT, region, id, &row, &found, err);
+
+	if (rc == 0 && (!found || (key != 0 && row.owner != key)))
+		rc = error_raisef(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
+	if (rc == 0)
+		rc = store_kms_remove(store, row.number, err);
+	kms_row_done(&row);
+	return rc;
+}
+
+static int read_item(const struct kms_row *row, void *item, struct error *err)
+{
+	struct kms_grant *grant = item;
+	struct bytes_reader record;
+
+	*grant = (struct kms_grant){.number = row->number, .key = row->owner};
+	copy_id(row, grant->id);
+	bytes_reader_init(&record, row->record.data, row->record.len);
+	grant->created = (int64_t)bytes_read_u64(&record);
+	bytes_append(&grant->terms, row->record.data + TERMS_AT, row->record.len - TERMS_AT);
+	return bytes_failed(&grant->terms) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+static void item_done(void *item)
+{
+	bytes_done(&((struct kms_grant *)item)->terms);
+}
+
+static const struct kms_reader reader = {sizeof(struct kms_grant), read_item, item_done};
+
+int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
+    struct kms_grant **grants, size_t *count, struct error *err)
+{
+	const struct kms_query query = {
+	    KMS_GRANT, range->region, id, range->key, range->after, range->most};
+	void *items = NULL;
+	int rc = kms_list(store, &query, &reader, &items, count, err);
+
+	if (rc == 0)
+		*grants = items;
+	return rc;
+}
+
+void kms_grants_free(struct kms_grant *grants, size_t count)
+{
+	kms_items_free(&reader, grants, count);
 }

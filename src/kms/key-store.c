@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define PURPOSE_MAX 64
+
 void key_store_done(struct key_store *row)
 {
 	bytes_done(&row->password);
@@ -47,8 +49,9 @@ static void read_text(struct bytes_reader *reader, char *text, size_t size)
 		memcpy(text, data, len);
 }
 
-int key_store_decode(const struct kms_row *raw, struct key_store *row, struct error *err)
+static int decode(const struct kms_row *raw, void *item, struct error *err)
 {
+	struct key_store *row = item;
 	struct bytes_reader reader;
 	const unsigned char *password;
 	size_t len = 0;
@@ -78,7 +81,71 @@ int key_store_get(struct store *store, const char *region, const char *id, struc
 	*row = (struct key_store){.password = BYTES_INIT};
 	if (rc != 0 || !*found)
 		return rc;
-	rc = key_store_decode(&raw, row, err);
+	rc = decode(&raw, row, err);
 	kms_row_done(&raw);
 	return rc;
+}
+
+int key_store_remove(struct store *store, const struct key_store *row, struct error *err)
+{
+	return store_kms_remove(store, row->number, err);
+}
+
+int key_store_find(struct store *store, const char *region, const char *id, struct key_store *row,
+    struct error *err)
+{
+	bool found = false;
+	int rc = key_store_get(store, region, id, row, &found, err);
+
+	if (rc != 0 || found)
+		return rc;
+	return error_raisef(err, ERR_KMS_STORE_MISSING, "There is no custom key store %s.", id);
+}
+
+static void item_done(void *item)
+{
+	key_store_done(item);
+}
+
+static const struct kms_reader reader = {sizeof(struct key_store), decode, item_done};
+
+int key_store_list(struct store *store, const char *region, struct key_store **rows, size_t *count,
+    struct error *err)
+{
+	const struct kms_query query = {.kind = KMS_KEY_STORE, .region = region};
+	void *items = NULL;
+	int rc = kms_list(store, &query, &reader, &items, count, err);
+
+	if (rc == 0)
+		*rows = items;
+	return rc;
+}
+
+void key_stores_free(struct key_store *rows, size_t count)
+{
+	kms_items_free(&reader, rows, count);
+}
+
+static void purpose_of(const struct key_store *row, char purpose[PURPOSE_MAX])
+{
+	(void)snprintf(purpose, PURPOSE_MAX, "kms key store %s", row->id);
+}
+
+int key_store_seal(
+    struct store *store, struct key_store *row, const struct secret *password, struct error *err)
+{
+	char purpose[PURPOSE_MAX];
+
+	purpose_of(row, purpose);
+	bytes_clear(&row->password);
+	return store_seal(store, purpose, password, &row->password, err);
+}
+
+int key_store_unseal(
+    struct store *store, const struct key_store *row, struct secret *password, struct error *err)
+{
+	char purpose[PURPOSE_MAX];
+
+	purpose_of(row, purpose);
+	return store_unseal(store, purpose, row->password.data, row->password.len, password, err);
 }

@@ -1,6 +1,6 @@
 /*
- * Keys of KMS as they are kept, and what falls due for them by the estate's clock. What may be done
- * with them, the layer above knows.
+ * The keys, aliases, grants and key stores of KMS: their rows, their rules, and what falls due by
+ * the estate's clock. src/api/kms reads requests and writes answers, and never sees the table kms.
  *
  * All calls are made within a transaction of the store, and return 0 or an enum error_code with err
  * filled. Times are of store_lived; 0: there is none.
@@ -22,6 +22,8 @@
 #define KMS_KEY_ID_LEN 36                /* a UUID, or "mrk-" and 32 hexadecimal digits */
 #define KMS_MATERIAL_ID_LEN 64           /* hexadecimal digits */
 #define KMS_STORE_ID_LEN 21              /* "cks-" and 17 hexadecimal digits */
+#define KMS_GRANT_ID_LEN 64              /* hexadecimal digits */
+#define KMS_ALIAS_MAX 256                /* characters */
 #define KMS_SYMMETRIC_LEN 32             /* bytes of a symmetric key */
 #define KMS_MATERIAL_DESCRIPTION_MAX 256 /* characters */
 #define KMS_DAY USEC_PER_DAY
@@ -54,6 +56,8 @@ enum kms_usage {
 	KMS_USAGES
 };
 enum kms_origin { KMS_ORIGIN_AWS_KMS, KMS_ORIGIN_EXTERNAL, KMS_ORIGIN_AWS_CLOUDHSM, KMS_ORIGINS };
+/* Their names in the API, NULL-terminated. */
+extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
 
 struct kms_key {
 	int64_t number; /* of its row; 0: it is not stored yet */
@@ -102,7 +106,7 @@ struct kms_reader {
 	size_t size;
 	/* Fills an item of zeros. */
 	int (*read)(const struct kms_row *row, void *item, struct error *err);
-	void (*done)(void *item);
+	void (*done)(void *item); /* may be NULL */
 };
 /* *items is for kms_items_free. */
 MUST_CHECK int kms_list(struct store *store, const struct kms_query *query,
@@ -125,6 +129,48 @@ void kms_keys_free(struct kms_key *keys, size_t count);
 
 /* Gives a key that is in a cluster the id of its material there, which is none here. */
 MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struct error *err);
+
+/* find.c */
+
+enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
+/* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
+MUST_CHECK int kms_key_find(struct store *store, const char *region, const char *name,
+    enum kms_names names, struct kms_key *key, struct error *err);
+
+/* state.c */
+
+/* Sets is_unavailable if the key is in a key store that is not connected. */
+MUST_CHECK int kms_check_key_store(struct store *store, struct kms_key *key, struct error *err);
+
+enum kms_state {
+	KMS_ENABLED,
+	KMS_DISABLED,
+	KMS_PENDING_DELETION,
+	KMS_PENDING_IMPORT,
+	KMS_UNAVAILABLE,
+	KMS_STATES
+};
+enum kms_state kms_state(const struct kms_key *key);
+const char *kms_state_name(enum kms_state state);
+
+/* What an operation does, as far as states of keys matter. */
+enum kms_action {
+	KMS_USE,    /* encrypt, sign, and the like */
+	KMS_SWITCH, /* enable, disable */
+	KMS_CHANGE, /* whatever goes only for keys that stay */
+	KMS_KEEP,   /* cancel the deletion */
+	KMS_ROTATE,
+	KMS_ALLOW, /* a grant */
+	KMS_ACTIONS
+};
+MUST_CHECK int kms_check_state(
+    const struct kms_key *key, enum kms_action action, struct error *err);
+/* InvalidKeyUsageException; operation: "Sign". */
+MUST_CHECK int kms_check_usage(
+    const struct kms_key *key, enum kms_usage usage, const char *operation, struct error *err);
+/* UnsupportedOperationException: the operation is for keys of one origin. */
+MUST_CHECK int kms_check_origin(
+    const struct kms_key *key, enum kms_origin origin, struct error *err);
 
 /* material.c */
 
@@ -156,14 +202,55 @@ MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *k
 MUST_CHECK int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 
+/* alias.c */
+
+#define KMS_ALIAS_START "alias/"
+struct kms_alias {
+	int64_t number, key; /* key: the number of its row */
+	char name[KMS_ALIAS_MAX + 1];
+	char arn[KMS_ARN_SIZE + KMS_ALIAS_MAX];
+	int64_t created, updated;
+};
+/* Needs no transaction. The next three take a name that has passed. */
+MUST_CHECK int kms_alias_check_name(const char *name, struct error *err);
+MUST_CHECK int kms_alias_create(
+    struct store *store, const char *name, const struct kms_key *key, struct error *err);
+MUST_CHECK int kms_alias_update(
+    struct store *store, const char *name, const struct kms_key *key, struct error *err);
+MUST_CHECK int kms_alias_delete(
+    struct store *store, const char *region, const char *name, struct error *err);
+/* *key is the caller's. */
+MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
+    struct kms_key *key, struct error *err);
+
+/* Which aliases or grants to list, in the order of creation. */
+struct kms_range {
+	const char *region;
+	int64_t key, after; /* numbers of rows; 0: any */
+	uint64_t most;
+};
+/* The caller frees *aliases. */
+MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range,
+    struct kms_alias **aliases, size_t *count, struct error *err);
+
 /* grant.c */
 
-/* The record of a grant has the time of its creation, and from here on its terms as JSON. */
-#define KMS_GRANT_TERMS_AT 8
-/* The key's grant with these terms, which include a name. It may write. *grant is the caller's if
- * it is found. */
-MUST_CHECK int kms_grant_find(struct store *store, const struct kms_key *key,
-    const struct bytes *terms, struct kms_row *grant, bool *found, struct error *err);
+struct kms_grant {
+	int64_t number, key; /* key: the number of its row */
+	char id[KMS_GRANT_ID_LEN + 1];
+	int64_t created;
+	struct bytes terms; /* JSON */
+};
+/* If the terms include a name and the key has an equal grant, returns the id of that one. */
+MUST_CHECK int kms_grant_create(struct store *store, const struct kms_key *key,
+    const struct bytes *terms, bool has_name, char id[KMS_GRANT_ID_LEN + 1], struct error *err);
+/* key: the number of the key that must have the grant, or 0. */
+MUST_CHECK int kms_grant_delete(
+    struct store *store, const char *region, int64_t key, const char *id, struct error *err);
+/* id may be NULL. *grants is for kms_grants_free. */
+MUST_CHECK int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
+    struct kms_grant **grants, size_t *count, struct error *err);
+void kms_grants_free(struct kms_grant *grants, size_t count);
 
 /* key-store.c */
 
@@ -188,11 +275,22 @@ struct key_store {
 };
 void key_store_done(struct key_store *row);
 MUST_CHECK int key_store_put(struct store *store, struct key_store *row, struct error *err);
-MUST_CHECK int key_store_decode(
-    const struct kms_row *raw, struct key_store *row, struct error *err);
+MUST_CHECK int key_store_remove(
+    struct store *store, const struct key_store *row, struct error *err);
 /* *row is the caller's. */
 MUST_CHECK int key_store_get(struct store *store, const char *region, const char *id,
     struct key_store *row, bool *found, struct error *err);
+/* CustomKeyStoreNotFoundException. *row is the caller's. */
+MUST_CHECK int key_store_find(struct store *store, const char *region, const char *id,
+    struct key_store *row, struct error *err);
+/* *rows is for key_stores_free. */
+MUST_CHECK int key_store_list(struct store *store, const char *region, struct key_store **rows,
+    size_t *count, struct error *err);
+void key_stores_free(struct key_store *rows, size_t count);
+MUST_CHECK int key_store_seal(
+    struct store *store, struct key_store *row, const struct secret *password, struct error *err);
+MUST_CHECK int key_store_unseal(
+    struct store *store, const struct key_store *row, struct secret *password, struct error *err);
 
 /* event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,

@@ -33,7 +33,7 @@ int kms_list(struct store *store, const struct kms_query *query, const struct km
 
 void kms_items_free(const struct kms_reader *reader, void *items, size_t count)
 {
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; reader->done && i < count; i++)
 		reader->done((char *)items + i * reader->size);
 	free(items);
 }

@@ -1,12 +1,15 @@
 # The keys of KMS.
 
 sources = files(
+  'alias.c',
   'due.c',
   'event.c',
+  'find.c',
   'grant.c',
   'key.c',
   'key-store.c',
   'list.c',
   'material.c',
+  'state.c',
 )
 kms = static_library('kms', sources, kwargs: layer)

@@ -37,7 +37,7 @@ static int find_sealer(struct estate *estate, const struct secret *blob, struct 
 	if (rc == 0 && found)
 		memcpy(key->material, row.id, sizeof(key->material));
 	if (rc == 0 && found)
-		rc = kms_check_key_store(estate, key, err);
+		rc = kms_check_key_store(estate_store(estate), key, err);
 	if (rc == 0 && found)
 		rc = kms_check_state(key, KMS_USE, err);
 	if (rc == 0 && row.sealed.len > 0)

@@ -2,17 +2,12 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/ports.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
-#include "store/rows/kms.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define ID_BYTES 32
 #define TOKEN_START "grant "
 
 static const struct api_shape principal = {.type = JSON_STRING, .min = 1, .max = 256};
@@ -65,60 +60,12 @@ static int write_record(const struct json *input, struct bytes *record, struct e
 	return whole && !bytes_failed(record) ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-static int64_t created(const struct kms_row *row)
-{
-	struct bytes_reader reader;
-
-	bytes_reader_init(&reader, row->record.data, row->record.len);
-	return (int64_t)bytes_read_u64(&reader);
-}
-
-/* One with a name that is just the same is that one. */
-static int find_same(struct store *store, const struct kms_key *key, const struct bytes *text,
-    char id[KMS_NAME_MAX + 1], struct error *err)
-{
-	struct kms_row row;
-	bool found = false;
-	int rc = kms_grant_find(store, key, text, &row, &found, err);
-
-	if (rc == 0 && found) {
-		memcpy(id, row.name, sizeof(row.name));
-		kms_row_done(&row);
-	}
-	return rc;
-}
-
-static int add(struct store *store, const struct kms_key *key, const struct bytes *text,
-    char id[KMS_NAME_MAX + 1], struct error *err)
-{
-	struct kms_row row = {.kind = KMS_GRANT, .owner = key->number, .record = BYTES_INIT};
-	struct bytes hex = BYTES_INIT;
-	unsigned char chance[ID_BYTES];
-	int64_t now = 0;
-	int rc = ports_random(store_ports(store), chance, sizeof(chance), err);
-
-	if (rc == 0)
-		rc = store_stamp(store, 0, &now, err);
-	if (rc != 0)
-		return rc;
-	bytes_append_hex(&hex, chance, sizeof(chance));
-	memcpy(row.region, key->region, sizeof(row.region));
-	(void)snprintf(row.name, sizeof(row.name), "%s", bytes_text(&hex));
-	bytes_append_u64(&row.record, (uint64_t)now);
-	bytes_append(&row.record, text->data, text->len);
-	rc = bytes_failed(&hex) ? error_raise(err, ERR_MEMORY) : store_kms_put(store, &row, err);
-	memcpy(id, row.name, sizeof(row.name));
-	bytes_done(&hex);
-	kms_row_done(&row);
-	return rc;
-}
-
 static int create_grant(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct bytes text = BYTES_INIT, token = BYTES_INIT;
-	char id[KMS_NAME_MAX + 1] = "";
+	char id[KMS_GRANT_ID_LEN + 1] = "";
 	struct kms_key key = {.number = 0};
 	int rc = write_record(input, &text, err);
 
@@ -126,10 +73,9 @@ static int create_grant(
 		rc = kms_begin(estate, input, KMS_ALLOW, &key, err);
 		if (rc == 0)
 			rc = kms_check_dry_run(input, err);
-		if (rc == 0 && input_text(input, "Name"))
-			rc = find_same(store, &key, &text, id, err);
-		if (rc == 0 && id[0] == '\0')
-			rc = add(store, &key, &text, id, err);
+		if (rc == 0)
+			rc = kms_grant_create(
+			    store, &key, &text, input_text(input, "Name") != NULL, id, err);
 		rc = kms_end(estate, rc, &key, err);
 	}
 	if (rc == 0) {
@@ -158,12 +104,11 @@ static const struct api_member retirable_members[] = {
     {"RetiringPrincipal", &principal, true},
 };
 
-static struct json *parse(const struct kms_row *row)
+static struct json *parse(const struct kms_grant *row)
 {
 	char reason[160];
 
-	return json_parse(row->record.data + KMS_GRANT_TERMS_AT,
-	    row->record.len - KMS_GRANT_TERMS_AT, reason, sizeof(reason));
+	return json_parse(row->terms.data, row->terms.len, reason, sizeof(reason));
 }
 
 static bool has(const struct json *grant, const struct json *input, const char *member)
@@ -186,20 +131,20 @@ static void put_kept(struct json_writer *answer, const struct json *grant, const
 		json_write_value(answer, name, value);
 }
 
-static int put_grant(struct store *store, const struct kms_row *row, const struct json *grant,
+static int put_grant(struct store *store, const struct kms_grant *row, const struct json *grant,
     struct json_writer *answer, struct error *err)
 {
 	struct kms_key key;
 	bool found = false;
-	int rc = kms_key_at(store, row->owner, &key, &found, err);
+	int rc = kms_key_at(store, row->key, &key, &found, err);
 
 	if (rc != 0 || !found)
 		return rc;
 	json_write_object(answer, NULL);
 	kms_put_arn(answer, "KeyId", &key);
-	json_write_text(answer, "GrantId", row->name);
+	json_write_text(answer, "GrantId", row->id);
 	put_kept(answer, grant, "Name");
-	kms_put_time(answer, "CreationDate", store, created(row));
+	kms_put_time(answer, "CreationDate", store, row->created);
 	put_kept(answer, grant, "GranteePrincipal");
 	put_kept(answer, grant, "RetiringPrincipal");
 	json_write_text(answer, "IssuingAccount", "arn:aws:iam::" ESTATE_ACCOUNT ":root");
@@ -214,15 +159,12 @@ static int put_grant(struct store *store, const struct kms_row *row, const struc
 static int put_page(struct estate *estate, const struct json *input, const struct kms_page *page,
     int64_t owner, struct json_writer *answer, struct error *err)
 {
-	const struct kms_query query = {.kind = KMS_GRANT,
-	    .region = estate_chosen_region(estate),
-	    .name = input_text(input, "GrantId"),
-	    .owner = owner,
-	    .after = page->after,
-	    .most = page->limit + 1};
-	struct kms_row *rows = NULL;
+	const struct kms_range range = {
+	    estate_chosen_region(estate), owner, page->after, page->limit + 1};
+	struct kms_grant *rows = NULL;
 	size_t count = 0;
-	int rc = store_kms_list(estate_store(estate), &query, &rows, &count, err);
+	int rc = kms_grant_list(
+	    estate_store(estate), &range, input_text(input, "GrantId"), &rows, &count, err);
 
 	if (rc != 0)
 		return rc;
@@ -238,7 +180,7 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 	}
 	json_write_end(answer);
 	kms_page_end(answer, count > page->limit ? rows[page->limit - 1].number : 0);
-	kms_rows_free(rows, count);
+	kms_grants_free(rows, count);
 	return rc;
 }
 
@@ -277,40 +219,24 @@ static const struct api_member retire_members[] = {
     {"DryRun", &kms_flag, false},
 };
 
-/* If the request names a key, the grant must be one of that key. The caller frees the row. */
-static int find_grant(struct estate *estate, const struct json *input, const char *id,
-    struct kms_row *row, struct error *err)
-{
-	const char *name = input_text(input, "KeyId");
-	struct kms_key key = {.number = 0};
-	bool found = false;
-	int rc = name ? kms_find_key(estate, name, KMS_BY_ID, &key, err) : 0;
-
-	if (rc == 0)
-		rc = store_kms_get(estate_store(estate), KMS_GRANT, estate_chosen_region(estate),
-		    id, row, &found, err);
-	if (rc == 0 && (!found || (name && row->owner != key.number)))
-		rc = error_raisef(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
-	kms_key_done(&key);
-	return rc;
-}
-
+/* If the request names a key, the grant must be one of that key. A dry run is rolled back. */
 static int remove_grant(
     struct estate *estate, const struct json *input, const char *id, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct kms_row row = {.number = 0};
+	const char *name = input_text(input, "KeyId");
+	struct kms_key key = {.number = 0};
 	int rc = store_begin(store, STORE_FLUSH, err);
 
 	if (rc != 0)
 		return rc;
-	rc = find_grant(estate, input, id, &row, err);
+	if (name)
+		rc = kms_find_key(estate, name, KMS_BY_ID, &key, err);
+	if (rc == 0)
+		rc = kms_grant_delete(store, estate_chosen_region(estate), key.number, id, err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
-		rc = store_kms_remove(store, row.number, err);
-	kms_row_done(&row);
-	return kms_end(estate, rc, NULL, err);
+	return kms_end(estate, rc, &key, err);
 }
 
 static int revoke(struct estate *estate, const struct json *input,

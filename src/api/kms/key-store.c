@@ -7,7 +7,6 @@
 #include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
 #include "store/rows/estate.h"
-#include "store/rows/kms.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +39,8 @@ static int check_others(struct estate *estate, const char *name, const struct cl
 {
 	struct key_store *rows = NULL;
 	size_t count = 0;
-	int rc = key_store_list(estate, &rows, &count, err);
+	int rc =
+	    key_store_list(estate_store(estate), estate_chosen_region(estate), &rows, &count, err);
 
 	if (rc == 0 && count >= KMS_STORES_MAX)
 		rc = error_raisef(
@@ -265,7 +265,8 @@ static int update_store(struct estate *estate, const struct json *input,
 
 	if (rc != 0)
 		return rc;
-	rc = key_store_find(estate, input_text(input, "CustomKeyStoreId"), &row, err);
+	rc = key_store_find(estate_store(estate), estate_chosen_region(estate),
+	    input_text(input, "CustomKeyStoreId"), &row, err);
 	if (rc == 0)
 		rc = change_row(estate, input, &row, err);
 	key_store_done(&row);
@@ -297,13 +298,14 @@ static int delete_store(struct estate *estate, const struct json *input,
 
 	if (rc != 0)
 		return rc;
-	rc = key_store_find(estate, input_text(input, "CustomKeyStoreId"), &row, err);
+	rc = key_store_find(estate_store(estate), estate_chosen_region(estate),
+	    input_text(input, "CustomKeyStoreId"), &row, err);
 	if (rc == 0 && row.state != KEY_STORE_DISCONNECTED)
 		rc = refuse_state(&row, err);
 	if (rc == 0)
 		rc = check_empty(estate, &row, err);
 	if (rc == 0)
-		rc = store_kms_remove(estate_store(estate), row.number, err);
+		rc = key_store_remove(estate_store(estate), &row, err);
 	key_store_done(&row);
 	return kms_end(estate, rc, NULL, err);
 }
@@ -363,7 +365,8 @@ static int describe_in_transaction(
 	int rc = kms_page_read(input, kms_limit.max, &page, err);
 
 	if (rc == 0)
-		rc = key_store_list(estate, &rows, &count, err);
+		rc = key_store_list(
+		    estate_store(estate), estate_chosen_region(estate), &rows, &count, err);
 	json_write_array(answer, "CustomKeyStores");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (!is_wanted(input, &rows[i]) || rows[i].number <= page.after ||

@@ -26,20 +26,6 @@ MUST_CHECK int key_store_check_anchor(
 MUST_CHECK int key_store_check_relation(struct estate *estate, const struct key_store *row,
     const struct cluster_row *cluster, struct error *err);
 
-/* key-store-row.c: in a transaction */
-
-/* CustomKeyStoreNotFoundException. *row is the caller's. */
-MUST_CHECK int key_store_find(
-    struct estate *estate, const char *id, struct key_store *row, struct error *err);
-/* Of the region; *rows is for key_stores_free. */
-MUST_CHECK int key_store_list(
-    struct estate *estate, struct key_store **rows, size_t *count, struct error *err);
-void key_stores_free(struct key_store *rows, size_t count);
-MUST_CHECK int key_store_seal(
-    struct store *store, struct key_store *row, const struct secret *password, struct error *err);
-MUST_CHECK int key_store_unseal(
-    struct store *store, const struct key_store *row, struct secret *password, struct error *err);
-
 /* key-store-row.c: outside of a transaction */
 
 /* As key_store_find. *row is the caller's, also on failure. */

@@ -1,7 +1,6 @@
 /* What answers consist of. */
 #include "api/kms/private.h"
 
-#include "api/kms/key-store.h"
 #include "base/error.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
@@ -96,7 +95,8 @@ static int put_key_store(
     struct json_writer *answer, struct estate *estate, const struct kms_key *key, struct error *err)
 {
 	struct key_store row;
-	int rc = key_store_find(estate, key->key_store, &row, err);
+	int rc = key_store_find(
+	    estate_store(estate), estate_chosen_region(estate), key->key_store, &row, err);
 
 	if (rc == 0) {
 		json_write_text(answer, "CustomKeyStoreId", row.id);

@@ -44,7 +44,6 @@ extern const struct api_shape kms_message, kms_message_type, kms_signature, kms_
 
 /* spec.c: what keys there are, and what each is for */
 
-extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
 /* Index of a word that the model has allowed; count if there is none. */
 size_t kms_word(const char *const *words, const char *word, size_t count);
 /* The algorithms of a key, NULL-terminated; NULL: it is not made for that use. */
@@ -63,52 +62,13 @@ const struct kms_spec_info *kms_spec_info(enum kms_spec spec);
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err);
 
-/* find.c: keys by name, and what may be done with them */
+/* find.c: the key that a request names */
 
-/* The ARN of an alias, for the caller to free. NULL: no memory. */
-char *kms_alias_arn(const char *region, const char *name);
-
-enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
-/* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
+/* kms_key_find in the region of the request. */
 MUST_CHECK int kms_find_key(struct estate *estate, const char *name, enum kms_names names,
     struct kms_key *key, struct error *err);
-/* Whether the key store of a key is connected, if it is in one: sets is_unavailable. */
-MUST_CHECK int kms_check_key_store(struct estate *estate, struct kms_key *key, struct error *err);
-/* The name of an alias, or its ARN, as its name alone: borrowed from name. */
-MUST_CHECK int kms_alias_name(
-    struct estate *estate, const char *name, const char **alias, struct error *err);
-
-enum kms_state {
-	KMS_ENABLED,
-	KMS_DISABLED,
-	KMS_PENDING_DELETION,
-	KMS_PENDING_IMPORT,
-	KMS_UNAVAILABLE,
-	KMS_STATES
-};
-enum kms_state kms_state(const struct kms_key *key);
-const char *kms_state_name(enum kms_state state);
-
-/* What an operation does, as far as states of keys matter. */
-enum kms_action {
-	KMS_USE,    /* encrypt, sign, and the like */
-	KMS_SWITCH, /* enable, disable */
-	KMS_CHANGE, /* whatever goes only for keys that stay */
-	KMS_KEEP,   /* cancel the deletion */
-	KMS_ROTATE,
-	KMS_ALLOW, /* a grant */
-	KMS_ACTIONS
-};
-MUST_CHECK int kms_check_state(
-    const struct kms_key *key, enum kms_action action, struct error *err);
-/* InvalidKeyUsageException; operation: "Sign". */
-MUST_CHECK int kms_check_usage(
-    const struct kms_key *key, enum kms_usage usage, const char *operation, struct error *err);
 MUST_CHECK int kms_check_algorithm(
     const struct kms_key *key, const char *algorithm, struct error *err);
-/* UnsupportedOperationException: the operation is for keys of one origin. */
-MUST_CHECK int kms_check_origin(
-    const struct kms_key *key, enum kms_origin origin, struct error *err);
 /* What a key is about to be used for. algorithm may be NULL. */
 struct kms_use {
 	const char *operation; /* "Sign" */
@@ -118,9 +78,6 @@ struct kms_use {
 /* Finds the key and checks its state, usage and algorithm. material may be NULL. */
 MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
     struct kms_key *key, struct secret *material, struct error *err);
-/* Material of the key, in a transaction. */
-MUST_CHECK int kms_read_material(struct store *store, const struct kms_key *key, const char *id,
-    struct secret *material, struct error *err);
 /* DryRunOperationException, if that is asked for: after all checks. */
 MUST_CHECK int kms_check_dry_run(const struct json *input, struct error *err);
 

@@ -1,0 +1,168 @@
+/* Aliases: other names for keys. The key owns the row, so the alias is deleted with it. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "base/validation.h"
+#include "localhsm/resource.h"
+#include "store/rows/kms.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PATTERN "^[a-zA-Z0-9:/_-]+$"
+#define ARN KMS_ARN_START "%s:" ESTATE_ACCOUNT ":%s"
+
+int kms_alias_check_name(const char *name, struct error *err)
+{
+	const struct validated subject = {"aliasName", name};
+	struct validation validation = {BYTES_INIT};
+
+	validate_pattern(&validation, &subject, name, PATTERN, PATTERN);
+	if (validation.count > 0)
+		return validation_end(&validation, err);
+	if (strncmp(name, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) != 0 ||
+	    name[strlen(KMS_ALIAS_START)] == '\0')
+		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "Alias must start with the prefix \"alias/\". Please see "
+		    "https://docs.aws.amazon.com/kms/latest/developerguide/kms-alias.html");
+	if (strncmp(name, KMS_ALIAS_START "aws/", strlen(KMS_ALIAS_START) + 4) == 0)
+		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "Alias names that begin with alias/aws/ are reserved");
+	return 0;
+}
+
+static int decode(const struct kms_row *row, void *item, struct error *err UNUSED)
+{
+	struct kms_alias *alias = item;
+	struct bytes_reader reader;
+
+	*alias = (struct kms_alias){.number = row->number, .key = row->owner};
+	(void)snprintf(alias->name, sizeof(alias->name), "%s", row->name);
+	(void)snprintf(alias->arn, sizeof(alias->arn), ARN, row->region, row->name);
+	bytes_reader_init(&reader, row->record.data, row->record.len);
+	alias->created = (int64_t)bytes_read_u64(&reader);
+	alias->updated = (int64_t)bytes_read_u64(&reader);
+	return 0;
+}
+
+/* The number of the alias is 0 if there is none. */
+static int get(struct store *store, const char *region, const char *name, struct kms_alias *alias,
+    struct error *err)
+{
+	struct kms_row row;
+	bool found = false;
+	int rc = store_kms_get(store, KMS_ALIAS, region, name, &row, &found, err);
+
+	*alias = (struct kms_alias){.number = 0};
+	if (rc != 0 || !found)
+		return rc;
+	rc = decode(&row, alias, err);
+	kms_row_done(&row);
+	return rc;
+}
+
+static int not_found(const char *region, const char *name, struct error *err)
+{
+	return error_raisef(err, ERR_API_NOT_FOUND, "Alias " ARN " is not found.", region, name);
+}
+
+static int find(struct store *store, const char *region, const char *name, struct kms_alias *alias,
+    struct error *err)
+{
+	int rc = get(store, region, name, alias, err);
+
+	return rc == 0 && alias->number == 0 ? not_found(region, name, err) : rc;
+}
+
+static int put(struct store *store, const char *name, const struct kms_alias *old,
+    const struct kms_key *key, struct error *err)
+{
+	struct kms_row row = {.number = old->number, .kind = KMS_ALIAS, .owner = key->number};
+	int64_t now = 0;
+	int rc = store_stamp(store, 0, &now, err);
+
+	if (rc != 0)
+		return rc;
+	memcpy(row.region, key->region, sizeof(row.region));
+	(void)snprintf(row.name, sizeof(row.name), "%s", name);
+	bytes_append_u64(&row.record, (uint64_t)(old->created ? old->created : now));
+	bytes_append_u64(&row.record, (uint64_t)now);
+	rc = store_kms_put(store, &row, err);
+	kms_row_done(&row);
+	return rc;
+}
+
+int kms_alias_create(
+    struct store *store, const char *name, const struct kms_key *key, struct error *err)
+{
+	struct kms_alias alias;
+	int rc = get(store, key->region, name, &alias, err);
+
+	if (rc == 0 && alias.number != 0)
+		rc = error_raisef(
+		    err, ERR_KMS_EXISTS, "An alias with the name %s already exists", alias.arn);
+	return rc == 0 ? put(store, name, &alias, key, err) : rc;
+}
+
+static int check_same_usage(struct store *store, const struct kms_alias *alias,
+    const struct kms_key *key, struct error *err)
+{
+	struct kms_key old;
+	bool found = false;
+	int rc = kms_key_at(store, alias->key, &old, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	if (old.usage != key->usage)
+		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "Alias %s cannot be changed from a CMK with key usage %s to a CMK with key "
+		    "usage %s",
+		    alias->arn, kms_usage_names[old.usage], kms_usage_names[key->usage]);
+	kms_key_done(&old);
+	return rc;
+}
+
+int kms_alias_update(
+    struct store *store, const char *name, const struct kms_key *key, struct error *err)
+{
+	struct kms_alias alias;
+	int rc = find(store, key->region, name, &alias, err);
+
+	if (rc == 0)
+		rc = check_same_usage(store, &alias, key, err);
+	return rc == 0 ? put(store, name, &alias, key, err) : rc;
+}
+
+int kms_alias_delete(struct store *store, const char *region, const char *name, struct error *err)
+{
+	struct kms_alias alias;
+	int rc = find(store, region, name, &alias, err);
+
+	return rc == 0 ? store_kms_remove(store, alias.number, err) : rc;
+}
+
+int kms_alias_resolve(struct store *store, const char *region, const char *name,
+    struct kms_key *key, struct error *err)
+{
+	struct kms_alias alias;
+	bool found = false;
+	int rc = find(store, region, name, &alias, err);
+
+	if (rc == 0)
+		rc = kms_key_at(store, alias.key, key, &found, err);
+	return rc == 0 && !found ? not_found(region, name, err) : rc;
+}
+
+int kms_alias_list(struct store *store, const struct kms_range *range, struct kms_alias **aliases,
+    size_t *count, struct error *err)
+{
+	static const struct kms_reader reader = {sizeof(struct kms_alias), decode, NULL};
+	const struct kms_query query = {
+	    KMS_ALIAS, range->region, NULL, range->key, range->after, range->most};
+	void *items = NULL;
+	int rc = kms_list(store, &query, &reader, &items, count, err);
+
+	if (rc == 0)
+		*aliases = items;
+	return rc;
+}

@@ -1,0 +1,93 @@
+/* Finds a key by its id, its ARN or an alias. */
+#include "kms/kms.h"
+
+#include "base/error.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define HEX "0123456789abcdefABCDEF"
+
+/* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */
+static int strip_arn(const char *region, const char **name, struct error *err)
+{
+	const char *at = *name, *end;
+	size_t len = strlen(KMS_ARN_START);
+
+	if (strncmp(at, KMS_ARN_START, len) != 0)
+		return 0;
+	at += len;
+	end = strchr(at, ':');
+	if (!end || !strchr(end + 1, ':'))
+		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
+	if ((size_t)(end - at) != strlen(region) || strncmp(at, region, strlen(region)) != 0)
+		return error_raisef(
+		    err, ERR_API_NOT_FOUND, "Invalid arn %.*s", (int)(end - at), at);
+	*name = strchr(end + 1, ':') + 1;
+	return 0;
+}
+
+/* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
+static bool is_id(const char *name)
+{
+	static const size_t parts[] = {8, 4, 4, 4, 12};
+	const char *at = name;
+
+	if (strncmp(name, "mrk-", 4) == 0)
+		return strspn(name + 4, HEX) == 32 && strlen(name) == KMS_KEY_ID_LEN;
+	for (size_t i = 0; i < ARRAY_LENGTH(parts); i++) {
+		if (strspn(at, HEX) != parts[i])
+			return false;
+		at += parts[i];
+		if (*at != (i + 1 < ARRAY_LENGTH(parts) ? '-' : '\0'))
+			return false;
+		at++;
+	}
+	return true;
+}
+
+static int find_id(
+    struct store *store, const char *region, const char *id, struct kms_key *key, struct error *err)
+{
+	struct kms_key missing = {.number = 0};
+	char arn[KMS_ARN_SIZE];
+	bool found = false;
+	int rc = kms_key_get(store, region, id, key, &found, err);
+
+	if (rc != 0 || found)
+		return rc;
+	(void)snprintf(missing.region, sizeof(missing.region), "%s", region);
+	(void)snprintf(missing.id, sizeof(missing.id), "%s", id);
+	kms_arn(&missing, arn);
+	return error_raisef(err, ERR_API_NOT_FOUND, "Key '%s' does not exist", arn);
+}
+
+static int find_named(struct store *store, const char *region, const char *name,
+    enum kms_names names, struct kms_key *key, struct error *err)
+{
+	const char *at = name;
+	int rc = strip_arn(region, &at, err);
+
+	if (rc != 0)
+		return rc;
+	if (names == KMS_BY_ANY_NAME && strncmp(at, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) == 0)
+		return kms_alias_resolve(store, region, at, key, err);
+	if (at != name && strncmp(at, "key/", 4) == 0)
+		at += 4;
+	if (!is_id(at))
+		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid keyId '%s'", name);
+	return find_id(store, region, at, key, err);
+}
+
+int kms_key_find(struct store *store, const char *region, const char *name, enum kms_names names,
+    struct kms_key *key, struct error *err)
+{
+	int rc = find_named(store, region, name, names, key, err);
+
+	if (rc != 0)
+		return rc;
+	rc = kms_check_key_store(store, key, err);
+	if (rc != 0)
+		kms_key_done(key);
+	return rc;
+}
