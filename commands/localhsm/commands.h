@@ -17,9 +17,6 @@ extern const struct command command_snapshot_save, command_snapshot_load, comman
 extern const struct command command_set_password_cost_fast, command_set_password_cost_standard;
 extern const struct command command_set_quota_clusters, command_set_quota_hsms,
     command_set_quota_hsms_per_cluster;
-#define OPERATION(symbol, name) extern const struct command command_cloudhsmv2_##symbol;
-#include "localhsm/cloudhsmv2.def"
-#undef OPERATION
 
 /* Sections of the manual page that no table can tell. */
 #define MANUAL_SECTIONS 3

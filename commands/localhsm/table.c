@@ -37,9 +37,6 @@ static const struct command *const commands[] = {
     &command_set_quota_clusters,
     &command_set_quota_hsms,
     &command_set_quota_hsms_per_cluster,
-#define OPERATION(symbol, name) &command_cloudhsmv2_##symbol,
-#include "localhsm/cloudhsmv2.def"
-#undef OPERATION
 };
 
 static const struct command_group groups[] = {
@@ -50,7 +47,6 @@ static const struct command_group groups[] = {
     {"set journal", "Turn the command journal on or off"},
     {"set lag", "Choose how long the control plane takes"},
     {"set password-cost", "Choose how long it takes to check a password"},
-    {"cloudhsmv2", "Run operations of the AWS CloudHSM control plane, as AWS CLI does"},
 };
 
 static const struct example start[] = {

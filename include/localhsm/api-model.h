@@ -1,6 +1,6 @@
 /*
  * The model of AWS's services: one table of their operations, each with what it takes. Checks of
- * inputs, the options of commands and calls by name are all made from it.
+ * inputs, calls by name, and the commands of localhsm with their help are all made from it.
  */
 #ifndef LOCALHSM_API_MODEL_H
 #define LOCALHSM_API_MODEL_H
@@ -42,6 +42,11 @@ struct api_member {
 	const char *name; /* "ClusterId" */
 	const struct api_shape *shape;
 	bool is_required;
+	/* Of its option, as in struct option_spec. Without help, both texts come from the shape. */
+	const char *help, *metavar;
+	const char *default_text;
+	const char *negation_help; /* of --no-shared */
+	bool is_first_option;      /* the help lists it before the others */
 };
 
 #define API_MEMBERS_MAX 16
@@ -54,12 +59,22 @@ const struct api_shape *api_member_shape(const struct api_shape *shape, const ch
 typedef int api_run_fn(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err);
 
+/* The texts of an operation's command, as in struct command. */
+#define API_EXAMPLES_MAX 2
+struct api_help {
+	const char *summary, *description;
+	struct {
+		const char *explanation, *command;
+	} examples[API_EXAMPLES_MAX];
+};
+
 struct api_operation {
 	const char *name; /* "CreateHsm" */
 	bool is_read_only;
 	struct api_shape input; /* a structure */
 	api_run_fn *run;
 	const struct reply_node *answer; /* NULL: none. Times are strings, as commands show them */
+	const struct api_help *help;     /* NULL: the help refers to AWS's API reference */
 	/*
 	 * Of an operation that lists page by page, whose answer begins with the list: the most
 	 * elements that a page has. 0: the shape of the limit says it.
@@ -92,11 +107,6 @@ struct api_service {
 	struct api_paging paging;
 };
 extern const struct api_service api_cloudhsm, api_cloudhsmv2, api_kms;
-
-/* The answers of cloudhsmv2's operations, for tables of commands; some have none. */
-#define OPERATION(symbol, name) extern const struct reply_node cloudhsmv2_##symbol##_answer;
-#include "localhsm/cloudhsmv2.def"
-#undef OPERATION
 
 /* NULL if the service has no operation of that name. */
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name);

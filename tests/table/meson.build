@@ -3,9 +3,10 @@
 dumps = []
 dump_paths = []
 foreach name : program_names
+  table = name == 'localhsm' ? 'derive_with_pages(&localhsm)' : '&' + name.underscorify()
   foreach tool : ['faults', 'dump']
     built = executable('table-' + tool + '-' + name, 'table-' + tool + '.c',
-      c_args: ['-DPROGRAM=' + name.underscorify()],
+      c_args: ['-DTABLE=' + table],
       link_with: [tables[name], cli] + engine)
     if tool == 'faults'
       test('faults-' + name, built, suite: ['table', 'quick'])
@@ -15,9 +16,6 @@ foreach name : program_names
     endif
   endforeach
 endforeach
-
-test('aws-options', executable('aws-options', 'aws-options.c', link_with: [tables['localhsm'], cli] + engine),
-  suite: ['table', 'quick'])
 
 permission_dump = executable('permission-dump', 'permission-dump.c',
   c_args: ['-DPROGRAM=cloudhsm_cli'],

@@ -1,9 +1,10 @@
-/* Prints the commands of one program's tables as one JSON document, for the tests. PROGRAM names
+/* Prints the commands of one program's tables as one JSON document, for the tests. TABLE points to
  * the program. */
 #include "commands/programs.h"
 
 #include "base/bytes.h"
 #include "cli/command.h"
+#include "commands/localhsm/aws/derived-group.h"
 #include "json/writer.h"
 
 #include <stdio.h>
@@ -72,21 +73,24 @@ static void write_command(struct json_writer *writer, const struct command *comm
 
 int main(void)
 {
+	const struct program *program = TABLE;
 	struct bytes out = BYTES_INIT;
 	struct json_writer writer;
 	int rc = 1;
 
+	if (!program)
+		return 1;
 	json_writer_init(&writer, &out, 2);
 	json_write_object(&writer, NULL);
-	write_text(&writer, "program", PROGRAM.name);
-	write_bool(&writer, "look", PROGRAM.line_style);
+	write_text(&writer, "program", program->name);
+	write_bool(&writer, "look", program->line_style);
 	json_write_array(&writer, "commands");
-	for (size_t i = 0; i < PROGRAM.n_commands; i++)
-		write_command(&writer, PROGRAM.commands[i]);
+	for (size_t i = 0; i < program->n_commands; i++)
+		write_command(&writer, program->commands[i]);
 	json_write_end(&writer);
 	json_write_array(&writer, "groups");
-	for (size_t i = 0; i < PROGRAM.n_groups; i++)
-		write_text(&writer, NULL, PROGRAM.groups[i].path);
+	for (size_t i = 0; i < program->n_groups; i++)
+		write_text(&writer, NULL, program->groups[i].path);
 	json_write_end(&writer);
 	json_write_end(&writer);
 	if (!bytes_failed(&out) && puts(bytes_text(&out)) >= 0)

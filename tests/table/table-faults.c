@@ -1,7 +1,8 @@
-/* Lists every fault of one program's tables, and fails if there is one. PROGRAM names the program. */
+/* Lists every fault of one program's tables, and fails if there is one. TABLE points to the program. */
 #include "commands/programs.h"
 
 #include "cli/command.h"
+#include "commands/localhsm/aws/derived-group.h"
 
 #include <stdio.h>
 
@@ -13,7 +14,8 @@ static void print_fault(void *to, const char *fault)
 
 int main(void)
 {
-	size_t count = program_faults(&PROGRAM, print_fault, NULL);
+	const struct program *program = TABLE;
+	size_t count = program ? program_faults(program, print_fault, NULL) : 1;
 
 	printf("%zu fault(s)\n", count);
 	return count == 0 ? 0 : 1;

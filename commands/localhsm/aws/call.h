@@ -7,16 +7,11 @@
 
 #include "base/attributes.h"
 #include "cli/command.h"
-#include "commands/localhsm/aws/paging.h"
 #include "localhsm/api-model.h"
 
 struct args;
 struct error;
 struct reply;
-
-/* What the entries of such commands have in common; operation is "CreateHsm". */
-#define AWS_OPERATION(operation)                                                                   \
-	.style = ANSWER_AWS, .check = paging_check, .run = aws_call, .data = (operation)
 
 /* The run hook: calls the operation, in the region of --region, and fills in the answer. */
 MUST_CHECK int aws_call(struct command_context *context, const struct args *args,

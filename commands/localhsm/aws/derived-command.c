@@ -7,6 +7,7 @@
 #include "commands/localhsm/aws/call.h"
 #include "commands/localhsm/aws/input.h"
 #include "commands/localhsm/aws/options.h"
+#include "commands/localhsm/aws/paging.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,12 @@
 #define HELP_MAX 200
 
 static const struct option_spec paging_options[] = {AUTOMATIC_PAGING_OPTIONS};
+static const struct option_spec one_page_options[] = {
+    PAGING_NUMBER_OPTION(
+	"max-results", "How many items one page of the service has. Only that page is shown"),
+    PAGING_TOKEN_OPTION(
+	"next-token", "The NextToken of an earlier page. Only the page after it is shown"),
+};
 static const struct option_spec global_options[] = {AWS_GLOBAL_OPTIONS};
 static const struct option_choice binary_formats[] = {
     {.value = "base64"}, {.value = AWS_RAW_BLOBS}};
@@ -28,21 +35,20 @@ static const struct option_spec binary_format = {
     .default_text = "the profile's cli_binary_format, base64",
 };
 
-/* A member that is true or false has two options. */
-#define MEMBER_OPTIONS_MAX ((size_t)2 * API_MEMBERS_MAX)
+struct option_texts {
+	char flag[AWS_FLAG_MAX], help[HELP_MAX];
+};
 
-/* A command with all that it points to. */
+/* A command with all that it points to. The choices and the texts follow the options. */
 struct derived {
-	struct command command; /* first: the caller frees it */
+	struct command command; /* first: its address is that of the allocation */
 	const struct derived_service *from;
-	char path[sizeof("cloudhsm ") + AWS_FLAG_MAX], summary[HELP_MAX];
-	struct option_spec options[MEMBER_OPTIONS_MAX + ARRAY_LENGTH(paging_options) +
-				   ARRAY_LENGTH(global_options)];
-	struct {
-		char flag[AWS_FLAG_MAX], help[HELP_MAX];
-	} texts[MEMBER_OPTIONS_MAX];
+	char path[sizeof("cloudhsmv2 ") + AWS_FLAG_MAX], summary[sizeof("Call ") + AWS_FLAG_MAX];
+	struct example examples[API_EXAMPLES_MAX];
+	struct option_texts *texts;
+	struct option_choice *choices;
 	size_t n_choices;
-	struct option_choice choices[];
+	struct option_spec options[];
 };
 
 static const struct api_shape *element_of(const struct api_shape *shape)
@@ -107,6 +113,16 @@ static void write_help(const struct api_member *member, const char *form, char h
 	}
 }
 
+static option_complete_fn *completion_of(
+    const struct derived_service *from, const struct api_member *member)
+{
+	for (const struct member_completion *at = from->completions; at && at->member; at++) {
+		if (strcmp(at->member, member->name) == 0)
+			return at->complete;
+	}
+	return NULL;
+}
+
 /* Choices serve help and completion. As with AWS CLI, it is the service that refuses a word. */
 static void add_option(struct derived *derived, const struct api_member *member, bool is_negation)
 {
@@ -114,19 +130,23 @@ static void add_option(struct derived *derived, const struct api_member *member,
 	const struct form form = form_of(element, is_negation);
 	size_t at = derived->command.n_options++, n_words = count_words(element);
 	enum option_type type = type_of(member->shape);
+	const char *help = is_negation ? member->negation_help : member->help;
 
 	aws_name_option(is_negation ? "no-" : "", member, derived->texts[at].flag);
-	write_help(member, form.help, derived->texts[at].help);
+	if (!help)
+		write_help(member, form.help, derived->texts[at].help);
 	derived->options[at] = (struct option_spec){
 	    .name = derived->texts[at].flag + strlen("--"),
 	    .type = type,
-	    .metavar = form.metavar,
-	    .help = derived->texts[at].help,
+	    .metavar = help ? member->metavar : form.metavar,
+	    .help = help ? help : derived->texts[at].help,
+	    .default_text = member->default_text,
+	    .complete = completion_of(derived->from, member),
 	    .choices = n_words > 0 ? &derived->choices[derived->n_choices] : NULL,
 	    .n_choices = n_words,
 	    .max = type == OPTION_U64 ? INT32_MAX : 0,
 	    .numbers = type == OPTION_U64 ? form.help : NULL,
-	    .flags = (member->is_required ? OPTION_REQUIRED : 0U) |
+	    .flags = (member->is_required && type != OPTION_FLAG ? OPTION_REQUIRED : 0U) |
 		     (type == OPTION_LIST ? OPTION_ONE_TOKEN : 0U),
 	};
 	for (size_t i = 0; i < n_words; i++)
@@ -134,19 +154,31 @@ static void add_option(struct derived *derived, const struct api_member *member,
 		    (struct option_choice){.value = element->words[i]};
 }
 
+/* A member that is true or false has two options. If it is required, one of them is. */
+static void add_member(struct derived *derived, const struct api_member *member)
+{
+	size_t at = derived->command.n_options;
+
+	add_option(derived, member, false);
+	if (member->shape->type != JSON_BOOL)
+		return;
+	add_option(derived, member, true);
+	if (member->is_required)
+		derived->options[at].one_of = derived->options[at + 1].one_of = (unsigned)at + 1;
+}
+
 static struct option_spec adapt_global(
     const struct derived_service *from, struct option_spec option, bool has_secret)
 {
 	static const char *const later_skeletons[] = {"output", "yaml-input", NULL};
 
-	if (strcmp(option.name, binary_format.name) == 0)
+	if (!from->hides_binary_format && strcmp(option.name, binary_format.name) == 0)
 		return binary_format;
 	if (strcmp(option.name, "region") == 0)
 		option.help = from->region_help;
 	if (strcmp(option.name, "cli-input-json") == 0 && has_secret)
 		option.type = OPTION_SECRET;
-	/* These models declare no answers to make a sample of. */
-	if (option.choices == aws_skeletons) {
+	if (option.choices == aws_skeletons && !from->declares_answers) {
 		option.n_choices = 1;
 		option.later_choices = later_skeletons;
 		option.help = "Call nothing, and print a form for --cli-input-json";
@@ -166,38 +198,92 @@ static bool may_answer_secret(const struct api_operation *operation)
 	return operation->is_read_only;
 }
 
-static void add_options(struct derived *derived, const struct api_operation *operation)
+static bool is_grouped(const struct derived_service *from, const struct api_member *member)
 {
-	const struct api_paging *paging = &derived->from->service->paging;
+	const struct api_paging *paging = &from->service->paging;
+
+	return from->groups_paging && (strcmp(member->name, paging->token) == 0 ||
+					  strcmp(member->name, paging->limit) == 0);
+}
+
+static void add_members(struct derived *derived, const struct api_shape *input, bool first)
+{
+	for (size_t i = 0; i < input->n_members; i++) {
+		const struct api_member *member = &input->members[i];
+
+		if (member->is_first_option == first && !is_grouped(derived->from, member))
+			add_member(derived, member);
+	}
+}
+
+static void add_paging(struct derived *derived)
+{
+	const struct derived_service *from = derived->from;
 	size_t *count = &derived->command.n_options;
 
-	for (size_t i = 0; i < operation->input.n_members && i < API_MEMBERS_MAX; i++) {
-		const struct api_member *member = &operation->input.members[i];
-
-		add_option(derived, member, false);
-		if (member->shape->type == JSON_BOOL)
-			add_option(derived, member, true);
-	}
 	for (size_t i = 0; i < ARRAY_LENGTH(paging_options); i++) {
-		if (api_member_shape(&operation->input, paging->token) &&
-		    (paging->limit || strcmp(paging_options[i].name, "page-size") != 0))
+		if (from->service->paging.limit || strcmp(paging_options[i].name, "page-size") != 0)
 			derived->options[(*count)++] = paging_options[i];
 	}
+	for (size_t i = 0; from->groups_paging && i < ARRAY_LENGTH(one_page_options); i++)
+		derived->options[(*count)++] = one_page_options[i];
+}
+
+static void add_options(struct derived *derived, const struct api_operation *operation)
+{
+	bool has_secret = api_takes_secret(operation);
+
+	add_members(derived, &operation->input, true);
+	add_members(derived, &operation->input, false);
+	if (api_member_shape(&operation->input, derived->from->service->paging.token))
+		add_paging(derived);
 	for (size_t i = 0; i < ARRAY_LENGTH(global_options); i++)
-		derived->options[(*count)++] =
-		    adapt_global(derived->from, global_options[i], api_takes_secret(operation));
+		derived->options[derived->command.n_options++] =
+		    adapt_global(derived->from, global_options[i], has_secret);
+}
+
+static void add_help(struct derived *derived, const struct api_help *help)
+{
+	struct command *command = &derived->command;
+
+	command->summary = help->summary;
+	command->description = help->description;
+	command->examples = derived->examples;
+	for (size_t i = 0; i < API_EXAMPLES_MAX && help->examples[i].command; i++)
+		derived->examples[command->n_examples++] =
+		    (struct example){help->examples[i].explanation, help->examples[i].command};
+}
+
+/* Every start of the program derives commands, so each gets only the memory that it needs. */
+static struct derived *allocate(const struct api_shape *input)
+{
+	size_t n_words = 0, n_texts = 0, n_options;
+	struct derived *derived;
+
+	for (size_t i = 0; i < input->n_members; i++) {
+		n_words += count_words(element_of(input->members[i].shape));
+		n_texts += input->members[i].shape->type == JSON_BOOL ? 2 : 1;
+	}
+	n_options = n_texts + ARRAY_LENGTH(paging_options) + ARRAY_LENGTH(one_page_options) +
+		    ARRAY_LENGTH(global_options);
+	derived =
+	    malloc(sizeof(*derived) + n_options * sizeof(struct option_spec) +
+		   n_words * sizeof(struct option_choice) + n_texts * sizeof(struct option_texts));
+	if (!derived)
+		return NULL;
+	derived->choices = (void *)&derived->options[n_options];
+	derived->texts = (void *)&derived->choices[n_words];
+	return derived;
 }
 
 struct command *derived_command_new(
     const struct derived_service *from, const struct api_operation *operation)
 {
-	struct derived *derived;
+	bool may_create =
+	    !from->creates_estate || strcmp(from->creates_estate, operation->name) == 0;
+	struct derived *derived = allocate(&operation->input);
 	char flag[AWS_FLAG_MAX];
-	size_t n_words = 0;
 
-	for (size_t i = 0; i < operation->input.n_members; i++)
-		n_words += count_words(element_of(operation->input.members[i].shape));
-	derived = malloc(sizeof(*derived) + n_words * sizeof(derived->choices[0]));
 	if (!derived)
 		return NULL;
 	/* AWS CLI names operations as it names options. */
@@ -212,12 +298,17 @@ struct command *derived_command_new(
 	    .summary = derived->summary,
 	    .description = from->description,
 	    .options = derived->options,
-	    .reply = &aws_any_answer,
-	    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
+	    .reply = from->declares_answers ? operation->answer : &aws_any_answer,
+	    .needs = NEEDS_ESTATE | (may_create ? MAY_CREATE_ESTATE : 0U),
 	    .flags =
 		api_takes_secret(operation) || may_answer_secret(operation) ? COMMAND_PRIVATE : 0U,
-	    AWS_OPERATION(operation->name),
+	    .style = ANSWER_AWS,
+	    .data = operation->name,
+	    .check = paging_check,
+	    .run = aws_call,
 	};
+	if (operation->help)
+		add_help(derived, operation->help);
 	add_options(derived, operation);
 	return &derived->command;
 }

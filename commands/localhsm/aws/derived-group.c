@@ -1,12 +1,31 @@
-/* Adds a command for each operation of KMS and of CloudHSM Classic to the tables of the program. */
+/* Adds a command for each operation of AWS to the tables of the program. */
 #include "commands/localhsm/aws/derived-group.h"
 
 #include "cli/command.h"
+#include "commands/common/complete-place.h"
+#include "commands/common/complete.h"
 #include "commands/localhsm/aws/derived-command.h"
 #include "localhsm/api-model.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+static const struct command_group cloudhsmv2 = {
+    .path = "cloudhsmv2",
+    .summary = "Run operations of the AWS CloudHSM control plane, as AWS CLI does",
+};
+
+static const struct member_completion cloudhsmv2_completions[] = {
+    {"AvailabilityZone", complete_zones},
+    {"BackupId", complete_backups},
+    {"ClusterId", complete_clusters},
+    {"DestinationRegion", complete_regions},
+    {"HsmId", complete_hsms},
+    {"ResourceId", complete_resources},
+    {"SourceBackupId", complete_backups},
+    {"SubnetIds", complete_subnets},
+    {NULL, NULL},
+};
 
 static const struct command_group kms = {
     .path = "kms",
@@ -47,7 +66,14 @@ static const struct command_group cloudhsm = {
 	"page.",
 };
 
+/* The first has a man page for each command, and is always derived. */
+#define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
+    {&api_cloudhsmv2, &cloudhsmv2,
+	.region_help =
+	    "Region of the service: each has clusters, backups, a VPC and quotas of its own",
+	.completions = cloudhsmv2_completions, .creates_estate = "CreateCluster",
+	.declares_answers = true, .hides_binary_format = true, .groups_paging = true},
     {&api_kms, &kms,
 	"The options are the parameters of this operation in the AWS KMS API Reference. See also "
 	"localhsm-kms(1).",
@@ -67,16 +93,16 @@ static bool begins_command(const struct program *program, const char *word)
 		if (strncmp(path, word, len) == 0 && word[len] == '\0')
 			return true;
 	}
-	return false;
+	return strcmp(word, cloudhsmv2.path) == 0;
 }
 
 /* A line that names no command ends in help, completion or a suggestion, which list the groups. */
-static bool is_needed(const struct program *program, int argc, char *const *argv)
+static bool needs_all(const struct program *program, int argc, char *const *argv)
 {
 	bool names_other = false;
 
 	for (int i = 1; i < argc; i++) {
-		for (size_t j = 0; j < ARRAY_LENGTH(services); j++) {
+		for (size_t j = SERVICES_WITH_PAGES; j < ARRAY_LENGTH(services); j++) {
 			if (strcmp(argv[i], services[j].group->path) == 0)
 				return true;
 		}
@@ -120,43 +146,43 @@ static struct command **derive_service(
 	return commands + count;
 }
 
-static bool derive_commands(struct command **commands)
+/* Like the written tables, these last until the process ends. */
+static struct program whole;
+
+static const struct program *derive(const struct program *program, size_t n_services)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(services) && commands; i++)
-		commands = derive_service(&services[i], commands);
-	return commands != NULL;
+	struct command **commands =
+	    calloc(program->n_commands + count_operations() + 1, sizeof(struct command *));
+	struct command_group *groups = calloc(program->n_groups + n_services, sizeof(*groups));
+
+	whole = *program;
+	whole.commands = (const struct command *const *)commands;
+	whole.groups = groups;
+	if (!commands || !groups)
+		return NULL;
+	memcpy(commands, program->commands, program->n_commands * sizeof(struct command *));
+	memcpy(groups, program->groups, program->n_groups * sizeof(*groups));
+	for (size_t i = 0; i < n_services; i++) {
+		struct command *const *end =
+		    derive_service(&services[i], commands + whole.n_commands);
+
+		if (!end)
+			return NULL;
+		whole.n_commands = (size_t)(end - commands);
+		groups[whole.n_groups++] = *services[i].group;
+	}
+	return &whole;
 }
 
-static int run_with_groups(const struct program *program, void *app, int argc, char **argv)
+const struct program *derive_with_pages(const struct program *program)
 {
-	size_t count = program->n_commands + count_operations();
-	struct command **commands = calloc(count + 1, sizeof(struct command *));
-	struct command_group *groups =
-	    calloc(program->n_groups + ARRAY_LENGTH(services), sizeof(*groups));
-	int status = error_exit_status(ERR_MEMORY);
-
-	if (commands && groups && derive_commands(commands + program->n_commands)) {
-		struct program whole = *program;
-
-		memcpy(commands, program->commands, program->n_commands * sizeof(struct command *));
-		memcpy(groups, program->groups, program->n_groups * sizeof(*groups));
-		for (size_t i = 0; i < ARRAY_LENGTH(services); i++)
-			groups[whole.n_groups++] = *services[i].group;
-		whole.groups = groups;
-		whole.commands = (const struct command *const *)commands;
-		whole.n_commands = count;
-		status = program_main(&whole, app, argc, argv);
-	}
-	for (size_t i = program->n_commands; commands && i < count; i++)
-		free(commands[i]);
-	free(commands);
-	free(groups);
-	return status;
+	return derive(program, SERVICES_WITH_PAGES);
 }
 
 int program_main_with_derived(const struct program *program, void *app, int argc, char **argv)
 {
-	if (is_needed(program, argc, argv))
-		return run_with_groups(program, app, argc, argv);
-	return program_main(program, app, argc, argv);
+	const struct program *derived = derive(
+	    program, needs_all(program, argc, argv) ? ARRAY_LENGTH(services) : SERVICES_WITH_PAGES);
+
+	return derived ? program_main(derived, app, argc, argv) : error_exit_status(ERR_MEMORY);
 }

@@ -4,7 +4,6 @@
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
 
 #include "commands/common/complete-place.h"
-#include "commands/common/complete.h"
 #include "commands/localhsm/aws/skeleton.h"
 
 #define REGION_OPTION                                                                              \
@@ -12,8 +11,6 @@
 		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
 		.complete = complete_regions,                                                      \
 		.default_text = "AWS_REGION, AWS_DEFAULT_REGION, the profile's, us-east-1",        \
-		.help = "Region of the service: each has clusters, backups, a VPC and quotas of "  \
-			"its own",                                                                 \
 	}
 #define PROFILE_OPTION                                                                             \
 	{                                                                                          \
@@ -72,41 +69,6 @@
 		.flags = OPTION_LATER,                                                             \
 	}
 
-#define BACKUP_ID_OPTION(text)                                                                     \
-	{                                                                                          \
-		.name = "backup-id", .type = OPTION_STRING, .complete = complete_backups,          \
-		.flags = OPTION_REQUIRED, .help = (text),                                          \
-	}
-#define RESOURCE_ID_OPTION                                                                         \
-	{                                                                                          \
-		.name = "resource-id", .type = OPTION_STRING, .complete = complete_resources,      \
-		.flags = OPTION_REQUIRED, .help = "Id of a cluster or of a backup",                \
-	}
-#define RESOURCE_ARN_OPTION                                                                        \
-	{                                                                                          \
-		.name = "resource-arn", .type = OPTION_STRING, .flags = OPTION_REQUIRED,           \
-		.help = "ARN of a backup, which describe-backups shows as BackupArn",              \
-	}
-#define RETENTION_OPTION(text)                                                                     \
-	{                                                                                          \
-		.name = "backup-retention-policy", .type = OPTION_STRING,                          \
-		.metavar = "Type=DAYS,Value=N", .help = (text),                                    \
-	}
-/* Tags; text says of what. */
-#define TAG_LIST_OPTION(more_flags, text)                                                          \
-	{                                                                                          \
-		.name = "tag-list", .type = OPTION_LIST, .metavar = "Key=KEY,Value=VALUE",         \
-		.flags = OPTION_ONE_TOKEN | (more_flags),                                          \
-		.help = text ", one a word, also as in {\"Key\": \"KEY\", \"Value\": "             \
-			     "\"VALUE\"}; or a JSON array of such",                                \
-	}
-
-#define CLUSTER_ID_OPTION(text)                                                                    \
-	{                                                                                          \
-		.name = "cluster-id", .type = OPTION_STRING, .complete = complete_clusters,        \
-		.flags = OPTION_REQUIRED, .help = (text),                                          \
-	}
-
 /* Options of the operations that list. */
 #define PAGING_NUMBER_OPTION(option_name, text)                                                    \
 	{                                                                                          \
@@ -124,11 +86,5 @@
 		"page-size", "How many items the service is asked for at a time. All are shown"),  \
 	    PAGING_TOKEN_OPTION(                                                                   \
 		"starting-token", "The NextToken of an earlier answer: where to go on")
-#define PAGING_OPTIONS                                                                             \
-	AUTOMATIC_PAGING_OPTIONS,                                                                  \
-	    PAGING_NUMBER_OPTION("max-results",                                                    \
-		"How many items one page of the service has. Only that page is shown"),            \
-	    PAGING_TOKEN_OPTION(                                                                   \
-		"next-token", "The NextToken of an earlier page. Only the page after it is shown")
 
 #endif

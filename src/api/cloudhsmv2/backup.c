@@ -10,15 +10,20 @@
 static const struct api_member describe_backups_members[] = {
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
-    {"Filters", &shape_filters, false},
-    {"Shared", &shape_flag, false},
-    {"SortAscending", &shape_flag, false},
+    {"Filters", &shape_filters, false,
+	"Backups that are shown: backupIds, sourceBackupIds, clusterIds, states and neverExpires, "
+	"as in clusterIds=ID,ID,states=READY or, in JSON, {\"states\": [\"READY\"]}",
+	.metavar = "NAME=VALUE,..."},
+    {"Shared", &shape_flag, false,
+	"Show the backups that other accounts share. There are none: an estate is one account",
+	.negation_help = "Show the account's own backups, which is the default"},
+    {"SortAscending", &shape_flag, false, "Show the oldest backup first",
+	.negation_help = "Show the newest backup first, which is the default"},
 };
 
 static const struct reply_node backup_element = {"", REPLY_OBJECT, 0, backup_fields, BACKUP_FIELDS};
 static const struct reply_node backups_members[] = {
     {"Backups", REPLY_ARRAY, 0, &backup_element, 1}, NEXT_TOKEN_NODE};
-ANSWER(describe_backups, backups_members);
 
 static void description_done(struct describe_backups_request *request)
 {
@@ -28,6 +33,23 @@ static void description_done(struct describe_backups_request *request)
 	input_texts_free(request->states);
 	input_texts_free(request->never_expires);
 }
+
+static const struct api_help describe_backups_help = {
+    .summary = "Show backups",
+    .description =
+	"Shows backups, the newest first. A backup is made when a cluster is activated; of an "
+	"active cluster every 24 hours by the clock of the estate, and whenever it is given an HSM "
+	"or loses one; and before each HSM that a migration replaces. Backups are purged when the "
+	"retention of their cluster says so, but for the last of each cluster, those that never "
+	"expire, and copies from other regions. One that was purged is shown only when it is asked "
+	"for by its id or by the state DELETED.\n\n"
+	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one.",
+    .examples = {{"Show the backups of a cluster, the newest first",
+		     "cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID>"},
+	{"Print the id of the newest backup of a cluster",
+	    "cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID> --output text --query "
+	    "'sort_by(Backups,&CreateTimestamp)[-1].BackupId'"}},
+};
 
 static int describe_backups(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -68,9 +90,9 @@ static int describe_backups(
 /* CopyBackupToRegion */
 
 static const struct api_member copy_backup_members[] = {
-    {"DestinationRegion", &shape_text, true},
-    {"BackupId", &shape_text, true},
-    {"TagList", &shape_tags, false},
+    {"DestinationRegion", &shape_text, true, "Region that gets the copy"},
+    {"BackupId", &shape_text, true, "Backup that is copied"},
+    TAG_LIST_MEMBER(false, "Tags of the copy, which else are those of the backup"),
 };
 
 static const struct reply_node copy_fields[] = {
@@ -81,7 +103,6 @@ static const struct reply_node copy_fields[] = {
 };
 static const struct reply_node copy_members[] = {
     {"DestinationBackup", REPLY_OBJECT, 0, copy_fields, ARRAY_LENGTH(copy_fields)}};
-ANSWER(copy_backup_to_region, copy_members);
 
 static void answer_copy(struct json_writer *answer, const struct backup_view *copy)
 {
@@ -92,6 +113,15 @@ static void answer_copy(struct json_writer *answer, const struct backup_view *co
 	output_if_any(answer, "SourceCluster", copy->source_cluster);
 	json_write_end(answer);
 }
+
+static const struct api_help copy_backup_help = {
+    .summary = "Copy a backup to another region",
+    .description = "Copies a backup in state READY to another region, where clusters can be made "
+		   "from it. The copy has an id of its own, which describe-backups shows there "
+		   "with --region; --filters sourceBackupIds=ID finds it. A copy does not expire.",
+    .examples = {{"Copy a backup to another region",
+	"cloudhsmv2 copy-backup-to-region --destination-region eu-west-1 --backup-id <BACKUP_ID>"}},
+};
 
 static int copy_backup(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -114,23 +144,32 @@ static int copy_backup(
 
 /* DeleteBackup, RestoreBackup, ModifyBackupAttributes */
 
-static const struct api_member backup_members[] = {{"BackupId", &shape_text, true}};
+static const struct api_member delete_backup_members[] = {
+    {"BackupId", &shape_text, true, "Backup that is deleted"}};
+static const struct api_member restore_backup_members[] = {
+    {"BackupId", &shape_text, true, "Backup that is restored"}};
 static const struct api_member modify_backup_members[] = {
-    {"BackupId", &shape_text, true},
-    {"NeverExpires", &shape_flag, true},
+    {"BackupId", &shape_text, true, "Backup that is changed"},
+    {"NeverExpires", &shape_flag, true,
+	"Keep the backup, whatever the retention of its cluster's backups is",
+	.negation_help = "Keep the backup for as long as that"},
 };
 
 static const struct reply_node one_backup[] = {
     {"Backup", REPLY_OBJECT, 0, backup_fields, BACKUP_FIELDS}};
-ANSWER(delete_backup, one_backup);
-ANSWER(restore_backup, one_backup);
-ANSWER(modify_backup_attributes, one_backup);
 
 static void answer_backup(struct json_writer *answer, struct backup_view *backup)
 {
 	output_backup(answer, "Backup", false, backup);
 	backup_view_done(backup);
 }
+
+static const struct api_help delete_backup_help = {
+    .summary = "Delete a backup",
+    .description = "Deletes a backup in state READY. For seven days it is in state "
+		   "PENDING_DELETION, and restore-backup brings it back; then it is gone.",
+    .examples = {{"Delete a backup", "cloudhsmv2 delete-backup --backup-id <BACKUP_ID>"}},
+};
 
 static int delete_backup(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -143,6 +182,14 @@ static int delete_backup(
 	return rc;
 }
 
+static const struct api_help restore_backup_help = {
+    .summary = "Bring back a backup that was deleted",
+    .description = "Brings back a backup in state PENDING_DELETION: it is READY again. To make a "
+		   "cluster from a backup use create-cluster with --source-backup-id.",
+    .examples = {{"Bring back a backup that was deleted",
+	"cloudhsmv2 restore-backup --backup-id <BACKUP_ID>"}},
+};
+
 static int restore_backup(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
@@ -153,6 +200,14 @@ static int restore_backup(
 		answer_backup(answer, &backup);
 	return rc;
 }
+
+static const struct api_help modify_backup_help = {
+    .summary = "Choose whether a backup expires",
+    .description = "Chooses whether a backup is deleted when it is older than the retention of its "
+		   "cluster's backups allows.",
+    .examples = {{"Keep a backup for good",
+	"cloudhsmv2 modify-backup-attributes --backup-id <BACKUP_ID> --never-expires"}},
+};
 
 static int modify_backup(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -168,13 +223,14 @@ static int modify_backup(
 
 static const struct api_operation operations[] = {
     {"DescribeBackups", true, INPUT(describe_backups_members), describe_backups,
-	&cloudhsmv2_describe_backups_answer, .page_max = 50},
-    {"CopyBackupToRegion", false, INPUT(copy_backup_members), copy_backup,
-	&cloudhsmv2_copy_backup_to_region_answer},
-    {"DeleteBackup", false, INPUT(backup_members), delete_backup, &cloudhsmv2_delete_backup_answer},
-    {"RestoreBackup", false, INPUT(backup_members), restore_backup,
-	&cloudhsmv2_restore_backup_answer},
+	ANSWER(backups_members), &describe_backups_help, .page_max = 50},
+    {"CopyBackupToRegion", false, INPUT(copy_backup_members), copy_backup, ANSWER(copy_members),
+	&copy_backup_help},
+    {"DeleteBackup", false, INPUT(delete_backup_members), delete_backup, ANSWER(one_backup),
+	&delete_backup_help},
+    {"RestoreBackup", false, INPUT(restore_backup_members), restore_backup, ANSWER(one_backup),
+	&restore_backup_help},
     {"ModifyBackupAttributes", false, INPUT(modify_backup_members), modify_backup,
-	&cloudhsmv2_modify_backup_attributes_answer},
+	ANSWER(one_backup), &modify_backup_help},
 };
 const struct api_group backup_operations = {operations, ARRAY_LENGTH(operations)};

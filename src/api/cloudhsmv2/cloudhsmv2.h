@@ -27,6 +27,14 @@ extern const struct api_shape shape_filters; /* names with lists of texts */
 extern const struct api_shape shape_retention; /* BackupRetentionPolicy */
 extern const struct api_shape shape_mode, shape_network_type;
 
+/* text begins the help. */
+#define TAG_LIST_MEMBER(is_required, text)                                                         \
+	{                                                                                          \
+		"TagList", &shape_tags, (is_required),                                             \
+		    text ", one a word, also as in {\"Key\": \"KEY\", \"Value\": "                 \
+			 "\"VALUE\"}; or a JSON array of such",                                    \
+		    "Key=KEY,Value=VALUE"                                                          \
+	}
 /* TagList; *tags is for the caller to free(), NULL when it is not there. */
 MUST_CHECK int input_tags(
     const struct json *input, struct tag **tags, size_t *count, struct error *err);
@@ -43,12 +51,9 @@ MUST_CHECK int input_filters(
 
 /* output.c: what answers consist of, in the order in which AWS CLI prints members */
 
-/* Defines what an operation answers, by a table of its members. */
-#define ANSWER(symbol, table)                                                                      \
-	const struct reply_node cloudhsmv2_##symbol##_answer = {.name = "",                        \
-	    .type = REPLY_OBJECT,                                                                  \
-	    .children = (table),                                                                   \
-	    .n_children = ARRAY_LENGTH(table)}
+/* What an operation answers, by a table of its members. */
+#define ANSWER(table)                                                                              \
+	(&(const struct reply_node){"", REPLY_OBJECT, 0, (table), ARRAY_LENGTH(table)})
 #define NEXT_TOKEN_NODE                                                                            \
 	{                                                                                          \
 		.name = "NextToken", .type = REPLY_STRING, .flags = REPLY_OPTIONAL                 \

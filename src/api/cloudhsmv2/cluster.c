@@ -7,9 +7,6 @@
 
 static const struct reply_node cluster_members[] = {
     {"Cluster", REPLY_OBJECT, 0, cluster_fields, CLUSTER_FIELDS}};
-ANSWER(create_cluster, cluster_members);
-ANSWER(modify_cluster, cluster_members);
-ANSWER(delete_cluster, cluster_members);
 
 /* What all of them answer that are about one cluster; the view is used up. */
 static void answer_cluster(struct json_writer *answer, struct cluster_view *cluster)
@@ -21,13 +18,45 @@ static void answer_cluster(struct json_writer *answer, struct cluster_view *clus
 /* CreateCluster */
 
 static const struct api_member create_cluster_members[] = {
-    {"BackupRetentionPolicy", &shape_retention, false},
-    {"HsmType", &shape_text, true},
-    {"SourceBackupId", &shape_text, false},
-    {"SubnetIds", &shape_texts, true},
-    {"NetworkType", &shape_network_type, false},
-    {"TagList", &shape_tags, false},
-    {"Mode", &shape_mode, false},
+    {"BackupRetentionPolicy", &shape_retention, false,
+	"How long backups of the cluster are kept: 7 to 379 days. In JSON, {\"Type\": \"DAYS\", "
+	"\"Value\": \"N\"}",
+	.metavar = "Type=DAYS,Value=N", .default_text = "Type=DAYS,Value=90"},
+    {"HsmType", &shape_text, true, "Type of the HSMs of the cluster: hsm2m.medium or hsm1.medium"},
+    {"SourceBackupId", &shape_text, false, "Id or ARN of the backup that the cluster is made from"},
+    {"SubnetIds", &shape_texts, true,
+	"Subnets in which the cluster can have HSMs, at most one of them in each zone; words, or "
+	"one JSON array",
+	.metavar = "SUBNET_ID"},
+    {"NetworkType", &shape_network_type, false,
+	"IPV4, or DUALSTACK for HSMs that have an IPv6 address, too; hsm2m.medium only",
+	.default_text = "IPV4"},
+    TAG_LIST_MEMBER(false, "Tags of the cluster"),
+    {"Mode", &shape_mode, false,
+	"FIPS or NON_FIPS, for as long as the cluster lives. Required but for hsm1.medium, which "
+	"is FIPS"},
+};
+
+static const struct api_help create_cluster_help = {
+    .summary = "Create a cluster",
+    .description =
+	"Creates a cluster without HSMs. Its mode is for ever, and its HSMs are in the zones of "
+	"its subnets. Each region of an estate has a VPC with three subnets, the same in every "
+	"estate; status --region shows them. Those of us-east-1 are subnet-0000000000000001a in "
+	"us-east-1a, subnet-0000000000000001b in us-east-1b and subnet-0000000000000001c in "
+	"us-east-1c.\n\n"
+	"A new cluster has to be given an HSM, initialised and activated. A cluster made from a "
+	"backup needs an HSM only: it has the users, keys and certificate of the cluster that the "
+	"backup was taken of, of which it is a clone. A backup keeps its mode, and its type of HSM "
+	"can only be replaced by a newer one; 3DES keys keep it from hsm2m.medium in FIPS mode.\n\n"
+	"On the real service there are no new clusters of hsm1.medium. Here there are, so that "
+	"leaving them can be rehearsed. If there is no estate, it is made.",
+    .examples = {{"Create a cluster that can have HSMs in two zones",
+		     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
+		     "subnet-0000000000000001a subnet-0000000000000001b"},
+	{"Create a clone of a cluster from one of its backups",
+	    "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
+	    "subnet-0000000000000001a --source-backup-id <BACKUP_ID>"}},
 };
 
 static int create_cluster(
@@ -61,16 +90,31 @@ static int create_cluster(
 /* InitializeCluster */
 
 static const struct api_member initialize_cluster_members[] = {
-    {"ClusterId", &shape_text, true},
-    {"SignedCert", &shape_text, true},
-    {"TrustAnchor", &shape_text, true},
+    {"ClusterId", &shape_text, true, "Cluster that is initialised"},
+    {"SignedCert", &shape_text, true,
+	"Certificate for the cluster's CSR in PEM, or file:// and the path of one"},
+    {"TrustAnchor", &shape_text, true,
+	"Self-signed certificate of the CA that signed it in PEM, or file:// and the path of one"},
 };
 
 static const struct reply_node state_members[] = {
     {.name = "State", .type = REPLY_STRING},
     {.name = "StateMessage", .type = REPLY_STRING},
 };
-ANSWER(initialize_cluster, state_members);
+
+static const struct api_help initialize_cluster_help = {
+    .summary = "Initialise a cluster with a signed certificate",
+    .description =
+	"Claims a new cluster for the CA that has signed its certificate. The request to be signed "
+	"is ClusterCsr in describe-clusters, once the cluster has an HSM.\n\n"
+	"The certificate must be for the key of that request and signed with SHA-2; the CA's must "
+	"be self-signed: an intermediate CA is refused. Keys are RSA of 2048 to 4096 bits or EC on "
+	"P-256, P-384 or P-521. A cluster is initialised once; its CA stays for as long as it "
+	"lives, and clients need the CA's certificate to connect.",
+    .examples = {{"Initialise a cluster with the certificates in two files",
+	"cloudhsmv2 initialize-cluster --cluster-id <CLUSTER_ID> --signed-cert file://cluster.crt "
+	"--trust-anchor file://customerCA.crt"}},
+};
 
 static int initialize_cluster(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -91,7 +135,10 @@ static int initialize_cluster(
 /* DescribeClusters */
 
 static const struct api_member describe_clusters_members[] = {
-    {"Filters", &shape_filters, false},
+    {"Filters", &shape_filters, false,
+	"Clusters that are shown: clusterIds, vpcIds and states, as in "
+	"clusterIds=ID,ID,states=ACTIVE or, in JSON, {\"states\": [\"ACTIVE\"]}",
+	.metavar = "NAME=VALUE,..."},
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
 };
@@ -100,7 +147,21 @@ static const struct reply_node cluster_element = {
     "", REPLY_OBJECT, 0, cluster_fields, CLUSTER_FIELDS};
 static const struct reply_node clusters_members[] = {
     {"Clusters", REPLY_ARRAY, 0, &cluster_element, 1}, NEXT_TOKEN_NODE};
-ANSWER(describe_clusters, clusters_members);
+
+static const struct api_help describe_clusters_help = {
+    .summary = "Show clusters and their HSMs",
+    .description =
+	"Shows clusters with their HSMs and certificates, in the order in which they were created. "
+	"ClusterCsr, the request that initialises a cluster when it is signed, is there from the "
+	"first HSM until then, with the certificates of that HSM and its makers; afterwards "
+	"ClusterCertificate alone.\n\n"
+	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one. "
+	"Clusters that were deleted are shown if --filters names them or the state DELETED.",
+    .examples = {{"Show all clusters", "cloudhsmv2 describe-clusters"},
+	{"Print the certificate signing request of a new cluster, for openssl to sign",
+	    "cloudhsmv2 describe-clusters --filters clusterIds=<CLUSTER_ID> --output text --query "
+	    "'Clusters[].Certificates.ClusterCsr'"}},
+};
 
 static int describe_clusters(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -140,9 +201,37 @@ static int describe_clusters(
 /* ModifyCluster */
 
 static const struct api_member modify_cluster_members[] = {
-    {"HsmType", &shape_text, false},
-    {"BackupRetentionPolicy", &shape_retention, false},
-    {"ClusterId", &shape_text, true},
+    {"HsmType", &shape_text, false,
+	"Type that the cluster's HSMs are replaced by: hsm2m.medium; or, to take that back, "
+	"hsm1.medium"},
+    {"BackupRetentionPolicy", &shape_retention, false,
+	"How long backups of the cluster are kept from now on: 7 to 379 days. In JSON, {\"Type\": "
+	"\"DAYS\", \"Value\": \"N\"}",
+	.metavar = "Type=DAYS,Value=N", .is_first_option = true},
+    {"ClusterId", &shape_text, true, "Cluster that is changed"},
+};
+
+static const struct api_help modify_cluster_help = {
+    .summary = "Change how long backups are kept, or the type of the HSMs",
+    .description =
+	"Changes the retention of a cluster's backups, or the type of its HSMs, from hsm1.medium "
+	"to hsm2m.medium.\n\n"
+	"A cluster can be migrated to hsm2m.medium when its HSMs, at most 27, are all ACTIVE and "
+	"hold no 3DES keys. It is backed up, and its HSMs are replaced one after the other, half "
+	"an hour each with set lag realistic; they keep their addresses. Each new one holds what "
+	"all HSMs of the cluster held together, so that users whom one of them lacked keep their "
+	"keys. Meanwhile the cluster is in state MODIFY_IN_PROGRESS and in limited-write mode: "
+	"what would change users, token keys, quorums or trust anchors is refused, session keys "
+	"and everything that only reads or uses are not, and HSMs are neither added nor removed. "
+	"localhsm-permissions(7) says which is which.\n\n"
+	"Within 24 hours of the start, until the time that describe-clusters shows as "
+	"HsmTypeRollbackExpiration, --hsm-type hsm1.medium takes the type back, in the state "
+	"ROLLBACK_IN_PROGRESS and the same mode. The HSMs get what the first backup holds: users "
+	"and keys that came since are lost. If an HSM breaks or cannot be reached during the "
+	"migration, the rollback begins by itself, by way of PENDING_ROLLBACK.",
+    .examples = {{"Keep the backups of a cluster for two weeks",
+	"cloudhsmv2 modify-cluster --cluster-id <CLUSTER_ID> --backup-retention-policy "
+	"Type=DAYS,Value=14"}},
 };
 
 static int modify_cluster(
@@ -165,7 +254,17 @@ static int modify_cluster(
 
 /* DeleteCluster */
 
-static const struct api_member delete_cluster_members[] = {{"ClusterId", &shape_text, true}};
+static const struct api_member delete_cluster_members[] = {
+    {"ClusterId", &shape_text, true, "Cluster that is deleted"}};
+
+static const struct api_help delete_cluster_help = {
+    .summary = "Delete a cluster",
+    .description = "Deletes a cluster that has no HSMs. Its backups stay, and clusters can be made "
+		   "from them. describe-clusters shows it from then on only when it is asked for "
+		   "by its id or by the state DELETED.",
+    .examples = {{"Delete a cluster that has no HSMs any more",
+	"cloudhsmv2 delete-cluster --cluster-id <CLUSTER_ID>"}},
+};
 
 static int delete_cluster(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -179,15 +278,15 @@ static int delete_cluster(
 }
 
 static const struct api_operation operations[] = {
-    {"CreateCluster", false, INPUT(create_cluster_members), create_cluster,
-	&cloudhsmv2_create_cluster_answer},
+    {"CreateCluster", false, INPUT(create_cluster_members), create_cluster, ANSWER(cluster_members),
+	&create_cluster_help},
     {"InitializeCluster", false, INPUT(initialize_cluster_members), initialize_cluster,
-	&cloudhsmv2_initialize_cluster_answer},
+	ANSWER(state_members), &initialize_cluster_help},
     {"DescribeClusters", true, INPUT(describe_clusters_members), describe_clusters,
-	&cloudhsmv2_describe_clusters_answer, .page_max = 25},
-    {"ModifyCluster", false, INPUT(modify_cluster_members), modify_cluster,
-	&cloudhsmv2_modify_cluster_answer},
-    {"DeleteCluster", false, INPUT(delete_cluster_members), delete_cluster,
-	&cloudhsmv2_delete_cluster_answer},
+	ANSWER(clusters_members), &describe_clusters_help, .page_max = 25},
+    {"ModifyCluster", false, INPUT(modify_cluster_members), modify_cluster, ANSWER(cluster_members),
+	&modify_cluster_help},
+    {"DeleteCluster", false, INPUT(delete_cluster_members), delete_cluster, ANSWER(cluster_members),
+	&delete_cluster_help},
 };
 const struct api_group cluster_operations = {operations, ARRAY_LENGTH(operations)};

@@ -6,13 +6,29 @@
 /* CreateHsm */
 
 static const struct api_member create_hsm_members[] = {
-    {"ClusterId", &shape_text, true},
-    {"AvailabilityZone", &shape_text, true},
-    {"IpAddress", &shape_text, false},
+    {"ClusterId", &shape_text, true, "Cluster that gets the HSM"},
+    {"AvailabilityZone", &shape_text, true,
+	"Zone of the HSM: one in which the cluster has a subnet"},
+    {"IpAddress", &shape_text, false,
+	"Address of the HSM, a free one of the zone's subnet. Left out, one is chosen"},
 };
 
 static const struct reply_node hsm_members[] = {{"Hsm", REPLY_OBJECT, 0, hsm_fields, HSM_FIELDS}};
-ANSWER(create_hsm, hsm_members);
+
+static const struct api_help create_hsm_help = {
+    .summary = "Add an HSM to a cluster",
+    .description =
+	"Adds an HSM to a cluster. The first HSM of a new cluster makes the cluster's key and its "
+	"certificate signing request, which describe-clusters then shows as ClusterCsr. A second "
+	"one is refused until the cluster is active.\n\n"
+	"An HSM that joins an active cluster gets what one of the others holds: that HSM is backed "
+	"up, and the backup restored to the new one. If there is no other, the newest backup is "
+	"taken. It lacks what is written to the others after that: token keys are copied to it "
+	"automatically, users and policies are not. With set lag realistic the snapshot is taken "
+	"after 49 seconds and the HSM ACTIVE after 313.",
+    .examples = {{"Add an HSM to a cluster",
+	"cloudhsmv2 create-hsm --cluster-id <CLUSTER_ID> --availability-zone us-east-1a"}},
+};
 
 static int create_hsm(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -29,14 +45,23 @@ static int create_hsm(
 /* DeleteHsm */
 
 static const struct api_member delete_hsm_members[] = {
-    {"ClusterId", &shape_text, true},
-    {"HsmId", &shape_text, false},
-    {"EniId", &shape_text, false},
-    {"EniIp", &shape_text, false},
+    {"ClusterId", &shape_text, true, "Cluster that loses the HSM"},
+    {"HsmId", &shape_text, false, "The HSM, by its id"},
+    {"EniId", &shape_text, false, "The HSM, by the id of its network interface"},
+    {"EniIp", &shape_text, false, "The HSM, by its address"},
 };
 
 static const struct reply_node hsm_id_members[] = {{.name = "HsmId", .type = REPLY_STRING}};
-ANSWER(delete_hsm, hsm_id_members);
+
+static const struct api_help delete_hsm_help = {
+    .summary = "Delete an HSM",
+    .description =
+	"Deletes one HSM of a cluster, which is named by exactly one of --hsm-id, --eni-id and "
+	"--eni-ip. If the cluster is active, what the HSM holds is backed up first, so that a "
+	"cluster can lose its last HSM and be given a new one later.",
+    .examples = {{"Delete the HSM at an address",
+	"cloudhsmv2 delete-hsm --cluster-id <CLUSTER_ID> --eni-ip 10.0.2.4"}},
+};
 
 static int delete_hsm(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -52,7 +77,9 @@ static int delete_hsm(
 }
 
 static const struct api_operation operations[] = {
-    {"CreateHsm", false, INPUT(create_hsm_members), create_hsm, &cloudhsmv2_create_hsm_answer},
-    {"DeleteHsm", false, INPUT(delete_hsm_members), delete_hsm, &cloudhsmv2_delete_hsm_answer},
+    {"CreateHsm", false, INPUT(create_hsm_members), create_hsm, ANSWER(hsm_members),
+	&create_hsm_help},
+    {"DeleteHsm", false, INPUT(delete_hsm_members), delete_hsm, ANSWER(hsm_id_members),
+	&delete_hsm_help},
 };
 const struct api_group hsm_operations = {operations, ARRAY_LENGTH(operations)};

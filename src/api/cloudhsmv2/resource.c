@@ -8,23 +8,32 @@
 
 /* Tags */
 
+static const char id_help[] = "Id of a cluster or of a backup";
 static const struct api_member list_tags_members[] = {
-    {"ResourceId", &shape_text, true},
+    {"ResourceId", &shape_text, true, id_help},
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
 };
 static const struct api_member tag_resource_members[] = {
-    {"ResourceId", &shape_text, true},
-    {"TagList", &shape_tags, true},
+    {"ResourceId", &shape_text, true, id_help},
+    TAG_LIST_MEMBER(true, "Tags that it gets"),
 };
 static const struct api_member untag_resource_members[] = {
-    {"ResourceId", &shape_text, true},
-    {"TagKeyList", &shape_texts, true},
+    {"ResourceId", &shape_text, true, id_help},
+    {"TagKeyList", &shape_texts, true, "Keys of the tags that it loses; words, or one JSON array",
+	.metavar = "KEY"},
 };
 
 static const struct reply_node tags_members[] = {
     {"TagList", REPLY_ARRAY, 0, tag_element, 1}, NEXT_TOKEN_NODE};
-ANSWER(list_tags, tags_members);
+
+static const struct api_help list_tags_help = {
+    .summary = "Show the tags of a cluster or a backup",
+    .description =
+	"Shows the tags of a cluster or a backup in the order of their keys.\n\n"
+	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one.",
+    .examples = {{"Show the tags of a cluster", "cloudhsmv2 list-tags --resource-id <CLUSTER_ID>"}},
+};
 
 static int list_tags(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -48,6 +57,14 @@ static int list_tags(
 	return 0;
 }
 
+static const struct api_help tag_resource_help = {
+    .summary = "Tag a cluster or a backup",
+    .description = "Gives a cluster or a backup tags, of which it can have 50. A key that it has "
+		   "already gets the new value. Nothing is printed.",
+    .examples = {{"Tag a backup",
+	"cloudhsmv2 tag-resource --resource-id <BACKUP_ID> --tag-list Key=Team,Value=payments"}},
+};
+
 static int tag_resource(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
@@ -60,6 +77,14 @@ static int tag_resource(struct estate *estate, const struct json *input,
 	free(tags);
 	return rc;
 }
+
+static const struct api_help untag_resource_help = {
+    .summary = "Take tags off a cluster or a backup",
+    .description = "Takes the tags with these keys off a cluster or a backup. A key that it has "
+		   "not is passed over. Nothing is printed.",
+    .examples = {{"Take a tag off a cluster",
+	"cloudhsmv2 untag-resource --resource-id <CLUSTER_ID> --tag-key-list Team"}},
+};
 
 static int untag_resource(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
@@ -77,10 +102,12 @@ static int untag_resource(struct estate *estate, const struct json *input,
 
 /* Policies: AWS's model requires no member of these three; none of them can do without. */
 
-static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, true}};
+static const char arn_help[] = "ARN of a backup, which describe-backups shows as BackupArn";
+static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, true, arn_help}};
 static const struct api_member put_policy_members[] = {
-    {"ResourceArn", &shape_text, true},
-    {"Policy", &shape_filled_text, true},
+    {"ResourceArn", &shape_text, true, arn_help},
+    {"Policy", &shape_filled_text, true,
+	"The policy in JSON, or file:// and the path of one; at most 20,000 characters"},
 };
 
 static const struct reply_node arn_and_policy[] = {
@@ -93,9 +120,24 @@ static const struct reply_node arn_and_old_policy[] = {
 };
 static const struct reply_node any_policy[] = {
     {.name = "Policy", .type = REPLY_STRING, .flags = REPLY_OPTIONAL}};
-ANSWER(put_resource_policy, arn_and_policy);
-ANSWER(get_resource_policy, any_policy);
-ANSWER(delete_resource_policy, arn_and_old_policy);
+
+static const struct api_help put_resource_policy_help = {
+    .summary = "Share a backup with other accounts",
+    .description =
+	"Gives a backup a resource policy, in the place of the one that it may have. It says which "
+	"other accounts may see the backup (cloudhsm:DescribeBackups) and make clusters from it "
+	"(cloudhsm:CreateCluster). The backup must be in state READY and be the account's own.\n\n"
+	"An estate is one account, and has no other to share with. The policy is checked, stored "
+	"as given, and shown by get-resource-policy, but it neither allows nor denies anything. It "
+	"is deleted with its backup, and a copy of the backup does not have it.",
+    .examples = {{"Let another account make clusters from a backup",
+	"cloudhsmv2 put-resource-policy --resource-arn "
+	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID> --policy '{\"Version\": "
+	"\"2012-10-17\", \"Statement\": [{\"Effect\": \"Allow\", \"Principal\": {\"AWS\": "
+	"\"arn:aws:iam::444455556666:root\"}, \"Action\": [\"cloudhsm:CreateCluster\", "
+	"\"cloudhsm:DescribeBackups\"], \"Resource\": "
+	"\"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>\"}]}'"}},
+};
 
 static int put_resource_policy(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -110,6 +152,15 @@ static int put_resource_policy(
 	return 0;
 }
 
+static const struct api_help get_resource_policy_help = {
+    .summary = "Show the resource policy of a backup",
+    .description = "Shows the resource policy of a backup as it was given. Nothing is printed for "
+		   "a backup that has none.",
+    .examples = {{"Show who may use a backup",
+	"cloudhsmv2 get-resource-policy --resource-arn "
+	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},
+};
+
 static int get_resource_policy(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
@@ -122,6 +173,16 @@ static int get_resource_policy(
 	free(policy);
 	return 0;
 }
+
+static const struct api_help delete_resource_policy_help = {
+    .summary = "Stop sharing a backup",
+    .description = "Deletes the resource policy of a backup, and shows it a last time. Clusters "
+		   "that were made from the backup stay. For a backup that has none it does "
+		   "nothing, and shows no Policy.",
+    .examples = {{"Stop sharing a backup",
+	"cloudhsmv2 delete-resource-policy --resource-arn "
+	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},
+};
 
 static int delete_resource_policy(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
@@ -139,15 +200,16 @@ static int delete_resource_policy(
 }
 
 static const struct api_operation operations[] = {
-    {"ListTags", true, INPUT(list_tags_members), list_tags, &cloudhsmv2_list_tags_answer,
+    {"ListTags", true, INPUT(list_tags_members), list_tags, ANSWER(tags_members), &list_tags_help,
 	.page_max = 100},
-    {"TagResource", false, INPUT(tag_resource_members), tag_resource, NULL},
-    {"UntagResource", false, INPUT(untag_resource_members), untag_resource, NULL},
+    {"TagResource", false, INPUT(tag_resource_members), tag_resource, NULL, &tag_resource_help},
+    {"UntagResource", false, INPUT(untag_resource_members), untag_resource, NULL,
+	&untag_resource_help},
     {"PutResourcePolicy", false, INPUT(put_policy_members), put_resource_policy,
-	&cloudhsmv2_put_resource_policy_answer},
-    {"GetResourcePolicy", true, INPUT(policy_members), get_resource_policy,
-	&cloudhsmv2_get_resource_policy_answer},
+	ANSWER(arn_and_policy), &put_resource_policy_help},
+    {"GetResourcePolicy", true, INPUT(policy_members), get_resource_policy, ANSWER(any_policy),
+	&get_resource_policy_help},
     {"DeleteResourcePolicy", false, INPUT(policy_members), delete_resource_policy,
-	&cloudhsmv2_delete_resource_policy_answer},
+	ANSWER(arn_and_old_policy), &delete_resource_policy_help},
 };
 const struct api_group resource_operations = {operations, ARRAY_LENGTH(operations)};
