@@ -6,37 +6,9 @@
 #include "commands/localhsm/commands.h"
 
 static const struct command *const commands[] = {
-    &command_up,
-    &command_apply,
-    &command_twin,
-    &command_status,
-    &command_audit_log,
-    &command_compare,
-    &command_api_log,
-    &command_report,
-    &command_translate,
-    &command_serve,
-    &command_metrics,
-    &command_snapshot_save,
-    &command_snapshot_load,
-    &command_destroy,
-    &command_clock_show,
-    &command_clock_set,
-    &command_clock_advance,
-    &command_clock_reset,
-    &command_fault_set,
-    &command_fault_list,
-    &command_fault_clear,
-    &command_set_access,
-    &command_set_journal_off,
-    &command_set_journal_on,
-    &command_set_lag_none,
-    &command_set_lag_realistic,
-    &command_set_password_cost_fast,
-    &command_set_password_cost_standard,
-    &command_set_quota_clusters,
-    &command_set_quota_hsms,
-    &command_set_quota_hsms_per_cluster,
+#define COMMAND(name) &(name),
+#include "commands/localhsm/commands.def"
+#undef COMMAND
 };
 
 static const struct command_group groups[] = {
