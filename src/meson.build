@@ -3,6 +3,7 @@
 engine = []
 foreach name : [
   'base',
+  'key',
   'crypto',
   'json',
   'store',

@@ -148,6 +148,7 @@ static inline bool key_view_is_inconsistent(
 {
 	return (key->inconsistent >> attribute) & 1U;
 }
+MUST_CHECK int key_view_copy(struct key_view *to, const struct key_view *from, struct error *err);
 void key_view_done(struct key_view *key);
 void key_views_free(struct key_view *keys, size_t count);
 

@@ -14,6 +14,7 @@ LAYERS = {
     "include/cli": ["include/base"],
     "include/pkcs11": [],
     "src/base": ["include/base"],
+    "src/key": ENGINE,
     "src/crypto": ENGINE,
     "src/json": ["include/base", "include/json"],
     "src/store": ENGINE + ["src/crypto"],

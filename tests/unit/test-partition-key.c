@@ -1,5 +1,5 @@
 /* Keys of one HSM: who finds, shares and deletes them, their stored form, policy, room, clones. */
-#include "partition/key/words.h"
+#include "key/words.h"
 #include "partition/private.h"
 #include "partition-fixture.h"
 

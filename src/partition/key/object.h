@@ -27,7 +27,6 @@ void key_object_init(struct key_object *key);
 void key_object_done(struct key_object *key); /* wipes */
 MUST_CHECK int key_object_copy(
     struct key_object *to, const struct key_object *from, struct error *err);
-MUST_CHECK int key_view_copy(struct key_view *to, const struct key_view *from, struct error *err);
 
 /*
  * Gives the object its material (moved out of the arguments; either may be NULL) and derives check

@@ -1,7 +1,7 @@
 /* The words that attributes with words for values take: one table, for printing, reading, advising.
  */
-#ifndef LOCALHSM_PARTITION_KEY_WORDS_H
-#define LOCALHSM_PARTITION_KEY_WORDS_H
+#ifndef LOCALHSM_KEY_WORDS_H
+#define LOCALHSM_KEY_WORDS_H
 
 #include "localhsm/key.h"
 

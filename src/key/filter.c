@@ -1,7 +1,7 @@
 /* The filter grammar: words to conditions, and whether a key meets them. */
 #include "base/error.h"
 #include "base/names.h"
-#include "partition/key/words.h"
+#include "key/words.h"
 
 #include <ctype.h>
 #include <errno.h>

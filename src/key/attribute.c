@@ -2,7 +2,7 @@
  */
 #include "base/error.h"
 #include "base/names.h"
-#include "partition/key/words.h"
+#include "key/words.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* Life cycle of what callers are handed of keys. */
 #include "base/error.h"
 #include "localhsm/key.h"
-#include "partition/key/object.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,0 +1,9 @@
+# Key types, curves, attributes and filters. This layer uses neither the store nor OpenSSL.
+
+sources = files(
+  'attribute.c',
+  'filter.c',
+  'sdk3-numbers.c',
+  'view.c',
+)
+key = static_library('key', sources, kwargs: layer)
