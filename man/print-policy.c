@@ -98,7 +98,7 @@ static void print_group(enum policy_group group, struct bytes *out)
 static const char *weakest_hash(enum key_curve curve)
 {
 	for (enum hash_function hash = HASH_SHA1; hash <= HASH_SHA512; hash++) {
-		if (crypto_hash_strength(hash) >= crypto_curve_strength(curve))
+		if (crypto_hash_strength(hash) >= key_curve_rows[curve].strength)
 			return hash_function_name(hash);
 	}
 	return "none";
@@ -115,9 +115,11 @@ static void print_weak_hashes(struct bytes *out)
 	    out);
 	bytes_append_text(out, ".Bl -column \"secp224r1\" \"strength\" \"weakest hash\"\n"
 			       ".It Em curve Ta Em strength Ta Em weakest hash\n");
-	for (enum key_curve curve = CURVE_SECP224R1; curve <= CURVE_SECP521R1; curve++)
-		bytes_append_format(out, ".It %s Ta %u bits Ta %s\n", key_curve_name(curve),
-		    crypto_curve_strength(curve), weakest_hash(curve));
+	for (enum key_curve curve = CURVE_NONE + 1; curve < KEY_CURVES; curve++) {
+		if (curve != CURVE_ED25519)
+			bytes_append_format(out, ".It %s Ta %u bits Ta %s\n", key_curve_name(curve),
+			    key_curve_rows[curve].strength, weakest_hash(curve));
+	}
 	bytes_append_text(out, ".El\n");
 }
 

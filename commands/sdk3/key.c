@@ -55,13 +55,13 @@ static size_t put_value(
     struct bytes *out, const struct key_view *key, enum key_attribute attribute, int small)
 {
 	unsigned bits =
-	    key->type == KEY_EC ? sdk3_curve_number(key->curve) : key->modulus_size_bits;
+	    key->type == KEY_EC ? key_curve_rows[key->curve].nid : key->modulus_size_bits;
 
 	switch ((int)attribute) {
 	case ATTR_CLASS:
-		return put_number(out, sdk3_class_number(key->class), small);
+		return put_number(out, key_class_rows[key->class].pkcs11, small);
 	case ATTR_KEY_TYPE:
-		return put_number(out, sdk3_type_number(key->type), small);
+		return put_number(out, key_type_rows[key->type].pkcs11, small);
 	case ATTR_LABEL:
 		visible_append_line(out, key->label);
 		return TEXT_SIZE;

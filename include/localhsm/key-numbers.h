@@ -13,10 +13,6 @@ struct key_number {
 	size_t len;
 };
 
-#define KEY_CURVES (CURVE_ED25519 + 1)
-/* The object identifier of each curve, in DER. */
-extern const struct key_number key_curve_oids[KEY_CURVES];
-
 struct key_numbers {
 	struct key_number encoded; /* PKCS #8 or SubjectPublicKeyInfo, in place of all the rest */
 	struct key_number value;   /* the bytes of a secret key; the secret number of an EC key */

@@ -7,12 +7,6 @@
 
 struct secret;
 
-/* As key_generate_rsa. ERR_KEY_SIZE unless modulus_bits is DSA_BITS. */
-MUST_CHECK int key_generate_dsa(struct connection *connection,
-    const struct key_template *public_template, const struct key_template *private_template,
-    uint64_t modulus_bits, struct key_view *public_key, struct key_view *private_key,
-    struct error *err);
-
 /*
  * Waits until a new key would reach count HSMs, for seconds at most. With 0 seconds there is no
  * limit if the estate has the delays of the service, and no waiting otherwise.

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "localhsm/key-table.h"
 #include "localhsm/user.h"
 
 #include <stdbool.h>
@@ -22,90 +23,23 @@ struct quorum_approval;
 #define KEY_ID_MAX 64 /* bytes */
 #define KEY_SHAREES_MAX 7 /* keys that earlier releases stored can have more */
 
-enum key_class { KEY_CLASS_SECRET, KEY_CLASS_PUBLIC, KEY_CLASS_PRIVATE };
-
-/* Ed25519 keys are EC keys, as the service prints them. */
-enum key_type { KEY_AES, KEY_DES3, KEY_GENERIC_SECRET, KEY_RSA, KEY_EC, KEY_ML_DSA, KEY_DSA };
+#define DES3_BYTES 24
 #define DSA_BITS 2048 /* the only size of DSA keys */
+#define RSA_EXPONENT_DEFAULT 65537
 
-/* prime256v1 is secp256r1. Estates hold the numbers: new ones go to the end. */
-enum key_curve {
-	CURVE_NONE,
-	CURVE_SECP224R1,
-	CURVE_SECP256R1,
-	CURVE_SECP384R1,
-	CURVE_SECP256K1,
-	CURVE_SECP521R1,
-	CURVE_ED25519,
+/* The type and the parameters of a key. curve is CURVE_NONE unless the type is KEY_EC. */
+struct key_spec {
+	enum key_type type;
+	uint64_t size; /* bytes of a secret key; bits of an RSA or DSA modulus */
+	uint64_t public_exponent;
+	enum key_curve curve;
+	enum mldsa_algorithm mldsa_algorithm;
 };
-
-/* Parameter sets of FIPS 204. */
-enum mldsa_algorithm { MLDSA_NONE, MLDSA_44, MLDSA_65, MLDSA_87 };
-
-/*
- * Every attribute of the table, in the order in which a key object prints them, but for
- * mldsa-algorithm, which stands behind private. Key objects are stored with these numbers: new ones
- * go to the end.
- */
-enum key_attribute {
-	ATTR_KEY_TYPE,
-	ATTR_LABEL,
-	ATTR_ID,
-	ATTR_CHECK_VALUE,
-	ATTR_CLASS,
-	ATTR_ENCRYPT,
-	ATTR_DECRYPT,
-	ATTR_TOKEN,
-	ATTR_ALWAYS_SENSITIVE,
-	ATTR_DERIVE,
-	ATTR_DESTROYABLE,
-	ATTR_EXTRACTABLE,
-	ATTR_LOCAL,
-	ATTR_MODIFIABLE,
-	ATTR_NEVER_EXTRACTABLE,
-	ATTR_PRIVATE,
-	ATTR_SENSITIVE,
-	ATTR_SIGN,
-	ATTR_TRUSTED,
-	ATTR_UNWRAP,
-	ATTR_VERIFY,
-	ATTR_WRAP,
-	ATTR_WRAP_WITH_TRUSTED,
-	ATTR_KEY_LENGTH_BYTES,
-	ATTR_EC_POINT,
-	ATTR_CURVE,
-	ATTR_PUBLIC_EXPONENT,
-	ATTR_MODULUS,
-	ATTR_MODULUS_SIZE_BITS,
-	ATTR_WRAP_TEMPLATE,   /* never printed */
-	ATTR_UNWRAP_TEMPLATE, /* never printed */
-	ATTR_MLDSA_ALGORITHM,
-	ATTR_COUNT
-};
-
-enum attribute_kind {
-	ATTRIBUTE_BOOL,
-	ATTRIBUTE_TEXT,
-	ATTRIBUTE_HEX,
-	ATTRIBUTE_NUMBER,
-	ATTRIBUTE_WORD
-};
-
-const char *key_attribute_name(enum key_attribute attribute);
-/* ATTR_COUNT for an unknown name. */
-enum key_attribute key_attribute_from_name(const char *name);
-enum attribute_kind key_attribute_kind(enum key_attribute attribute);
-
-const char *key_class_name(enum key_class class); /* "secret-key", "public-key", "private-key" */
-/* "aes", "des3", "generic-secret", "rsa", "ec", "ml-dsa", "dsa" */
-const char *key_type_name(enum key_type type);
-const char *key_curve_name(enum key_curve curve);
-const char *mldsa_algorithm_name(enum mldsa_algorithm algorithm); /* "ML-DSA-44" … */
-/* Each takes any case, and is false for an unknown name. 3des is des3, prime256v1 secp256r1. */
-bool key_class_from_name(const char *name, enum key_class *class);
-bool key_type_from_name(const char *name, enum key_type *type);
-bool key_curve_from_name(const char *name, enum key_curve *curve);
-bool mldsa_algorithm_from_name(const char *name, enum mldsa_algorithm *algorithm);
+/* Pointers to specs that live until the end of the enclosing block. */
+#define SECRET_SPEC(type, bytes) (&(const struct key_spec){(type), (bytes)})
+#define RSA_SPEC(bits, exponent) (&(const struct key_spec){KEY_RSA, (bits), (exponent)})
+#define EC_SPEC(which) (&(const struct key_spec){KEY_EC, .curve = (which)})
+#define ML_DSA_SPEC(which) (&(const struct key_spec){KEY_ML_DSA, .mldsa_algorithm = (which)})
 
 /* One key as it is printed. Free with key_view_done (or key_views_free for an array). */
 struct key_view {
@@ -148,6 +82,7 @@ static inline bool key_view_is_inconsistent(
 {
 	return (key->inconsistent >> attribute) & 1U;
 }
+struct key_spec key_view_spec(const struct key_view *key);
 MUST_CHECK int key_view_copy(struct key_view *to, const struct key_view *from, struct error *err);
 void key_view_done(struct key_view *key);
 void key_views_free(struct key_view *keys, size_t count);
@@ -314,27 +249,13 @@ struct sign_parameters {
  * Token keys need two HSMs unless the availability check is off: ERR_KEY_AVAILABILITY.
  */
 
-MUST_CHECK int key_generate_aes(struct connection *connection, const struct key_template *template,
-    uint64_t length_bytes, struct key_view *key, struct error *err);
-MUST_CHECK int key_generate_generic_secret(struct connection *connection,
-    const struct key_template *template, uint64_t length_bytes, struct key_view *key,
-    struct error *err);
-MUST_CHECK int key_generate_des3(struct connection *connection, const struct key_template *template,
-    struct key_view *key, struct error *err);
-/* Sharees of the template go to the private half. */
-MUST_CHECK int key_generate_rsa(struct connection *connection,
-    const struct key_template *public_template, const struct key_template *private_template,
-    uint64_t modulus_bits, uint64_t exponent, struct key_view *public_key,
-    struct key_view *private_key, struct error *err);
-MUST_CHECK int key_generate_ec(struct connection *connection,
-    const struct key_template *public_template, const struct key_template *private_template,
-    enum key_curve curve, struct key_view *public_key, struct key_view *private_key,
-    struct error *err);
-/* ERR_LIBRARY when the OpenSSL that is linked knows no ML-DSA. */
-MUST_CHECK int key_generate_ml_dsa(struct connection *connection,
-    const struct key_template *public_template, const struct key_template *private_template,
-    enum mldsa_algorithm algorithm, struct key_view *public_key, struct key_view *private_key,
-    struct error *err);
+/*
+ * Generates a secret key or a pair. template and key are those of the secret or private key;
+ * public_template and public_key are ignored for a secret key. ERR_LIBRARY if OpenSSL lacks the type.
+ */
+MUST_CHECK int key_generate(struct connection *connection, const struct key_spec *spec,
+    const struct key_template *template, struct key_view *key,
+    const struct key_template *public_template, struct key_view *public_key, struct error *err);
 
 /* A page of the keys that the user can see, in ascending order of reference. */
 struct key_page {

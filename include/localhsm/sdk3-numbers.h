@@ -1,4 +1,4 @@
-/* The numbers and names that Client SDK 3 has for attributes, classes, types and curves. */
+/* The numbers and names that Client SDK 3 has for attributes. */
 #ifndef LOCALHSM_SDK3_NUMBERS_H
 #define LOCALHSM_SDK3_NUMBERS_H
 
@@ -23,15 +23,5 @@ const struct sdk3_attribute *sdk3_attribute_find(uint64_t number);
 const struct sdk3_attribute *sdk3_attribute_by_name(const char *name);
 /* In the order of listAttributes; NULL after the last. */
 const struct sdk3_attribute *sdk3_attribute_at(size_t index);
-
-/* The numbers of PKCS #11 for classes and types. The last two are false for an unknown number. */
-unsigned sdk3_class_number(enum key_class class);
-unsigned sdk3_type_number(enum key_type type);
-bool sdk3_class_of(uint64_t number, enum key_class *class);
-bool sdk3_type_of(uint64_t number, enum key_type *type);
-
-/* OpenSSL's numbers for curves. CURVE_NONE for an unknown number. */
-unsigned sdk3_curve_number(enum key_curve curve);
-enum key_curve sdk3_curve_of(uint64_t number);
 
 #endif

@@ -258,8 +258,8 @@ static int generate(void *data, struct error *err)
 	int rc = enter_as_user(err);
 
 	if (rc == 0)
-		rc = key_generate_rsa(application.connection, &templates[0], &templates[1],
-		    job->bits, job->exponent, &public_key, job->key, err);
+		rc = key_generate(application.connection, RSA_SPEC(job->bits, job->exponent),
+		    &templates[1], job->key, &templates[0], &public_key, err);
 	application_unlock(&application);
 	if (rc == 0)
 		key_view_done(&public_key);

@@ -1,15 +1,33 @@
-/*
- * What is read of a key. Which kinds of keys have an attribute is a word of letters: e and E for EC
- * private and public keys, r and R for RSA, m and M for ML-DSA, a AES, d 3DES, g generic secrets.
- */
+/* Which keys have an attribute, when an application may give it, and how its value is written. */
 #include "libraries/pkcs11/attribute.h"
-#include "localhsm/key-numbers.h"
 
-#include <string.h>
+#define KIND(type, is_public) (1U << (2 * (type) + (is_public)))
+#define BOTH(type) (KIND(type, false) | KIND(type, true))
 
-static const char every[] = "eErRmMsSadg";
-/* Set by the HSM. */
-static const char read_only[] = "-";
+/* Sets of keys. The DSA keys of Client SDK 3 are only in ALL. */
+enum {
+	EC_PRIV = KIND(KEY_EC, false),
+	EC_PUB = KIND(KEY_EC, true),
+	EC = EC_PRIV | EC_PUB,
+	RSA_PRIV = KIND(KEY_RSA, false),
+	RSA_PUB = KIND(KEY_RSA, true),
+	RSA = RSA_PRIV | RSA_PUB,
+	ML_PRIV = KIND(KEY_ML_DSA, false),
+	ML_PUB = KIND(KEY_ML_DSA, true),
+	ML = ML_PRIV | ML_PUB,
+	AES = BOTH(KEY_AES),
+	GENERIC = BOTH(KEY_GENERIC_SECRET),
+	CIPHER = AES | BOTH(KEY_DES3),
+	SECRET = CIPHER | GENERIC,
+	SIGNING = EC_PRIV | RSA_PRIV | ML_PRIV | SECRET,
+	VERIFYING = EC_PUB | RSA_PUB | ML_PUB | SECRET,
+	WRAPPING = EC_PUB | RSA_PUB | CIPHER,
+	UNWRAPPING = EC_PRIV | RSA_PRIV | CIPHER,
+	ALL = KIND(KEY_TYPES, false) - 1,
+	/* No key takes the attribute, and the refusal has a code of its own. */
+	READ_ONLY,
+	TYPE_INVALID,
+};
 
 enum form {
 	FORM_FLAG, /* of the key's view */
@@ -30,100 +48,81 @@ enum form {
 	FORM_SECRET, /* nobody sees it */
 };
 
-/* In the order of enum making. */
-#define GIVEN(generated, created, unwrapped, derived)                                              \
-	{                                                                                          \
-		generated, created, unwrapped, derived                                             \
-	}
-#define ALWAYS GIVEN(every, every, every, every)
-#define NEVER GIVEN(read_only, read_only, read_only, read_only)
-#define NOWHERE GIVEN("", "", "", "")
-
-/* clang-format off */
-static const struct {
+struct rule {
 	CK_ATTRIBUTE_TYPE type;
-	const char *kinds;          /* that it is read of */
-	const char *given[MAKINGS]; /* that it may be given for, when they are made */
 	enum form form;
-	enum key_attribute flag;
-} attributes[] = {
-    {CKA_CLASS, every, ALWAYS, FORM_CLASS, 0},
-    {CKA_KEY_TYPE, every, ALWAYS, FORM_TYPE, 0},
-    {CKA_LABEL, every, ALWAYS, FORM_LABEL, 0},
-    {CKA_ID, every, ALWAYS, FORM_ID, 0},
-    {CKA_LOCAL, every, NEVER, FORM_FLAG, ATTR_LOCAL},
-    {CKA_TOKEN, every, ALWAYS, FORM_FLAG, ATTR_TOKEN},
-    {CKA_PRIVATE, every, ALWAYS, FORM_TRUE, 0},
-    {CKA_MODIFIABLE, every, ALWAYS, FORM_FLAG, ATTR_MODIFIABLE},
-    {CKA_DESTROYABLE, every, ALWAYS, FORM_FLAG, ATTR_DESTROYABLE},
-    /* pkcs11-tool asks that generic secrets encrypt, too: they get the flag, and never do. */
-    {CKA_ENCRYPT, "Rad", GIVEN("ERadg", "Radg", "adg", "adg"), FORM_FLAG, ATTR_ENCRYPT},
-    {CKA_DECRYPT, "rad", GIVEN("eradg", "radg", "radg", "adg"), FORM_FLAG, ATTR_DECRYPT},
-    {CKA_SIGN, "ermadg", GIVEN("ermadg", "eradg", every, every), FORM_FLAG, ATTR_SIGN},
-    {CKA_VERIFY, "ERMadg", GIVEN("ERMadg", "ERadg", "adg", every), FORM_FLAG, ATTR_VERIFY},
-    {CKA_WRAP, "Rad", GIVEN("ERad", "Rad", "ad", "ad"), FORM_FLAG, ATTR_WRAP},
-    {CKA_UNWRAP, "rad", GIVEN("erad", "rad", "rad", "ad"), FORM_FLAG, ATTR_UNWRAP},
-    {CKA_DERIVE, "eErRadg", GIVEN("eErRadg", every, every, every), FORM_FLAG, ATTR_DERIVE},
-    {CKA_SIGN_RECOVER, "r", NOWHERE, FORM_FALSE, 0},
-    {CKA_VERIFY_RECOVER, "R", NOWHERE, FORM_FALSE, 0},
-    {CKA_TRUSTED, "ERMadg", GIVEN("ERMad", "ERad", "", ""), FORM_FLAG, ATTR_TRUSTED},
-    {CKA_WRAP_WITH_TRUSTED, "ermadg", GIVEN("ermadg", "eradg", "", ""), FORM_FLAG, ATTR_WRAP_WITH_TRUSTED},
-    /* template-read.c reads them. */
-    {CKA_WRAP_TEMPLATE, "ERad", GIVEN("ERad", "ERad", "", ""), FORM_SECRET, 0},
-    {CKA_UNWRAP_TEMPLATE, "erad", GIVEN("erad", "erad", "", ""), FORM_SECRET, 0},
-    {CKA_SENSITIVE, "ermadg", GIVEN("ermadg", "eradg", every, every), FORM_FLAG, ATTR_SENSITIVE},
-    {CKA_EXTRACTABLE, "ermadg", GIVEN("ermadg", "eradg", every, every), FORM_FLAG, ATTR_EXTRACTABLE},
-    {CKA_ALWAYS_SENSITIVE, every, NEVER, FORM_FLAG, ATTR_ALWAYS_SENSITIVE},
-    {CKA_NEVER_EXTRACTABLE, "ermMadg", NEVER, FORM_FLAG, ATTR_NEVER_EXTRACTABLE},
-    {CKA_CHECK_VALUE, "eErRad", NEVER, FORM_CHECK_VALUE, 0},
-    {CKA_MODULUS, "rR", GIVEN("", "rR", "", ""), FORM_MODULUS, 0},
-    {CKA_MODULUS_BITS, "R", GIVEN("R", "", "", ""), FORM_MODULUS_BITS, 0},
-    {CKA_PUBLIC_EXPONENT, "rR", GIVEN("R", "rR", "", ""), FORM_PUBLIC_EXPONENT, 0},
-    {CKA_EC_PARAMS, "eE", GIVEN("E", "eE", "", ""), FORM_CURVE, 0},
-    {CKA_EC_POINT, "E", GIVEN("", "E", "", ""), FORM_POINT, 0},
-    {CKA_VALUE_LEN, "ag", GIVEN("ag", "", NULL, "adg"), FORM_LENGTH, 0},
-    {CKA_VALUE, "eadg", GIVEN("", "eadg", "", ""), FORM_SECRET, 0},
-    {CKA_CLOUDHSM_PARAMETER_SET, "mM", GIVEN("mM", "", "", ""), FORM_PARAMETER_SET, 0},
-    {CKA_PRIVATE_EXPONENT, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
-    {CKA_PRIME_1, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
-    {CKA_PRIME_2, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
-    {CKA_EXPONENT_1, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
-    {CKA_EXPONENT_2, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
-    {CKA_COEFFICIENT, "r", GIVEN("", "r", "", ""), FORM_SECRET, 0},
+	unsigned readable;       /* the keys that have it */
+	unsigned given[MAKINGS]; /* the keys that take it: generated, created, unwrapped, derived */
 };
-/* clang-format on */
+#define ALWAYS ALL, ALL, ALL, ALL
+#define NEVER READ_ONLY, READ_ONLY, READ_ONLY, READ_ONLY
 
-char attribute_kind(enum key_type type, enum key_class class)
+/* A boolean needs a row only if the real library differs from the default of find_rule. */
+static const struct rule rules[] = {
+    {CKA_CLASS, FORM_CLASS, ALL, {ALWAYS}},
+    {CKA_KEY_TYPE, FORM_TYPE, ALL, {ALWAYS}},
+    {CKA_LABEL, FORM_LABEL, ALL, {ALWAYS}},
+    {CKA_ID, FORM_ID, ALL, {ALWAYS}},
+    {CKA_TOKEN, FORM_FLAG, ALL, {ALWAYS}},
+    {CKA_PRIVATE, FORM_TRUE, ALL, {ALWAYS}},
+    /* pkcs11-tool asks that generic secrets encrypt, too: they get the flag, and never do. */
+    {CKA_ENCRYPT, FORM_FLAG, RSA_PUB | CIPHER, {VERIFYING & ~ML, RSA_PUB | SECRET, SECRET, SECRET}},
+    {CKA_DECRYPT, FORM_FLAG, RSA_PRIV | CIPHER,
+	{SIGNING & ~ML, RSA_PRIV | SECRET, RSA_PRIV | SECRET, SECRET}},
+    {CKA_SIGN, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
+    {CKA_VERIFY, FORM_FLAG, VERIFYING, {VERIFYING, VERIFYING & ~ML, SECRET, ALL}},
+    {CKA_WRAP, FORM_FLAG, RSA_PUB | CIPHER, {WRAPPING, RSA_PUB | CIPHER, CIPHER, CIPHER}},
+    {CKA_UNWRAP, FORM_FLAG, RSA_PRIV | CIPHER,
+	{UNWRAPPING, RSA_PRIV | CIPHER, RSA_PRIV | CIPHER, CIPHER}},
+    {CKA_DERIVE, FORM_FLAG, EC | RSA | SECRET, {EC | RSA | SECRET, ALL, ALL, ALL}},
+    {CKA_SIGN_RECOVER, FORM_FALSE, RSA_PRIV, {0}},
+    {CKA_VERIFY_RECOVER, FORM_FALSE, RSA_PUB, {0}},
+    {CKA_TRUSTED, FORM_FLAG, VERIFYING, {WRAPPING | ML_PUB, WRAPPING, 0, 0}},
+    {CKA_WRAP_WITH_TRUSTED, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, 0, 0}},
+    /* template-read.c reads them. */
+    {CKA_WRAP_TEMPLATE, FORM_SECRET, WRAPPING, {WRAPPING, WRAPPING, 0, 0}},
+    {CKA_UNWRAP_TEMPLATE, FORM_SECRET, UNWRAPPING, {UNWRAPPING, UNWRAPPING, 0, 0}},
+    {CKA_SENSITIVE, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
+    {CKA_EXTRACTABLE, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
+    {CKA_NEVER_EXTRACTABLE, FORM_FLAG, SIGNING | ML_PUB, {NEVER}},
+    {CKA_CHECK_VALUE, FORM_CHECK_VALUE, EC | RSA | CIPHER, {NEVER}},
+    {CKA_MODULUS, FORM_MODULUS, RSA, {0, RSA, 0, 0}},
+    {CKA_MODULUS_BITS, FORM_MODULUS_BITS, RSA_PUB, {RSA_PUB, 0, 0, 0}},
+    {CKA_PUBLIC_EXPONENT, FORM_PUBLIC_EXPONENT, RSA, {RSA_PUB, RSA, 0, 0}},
+    {CKA_EC_PARAMS, FORM_CURVE, EC, {EC_PUB, EC, 0, 0}},
+    {CKA_EC_POINT, FORM_POINT, EC_PUB, {0, EC_PUB, 0, 0}},
+    {CKA_VALUE_LEN, FORM_LENGTH, AES | GENERIC, {AES | GENERIC, 0, TYPE_INVALID, SECRET}},
+    {CKA_VALUE, FORM_SECRET, EC_PRIV | SECRET, {0, EC_PRIV | SECRET, 0, 0}},
+    {CKA_CLOUDHSM_PARAMETER_SET, FORM_PARAMETER_SET, ML, {ML, 0, 0, 0}},
+    {CKA_PRIVATE_EXPONENT, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+    {CKA_PRIME_1, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+    {CKA_PRIME_2, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+    {CKA_EXPONENT_1, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+    {CKA_EXPONENT_2, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+    {CKA_COEFFICIENT, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
+};
+
+/* NULL for an unknown attribute. */
+static const struct rule *find_rule(CK_ATTRIBUTE_TYPE type)
 {
-	static const char kinds[][2] = {
-	    [KEY_AES] = "aa",
-	    [KEY_DES3] = "dd",
-	    [KEY_GENERIC_SECRET] = "gg",
-	    [KEY_RSA] = "rR",
-	    [KEY_EC] = "eE",
-	    [KEY_ML_DSA] = "mM",
-	    [KEY_DSA] = "sS", /* of Client SDK 3: they show what every key has */
-	};
+	static const struct rule given_flag = {0, FORM_FLAG, ALL, {ALWAYS}};
+	static const struct rule read_only_flag = {0, FORM_FLAG, ALL, {NEVER}};
+	enum key_attribute flag;
 
-	return kinds[type][class == KEY_CLASS_PUBLIC];
+	for (size_t i = 0; i < ARRAY_LENGTH(rules); i++) {
+		if (rules[i].type == type)
+			return &rules[i];
+	}
+	flag = key_attribute_from_pkcs11(type);
+	if (flag == ATTR_COUNT || key_attribute_kind(flag) != ATTRIBUTE_BOOL)
+		return NULL;
+	return (key_attribute_rows[flag].traits & SET_AT_CREATION) ? &given_flag : &read_only_flag;
 }
 
-static const CK_KEY_TYPE types[] = {
-    [KEY_AES] = CKK_AES,
-    [KEY_DES3] = CKK_DES3,
-    [KEY_GENERIC_SECRET] = CKK_GENERIC_SECRET,
-    [KEY_RSA] = CKK_RSA,
-    [KEY_EC] = CKK_EC,
-    [KEY_DSA] = CKK_DSA,
-    /* PKCS #11 3.2's. */
-    [KEY_ML_DSA] = 0x4a,
-};
-
-static const CK_OBJECT_CLASS classes[] = {
-    [KEY_CLASS_SECRET] = CKO_SECRET_KEY,
-    [KEY_CLASS_PUBLIC] = CKO_PUBLIC_KEY,
-    [KEY_CLASS_PRIVATE] = CKO_PRIVATE_KEY,
-};
+static bool contains(unsigned keys, enum key_type type, enum key_class class)
+{
+	return (keys & KIND(type, class == KEY_CLASS_PUBLIC)) != 0;
+}
 
 static void append_number(struct bytes *value, CK_ULONG number)
 {
@@ -150,21 +149,22 @@ static void append_point(struct bytes *value, const struct key_view *key)
 	}
 }
 
-static CK_RV append(const struct key_view *key, size_t index, struct bytes *value)
+static CK_RV append(
+    const struct key_view *key, CK_ATTRIBUTE_TYPE type, enum form form, struct bytes *value)
 {
-	switch (attributes[index].form) {
+	switch (form) {
 	case FORM_FLAG:
-		append_flag(value, key_view_flag(key, attributes[index].flag));
+		append_flag(value, key_view_flag(key, key_attribute_from_pkcs11(type)));
 		break;
 	case FORM_TRUE:
 	case FORM_FALSE:
-		append_flag(value, attributes[index].form == FORM_TRUE);
+		append_flag(value, form == FORM_TRUE);
 		break;
 	case FORM_CLASS:
-		append_number(value, classes[key->class]);
+		append_number(value, key_class_rows[key->class].pkcs11);
 		break;
 	case FORM_TYPE:
-		append_number(value, types[key->type]);
+		append_number(value, key_type_rows[key->type].pkcs11);
 		break;
 	case FORM_LABEL:
 		bytes_append_text(value, key->label);
@@ -188,7 +188,8 @@ static CK_RV append(const struct key_view *key, size_t index, struct bytes *valu
 		bytes_append(value, key->public_exponent.data, key->public_exponent.len);
 		break;
 	case FORM_CURVE:
-		bytes_append(value, key_curve_oids[key->curve].data, key_curve_oids[key->curve].len);
+		bytes_append(
+		    value, key_curve_rows[key->curve].oid, key_curve_rows[key->curve].oid_len);
 		break;
 	case FORM_POINT:
 		append_point(value, key);
@@ -204,91 +205,28 @@ static CK_RV append(const struct key_view *key, size_t index, struct bytes *valu
 
 CK_RV attribute_read(const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(attributes); i++) {
-		if (attributes[i].type == type)
-			return strchr(attributes[i].kinds, attribute_kind(key->type, key->class))
-				   ? append(key, i, value)
-				   : CKR_ATTRIBUTE_TYPE_INVALID;
-	}
-	return CKR_ATTRIBUTE_TYPE_INVALID;
+	const struct rule *rule = find_rule(type);
+
+	if (!rule || !contains(rule->readable, key->type, key->class))
+		return CKR_ATTRIBUTE_TYPE_INVALID;
+	return append(key, type, rule->form, value);
 }
 
 CK_RV attribute_may_be_given(
-    CK_ATTRIBUTE_TYPE type, enum making making, char kind, enum key_attribute *flag)
+    CK_ATTRIBUTE_TYPE type, enum making making, enum key_type key_type, enum key_class class)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(attributes); i++) {
-		const char *given;
+	const struct rule *rule = find_rule(type);
 
-		if (attributes[i].type != type)
-			continue;
-		*flag = attributes[i].form == FORM_FLAG ? attributes[i].flag : ATTR_COUNT;
-		given = attributes[i].given[making];
-		if (!given)
-			return CKR_ATTRIBUTE_TYPE_INVALID;
-		if (given == read_only)
-			return CKR_ATTRIBUTE_READ_ONLY;
-		return strchr(given, kind) ? CKR_OK : CKR_TEMPLATE_INCONSISTENT;
-	}
-	return CKR_ATTRIBUTE_TYPE_INVALID;
+	if (!rule || rule->given[making] == TYPE_INVALID)
+		return CKR_ATTRIBUTE_TYPE_INVALID;
+	if (rule->given[making] == READ_ONLY)
+		return CKR_ATTRIBUTE_READ_ONLY;
+	return contains(rule->given[making], key_type, class) ? CKR_OK : CKR_TEMPLATE_INCONSISTENT;
 }
 
 enum key_attribute attribute_flag(CK_ATTRIBUTE_TYPE type)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(attributes); i++) {
-		if (attributes[i].type == type && attributes[i].form == FORM_FLAG)
-			return attributes[i].flag;
-	}
-	return ATTR_COUNT;
-}
+	const struct rule *rule = find_rule(type);
 
-CK_ATTRIBUTE_TYPE attribute_type_of_flag(enum key_attribute flag)
-{
-	for (size_t i = 0; i < ARRAY_LENGTH(attributes); i++) {
-		if (attributes[i].form == FORM_FLAG && attributes[i].flag == flag)
-			return attributes[i].type;
-	}
-	return CKA_VENDOR_DEFINED;
-}
-
-CK_KEY_TYPE attribute_key_type(enum key_type type)
-{
-	return types[type];
-}
-
-bool attribute_type_of(CK_KEY_TYPE given, enum key_type *type)
-{
-	for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
-		if (types[i] == given) {
-			*type = (enum key_type)i;
-			return true;
-		}
-	}
-	return false;
-}
-
-bool attribute_class_of(CK_OBJECT_CLASS given, enum key_class *class)
-{
-	for (size_t i = 0; i < ARRAY_LENGTH(classes); i++) {
-		if (classes[i] == given) {
-			*class = (enum key_class)i;
-			return true;
-		}
-	}
-	return false;
-}
-
-CK_OBJECT_CLASS attribute_class(enum key_class class)
-{
-	return classes[class];
-}
-
-bool attribute_curve(const void *params, size_t len, enum key_curve *curve)
-{
-	for (size_t i = CURVE_NONE + 1; i < KEY_CURVES; i++) {
-		if (key_curve_oids[i].len == len && memcmp(key_curve_oids[i].data, params, len) == 0) {
-			*curve = (enum key_curve)i;
-			return true;
-		}
-	}
-	return false;
+	return rule && rule->form == FORM_FLAG ? key_attribute_from_pkcs11(type) : ATTR_COUNT;
 }

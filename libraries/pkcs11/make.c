@@ -58,18 +58,15 @@ static bool secret_type(CK_MECHANISM_TYPE mechanism, enum key_type *type)
 static CK_RV generate_secret(struct session *session, enum key_type type,
     const struct template *template, CK_OBJECT_HANDLE *key)
 {
+	const struct key_spec spec = {type, type == KEY_DES3 ? DES3_BYTES : template->value_len};
 	struct connection *connection = session_connection(session);
 	struct error err = ERROR_INIT;
 	struct key_view view;
 	int rc;
 
-	if (type == KEY_DES3)
-		rc = key_generate_des3(connection, &template->engine, &view, &err);
-	else if (template->value_len == 0)
+	if (spec.size == 0)
 		return CKR_TEMPLATE_INCOMPLETE;
-	else
-		rc = (type == KEY_AES ? key_generate_aes : key_generate_generic_secret)(
-		    connection, &template->engine, template->value_len, &view, &err);
+	rc = key_generate(connection, &spec, &template->engine, &view, NULL, NULL, &err);
 	return make_answer(session, template, rc, &view, &err, key);
 }
 
@@ -111,15 +108,6 @@ static bool pair_type(CK_MECHANISM_TYPE mechanism, enum key_type *type)
 	}
 }
 
-static int generate_rsa(struct connection *connection, const struct template *public_template,
-    const struct template *private_template, struct key_view *public_view,
-    struct key_view *private_view, struct error *err)
-{
-	return key_generate_rsa(connection, &public_template->engine, &private_template->engine,
-	    public_template->modulus_bits, public_template->public_exponent, public_view,
-	    private_view, err);
-}
-
 /* Whether what the engine must know of the pair was given. */
 static CK_RV check_pair(enum key_type type, const struct template *public_template,
     const struct template *private_template)
@@ -144,6 +132,9 @@ static CK_RV generate_pair(struct session *session, enum key_type type,
     const struct template *public_template, const struct template *private_template,
     CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key)
 {
+	const struct key_spec spec = {type, public_template->modulus_bits,
+	    public_template->public_exponent, public_template->numbers.curve,
+	    (enum mldsa_algorithm)public_template->parameter_set};
 	struct connection *connection = session_connection(session);
 	CK_RV code = check_pair(type, public_template, private_template);
 	struct key_view public_view, private_view;
@@ -152,17 +143,8 @@ static CK_RV generate_pair(struct session *session, enum key_type type,
 
 	if (code != CKR_OK)
 		return code;
-	if (type == KEY_RSA)
-		rc = generate_rsa(connection, public_template, private_template, &public_view,
-		    &private_view, &err);
-	else if (type == KEY_EC)
-		rc =
-		    key_generate_ec(connection, &public_template->engine, &private_template->engine,
-			public_template->numbers.curve, &public_view, &private_view, &err);
-	else
-		rc = key_generate_ml_dsa(connection, &public_template->engine,
-		    &private_template->engine, (enum mldsa_algorithm)public_template->parameter_set,
-		    &public_view, &private_view, &err);
+	rc = key_generate(connection, &spec, &private_template->engine, &private_view,
+	    &public_template->engine, &public_view, &err);
 	code = make_answer(session, public_template, rc, &public_view, &err, public_key);
 	/* What the mode forbids of EC keys is a curve. */
 	if (rc == ERR_POLICY && type == KEY_EC)

@@ -13,24 +13,6 @@ bool template_is_one(CK_ATTRIBUTE_TYPE type)
 	return type == CKA_WRAP_TEMPLATE || type == CKA_UNWRAP_TEMPLATE;
 }
 
-static CK_ATTRIBUTE_TYPE type_of(enum key_attribute attribute)
-{
-	switch ((int)attribute) {
-	case ATTR_LABEL:
-		return CKA_LABEL;
-	case ATTR_ID:
-		return CKA_ID;
-	case ATTR_CLASS:
-		return CKA_CLASS;
-	case ATTR_KEY_TYPE:
-		return CKA_KEY_TYPE;
-	case ATTR_KEY_LENGTH_BYTES:
-		return CKA_VALUE_LEN;
-	default:
-		return attribute_type_of_flag(attribute);
-	}
-}
-
 static void append_value(const struct key_condition *condition, struct bytes *value)
 {
 	CK_ULONG number = (CK_ULONG)condition->number;
@@ -43,10 +25,10 @@ static void append_value(const struct key_condition *condition, struct bytes *va
 		bytes_append(value, condition->binary.data, condition->binary.len);
 		return;
 	case ATTR_CLASS:
-		number = attribute_class((enum key_class)number);
+		number = key_class_rows[number].pkcs11;
 		break;
 	case ATTR_KEY_TYPE:
-		number = attribute_key_type((enum key_type)number);
+		number = key_type_rows[number].pkcs11;
 		break;
 	case ATTR_KEY_LENGTH_BYTES:
 		break;
@@ -63,7 +45,7 @@ static CK_RV fill_element(const struct key_condition *condition, CK_ATTRIBUTE *e
 	CK_RV code;
 
 	append_value(condition, &value);
-	element->type = type_of(condition->attribute);
+	element->type = key_attribute_rows[condition->attribute].pkcs11;
 	code = bytes_failed(&value)
 		   ? CKR_HOST_MEMORY
 		   : give(value.data, value.len, element->pValue, &element->ulValueLen);

@@ -68,9 +68,9 @@ static CK_RV read_exponent(const CK_ATTRIBUTE *attribute, struct template *templ
 
 static CK_RV read_curve(const CK_ATTRIBUTE *attribute, enum key_curve *curve)
 {
-	return attribute->pValue && attribute_curve(attribute->pValue, attribute->ulValueLen, curve)
-		   ? CKR_OK
-		   : CKR_ATTRIBUTE_VALUE_INVALID;
+	*curve =
+	    key_curve_from_oid(attribute->pValue, attribute->pValue ? attribute->ulValueLen : 0);
+	return *curve != CURVE_NONE ? CKR_OK : CKR_ATTRIBUTE_VALUE_INVALID;
 }
 
 static CK_RV take_number(const CK_ATTRIBUTE *attribute, struct key_number *number)
@@ -162,13 +162,13 @@ static CK_RV read_condition(
 		return bytes_failed(&condition->binary) ? CKR_HOST_MEMORY : CKR_OK;
 	case CKA_CLASS:
 		code = read_number(attribute, &number);
-		if (code == CKR_OK && !attribute_class_of(number, &class))
+		if (code == CKR_OK && !key_class_from_pkcs11(number, &class))
 			code = CKR_ATTRIBUTE_VALUE_INVALID;
 		*condition = (struct key_condition){.attribute = ATTR_CLASS, .number = class};
 		return code;
 	case CKA_KEY_TYPE:
 		code = read_number(attribute, &number);
-		if (code == CKR_OK && !attribute_type_of(number, &type))
+		if (code == CKR_OK && !key_type_from_pkcs11(number, &type))
 			code = CKR_ATTRIBUTE_VALUE_INVALID;
 		*condition = (struct key_condition){.attribute = ATTR_KEY_TYPE, .number = type};
 		return code;
@@ -256,9 +256,8 @@ static CK_RV take_material(
 static CK_RV take(const CK_ATTRIBUTE *attribute, enum making making, enum key_type type,
     enum key_class class, struct template *template)
 {
-	enum key_attribute flag = ATTR_COUNT;
-	CK_RV code =
-	    attribute_may_be_given(attribute->type, making, attribute_kind(type, class), &flag);
+	enum key_attribute flag = attribute_flag(attribute->type);
+	CK_RV code = attribute_may_be_given(attribute->type, making, type, class);
 
 	if (code != CKR_OK)
 		return code;
@@ -271,9 +270,9 @@ static CK_RV take(const CK_ATTRIBUTE *attribute, enum making making, enum key_ty
 	}
 	switch (attribute->type) {
 	case CKA_CLASS:
-		return expect_number(attribute, attribute_class(class));
+		return expect_number(attribute, key_class_rows[class].pkcs11);
 	case CKA_KEY_TYPE:
-		return expect_number(attribute, attribute_key_type(type));
+		return expect_number(attribute, key_type_rows[type].pkcs11);
 	case CKA_PRIVATE:
 		return check_private(attribute);
 	case CKA_LABEL:
@@ -352,12 +351,12 @@ CK_RV template_kind(const struct wanted *wanted, enum key_type *type, enum key_c
 		return CKR_TEMPLATE_INCOMPLETE;
 	if (number == CKO_CERTIFICATE)
 		return CKR_FUNCTION_FAILED;
-	if (!attribute_class_of(number, class))
+	if (!key_class_from_pkcs11(number, class))
 		return CKR_ATTRIBUTE_VALUE_INVALID;
 	code = find_number(wanted, CKA_KEY_TYPE, &number);
 	if (code != CKR_OK)
 		return code;
-	return attribute_type_of(number, type) ? CKR_OK : CKR_ATTRIBUTE_VALUE_INVALID;
+	return key_type_from_pkcs11(number, type) ? CKR_OK : CKR_ATTRIBUTE_VALUE_INVALID;
 }
 
 bool template_is_certificate(const struct wanted *wanted)

@@ -6,45 +6,29 @@
 
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
+#include <openssl/ec.h>
 #include <openssl/params.h>
-#include <string.h>
 
 #define GENERIC_SECRET_MAX 800
 #define DSA_ORDER_BITS_MAX 256
 #define EXPONENT_BITS_MAX 64 /* OpenSSL takes no longer one under a modulus above 3072 bits */
 
-static const struct {
-	enum key_curve curve;
-	const char *group;
-} curves[] = {
-    {CURVE_SECP224R1, "secp224r1"},
-    {CURVE_SECP256R1, "prime256v1"},
-    {CURVE_SECP384R1, "secp384r1"},
-    {CURVE_SECP256K1, "secp256k1"},
-    {CURVE_SECP521R1, "secp521r1"},
-};
-
 const char *crypto_curve_group(enum key_curve curve)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(curves); i++) {
-		if (curves[i].curve == curve)
-			return curves[i].group;
-	}
-	return NULL;
+	if (curve == CURVE_NONE || curve == CURVE_ED25519)
+		return NULL;
+	return OSSL_EC_curve_nid2name((int)key_curve_rows[curve].nid);
 }
 
 enum key_curve crypto_curve_of(const EVP_PKEY *key)
 {
+	enum key_curve curve;
 	char group[64];
 
 	if (!EVP_PKEY_is_a(key, "EC") ||
 	    EVP_PKEY_get_group_name(key, group, sizeof(group), NULL) != 1)
 		return CURVE_NONE;
-	for (size_t i = 0; i < ARRAY_LENGTH(curves); i++) {
-		if (strcmp(curves[i].group, group) == 0)
-			return curves[i].curve;
-	}
-	return CURVE_NONE;
+	return key_curve_from_name(group, &curve) ? curve : CURVE_NONE;
 }
 
 bool crypto_is_ed25519(const EVP_PKEY *key)

@@ -69,31 +69,19 @@ MUST_CHECK int crypto_open(const unsigned char key[32], const void *associated,
     size_t associated_len, const void *sealed, size_t sealed_len, struct secret *plain,
     struct error *err);
 
+/* generate.c, key.c, check.c: key material */
+
 /*
- * key.c, check.c: key material. Pairs that are generated, private_material replaced
- * and public_material appended to, are outputs on success only.
+ * On success, replaces material and appends the public half of a pair to spki. RSA needs 2048 to 4096
+ * bits and an odd exponent of 3 or more. DSA gets new domain parameters of DSA_BITS (FIPS 186-4).
+ * ERR_CRYPTO for an invalid spec; ERR_LIBRARY for ML-DSA below OpenSSL 3.5.
  */
+MUST_CHECK int crypto_generate(
+    const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);
 
-/* modulus_bits: 2048 to 4096; exponent: odd, 3 or more. ERR_CRYPTO for others. */
-MUST_CHECK int crypto_generate_rsa(uint64_t modulus_bits, uint64_t exponent,
-    struct secret *private_material, struct bytes *public_material, struct error *err);
-/* ERR_CRYPTO for CURVE_NONE. */
-MUST_CHECK int crypto_generate_ec(enum key_curve curve, struct secret *private_material,
-    struct bytes *public_material, struct error *err);
-/* FIPS 186-4, with new domain parameters of DSA_BITS and 256 bits. */
-MUST_CHECK int crypto_generate_dsa(
-    struct secret *private_material, struct bytes *public_material, struct error *err);
-/* FIPS 204. ERR_LIBRARY below OpenSSL 3.5, ERR_CRYPTO for MLDSA_NONE. */
-MUST_CHECK int crypto_generate_ml_dsa(enum mldsa_algorithm algorithm,
-    struct secret *private_material, struct bytes *public_material, struct error *err);
-
-/* many.c: a key to generate, and the result. Of the request only the members for its type count. */
+/* many.c: a key to generate, and the result. */
 struct crypto_job {
-	enum key_type type;
-	uint64_t length_bytes; /* of a secret key */
-	uint64_t modulus_bits, public_exponent;
-	enum key_curve curve;
-	enum mldsa_algorithm mldsa_algorithm;
+	struct key_spec spec;
 	struct secret material;
 	struct bytes public_material; /* empty for a secret key */
 	char *refusal;                /* why this key cannot be made; NULL: it was made */
@@ -308,7 +296,7 @@ MUST_CHECK int crypto_key_of_numbers(enum key_type type, enum key_class class,
     struct error *err);
 /*
  * A key for the certificates that localhsm makes up, with the exponent 65537. It is made several
- * times as fast as by crypto_generate_rsa, whose primes meet the further conditions of FIPS 186.
+ * times as fast as by crypto_generate, whose primes meet the further conditions of FIPS 186.
  */
 MUST_CHECK int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *err);
 /* Gives each byte of a 3DES key odd parity. */
@@ -326,9 +314,8 @@ MUST_CHECK int crypto_verify(const struct sign_parameters *parameters, const voi
 MUST_CHECK int crypto_verify_sha256(const void *spki, size_t spki_len,
     const unsigned char digest[CRYPTO_SHA256_LEN], const void *signature, size_t signature_len,
     struct error *err);
-/* Security strength in bits (SP 800-57 part 1, tables 2 and 3); 0 for what is none of EC's. */
+/* Security strength in bits (SP 800-57 part 1, table 3). */
 unsigned crypto_hash_strength(enum hash_function hash);
-unsigned crypto_curve_strength(enum key_curve curve);
 
 /* keyfile/reference.c: files that stand for a private key */
 

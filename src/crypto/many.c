@@ -20,39 +20,6 @@ struct work {
 	atomic_bool no_memory;
 };
 
-static int generate_secret(struct crypto_job *job, struct error *err)
-{
-	int rc;
-
-	if (secret_resize(&job->material, job->length_bytes) != 0)
-		return error_raise(err, ERR_MEMORY);
-	rc = crypto_random(job->material.data, job->material.len, err);
-	if (rc == 0 && job->type == KEY_DES3)
-		crypto_set_des_parity(&job->material);
-	return rc;
-}
-
-static int generate(struct crypto_job *job, struct error *err)
-{
-	switch (job->type) {
-	case KEY_RSA:
-		return crypto_generate_rsa(job->modulus_bits, job->public_exponent, &job->material,
-		    &job->public_material, err);
-	case KEY_EC:
-		return crypto_generate_ec(job->curve, &job->material, &job->public_material, err);
-	case KEY_DSA:
-		return crypto_generate_dsa(&job->material, &job->public_material, err);
-	case KEY_ML_DSA:
-		return crypto_generate_ml_dsa(
-		    job->mldsa_algorithm, &job->material, &job->public_material, err);
-	case KEY_AES:
-	case KEY_DES3:
-	case KEY_GENERIC_SECRET:
-		break;
-	}
-	return generate_secret(job, err);
-}
-
 /* Does the next job; false if there is none, or the work was stopped. */
 static bool do_next(struct work *work)
 {
@@ -63,7 +30,7 @@ static bool do_next(struct work *work)
 
 	if (index >= work->count || atomic_load(&work->stop))
 		return false;
-	rc = generate(job, &error);
+	rc = crypto_generate(&job->spec, &job->material, &job->public_material, &error);
 	if (rc != 0 && rc != ERR_MEMORY)
 		job->refusal = strdup(error.text);
 	if (rc == ERR_MEMORY || (rc != 0 && !job->refusal)) {

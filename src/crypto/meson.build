@@ -10,6 +10,7 @@ sources = files(
   'encode.c',
   'errors.c',
   'gcm.c',
+  'generate.c',
   'key.c',
   'many.c',
   'numbers.c',

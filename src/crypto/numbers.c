@@ -15,16 +15,6 @@ static const unsigned char rsa_algorithm[] = {
     0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00};
 static const unsigned char ec_algorithm[] = {0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01};
 
-const struct key_number key_curve_oids[KEY_CURVES] = {
-    [CURVE_NONE] = {"", 0},
-    [CURVE_SECP224R1] = {"\x06\x05\x2b\x81\x04\x00\x21", 7},
-    [CURVE_SECP256R1] = {"\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 10},
-    [CURVE_SECP384R1] = {"\x06\x05\x2b\x81\x04\x00\x22", 7},
-    [CURVE_SECP256K1] = {"\x06\x05\x2b\x81\x04\x00\x0a", 7},
-    [CURVE_SECP521R1] = {"\x06\x05\x2b\x81\x04\x00\x23", 7},
-    [CURVE_ED25519] = {"\x06\x03\x2b\x65\x70", 5},
-};
-
 static int refuse(struct error *err, const char *what)
 {
 	return error_raise(err, ERR_KEY_NUMBERS, what);
@@ -177,25 +167,14 @@ static void encode_ec(const struct key_numbers *numbers, struct bytes *out)
 static int append_algorithm(
     enum key_type type, enum key_curve curve, struct bytes *out, struct error *err)
 {
-	const char *group = crypto_curve_group(curve);
-	unsigned char oid[16], *end = oid;
-	ASN1_OBJECT *object;
-	int len;
-
 	if (type == KEY_RSA) {
 		bytes_append(out, rsa_algorithm, sizeof(rsa_algorithm));
 		return 0;
 	}
-	object = group ? OBJ_txt2obj(group, 0) : NULL;
-	len = object ? i2d_ASN1_OBJECT(object, NULL) : 0;
-	if (len <= 0 || len > (int)sizeof(oid)) {
-		ASN1_OBJECT_free(object);
+	if (!crypto_curve_group(curve))
 		return refuse(err, "there is no curve of that kind");
-	}
-	i2d_ASN1_OBJECT(object, &end);
-	ASN1_OBJECT_free(object);
 	bytes_append(out, ec_algorithm, sizeof(ec_algorithm));
-	bytes_append(out, oid, (size_t)len);
+	bytes_append(out, key_curve_rows[curve].oid, key_curve_rows[curve].oid_len);
 	return 0;
 }
 
@@ -228,22 +207,9 @@ static int make_private(enum key_type type, const struct key_numbers *numbers,
 /* Bytes of a point that stands alone. */
 static size_t point_length(enum key_curve curve)
 {
-	switch (curve) {
-	case CURVE_SECP224R1:
-		return 57;
-	case CURVE_SECP256R1:
-	case CURVE_SECP256K1:
-		return 65;
-	case CURVE_SECP384R1:
-		return 97;
-	case CURVE_SECP521R1:
-		return 133;
-	case CURVE_ED25519:
-		return 32;
-	case CURVE_NONE:
-		break;
-	}
-	return 0;
+	size_t bytes = key_curve_rows[curve].bytes;
+
+	return curve == CURVE_ED25519 ? bytes : 1 + 2 * bytes;
 }
 
 /* An uncompressed point begins with 04, as an OCTET STRING does: its length tells them apart. */

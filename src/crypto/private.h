@@ -152,12 +152,9 @@ bool crypto_is_ed25519_point(const EVP_PKEY *key);
 #define ML_DSA_SINCE "3.5"
 
 bool crypto_has_ml_dsa(void);
-const char *crypto_ml_dsa_name(enum mldsa_algorithm algorithm); /* OpenSSL's; NULL for MLDSA_NONE */
 /* By its object identifier, which needs no library that knows it. MLDSA_NONE for what is none. */
 enum mldsa_algorithm crypto_ml_dsa_of_object(const ASN1_OBJECT *object);
 enum mldsa_algorithm crypto_ml_dsa_of(const EVP_PKEY *key);
-/* Encoded lengths of FIPS 204, table 2; 0 for MLDSA_NONE. */
-uint32_t crypto_ml_dsa_length(enum mldsa_algorithm algorithm, enum key_class class);
 
 /* sign/ecdsa.c */
 

@@ -67,7 +67,7 @@ static bool fill_info(EVP_PKEY *key, struct crypto_public_info *info)
 	}
 	info->type = KEY_ML_DSA;
 	info->mldsa_algorithm = crypto_ml_dsa_of(key);
-	info->length_bytes = crypto_ml_dsa_length(info->mldsa_algorithm, KEY_CLASS_PUBLIC);
+	info->length_bytes = mldsa_rows[info->mldsa_algorithm].public_bytes;
 	return info->mldsa_algorithm != MLDSA_NONE;
 }
 
@@ -110,8 +110,7 @@ int crypto_private_length(const struct secret *material, uint32_t *length_bytes,
 	if (material->len > 0 && material->len <= INT_MAX)
 		info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, (long)material->len);
 	if (info && PKCS8_pkey_get0(&algorithm, NULL, NULL, NULL, info) == 1) {
-		ml_dsa_length =
-		    crypto_ml_dsa_length(crypto_ml_dsa_of_object(algorithm), KEY_CLASS_PRIVATE);
+		ml_dsa_length = mldsa_rows[crypto_ml_dsa_of_object(algorithm)].private_bytes;
 		*length_bytes = ml_dsa_length > 0 ? ml_dsa_length : (uint32_t)material->len;
 	} else {
 		rc = crypto_fail(err, "reading a private key");

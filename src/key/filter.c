@@ -32,25 +32,10 @@ static int bad_value(
 	    key_attribute_name(attribute), wanted);
 }
 
-/* The word that was meant, perhaps; NULL: none is near. Borrowed from the table. */
-static const char *nearest_word(const struct key_words *known, const char *text)
-{
-	const char **texts = calloc(known->count, sizeof(*texts));
-	const char *near;
-
-	if (!texts)
-		return NULL;
-	for (size_t i = 0; i < known->count; i++)
-		texts[i] = known->words[i].text;
-	near = names_nearest(text, texts, known->count);
-	free(texts);
-	return near;
-}
-
 static int bad_word(const char *word, const struct key_condition *condition, struct error *err)
 {
 	struct key_words known = key_attribute_words(condition->attribute);
-	const char *near = nearest_word(&known, condition->text);
+	const char *near = names_nearest(condition->text, known.texts, known.count);
 	struct bytes wanted = BYTES_INIT;
 	int rc;
 
@@ -59,7 +44,7 @@ static int bad_word(const char *word, const struct key_condition *condition, str
 		    i == 0                ? ""
 		    : i + 1 < known.count ? ", "
 					  : " or ",
-		    known.words[i].text);
+		    known.texts[i]);
 	if (near)
 		bytes_append_format(&wanted, ", a similar one is '%s'", near);
 	rc = bad_value(word, condition->attribute, bytes_text(&wanted), err);
@@ -69,11 +54,11 @@ static int bad_word(const char *word, const struct key_condition *condition, str
 
 static int parse_word_value(const char *word, struct key_condition *condition, struct error *err)
 {
-	const struct key_word *known = key_word_find(condition->attribute, condition->text);
+	int value = key_word_value(condition->attribute, condition->text);
 
-	if (!known)
+	if (value < 0)
 		return bad_word(word, condition, err);
-	condition->number = known->value;
+	condition->number = (uint64_t)value;
 	return 0;
 }
 

@@ -4,6 +4,8 @@ sources = files(
   'attribute.c',
   'filter.c',
   'sdk3-numbers.c',
+  'table.c',
   'view.c',
+  'words.c',
 )
 key = static_library('key', sources, kwargs: layer)

@@ -55,3 +55,27 @@ int key_view_copy(struct key_view *to, const struct key_view *from, struct error
 	}
 	return 0;
 }
+
+/* One that has no place in 64 bits becomes the largest that is as odd, or as even, as it is. */
+static uint64_t exponent_of(const struct bytes *exponent)
+{
+	uint64_t number = 0;
+
+	for (size_t i = 0; i < exponent->len; i++) {
+		if (number >> 56)
+			return UINT64_MAX - !(exponent->data[exponent->len - 1] & 1);
+		number = number << 8 | exponent->data[i];
+	}
+	return number;
+}
+
+struct key_spec key_view_spec(const struct key_view *key)
+{
+	return (struct key_spec){
+	    .type = key->type,
+	    .size = key->class == KEY_CLASS_SECRET ? key->key_length_bytes : key->modulus_size_bits,
+	    .public_exponent = exponent_of(&key->public_exponent),
+	    .curve = key->curve,
+	    .mldsa_algorithm = key->mldsa_algorithm,
+	};
+}

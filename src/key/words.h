@@ -1,5 +1,4 @@
-/* The words that attributes with words for values take: one table, for printing, reading, advising.
- */
+/* The words that attributes of the kind ATTRIBUTE_WORD take as values. */
 #ifndef LOCALHSM_KEY_WORDS_H
 #define LOCALHSM_KEY_WORDS_H
 
@@ -7,19 +6,16 @@
 
 #include <stddef.h>
 
-/* Several words may stand for one value: it is printed by the first of them. */
-struct key_word {
-	const char *text;
-	unsigned value;
-};
+#define KEY_WORDS_MAX (2 * (KEY_TYPES + KEY_CURVES + MLDSA_ALGORITHMS))
+
+/* Names and aliases, in the order of their rows. */
 struct key_words {
-	const struct key_word *words;
+	const char *texts[KEY_WORDS_MAX];
+	int values[KEY_WORDS_MAX];
 	size_t count;
 };
-
-/* In the order of the help; none for an attribute of another kind than ATTRIBUTE_WORD. */
 struct key_words key_attribute_words(enum key_attribute attribute);
-/* In any case of letters; NULL for an unknown word. */
-const struct key_word *key_word_find(enum key_attribute attribute, const char *text);
+/* Ignores case. Returns -1 for an unknown word. */
+int key_word_value(enum key_attribute attribute, const char *text);
 
 #endif

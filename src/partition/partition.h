@@ -338,15 +338,11 @@ MUST_CHECK int partition_handle_is_free(const struct partition *partition,
 
 /* key/make.c */
 
-/* What is asked of a key that is to be; 0 or CURVE_NONE where it is not known yet. */
+/* One key to make: a secret key, or one half of a pair. */
 struct key_kind {
-	enum key_type type;
+	struct key_spec spec;
 	enum key_class class;
-	enum key_curve curve;     /* EC */
-	uint64_t length_bytes;    /* of a secret key */
-	uint64_t modulus_bits;    /* RSA */
-	uint64_t public_exponent; /* RSA */
-	bool is_whole;            /* all that the type has is known: 0 is a size as any other */
+	bool is_complete; /* otherwise 0 in the spec means "not known yet" */
 };
 /*
  * Fills the object that a command asks for, but for its material and handle: type, class, label,

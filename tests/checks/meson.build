@@ -1,7 +1,7 @@
 # Rules of the tree that no compiler holds. Suite static: they ask the same of every build.
 
 layers = {
-  'base': base, 'crypto': crypto, 'json': json, 'sqlite-driver': sqlite_driver, 'store': store,
+  'base': base, 'key': key, 'crypto': crypto, 'json': json, 'sqlite-driver': sqlite_driver, 'store': store,
   'partition': partition, 'topology': topology, 'config': config, 'client': client, 'kms': kms, 'luna': luna, 'estate': estate, 'api': api, 'server': server,
   'lab': lab, 'compare': compare, 'twin': twin, 'report': report, 'host': host,
   'cli': cli,

@@ -35,7 +35,7 @@ ENGINE_FORBIDDEN = {
 COMMANDS_FORBIDDEN = {name: ENGINE_FORBIDDEN[name] for name in ("the terminal", "chance",
                                                                "unbounded text")}
 ENGINE = ("base", "crypto", "json", "sqlite-driver", "store", "partition", "topology", "config", "client", "estate",
-          "kms", "api", "lab", "compare", "twin", "report", "host", "server")
+          "key", "kms", "api", "lab", "compare", "twin", "report", "host", "server")
 
 # The host reads them for all other layers.
 HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()

@@ -201,7 +201,7 @@ static inline int make_aes(const char *label, struct key_view *key)
 {
 	struct key_template template = {.label = label};
 
-	return key_generate_aes(connection, &template, 32, key, &err);
+	return key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, key, NULL, NULL, &err);
 }
 
 static inline void make_alice(void)
@@ -253,8 +253,8 @@ static inline int make_pair(const char *label, enum key_curve curve, bool sessio
 		templates[i] = (struct key_template){
 		    .label = label, .attributes = &lists[i], .session = session};
 	}
-	rc = key_generate_ec(
-	    connection, &templates[0], &templates[1], curve, &public_key, &private_key, &err);
+	rc = key_generate(connection, EC_SPEC(curve), &templates[1], &private_key, &templates[0],
+	    &public_key, &err);
 	for (size_t i = 0; i < 2; i++)
 		attribute_list_done(&lists[i]);
 	if (!rc) {

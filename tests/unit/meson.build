@@ -13,7 +13,7 @@ endforeach
 foreach name : ['crypto', 'crypto-key', 'crypto-memory', 'crypto-ml-dsa', 'crypto-mtls', 'crypto-pem',
     'crypto-pkcs8', 'crypto-point', 'crypto-reference', 'crypto-sign', 'crypto-sign-data', 'crypto-sign-ecdsa',
     'crypto-sign-ed25519', 'crypto-sign-rsa', 'crypto-wrap-aes', 'crypto-wrap-rsa', 'crypto-x509',
-    'key-file']
+    'key-file', 'key-table']
   unit_tests += {name: {
     'libs': [crypto, base],
     'needs': [openssl],

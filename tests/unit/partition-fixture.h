@@ -103,7 +103,7 @@ static inline void set_date(int64_t seconds)
 /* The kind of key that tests ask for where nothing but type and class matters. */
 static inline struct key_kind kind_of(enum key_type type, enum key_class class)
 {
-	return (struct key_kind){.type = type, .class = class};
+	return (struct key_kind){.spec.type = type, .class = class};
 }
 
 /* words: attributes, NULL-terminated; NULL for none. Not initialised on failure. */
@@ -182,11 +182,11 @@ static inline void insert_pair(struct partition_session *owner, struct key_kind 
 static inline void make_ec(struct partition_session *owner, enum key_curve curve, uint64_t handle,
     const char *const *public_words, const char *const *private_words)
 {
-	const struct key_kind kind = {.type = KEY_EC, .curve = curve};
+	const struct key_kind kind = {.spec.type = KEY_EC, .spec.curve = curve};
 	struct secret private_material = SECRET_INIT;
 	struct bytes public_material = BYTES_INIT;
 
-	succeed(crypto_generate_ec(curve, &private_material, &public_material, &err));
+	succeed(crypto_generate(EC_SPEC(curve), &private_material, &public_material, &err));
 	insert_pair(
 	    owner, kind, &private_material, &public_material, handle, public_words, private_words);
 }
@@ -197,7 +197,7 @@ static inline void make_rsa(struct partition_session *owner, uint64_t handle,
 	struct secret private_material = SECRET_INIT;
 	struct bytes public_material = BYTES_INIT;
 
-	succeed(crypto_generate_rsa(2048, 65537, &private_material, &public_material, &err));
+	succeed(crypto_generate(RSA_SPEC(2048, 65537), &private_material, &public_material, &err));
 	insert_pair(owner, kind_of(KEY_RSA, KEY_CLASS_PUBLIC), &private_material, &public_material,
 	    handle, public_words, private_words);
 }

@@ -178,7 +178,8 @@ static uint64_t make_session_key(const char *label)
 	struct key_view key;
 	uint64_t reference;
 
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	reference = key.reference;
 	key_view_done(&key);
 	return reference;

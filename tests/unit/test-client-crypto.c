@@ -36,7 +36,8 @@ static void make_wrapping_pair(bool session)
 
 	for (size_t i = 0; i < 2; i++)
 		succeed(attribute_list_parse(&words[i], 1, &lists[i], &err));
-	succeed(key_generate_rsa(connection, &to_wrap, &to_unwrap, 2048, 65537, &a, &b, &err));
+	succeed(
+	    key_generate(connection, RSA_SPEC(2048, 65537), &to_unwrap, &b, &to_wrap, &a, &err));
 	key_view_done(&a);
 	key_view_done(&b);
 	for (size_t i = 0; i < 2; i++)
@@ -76,7 +77,8 @@ START_TEST(session_keys_on_two_hsms_do_not_meet)
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", true, &err));
 	fault(first.hsm_id, true);
 	look();
-	succeed(key_generate_aes(connection, &template, 16, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 16), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 	fault(first.hsm_id, false);
 	look();
@@ -84,7 +86,8 @@ START_TEST(session_keys_on_two_hsms_do_not_meet)
 	refuse(try_wrap("attr.label=s", "attr.label=w"), ERR_KEY_NOT_SYNCHRONIZED,
 	    "not synchronized throughout the cluster");
 	template.label = "t";
-	succeed(key_generate_aes(connection, &template, 16, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 16), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 	succeed(try_wrap("attr.label=t", "attr.label=w"));
 }
@@ -162,7 +165,7 @@ static struct wrapped_key foreign_key(void)
 
 	succeed(key_export_public_pem(connection, &filter, &pem, &err));
 	succeed(crypto_public_from_pem("w.pem", pem.data, pem.len, &spki, &err));
-	succeed(crypto_generate_ec(CURVE_ED25519, &private_material, &public_material, &err));
+	succeed(crypto_generate(EC_SPEC(CURVE_ED25519), &private_material, &public_material, &err));
 	succeed(crypto_wrap_rsa_aes(spki.data, spki.len, HASH_SHA256, HASH_SHA256, 256,
 	    &private_material, &wrapped.data, &err));
 	bytes_done(&pem);
@@ -358,8 +361,8 @@ START_TEST(ml_dsa_keys_sign_and_are_not_wrapped)
 	make_alice();
 	for (size_t i = 0; i < 2; i++)
 		succeed(attribute_list_parse(&words[i], 1, &lists[i], &err));
-	rc = key_generate_ml_dsa(
-	    connection, &public_template, &private_template, MLDSA_44, &a, &b, &err);
+	rc = key_generate(
+	    connection, ML_DSA_SPEC(MLDSA_44), &private_template, &b, &public_template, &a, &err);
 	for (size_t i = 0; i < 2; i++)
 		attribute_list_done(&lists[i]);
 	ck_assert_int_eq(rc, crypto_check_sign_data(&parameters, "", 0, &err));

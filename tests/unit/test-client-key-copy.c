@@ -33,7 +33,8 @@ static void make_key(const char *label, const char *const *sharees, size_t n_sha
 	    .label = label, .share_with = sharees, .n_share_with = n_sharees};
 	struct key_view key;
 
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 }
 
@@ -238,7 +239,8 @@ START_TEST(a_session_key_stays)
 	const struct key_template template = {.label = "k", .session = true};
 	struct key_view key;
 
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 	refuse(copy(), ERR_KEY_SESSION, "Session key");
 }
@@ -322,8 +324,8 @@ START_TEST(an_older_clone_takes_what_it_can_have)
 
 	succeed(attribute_list_parse(&verifies, 1, &lists[0], &err));
 	succeed(attribute_list_parse(pairs[_i].private_words, n_words, &lists[1], &err));
-	succeed(key_generate_rsa(connection, &templates[0], &templates[1], 2048, 65537, &public_key,
-	    &private_key, &err));
+	succeed(key_generate(connection, RSA_SPEC(2048, 65537), &templates[1], &private_key,
+	    &templates[0], &public_key, &err));
 	key_view_done(&public_key);
 	key_view_done(&private_key);
 	for (size_t i = 0; i < 2; i++)

@@ -36,7 +36,8 @@ static int make_session_aes(const char *label)
 {
 	struct key_template template = {.label = label, .session = true};
 	struct key_view key;
-	int rc = key_generate_aes(connection, &template, 16, &key, &err);
+	int rc =
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 16), &template, &key, NULL, NULL, &err);
 
 	if (!rc) {
 		ck_assert_int_eq(key.cluster_coverage, COVERAGE_SESSION);
@@ -405,7 +406,8 @@ static int generate_rsa(uint64_t bits, uint64_t exponent)
 {
 	struct key_template template = {.label = "r", .session = true};
 	struct key_view a, b;
-	int rc = key_generate_rsa(connection, &template, &template, bits, exponent, &a, &b, &err);
+	int rc =
+	    key_generate(connection, RSA_SPEC(bits, exponent), &template, &b, &template, &a, &err);
 
 	if (!rc) {
 		key_view_done(&a);
@@ -428,12 +430,15 @@ START_TEST(sizes_that_no_key_has)
 	refuse(generate_rsa(2048, 0), ERR_PUBLIC_EXPONENT, "odd");
 	refuse(generate_rsa(2048, 65535), ERR_PUBLIC_EXPONENT, "at least 65537");
 	refuse(generate_rsa(2048, 65538), ERR_PUBLIC_EXPONENT, "odd");
-	refuse(key_generate_aes(connection, &template, 17, &key, &err), ERR_KEY_SIZE,
-	    "16, 24 or 32 bytes");
-	refuse(key_generate_generic_secret(connection, &template, 0, &key, &err), ERR_KEY_SIZE,
-	    "1 to 800 bytes");
-	refuse(key_generate_generic_secret(connection, &template, 801, &key, &err), ERR_KEY_SIZE,
-	    "1 to 800 bytes");
+	refuse(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 17), &template, &key, NULL, NULL, &err),
+	    ERR_KEY_SIZE, "16, 24 or 32 bytes");
+	refuse(key_generate(connection, SECRET_SPEC(KEY_GENERIC_SECRET, 0), &template, &key, NULL,
+		   NULL, &err),
+	    ERR_KEY_SIZE, "1 to 800 bytes");
+	refuse(key_generate(connection, SECRET_SPEC(KEY_GENERIC_SECRET, 801), &template, &key, NULL,
+		   NULL, &err),
+	    ERR_KEY_SIZE, "1 to 800 bytes");
 }
 END_TEST
 
@@ -445,7 +450,7 @@ static int import(enum key_curve curve)
 	struct key_view key;
 	int rc;
 
-	succeed(crypto_generate_ec(curve, &private_material, &public_material, &err));
+	succeed(crypto_generate(EC_SPEC(curve), &private_material, &public_material, &err));
 	succeed(crypto_public_to_pem(public_material.data, public_material.len, &pem, &err));
 	rc =
 	    key_import_pem(connection, &template, KEY_EC, "key.pem", pem.data, pem.len, &key, &err);
@@ -488,7 +493,7 @@ START_TEST(ml_dsa_pairs_are_made_by_a_library_that_can)
 	int rc;
 
 	make_alice();
-	rc = key_generate_ml_dsa(connection, &template, &template, MLDSA_65, &a, &b, &err);
+	rc = key_generate(connection, ML_DSA_SPEC(MLDSA_65), &template, &b, &template, &a, &err);
 	ck_assert_int_eq(rc, crypto_check_sign_data(&ml_dsa, "", 0, &err));
 	if (rc) {
 		refuse(rc, ERR_LIBRARY, "needs OpenSSL 3.5");

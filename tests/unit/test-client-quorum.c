@@ -250,7 +250,8 @@ static void make_guarded(const char *label)
 	    .use_quorum = 2};
 	struct key_view key;
 
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	ck_assert_uint_eq(key.manage_quorum, 2);
 	ck_assert_uint_eq(key.use_quorum, 2);
 	key_view_done(&key);
@@ -351,8 +352,8 @@ static void make_guarded_pair(void)
 	struct key_view public_view, private_view;
 
 	succeed(attribute_list_parse(&word, 1, &list, &err));
-	succeed(key_generate_ec(connection, &public_template, &private_template, CURVE_SECP256R1,
-	    &public_view, &private_view, &err));
+	succeed(key_generate(connection, EC_SPEC(CURVE_SECP256R1), &private_template, &private_view,
+	    &public_template, &public_view, &err));
 	key_view_done(&public_view);
 	key_view_done(&private_view);
 	attribute_list_done(&list);
@@ -396,7 +397,8 @@ static void make_wrapping_key(void)
 	struct key_view key;
 
 	succeed(attribute_list_parse(&word, 1, &list, &err));
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 	attribute_list_done(&list);
 }

@@ -14,7 +14,8 @@ static void make_session_key(void)
 	const struct key_template template = {.label = "fleeting", .session = true};
 	struct key_view key;
 
-	succeed(key_generate_aes(connection, &template, 32, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
 	key_view_done(&key);
 }
 

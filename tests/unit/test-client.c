@@ -52,7 +52,8 @@ START_TEST(a_token_key_needs_two_hsms)
 	look();
 	refuse_hinting(
 	    make_aes("k", &key), ERR_KEY_AVAILABILITY, "at least 2 HSMs", "cannot be reached");
-	succeed(key_generate_aes(connection, &session, 16, &key, &err));
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 16), &session, &key, NULL, NULL, &err));
 	key_view_done(&key);
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", true, &err));
 	succeed(make_aes("k", &key));

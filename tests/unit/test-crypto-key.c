@@ -27,7 +27,8 @@ START_TEST(ec_pairs)
 	uint32_t length = 0;
 
 	ck_assert_int_eq(
-	    crypto_generate_ec(curves[_i].curve, &private_material, &public_material, &err), 0);
+	    crypto_generate(EC_SPEC(curves[_i].curve), &private_material, &public_material, &err),
+	    0);
 	ck_assert_uint_eq(private_material.len, curves[_i].private_len);
 	ck_assert_int_eq(crypto_private_length(&private_material, &length, &err), 0);
 	ck_assert_uint_eq(length, curves[_i].private_len);
@@ -66,7 +67,8 @@ START_TEST(no_curve)
 	struct error err = ERROR_INIT;
 
 	ck_assert_int_eq(
-	    crypto_generate_ec(CURVE_NONE, &private_material, &public_material, &err), ERR_CRYPTO);
+	    crypto_generate(EC_SPEC(CURVE_NONE), &private_material, &public_material, &err),
+	    ERR_CRYPTO);
 	ck_assert_ptr_null(private_material.data);
 	ck_assert_ptr_null(public_material.data);
 }
@@ -90,7 +92,7 @@ START_TEST(rsa_pairs_have_what_was_asked)
 	struct error err = ERROR_INIT;
 	uint64_t bits = rsa_pairs[_i].bits;
 
-	ck_assert_int_eq(crypto_generate_rsa(bits, rsa_pairs[_i].exponent, &private_material,
+	ck_assert_int_eq(crypto_generate(RSA_SPEC(bits, rsa_pairs[_i].exponent), &private_material,
 			     &public_material, &err),
 	    0);
 	ck_assert_int_eq(
@@ -126,8 +128,9 @@ START_TEST(rsa_refuses)
 	struct bytes public_material = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_rsa(bad_rsa_pairs[_i].bits, bad_rsa_pairs[_i].exponent,
-			     &private_material, &public_material, &err),
+	ck_assert_int_eq(
+	    crypto_generate(RSA_SPEC(bad_rsa_pairs[_i].bits, bad_rsa_pairs[_i].exponent),
+		&private_material, &public_material, &err),
 	    ERR_CRYPTO);
 	ck_assert_ptr_null(private_material.data);
 }
@@ -281,7 +284,8 @@ START_TEST(points_are_made_canonical)
 	struct bytes public_material = BYTES_INIT, derived = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &whole, &public_material, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &whole, &public_material, &err), 0);
 	compressed[5] = (unsigned char)(2 | (whole.data[137] & 1));
 	memcpy(compressed + 6, whole.data + 74, 32);
 	replace_point(&whole, compressed, sizeof(compressed), &changed);
@@ -307,7 +311,8 @@ START_TEST(altered_private_keys_are_refused)
 	struct bytes public_material = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &whole, &public_material, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &whole, &public_material, &err), 0);
 	/* The scalar and the point; between them stand five bytes of DER, which may be odd but
 	 * true. */
 	for (size_t i = 36; i < whole.len; i++) {
@@ -340,7 +345,8 @@ START_TEST(inconsistent_rsa_is_refused)
 	struct bytes public_material = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_rsa(2048, 65537, &material, &public_material, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(RSA_SPEC(2048, 65537), &material, &public_material, &err), 0);
 	/* Somewhere in the private exponent; the last bytes belong to the CRT coefficient. */
 	material.data[400] ^= 1;
 	ck_assert_int_eq(
@@ -362,7 +368,8 @@ START_TEST(public_material_is_refused)
 	struct bytes spki = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256K1, &private_material, &spki, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(EC_SPEC(CURVE_SECP256K1), &private_material, &spki, &err), 0);
 	ck_assert_int_eq(secret_set(&material, spki.data, spki.len), 0);
 	ck_assert_int_eq(
 	    crypto_check_material(KEY_EC, KEY_CLASS_PUBLIC, &material, &err), ERR_UNWRAP_FAILED);

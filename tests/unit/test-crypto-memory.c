@@ -97,9 +97,9 @@ static void make_key(enum sign_mechanism mechanism, struct secret *key, struct b
 	struct error err = ERROR_INIT;
 
 	if (mechanism == SIGN_ECDSA || mechanism == SIGN_ED25519)
-		ck_assert_int_eq(
-		    crypto_generate_ec(
-			mechanism == SIGN_ECDSA ? CURVE_SECP256R1 : CURVE_ED25519, key, spki, &err),
+		ck_assert_int_eq(crypto_generate(EC_SPEC(mechanism == SIGN_ECDSA ? CURVE_SECP256R1
+										 : CURVE_ED25519),
+				     key, spki, &err),
 		    0);
 	else
 		set_pair(key, spki, rsa_key);
@@ -174,7 +174,7 @@ START_TEST(pairs_are_made_whole_or_not_at_all)
 		struct bytes spki = BYTES_INIT;
 
 		fail_after(others);
-		rc = crypto_generate_ec(curves[_i], &key, &spki, &err);
+		rc = crypto_generate(EC_SPEC(curves[_i]), &key, &spki, &err);
 		ck_assert(rc == 0 || rc == ERR_MEMORY || rc == ERR_CRYPTO);
 		ck_assert_int_eq(rc == 0, key.len > 0);
 		ck_assert_int_eq(rc == 0, spki.len > 0);
@@ -193,7 +193,7 @@ START_TEST(material_is_whole_or_refused)
 	size_t others = NEVER;
 	int rc;
 
-	ck_assert_int_eq(crypto_generate_ec(curves[_i], &key, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(curves[_i]), &key, &spki, &err), 0);
 	do {
 		ck_assert_int_eq(secret_copy(&material, &key), 0);
 		fail_after(others);

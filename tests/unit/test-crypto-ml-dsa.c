@@ -38,7 +38,7 @@ START_TEST(needs_a_library)
 	bytes_append_format(&expected, "ML-DSA needs OpenSSL 3.5 or newer, and this is OpenSSL %s",
 	    OpenSSL_version(OPENSSL_VERSION_STRING));
 	ck_assert_int_eq(
-	    crypto_generate_ml_dsa(MLDSA_44, &private_material, &public_material, &err),
+	    crypto_generate(ML_DSA_SPEC(MLDSA_44), &private_material, &public_material, &err),
 	    ERR_LIBRARY);
 	ck_assert_str_eq(err.text, bytes_text(&expected));
 	ck_assert_int_eq(crypto_check_sign_data(&raw, "", 0, &err), ERR_LIBRARY);
@@ -63,7 +63,7 @@ START_TEST(pairs)
 	uint32_t length = 0;
 
 	ck_assert_int_eq(
-	    crypto_generate_ml_dsa(sets[_i].algorithm, &private_material, &spki, &err), 0);
+	    crypto_generate(ML_DSA_SPEC(sets[_i].algorithm), &private_material, &spki, &err), 0);
 	ck_assert_int_eq(crypto_private_length(&private_material, &length, &err), 0);
 	ck_assert_uint_eq(length, sets[_i].private_len);
 	ck_assert_int_eq(crypto_public_of_private(&private_material, &derived, &err), 0);
@@ -108,7 +108,7 @@ START_TEST(no_parameter_set)
 	struct error err = ERROR_INIT;
 
 	ck_assert_int_eq(
-	    crypto_generate_ml_dsa(MLDSA_NONE, &private_material, &public_material, &err),
+	    crypto_generate(ML_DSA_SPEC(MLDSA_NONE), &private_material, &public_material, &err),
 	    ERR_CRYPTO);
 	ck_assert_ptr_null(private_material.data);
 	ck_assert_ptr_null(public_material.data);
@@ -160,7 +160,7 @@ START_TEST(round_trips)
 	unsigned char mu[MU_LEN];
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ml_dsa(sets[_i].algorithm, &key, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(ML_DSA_SPEC(sets[_i].algorithm), &key, &spki, &err), 0);
 	make_mu(&spki, sets[_i].public_len, text, mu);
 	ck_assert_int_eq(crypto_sign(&raw, &key, text, text_len, &of_text, &err), 0);
 	ck_assert_int_eq(crypto_sign(&external_mu, &key, mu, sizeof(mu), &of_mu, &err), 0);
@@ -230,7 +230,7 @@ START_TEST(mu_has_64_bytes)
 	struct bytes spki = BYTES_INIT, signature = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ml_dsa(MLDSA_44, &key, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(ML_DSA_SPEC(MLDSA_44), &key, &spki, &err), 0);
 	for (size_t i = 0; i < ARRAY_LENGTH(lengths); i++) {
 		ck_assert_int_eq(crypto_sign(&external_mu, &key, mu, lengths[i], &signature, &err),
 		    ERR_DATA_LENGTH);
@@ -251,7 +251,7 @@ START_TEST(other_keys_are_refused)
 	struct bytes spki = BYTES_INIT, signature = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_ED25519, &key, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(CURVE_ED25519), &key, &spki, &err), 0);
 	ck_assert_int_eq(crypto_sign(&raw, &key, "", 0, &signature, &err), ERR_CRYPTO);
 	ck_assert_int_eq(crypto_verify(&raw, spki.data, spki.len, "", 0, "", 0, &err), ERR_CRYPTO);
 	ck_assert_ptr_null(signature.data);

@@ -106,8 +106,8 @@ START_TEST(public_keys_are_compared)
 	for (size_t i = 0; i < 2; i++)
 		ck_assert_int_eq(
 		    kinds[_i].type == KEY_EC
-			? crypto_generate_ec(CURVE_SECP256R1, materials[i], &spkis[i], &err)
-			: crypto_generate_rsa(2048, 65537, materials[i], &spkis[i], &err),
+			? crypto_generate(EC_SPEC(CURVE_SECP256R1), materials[i], &spkis[i], &err)
+			: crypto_generate(RSA_SPEC(2048, 65537), materials[i], &spkis[i], &err),
 		    0);
 	join(&material, spkis[0].data + spkis[0].len - len, len, &joined);
 	ck_assert_int_eq(

@@ -18,7 +18,8 @@ static struct crypto_public_info find_ambiguous(struct secret *material)
 		struct bytes spki = BYTES_INIT;
 		struct error err = ERROR_INIT;
 
-		ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, material, &spki, &err), 0);
+		ck_assert_int_eq(
+		    crypto_generate(EC_SPEC(CURVE_SECP256R1), material, &spki, &err), 0);
 		ck_assert_int_eq(crypto_public_info(spki.data, spki.len, &info, &err), 0);
 		bytes_done(&spki);
 		/* Two bytes before it are the header. */
@@ -47,7 +48,7 @@ START_TEST(agreement_takes_both_forms)
 	struct bytes spki = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &own, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(CURVE_SECP256R1), &own, &spki, &err), 0);
 	agree(&own, theirs.ec_point.data, theirs.ec_point.len, &of_wrapped);
 	agree(&own, theirs.ec_point.data + 2, theirs.ec_point.len - 2, &of_bare);
 	ck_assert(secret_equal(&of_bare, &of_wrapped));

@@ -87,7 +87,7 @@ START_TEST(ec_references)
 	struct bytes spki = BYTES_INIT, pem = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(curves[_i], &private_material, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(curves[_i]), &private_material, &spki, &err), 0);
 	for (size_t i = 0; i < ARRAY_LENGTH(references); i++) {
 		EVP_PKEY *key;
 

@@ -86,13 +86,13 @@ START_TEST(strengths)
 	for (size_t i = 0; i < HASH_FUNCTIONS; i++)
 		ck_assert_uint_eq(crypto_hash_strength(all_hashes[i]), hashes[i]);
 	ck_assert_uint_eq(crypto_hash_strength((enum hash_function)HASH_FUNCTIONS), 0);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_NONE), 0);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_SECP224R1), 112);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_SECP256R1), 128);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_SECP256K1), 128);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_ED25519), 128);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_SECP384R1), 192);
-	ck_assert_uint_eq(crypto_curve_strength(CURVE_SECP521R1), 256);
+	ck_assert_uint_eq(key_curve_rows[CURVE_NONE].strength, 0);
+	ck_assert_uint_eq(key_curve_rows[CURVE_SECP224R1].strength, 112);
+	ck_assert_uint_eq(key_curve_rows[CURVE_SECP256R1].strength, 128);
+	ck_assert_uint_eq(key_curve_rows[CURVE_SECP256K1].strength, 128);
+	ck_assert_uint_eq(key_curve_rows[CURVE_ED25519].strength, 128);
+	ck_assert_uint_eq(key_curve_rows[CURVE_SECP384R1].strength, 192);
+	ck_assert_uint_eq(key_curve_rows[CURVE_SECP521R1].strength, 256);
 }
 END_TEST
 

@@ -141,7 +141,7 @@ START_TEST(ecdsa_round_trips)
 	struct bytes spki = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(curves[_i].curve, &key, &spki, &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(curves[_i].curve), &key, &spki, &err), 0);
 	for (size_t i = 0; i < HASH_FUNCTIONS; i++) {
 		raw.hash = all_hashes[i];
 		/* Often enough for numbers that begin with a zero byte. */
@@ -166,7 +166,7 @@ START_TEST(many_keys_in_turn)
 		keys[i] = (struct secret)SECRET_INIT;
 		public_keys[i] = (struct bytes)BYTES_INIT;
 		ck_assert_int_eq(
-		    crypto_generate_ec(CURVE_SECP256R1, &keys[i], &public_keys[i], &err), 0);
+		    crypto_generate(EC_SPEC(CURVE_SECP256R1), &keys[i], &public_keys[i], &err), 0);
 	}
 	for (size_t round = 0; round < 3; round++) {
 		for (size_t i = 0; i < KEYS; i++) {

@@ -23,8 +23,8 @@ START_TEST(keys_of_other_types_are_refused)
 	struct error err = ERROR_INIT;
 
 	set_pair(&keys[0], &spkis[0], rsa_key);
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &keys[1], &spkis[1], &err), 0);
-	ck_assert_int_eq(crypto_generate_ec(CURVE_ED25519, &keys[2], &spkis[2], &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(CURVE_SECP256R1), &keys[1], &spkis[1], &err), 0);
+	ck_assert_int_eq(crypto_generate(EC_SPEC(CURVE_ED25519), &keys[2], &spkis[2], &err), 0);
 	for (size_t i = 0; i < ARRAY_LENGTH(keys); i++) {
 		struct bytes signature = BYTES_INIT;
 		int rc = i == takers[_i].key ? 0 : ERR_CRYPTO;

@@ -215,7 +215,8 @@ START_TEST(oaep_carries_a_p256_key)
 	struct bytes public_material = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &payload, &public_material, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &payload, &public_material, &err), 0);
 	ck_assert_uint_eq(payload.len, 138);
 	round_trip(0, HASH_SHA256, HASH_SHA256, payload.len, MODULUS_LEN);
 	secret_done(&payload);
@@ -396,7 +397,8 @@ START_TEST(other_keys_are_refused)
 	struct error err = ERROR_INIT;
 
 	set_payload(&payload, 24);
-	ck_assert_int_eq(crypto_generate_ec(CURVE_SECP256R1, &ec_private, &ec_public, &err), 0);
+	ck_assert_int_eq(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &ec_private, &ec_public, &err), 0);
 	ck_assert_int_eq(mechanisms[_i].wrap(ec_public.data, ec_public.len, HASH_SHA256,
 			     HASH_SHA256, &payload, &wrapped, &err),
 	    ERR_CRYPTO);

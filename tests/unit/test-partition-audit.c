@@ -339,9 +339,10 @@ static void arrive(enum key_origin origin, enum key_class class, enum key_arriva
 	struct key_kind kind = kind_of(KEY_EC, class);
 	struct key_object key;
 
-	kind.curve = CURVE_SECP256R1;
+	kind.spec.curve = CURVE_SECP256R1;
 	succeed(prepare(&alice, origin, kind, NULL, false, &key));
-	succeed(crypto_generate_ec(CURVE_SECP256R1, &private_material, &public_material, &err));
+	succeed(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_material, &public_material, &err));
 	succeed(key_object_set_material(
 	    &key, class == KEY_CLASS_PUBLIC ? NULL : &private_material, &public_material, &err));
 	key.view.reference = 300;

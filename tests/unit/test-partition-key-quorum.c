@@ -75,8 +75,9 @@ static void make_signing_pair(void)
 	struct key_kind kind = kind_of(KEY_EC, KEY_CLASS_PRIVATE);
 	struct key_object key;
 
-	kind.curve = CURVE_SECP256R1;
-	succeed(crypto_generate_ec(CURVE_SECP256R1, &private_material, &public_material, &err));
+	kind.spec.curve = CURVE_SECP256R1;
+	succeed(
+	    crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_material, &public_material, &err));
 	bytes_append(&copy, public_material.data, public_material.len);
 	succeed(prepare_as(&template, kind, signs, &key));
 	succeed(key_object_set_material(&key, &private_material, &public_material, &err));

@@ -64,7 +64,7 @@ START_TEST(public_keys_are_seen_by_all_and_shared_with_none)
 {
 	const char *const names[] = {"bob"};
 	struct key_template template = {.label = "k", .share_with = names, .n_share_with = 1};
-	struct key_kind kind = {.type = KEY_EC, .class = KEY_CLASS_PUBLIC};
+	struct key_kind kind = {.spec.type = KEY_EC, .class = KEY_CLASS_PUBLIC};
 	struct key_object key;
 
 	make_ec(&alice, CURVE_SECP256R1, 100, NULL, NULL);
@@ -277,14 +277,13 @@ START_TEST(words_are_the_same_for_reading_and_printing)
 
 		ck_assert_int_eq(known.count > 0, key_attribute_kind(i) == ATTRIBUTE_WORD);
 		for (size_t j = 0; j < known.count; j++)
-			ck_assert_uint_eq(
-			    key_word_find(i, known.words[j].text)->value, known.words[j].value);
+			ck_assert_int_eq(key_word_value(i, known.texts[j]), known.values[j]);
 	}
 	ck_assert_str_eq(key_type_name(KEY_DES3), "des3");
 	ck_assert_str_eq(key_curve_name(CURVE_SECP256R1), "secp256r1");
 	ck_assert_str_eq(key_curve_name(CURVE_NONE), "");
 	ck_assert_str_eq(mldsa_algorithm_name(MLDSA_NONE), "");
-	ck_assert_ptr_null(key_word_find(ATTR_CURVE, ""));
+	ck_assert_int_eq(key_word_value(ATTR_CURVE, ""), -1);
 	ck_assert_str_eq(hash_function_name(HASH_SHA1), "sha1");
 	ck_assert_str_eq(hash_function_name(HASH_SHA512), "sha512");
 }
@@ -318,7 +317,7 @@ START_TEST(a_stored_key_of_no_known_type_is_refused)
 
 	make_one_of_each();
 	key = load(&alice, 100);
-	key.view.type = (enum key_type)(KEY_DSA + 1);
+	key.view.type = (enum key_type)KEY_TYPES;
 	succeed(key_object_write(&key, &plain, &err));
 	key_object_done(&key);
 	refuse(key_object_read(&plain, &key, &err), ERR_ESTATE_ALTERED);
@@ -385,7 +384,7 @@ static const struct {
 START_TEST(keys_live_where_the_policy_says)
 {
 	const struct key_kind ed25519 = {
-	    .type = KEY_EC, .class = KEY_CLASS_PUBLIC, .curve = CURVE_ED25519};
+	    .spec.type = KEY_EC, .class = KEY_CLASS_PUBLIC, .spec.curve = CURVE_ED25519};
 
 	other_hsm(kinds[_i].type, kinds[_i].mode);
 	ck_assert_int_eq(
@@ -411,12 +410,12 @@ END_TEST
 
 START_TEST(rsa_keys_have_the_sizes_of_the_type)
 {
-	struct key_kind rsa = {.type = KEY_RSA, .class = KEY_CLASS_PUBLIC, .modulus_bits = 2048};
+	struct key_kind rsa = {.spec.type = KEY_RSA, .class = KEY_CLASS_PUBLIC, .spec.size = 2048};
 
 	succeed(prepare_kind(KEY_GENERATED, rsa));
-	rsa.modulus_bits = 2304;
+	rsa.spec.size = 2304;
 	succeed(prepare_kind(KEY_IMPORTED, rsa));
-	rsa.modulus_bits = 2049;
+	rsa.spec.size = 2049;
 	refuse(prepare_kind(KEY_GENERATED, rsa), ERR_KEY_SIZE);
 	refuse(prepare_kind(KEY_IMPORTED, rsa), ERR_KEY_SIZE);
 }
@@ -431,7 +430,7 @@ START_TEST(a_key_is_looked_at_again_when_it_comes_in)
 
 	succeed(
 	    prepare(&alice, KEY_UNWRAPPED, kind_of(KEY_EC, KEY_CLASS_PRIVATE), NULL, false, &key));
-	succeed(crypto_generate_ec(CURVE_ED25519, &private_material, &public_material, &err));
+	succeed(crypto_generate(EC_SPEC(CURVE_ED25519), &private_material, &public_material, &err));
 	succeed(key_object_set_material(&key, &private_material, &public_material, &err));
 	key.view.reference = 100;
 	refuse(partition_key_insert(&hsm, &alice, &key, KEY_MADE_HERE, &err), ERR_POLICY);
@@ -598,7 +597,8 @@ static int insert_rsa(enum key_origin origin, enum key_class class, uint64_t exp
 	int rc;
 
 	succeed(prepare(&alice, origin, kind_of(KEY_RSA, class), NULL, false, &key));
-	succeed(crypto_generate_rsa(2048, exponent, &private_material, &public_material, &err));
+	succeed(
+	    crypto_generate(RSA_SPEC(2048, exponent), &private_material, &public_material, &err));
 	succeed(key_object_set_material(
 	    &key, class == KEY_CLASS_PRIVATE ? &private_material : NULL, &public_material, &err));
 	secret_done(&private_material);
@@ -610,7 +610,8 @@ static int insert_rsa(enum key_origin origin, enum key_class class, uint64_t exp
 
 START_TEST(a_small_public_exponent_enters_by_no_way)
 {
-	struct key_kind kind = {.type = KEY_RSA, .class = KEY_CLASS_PUBLIC, .public_exponent = 3};
+	struct key_kind kind = {
+	    .spec.type = KEY_RSA, .class = KEY_CLASS_PUBLIC, .spec.public_exponent = 3};
 
 	refuse(prepare_kind(KEY_GENERATED, kind), ERR_PUBLIC_EXPONENT);
 	refuse(prepare_kind(KEY_IMPORTED, kind), ERR_PUBLIC_EXPONENT);
@@ -651,15 +652,15 @@ END_TEST
 
 START_TEST(a_secret_key_has_a_length_of_its_type)
 {
-	struct key_kind kind = {.type = KEY_AES, .class = KEY_CLASS_SECRET, .length_bytes = 17};
+	struct key_kind kind = {.spec.type = KEY_AES, .class = KEY_CLASS_SECRET, .spec.size = 17};
 	struct secret material = SECRET_INIT;
 	struct key_object key;
 
 	refuse(prepare_kind(KEY_GENERATED, kind), ERR_KEY_SIZE);
-	kind.length_bytes = 24;
+	kind.spec.size = 24;
 	succeed(prepare_kind(KEY_GENERATED, kind));
 	kind = (struct key_kind){
-	    .type = KEY_GENERIC_SECRET, .class = KEY_CLASS_SECRET, .is_whole = true};
+	    .spec.type = KEY_GENERIC_SECRET, .class = KEY_CLASS_SECRET, .is_complete = true};
 	refuse(prepare_kind(KEY_GENERATED, kind), ERR_KEY_SIZE);
 	succeed(prepare(&alice, KEY_UNWRAPPED, kind_of(KEY_GENERIC_SECRET, KEY_CLASS_SECRET), NULL,
 	    false, &key));

@@ -436,7 +436,7 @@ START_TEST(a_key_is_one_of_rsa_2048)
 	struct secret private_material = SECRET_INIT;
 	struct bytes rsa = public_key(ALICE_KEY), ec = BYTES_INIT;
 
-	succeed(crypto_generate_ec(CURVE_SECP256R1, &private_material, &ec, &err));
+	succeed(crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_material, &ec, &err));
 	succeed(partition_check_user_key(rsa.data, rsa.len, &err));
 	refuse(partition_check_user_key(ec.data, ec.len, &err), ERR_PUBLIC_KEY_KIND);
 	ck_assert_int_ne(partition_check_user_key("no key", 6, &err), 0);

@@ -167,9 +167,9 @@ static void put_key(bool rsa)
 	struct bytes spki = BYTES_INIT, pem = BYTES_INIT;
 
 	if (rsa)
-		succeed(crypto_generate_rsa(2048, 65537, &private_material, &spki, &err));
+		succeed(crypto_generate(RSA_SPEC(2048, 65537), &private_material, &spki, &err));
 	else
-		succeed(crypto_generate_ec(CURVE_SECP256R1, &private_material, &spki, &err));
+		succeed(crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_material, &spki, &err));
 	succeed(crypto_public_to_pem(spki.data, spki.len, &pem, &err));
 	put(bytes_text(&pem));
 	secret_done(&private_material);

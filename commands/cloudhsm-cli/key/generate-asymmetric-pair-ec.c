@@ -43,15 +43,12 @@ static const struct example examples[] = {
 	"--curve ed25519 --public-attributes verify=true --private-attributes sign=true"},
 };
 
-static int generate(struct connection *connection, const struct args *args,
-    const struct key_template *public_template, const struct key_template *private_template,
-    struct key_view *public_key, struct key_view *private_key, struct error *err)
+static struct key_spec read_spec(const struct args *args)
 {
-	enum key_curve curve = CURVE_NONE;
+	struct key_spec spec = {KEY_EC};
 
-	key_curve_from_name(args_text(args, OPT_CURVE), &curve);
-	return key_generate_ec(
-	    connection, public_template, private_template, curve, public_key, private_key, err);
+	key_curve_from_name(args_text(args, OPT_CURVE), &spec.curve);
+	return spec;
 }
 
 const struct command command_key_generate_asymmetric_pair_ec = {
@@ -77,7 +74,7 @@ const struct command command_key_generate_asymmetric_pair_ec = {
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){EC_OPTIONS, generate},
+    .data = &(const struct key_pair_kind){EC_OPTIONS, read_spec},
     .check = key_pair_check,
     .run = key_pair_run,
 };

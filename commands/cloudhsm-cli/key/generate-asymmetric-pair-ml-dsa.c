@@ -8,11 +8,8 @@
 
 enum ml_dsa_option { OPT_MLDSA_ALGORITHM = OPT_OWN, ML_DSA_OPTIONS = 1 };
 
-static const struct option_choice algorithms[] = {
-    {.value = "ML-DSA-44"},
-    {.value = "ML-DSA-65"},
-    {.value = "ML-DSA-87"},
-};
+#define CHOICE(constant, name, ...) {.value = (name)},
+static const struct option_choice algorithms[] = {EACH_MLDSA_ALGORITHM(CHOICE)};
 
 static const struct option_spec options[] = {
     KEY_PAIR_OPTIONS(ML_DSA_OPTIONS),
@@ -39,15 +36,12 @@ static const struct example examples[] = {
 	"sign=true --share-crypto-users bob"},
 };
 
-static int generate(struct connection *connection, const struct args *args,
-    const struct key_template *public_template, const struct key_template *private_template,
-    struct key_view *public_key, struct key_view *private_key, struct error *err)
+static struct key_spec read_spec(const struct args *args)
 {
-	enum mldsa_algorithm algorithm = MLDSA_NONE;
+	struct key_spec spec = {KEY_ML_DSA};
 
-	mldsa_algorithm_from_name(args_text(args, OPT_MLDSA_ALGORITHM), &algorithm);
-	return key_generate_ml_dsa(
-	    connection, public_template, private_template, algorithm, public_key, private_key, err);
+	mldsa_algorithm_from_name(args_text(args, OPT_MLDSA_ALGORITHM), &spec.mldsa_algorithm);
+	return spec;
 }
 
 const struct command command_key_generate_asymmetric_pair_ml_dsa = {
@@ -73,7 +67,7 @@ const struct command command_key_generate_asymmetric_pair_ml_dsa = {
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){ML_DSA_OPTIONS, generate},
+    .data = &(const struct key_pair_kind){ML_DSA_OPTIONS, read_spec},
     .check = key_pair_check,
     .run = key_pair_run,
 };

@@ -46,13 +46,10 @@ static const struct example examples[] = {
 	"--private-attributes sign=true extractable=false"},
 };
 
-static int generate(struct connection *connection, const struct args *args,
-    const struct key_template *public_template, const struct key_template *private_template,
-    struct key_view *public_key, struct key_view *private_key, struct error *err)
+static struct key_spec read_spec(const struct args *args)
 {
-	return key_generate_rsa(connection, public_template, private_template,
-	    args_number(args, OPT_MODULUS_SIZE_BITS, 0), args_number(args, OPT_PUBLIC_EXPONENT, 0),
-	    public_key, private_key, err);
+	return *RSA_SPEC(
+	    args_number(args, OPT_MODULUS_SIZE_BITS, 0), args_number(args, OPT_PUBLIC_EXPONENT, 0));
 }
 
 const struct command command_key_generate_asymmetric_pair_rsa = {
@@ -74,7 +71,7 @@ const struct command command_key_generate_asymmetric_pair_rsa = {
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){RSA_OPTIONS, generate},
+    .data = &(const struct key_pair_kind){RSA_OPTIONS, read_spec},
     .check = key_pair_check,
     .progress = "Generating the key pair",
     .run = key_pair_run,

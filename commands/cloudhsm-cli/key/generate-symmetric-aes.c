@@ -45,7 +45,7 @@ const struct command command_key_generate_symmetric_aes = {
     .reply = &key_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_symmetric_kind){key_generate_aes},
+    .data = &(const enum key_type){KEY_AES},
     .check = key_symmetric_check,
     .run = key_symmetric_run,
 };

@@ -36,7 +36,7 @@ const struct command command_key_generate_symmetric_generic_secret = {
     .reply = &key_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_symmetric_kind){key_generate_generic_secret},
+    .data = &(const enum key_type){KEY_GENERIC_SECRET},
     .check = key_symmetric_check,
     .run = key_symmetric_run,
 };

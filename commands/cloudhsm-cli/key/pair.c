@@ -56,6 +56,7 @@ int key_pair_run(struct command_context *context, const struct args *args, struc
     struct error *err)
 {
 	const struct key_pair_kind *kind = args_data(args);
+	const struct key_spec spec = kind->read_spec(args);
 	const struct app *app = context->app;
 	struct request request = {
 	    .public_attributes = ATTRIBUTE_LIST_INIT, .private_attributes = ATTRIBUTE_LIST_INIT};
@@ -63,8 +64,8 @@ int key_pair_run(struct command_context *context, const struct args *args, struc
 	int rc = read_request(args, kind->n_own, &request, err);
 
 	if (rc == 0)
-		rc = kind->generate(app->connection, args, &request.public_template,
-		    &request.private_template, &public_key, &private_key, err);
+		rc = key_generate(app->connection, &spec, &request.private_template, &private_key,
+		    &request.public_template, &public_key, err);
 	attribute_list_done(&request.public_attributes);
 	attribute_list_done(&request.private_attributes);
 	if (rc != 0)

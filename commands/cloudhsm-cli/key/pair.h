@@ -56,15 +56,10 @@ enum key_pair_last {
 	"availability check is switched off with configure-cli.\n\n" QUORUM_VALUES_TEXT(           \
 	    "the private key")
 
-/* Calls the function of include/localhsm/key.h that makes the pair. */
-typedef int key_pair_generate_fn(struct connection *connection, const struct args *args,
-    const struct key_template *public_template, const struct key_template *private_template,
-    struct key_view *public_key, struct key_view *private_key, struct error *err);
-
 /* The data of each command. */
 struct key_pair_kind {
 	unsigned n_own; /* how many options the command has of its own */
-	key_pair_generate_fn *generate;
+	struct key_spec (*read_spec)(const struct args *args);
 };
 
 MUST_CHECK int key_pair_check(const struct args *args, struct error *err);

@@ -25,26 +25,24 @@ static const struct reply_node key_info_fields[] = {
     {.name = "cluster-coverage", .type = REPLY_STRING},
 };
 
-#define ATTRIBUTE(field, field_type, field_flags)                                                  \
-	{.name = (field), .type = (field_type), .flags = (field_flags)},
+#define NODE(field, kind, field_flags)                                                             \
+	{.name = (field), .type = TYPE_OF_##kind, .flags = (field_flags)},
+#define TYPE_OF_BOOL REPLY_BOOL
+#define TYPE_OF_NUMBER REPLY_NUMBER
+#define TYPE_OF_TEXT REPLY_STRING
+#define TYPE_OF_HEX REPLY_STRING
+#define TYPE_OF_WORD REPLY_STRING
 
-static const struct reply_node attribute_fields[] = {
-#define REST 0
-#define FLAG 0
-#include "commands/cloudhsm-cli/key/attributes.def"
-#undef FLAG
-#undef REST
-};
+#define FIELD(constant, value, field, kind, pkcs11, traits)                                        \
+	NODE(field, kind, (TYPE_SPECIFIC & (traits)) ? REPLY_OPTIONAL : 0)
+/* A short list has only the label, and a list may show a boolean as "inconsistent". */
+#define LISTED_FIELD(constant, value, field, kind, pkcs11, traits)                                 \
+	NODE(field, kind,                                                                          \
+	    ((value) == ATTR_LABEL ? 0 : REPLY_OPTIONAL) |                                         \
+		(ATTRIBUTE_##kind == ATTRIBUTE_BOOL ? REPLY_OR_STRING : 0))
 
-static const struct reply_node listed_attribute_fields[] = {
-#define REST REPLY_OPTIONAL
-#define FLAG (REPLY_OPTIONAL | REPLY_OR_STRING)
-#include "commands/cloudhsm-cli/key/attributes.def"
-#undef FLAG
-#undef REST
-};
-
-#undef ATTRIBUTE
+static const struct reply_node attribute_fields[] = {EACH_PRINTED_ATTRIBUTE(FIELD)};
+static const struct reply_node listed_attribute_fields[] = {EACH_PRINTED_ATTRIBUTE(LISTED_FIELD)};
 
 const struct reply_node key_fields[KEY_FIELDS] = {
     {.name = "key-reference", .type = REPLY_STRING},
@@ -124,11 +122,15 @@ static bool reply_inconsistent(
 
 static void reply_flags(struct reply *reply, const struct key_view *key)
 {
-	for (enum key_attribute i = ATTR_ENCRYPT; i <= ATTR_WRAP_WITH_TRUSTED; i++) {
-		if (!reply_inconsistent(reply, key, i))
-			reply_bool(reply, key_attribute_name(i), key_view_flag(key, i));
+	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
+		const struct key_attribute_row *row = &key_attribute_rows[order[i]];
+
+		if (row->kind == ATTRIBUTE_BOOL && !reply_inconsistent(reply, key, order[i]))
+			reply_bool(reply, row->name, key_view_flag(key, order[i]));
 		/* No flag, and in the midst of them all the same. */
-		if (i == ATTR_PRIVATE && key->type == KEY_ML_DSA)
+		if (order[i] == ATTR_MLDSA_ALGORITHM && key->type == KEY_ML_DSA)
 			reply_string(
 			    reply, "mldsa-algorithm", mldsa_algorithm_name(key->mldsa_algorithm));
 	}

@@ -15,7 +15,8 @@ int key_symmetric_check(const struct args *args, struct error *err)
 int key_symmetric_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	const struct key_symmetric_kind *kind = args_data(args);
+	const enum key_type *type = args_data(args);
+	const struct key_spec spec = {*type, args_number(args, SYMMETRIC_LENGTH, 0)};
 	const struct app *app = context->app;
 	struct attribute_list attributes = ATTRIBUTE_LIST_INIT;
 	struct key_template template = {
@@ -30,8 +31,7 @@ int key_symmetric_run(struct command_context *context, const struct args *args, 
 	option_quorum(args, SYMMETRIC_MANAGE_QUORUM, SYMMETRIC_USE_QUORUM, &template);
 	rc = option_attributes(args, SYMMETRIC_ATTRIBUTES, &attributes, err);
 	if (rc == 0)
-		rc = kind->generate(
-		    app->connection, &template, args_number(args, SYMMETRIC_LENGTH, 0), &key, err);
+		rc = key_generate(app->connection, &spec, &template, &key, NULL, NULL, err);
 	attribute_list_done(&attributes);
 	if (rc != 0)
 		return rc;

@@ -5,12 +5,7 @@
 #include "base/attributes.h"
 #include "cli/command.h"
 
-#include <stdint.h>
-
 struct args;
-struct connection;
-struct key_template;
-struct key_view;
 
 /* what: "AES key"; least to most bytes in steps, sizes in words: "16, 24 or 32". */
 #define KEY_SYMMETRIC_OPTIONS(what, least, most, steps, sizes)                                     \
@@ -49,17 +44,8 @@ enum key_symmetric_option {
 	SYMMETRIC_USE_QUORUM,
 };
 
-/* key_generate_aes and its like. */
-typedef int key_symmetric_fn(struct connection *connection, const struct key_template *template,
-    uint64_t length_bytes, struct key_view *key, struct error *err);
-
-/* The data of each command. */
-struct key_symmetric_kind {
-	key_symmetric_fn *generate;
-};
-
 MUST_CHECK int key_symmetric_check(const struct args *args, struct error *err);
-/* Answers key_reply. */
+/* Answers key_reply. The command's data is an enum key_type. */
 MUST_CHECK int key_symmetric_run(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err);
 

@@ -76,7 +76,7 @@ static int search_keys(struct connection *connection, const struct args *args,
 	if (rc == 0)
 		rc = kmu_users_read(connection, args, &search->users, err);
 	/* RC4 can be asked for, but no key has that type. */
-	if (rc != 0 || !sdk3_type_of(kmu_number(args, "t"), &type))
+	if (rc != 0 || !key_type_from_pkcs11(kmu_number(args, "t"), &type))
 		return rc;
 	bytes_append_text(&search->id, id ? id : "");
 	add_conditions(args, search);

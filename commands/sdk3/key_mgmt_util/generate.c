@@ -2,7 +2,6 @@
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "commands/sdk3/key_mgmt_util/new-key.h"
-#include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,14 +37,10 @@ static int refuse_in_fips(const char *what, struct error *err)
 static int generate_secret(
     struct connection *connection, uint64_t size, struct new_key *key, struct error *err)
 {
-	if (key->wanted.type == KEY_AES)
-		return key_generate_aes(connection, &key->template, size, &key->made, err);
-	if (key->wanted.type == KEY_GENERIC_SECRET)
-		return key_generate_generic_secret(
-		    connection, &key->template, size, &key->made, err);
-	if (size != 24)
+	if (key->wanted.type == KEY_DES3 && size != DES3_BYTES)
 		return error_raise(err, ERR_KEY_SIZE, "a 3DES key has 24 bytes");
-	return key_generate_des3(connection, &key->template, &key->made, err);
+	return key_generate(connection, SECRET_SPEC(key->wanted.type, size), &key->template,
+	    &key->made, NULL, NULL, err);
 }
 
 enum { GENERIC_SECRET, RC4, DES3, AES };
@@ -113,18 +108,17 @@ const struct command kmu_gen_pbe_key = {
 static int generate_halves(struct connection *connection, const struct args *args,
     struct new_key *public, struct new_key *private, struct error *err)
 {
-	uint64_t bits = kmu_number(args, "m"), id = kmu_number(args, "i");
+	struct key_spec spec = {public->wanted.type, kmu_number(args, "m"), kmu_number(args, "e")};
 
-	if (public->wanted.type == KEY_RSA)
-		return key_generate_rsa(connection, &public->template, &private->template, bits,
-		    kmu_number(args, "e"), &public->made, &private->made, err);
-	if (public->wanted.type == KEY_DSA)
-		return key_generate_dsa(connection, &public->template, &private->template, bits,
-		    &public->made, &private->made, err);
-	if (curves[id - 1].curve == CURVE_NONE)
-		return refuse_in_fips(curves[id - 1].name, err);
-	return key_generate_ec(connection, &public->template, &private->template,
-	    curves[id - 1].curve, &public->made, &private->made, err);
+	if (spec.type == KEY_EC) {
+		uint64_t id = kmu_number(args, "i");
+
+		spec.curve = curves[id - 1].curve;
+		if (spec.curve == CURVE_NONE)
+			return refuse_in_fips(curves[id - 1].name, err);
+	}
+	return key_generate(connection, &spec, &private->template, &private->made,
+	    &public->template, &public->made, err);
 }
 
 static int generate_pair(const struct kmu_app *app, enum key_type type, const struct args *args,

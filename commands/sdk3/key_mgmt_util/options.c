@@ -30,7 +30,7 @@ enum key_type kmu_type(const struct args *args, const char *name)
 {
 	enum key_type type = KEY_AES;
 
-	(void)sdk3_type_of(kmu_number(args, name), &type);
+	(void)key_type_from_pkcs11(kmu_number(args, name), &type);
 	return type;
 }
 
@@ -38,7 +38,7 @@ enum key_class kmu_class(const struct args *args, const char *name)
 {
 	enum key_class class = KEY_CLASS_SECRET;
 
-	(void)sdk3_class_of(kmu_number(args, name), &class);
+	(void)key_class_from_pkcs11(kmu_number(args, name), &class);
 	return class;
 }
 

@@ -17,8 +17,8 @@ int kmu_header_write(
 	static const unsigned char zeros[WRAP_HEADER_LEN];
 
 	bytes_append_u64(file, MARK);
-	bytes_append_u32(file, sdk3_class_number(key->class));
-	bytes_append_u32(file, sdk3_type_number(key->type));
+	bytes_append_u32(file, key_class_rows[key->class].pkcs11);
+	bytes_append_u32(file, key_type_rows[key->type].pkcs11);
 	bytes_append_u64(file, key->flags);
 	bytes_append_blob(file, iv, WRAP_IV_LEN);
 	bytes_append_blob(file, key->id, key->id_len);
@@ -42,8 +42,8 @@ int kmu_header_read(
 
 	bytes_reader_init(&in, file->data, WRAP_HEADER_LEN);
 	if (file->len < WRAP_HEADER_LEN || bytes_read_u64(&in) != MARK ||
-	    !sdk3_class_of(bytes_read_u32(&in), &key->class) ||
-	    !sdk3_type_of(bytes_read_u32(&in), &key->type))
+	    !key_class_from_pkcs11(bytes_read_u32(&in), &key->class) ||
+	    !key_type_from_pkcs11(bytes_read_u32(&in), &key->type))
 		return error_raise(err, ERR_WRAP_HEADER);
 	key->flags = bytes_read_u64(&in);
 	*iv = bytes_read_blob(&in, &iv_len);

@@ -75,13 +75,10 @@ int run_generate(struct call *call)
 	struct new_key key;
 	int rc = begin(call, &key);
 
-	if (rc == 0 && type == KEY_AES)
-		rc = key_generate_aes(connection, &key.template, length, &key.view, &call->err);
-	else if (rc == 0 && type == KEY_DES3)
-		rc = key_generate_des3(connection, &key.template, &key.view, &call->err);
-	else if (rc == 0)
-		rc = key_generate_generic_secret(
-		    connection, &key.template, length, &key.view, &call->err);
+	if (rc == 0)
+		rc = key_generate(connection,
+		    SECRET_SPEC(type, type == KEY_DES3 ? DES3_BYTES : length), &key.template,
+		    &key.view, NULL, NULL, &call->err);
 	return finish(call, &key, rc);
 }
 
@@ -94,25 +91,24 @@ int run_generate_pair(struct call *call)
 	uint64_t bits = take_number(call);
 	uint64_t exponent = take_number(call);
 	struct new_key public, private;
-	enum mldsa_algorithm ml_dsa;
-	enum key_curve curve;
+	struct key_spec spec = {KEY_RSA, bits, exponent};
 	int rc;
 
 	take_template(call, &public);
 	rc = begin(call, &private);
 	if (rc == 0)
 		rc = read_attributes(call, &public);
-	if (rc == 0 && bits != 0)
-		rc = key_generate_rsa(connection, &public.template, &private.template, bits,
-		    exponent, &public.view, &private.view, &call->err);
-	else if (rc == 0 && key_curve_from_name(parameter, &curve))
-		rc = key_generate_ec(connection, &public.template, &private.template, curve,
-		    &public.view, &private.view, &call->err);
-	else if (rc == 0 && mldsa_algorithm_from_name(parameter, &ml_dsa))
-		rc = key_generate_ml_dsa(connection, &public.template, &private.template, ml_dsa,
-		    &public.view, &private.view, &call->err);
-	else if (rc == 0)
-		rc = error_raise(&call->err, ERR_KEY_SIZE, parameter);
+	if (rc == 0 && bits == 0) {
+		if (key_curve_from_name(parameter, &spec.curve))
+			spec.type = KEY_EC;
+		else if (mldsa_algorithm_from_name(parameter, &spec.mldsa_algorithm))
+			spec.type = KEY_ML_DSA;
+		else
+			rc = error_raise(&call->err, ERR_KEY_SIZE, parameter);
+	}
+	if (rc == 0)
+		rc = key_generate(connection, &spec, &private.template, &private.view,
+		    &public.template, &public.view, &call->err);
 	return finish(call, &private, finish(call, &public, rc));
 }
 

@@ -20,7 +20,7 @@ static int make_server_certificate(struct classic_call *call)
 {
 	struct bytes public_key = BYTES_INIT, pem = BYTES_INIT;
 	struct secret key = SECRET_INIT;
-	int rc = crypto_generate_ec(CURVE_SECP384R1, &key, &public_key, call->err);
+	int rc = crypto_generate(EC_SPEC(CURVE_SECP384R1), &key, &public_key, call->err);
 
 	if (rc == 0)
 		rc = crypto_root_ca(&key, classic_text(call, "EniIp"),

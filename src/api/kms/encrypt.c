@@ -54,7 +54,7 @@ static int encrypt_rsa(const struct kms_key *key, const char *name, const struct
     struct bytes *blob, struct error *err)
 {
 	enum hash_function hash = strcmp(name, "RSAES_OAEP_SHA_1") == 0 ? HASH_SHA1 : HASH_SHA256;
-	size_t most = crypto_oaep_limit(kms_spec_info(key->spec)->size, hash);
+	size_t most = crypto_oaep_limit((uint32_t)kms_key_spec(key->spec)->size, hash);
 
 	if (plain->len > most)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,

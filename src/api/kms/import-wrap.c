@@ -15,7 +15,7 @@ static bool is_pair(const char *name)
 	enum kms_spec spec = (enum kms_spec)kms_word(kms_spec_names, name, KMS_SPECS);
 
 	return spec != KMS_SPECS &&
-	       (kms_spec_info(spec)->type == KEY_RSA || kms_spec_info(spec)->type == KEY_EC);
+	       (kms_key_spec(spec)->type == KEY_RSA || kms_key_spec(spec)->type == KEY_EC);
 }
 
 const char *api_kms_wrapping(const char *spec)

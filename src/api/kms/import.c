@@ -35,7 +35,7 @@ static const struct api_member parameters_members[] = {
 static int check_wrapping(const struct kms_key *key, const char *name, const char *spec,
     enum import_wrapping *wrapping, struct error *err)
 {
-	enum key_type type = kms_spec_info(key->spec)->type;
+	enum key_type type = kms_key_spec(key->spec)->type;
 	bool is_private = type == KEY_RSA || type == KEY_EC;
 
 	*wrapping = (enum import_wrapping)kms_word(import_wrapping_names, name, WRAPPINGS);
@@ -87,7 +87,8 @@ static int get_parameters(
 		rc = check_wrapping(
 		    &key, input_text(input, "WrappingAlgorithm"), spec, &token.wrapping, err);
 	if (rc == 0)
-		rc = crypto_generate_rsa(strtoull(spec + strlen("RSA_"), NULL, 10), 65537,
+		rc = crypto_generate(
+		    RSA_SPEC(strtoull(spec + strlen("RSA_"), NULL, 10), RSA_EXPONENT_DEFAULT),
 		    &token.private_key, &public_key, err);
 	memcpy(token.key_id, key.id, sizeof(token.key_id));
 	token.expires = lived + TOKEN_LIFE;
@@ -163,7 +164,7 @@ static int refuse_material(const char *expected, const struct kms_key *key, stru
 /* Private keys also get their public half, and one encoding. */
 static int check_material(struct kms_key *key, struct secret *material, struct error *err)
 {
-	const struct kms_spec_info *info = kms_spec_info(key->spec);
+	const struct key_spec *info = kms_key_spec(key->spec);
 	struct crypto_public_info found = {.type = KEY_AES};
 	struct bytes public_key = BYTES_INIT;
 	bool fits;

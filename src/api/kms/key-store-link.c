@@ -348,7 +348,8 @@ int key_store_make_key(
 		return rc;
 	kms_arn(key, arn);
 	template.label = arn;
-	if (key_generate_aes(connection, &template, KMS_SYMMETRIC_LEN, &made, &reason) != 0)
+	if (key_generate(connection, SECRET_SPEC(KEY_AES, KMS_SYMMETRIC_LEN), &template, &made,
+		NULL, NULL, &reason) != 0)
 		return refuse(key, &reason, err);
 	memcpy(key->key_store, row->id, sizeof(key->key_store));
 	key->handle = made.reference;

@@ -27,7 +27,7 @@ static const struct api_member verify_members[] = {
 static int make_mac(const struct kms_key *key, const struct secret *material,
     const struct secret *message, struct bytes *mac, struct error *err)
 {
-	const struct cipher_parameters parameters = {.hash = kms_spec_info(key->spec)->hash};
+	const struct cipher_parameters parameters = {.hash = kms_mac_hash(key->spec)};
 	const struct bytes none = BYTES_INIT;
 	struct key_use *use = NULL;
 	struct cipher *cipher = NULL;

@@ -50,14 +50,8 @@ size_t kms_word(const char *const *words, const char *word, size_t count);
 const char *const *kms_algorithms(enum kms_spec spec, enum kms_usage usage);
 /* The member of an answer that lists them: "SigningAlgorithms". */
 const char *kms_algorithms_member(enum kms_usage usage);
-struct kms_spec_info {
-	enum key_type type; /* KEY_AES: symmetric, KEY_GENERIC_SECRET: HMAC */
-	unsigned size; /* RSA: bits of the modulus; secret keys: bytes; EC: bytes of a number */
-	enum key_curve curve;
-	enum mldsa_algorithm ml_dsa;
-	enum hash_function hash; /* HMAC */
-};
-const struct kms_spec_info *kms_spec_info(enum kms_spec spec);
+const struct key_spec *kms_key_spec(enum kms_spec spec);
+enum hash_function kms_mac_hash(enum kms_spec spec);
 /* Makes material, and the public half of a pair. */
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err);

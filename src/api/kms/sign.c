@@ -92,7 +92,7 @@ static int make_signature(const struct kms_key *key, const struct sign_parameter
 	struct bytes halves = BYTES_INIT;
 	int rc;
 
-	if (kms_spec_info(key->spec)->type != KEY_EC || parameters->mechanism != SIGN_ECDSA)
+	if (kms_key_spec(key->spec)->type != KEY_EC || parameters->mechanism != SIGN_ECDSA)
 		return crypto_sign(
 		    parameters, material, message->data, message->len, signature, err);
 	rc = crypto_sign(parameters, material, message->data, message->len, &halves, err);
@@ -154,7 +154,8 @@ static int check_signature(const struct kms_key *key, const struct sign_paramete
 	int rc = 0;
 
 	if (parameters->mechanism == SIGN_ECDSA) {
-		rc = crypto_ecdsa_from_der(data, len, kms_spec_info(key->spec)->size, &halves, err);
+		rc = crypto_ecdsa_from_der(
+		    data, len, key_curve_rows[kms_key_spec(key->spec)->curve].bytes, &halves, err);
 		data = halves.data;
 		len = halves.len;
 	}
@@ -254,7 +255,7 @@ static const struct api_member derive_members[] = {
 static int derive(const struct kms_key *key, const struct secret *material,
     const struct secret *peer, struct secret *shared, struct error *err)
 {
-	const struct kms_spec_info *info = kms_spec_info(key->spec);
+	const struct key_spec *info = kms_key_spec(key->spec);
 	struct derive_parameters parameters = {.mechanism = DERIVE_ECDH};
 	struct crypto_public_info theirs = {.type = KEY_RSA};
 	struct error reason = ERROR_INIT;
@@ -267,7 +268,8 @@ static int derive(const struct kms_key *key, const struct secret *material,
 	} else {
 		parameters.point = theirs.ec_point.data;
 		parameters.point_len = theirs.ec_point.len;
-		rc = crypto_derive(material, &parameters, info->size, shared, err);
+		rc = crypto_derive(
+		    material, &parameters, key_curve_rows[info->curve].bytes, shared, err);
 	}
 	crypto_public_info_done(&theirs);
 	return rc;

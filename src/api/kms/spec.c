@@ -27,54 +27,32 @@ LIST(hmac_384, "HMAC_SHA_384");
 LIST(hmac_512, "HMAC_SHA_512");
 LIST(ecdh, "ECDH");
 
+#define ENCRYPT(list) [KMS_ENCRYPT_DECRYPT] = (list)
+#define SIGN(list) [KMS_SIGN_VERIFY] = (list)
+#define MAC(list) [KMS_GENERATE_VERIFY_MAC] = (list)
+#define AGREE(list) [KMS_KEY_AGREEMENT] = (list)
+
 static const struct {
-	struct kms_spec_info info;
+	struct key_spec key;
 	const char *const *algorithms[KMS_USAGES];
+	enum hash_function mac_hash;
 } specs[KMS_SPECS] = {
-    [KMS_SYMMETRIC_DEFAULT] = {{KEY_AES, KMS_SYMMETRIC_LEN}, {[KMS_ENCRYPT_DECRYPT] = symmetric}},
-#define RSA(bits)                                                                                  \
-	{                                                                                          \
-		{KEY_RSA, bits},                                                                   \
-		{                                                                                  \
-			[KMS_ENCRYPT_DECRYPT] = oaep, [KMS_SIGN_VERIFY] = rsa_signatures           \
-		}                                                                                  \
-	}
-    [KMS_RSA_2048] = RSA(2048),
-    [KMS_RSA_3072] = RSA(3072),
-    [KMS_RSA_4096] = RSA(4096),
-#define NIST(size, curve, signatures)                                                              \
-	{                                                                                          \
-		{KEY_EC, size, curve},                                                             \
-		{                                                                                  \
-			[KMS_SIGN_VERIFY] = (signatures), [KMS_KEY_AGREEMENT] = ecdh               \
-		}                                                                                  \
-	}
-    [KMS_ECC_NIST_P256] = NIST(32, CURVE_SECP256R1, ecdsa_256),
-    [KMS_ECC_NIST_P384] = NIST(48, CURVE_SECP384R1, ecdsa_384),
-    [KMS_ECC_NIST_P521] = NIST(66, CURVE_SECP521R1, ecdsa_512),
-    [KMS_ECC_SECG_P256K1] = {{KEY_EC, 32, CURVE_SECP256K1}, {[KMS_SIGN_VERIFY] = ecdsa_256}},
-    [KMS_ECC_NIST_EDWARDS25519] = {{KEY_EC, 32, CURVE_ED25519}, {[KMS_SIGN_VERIFY] = eddsa}},
-#define HMAC(size, hash, codes)                                                                    \
-	{                                                                                          \
-		{KEY_GENERIC_SECRET, size, CURVE_NONE, MLDSA_NONE, hash},                          \
-		{                                                                                  \
-			[KMS_GENERATE_VERIFY_MAC] = (codes)                                        \
-		}                                                                                  \
-	}
-    [KMS_HMAC_224] = HMAC(28, HASH_SHA224, hmac_224),
-    [KMS_HMAC_256] = HMAC(32, HASH_SHA256, hmac_256),
-    [KMS_HMAC_384] = HMAC(48, HASH_SHA384, hmac_384),
-    [KMS_HMAC_512] = HMAC(64, HASH_SHA512, hmac_512),
-#define ML_DSA(set)                                                                                \
-	{                                                                                          \
-		{KEY_ML_DSA, 0, CURVE_NONE, set},                                                  \
-		{                                                                                  \
-			[KMS_SIGN_VERIFY] = ml_dsa                                                 \
-		}                                                                                  \
-	}
-    [KMS_ML_DSA_44] = ML_DSA(MLDSA_44),
-    [KMS_ML_DSA_65] = ML_DSA(MLDSA_65),
-    [KMS_ML_DSA_87] = ML_DSA(MLDSA_87),
+    [KMS_SYMMETRIC_DEFAULT] = {{KEY_AES, KMS_SYMMETRIC_LEN}, {ENCRYPT(symmetric)}},
+    [KMS_RSA_2048] = {{KEY_RSA, 2048, RSA_EXPONENT_DEFAULT}, {ENCRYPT(oaep), SIGN(rsa_signatures)}},
+    [KMS_RSA_3072] = {{KEY_RSA, 3072, RSA_EXPONENT_DEFAULT}, {ENCRYPT(oaep), SIGN(rsa_signatures)}},
+    [KMS_RSA_4096] = {{KEY_RSA, 4096, RSA_EXPONENT_DEFAULT}, {ENCRYPT(oaep), SIGN(rsa_signatures)}},
+    [KMS_ECC_NIST_P256] = {{KEY_EC, .curve = CURVE_SECP256R1}, {SIGN(ecdsa_256), AGREE(ecdh)}},
+    [KMS_ECC_NIST_P384] = {{KEY_EC, .curve = CURVE_SECP384R1}, {SIGN(ecdsa_384), AGREE(ecdh)}},
+    [KMS_ECC_NIST_P521] = {{KEY_EC, .curve = CURVE_SECP521R1}, {SIGN(ecdsa_512), AGREE(ecdh)}},
+    [KMS_ECC_SECG_P256K1] = {{KEY_EC, .curve = CURVE_SECP256K1}, {SIGN(ecdsa_256)}},
+    [KMS_ECC_NIST_EDWARDS25519] = {{KEY_EC, .curve = CURVE_ED25519}, {SIGN(eddsa)}},
+    [KMS_HMAC_224] = {{KEY_GENERIC_SECRET, 28}, {MAC(hmac_224)}, HASH_SHA224},
+    [KMS_HMAC_256] = {{KEY_GENERIC_SECRET, 32}, {MAC(hmac_256)}, HASH_SHA256},
+    [KMS_HMAC_384] = {{KEY_GENERIC_SECRET, 48}, {MAC(hmac_384)}, HASH_SHA384},
+    [KMS_HMAC_512] = {{KEY_GENERIC_SECRET, 64}, {MAC(hmac_512)}, HASH_SHA512},
+    [KMS_ML_DSA_44] = {{KEY_ML_DSA, .mldsa_algorithm = MLDSA_44}, {SIGN(ml_dsa)}},
+    [KMS_ML_DSA_65] = {{KEY_ML_DSA, .mldsa_algorithm = MLDSA_65}, {SIGN(ml_dsa)}},
+    [KMS_ML_DSA_87] = {{KEY_ML_DSA, .mldsa_algorithm = MLDSA_87}, {SIGN(ml_dsa)}},
 };
 
 size_t kms_word(const char *const *words, const char *word, size_t count)
@@ -99,23 +77,24 @@ const char *kms_algorithms_member(enum kms_usage usage)
 	return members[usage];
 }
 
-const struct kms_spec_info *kms_spec_info(enum kms_spec spec)
+const struct key_spec *kms_key_spec(enum kms_spec spec)
 {
-	return &specs[spec].info;
+	return &specs[spec].key;
+}
+
+enum hash_function kms_mac_hash(enum kms_spec spec)
+{
+	return specs[spec].mac_hash;
 }
 
 int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err)
 {
-	const struct kms_spec_info *info = kms_spec_info(spec);
+	const struct key_spec *info = kms_key_spec(spec);
 	int rc;
 
-	if (info->type == KEY_RSA)
-		rc = crypto_generate_rsa(info->size, 65537, material, public_key, err);
-	else if (info->type == KEY_EC)
-		rc = crypto_generate_ec(info->curve, material, public_key, err);
-	else if (info->type == KEY_ML_DSA)
-		rc = crypto_generate_ml_dsa(info->ml_dsa, material, public_key, err);
+	if (key_type_rows[info->type].is_pair)
+		rc = crypto_generate(info, material, public_key, err);
 	else if (secret_resize(material, info->size) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	else

@@ -11,9 +11,9 @@ static int kind_of(enum key_type type, enum key_class class, const struct key_nu
 	struct crypto_public_info info;
 	int rc;
 
-	*kind = (struct key_kind){.type = type, .class = class};
+	*kind = (struct key_kind){.spec.type = type, .class = class};
 	if (class == KEY_CLASS_SECRET) {
-		kind->length_bytes = numbers->value.len;
+		kind->spec.size = numbers->value.len;
 		return 0;
 	}
 	rc = crypto_public_info(spki->data, spki->len, &info, err);
@@ -21,8 +21,8 @@ static int kind_of(enum key_type type, enum key_class class, const struct key_nu
 		return rc;
 	if (info.type != type)
 		rc = error_raise(err, ERR_KEY_NUMBERS, "they are those of a key of another type");
-	kind->curve = info.curve;
-	kind->modulus_bits = info.modulus_bits;
+	kind->spec.curve = info.curve;
+	kind->spec.size = info.modulus_bits;
 	crypto_public_info_done(&info);
 	return rc;
 }
@@ -110,10 +110,7 @@ int key_derive_secret(struct connection *connection, const struct derive_paramet
     uint64_t base, enum key_type type, const struct key_template *template, uint64_t length_bytes,
     struct key_view *view, struct error *err)
 {
-	const struct key_kind kind = {.type = type,
-	    .class = KEY_CLASS_SECRET,
-	    .length_bytes = length_bytes,
-	    .is_whole = true};
+	const struct key_kind kind = {{type, length_bytes}, KEY_CLASS_SECRET, .is_complete = true};
 	struct secret material = SECRET_INIT;
 	struct key_object key;
 	int rc;

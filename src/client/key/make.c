@@ -22,8 +22,6 @@ struct making {
 #define HANDLE_MASK 0x7fffffffU
 #define HANDLE_MIN 16
 
-#define DES3_BYTES 24
-
 int make_handle(struct connection *connection, uint64_t *handle, struct error *err)
 {
 	const struct ports *ports = connection->client->ports;
@@ -216,27 +214,26 @@ int make_finish(struct connection *connection, struct key_object *key, struct se
 	return rc;
 }
 
-static int generate_symmetric(struct connection *connection, enum key_type type,
-    const struct key_template *template, uint64_t length, struct key_view *view, struct error *err)
+static int prepare_generated(struct connection *connection, const struct key_spec *spec,
+    enum key_class class, const struct key_template *template, struct key_object *key,
+    struct error *err)
 {
-	const struct key_kind kind = {
-	    .type = type,
-	    .class = KEY_CLASS_SECRET,
-	    .length_bytes = length,
-	    .is_whole = true,
-	};
+	const struct key_kind kind = {*spec, class, .is_complete = true};
+
+	return make_prepare(connection, KEY_GENERATED, &kind, template, key, err);
+}
+
+static int generate_secret(struct connection *connection, const struct key_spec *spec,
+    const struct key_template *template, struct key_view *view, struct error *err)
+{
 	struct secret material = SECRET_INIT;
 	struct key_object key;
 	int rc;
 
 	key_object_init(&key);
-	rc = make_prepare(connection, KEY_GENERATED, &kind, template, &key, err);
-	if (!rc && secret_resize(&material, (size_t)length))
-		rc = error_raise(err, ERR_MEMORY);
+	rc = prepare_generated(connection, spec, KEY_CLASS_SECRET, template, &key, err);
 	if (!rc)
-		rc = crypto_random(material.data, material.len, err);
-	if (!rc && type == KEY_DES3)
-		crypto_set_des_parity(&material);
+		rc = crypto_generate(spec, &material, NULL, err);
 	if (!rc)
 		rc = make_finish(connection, &key, &material, NULL, NULL, view, err);
 	secret_done(&material);
@@ -244,51 +241,14 @@ static int generate_symmetric(struct connection *connection, enum key_type type,
 	return rc;
 }
 
-int key_generate_aes(struct connection *connection, const struct key_template *template,
-    uint64_t length_bytes, struct key_view *key, struct error *err)
-{
-	return generate_symmetric(connection, KEY_AES, template, length_bytes, key, err);
-}
-
-int key_generate_generic_secret(struct connection *connection, const struct key_template *template,
-    uint64_t length_bytes, struct key_view *key, struct error *err)
-{
-	return generate_symmetric(connection, KEY_GENERIC_SECRET, template, length_bytes, key, err);
-}
-
-int key_generate_des3(struct connection *connection, const struct key_template *template,
-    struct key_view *key, struct error *err)
-{
-	return generate_symmetric(connection, KEY_DES3, template, DES3_BYTES, key, err);
-}
-
 /* Pairs */
 
-struct pair_kind {
-	struct key_kind key; /* of either half, but for the class */
-	enum mldsa_algorithm mldsa_algorithm;
-};
-
-static int generate_material(const struct pair_kind *kind, struct secret *private_material,
-    struct bytes *public_material, struct error *err)
-{
-	if (kind->key.type == KEY_RSA)
-		return crypto_generate_rsa(kind->key.modulus_bits, kind->key.public_exponent,
-		    private_material, public_material, err);
-	if (kind->key.type == KEY_DSA)
-		return crypto_generate_dsa(private_material, public_material, err);
-	if (kind->key.type == KEY_ML_DSA)
-		return crypto_generate_ml_dsa(
-		    kind->mldsa_algorithm, private_material, public_material, err);
-	return crypto_generate_ec(kind->key.curve, private_material, public_material, err);
-}
-
-static int set_pair_material(const struct pair_kind *kind, struct key_object *public_key,
+static int set_pair_material(const struct key_spec *spec, struct key_object *public_key,
     struct key_object *private_key, struct error *err)
 {
 	struct secret private_material = SECRET_INIT;
 	struct bytes public_material = BYTES_INIT, copy = BYTES_INIT;
-	int rc = generate_material(kind, &private_material, &public_material, err);
+	int rc = crypto_generate(spec, &private_material, &public_material, err);
 
 	bytes_append(&copy, public_material.data, public_material.len);
 	if (!rc && bytes_failed(&copy))
@@ -334,17 +294,7 @@ static int check_room_for_pair(
 	return rc;
 }
 
-static int prepare_half(struct connection *connection, const struct pair_kind *pair,
-    enum key_class class, const struct key_template *template, struct key_object *key,
-    struct error *err)
-{
-	struct key_kind kind = pair->key;
-
-	kind.class = class;
-	return make_prepare(connection, KEY_GENERATED, &kind, template, key, err);
-}
-
-static int generate_pair(struct connection *connection, const struct pair_kind *kind,
+static int generate_pair(struct connection *connection, const struct key_spec *spec,
     const struct key_template *public_template, const struct key_template *private_template,
     struct key_view *public_view, struct key_view *private_view, struct error *err)
 {
@@ -354,14 +304,15 @@ static int generate_pair(struct connection *connection, const struct pair_kind *
 
 	key_object_init(&public_key);
 	key_object_init(&private_key);
-	rc = prepare_half(connection, kind, KEY_CLASS_PUBLIC, public_template, &public_key, err);
+	rc = prepare_generated(
+	    connection, spec, KEY_CLASS_PUBLIC, public_template, &public_key, err);
 	if (!rc)
-		rc = prepare_half(
-		    connection, kind, KEY_CLASS_PRIVATE, private_template, &private_key, err);
+		rc = prepare_generated(
+		    connection, spec, KEY_CLASS_PRIVATE, private_template, &private_key, err);
 	if (!rc)
 		rc = check_room_for_pair(connection, private_template, err);
 	if (!rc)
-		rc = set_pair_material(kind, &public_key, &private_key, err);
+		rc = set_pair_material(spec, &public_key, &private_key, err);
 	if (!rc)
 		rc = place(connection, &making, err);
 	if (!rc) {
@@ -373,53 +324,15 @@ static int generate_pair(struct connection *connection, const struct pair_kind *
 	return rc;
 }
 
-int key_generate_rsa(struct connection *connection, const struct key_template *public_template,
-    const struct key_template *private_template, uint64_t modulus_bits, uint64_t exponent,
-    struct key_view *public_key, struct key_view *private_key, struct error *err)
+int key_generate(struct connection *connection, const struct key_spec *spec,
+    const struct key_template *template, struct key_view *key,
+    const struct key_template *public_template, struct key_view *public_key, struct error *err)
 {
-	const struct pair_kind kind = {
-	    .key = {.type = KEY_RSA,
-		.modulus_bits = modulus_bits,
-		.public_exponent = exponent,
-		.is_whole = true},
-	};
-
-	return generate_pair(
-	    connection, &kind, public_template, private_template, public_key, private_key, err);
-}
-
-int key_generate_ec(struct connection *connection, const struct key_template *public_template,
-    const struct key_template *private_template, enum key_curve curve, struct key_view *public_key,
-    struct key_view *private_key, struct error *err)
-{
-	const struct pair_kind kind = {.key = {.type = KEY_EC, .curve = curve}};
-
-	return generate_pair(
-	    connection, &kind, public_template, private_template, public_key, private_key, err);
-}
-
-int key_generate_ml_dsa(struct connection *connection, const struct key_template *public_template,
-    const struct key_template *private_template, enum mldsa_algorithm algorithm,
-    struct key_view *public_key, struct key_view *private_key, struct error *err)
-{
-	const struct pair_kind kind = {
-	    .key = {.type = KEY_ML_DSA},
-	    .mldsa_algorithm = algorithm,
-	};
-
-	return generate_pair(
-	    connection, &kind, public_template, private_template, public_key, private_key, err);
-}
-
-int key_generate_dsa(struct connection *connection, const struct key_template *public_template,
-    const struct key_template *private_template, uint64_t modulus_bits, struct key_view *public_key,
-    struct key_view *private_key, struct error *err)
-{
-	const struct pair_kind kind = {
-	    .key = {.type = KEY_DSA, .modulus_bits = modulus_bits, .is_whole = true}};
-
-	return generate_pair(
-	    connection, &kind, public_template, private_template, public_key, private_key, err);
+	if (!key_type_rows[spec->type].is_pair)
+		return generate_secret(connection, spec, template, key, err);
+	if (!public_template)
+		return error_raise(err, ERR_KEY_TYPE_MISMATCH, "keys of this type come in pairs");
+	return generate_pair(connection, spec, public_template, template, public_key, key, err);
 }
 
 /* From outside */
@@ -436,10 +349,7 @@ static int kind_of_imported(const struct bytes *public_material, enum key_type t
 		rc = error_raise(err, ERR_KEY_TYPE_MISMATCH,
 		    type == KEY_RSA ? "the file does not hold an RSA key"
 				    : "the file does not hold an EC key");
-	*kind = (struct key_kind){.type = type,
-	    .class = KEY_CLASS_PUBLIC,
-	    .curve = info.curve,
-	    .modulus_bits = info.modulus_bits};
+	*kind = (struct key_kind){{type, info.modulus_bits, .curve = info.curve}, KEY_CLASS_PUBLIC};
 	crypto_public_info_done(&info);
 	return rc;
 }

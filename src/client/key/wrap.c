@@ -189,7 +189,7 @@ int key_unwrap(struct connection *connection, const struct wrap_parameters *para
 	struct unwrapping unwrapping = {.approval = approval};
 	struct secret material = SECRET_INIT;
 	struct bytes public_material = BYTES_INIT, conditions = BYTES_INIT;
-	const struct key_kind kind = {.type = type, .class = class};
+	const struct key_kind kind = {.spec.type = type, .class = class};
 	struct key_object key;
 	int rc;
 

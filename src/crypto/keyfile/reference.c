@@ -23,7 +23,6 @@
 #include "base/error.h"
 #include "crypto/private.h"
 
-#include <openssl/objects.h>
 #include <openssl/pem.h>
 #include <string.h>
 
@@ -100,21 +99,6 @@ static int rsa_reference(
 	return rc;
 }
 
-/* The name of a curve: an OBJECT IDENTIFIER. */
-static bool append_curve(struct bytes *out, enum key_curve curve)
-{
-	const char *group = crypto_curve_group(curve);
-	ASN1_OBJECT *object = group ? OBJ_txt2obj(group, 0) : NULL;
-	unsigned char *der = NULL;
-	int len = object ? i2d_ASN1_OBJECT(object, &der) : 0;
-
-	if (len > 0)
-		bytes_append(out, der, (size_t)len);
-	OPENSSL_free(der);
-	ASN1_OBJECT_free(object);
-	return len > 0;
-}
-
 static int ec_reference(
     const struct crypto_public_info *info, uint64_t reference, struct bytes *pem, struct error *err)
 {
@@ -126,20 +110,15 @@ static int ec_reference(
 	append_number(&content, EC_PRIVATE_KEY_VERSION);
 	put_number(reference, number, order_len);
 	crypto_append_der(&content, DER_OCTET_STRING, number, order_len);
-	if (!append_curve(&inner, info->curve)) {
-		rc = crypto_fail(err, "naming a curve");
-		goto out;
-	}
-	crypto_append_der(&content, DER_CONTEXT_CONSTRUCTED(0), inner.data, inner.len);
+	crypto_append_der(&content, DER_CONTEXT_CONSTRUCTED(0), key_curve_rows[info->curve].oid,
+	    key_curve_rows[info->curve].oid_len);
 	/* The BIT STRING begins with how many bits of it are none; the point is last in ec_point.
 	 */
 	memcpy(bits + 1, info->ec_point.data + info->ec_point.len - point_len, point_len);
-	bytes_clear(&inner);
 	crypto_append_der(&inner, DER_BIT_STRING, bits, 1 + point_len);
 	crypto_append_der(&content, DER_CONTEXT_CONSTRUCTED(1), inner.data, inner.len);
 	rc = bytes_failed(&inner) ? error_raise(err, ERR_MEMORY)
 				  : append_block(PEM_STRING_ECPRIVATEKEY, &content, pem, err);
-out:
 	bytes_done(&inner);
 	bytes_done(&content);
 	return rc;

@@ -211,22 +211,3 @@ unsigned crypto_hash_strength(enum hash_function hash)
 	}
 	return 0;
 }
-
-unsigned crypto_curve_strength(enum key_curve curve)
-{
-	switch (curve) {
-	case CURVE_SECP224R1:
-		return 112;
-	case CURVE_SECP256R1:
-	case CURVE_SECP256K1:
-	case CURVE_ED25519:
-		return 128;
-	case CURVE_SECP384R1:
-		return 192;
-	case CURVE_SECP521R1:
-		return 256;
-	case CURVE_NONE:
-		break;
-	}
-	return 0;
-}

@@ -52,7 +52,7 @@ static int certify_hardware(
 	struct secret hardware = SECRET_INIT;
 	struct bytes public_half = BYTES_INIT;
 	int64_t now = now_in_seconds(estate);
-	int rc = crypto_generate_ec(CURVE_SECP384R1, &hardware, &public_half, err);
+	int rc = crypto_generate(EC_SPEC(CURVE_SECP384R1), &hardware, &public_half, err);
 
 	if (rc == 0)
 		rc = crypto_root_ca(

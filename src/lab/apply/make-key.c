@@ -122,38 +122,16 @@ static int fill_order(const struct declared_key *key, struct order *order, struc
 	return 0;
 }
 
-static int generate(struct connection *connection, const struct declared_key *key,
-    const struct order *order, struct key_view views[2], struct error *err)
-{
-	const struct key_template *private = &order->templates[0], *public = &order->templates[1];
-
-	switch (key->type) {
-	case KEY_AES:
-		return key_generate_aes(connection, private, key->size, &views[0], err);
-	case KEY_GENERIC_SECRET:
-		return key_generate_generic_secret(connection, private, key->size, &views[0], err);
-	case KEY_RSA:
-		return key_generate_rsa(connection, public, private, key->size, key->exponent,
-		    &views[1], &views[0], err);
-	case KEY_EC:
-		return key_generate_ec(
-		    connection, public, private, key->curve, &views[1], &views[0], err);
-	case KEY_DES3:
-	case KEY_ML_DSA:
-	case KEY_DSA:
-		break;
-	}
-	return error_raise(err, ERR_INTERNAL, "a key of a type that none is made of");
-}
-
 static int make_key(struct connection *connection, struct declared_key *key, struct error *err)
 {
+	const struct key_spec spec = {key->type, key->size, key->exponent, key->curve};
 	struct order order = {.sharees = NULL};
 	struct key_view views[2] = {{.reference = 0}, {.reference = 0}};
 	int rc = fill_order(key, &order, err);
 
 	if (rc == 0)
-		rc = generate(connection, key, &order, views, err);
+		rc = key_generate(connection, &spec, &order.templates[0], &views[0],
+		    &order.templates[1], &views[1], err);
 	free(order.sharees);
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++) {
 		key->halves[i].is_there = true;

@@ -18,8 +18,8 @@ struct key_members {
 	const struct json *attributes[2], *shared_with, *quorum;
 };
 
-static const char *const curves[] = {
-    "secp224r1", "secp256r1", "secp384r1", "secp256k1", "secp521r1", "ed25519", NULL};
+#define CURVE_NAME(constant, name, ...) name,
+static const char *const curves[] = {EACH_KEY_CURVE(CURVE_NAME) NULL};
 
 static bool take_curve(const struct json *value, void *place)
 {
@@ -86,12 +86,11 @@ static const struct json_field ec_fields[] = {
 static const struct kind {
 	const struct json_field *fields;
 	size_t n_fields;
-	bool is_pair;
 } kinds[] = {
-    [KEY_AES] = {aes_fields, ARRAY_LENGTH(aes_fields), false},
-    [KEY_GENERIC_SECRET] = {secret_fields, ARRAY_LENGTH(secret_fields), false},
-    [KEY_RSA] = {rsa_fields, ARRAY_LENGTH(rsa_fields), true},
-    [KEY_EC] = {ec_fields, ARRAY_LENGTH(ec_fields), true},
+    [KEY_AES] = {aes_fields, ARRAY_LENGTH(aes_fields)},
+    [KEY_GENERIC_SECRET] = {secret_fields, ARRAY_LENGTH(secret_fields)},
+    [KEY_RSA] = {rsa_fields, ARRAY_LENGTH(rsa_fields)},
+    [KEY_EC] = {ec_fields, ARRAY_LENGTH(ec_fields)},
 };
 
 static bool can_be_made(const char *name, enum key_type *type)
@@ -236,7 +235,7 @@ static int read_half(const struct declared_key *key, const struct key_members *m
 static int read_halves(
     const struct key_members *members, struct declared_key *key, struct error *err)
 {
-	bool is_pair = kinds[key->type].is_pair;
+	bool is_pair = key_type_rows[key->type].is_pair;
 	int rc = 0;
 
 	key->n_halves = is_pair ? 2 : 1;

@@ -136,10 +136,9 @@ int luna_generate_key(struct luna_session *session, const struct luna_template *
 
 	if (rc == 0)
 		rc = luna_key_length(&key, &length, err);
-	if (rc == 0 && secret_resize(&key.material, length) != 0)
-		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = crypto_random(key.material.data, length, err);
+		rc = crypto_generate(
+		    SECRET_SPEC(luna_sizes_of(&key)->type, length), &key.material, NULL, err);
 	if (rc == 0)
 		rc = finish_generated(session, &key, err);
 	if (rc == 0)
@@ -162,7 +161,8 @@ static int generate_rsa(const struct luna_session *session, struct luna_object *
 	if (rc == 0 && (exponent < least || exponent % 2 == 0))
 		rc = luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
 		    "the public exponent must be odd, and at least %u on this HSM", least);
-	return rc == 0 ? crypto_generate_rsa(bits, exponent, material, &public_key->spki, err) : rc;
+	return rc == 0 ? crypto_generate(RSA_SPEC(bits, exponent), material, &public_key->spki, err)
+		       : rc;
 }
 
 static int generate_material(const struct luna_session *session, struct luna_object *public_key,
@@ -174,7 +174,7 @@ static int generate_material(const struct luna_session *session, struct luna_obj
 	if (luna_sizes_of(public_key)->type == KEY_RSA)
 		return generate_rsa(session, public_key, material, err);
 	rc = luna_curve(&public_key->attributes, &curve, err);
-	return rc == 0 ? crypto_generate_ec(curve, material, &public_key->spki, err) : rc;
+	return rc == 0 ? crypto_generate(EC_SPEC(curve), material, &public_key->spki, err) : rc;
 }
 
 int luna_generate_pair(struct luna_session *session, const struct luna_template *public_template,

@@ -44,7 +44,8 @@ void luna_set_number(struct luna_template *to, enum luna_attribute which, uint32
 
 void luna_set_curve(struct luna_template *to, enum key_curve curve)
 {
-	luna_set(to, LUNA_CKA_ECDSA_PARAMS, key_curve_oids[curve].data, key_curve_oids[curve].len);
+	luna_set(
+	    to, LUNA_CKA_ECDSA_PARAMS, key_curve_rows[curve].oid, key_curve_rows[curve].oid_len);
 }
 
 void luna_unset(struct luna_template *from, enum luna_attribute which)
@@ -120,11 +121,9 @@ int luna_curve(const struct luna_template *template, enum key_curve *curve, stru
 {
 	const struct secret *oid = &template->values[LUNA_CKA_ECDSA_PARAMS];
 
-	for (*curve = CURVE_SECP224R1; *curve <= CURVE_SECP521R1; ++*curve) {
-		if (oid->len == key_curve_oids[*curve].len &&
-		    memcmp(oid->data, key_curve_oids[*curve].data, oid->len) == 0)
-			return 0;
-	}
+	*curve = key_curve_from_oid(oid->data, oid->len);
+	if (*curve >= CURVE_SECP224R1 && *curve <= CURVE_SECP521R1)
+		return 0;
 	return luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
 	    "CKA_ECDSA_PARAMS must name P-224, P-256, P-384, P-521 or secp256k1");
 }

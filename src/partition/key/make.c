@@ -19,15 +19,16 @@ int partition_check_policy(
 static int check_kind(
     const struct partition *partition, const struct key_kind *kind, struct error *err)
 {
+	const struct key_spec *spec = &kind->spec;
 	enum hsm_type type = partition->row.type;
-	int rc = partition_check_policy(partition, policy_of_key(kind->type, kind->curve), err);
+	int rc = partition_check_policy(partition, policy_of_key(spec->type, spec->curve), err);
 
-	if (rc == 0 && (kind->length_bytes || (kind->is_whole && kind->class == KEY_CLASS_SECRET)))
-		rc = policy_check_length(type, kind->type, kind->length_bytes, err);
-	if (rc == 0 && (kind->modulus_bits || (kind->is_whole && kind->type == KEY_RSA)))
-		rc = policy_check_rsa(type, kind->modulus_bits, err);
-	if (rc == 0 && (kind->public_exponent || (kind->is_whole && kind->type == KEY_RSA)))
-		rc = policy_check_exponent(type, kind->public_exponent, err);
+	if (rc == 0 && kind->class == KEY_CLASS_SECRET && (spec->size || kind->is_complete))
+		rc = policy_check_length(type, spec->type, spec->size, err);
+	if (rc == 0 && spec->type == KEY_RSA && (spec->size || kind->is_complete))
+		rc = policy_check_rsa(type, spec->size, err);
+	if (rc == 0 && spec->type == KEY_RSA && (spec->public_exponent || kind->is_complete))
+		rc = policy_check_exponent(type, spec->public_exponent, err);
 	return rc;
 }
 
@@ -35,14 +36,13 @@ static int check_kind(
 static int check_sdk3_kind(
     const struct partition *partition, const struct key_kind *kind, struct error *err)
 {
+	const struct key_spec *spec = &kind->spec;
 	int rc;
 
-	if (!kind->is_whole || (kind->type != KEY_DSA && kind->type != KEY_GENERIC_SECRET))
+	if (!kind->is_complete || (spec->type != KEY_DSA && spec->type != KEY_GENERIC_SECRET))
 		return check_kind(partition, kind, err);
-	rc = partition_check_policy(partition, policy_of_key(kind->type, kind->curve), err);
-	return rc != 0 ? rc
-		       : policy_check_sdk3_size(kind->type,
-			     kind->type == KEY_DSA ? kind->modulus_bits : kind->length_bytes, err);
+	rc = partition_check_policy(partition, policy_of_key(spec->type, spec->curve), err);
+	return rc != 0 ? rc : policy_check_sdk3_size(spec->type, spec->size, err);
 }
 
 static int check_request(const struct partition *partition, enum key_origin origin,
@@ -50,11 +50,11 @@ static int check_request(const struct partition *partition, enum key_origin orig
 {
 	int rc = 0;
 
-	if (!by_sdk3 && kind->type == KEY_DSA)
+	if (!by_sdk3 && kind->spec.type == KEY_DSA)
 		return error_raise(err, ERR_KEY_TYPE_MISMATCH, "only Client SDK 3 makes DSA keys");
 	if (!by_sdk3)
 		return check_kind(partition, kind, err);
-	if (origin == KEY_GENERATED && kind->type == KEY_DES3)
+	if (origin == KEY_GENERATED && kind->spec.type == KEY_DES3)
 		rc = partition_check_policy(partition, POLICY_DES3_SDK3, err);
 	return rc != 0 ? rc : check_sdk3_kind(partition, kind, err);
 }
@@ -80,31 +80,10 @@ int partition_check_id(const struct partition *partition, const struct partition
 	return rc == 0 && count > 0 ? error_raise(err, ERR_KEY_ID_TAKEN) : rc;
 }
 
-/* One that has no place in 64 bits becomes the largest that is as odd, or as even, as it is. */
-static uint64_t exponent_of(const struct bytes *exponent)
-{
-	uint64_t number = 0;
-
-	for (size_t i = 0; i < exponent->len; i++) {
-		if (number >> 56)
-			return UINT64_MAX - !(exponent->data[exponent->len - 1] & 1);
-		number = number << 8 | exponent->data[i];
-	}
-	return number;
-}
-
 int partition_check_key(
     const struct partition *partition, const struct key_view *view, struct error *err)
 {
-	const struct key_kind kind = {
-	    .type = view->type,
-	    .class = view->class,
-	    .curve = view->curve,
-	    .length_bytes = view->class == KEY_CLASS_SECRET ? view->key_length_bytes : 0,
-	    .modulus_bits = view->modulus_size_bits,
-	    .public_exponent = exponent_of(&view->public_exponent),
-	    .is_whole = true,
-	};
+	const struct key_kind kind = {key_view_spec(view), view->class, .is_complete = true};
 
 	/* An HSM holds what any client can make. */
 	return check_sdk3_kind(partition, &kind, err);
@@ -196,7 +175,7 @@ int partition_key_prepare(const struct partition *partition,
 	memcpy(key->lineage, partition->row.lineage, sizeof(key->lineage));
 	memcpy(key->view.owner, session->username, sizeof(key->view.owner));
 	key->wants_unique_id = template->by_sdk3;
-	key->view.type = kind->type;
+	key->view.type = kind->spec.type;
 	key->view.class = kind->class;
 	key->view.flags = key_rules_default_flags(kind->class, origin, template->session);
 	/* Applications need not name their keys. */

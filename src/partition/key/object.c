@@ -306,8 +306,8 @@ static void get_attributes(struct bytes_reader *in, struct key_object *key)
 	else
 		v->curve = (enum key_curve)parameters;
 	/* Names are looked up by these. */
-	if (v->type > KEY_DSA || v->class > KEY_CLASS_PRIVATE || v->curve > CURVE_ED25519 ||
-	    v->mldsa_algorithm > MLDSA_87)
+	if (v->type >= KEY_TYPES || v->class >= KEY_CLASSES || v->curve >= KEY_CURVES ||
+	    v->mldsa_algorithm >= MLDSA_ALGORITHMS)
 		in->failed = true;
 }
 

@@ -63,7 +63,7 @@ static int load_for(const struct partition *partition, const struct partition_se
 static int check_hash(const struct partition *partition, const struct sign_parameters *parameters,
     bool weak_hash, const struct key_view *key, unsigned *key_strength, struct error *err)
 {
-	*key_strength = crypto_curve_strength(key->curve);
+	*key_strength = key_curve_rows[key->curve].strength;
 	if (weak_hash || parameters->mechanism != SIGN_ECDSA ||
 	    crypto_hash_strength(parameters->hash) >= *key_strength ||
 	    policy_allows(

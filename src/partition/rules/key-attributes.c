@@ -1,6 +1,6 @@
 /*
- * Which attribute may have which value, at creation and afterwards: CloudHSM's attribute table as
- * data, with the few rules that depend on class, HSM type or the value before.
+ * Which attribute may have which value, at creation and afterwards: the traits of key-table.h, and
+ * the few rules that depend on class, HSM type or the value before.
  */
 #include "partition/rules/key-attributes.h"
 
@@ -12,8 +12,10 @@
 
 #define FLAG(attribute) (UINT64_C(1) << (attribute))
 
-static const uint64_t always_on =
-    FLAG(ATTR_DESTROYABLE) | FLAG(ATTR_EXTRACTABLE) | FLAG(ATTR_MODIFIABLE) | FLAG(ATTR_PRIVATE);
+static bool has_trait(enum key_attribute attribute, enum attribute_trait trait)
+{
+	return (key_attribute_rows[attribute].traits & trait) != 0;
+}
 
 uint64_t key_default_flags(enum key_class class)
 {
@@ -22,8 +24,10 @@ uint64_t key_default_flags(enum key_class class)
 
 uint64_t key_rules_default_flags(enum key_class class, enum key_origin origin, bool session)
 {
-	uint64_t flags = always_on;
+	uint64_t flags = 0;
 
+	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
+		flags |= has_trait(i, TRUE_BY_DEFAULT) ? FLAG(i) : 0;
 	if (!session)
 		flags |= FLAG(ATTR_TOKEN);
 	if (origin == KEY_GENERATED)
@@ -37,30 +41,9 @@ uint64_t key_rules_default_flags(enum key_class class, enum key_origin origin, b
 	return flags;
 }
 
-/* When an attribute may be given: when the key is made, and by set-attribute of its owner. */
-enum { AT_CREATION = 1, BY_OWNER = 2 };
-
-static const unsigned char settable[ATTR_COUNT] = {
-    [ATTR_LABEL] = BY_OWNER,
-    [ATTR_ID] = AT_CREATION | BY_OWNER,
-    [ATTR_ENCRYPT] = AT_CREATION | BY_OWNER,
-    [ATTR_DECRYPT] = AT_CREATION | BY_OWNER,
-    [ATTR_DERIVE] = AT_CREATION | BY_OWNER,
-    [ATTR_DESTROYABLE] = AT_CREATION | BY_OWNER,
-    [ATTR_EXTRACTABLE] = AT_CREATION | BY_OWNER,
-    [ATTR_MODIFIABLE] = AT_CREATION | BY_OWNER,
-    [ATTR_PRIVATE] = AT_CREATION,
-    [ATTR_SENSITIVE] = AT_CREATION,
-    [ATTR_SIGN] = AT_CREATION | BY_OWNER,
-    [ATTR_UNWRAP] = AT_CREATION | BY_OWNER,
-    [ATTR_VERIFY] = AT_CREATION | BY_OWNER,
-    [ATTR_WRAP] = AT_CREATION | BY_OWNER,
-    [ATTR_WRAP_WITH_TRUSTED] = AT_CREATION | BY_OWNER,
-};
-
 bool key_attribute_is_given(enum key_attribute attribute)
 {
-	return (settable[attribute] & AT_CREATION) != 0;
+	return has_trait(attribute, SET_AT_CREATION);
 }
 
 /* Which the service can set, in a syntax that it does not document. */
@@ -124,7 +107,7 @@ static int apply_one(struct key_object *key, const struct attribute_value *value
 	if (is_template(value))
 		return error_raise(
 		    err, ERR_ATTRIBUTE_TEMPLATE, key_attribute_name(value->attribute), value->text);
-	if (!(settable[value->attribute] & AT_CREATION) ||
+	if (!has_trait(value->attribute, SET_AT_CREATION) ||
 	    key_class_refusal(key->view.class, value))
 		return refuse(value, err);
 	if (value->attribute == ATTR_ID)
@@ -155,7 +138,7 @@ int key_rules_apply(struct key_object *key, enum key_origin origin,
 static bool can_become(const struct partition_row *row, int64_t now, enum key_type type,
     const struct attribute_value *value)
 {
-	if (!(settable[value->attribute] & BY_OWNER))
+	if (!has_trait(value->attribute, SET_BY_OWNER))
 		return false;
 	switch ((int)value->attribute) {
 	case ATTR_MODIFIABLE:

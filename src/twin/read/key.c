@@ -63,8 +63,7 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 		return "its class is not in the list";
 	if (!key_type_from_name(twin_text(attributes, "key-type"), &view->type))
 		return "this version does not know its type";
-	if ((view->class == KEY_CLASS_SECRET) !=
-	    (view->type == KEY_AES || view->type == KEY_DES3 || view->type == KEY_GENERIC_SECRET))
+	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
 		return "its class does not fit its type";
 	switch (view->type) {
 	case KEY_RSA:

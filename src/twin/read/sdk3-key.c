@@ -225,13 +225,13 @@ static void put_value(
 
 	if (attribute == ATTR_ID)
 		put_id(out, value);
-	else if (attribute == ATTR_CLASS && sdk3_class_of(number, &class))
+	else if (attribute == ATTR_CLASS && key_class_from_pkcs11(number, &class))
 		put_attribute(out, attribute, key_class_name(class));
-	else if (attribute == ATTR_KEY_TYPE && sdk3_type_of(number, &type))
+	else if (attribute == ATTR_KEY_TYPE && key_type_from_pkcs11(number, &type))
 		put_attribute(out, attribute, key_type_name(type));
 	else if (attribute == ATTR_MODULUS_SIZE_BITS && is_ec &&
-		 sdk3_curve_of(number) != CURVE_NONE)
-		put_attribute(out, ATTR_CURVE, key_curve_name(sdk3_curve_of(number)));
+		 key_curve_from_nid(number) != CURVE_NONE)
+		put_attribute(out, ATTR_CURVE, key_curve_name(key_curve_from_nid(number)));
 	else if (attribute == ATTR_MODULUS && is_ec)
 		put_attribute(out, ATTR_EC_POINT, value);
 	else if (key_attribute_kind(attribute) == ATTRIBUTE_BOOL && number <= 1)
@@ -243,7 +243,7 @@ static void put_value(
 static void put_key(
     struct bytes *out, const struct twin_cluster *cluster, const struct facts *facts)
 {
-	const bool is_ec = number_of(facts->values[ATTR_KEY_TYPE]) == sdk3_type_number(KEY_EC);
+	const bool is_ec = number_of(facts->values[ATTR_KEY_TYPE]) == key_type_rows[KEY_EC].pkcs11;
 	const char *sharees = facts->info ? bytes_text(&facts->info->numbers) : "", *comma = "";
 	const uint64_t quorum = facts->info ? facts->info->quorum : 0;
 

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define USER_KEY_BITS 2048
-#define EXPONENT 65537
 
 void twin_materials_done(struct twin_materials *materials)
 {
@@ -23,25 +22,13 @@ void twin_materials_done(struct twin_materials *materials)
 	*materials = (struct twin_materials)TWIN_MATERIALS_INIT;
 }
 
-static uint64_t read_exponent(const struct bytes *bytes)
+static struct key_spec spec_of(const struct key_view *view)
 {
-	uint64_t exponent = 0;
+	struct key_spec spec = key_view_spec(view);
 
-	for (size_t i = 0; i < bytes->len && i < sizeof(exponent); i++)
-		exponent = exponent << 8 | bytes->data[i];
-	return exponent ? exponent : EXPONENT;
-}
-
-static struct crypto_job job_of(const struct key_view *view)
-{
-	return (struct crypto_job){
-	    .type = view->type,
-	    .length_bytes = view->key_length_bytes,
-	    .modulus_bits = view->modulus_size_bits,
-	    .public_exponent = read_exponent(&view->public_exponent),
-	    .curve = view->curve,
-	    .mldsa_algorithm = view->mldsa_algorithm,
-	};
+	if (spec.type == KEY_RSA && spec.public_exponent == 0)
+		spec.public_exponent = RSA_EXPONENT_DEFAULT;
+	return spec;
 }
 
 /* The number that a user of this name has in an earlier cluster, or 0: a person has one key. */
@@ -95,12 +82,11 @@ static void fill_jobs(const struct twin *twin, struct crypto_job *jobs, size_t k
 		for (size_t j = 0; j < twin->clusters[i].n_keys; j++) {
 			const struct twin_key *key = &twin->clusters[i].keys[j];
 
-			jobs[key->material - 1] = job_of(&key->view);
+			jobs[key->material - 1].spec = spec_of(&key->view);
 		}
 	}
 	for (size_t i = keys; i < count; i++)
-		jobs[i] = (struct crypto_job){
-		    .type = KEY_RSA, .modulus_bits = USER_KEY_BITS, .public_exponent = EXPONENT};
+		jobs[i].spec = *RSA_SPEC(USER_KEY_BITS, RSA_EXPONENT_DEFAULT);
 }
 
 int twin_make_materials(

@@ -1,0 +1,173 @@
+/*
+ * One row for each key type, curve, ML-DSA parameter set and attribute. The enums, the arrays below
+ * and the lists of the front ends are made from these rows. A front end has a list of its own only
+ * where the tool that it imitates differs.
+ *
+ * Estates store the values of the enums, so new types, curves and parameter sets go to the end.
+ */
+#ifndef LOCALHSM_KEY_TABLE_H
+#define LOCALHSM_KEY_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* clang-format off */
+
+/* X(constant, name, alias, pkcs11, is_pair). Ed25519 keys are EC keys, as in the service. */
+#define EACH_KEY_TYPE(X) \
+	X(KEY_AES,            "aes",            NULL,   0x1f, false) \
+	X(KEY_DES3,           "des3",           "3des", 0x15, false) \
+	X(KEY_GENERIC_SECRET, "generic-secret", NULL,   0x10, false) \
+	X(KEY_RSA,            "rsa",            NULL,   0x00, true) \
+	X(KEY_EC,             "ec",             NULL,   0x03, true) \
+	X(KEY_ML_DSA,         "ml-dsa",         NULL,   0x4a, true) \
+	X(KEY_DSA,            "dsa",            NULL,   0x01, true)
+
+/* X(constant, name, alias, nid, bytes, strength, oid) */
+#define EACH_KEY_CURVE(X) \
+	X(CURVE_SECP224R1, "secp224r1", NULL,         713,  28, 112, "\x06\x05\x2b\x81\x04\x00\x21") \
+	X(CURVE_SECP256R1, "secp256r1", "prime256v1", 415,  32, 128, "\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07") \
+	X(CURVE_SECP384R1, "secp384r1", NULL,         715,  48, 192, "\x06\x05\x2b\x81\x04\x00\x22") \
+	X(CURVE_SECP256K1, "secp256k1", NULL,         714,  32, 128, "\x06\x05\x2b\x81\x04\x00\x0a") \
+	X(CURVE_SECP521R1, "secp521r1", NULL,         716,  66, 256, "\x06\x05\x2b\x81\x04\x00\x23") \
+	X(CURVE_ED25519,   "ed25519",   NULL,         1087, 32, 128, "\x06\x03\x2b\x65\x70")
+
+/* X(constant, name, oid, public_bytes, private_bytes): RFC 9881, 2, and FIPS 204, table 2. */
+#define EACH_MLDSA_ALGORITHM(X) \
+	X(MLDSA_44, "ML-DSA-44", "2.16.840.1.101.3.4.3.17", 1312, 2560) \
+	X(MLDSA_65, "ML-DSA-65", "2.16.840.1.101.3.4.3.18", 1952, 4032) \
+	X(MLDSA_87, "ML-DSA-87", "2.16.840.1.101.3.4.3.19", 2592, 4896)
+
+/*
+ * X(constant, value, name, kind, pkcs11, traits), in the order in which cloudhsm-cli prints them.
+ * A new attribute takes the next unused value. The numbers are those of PKCS #11 3.2.
+ */
+#define EACH_PRINTED_ATTRIBUTE(X) \
+	X(ATTR_KEY_TYPE,          0,  "key-type",          WORD,   0x100, 0) \
+	X(ATTR_LABEL,             1,  "label",             TEXT,   0x003, SET_BY_OWNER) \
+	X(ATTR_ID,                2,  "id",                HEX,    0x102, SET_ANY_TIME) \
+	X(ATTR_CHECK_VALUE,       3,  "check-value",       HEX,    0x090, TYPE_SPECIFIC) \
+	X(ATTR_CLASS,             4,  "class",             WORD,   0x000, 0) \
+	X(ATTR_ENCRYPT,           5,  "encrypt",           BOOL,   0x104, SET_ANY_TIME) \
+	X(ATTR_DECRYPT,           6,  "decrypt",           BOOL,   0x105, SET_ANY_TIME) \
+	X(ATTR_TOKEN,             7,  "token",             BOOL,   0x001, 0) \
+	X(ATTR_ALWAYS_SENSITIVE,  8,  "always-sensitive",  BOOL,   0x165, 0) \
+	X(ATTR_DERIVE,            9,  "derive",            BOOL,   0x10c, SET_ANY_TIME) \
+	X(ATTR_DESTROYABLE,       10, "destroyable",       BOOL,   0x172, SET_ANY_TIME | TRUE_BY_DEFAULT) \
+	X(ATTR_EXTRACTABLE,       11, "extractable",       BOOL,   0x162, SET_ANY_TIME | TRUE_BY_DEFAULT) \
+	X(ATTR_LOCAL,             12, "local",             BOOL,   0x163, 0) \
+	X(ATTR_MODIFIABLE,        13, "modifiable",        BOOL,   0x170, SET_ANY_TIME | TRUE_BY_DEFAULT) \
+	X(ATTR_NEVER_EXTRACTABLE, 14, "never-extractable", BOOL,   0x164, 0) \
+	X(ATTR_PRIVATE,           15, "private",           BOOL,   0x002, SET_AT_CREATION | TRUE_BY_DEFAULT) \
+	X(ATTR_MLDSA_ALGORITHM,   31, "mldsa-algorithm",   WORD,   0x61d, TYPE_SPECIFIC) \
+	X(ATTR_SENSITIVE,         16, "sensitive",         BOOL,   0x103, SET_AT_CREATION) \
+	X(ATTR_SIGN,              17, "sign",              BOOL,   0x108, SET_ANY_TIME) \
+	X(ATTR_TRUSTED,           18, "trusted",           BOOL,   0x086, 0) \
+	X(ATTR_UNWRAP,            19, "unwrap",            BOOL,   0x107, SET_ANY_TIME) \
+	X(ATTR_VERIFY,            20, "verify",            BOOL,   0x10a, SET_ANY_TIME) \
+	X(ATTR_WRAP,              21, "wrap",              BOOL,   0x106, SET_ANY_TIME) \
+	X(ATTR_WRAP_WITH_TRUSTED, 22, "wrap-with-trusted", BOOL,   0x210, SET_ANY_TIME) \
+	X(ATTR_KEY_LENGTH_BYTES,  23, "key-length-bytes",  NUMBER, 0x161, 0) \
+	X(ATTR_EC_POINT,          24, "ec-point",          HEX,    0x181, TYPE_SPECIFIC) \
+	X(ATTR_CURVE,             25, "curve",             WORD,   0x180, TYPE_SPECIFIC) \
+	X(ATTR_PUBLIC_EXPONENT,   26, "public-exponent",   HEX,    0x122, TYPE_SPECIFIC) \
+	X(ATTR_MODULUS,           27, "modulus",           HEX,    0x120, TYPE_SPECIFIC) \
+	X(ATTR_MODULUS_SIZE_BITS, 28, "modulus-size-bits", NUMBER, 0x121, TYPE_SPECIFIC)
+#define EACH_KEY_ATTRIBUTE(X) \
+	EACH_PRINTED_ATTRIBUTE(X) \
+	X(ATTR_WRAP_TEMPLATE,   29, "wrap-template",   TEXT, 0x40000211, 0) \
+	X(ATTR_UNWRAP_TEMPLATE, 30, "unwrap-template", TEXT, 0x40000212, 0)
+
+/* clang-format on */
+
+#define KEY_ROW_CONSTANT(constant, ...) constant,
+#define KEY_ROW_VALUE(constant, value, ...) constant = (value),
+#define KEY_ROW_COUNT(...) +1 /* NOLINT(bugprone-macro-parentheses): a term of a sum */
+
+#define KEY_CLASSES 3
+#define KEY_TYPES (0 EACH_KEY_TYPE(KEY_ROW_COUNT))
+#define KEY_CURVES (1 EACH_KEY_CURVE(KEY_ROW_COUNT))
+#define MLDSA_ALGORITHMS (1 EACH_MLDSA_ALGORITHM(KEY_ROW_COUNT))
+
+enum key_class { KEY_CLASS_SECRET, KEY_CLASS_PUBLIC, KEY_CLASS_PRIVATE };
+enum key_type { EACH_KEY_TYPE(KEY_ROW_CONSTANT) };
+enum key_curve { CURVE_NONE, EACH_KEY_CURVE(KEY_ROW_CONSTANT) };
+enum mldsa_algorithm { MLDSA_NONE, EACH_MLDSA_ALGORITHM(KEY_ROW_CONSTANT) };
+enum key_attribute {
+	ATTR_COUNT = 0 EACH_KEY_ATTRIBUTE(KEY_ROW_COUNT),
+	EACH_KEY_ATTRIBUTE(KEY_ROW_VALUE)
+};
+
+enum attribute_kind {
+	ATTRIBUTE_BOOL,
+	ATTRIBUTE_TEXT,
+	ATTRIBUTE_HEX,
+	ATTRIBUTE_NUMBER,
+	ATTRIBUTE_WORD
+};
+
+enum attribute_trait {
+	SET_AT_CREATION = 1U << 0,
+	SET_BY_OWNER = 1U << 1, /* after creation */
+	SET_ANY_TIME = SET_AT_CREATION | SET_BY_OWNER,
+	TRUE_BY_DEFAULT = 1U << 2, /* for keys of every class and origin */
+	TYPE_SPECIFIC = 1U << 3,   /* some key types lack it */
+};
+
+extern const struct key_class_row {
+	const char *name;
+	uint32_t pkcs11;
+} key_class_rows[KEY_CLASSES];
+
+extern const struct key_type_row {
+	const char *name, *alias;
+	uint32_t pkcs11;
+	bool is_pair;
+} key_type_rows[KEY_TYPES];
+
+extern const struct key_curve_row {
+	const char *name, *alias;
+	uint32_t nid;      /* OpenSSL's number, which Client SDK 3 shows */
+	uint32_t bytes;    /* of a coordinate */
+	uint32_t strength; /* in bits: SP 800-57 part 1, table 2 */
+	const char *oid;   /* in DER */
+	size_t oid_len;
+} key_curve_rows[KEY_CURVES];
+
+extern const struct mldsa_row {
+	const char *name, *oid;
+	uint32_t public_bytes, private_bytes;
+} mldsa_rows[MLDSA_ALGORITHMS];
+
+extern const struct key_attribute_row {
+	const char *name;
+	enum attribute_kind kind;
+	uint32_t pkcs11;
+	unsigned traits;
+} key_attribute_rows[ATTR_COUNT];
+
+enum attribute_kind key_attribute_kind(enum key_attribute attribute);
+
+/* The name of ATTR_COUNT, CURVE_NONE and MLDSA_NONE is "". */
+const char *key_attribute_name(enum key_attribute attribute);
+const char *key_class_name(enum key_class class);
+const char *key_type_name(enum key_type type);
+const char *key_curve_name(enum key_curve curve);
+const char *mldsa_algorithm_name(enum mldsa_algorithm algorithm);
+
+/* These take a name or an alias, ignore case, and return false if no row matches. */
+bool key_class_from_name(const char *name, enum key_class *class);
+bool key_type_from_name(const char *name, enum key_type *type);
+bool key_curve_from_name(const char *name, enum key_curve *curve);
+bool mldsa_algorithm_from_name(const char *name, enum mldsa_algorithm *algorithm);
+
+/* These return ATTR_COUNT, false or CURVE_NONE if no row matches. */
+enum key_attribute key_attribute_from_name(const char *name);
+enum key_attribute key_attribute_from_pkcs11(uint64_t number);
+bool key_class_from_pkcs11(uint64_t number, enum key_class *class);
+bool key_type_from_pkcs11(uint64_t number, enum key_type *type);
+enum key_curve key_curve_from_nid(uint64_t nid);
+enum key_curve key_curve_from_oid(const void *der, size_t len);
+
+#endif

@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""Checks that each list that is not made from key-table.h covers its rows, and that stored values stay."""
+
+import json
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+JAVA = "libraries/java/src/**/"
+
+
+def find(pattern, files):
+    return [found for path in ROOT.glob(files) for found in re.findall(pattern, path.read_text("utf-8"), re.M)]
+
+
+def rows(prefix):
+    """The name of each constant that has the prefix, in the order of the stored values."""
+    found = find(rf'^\tX\(({prefix}\w+), +(\d*),? *"(.*?)"', "include/localhsm/key-table.h")
+    return {constant: name for constant, _, name in sorted(found, key=lambda row: int(row[1] or 0))}
+
+
+def java_constants(name):
+    return [constant.lower().replace("_", "-") for constant in find(r"^    ([A-Z0-9_]+)\(", JAVA + name)]
+
+
+TYPES, CURVES, ATTRIBUTES = rows("KEY_"), rows("CURVE_"), rows("ATTR_")
+
+
+class KeyRowsTest(unittest.TestCase):
+    def assert_covers(self, table, words, absent=""):
+        """The words have the constant or the name of every row, except those that the real tool lacks."""
+        missing = [name for constant, name in table.items() if not {constant, name} & set(words)]
+        self.assertCountEqual(missing, absent.split())
+
+    def test_stored_values_stay(self):
+        for table, released in [
+            (TYPES, "aes des3 generic-secret rsa ec ml-dsa dsa"),
+            (CURVES, "secp224r1 secp256r1 secp384r1 secp256k1 secp521r1 ed25519"),
+            (rows("MLDSA_"), "ML-DSA-44 ML-DSA-65 ML-DSA-87"),
+            (ATTRIBUTES, "key-type label id check-value class encrypt decrypt token always-sensitive derive "
+             "destroyable extractable local modifiable never-extractable private sensitive sign trusted unwrap verify "
+             "wrap wrap-with-trusted key-length-bytes ec-point curve public-exponent modulus modulus-size-bits "
+             "wrap-template unwrap-template mldsa-algorithm"),
+        ]:
+            self.assertEqual(list(table.values())[:len(released.split())], released.split())
+
+    def test_policy(self):
+        self.assert_covers(TYPES, find(r"\[(KEY_\w+)\] = POLICY_", "src/partition/rules/policy.c"))
+
+    def test_cloudhsm_cli(self):
+        commands = "commands/cloudhsm-cli/key/*.c"
+        self.assert_covers(TYPES, find(r'"key generate-[\w-]+ ([\w-]+)"', commands), absent="des3 dsa")
+        self.assert_covers(CURVES, find(r'\.value = "(\w+)"', commands))
+        terms = find(r'^ +"([a-z, -]+)\\t', "commands/cloudhsm-cli/manual.c")
+        self.assert_covers(ATTRIBUTES, ", ".join(terms).split(", "))
+
+    def test_apply(self):
+        schema = json.loads((ROOT / "share/estate.schema.json").read_text("utf-8"))
+        self.assert_covers(CURVES, schema["$defs"]["ec-pair"]["properties"]["curve"]["enum"])
+        self.assert_covers(TYPES, find(r"\[(KEY_\w+)\] =", "src/lab/apply/read-key.c"), absent="des3 ml-dsa dsa")
+
+    def test_pkcs11(self):
+        self.assert_covers(TYPES, find(r"(?:KIND|BOTH)\((KEY_\w+)", "libraries/pkcs11/attribute.c"), absent="dsa")
+        self.assert_covers(TYPES, find(r"\*type = (KEY_\w+)", "libraries/pkcs11/make.c"), absent="dsa")
+
+    def test_sdk3(self):
+        self.assert_covers(CURVES, find(r"CURVE_\w+", "commands/sdk3/key_mgmt_util/generate.c"), absent="ed25519")
+        self.assert_covers(ATTRIBUTES, find(r"ATTR_\w+", "src/key/sdk3-numbers.c"),
+                           absent="modifiable ec-point curve mldsa-algorithm")
+
+    def test_java(self):
+        self.assert_covers(TYPES, find(r'"([\w-]+)"', JAVA + "Kind.java"), absent="dsa")
+        self.assert_covers(CURVES, java_constants("Curve.java") + java_constants("Kind.java"))
+        renamed = find(r'"([a-z-]+)="', JAVA + "Attributes.java")
+        self.assert_covers(ATTRIBUTES, java_constants("KeyAttribute.java") + renamed,
+                           absent="check-value wrap-template unwrap-template")
+
+    def test_kms(self):
+        constants = find(r"\b(?:KEY|CURVE)_\w+", "src/**/kms/spec.c")
+        self.assert_covers(TYPES, constants, absent="des3 dsa")
+        self.assert_covers(CURVES, constants, absent="secp224r1")
+
+
+if __name__ == "__main__":
+    unittest.main()
