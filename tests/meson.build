@@ -26,18 +26,21 @@ foreach program : programs
 endforeach
 
 tests = meson.current_source_dir()
-test_env = environment({
+# The environment of every test that runs the programs. A folder adds the paths of what else its tests need.
+base_env = {
   'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
   'LOCALHSM_TEST_BUILD': meson.project_build_root(),
   'PYTHONDONTWRITEBYTECODE': '1',
-})
-if get_option('b_sanitize') != 'none'
-  test_env.set('LOCALHSM_TEST_SLOWNESS', '4')
+  'PYTHONPATH': tests / 'lib' + ':' + tests / 'interop',
+}
+is_sanitized = get_option('b_sanitize') != 'none'
+if is_sanitized
+  base_env += {'LOCALHSM_TEST_SLOWNESS': '4'}
 endif
 
 # First, for others use its program over EVP, too.
 subdir('interop')
-test_env.set('LOCALHSM_TEST_EVP', evp.full_path())
+test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
 # What a test with test_env has in `depends`, so that `meson test` builds it first. check-depends asks for it.
 tested = [programs, evp]
 
@@ -69,26 +72,19 @@ foreach name : ['quorum', 'mfa']
   endforeach
 endforeach
 
-test('terminal', python, args: tests / 'terminal' / 'terminal_test.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
-
-test('pasting', python, args: tests / 'terminal' / 'pasting.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
-
-test('next-steps', python, args: tests / 'terminal' / 'next_steps.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
-
-test('quorum-terminal', python, args: tests / 'terminal' / 'quorum_terminal.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
-
-test('progress', python, args: tests / 'terminal' / 'progress.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
-
+foreach name, script : {
+  'next-steps': 'next_steps',
+  'pasting': 'pasting',
+  'progress': 'progress',
+  'quorum-terminal': 'quorum_terminal',
+  'shells': 'shells',
+  'terminal': 'terminal_test',
+}
+  test(name, python, args: files('terminal' / script + '.py'), depends: tested, env: test_env, suite: 'terminal',
+    timeout: 180)
+endforeach
 test('completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')
-
-test('shells', python, args: tests / 'terminal' / 'shells.py',
-  depends: tested, env: test_env, suite: 'terminal', timeout: 180)
 
 subdir('released')
 subdir('fuzz')

@@ -13,11 +13,8 @@ import shutil
 import signal
 import sqlite3
 import struct
-import sys
 import threading
 import traceback
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cryptoki as ck
 import lab

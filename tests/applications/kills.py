@@ -10,10 +10,7 @@ import os
 import random
 import signal
 import subprocess
-import sys
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cryptoki as ck
 import lab

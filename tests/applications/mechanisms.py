@@ -7,14 +7,11 @@ import hashlib
 import hmac
 import os
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
-
-import cryptoki as ck  # noqa: E402
-from cryptoki import Mechanism, buffer, structure  # noqa: E402
-from lab import PASSWORD, Lab  # noqa: E402
+import cryptoki as ck
+from cryptoki import Mechanism, buffer, structure
+from lab import PASSWORD, Lab
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 PIN = f"alice:{PASSWORD}"

@@ -1,10 +1,6 @@
 # Applications that use the keys of an estate through the libraries.
 
-applications_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
-  'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+applications_env = base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}
 
 # With the directories that such a program names.
 static_library('vendor', 'vendor.c', include_directories: include_directories('../../include/pkcs11'),
@@ -17,16 +13,15 @@ test('slot-id', executable('slot-id', 'slot-id.c',
 walk = executable('walk', 'walk.c',
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true), cc.find_library('dl', required: false),
     dependency('threads')])
-walk_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+walk_env = base_env + {
   'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
   'LOCALHSM_TEST_WALK': walk.full_path(),
-})
+}
 test('walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
   env: walk_env, suite: 'applications', timeout: 120)
 
 # A program that was built without a sanitizer cannot load a library that was built with one.
-if get_option('b_sanitize') == 'none'
+if not is_sanitized
   foreach name : ['mechanisms', 'sessions']
     test(name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
       env: applications_env, suite: 'applications', timeout: 120)
@@ -38,16 +33,12 @@ if get_option('b_sanitize') == 'none'
 endif
 
 # The engine and the provider of OpenSSL.
-openssl_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
-  'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+openssl_env = base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}
 openssl_tested = [programs, pkcs11_module, openssl_libraries]
 foreach kind, module : openssl_modules
-  openssl_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
+  openssl_env += {'LOCALHSM_TEST_' + kind.to_upper(): module.full_path()}
 endforeach
-if 'engine' in openssl_modules and get_option('b_sanitize') == 'none'
+if 'engine' in openssl_modules and not is_sanitized
   test('classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
     depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
 endif
@@ -66,7 +57,7 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
     continue
   endif
   cases = {'threads': [files('openssl-threads.sh'), way, signers]}
-  if get_option('b_sanitize') == 'none'
+  if not is_sanitized
     cases += {'commands': [files('openssl-commands.sh'), way]}
     foreach name : servers
       cases += {name: [files('openssl-server.sh'), way, name]}
@@ -78,7 +69,7 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
   endforeach
 endforeach
 
-if get_option('b_sanitize') == 'none'
+if not is_sanitized
   foreach name : ['host_process', 'kills']
     test(name.replace('_', '-'), python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
       suite: 'applications', timeout: 120)

@@ -6,16 +6,13 @@ import hashlib
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
-
-import cryptoki as ck  # noqa: E402
-from cryptoki import Mechanism  # noqa: E402
-from lab import ALICE, PASSWORD, Lab  # noqa: E402
+import cryptoki as ck
+from cryptoki import Mechanism
+from lab import ALICE, PASSWORD, Lab
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 ALICE_PIN, BOB_PIN = f"alice:{PASSWORD}", f"bob:{PASSWORD}"

@@ -13,12 +13,10 @@ import shutil
 import sys
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, os.pardir, "lib"))
-
 import lab
 from awscli_judge import Judge
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 API_CALL = os.environ.get("LOCALHSM_TEST_API_CALL") or os.path.join(lab.BUILD, "tests", "aws", "api-call")
 # Nobody's: nothing is signed with them that anybody gets.
 CREDENTIALS = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_EC2_METADATA_DISABLED": "true"}

@@ -10,12 +10,10 @@ import signal
 import socket
 import struct
 import subprocess
-import sys
 import unittest
 import warnings
 
 TESTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
-sys.path.insert(0, os.path.join(TESTS, "lib"))
 
 # Before boto3 is loaded: it looks for settings of the user who runs the tests.
 for name in [name for name in os.environ if name.startswith("AWS_")]:
@@ -23,11 +21,11 @@ for name in [name for name in os.environ if name.startswith("AWS_")]:
 os.environ.update(AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, HOME=os.devnull,
                   AWS_SHARED_CREDENTIALS_FILE=os.devnull, AWS_MAX_ATTEMPTS="1")
 
-import boto3  # noqa: E402
-from botocore.config import Config  # noqa: E402
-from botocore.exceptions import ClientError  # noqa: E402
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
-from lab import Lab  # noqa: E402
+from lab import Lab
 
 REGION = "us-east-1"
 ARN = f"arn:aws:kms:{REGION}:111122223333:"

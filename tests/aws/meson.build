@@ -2,11 +2,7 @@
 
 api_call = executable('api-call', 'api-call.c', link_with: engine)
 
-aws_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
-  'LOCALHSM_TEST_API_CALL': api_call.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 
 test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 600, priority: 5)

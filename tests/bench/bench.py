@@ -17,9 +17,6 @@ import subprocess
 import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, os.pardir, "lib"), os.path.join(HERE, os.pardir, "interop")]
-
 import lab
 from lab import ALICE, LOGIN_ALICE, NOBODY
 from pkcs11 import MODULES

@@ -6,11 +6,8 @@ import http.client
 import json
 import os
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
-
-from lab import Lab  # noqa: E402
+from lab import Lab
 
 REQUESTS, BESIDE = os.environ["LOCALHSM_TEST_REQUESTS"], os.environ["LOCALHSM_TEST_BESIDE"]
 COUNT, MANY, CLIENTS = 2000, 100000, 32

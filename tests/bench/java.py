@@ -3,9 +3,6 @@
 
 import os
 import statistics
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 from lab import PASSWORD, Lab
 

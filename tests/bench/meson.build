@@ -7,13 +7,11 @@ beside = executable('beside', 'beside.c',
 
 requests = executable('requests', 'requests.c', kwargs: unsanitized)
 
-bench_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+bench_env = base_env + {
   'LOCALHSM_TEST_BESIDE': beside.full_path(),
   'LOCALHSM_TEST_REQUESTS': requests.full_path(),
   'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+}
 
 benchmark('figures', python, args: files('bench.py'), depends: [programs, beside, requests, pkcs11_module],
   env: bench_env, timeout: 1800)

@@ -17,8 +17,6 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 from lab import LOGIN_ALICE, PASSWORD
 

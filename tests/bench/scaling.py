@@ -1,12 +1,8 @@
 #!/usr/bin/env python3
 """Prints the processor time for a task, and for four times as much: see docs/performance.md."""
 
-import os
 import resource
 import subprocess
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 from endpoint import kms
 from lab import Lab

@@ -1,10 +1,6 @@
 """What the tests of ckdemo share. Answers are written on one line, divided by blanks."""
 
-import os
 import re
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import terminal

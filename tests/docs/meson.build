@@ -29,7 +29,7 @@ foreach page, not_run : {
 endforeach
 
 # The same of the page that needs the library, which other programs load.
-if get_option('b_sanitize') == 'none'
+if not is_sanitized
   test('page-applications', python, args: [files('used_home.py'), 'docs/applications' + '.md', '5', 'bash'],
     depends: [tested, openssl_tested], env: openssl_env, suite: 'runbooks', timeout: 120)
 endif

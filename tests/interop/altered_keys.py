@@ -3,9 +3,6 @@
 with the same words, whatever is wrong, and no key comes of them."""
 
 import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import paddings
 from desk import DeskTest

@@ -4,11 +4,7 @@
 import base64
 import contextlib
 import json
-import os
 import subprocess
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 

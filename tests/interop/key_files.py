@@ -3,13 +3,10 @@
 what is refused, the command that the answer names is run as it stands, and what it makes is taken."""
 
 import base64
-import os
 import re
 import shutil
 import sys
 import unittest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, ALICE, LabTest

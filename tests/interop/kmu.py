@@ -6,9 +6,6 @@ import os
 import pty
 import re
 import subprocess
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import der
 import lab

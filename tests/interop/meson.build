@@ -7,18 +7,16 @@ softhsm = executable('softhsm', 'softhsm.c',
     cc.find_library('dl', required: false)],
   kwargs: unsanitized)
 
-interop_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+interop_env = base_env + {
   'LOCALHSM_TEST_EVP': evp.full_path(),
   'LOCALHSM_TEST_SOFTHSM': softhsm.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+}
 
 test('x509', python, args: files('x509.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)
 
 # Thousands of keys that are none: what they do to memory is the question, which a sanitizer answers.
-if get_option('b_sanitize') != 'none'
+if is_sanitized
   test('altered-keys', python, args: files('altered_keys.py'), depends: [programs, evp, softhsm],
     env: interop_env, suite: 'interop', timeout: 300, priority: 10)
 endif

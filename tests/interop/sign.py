@@ -4,11 +4,8 @@ and every kind of data. Altered signatures are refused, all with the same words.
 
 import base64
 import os
-import sys
 import threading
 import unittest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 from lab import ALICE, lacks_openssl, openssl_version
 from desk import DeskTest, by

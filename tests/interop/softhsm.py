@@ -6,9 +6,6 @@ import base64
 import hashlib
 import os
 import struct
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import der
 import keys

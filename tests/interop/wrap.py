@@ -3,9 +3,6 @@
 hash function, tag length and key size. Keys arrive as the bytes that they were."""
 
 import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import der
 from lab import ALICE, LabTest

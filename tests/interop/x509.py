@@ -4,9 +4,6 @@ manual; certificates that are no self-signed root of that request are refused.""
 
 import os
 import re
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import LabTest

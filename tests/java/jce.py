@@ -5,12 +5,9 @@ import glob
 import os
 import re
 import subprocess
-import sys
 import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 from lab import ALICE, PASSWORD, Lab
 

@@ -1,7 +1,7 @@
 # The JCE provider, with BouncyCastle and the JDK's providers as judges. A JVM cannot load a sanitized library.
 
 bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
-tests_java = has_java and get_option('b_sanitize') == 'none' and import('fs').exists(bouncy_castle[1])
+tests_java = has_java and not is_sanitized and import('fs').exists(bouncy_castle[1])
 if not tests_java
   subdir_done()
 endif
@@ -18,12 +18,10 @@ java_programs = custom_target('java-programs', input: sources + files('../bench/
   command: [jdk / 'bin' / 'javac', javac_args, '-cp', class_path, '-d', '@OUTDIR@', '@INPUT@'],
   build_by_default: true)
 
-java_env = {
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
+java_env = base_env + {
   'LOCALHSM_TEST_JDK': jdk,
   'LOCALHSM_TEST_JAR': jce[0].full_path(),
   'LOCALHSM_TEST_CLASSES': class_path + ':' + meson.current_build_dir(),
-  'PYTHONDONTWRITEBYTECODE': '1',
 }
 foreach name : ['Services', 'Estates', 'Tools']
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],

@@ -13,6 +13,7 @@ import os
 import re
 import select
 import shutil
+import sqlite3
 import subprocess
 import tempfile
 import unittest
@@ -357,6 +358,11 @@ class Estate:
 
     def database(self):
         return os.path.join(self.home, "estate.db")
+
+    def sql(self, statement, *values):
+        """Reads or edits rows from outside of the programs. Returns the rows."""
+        with contextlib.closing(sqlite3.connect(self.database(), timeout=30)) as database, database:
+            return database.execute(statement, values).fetchall()
 
 
 class LabTest(unittest.TestCase):

@@ -2,14 +2,8 @@
 """Luna appliances through lunash: its table, limits, overlapping sessions, and what is stored."""
 
 import concurrent.futures
-import contextlib
-import os
 import pathlib
 import shlex
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "table"))
 
 import tables
 import lab
@@ -35,10 +29,6 @@ class ApplianceTest(lab.LabTest):
 
     def terminal(self):
         return Terminal([self.lab.program("lunash")], self.estate.environment(), self.estate.work)
-
-    def sql(self, statement):
-        with contextlib.closing(sqlite3.connect(os.path.join(self.estate.home, "estate.db"))) as db, db:
-            return db.execute(statement).fetchall()
 
     def at_once(self, lines):
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -92,7 +82,7 @@ class ApplianceTest(lab.LabTest):
         for change in "size = size + 1", "name = '150001002'", "number = 999", "sealed = NULL":
             with self.subTest(change=change):
                 self.setUp()
-                self.sql(f"UPDATE luna SET {change} WHERE name = '150001001'")
+                self.estate.sql(f"UPDATE luna SET {change} WHERE name = '150001001'")
                 self.assertIn("a row of table luna", self.lunash("partition list", check=False).stdout)
                 result = self.estate.shell("localhsm snapshot save s && localhsm snapshot load s --replace",
                                            check=False)

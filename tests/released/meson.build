@@ -1,18 +1,14 @@
 # Estates of earlier releases. faketime sets back the programs' clock, and a sanitizer wants to be loaded before it.
-if get_option('b_sanitize') != 'none'
+if is_sanitized
   subdir_done()
 endif
 
-released_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
-  'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+released_env = base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}
 foreach kind, module : openssl_modules
-  released_env.set('LOCALHSM_TEST_' + kind.to_upper(), module.full_path())
+  released_env += {'LOCALHSM_TEST_' + kind.to_upper(): module.full_path()}
 endforeach
 if has_java
-  released_env.set('LOCALHSM_TEST_JAR', jce[0].full_path())
+  released_env += {'LOCALHSM_TEST_JAR': jce[0].full_path()}
 endif
 
 test('released', python, args: files('released.py'),

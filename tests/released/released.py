@@ -11,11 +11,8 @@ import json
 import os
 import re
 import shutil
-import sys
 import tarfile
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import auditing
 import lab

@@ -9,9 +9,6 @@ import contextlib
 import os
 import random
 import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing

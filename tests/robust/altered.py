@@ -5,10 +5,6 @@ says what to do, never believed."""
 import json
 import os
 import re
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, ALICE, BOB, LabTest
@@ -19,13 +15,6 @@ ALTERED = re.compile(r"^The estate was altered from outside: .*Restore it from a
 class AlteredTest(LabTest):
     def setUp(self):
         self.estate = self.lab.estate("keys")
-
-    def sql(self, *statements):
-        database = sqlite3.connect(self.estate.database())
-        for statement in statements:
-            database.execute(statement)
-        database.commit()
-        database.close()
 
     def refuse(self, result, text):
         """Refused before or in the answer, with a text that says why."""
@@ -49,7 +38,7 @@ class AlteredTest(LabTest):
         for name, edit in edits.items():
             with self.subTest(edit=name):
                 self.estate.restore()
-                self.sql(edit)
+                self.estate.sql(edit)
                 self.refuse(self.estate.cli("user", "list"), ALTERED)
                 login = self.estate.cli("key", "list", as_user=BOB)
                 # Who has another name now is unknown by the old one.
@@ -72,7 +61,7 @@ class AlteredTest(LabTest):
         for name, (user, edit) in edits.items():
             with self.subTest(edit=name):
                 self.estate.restore()
-                self.sql(edit)
+                self.estate.sql(edit)
                 self.refuse(self.estate.cli("key", "list", "--verbose", as_user=user), ALTERED)
 
     def test_the_control_plane_that_was_edited(self):
@@ -87,24 +76,24 @@ class AlteredTest(LabTest):
         for name, edit in edits.items():
             with self.subTest(edit=name):
                 self.estate.restore()
-                self.sql(edit)
+                self.estate.sql(edit)
                 self.refuse(self.estate.cli("key", "list", as_user=ALICE), ALTERED)
         self.estate.restore()
-        self.sql("UPDATE setting SET value = 'standard' WHERE name = 'password-cost'")
+        self.estate.sql("UPDATE setting SET value = 'standard' WHERE name = 'password-cost'")
         self.refuse(self.estate.cli("user", "create", "--username", "carol", "--role", "crypto-user",
                                     "--password", lab.PASSWORD, as_user=ADMIN), ALTERED)
         self.estate.restore()
-        self.sql("UPDATE backup SET mode = 1 - mode")
+        self.estate.sql("UPDATE backup SET mode = 1 - mode")
         backups = self.estate.run("localhsm", "cloudhsmv2", "describe-backups")
         self.assertNotEqual(backups.status, 0)
         self.assertIn("altered from outside", backups.stderr)
 
     def test_a_schema_that_was_changed(self):
-        self.sql("CREATE TRIGGER spy AFTER INSERT ON key BEGIN DELETE FROM user; END")
+        self.estate.sql("CREATE TRIGGER spy AFTER INSERT ON key BEGIN DELETE FROM user; END")
         self.assertStartError(self.estate.cli("user", "list"), ALTERED)
 
     def test_a_newer_schema(self):
-        self.sql("PRAGMA user_version = 99")
+        self.estate.sql("PRAGMA user_version = 99")
         newer = re.compile(r"^The estate .* was written by a newer version of localhsm \(schema 99\)")
         for words in (["user", "list"], ["key", "list"]):
             self.assertStartError(self.estate.cli(*words, as_user=ALICE), newer)
@@ -118,7 +107,7 @@ class AlteredTest(LabTest):
             file.write(data)
 
     def test_a_damaged_database(self):
-        self.sql("PRAGMA wal_checkpoint(TRUNCATE)")
+        self.estate.sql("PRAGMA wal_checkpoint(TRUNCATE)")
         with open(self.estate.database(), "rb") as file:
             whole = file.read()
         for name, data in (("text", b"this is no database\n" * 100), ("half", whole[:len(whole) // 2]),

@@ -8,10 +8,6 @@ import hashlib
 import json
 import os
 import re
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing
@@ -385,16 +381,11 @@ class TokenTest(Approvals):
 class LostHsmTest(Approvals):
     """HSMs keep tokens each for itself."""
 
-    def sql(self, text, *values):
-        with sqlite3.connect(self.estate.database()) as database:
-            database.execute(text, values)
-        database.close()
-
     def lose(self, hsm):
-        self.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
+        self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
 
     def mend(self):
-        self.sql("DELETE FROM fault")
+        self.estate.sql("DELETE FROM fault")
 
     def coverage(self, name):
         return {user["username"]: user["cluster-coverage"]

@@ -12,8 +12,6 @@ import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 BREAKER = ""

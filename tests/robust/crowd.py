@@ -7,11 +7,8 @@ import random
 import signal
 import sqlite3
 import subprocess
-import sys
 import threading
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest, LiveSession

@@ -2,12 +2,8 @@
 """A date is right when it is first shown, and stays the same whatever happens to the clocks."""
 
 import datetime
-import os
 import re
-import sys
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from clock import clock_of, set_clock

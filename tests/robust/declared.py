@@ -5,11 +5,8 @@ judges the same documents. What a schema cannot say is refused by the command al
 import copy
 import json
 import os
-import sys
 
 from jsonschema import Draft202012Validator
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import LabTest

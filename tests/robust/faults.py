@@ -1,12 +1,6 @@
 #!/usr/bin/env python3
 """HSMs that do not answer: what the client makes of it comes out of partitions that differ."""
 
-import os
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest
 
@@ -20,16 +14,11 @@ class FaultTest(LabTest):
         clusters = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         self.hsms = sorted(hsm["HsmId"] for hsm in clusters[0]["Hsms"])
 
-    def sql(self, text, *values):
-        with sqlite3.connect(self.estate.database()) as database:
-            database.execute(text, values)
-        database.close()
-
     def lose(self, hsm):
-        self.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
+        self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
 
     def mend(self):
-        self.sql("DELETE FROM fault")
+        self.estate.sql("DELETE FROM fault")
 
     def user(self, name):
         users = self.estate.ask("user", "list")["users"]

@@ -5,10 +5,6 @@ and among others; words that are no filter are refused by name."""
 import contextlib
 import os
 import random
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "interop"))
 
 import lab
 from asker import Asker

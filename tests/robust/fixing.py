@@ -4,11 +4,6 @@ that differ in all that commands can fix. None of them fails, and what none can 
 
 import contextlib
 import itertools
-import os
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import PASSWORD, LabTest
@@ -64,14 +59,9 @@ class FixingTest(LabTest):
         """One HSM of a cluster does not answer."""
         clusters = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         hsm = next(entry for entry in clusters if entry["ClusterId"] == cluster)["Hsms"][0]["HsmId"]
-        self.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
+        self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
         yield
-        self.sql("DELETE FROM fault")
-
-    def sql(self, text, *values):
-        with sqlite3.connect(self.estate.database()) as database:
-            database.execute(text, values)
-        database.close()
+        self.estate.sql("DELETE FROM fault")
 
     def register_as(self, cluster, name, role, key):
         self.estate.shell(f"for half in key pub; do cp {key}.$half {name}.$half; done")

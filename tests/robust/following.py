@@ -11,9 +11,6 @@ import json
 import os
 import random
 import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import PASSWORD, LabTest

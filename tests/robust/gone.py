@@ -5,9 +5,6 @@ and not what was there when it began to wait.
 
 import json
 import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from asker import Asker, not_single

@@ -7,12 +7,8 @@ import functools
 import os
 import random
 import signal
-import sqlite3
 import subprocess
-import sys
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing
@@ -54,23 +50,16 @@ class GuessingLab(SharedLab):
         self.hsms = signing.hsm_ids(self.estate)
         self.ring = ring_of(self.lab)
 
-    def sql(self, text, *values):
-        database = sqlite3.connect(self.estate.database(), timeout=30)
-        with database:
-            rows = database.execute(text, values).fetchall()
-        database.close()
-        return rows
-
     def only(self, hsm):
         """Lets one HSM answer and no other; None: all of them."""
-        self.sql("DELETE FROM fault")
+        self.estate.sql("DELETE FROM fault")
         for other in self.hsms:
             if hsm not in (None, other):
-                self.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", other)
+                self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", other)
 
     def counts(self, name="alice"):
         """What the HSMs have counted, in the order of their ids."""
-        return [count for count, in self.sql(
+        return [count for count, in self.estate.sql(
             "SELECT failures FROM user JOIN hsm ON hsm.partition = user.partition WHERE name = ?"
             " ORDER BY hsm_id", name)]
 
@@ -126,7 +115,7 @@ class OneByOneTest(GuessingLab):
             self.assertShutOut()
         self.assertEqual(self.locked(), "true" if hsms == 1 else "inconsistent")
         # Whoever was let in by one HSM and not by another is logged in nowhere.
-        self.assertEqual(self.sql("SELECT * FROM login"), [])
+        self.assertEqual(self.estate.sql("SELECT * FROM login"), [])
         self.estate.restore()
         self.guess(TRIES * hsms)
         self.assertEqual(self.counts(), [TRIES] * hsms)

@@ -8,9 +8,6 @@ LOCALHSM_TEST_SEED repeats a walk.
 import os
 import random
 import shutil
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, LOGIN_ALICE, PASSWORD, LabTest

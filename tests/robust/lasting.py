@@ -5,10 +5,7 @@ wherever the clocks are set meanwhile.
 
 import datetime
 import os
-import sys
 import unittest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing

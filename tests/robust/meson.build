@@ -29,7 +29,7 @@ test('crowd', python, args: files('crowd.py'),
 
 breaking = []
 # A sanitizer has its own say about writes, before the breaker has.
-if get_option('b_sanitize') == 'none'
+if not is_sanitized
   breaker = shared_module('breaker', 'breaker.c', c_args: '-fvisibility=default',
     dependencies: cc.find_library('dl', required: false))
   test('broken-writes', python, args: [files('broken_writes.py'), breaker],

@@ -4,10 +4,6 @@ what becomes of those who were in."""
 
 import os
 import shutil
-import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing
@@ -144,11 +140,6 @@ class MutualTlsLab(SharedLab):
         for words, user in (("user", "list"), None), (LEVEL, ADMIN), (("key", "list"), ALICE), (LIST, None):
             result = self.cli(host, *words, as_user=user)
             self.assertEqual((result.status, result.stdout, result.stderr), (1, "", GONE))
-
-    def sql(self, text, *values):
-        with sqlite3.connect(self.estate.database()) as database:
-            database.execute(text, values)
-        database.close()
 
 
 class RecipeTest(MutualTlsLab):
@@ -510,9 +501,9 @@ class HsmsTest(MutualTlsLab):
         host = self.good_host()
         for hsm in signing.hsm_ids(self.estate):
             with self.subTest(hsm=hsm):
-                self.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
+                self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
                 self.register(host)
-                self.sql("DELETE FROM fault")
+                self.estate.sql("DELETE FROM fault")
                 self.assertEqual(self.anchors(host), [("0x01", "inconsistent")])
                 register = (*REGISTER, self.shop.path("root.crt"))
                 self.assertRefused(self.cli(host, *register), INSTALLED)

@@ -2,9 +2,6 @@
 """Commands that are for one key refuse a filter that selects none or many, say how many, and change nothing."""
 
 import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from asker import Asker, not_single

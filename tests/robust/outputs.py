@@ -6,10 +6,7 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import unittest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest

@@ -2,10 +2,6 @@
 """Pages of key list: they join to the whole, and keys that come and go behind a page do not move it."""
 
 import contextlib
-import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from asker import Asker

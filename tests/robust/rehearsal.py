@@ -5,15 +5,12 @@ import collections
 import html.parser
 import os
 import re
-import sys
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, os.pardir, "lib"))
 
 import lab
 import lists
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 USERS, KEYS = 40, 2_000
 # What the report makes of the opcodes that this rehearsal meets.
 CHANGES = {

@@ -4,9 +4,6 @@
 import json
 import os
 import pathlib
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import lists

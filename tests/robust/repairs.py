@@ -3,10 +3,6 @@
 
 import contextlib
 import json
-import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import recipes

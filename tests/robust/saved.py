@@ -6,10 +6,7 @@ import codecs
 import json
 import os
 import re
-import sys
 import threading
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing

@@ -5,12 +5,8 @@ in the list of processes."""
 import os
 import sqlite3
 import subprocess
-import sys
 import time
 import unittest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "interop"))
 
 import lab
 from lab import ADMIN, ALICE, LabTest

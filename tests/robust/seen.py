@@ -2,11 +2,6 @@
 """A session keeps keys and what it knows of its HSMs from one command to the next: what another process changes in
 between, its very next command sees."""
 
-import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 from asker import Asker, not_single
 from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, LOGIN_BOB, PASSWORD, LabTest

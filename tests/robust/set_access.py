@@ -9,8 +9,6 @@ import os
 import shutil
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 
 BREAKER = sys.argv.pop(1)

@@ -19,8 +19,6 @@ import subprocess
 import sys
 import uuid
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 from lab import ADMIN, LOGIN_ADMIN, PASSWORD, LabTest
 

@@ -15,8 +15,6 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 

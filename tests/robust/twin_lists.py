@@ -5,12 +5,8 @@ One run reads many ways, each as a cluster of its own. Those clusters are clones
 
 import contextlib
 import json
-import os
 import re
 import sqlite3
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import lists

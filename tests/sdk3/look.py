@@ -10,8 +10,6 @@ import pathlib
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "table"))
-
 import tables
 import lab
 from lab import PASSWORD

@@ -6,15 +6,12 @@ import json
 import pathlib
 import re
 import shlex
-import sys
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "table"))
 
 import tables
 import lab
 from lab import ALICE, PASSWORD
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SINGLE = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' "
 CMU = "cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"
 LOGIN_ADMIN = f"loginHSM CO admin {PASSWORD}"

@@ -4,13 +4,11 @@ in another test that runs the programs, or a unit test asks for it by name."""
 
 import os
 import re
-import sys
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TESTS = os.path.join(HERE, os.pardir)
 ROOT = os.path.join(TESTS, os.pardir)
-sys.path.insert(0, os.path.join(TESTS, "transcripts"))
 
 import transcript
 

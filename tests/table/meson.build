@@ -21,11 +21,7 @@ permission_dump = executable('permission-dump', 'permission-dump.c',
   c_args: ['-DPROGRAM=cloudhsm_cli'],
   link_with: [tables['cloudhsm-cli'], cli] + engine)
 
-table_env = environment({
-  'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
-  'LOCALHSM_TEST_TABLES': ':'.join(dump_paths),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
+table_env = base_env + {'LOCALHSM_TEST_TABLES': ':'.join(dump_paths)}
 judged = [programs, dumps]
 
 test('help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],

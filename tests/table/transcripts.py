@@ -4,14 +4,12 @@ with a usage error, and every option stands in one that succeeds."""
 
 import itertools
 import os
-import sys
 import unittest
 
 import tables
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FOLDER = os.path.join(HERE, os.pardir, "transcripts")
-sys.path.insert(0, FOLDER)
 
 import transcript
 

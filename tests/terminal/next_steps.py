@@ -8,9 +8,6 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import PASSWORD, CommandFailed, LabTest, Result

@@ -3,9 +3,6 @@
 
 import os
 import signal
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ALICE, LOGIN_ALICE, PASSWORD

@@ -10,10 +10,7 @@ import json
 import os
 import re
 import signal
-import sys
 import time
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ALICE, LOGIN_ALICE, PASSWORD, LabTest

@@ -6,9 +6,6 @@ import json
 import os
 import re
 import signal
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 import signing

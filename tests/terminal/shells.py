@@ -6,16 +6,13 @@ finds the files of completion as it does after an installation: by name, in a di
 
 import os
 import shutil
-import sys
 import tempfile
 import time
 import unittest
 
+from terminal import Terminal
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
-
-from terminal import Terminal  # noqa: E402
-
 COMPLETIONS = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", os.path.join(ROOT, "build")), "cli")
 
 STAND_IN = r"""#!/bin/bash

@@ -5,9 +5,6 @@ interruption."""
 import json
 import os
 import signal
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest

@@ -6,6 +6,7 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
     'cmu', 'mtls', 'quorum', 'shell', 'user', 'wrap']
   test('transcripts-' + noun, python,
     args: [files('run.py'), meson.current_source_dir() / noun],
-    depends: tested, env: test_env, suite: noun in ['crypto', 'wrap'] ? ['transcripts', 'long'] : ['transcripts'],
+    depends: tested, env: test_env,
+    suite: ['transcripts', noun in ['crypto', 'wrap'] ? 'long' : [], noun in ['key', 'login', 'user'] ? 'quick' : []],
     timeout: 300)
 endforeach

@@ -15,8 +15,6 @@ import re
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
-
 import lab
 import transcript
 from transcript import Bindings, Block, Case, divided, is_for_cli, words_of

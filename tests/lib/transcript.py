@@ -38,12 +38,8 @@ wherever the name comes again, in later commands too. What an answer gives may b
 of a case that runs in the mode single only, or whose session is fed line by line.
 """
 
-import os
 import re
 import shlex
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 

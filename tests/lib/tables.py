@@ -5,11 +5,7 @@ build directory build/.
 """
 
 import json
-import os
 import subprocess
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "lib"))
 
 import lab
 
