@@ -49,6 +49,7 @@ subdir('transcripts')
 subdir('sdk3')
 subdir('ckdemo')
 subdir('luna')
+subdir('features')
 subdir('robust')
 
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']

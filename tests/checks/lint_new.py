@@ -64,7 +64,7 @@ def main(build):
             faults += found
     tests = [path for path in sources if path.startswith("tests/")]
     if tests:
-        faults += lint.run(*lint.CPPCHECK, *(f"-I{folder}" for folder in [*tree.INCLUDE_PATH, "tests/unit"]), *tests)
+        faults += lint.run(*lint.CPPCHECK, *(f"-I{folder}" for folder in [*tree.INCLUDE_PATH, "tests/unit/fixtures"]), *tests)
     if scripts:
         faults += lint.run(*FLAKE8, *scripts)
     print(f"{len(sources)} C files and {len(scripts)} scripts were read")

@@ -26,8 +26,8 @@ foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
     env: interop_env, suite: ['interop', 'long'], timeout: 300, priority: 10)
 endforeach
 
-test('cmu', python, args: files('cmu.py'), depends: [programs, evp, softhsm],
+test('cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)
 
-test('kmu', python, args: files('kmu.py'), depends: [programs, evp, softhsm],
+test('key_mgmt_util', python, args: files('key_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)

@@ -71,7 +71,7 @@ def answers():
 
 def programs():
     """What the other tests that run the programs consist of, with strings that go on in the next line joined."""
-    folders = ("applications", "aws", "robust", "runbooks", "sdk3", "terminal", "interop", "lib")
+    folders = ("applications", "aws", "features", "robust", "runbooks", "sdk3", "terminal", "interop", "lib")
     text = "\n".join(text for ending in (".py", ".sh") for folder in folders
                      for text in texts_in(os.path.join(TESTS, folder), ending))
     return re.sub(r'"\s*\n\s*[rf]?"', "", text)

@@ -9,7 +9,7 @@ import lab
 import lists
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
-COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "scripts", "collect")
+COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../scripts/collect")
 PEOPLE = "".join(f"{role} {name}:{PASSWORD}\n" for role, name in
                  (("admin", "admin"), ("crypto-user", "alice"), ("crypto-user", "bob")))
 

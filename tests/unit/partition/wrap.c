@@ -333,7 +333,7 @@ END_TEST
 /*
  * A walk of random requests by two crypto users. The model knows of each key whether it may leave,
  * and whether under trusted keys only; what the HSM lets out must agree. It knows nothing of
- * material: what an unwrapped copy may do, the walk of tests/robust/templates.py looks at. This one
+ * material: what an unwrapped copy may do, the walk of tests/features/key/random_walk.py looks at. This one
  * asks the partition itself, which no client stands before, and takes thousands of steps to look
  * for a sequence that opens a way back from extractable=false, wrap-with-trusted or to trusted.
  */

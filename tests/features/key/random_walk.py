@@ -16,8 +16,8 @@ import random
 import key_rules
 import lab
 from asker import Asker
-from choosing import AES_MECHANISMS, CURVES, KINDS, RSA_MECHANISMS, UNSETTABLE, Choices
-from comparing import Difference, Witness, compare_replicas, judged
+from walk_choices import AES_MECHANISMS, CURVES, KINDS, RSA_MECHANISMS, UNSETTABLE, Choices
+from walk_checks import Difference, Witness, compare_replicas, judged
 from key_rules import USERS, Key, Material, Rules
 from lab import ADMIN, ALICE, BOB, LOGIN_ADMIN, LOGIN_ALICE, LOGIN_BOB, LabTest, lacks_openssl
 from openssl import OpenSsl

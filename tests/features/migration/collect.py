@@ -8,7 +8,7 @@ import pathlib
 import lab
 from lab import PASSWORD, LabTest
 
-COLLECT = pathlib.Path(__file__).resolve().parents[2] / "scripts" / "collect"
+COLLECT = pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect"
 ALICE, BOB = (f"crypto-user {name}:{PASSWORD}\n" for name in ("alice", "bob"))
 ADMIN = f"admin admin:{PASSWORD}\n"
 GENERATE = "key generate-symmetric aes --key-length-bytes 16 --label"

@@ -1,0 +1,41 @@
+# What a transcript cannot show of each feature. key/paging.py is the test key-paging.
+
+# Long tests do the same things many times, so the sanitizers leave them out.
+feature_tests = {
+  'apply/schema': [],
+  'audit/logs': [],
+  'cluster/faults': [],
+  'cluster/missed_changes': [],
+  'cluster/mutual_tls': ['long'],
+  'cluster/repairs': [],
+  'cluster/vanishing_hsms': [],
+  'config/renewal': [],
+  'key/capacity': ['long'],
+  'key/concurrent_changes': [],
+  'key/filters': [],
+  'key/paging': [],
+  'key/random_walk': ['long'],
+  'key/single_match': [],
+  'migration/collect': ['long'],
+  'migration/compare_fixes': ['long'],
+  'migration/compare_quoting': ['long'],
+  'migration/compare_walk': ['long'],
+  'migration/rehearsal': ['long'],
+  'migration/twin': ['long'],
+  'migration/twin_lists': ['long'],
+  'quorum/approval_expiry': [],
+  'quorum/bad_approvals': ['long'],
+  'quorum/single_admin_walk': ['long'],
+  'secrets/exposure': [],
+  'shell/escaping': [],
+  'shell/file_encodings': [],
+  'shell/outputs': [],
+  'user/lockout': ['long'],
+}
+# A sanitizer cannot be loaded after faketime.
+feature_tests += is_sanitized ? {} : {'cluster/dates': []}
+
+foreach script, suites : feature_tests
+  test(script.replace('/', '-').replace('_', '-'), python, args: files(script + '.py'), depends: tested, env: test_env,
+    suite: ['features', suites], timeout: 300, priority: 'long' in suites ? 10 : 0)
+endforeach
