@@ -6,3 +6,5 @@ add_test_setup('unsupervised')
 foreach name, script : {'runner': 'runner_test.py', 'undeclared-packages': 'undeclared.py'}
   test(name, python, args: ['-B', files(script)], suite: ['runner', 'long'], timeout: 120)
 endforeach
+
+test('check-features', python, args: [files('features.py'), meson.project_build_root()], suite: 'static')
