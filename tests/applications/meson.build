@@ -20,12 +20,21 @@ walk_env = base_env + {
 test('walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
   env: walk_env, suite: 'applications', timeout: 120)
 
-# A program that was built without a sanitizer cannot load a library that was built with one.
+# Python can load a sanitized library only after the sanitizer's own. It never frees all of its memory.
+preload = []
+has_asan = get_option('b_sanitize').contains('address')
+if has_asan
+  runtime = cc.get_id() == 'clang' ? 'libclang_rt.asan-@0@.so'.format(host_machine.cpu_family()) : 'libasan.so'
+  runtime = run_command(cc.cmd_array(), '-print-file-name=' + runtime, check: true).stdout().strip()
+  preload = ['LD_PRELOAD=' + runtime, 'LSAN_OPTIONS=detect_leaks=0']
+endif
+foreach name : has_asan or not is_sanitized ? ['mechanisms', 'sessions'] : []
+  test(name, find_program('env'), args: [preload, python.full_path(), files(name + '.py')],
+    depends: [programs, pkcs11_module], env: applications_env, suite: 'applications', timeout: 120)
+endforeach
+
+# Other programs that were built without a sanitizer cannot load the library.
 if not is_sanitized
-  foreach name : ['mechanisms', 'sessions']
-    test(name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
-      env: applications_env, suite: 'applications', timeout: 120)
-  endforeach
   foreach name : ['access', 'gnutls', 'java', 'nginx', 'openssl', 'osslsigncode', 'pkcs11-tool', 'python', 'ssh']
     test(name, bash, args: files(name + '.sh'), depends: [programs, pkcs11_module],
       env: applications_env, suite: 'applications', timeout: 120)

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Runs the linters: shellcheck on every shell script, mandoc on every man page, cppcheck on the C files. None
-of them may have anything to say.
+"""Runs one linter, which must find nothing. Every file gets every linter of its language, tests too. The files in
+unlinted.txt are older than the checks: of those, cppcheck reads the product's, and no other linter of C or Python any.
 
-usage: lint.py MAN_DIRECTORY
+usage: lint.py LINTER BUILD_DIRECTORY [FILE...]      (default: all files)
 """
 
-import glob
+import concurrent.futures
+import json
 import os
+import re
 import subprocess
 import sys
 
@@ -17,6 +19,17 @@ FUZZ_SEEDS = os.path.join(tree.ROOT, "tests", "fuzz", "seeds")
 CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
             "--enable=warning,performance,portability", "--error-exitcode=1",
             '-DLOCALHSM_VERSION="0"', "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
+TIDY = ["clang-tidy", "--quiet",
+        # It turns snprintf and fprintf into macros, which hide them from the checks.
+        "--extra-arg=-U_FORTIFY_SOURCE",
+        # Otherwise it prints the number of warnings in system headers.
+        "--extra-arg=-fno-caret-diagnostics",
+        # clang 14 refuses the build's value unless it is given another option, too.
+        "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
+# Other versions lay out the same code differently.
+FORMAT_VERSION = 14
+SKIPPED = 77
+OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if line and not line.startswith("#")}
 
 
 def shell_scripts():
@@ -32,27 +45,73 @@ def shell_scripts():
                     yield os.path.relpath(whole, tree.ROOT)
 
 
-def run(*command):
-    """The tool's words if it has any, or if it failed."""
+def newer(*endings):
+    return [path for path in tree.files(*endings, folders=(*tree.C_FOLDERS, "scripts")) if path not in OLDER]
+
+
+def major_version(tool):
+    return int(re.search(r"version (\d+)", subprocess.check_output([tool, "--version"], encoding="utf-8"))[1])
+
+
+# Each linter returns its command and its files.
+
+def clang_format(_build):
+    if major_version("clang-format") != FORMAT_VERSION:
+        print(f"it needs clang-format {FORMAT_VERSION}")
+        sys.exit(SKIPPED)
+    return ["clang-format", "--dry-run", "--Werror"], newer(".c", ".h")
+
+
+def clang_tidy(build):
+    with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as file:
+        compiled = {os.path.realpath(os.path.join(entry["directory"], entry["file"])) for entry in json.load(file)}
+    # Version 19 takes the function names of cert-err33-c for prefixes: `time` matches timer_delete.
+    workaround = ["--checks=-cert-err33-c"] if major_version("clang-tidy") == 19 else []
+    paths = [path for path in newer(".c") if os.path.join(tree.ROOT, path) in compiled]
+    return [*TIDY, *workaround, "-p", build], paths
+
+
+def cppcheck(_build):
+    includes = [f"-I{folder}" for folder in (*tree.INCLUDE_PATH, "tests/unit/fixtures")]
+    return CPPCHECK + includes, sorted({*tree.files(".c"), *newer(".c")})
+
+
+def flake8(_build):
+    # That file clears the environment before it imports boto3.
+    ignored = "--per-file-ignores=tests/aws/endpoint_case.py:E402"
+    return ["flake8", "--isolated", "--max-line-length=120", ignored], newer(".py")
+
+
+def mandoc(build):
+    return ["mandoc", "-T", "lint"], tree.files(".1", ".7", folders=[os.path.join(build, "man")])
+
+
+def shellcheck(_build):
+    return ["shellcheck", "--external-sources"], sorted(shell_scripts())
+
+
+LINTERS = {linter.__name__.replace("_", "-"): linter
+           for linter in (clang_format, clang_tidy, cppcheck, flake8, mandoc, shellcheck)}
+
+
+def findings(command):
     done = subprocess.run(command, cwd=tree.ROOT, capture_output=True, check=False, encoding="utf-8")
-    words = (done.stdout + done.stderr).strip()
-    if words or done.returncode:
-        yield f"{command[0]}:\n{words}"
+    return (done.stdout + done.stderr).strip() or (done.returncode and f"{command}: status {done.returncode}")
 
 
-def lint_pages(directory):
-    return run("mandoc", "-T", "lint", *sorted(glob.glob(f"{directory}/**/*.[17]", recursive=True)))
-
-
-def main(man_directory):
-    includes = [f"-I{folder}" for folder in tree.INCLUDE_PATH]
-    faults = list(run("shellcheck", "--external-sources", *sorted(shell_scripts())))
-    faults += lint_pages(man_directory)
-    faults += run(*CPPCHECK, *includes, "src", "cli")
-    for program in ("cloudhsm-cli", "configure", "localhsm"):
-        faults += run(*CPPCHECK, *includes, f"-Icommands/{program}", f"commands/{program}")
-    return tree.report(faults)
+def main(linter, build, *chosen):
+    command, paths = LINTERS[linter](os.path.abspath(build))
+    paths = [path for path in paths if not chosen or path in chosen]
+    faults = [f"unlinted.txt names {path}, which is not there" for path in sorted(OLDER)
+              if not os.path.exists(os.path.join(tree.ROOT, path))]
+    # clang-tidy's analyzer carries state from one file to the next.
+    size = 1 if linter == "clang-tidy" else 50
+    batches = [command + paths[at:at + size] for at in range(0, len(paths), size)]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        faults += filter(None, pool.map(findings, batches))
+    print(f"{linter} read {len(paths)} files")
+    return tree.report(faults if paths else [*faults, "it found no file"])
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]))
+    sys.exit(main(*sys.argv[1:]))

@@ -2,7 +2,7 @@
 """Checks with nm what each static library calls: the engine touches time, chance, the environment and
 the terminal only where it may, and each foreign library is called from one layer.
 
-usage: symbols.py FLOOR=LIBRARY.a...
+usage: symbols.py LIBRARY.a...
 """
 
 import re
@@ -34,8 +34,6 @@ ENGINE_FORBIDDEN = {
 }
 COMMANDS_FORBIDDEN = {name: ENGINE_FORBIDDEN[name] for name in ("the terminal", "chance",
                                                                "unbounded text")}
-ENGINE = ("base", "crypto", "json", "sqlite-driver", "store", "partition", "topology", "config", "client", "estate",
-          "key", "kms", "api", "lab", "compare", "twin", "report", "host", "server")
 
 # The host reads them for all other layers.
 HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()
@@ -54,8 +52,9 @@ def undefined_symbols(library):
         yield (member[1] if member else place), symbol.split("@")[0]
 
 
-def faults_of(layer, library):
-    forbidden = ENGINE_FORBIDDEN if layer in ENGINE else COMMANDS_FORBIDDEN
+def faults_of(library):
+    layer = re.search(r"lib([\w-]+)\.a$", library)[1]
+    forbidden = COMMANDS_FORBIDDEN if layer.startswith("commands-") else ENGINE_FORBIDDEN
     if layer == "host":
         forbidden = HOST_FORBIDDEN
     if layer == "cli":
@@ -65,16 +64,12 @@ def faults_of(layer, library):
             if re.fullmatch(pattern, symbol) and layer not in owners:
                 yield f"{layer}: {member}.c calls {symbol}, which belongs to {', '.join(owners)}"
         for what, pattern in forbidden.items():
-            if re.fullmatch(pattern, symbol) and (layer, member.removeprefix(layer + "_"), symbol) not in ALLOWED:
+            if re.fullmatch(pattern, symbol) and (layer, member, symbol) not in ALLOWED:
                 yield f"{layer}: {member}.c touches {what}: {symbol}"
 
 
-def main(words):
-    faults = []
-    for word in words:
-        layer, _, library = word.partition("=")
-        faults += faults_of(layer, library)
-    return tree.report(faults)
+def main(libraries):
+    return tree.report([fault for library in libraries for fault in faults_of(library)])
 
 
 if __name__ == "__main__":

@@ -3,6 +3,9 @@
 bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
 tests_java = has_java and not is_sanitized and import('fs').exists(bouncy_castle[1])
 if not tests_java
+  if not is_sanitized
+    test('jce-all', bash, args: ['-c', 'echo it needs a JDK and BouncyCastle; exit 77'], suite: 'applications')
+  endif
   subdir_done()
 endif
 

@@ -33,12 +33,30 @@ static bool take_curve(const struct json *value, void *place)
 #define EXPONENT_REASON "it must be " RSA_EXPONENT_TEXT
 
 #define AT(member) offsetof(struct key_members, member)
-#define KEY_TYPE_FIELD {"key-type", JSON_STRING, 0, JSON_NOWHERE}
-#define OWNER_FIELD {"owner", JSON_STRING, JSON_REQUIRED, AT(owner)}
-#define SHARED_FIELD {"shared-with", JSON_ARRAY, 0, AT(shared_with), .max = KEY_SHAREES_MAX}
-#define QUORUM_FIELD {"key-quorum-values", JSON_OBJECT, 0, AT(quorum)}
-#define LABEL_FIELD(name, half) {name, JSON_STRING, JSON_REQUIRED, AT(labels[half])}
-#define ATTRIBUTES_FIELD(name, half) {name, JSON_OBJECT, 0, AT(attributes[half])}
+#define KEY_TYPE_FIELD                                                                             \
+	{                                                                                          \
+		"key-type", JSON_STRING, 0, JSON_NOWHERE                                           \
+	}
+#define OWNER_FIELD                                                                                \
+	{                                                                                          \
+		"owner", JSON_STRING, JSON_REQUIRED, AT(owner)                                     \
+	}
+#define SHARED_FIELD                                                                               \
+	{                                                                                          \
+		"shared-with", JSON_ARRAY, 0, AT(shared_with), .max = KEY_SHAREES_MAX              \
+	}
+#define QUORUM_FIELD                                                                               \
+	{                                                                                          \
+		"key-quorum-values", JSON_OBJECT, 0, AT(quorum)                                    \
+	}
+#define LABEL_FIELD(name, half)                                                                    \
+	{                                                                                          \
+		name, JSON_STRING, JSON_REQUIRED, AT(labels[half])                                 \
+	}
+#define ATTRIBUTES_FIELD(name, half)                                                               \
+	{                                                                                          \
+		name, JSON_OBJECT, 0, AT(attributes[half])                                         \
+	}
 
 static const struct json_field aes_fields[] = {
     KEY_TYPE_FIELD,
