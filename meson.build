@@ -86,6 +86,13 @@ endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
 
+error_recorder = []
+if get_option('record-errors')
+  add_project_link_arguments('-Wl,--wrap=error_raise_list,--wrap=error_raisef', language: 'c')
+  error_recorder = static_library('record-errors', 'tests/runner/record-errors.c',
+    c_args: '-DRECORD_DIRECTORY="@0@"'.format(meson.project_build_root() / 'raised-errors'))
+endif
+
 subdir('src')
 subdir('cli')
 subdir('commands')

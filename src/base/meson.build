@@ -25,4 +25,4 @@ sources = files(
   'files/temporary.c',
   'files/write.c',
 )
-base = static_library('base', sources, dependencies: threads, kwargs: layer)
+base = static_library('base', sources, dependencies: threads, link_with: error_recorder, kwargs: layer)

@@ -1,0 +1,63 @@
+/*
+ * Records each error that is raised, as an entry of RECORD_DIRECTORY. With -Drecord-errors=true the
+ * linker puts these functions in front of those of base/error.c.
+ */
+#include "base/error.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define ARGUMENTS_MAX 8
+
+int real_raise(struct error *err, enum error_code code, ...) __asm__("__real_error_raise_list");
+int record_raise(struct error *err, enum error_code code, ...) __asm__("__wrap_error_raise_list");
+int real_raisef(struct error *err, enum error_code code, const char *format, ...) __asm__(
+    "__real_error_raisef");
+int record_raisef(struct error *err, enum error_code code, const char *format, ...) __asm__(
+    "__wrap_error_raisef") PRINTF_LIKE(3, 4);
+
+/* Bypasses the C library, where tests count calls and make them fail. */
+static void record(enum error_code code)
+{
+	char path[sizeof(RECORD_DIRECTORY) + 64];
+	int saved = errno;
+
+	/* That test raises errors only to read their texts. */
+	if (strcmp(program_invocation_short_name, "test-base-error") == 0)
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s", RECORD_DIRECTORY, error_name(code));
+	(void)syscall(SYS_symlinkat, program_invocation_short_name, AT_FDCWD, path);
+	errno = saved;
+}
+
+int record_raise(struct error *err, enum error_code code, ...)
+{
+	const char *words[ARGUMENTS_MAX] = {NULL};
+	va_list list;
+
+	va_start(list, code);
+	for (size_t i = 0; i < ARGUMENTS_MAX && (i == 0 || words[i - 1]); i++)
+		words[i] = va_arg(list, const char *);
+	va_end(list);
+	record(code);
+	return real_raise(err, code, words[0], words[1], words[2], words[3], words[4], words[5],
+	    words[6], words[7], (const char *)NULL);
+}
+
+int record_raisef(struct error *err, enum error_code code, const char *format, ...)
+{
+	char
+	    text[2 * ERROR_TEXT_MAX]; /* longer than an error's, so that error.c does the cutting */
+	va_list list;
+
+	va_start(list, format);
+	(void)vsnprintf(text, sizeof(text), format, list);
+	va_end(list);
+	record(code);
+	return real_raisef(err, code, "%s", text);
+}
