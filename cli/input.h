@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 /* The longest command in bytes, of a program with a line style and of others. */
-#define INPUT_LINES_MAX ((size_t)64 * 1024)
+#define INPUT_LINES_MAX ((size_t)256 * 1024) /* room for 64 KiB in hexadecimal */
 #define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;

@@ -71,8 +71,8 @@ class InputTest(lab.LabTest):
         for script in *scripts, "yes 'a \\' | key_mgmt_util":
             result = self.estate.shell(script, check=False)
             self.assertEqual(result.status, 1, script)
-            self.assertIn("the limit is 65536 bytes", result.stdout + result.stderr, script)
-        self.assertIn("alice", self.estate.run("key_mgmt_util", stdin="listUsers".ljust(65536), check=True).stdout)
+            self.assertIn("the limit is 262144 bytes", result.stdout + result.stderr, script)
+        self.assertIn("alice", self.estate.run("key_mgmt_util", stdin="listUsers".ljust(262144), check=True).stdout)
 
     def test_a_line_that_the_terminal_cuts_is_refused(self):
         with self.terminal("cloudhsm-cli", *LOGIN.split()) as terminal:
