@@ -154,7 +154,7 @@ static int ensure_open(struct application *application, struct error *err)
 
 bool application_note_result(struct application *application, int rc)
 {
-	if (rc != ERR_ESTATE_REPLACED)
+	if (rc != ERR_ESTATE_REPLACED && rc != ERR_ESTATE_CLOSED)
 		return false;
 	application->is_usable = false;
 	return true;

@@ -52,10 +52,7 @@ int sqlite_fail(struct db *db, int result, struct error *err)
 	int number = db->sqlite ? sqlite3_system_errno(db->sqlite) : 0;
 
 	if (!vfs_verify(&db->vfs))
-		return error_raisef(err, ERR_ESTATE_REPLACED,
-		    "The application has closed the files of the estate at %s, or has forked. "
-		    "Initialise the library again",
-		    db->home);
+		return error_raise(err, ERR_ESTATE_CLOSED, db->home);
 	switch (result & 0xff) {
 	case SQLITE_NOMEM:
 		return error_raise(err, ERR_MEMORY);
