@@ -41,12 +41,7 @@ add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,
 
 # With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
 has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
-unsanitized = {'override_options': ['b_sanitize=none']}
-if has_libfuzzer
-  coverage = 'inline-8bit-counters,pc-table,trace-cmp'
-  add_project_arguments('-fsanitize-coverage=' + coverage, language: 'c')
-  unsanitized += {'c_args': '-fno-sanitize-coverage=' + coverage}
-endif
+coverage = has_libfuzzer ? ['-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp'] : []
 
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
@@ -59,8 +54,6 @@ threads = dependency('threads')
 # Our headers are included by their paths: "base/error.h", "store/db.h", "commands/common/roles.h".
 root = meson.current_source_dir()
 add_project_arguments('-iquote' + root / 'include', '-iquote' + root / 'src', '-iquote' + root, language: 'c')
-# Otherwise a header such as time.h would hide the system's.
-layer = {'implicit_include_directories': false}
 
 # Each program and its folder in commands/. A program comes after those whose tables it uses.
 program_folders = [
@@ -85,6 +78,9 @@ foreach row : program_folders
 endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
+version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
+# What every layer is built with. An implicit directory would let our time.h hide the system's.
+layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
 
 error_recorder = []
 if get_option('record-errors')

@@ -1,7 +1,5 @@
 # The programs. Each folder sets `sources`, and `uses` for the libraries of other commands that it needs.
 
-version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
-
 subdir('common')
 subdir('sdk3')
 
@@ -13,7 +11,7 @@ foreach row : program_folders
   folder = row[1]
   if folder not in command_libraries
     subdir(folder)
-    command_libraries += {folder: static_library('commands-' + row[0], sources, c_args: version,
+    command_libraries += {folder: static_library('commands-' + row[0], sources,
       link_with: uses + [common], kwargs: layer)}
   endif
   tables += {row[0]: command_libraries[folder]}

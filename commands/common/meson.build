@@ -9,4 +9,4 @@ sources = files(
   'journal-entry.c',
   'naming.c',
 )
-common = static_library('commands-common', sources, c_args: version, kwargs: layer)
+common = static_library('commands-common', sources, kwargs: layer)

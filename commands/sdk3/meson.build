@@ -7,4 +7,4 @@ sources = files(
   'sdk3.c',
   'token.c',
 )
-sdk3 = static_library('commands-sdk3', sources, c_args: version, kwargs: layer)
+sdk3 = static_library('commands-sdk3', sources, kwargs: layer)

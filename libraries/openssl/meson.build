@@ -1,6 +1,6 @@
 # The engine and the provider for OpenSSL. It finds each as cloudhsm.so, in a directory for its kind.
 
-openssl_shared = static_library('openssl-shared', 'ec-guard.c', 'hsm.c', 'login.c', 'reference.c', dependencies: openssl)
+openssl_shared = static_library('openssl-shared', 'ec-guard.c', 'hsm.c', 'login.c', 'reference.c', dependencies: openssl, kwargs: layer)
 
 openssl_kinds = {
   'provider': ['ossl-modules', files('provider.c', 'provider-cipher.c', 'provider-decoder.c', 'provider-exchange.c',
@@ -17,7 +17,7 @@ foreach kind, parts : openssl_kinds
   name = 'cloudhsm_openssl_' + kind
   # Servers unload and load it when they read their configuration: its login and its fork handlers stay.
   openssl_modules += {kind: shared_module(name, parts[1],
-    c_args: version,
+    kwargs: layer,
     link_args: '-Wl,-z,nodelete',
     dependencies: [openssl, cc.find_library('dl', required: false), dependency('threads')],
     link_with: [openssl_shared] + engine,

@@ -11,4 +11,4 @@ sources = files(
   'machine.c',
   'program.c',
 )
-host = static_library('host', sources, c_args: client_prefix, kwargs: layer)
+host = static_library('host', sources, kwargs: layer)

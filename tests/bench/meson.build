@@ -3,9 +3,9 @@
 beside = executable('beside', 'beside.c',
   dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
     cc.find_library('dl', required: false), dependency('threads')],
-  kwargs: unsanitized)
+  override_options: ['b_sanitize=none'])
 
-requests = executable('requests', 'requests.c', kwargs: unsanitized)
+requests = executable('requests', 'requests.c', override_options: ['b_sanitize=none'])
 
 bench_env = base_env + {
   'LOCALHSM_TEST_BESIDE': beside.full_path(),

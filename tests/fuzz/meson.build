@@ -1,6 +1,6 @@
 # Fuzz targets: libFuzzer programs under clang's AddressSanitizer. In other builds they replay their seeds.
 
-see_fuzz = version + unit_fixtures
+see_fuzz = coverage + version + unit_fixtures
 fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 'replay.c', c_args: see_fuzz)
 json_mutator = static_library('json-mutator', 'mutate-json.c')
 

@@ -1,11 +1,11 @@
 # Programs of others judge: see README.md.
 
 # The strangers share nothing with the programs, so they are not instrumented as those are.
-evp = executable('evp', 'evp.c', dependencies: [openssl], kwargs: unsanitized)
+evp = executable('evp', 'evp.c', dependencies: [openssl], override_options: ['b_sanitize=none'])
 softhsm = executable('softhsm', 'softhsm.c',
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true),
     cc.find_library('dl', required: false)],
-  kwargs: unsanitized)
+  override_options: ['b_sanitize=none'])
 
 interop_env = base_env + {
   'LOCALHSM_TEST_EVP': evp.full_path(),
