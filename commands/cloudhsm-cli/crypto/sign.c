@@ -228,8 +228,8 @@ const struct command command_crypto_sign_ml_dsa = {
 	"DER. The public key is part of mu, so that a mu serves one key only. Either way makes "
 	"the same kind of signature.\n\n"
 	"HSMs of the type hsm2m.medium have ML-DSA, those in FIPS mode since 2026-09-01: see "
-	"localhsm-policy(7). localhsm takes OpenSSL 3.5 or newer for ML-DSA keys and signatures, "
-	"and says so where it finds an older one.\n\n" CRYPTO_SIGN_TEXT,
+	"localhsm-policy(7). localhsm needs OpenSSL 3.5 or newer for ML-DSA keys and signatures, "
+	"and says so if it finds an older one.\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
 };
 

@@ -164,8 +164,8 @@ const struct command command_crypto_verify_ed25519 = {
     .summary = "Verify a signature with the Ed25519 mechanism",
     .description =
 	"Verifies a signature with a public key of the curve ed25519 (Ed25519 of RFC 8032, "
-	"section 5.1, as FIPS 186-5 has it in section 7.7). The message may have 16000 bytes at "
-	"most, the signature has 64. A signature of ed25519ph does not hold here, even if the key "
+	"section 5.1, as in FIPS 186-5, section 7.7). The message may have 16000 bytes at "
+	"most, the signature has 64. An ed25519ph signature is not valid here, even if the key "
 	"is the same.\n\n"
 	"Only hsm2m.medium in NON_FIPS mode has Ed25519: see "
 	"localhsm-policy(7).\n\n" CRYPTO_VERIFY_TEXT,
@@ -214,8 +214,8 @@ const struct command command_crypto_verify_ml_dsa = {
 	"the message and this key, 64 bytes, as in crypto sign ml-dsa. It does not matter which "
 	"of the two the signature was made from.\n\n"
 	"HSMs of the type hsm2m.medium have ML-DSA, those in FIPS mode since 2026-09-01: see "
-	"localhsm-policy(7). localhsm takes OpenSSL 3.5 or newer for ML-DSA keys and signatures, "
-	"and says so where it finds an older one.\n\n" CRYPTO_VERIFY_TEXT,
+	"localhsm-policy(7). localhsm needs OpenSSL 3.5 or newer for ML-DSA keys and signatures, "
+	"and says so if it finds an older one.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
 };
 
@@ -234,7 +234,7 @@ const struct command command_crypto_verify_rsa_pkcs = {
     .description =
 	"Verifies a signature with an RSA public key (RSASSA-PKCS1-v1_5 of RFC 8017, section "
 	"8.2). The signature has the length of the modulus, as openssl dgst -sign writes it. The "
-	"hash function must be that which it was made with.\n\n"
+	"hash function must be the one used for signing.\n\n"
 	"With --data-type raw, the default, the data is the message and is hashed here. With "
 	"digest it is the DER DigestInfo of the hash (RFC 8017, section 9.2), as in crypto sign "
 	"rsa-pkcs.\n\n" CRYPTO_VERIFY_TEXT,

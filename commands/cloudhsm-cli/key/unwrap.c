@@ -254,11 +254,11 @@ static const struct option_spec rsa_options[] = {
 	.reply = &key_reply, .run = run
 
 static const struct example aes_gcm_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
 	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-copy --data-path "
 	"wrapped-gcm.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
 	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-sealed --data-path "
 	"wrapped-gcm.bin --attributes decrypt=true extractable=false"},
@@ -280,21 +280,21 @@ const struct command command_key_unwrap_aes_gcm = {
     .path = "key unwrap aes-gcm",
     .summary = "Unwrap a key with the AES-GCM mechanism",
     .description =
-	"Makes a key of what key wrap aes-gcm, or any other AES-GCM (NIST SP 800-38D) with an "
+	"Imports a key that key wrap aes-gcm, or any other AES-GCM (NIST SP 800-38D) with an "
 	"IV of 12 bytes, has encrypted under an AES key of the cluster: the ciphertext, "
 	"followed by the tag.\n\n"
 	"--tag-length-bits, --aad and --iv must be what they were when the key was wrapped; "
-	"key wrap aes-gcm answers the IV. The openssl command cannot encrypt with GCM; its "
+	"key wrap aes-gcm returns the IV. The openssl command cannot encrypt with GCM; its "
 	"library can.\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_AES_GCM, gcm_iv_options, aes_gcm_examples),
     .check = check_with_iv,
 };
 
 static const struct example aes_no_pad_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label data-copy "
 	"--data-path wrapped-no-pad.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-no-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -304,7 +304,7 @@ const struct command command_key_unwrap_aes_no_pad = {
     .path = "key unwrap aes-no-pad",
     .summary = "Unwrap a key with the AES-NO-PAD mechanism",
     .description =
-	"Makes a key of what key wrap aes-no-pad, or any other AES key wrap (RFC 3394, NIST SP "
+	"Imports a key that key wrap aes-no-pad, or any other AES key wrap (RFC 3394, NIST SP "
 	"800-38F KW), has wrapped under an AES key of the cluster.\n\n" OPENSSL_UNDER_AES
 	"  " OPENSSL_WRAP OPENSSL_KEY(
 	    "kek.bin") " -in key.bin -out wrapped-no-pad.bin\n\n" KEY_UNWRAP_TEXT,
@@ -313,10 +313,10 @@ const struct command command_key_unwrap_aes_no_pad = {
 };
 
 static const struct example aes_pkcs5_pad_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-copy --data-path wrapped-pkcs5-pad.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-pkcs5-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -326,7 +326,7 @@ const struct command command_key_unwrap_aes_pkcs5_pad = {
     .path = "key unwrap aes-pkcs5-pad",
     .summary = "Unwrap a key with the AES-PKCS5-PAD mechanism",
     .description =
-	"Makes a key of what key wrap aes-pkcs5-pad has wrapped under an AES key of the cluster: "
+	"Imports a key that key wrap aes-pkcs5-pad has wrapped under an AES key of the cluster: "
 	"AES key wrap (RFC 3394) of the key and 1 to 8 bytes of the padding of PKCS "
 	"#5.\n\n" OPENSSL_UNDER_AES "  { cat key.bin; printf '\\b\\b\\b\\b\\b\\b\\b\\b'; } |\n"
 	"    " OPENSSL_WRAP OPENSSL_KEY("kek.bin") " -out wrapped-pkcs5-pad.bin\n\n"
@@ -337,10 +337,10 @@ const struct command command_key_unwrap_aes_pkcs5_pad = {
 };
 
 static const struct example aes_zero_pad_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-copy --data-path wrapped-zero-pad.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-zero-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -350,7 +350,7 @@ const struct command command_key_unwrap_aes_zero_pad = {
     .path = "key unwrap aes-zero-pad",
     .summary = "Unwrap a key with the AES-ZERO-PAD mechanism",
     .description =
-	"Makes a key of what key wrap aes-zero-pad, or any other AES key wrap with padding (RFC "
+	"Imports a key that key wrap aes-zero-pad, or any other AES key wrap with padding (RFC "
 	"5649, NIST SP 800-38F KWP), has wrapped under an AES key of the "
 	"cluster.\n\n" OPENSSL_UNDER_AES "  " OPENSSL_WRAP_PAD OPENSSL_KEY(
 	    "kek.bin") " -in key.bin -out wrapped-zero-pad.bin\n\n" KEY_UNWRAP_TEXT,
@@ -359,10 +359,10 @@ const struct command command_key_unwrap_aes_zero_pad = {
 };
 
 static const struct example cloudhsm_aes_gcm_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
 	"--key-type-class aes --label data-copy --data-path wrapped-cloudhsm-gcm.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
 	"--key-type-class aes --label data-sealed --data-path wrapped-cloudhsm-gcm.bin "
 	"--attributes decrypt=true extractable=false"},
@@ -372,7 +372,7 @@ const struct command command_key_unwrap_cloudhsm_aes_gcm = {
     .path = "key unwrap cloudhsm-aes-gcm",
     .summary = "Unwrap a key with the CLOUDHSM-AES-GCM mechanism",
     .description =
-	"Makes a key of what key wrap cloudhsm-aes-gcm, or CKM_CLOUDHSM_AES_GCM of CloudHSM's "
+	"Imports a key that key wrap cloudhsm-aes-gcm, or CKM_CLOUDHSM_AES_GCM of CloudHSM's "
 	"PKCS #11 library, has encrypted under an AES key of the cluster: an IV of 12 bytes, "
 	"the ciphertext, followed by the tag.\n\n"
 	"--tag-length-bits and --aad must be what they were when the key was "
@@ -382,10 +382,10 @@ const struct command command_key_unwrap_cloudhsm_aes_gcm = {
 };
 
 static const struct example rsa_aes_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
 	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped.bin"},
-    {"The same, for a key that is to decrypt and can never be wrapped again",
+    {"The same, for a key that can decrypt and can never be wrapped again",
 	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
 	"mgf1-sha256 --key-type-class AES --label data-sealed --data-path wrapped.bin "
 	"--attributes decrypt=true extractable=false"},
@@ -395,7 +395,7 @@ const struct command command_key_unwrap_rsa_aes = {
     .path = "key unwrap rsa-aes",
     .summary = "Unwrap a key with the RSA-AES mechanism",
     .description =
-	"Makes a key of what key wrap rsa-aes, or any other maker of CKM_RSA_AES_KEY_WRAP, has "
+	"Imports a key that key wrap rsa-aes, or any other maker of CKM_RSA_AES_KEY_WRAP, has "
 	"wrapped under the public half of an RSA key of the cluster. The hash functions must be "
 	"those that it was wrapped with. The AES key in it may be one of 128, 192 or 256 "
 	"bits.\n\n" OPENSSL_UNDER_RSA "  openssl rand -out aes.bin 32\n" OPENSSL_OAEP(
@@ -409,7 +409,7 @@ const struct command command_key_unwrap_rsa_aes = {
 };
 
 static const struct example rsa_oaep_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap rsa-oaep --filter attr.label=unwrapping --hash-function sha256 --mgf "
 	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped-oaep.bin"},
 };
@@ -418,7 +418,7 @@ const struct command command_key_unwrap_rsa_oaep = {
     .path = "key unwrap rsa-oaep",
     .summary = "Unwrap a key with the RSA-OAEP mechanism",
     .description =
-	"Makes a key of one block of RSA-OAEP (RFC 8017, MGF1 of the same hash, empty label), "
+	"Imports a key from one block of RSA-OAEP (RFC 8017, MGF1 of the same hash, empty label), "
 	"such as key wrap rsa-oaep or openssl pkeyutl makes under the public half of an RSA key "
 	"of the cluster. The hash functions must be those that it was wrapped with.\n\n"
 	"This is how a key that was made elsewhere is brought in, 3DES keys of 24 bytes with "
@@ -429,7 +429,7 @@ const struct command command_key_unwrap_rsa_oaep = {
 };
 
 static const struct example rsa_pkcs_examples[] = {
-    {"Unwrap an AES key that lies in a file",
+    {"Unwrap an AES key from a file",
 	"key unwrap rsa-pkcs --filter attr.label=unwrapping --key-type-class aes --label "
 	"data-copy --data-path wrapped-pkcs.bin"},
 };
@@ -438,7 +438,7 @@ const struct command command_key_unwrap_rsa_pkcs = {
     .path = "key unwrap rsa-pkcs",
     .summary = "Unwrap a key with the RSA-PKCS mechanism",
     .description =
-	"Makes a key of one block of RSAES-PKCS1-v1_5 (RFC 8017, 7.2), such as key wrap "
+	"Imports a key from one block of RSAES-PKCS1-v1_5 (RFC 8017, 7.2), such as key wrap "
 	"rsa-pkcs or openssl pkeyutl makes under the public half of an RSA key of the "
 	"cluster. Clusters in FIPS mode have not permitted this since 2024: see "
 	"localhsm-policy(7), and use rsa-oaep there."

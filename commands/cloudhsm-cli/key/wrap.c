@@ -233,9 +233,9 @@ const struct command command_key_wrap_aes_gcm = {
 	"Encrypts a key under an AES key of the cluster with AES-GCM (NIST SP 800-38D). The "
 	"payload may be of any size.\n\n"
 	"The HSM makes a fresh IV of 12 bytes, which the answer has as iv: keep it with the "
-	"wrapped key, for key unwrap aes-gcm asks for it. The wrapped key is the ciphertext and "
-	"behind it the tag, of --tag-length-bits. What --aad says is authenticated along with it "
-	"and is no part of it: whoever unwraps the key must give the same.\n\n" KEY_WRAP_TEXT,
+	"wrapped key, because key unwrap aes-gcm needs it. The wrapped key is the ciphertext and "
+	"then the tag, of --tag-length-bits. The --aad value is authenticated along with it "
+	"but not included: to unwrap the key, you must give the same.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_AES_GCM, gcm_options, aes_gcm_examples),
     .reply = &key_wrap_iv_reply,
 };
@@ -325,8 +325,8 @@ const struct command command_key_wrap_cloudhsm_aes_gcm = {
 	"CKM_CLOUDHSM_AES_GCM of CloudHSM's PKCS #11 library does. The payload may be of any "
 	"size.\n\n"
 	"The wrapped key begins with a fresh IV of 12 bytes, which the HSM makes. The ciphertext "
-	"is behind it, and behind that the tag, of --tag-length-bits. What --aad says is "
-	"authenticated along with it and is no part of it: whoever unwraps the key must give the "
+	"follows, and then the tag, of --tag-length-bits. The --aad value is "
+	"authenticated along with it but not included: to unwrap the key, you must give the "
 	"same.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
     .reply = &key_wrap_reply,

@@ -15,9 +15,8 @@
 #define PROFILE_OPTION                                                                             \
 	{                                                                                          \
 		.name = "profile", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                \
-		.help =                                                                            \
-		    "Profile of AWS CLI's configuration that says region and output. Nothing is "  \
-		    "done with credentials: an estate is one account",                             \
+		.help = "Profile of AWS CLI's configuration that sets region and output. "         \
+			"Credentials are ignored: an estate is one account",                       \
 	}
 #define ENDPOINT_OPTION                                                                            \
 	{                                                                                          \
@@ -29,9 +28,8 @@
 	{                                                                                          \
 		.name = "cli-input-json", .type = OPTION_STRING, .metavar = "JSON",                \
 		.flags = OPTION_SUFFICES,                                                          \
-		.help =                                                                            \
-		    "Parameters by their names in the API, or file:// and the path of a file of "  \
-		    "them. A parameter that has an option, too, is the option's",                  \
+		.help = "Parameters by their names in the API, or file:// and the path of a file " \
+			"of them. Options override these parameters",                              \
 	}
 #define SKELETON_OPTION                                                                            \
 	{                                                                                          \

@@ -11,8 +11,8 @@ static const struct api_member describe_backups_members[] = {
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
     {"Filters", &shape_filters, false,
-	"Backups that are shown: backupIds, sourceBackupIds, clusterIds, states and neverExpires, "
-	"as in clusterIds=ID,ID,states=READY or, in JSON, {\"states\": [\"READY\"]}",
+	"Backups to show: backupIds, sourceBackupIds, clusterIds, states and neverExpires, as in "
+	"clusterIds=ID,ID,states=READY or, in JSON, {\"states\": [\"READY\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"Shared", &shape_flag, false,
 	"Show the backups that other accounts share. There are none: an estate is one account",
@@ -39,8 +39,8 @@ static const struct api_help describe_backups_help = {
     .description =
 	"Shows backups, the newest first. A backup is made when a cluster is activated; of an "
 	"active cluster every 24 hours by the clock of the estate, and whenever it is given an HSM "
-	"or loses one; and before each HSM that a migration replaces. Backups are purged when the "
-	"retention of their cluster says so, but for the last of each cluster, those that never "
+	"or loses one; and before each HSM that a migration replaces. Backups are purged after "
+	"their cluster's retention period, except the last of each cluster, those that never "
 	"expire, and copies from other regions. One that was purged is shown only when it is asked "
 	"for by its id or by the state DELETED.\n\n"
 	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one.",
@@ -91,8 +91,8 @@ static int describe_backups(
 
 static const struct api_member copy_backup_members[] = {
     {"DestinationRegion", &shape_text, true, "Region that gets the copy"},
-    {"BackupId", &shape_text, true, "Backup that is copied"},
-    TAG_LIST_MEMBER(false, "Tags of the copy, which else are those of the backup"),
+    {"BackupId", &shape_text, true, "Backup to copy"},
+    TAG_LIST_MEMBER(false, "Tags of the copy. The default is the tags of the backup"),
 };
 
 static const struct reply_node copy_fields[] = {
@@ -145,14 +145,13 @@ static int copy_backup(
 /* DeleteBackup, RestoreBackup, ModifyBackupAttributes */
 
 static const struct api_member delete_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup that is deleted"}};
+    {"BackupId", &shape_text, true, "Backup to delete"}};
 static const struct api_member restore_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup that is restored"}};
+    {"BackupId", &shape_text, true, "Backup to restore"}};
 static const struct api_member modify_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup that is changed"},
-    {"NeverExpires", &shape_flag, true,
-	"Keep the backup, whatever the retention of its cluster's backups is",
-	.negation_help = "Keep the backup for as long as that"},
+    {"BackupId", &shape_text, true, "Backup to change"},
+    {"NeverExpires", &shape_flag, true, "Keep the backup beyond its cluster's retention period",
+	.negation_help = "Keep the backup only for the retention period"},
 };
 
 static const struct reply_node one_backup[] = {
@@ -205,7 +204,7 @@ static const struct api_help modify_backup_help = {
     .summary = "Choose whether a backup expires",
     .description = "Chooses whether a backup is deleted when it is older than the retention of its "
 		   "cluster's backups allows.",
-    .examples = {{"Keep a backup for good",
+    .examples = {{"Keep a backup indefinitely",
 	"cloudhsmv2 modify-backup-attributes --backup-id <BACKUP_ID> --never-expires"}},
 };
 

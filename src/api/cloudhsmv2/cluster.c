@@ -33,24 +33,24 @@ static const struct api_member create_cluster_members[] = {
 	.default_text = "IPV4"},
     TAG_LIST_MEMBER(false, "Tags of the cluster"),
     {"Mode", &shape_mode, false,
-	"FIPS or NON_FIPS, for as long as the cluster lives. Required but for hsm1.medium, which "
-	"is FIPS"},
+	"FIPS or NON_FIPS; cannot be changed later. Required except for hsm1.medium, which is "
+	"FIPS"},
 };
 
 static const struct api_help create_cluster_help = {
     .summary = "Create a cluster",
-    .description =
-	"Creates a cluster without HSMs. Its mode is for ever, and its HSMs are in the zones of "
-	"its subnets. Each region of an estate has a VPC with three subnets, the same in every "
-	"estate; status --region shows them. Those of us-east-1 are subnet-0000000000000001a in "
-	"us-east-1a, subnet-0000000000000001b in us-east-1b and subnet-0000000000000001c in "
-	"us-east-1c.\n\n"
-	"A new cluster has to be given an HSM, initialised and activated. A cluster made from a "
-	"backup needs an HSM only: it has the users, keys and certificate of the cluster that the "
-	"backup was taken of, of which it is a clone. A backup keeps its mode, and its type of HSM "
-	"can only be replaced by a newer one; 3DES keys keep it from hsm2m.medium in FIPS mode.\n\n"
-	"On the real service there are no new clusters of hsm1.medium. Here there are, so that "
-	"leaving them can be rehearsed. If there is no estate, it is made.",
+    .description = "Creates a cluster without HSMs. Its mode cannot be changed, and its HSMs are "
+		   "in the zones of its subnets. Each region of an estate has a VPC with three "
+		   "subnets, the same in every estate; status --region shows them. Those of "
+		   "us-east-1 are subnet-0000000000000001a in us-east-1a, subnet-0000000000000001b "
+		   "in us-east-1b and subnet-0000000000000001c in us-east-1c.\n\n"
+		   "A new cluster has to be given an HSM, initialised and activated. A cluster "
+		   "made from a backup needs an HSM only: it has the users, keys and certificate "
+		   "of the cluster that the backup was taken of, of which it is a clone. A backup "
+		   "keeps its mode, and its type of HSM can only be replaced by a newer one; a "
+		   "backup with 3DES keys cannot be restored to hsm2m.medium in FIPS mode.\n\n"
+		   "On the real service there are no new clusters of hsm1.medium. localhsm allows "
+		   "them, so that you can rehearse a migration. If there is no estate, it is made.",
     .examples = {{"Create a cluster that can have HSMs in two zones",
 		     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
 		     "subnet-0000000000000001a subnet-0000000000000001b"},
@@ -90,7 +90,7 @@ static int create_cluster(
 /* InitializeCluster */
 
 static const struct api_member initialize_cluster_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster that is initialised"},
+    {"ClusterId", &shape_text, true, "Cluster to initialise"},
     {"SignedCert", &shape_text, true,
 	"Certificate for the cluster's CSR in PEM, or file:// and the path of one"},
     {"TrustAnchor", &shape_text, true,
@@ -136,8 +136,8 @@ static int initialize_cluster(
 
 static const struct api_member describe_clusters_members[] = {
     {"Filters", &shape_filters, false,
-	"Clusters that are shown: clusterIds, vpcIds and states, as in "
-	"clusterIds=ID,ID,states=ACTIVE or, in JSON, {\"states\": [\"ACTIVE\"]}",
+	"Clusters to show: clusterIds, vpcIds and states, as in clusterIds=ID,ID,states=ACTIVE or, "
+	"in JSON, {\"states\": [\"ACTIVE\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
@@ -202,13 +202,13 @@ static int describe_clusters(
 
 static const struct api_member modify_cluster_members[] = {
     {"HsmType", &shape_text, false,
-	"Type that the cluster's HSMs are replaced by: hsm2m.medium; or, to take that back, "
+	"Type that the cluster's HSMs are replaced by: hsm2m.medium; or, to roll back, "
 	"hsm1.medium"},
     {"BackupRetentionPolicy", &shape_retention, false,
 	"How long backups of the cluster are kept from now on: 7 to 379 days. In JSON, {\"Type\": "
 	"\"DAYS\", \"Value\": \"N\"}",
 	.metavar = "Type=DAYS,Value=N", .is_first_option = true},
-    {"ClusterId", &shape_text, true, "Cluster that is changed"},
+    {"ClusterId", &shape_text, true, "Cluster to change"},
 };
 
 static const struct api_help modify_cluster_help = {
@@ -220,14 +220,14 @@ static const struct api_help modify_cluster_help = {
 	"hold no 3DES keys. It is backed up, and its HSMs are replaced one after the other, half "
 	"an hour each with set lag realistic; they keep their addresses. Each new one holds what "
 	"all HSMs of the cluster held together, so that users whom one of them lacked keep their "
-	"keys. Meanwhile the cluster is in state MODIFY_IN_PROGRESS and in limited-write mode: "
-	"what would change users, token keys, quorums or trust anchors is refused, session keys "
-	"and everything that only reads or uses are not, and HSMs are neither added nor removed. "
-	"localhsm-permissions(7) says which is which.\n\n"
+	"keys. Meanwhile the cluster is in state MODIFY_IN_PROGRESS and in limited-write mode: you "
+	"cannot change users, token keys, quorums or trust anchors, or add or remove HSMs. You can "
+	"still read and use keys, and create session keys. localhsm-permissions(7) says which is "
+	"which.\n\n"
 	"Within 24 hours of the start, until the time that describe-clusters shows as "
-	"HsmTypeRollbackExpiration, --hsm-type hsm1.medium takes the type back, in the state "
+	"HsmTypeRollbackExpiration, --hsm-type hsm1.medium restores the old type, in the state "
 	"ROLLBACK_IN_PROGRESS and the same mode. The HSMs get what the first backup holds: users "
-	"and keys that came since are lost. If an HSM breaks or cannot be reached during the "
+	"and keys created since then are lost. If an HSM breaks or cannot be reached during the "
 	"migration, the rollback begins by itself, by way of PENDING_ROLLBACK.",
     .examples = {{"Keep the backups of a cluster for two weeks",
 	"cloudhsmv2 modify-cluster --cluster-id <CLUSTER_ID> --backup-retention-policy "
@@ -255,7 +255,7 @@ static int modify_cluster(
 /* DeleteCluster */
 
 static const struct api_member delete_cluster_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster that is deleted"}};
+    {"ClusterId", &shape_text, true, "Cluster to delete"}};
 
 static const struct api_help delete_cluster_help = {
     .summary = "Delete a cluster",

@@ -10,7 +10,7 @@ static const struct api_member create_hsm_members[] = {
     {"AvailabilityZone", &shape_text, true,
 	"Zone of the HSM: one in which the cluster has a subnet"},
     {"IpAddress", &shape_text, false,
-	"Address of the HSM, a free one of the zone's subnet. Left out, one is chosen"},
+	"A free address in the zone's subnet. By default, one is chosen"},
 };
 
 static const struct reply_node hsm_members[] = {{"Hsm", REPLY_OBJECT, 0, hsm_fields, HSM_FIELDS}};

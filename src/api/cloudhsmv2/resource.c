@@ -16,11 +16,11 @@ static const struct api_member list_tags_members[] = {
 };
 static const struct api_member tag_resource_members[] = {
     {"ResourceId", &shape_text, true, id_help},
-    TAG_LIST_MEMBER(true, "Tags that it gets"),
+    TAG_LIST_MEMBER(true, "Tags to add"),
 };
 static const struct api_member untag_resource_members[] = {
     {"ResourceId", &shape_text, true, id_help},
-    {"TagKeyList", &shape_texts, true, "Keys of the tags that it loses; words, or one JSON array",
+    {"TagKeyList", &shape_texts, true, "Keys of the tags to remove; words, or one JSON array",
 	.metavar = "KEY"},
 };
 
@@ -59,8 +59,8 @@ static int list_tags(
 
 static const struct api_help tag_resource_help = {
     .summary = "Tag a cluster or a backup",
-    .description = "Gives a cluster or a backup tags, of which it can have 50. A key that it has "
-		   "already gets the new value. Nothing is printed.",
+    .description = "Adds tags to a cluster or a backup, up to 50 in total. An existing key gets "
+		   "the new value. Nothing is printed.",
     .examples = {{"Tag a backup",
 	"cloudhsmv2 tag-resource --resource-id <BACKUP_ID> --tag-list Key=Team,Value=payments"}},
 };
@@ -80,9 +80,9 @@ static int tag_resource(struct estate *estate, const struct json *input,
 
 static const struct api_help untag_resource_help = {
     .summary = "Take tags off a cluster or a backup",
-    .description = "Takes the tags with these keys off a cluster or a backup. A key that it has "
-		   "not is passed over. Nothing is printed.",
-    .examples = {{"Take a tag off a cluster",
+    .description = "Removes the tags with these keys from a cluster or a backup. Unknown keys are "
+		   "ignored. Nothing is printed.",
+    .examples = {{"Remove a tag from a cluster",
 	"cloudhsmv2 untag-resource --resource-id <CLUSTER_ID> --tag-key-list Team"}},
 };
 
@@ -124,8 +124,8 @@ static const struct reply_node any_policy[] = {
 static const struct api_help put_resource_policy_help = {
     .summary = "Share a backup with other accounts",
     .description =
-	"Gives a backup a resource policy, in the place of the one that it may have. It says which "
-	"other accounts may see the backup (cloudhsm:DescribeBackups) and make clusters from it "
+	"Gives a backup a resource policy, replacing any existing one. It says which other "
+	"accounts may see the backup (cloudhsm:DescribeBackups) and make clusters from it "
 	"(cloudhsm:CreateCluster). The backup must be in state READY and be the account's own.\n\n"
 	"An estate is one account, and has no other to share with. The policy is checked, stored "
 	"as given, and shown by get-resource-policy, but it neither allows nor denies anything. It "
@@ -176,9 +176,9 @@ static int get_resource_policy(
 
 static const struct api_help delete_resource_policy_help = {
     .summary = "Stop sharing a backup",
-    .description = "Deletes the resource policy of a backup, and shows it a last time. Clusters "
-		   "that were made from the backup stay. For a backup that has none it does "
-		   "nothing, and shows no Policy.",
+    .description = "Deletes the resource policy of a backup, and prints the deleted policy. "
+		   "Clusters that were made from the backup stay. For a backup that has none it "
+		   "does nothing, and shows no Policy.",
     .examples = {{"Stop sharing a backup",
 	"cloudhsmv2 delete-resource-policy --resource-arn "
 	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},
