@@ -82,6 +82,7 @@ static const struct reply_node *place(
 	bool root = reply->depth == 0;
 	const struct reply_node *node;
 
+	reply->writer.observe = NULL; /* or it would check this value again */
 	if (reply->error.code != ERR_OK)
 		return NULL;
 	node = declared_node(reply, name);
@@ -95,32 +96,35 @@ static const struct reply_node *place(
 	return node;
 }
 
-static void open_level(struct reply *reply, const char *name, enum reply_type type)
+static bool open_level(
+    struct reply *reply, const char *name, enum reply_type type, const char **written)
 {
-	const char *written;
-	const struct reply_node *node = place(reply, name, type, &written);
+	const struct reply_node *node = place(reply, name, type, written);
 
 	if (!node)
-		return;
+		return false;
 	if (reply->depth == ANSWER_DEPTH) {
 		fault(reply, "nests too deeply at the field", name);
-		return;
+		return false;
 	}
 	reply->levels[reply->depth++] = (struct answer_level){.node = node};
-	if (type == REPLY_ARRAY)
-		json_write_array(&reply->writer, written);
-	else
-		json_write_object(&reply->writer, written);
+	return true;
 }
 
 void reply_object(struct reply *reply, const char *name)
 {
-	open_level(reply, name, REPLY_OBJECT);
+	const char *written;
+
+	if (open_level(reply, name, REPLY_OBJECT, &written))
+		json_write_object(&reply->writer, written);
 }
 
 void reply_array(struct reply *reply, const char *name)
 {
-	open_level(reply, name, REPLY_ARRAY);
+	const char *written;
+
+	if (open_level(reply, name, REPLY_ARRAY, &written))
+		json_write_array(&reply->writer, written);
 }
 
 void reply_long_array(struct reply *reply, const char *name)
@@ -129,15 +133,15 @@ void reply_long_array(struct reply *reply, const char *name)
 	reply->flows = reply->envelope && reply->pour;
 }
 
-void reply_end(struct reply *reply)
+static bool close_level(struct reply *reply)
 {
 	struct answer_level *level;
 
 	if (reply->error.code != ERR_OK)
-		return;
+		return false;
 	if (reply->depth == 0) {
 		fault(reply, "is closed once too often", NULL);
-		return;
+		return false;
 	}
 	level = &reply->levels[reply->depth - 1];
 	for (; level->node->type == REPLY_OBJECT && level->next < level->node->n_children;
@@ -146,10 +150,18 @@ void reply_end(struct reply *reply)
 
 		if ((child->flags & REPLY_OPTIONAL) == 0) {
 			fault(reply, "lacks the field", child->name);
-			return;
+			return false;
 		}
 	}
 	reply->depth--;
+	return true;
+}
+
+void reply_end(struct reply *reply)
+{
+	reply->writer.observe = NULL;
+	if (!close_level(reply))
+		return;
 	json_write_end(&reply->writer);
 	if (reply->flows && reply->body.len >= PIECE && !bytes_failed(&reply->body))
 		reply->pour(reply);
@@ -244,14 +256,25 @@ void reply_json(struct reply *reply, const char *name, const struct json *value)
 		json_write_value(&reply->writer, written, value);
 }
 
+static void check_member(void *observer, const char *name, char first)
+{
+	struct reply *reply = observer;
+	enum reply_type literal = first == 't' || first == 'f' ? REPLY_BOOL : REPLY_NUMBER;
+	const char *written;
+
+	if (first == 0)
+		close_level(reply);
+	else if (first == '{' || first == '[')
+		open_level(reply, name, first == '{' ? REPLY_OBJECT : REPLY_ARRAY, &written);
+	else
+		place(reply, name, first == '"' ? REPLY_STRING : literal, &written);
+	reply->writer.observe = check_member;
+}
+
 struct json_writer *reply_members(struct reply *reply)
 {
-	struct answer_level *level = reply->depth > 0 ? &reply->levels[reply->depth - 1] : NULL;
-
-	for (size_t i = 0; level && i < level->node->n_children; i++) {
-		if (i >= level->next && (level->node->children[i].flags & REPLY_OPTIONAL) == 0)
-			level->next = i + 1;
-	}
+	reply->writer.observe = check_member;
+	reply->writer.observer = reply;
 	return &reply->writer;
 }
 

@@ -38,8 +38,8 @@ void reply_decimal(struct reply *reply, const char *name, int64_t millionths); /
 void reply_bool(struct reply *reply, const char *name, bool value);
 void reply_json(struct reply *reply, const char *name, const struct json *value);
 /*
- * For a function of the engine that writes into the open object or array. It must write all
- * required members; they are not checked against the declared tree.
+ * For a function of the engine that writes into the open object or array. What it writes is
+ * checked against the declared tree. The writer is valid until the next reply_* call.
  */
 struct json_writer *reply_members(struct reply *reply);
 

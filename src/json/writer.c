@@ -136,8 +136,15 @@ static void open_container(struct json_writer *writer, const char *name, char op
 	writer->closers[writer->depth - 1] = closer;
 }
 
+static void notify(const struct json_writer *writer, const char *name, char first)
+{
+	if (writer->observe)
+		writer->observe(writer->observer, name, first);
+}
+
 void json_write_object(struct json_writer *writer, const char *name)
 {
+	notify(writer, name, '{');
 	if (writer->out)
 		open_container(writer, name, '{', '}');
 	else
@@ -146,6 +153,7 @@ void json_write_object(struct json_writer *writer, const char *name)
 
 void json_write_array(struct json_writer *writer, const char *name)
 {
+	notify(writer, name, '[');
 	if (writer->out)
 		open_container(writer, name, '[', ']');
 	else
@@ -154,6 +162,7 @@ void json_write_array(struct json_writer *writer, const char *name)
 
 void json_write_end(struct json_writer *writer)
 {
+	notify(writer, NULL, 0);
 	if (writer->depth == 0)
 		return;
 	writer->depth--;
@@ -166,6 +175,7 @@ void json_write_end(struct json_writer *writer)
 
 void json_write_string(struct json_writer *writer, const char *name, const char *value, size_t len)
 {
+	notify(writer, name, '"');
 	if (!writer->out) {
 		builder_add_text(writer, name, value, len);
 		return;
@@ -186,6 +196,7 @@ void json_write_bool(struct json_writer *writer, const char *name, bool value)
 
 void json_write_raw(struct json_writer *writer, const char *name, const char *literal)
 {
+	notify(writer, name, literal[0]);
 	if (!writer->out) {
 		builder_add_literal(writer, name, literal);
 		return;

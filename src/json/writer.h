@@ -24,6 +24,9 @@ struct json_writer {
 	char closers[JSON_WRITER_DEPTH];
 	struct json *tree, *open[JSON_WRITER_DEPTH];
 	bool failed; /* there is no tree: memory ran out, or it is too deep */
+	/* Optional. Gets the first character of each value, and 0 at the end of a container. */
+	void (*observe)(void *observer, const char *name, char first);
+	void *observer;
 };
 
 void json_writer_init(struct json_writer *writer, struct bytes *out, unsigned indent);
