@@ -149,11 +149,11 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 {
 	/* The next snapshot may bring unknown clusters back. */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
+	/* A deleted cluster stays: a script removes it next, as it would on the service. */
+	bool may_drop = has_unknown_cluster(lab) ? drops_unknown : !is_gone(lab, lab->config, 0);
 	int rc = 0;
 
-	/* A deleted cluster stays: a script removes it next, as it would on the service. */
-	if (drops_unknown && has_unknown_cluster(lab) &&
-	    is_config_stale(lab, renewal, lab->config)) {
+	if (may_drop && is_config_stale(lab, renewal, lab->config)) {
 		while (rc == 0 && !config_is_template(lab->config))
 			rc = config_remove_cluster_at(lab->config, 0, err);
 	}
