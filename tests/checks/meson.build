@@ -12,6 +12,7 @@ foreach name, arguments : {
   'headers': cc.cmd_array(),
   'includes': [],
   'openssl_4': cc.cmd_array(),
+  'raised_errors': meson.project_build_root(),
   'sources': [],
   'symbols': libraries,
 }

@@ -34,6 +34,4 @@ test('misplaced-passwords', python, args: files('misplaced_passwords.py'),
   depends: judged, env: table_env, suite: 'table', timeout: 180)
 test('coverage', python, args: files('transcripts.py'),
   depends: judged, env: table_env, suite: 'table')
-test('errors', python, args: files('errors.py'),
-  depends: judged, env: table_env, suite: 'table')
 test('key-rows', python, args: files('key_rows.py'), suite: ['table', 'quick'])

@@ -1,0 +1,30 @@
+#!/usr/bin/env python3
+"""Checks that the tests raise every error of errors.def. It reads what tests/runner/record-errors.c wrote during the
+last whole run of scripts/test.
+
+usage: raised_errors.py BUILD_DIRECTORY
+"""
+
+import os
+import re
+import sys
+
+import lint
+import tree
+
+# Their tests need root, or an OpenSSL without ML-DSA.
+OPTIONAL = {"ACCESS", "LIBRARY", "SUDO_DROPPED"}
+
+
+def main(build):
+    record = os.path.join(build, "raised-errors")
+    if not os.path.exists(os.path.join(record, "complete")):
+        print("it needs a whole run of `sh scripts/test` first")
+        return lint.SKIPPED
+    names = set(re.findall(r"^(?:ERROR|GUESS)\(\d+, (\w+),", tree.read("include/base/errors.def"), re.M))
+    assert OPTIONAL <= names
+    return tree.report([f"no test raises ERR_{name}" for name in sorted(names - OPTIONAL - set(os.listdir(record)))])
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]))
