@@ -10,6 +10,8 @@ import struct
 import termios
 import time
 
+LSAN_OPTIONS = f'print_suppressions=0:suppressions="{os.path.dirname(os.path.abspath(__file__))}/terminal-leaks.txt"'
+
 
 class Timeout(AssertionError):
     pass
@@ -33,7 +35,7 @@ class Terminal:
             if is_sized:
                 fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
             os.execvpe(command[0], command, {"TERM": "xterm", **env, "LINES": str(rows),
-                                             "COLUMNS": str(columns)})
+                                             "COLUMNS": str(columns), "LSAN_OPTIONS": LSAN_OPTIONS})
 
     def __enter__(self):
         return self
