@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# osslsigncode signs a script of PowerShell. Debian 12 has it among its backports alone.
+# osslsigncode signs a Windows cabinet file.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
@@ -12,9 +12,14 @@ openssl_config
 openssl req -new -x509 -days 30 -engine pkcs11 -keyform engine -key 'pkcs11:token=hsm1;object=web;type=private' \
 	-subj /CN=signer -addext extendedKeyUsage=codeSigning -out web.pem 2>/dev/null
 unset OPENSSL_CONF
-printf 'Write-Host 1\r\n' >in.ps1
-engine=$(openssl version -e | cut -d'"' -f2)/pkcs11.so
-osslsigncode sign -pkcs11engine "$engine" -pkcs11module "$MODULE" -certs web.pem \
-	-key 'pkcs11:token=hsm1;object=web;type=private' -pass "$PIN" -h sha256 -in in.ps1 -out out.ps1 >sign.log 2>&1 ||
+# A cabinet with one file: the header, the folder, the file and its data.
+python3 - >in.cab <<'END'
+import struct, sys
+sys.stdout.buffer.write(struct.pack("<4s5I2B5H", b"MSCF", 0, 72, 0, 44, 0, 3, 1, 1, 1, 0, 0, 0) +
+                        struct.pack("<I2H", 62, 1, 0) + struct.pack("<2I4H2s", 2, 0, 0, 0, 0, 0, b"a") +
+                        struct.pack("<I2H2s", 0, 2, 2, b"hi"))
+END
+osslsigncode sign -pkcs11module "$MODULE" -certs web.pem \
+	-key 'pkcs11:token=hsm1;object=web;type=private' -pass "$PIN" -h sha256 -in in.cab -out out.cab >sign.log 2>&1 ||
 	fail "$(cat sign.log)"
-osslsigncode verify -CAfile web.pem -in out.ps1 >verify.log 2>&1 || fail "$(cat verify.log)"
+osslsigncode verify -CAfile web.pem -in out.cab >verify.log 2>&1 || fail "$(cat verify.log)"
