@@ -41,6 +41,8 @@ static const struct {
     {ERR_KMS_CLUSTER_HSMS, "CloudHsmClusterInvalidConfigurationException"},
     {ERR_KMS_CLUSTER_UNRELATED, "CloudHsmClusterNotRelatedException"},
     {ERR_KMS_TRUST_ANCHOR, "IncorrectTrustAnchorException"},
+    {ERR_KMS_ARN, "InvalidArnException"},
+    {ERR_KMS_GRANT_TOKEN, "InvalidGrantTokenException"},
 };
 
 static const char *exception_name(enum error_code code)
