@@ -44,9 +44,12 @@ if tests_java
 endif
 
 # AWS CLI must not find a way out.
-test('page-aws', find_program('sh'),
-  args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('used_home.py'), 'docs/aws' + '.md', '0', 'bash'],
-  depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
+foreach page : ['aws', 'kms']
+  test('page-' + page, find_program('sh'),
+    args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('used_home.py'),
+      'docs' / page + '.md', '0', 'bash'],
+    depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
+endforeach
 
 test('count-of-guesses', python, args: files('guesses.py'), depends: tested, env: base_env, suite: 'table')
 
