@@ -23,7 +23,7 @@ struct json;
 /* Credentials are not checked: every call is made by this IAM user of the estate's account. */
 #define API_USER_NAME "admin"
 #define API_USER_ID "AIDACKCEVSQ6C2EXAMPLE"
-#define API_USER_ARN "arn:aws:iam::" ESTATE_ACCOUNT ":user/" API_USER_NAME
+#define API_USER_RESOURCE "user/" API_USER_NAME /* of its ARN */
 
 /* Who calls, and whom. */
 struct api_caller {

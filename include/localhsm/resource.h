@@ -7,14 +7,17 @@
 
 #include "base/attributes.h"
 #include "localhsm/estate.h"
+#include "base/arn.h"
 
 #include <stddef.h>
 #include <stdint.h>
 
 struct error;
 
-/* The number of the account that owns all that an estate has: the one of AWS's documentation. */
+/* The account that owns an estate's resources until the setting account-id names another one. */
 #define ESTATE_ACCOUNT "111122223333"
+MUST_CHECK int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct error *err);
+
 #define RESOURCE_TAGS_MAX 50
 #define RESOURCE_POLICY_MAX 20000 /* characters */
 

@@ -67,13 +67,16 @@ static void put_members(struct json_writer *writer, const char *name, const stru
 		json_write_raw(writer, name, "null");
 }
 
-static void put_identity(struct json_writer *writer)
+static void put_identity(struct json_writer *writer, const char *region, const char *account)
 {
+	char user[ARN_IAM_SIZE];
+
+	arn_format_iam(region, account, API_USER_RESOURCE, user);
 	json_write_object(writer, "userIdentity");
 	json_write_text(writer, "type", "IAMUser");
 	json_write_text(writer, "principalId", API_USER_ID);
-	json_write_text(writer, "arn", API_USER_ARN);
-	json_write_text(writer, "accountId", ESTATE_ACCOUNT);
+	json_write_text(writer, "arn", user);
+	json_write_text(writer, "accountId", account);
 	json_write_text(writer, "accessKeyId", "AKIAIOSFODNN7EXAMPLE");
 	json_write_text(writer, "userName", API_USER_NAME);
 	json_write_end(writer);
@@ -125,12 +128,12 @@ static void put_outcome(struct json_writer *writer, const struct trail_call *cal
 	redaction_done(&redaction);
 }
 
-static void put_kind(struct json_writer *writer, const struct trail_call *call)
+static void put_kind(struct json_writer *writer, const struct trail_call *call, const char *account)
 {
 	json_write_bool(writer, "readOnly", call->operation->is_read_only);
 	json_write_text(writer, "eventType", "AwsApiCall");
 	json_write_bool(writer, "managementEvent", true);
-	json_write_text(writer, "recipientAccountId", ESTATE_ACCOUNT);
+	json_write_text(writer, "recipientAccountId", account);
 	json_write_text(writer, "eventCategory", "Management");
 }
 
@@ -139,12 +142,15 @@ static int make_record(
 {
 	const struct ports *ports = store_ports(estate_store(estate));
 	struct json_writer writer;
-	int rc;
+	char account[ACCOUNT_SIZE];
+	int rc = estate_account(estate, account, err);
 
+	if (rc != 0)
+		return rc;
 	json_writer_init(&writer, record, 0);
 	json_write_object(&writer, NULL);
 	json_write_text(&writer, "eventVersion", "1.09");
-	put_identity(&writer);
+	put_identity(&writer, estate_chosen_region(estate), account);
 	put_time(&writer, estate_now(estate));
 	put_call(&writer, call);
 	json_write_text(&writer, "awsRegion", estate_chosen_region(estate));
@@ -154,14 +160,14 @@ static int make_record(
 	rc = put_uuid(&writer, "requestID", call->caller->request_id, ports, err);
 	if (rc == 0)
 		rc = put_uuid(&writer, "eventID", NULL, ports, err);
-	put_kind(&writer, call);
+	put_kind(&writer, call, account);
 	json_write_end(&writer);
 	return rc == 0 && bytes_failed(record) ? error_raise(err, ERR_MEMORY) : rc;
 }
 
 /* A call that changed nothing may lose its record with the machine's power, or to a crowd. */
 static int write_record(
-    struct estate *estate, const struct trail_call *call, const char *record, struct error *err)
+    struct estate *estate, const struct trail_call *call, struct bytes *record, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	bool changes = call->answer && !call->operation->is_read_only;
@@ -170,7 +176,9 @@ static int write_record(
 
 	if (rc != 0)
 		return rc;
-	rc = store_api_call_add(store, estate_chosen_region(estate), record, err);
+	rc = make_record(estate, call, record, err);
+	if (rc == 0)
+		rc = store_api_call_add(store, estate_chosen_region(estate), bytes_text(record), err);
 	if (rc == 0)
 		rc = store_api_call_purge(
 		    store, store_now(store) - API_LOG_DAYS * USEC_PER_DAY, err);
@@ -187,8 +195,7 @@ void trail_add(struct estate *estate, const struct trail_call *call)
 	struct error ignored = ERROR_INIT;
 	struct bytes record = BYTES_INIT;
 
-	if (make_record(estate, call, &record, &ignored) != 0 ||
-	    write_record(estate, call, bytes_text(&record), &ignored) != 0)
+	if (write_record(estate, call, &record, &ignored) != 0)
 		ports_log(store_ports(estate_store(estate)), LOG_LEVEL_WARN, "api",
 		    "%s is not recorded: %s", call->operation->name, ignored.text);
 	bytes_done(&record);

@@ -1,6 +1,7 @@
 # Errors, secrets, buffers, files and ports. Uses only libc.
 
 sources = files(
+  'arn.c',
   'array.c',
   'bytes.c',
   'copy.c',
@@ -15,6 +16,7 @@ sources = files(
   'ports.c',
   'quoted.c',
   'redact.c',
+  'region.c',
   'secret.c',
   'source.c',
   'time.c',

@@ -18,13 +18,11 @@ static int delete_as_kms(struct partition *partition, const struct kms_key *key,
 {
 	struct partition_session session = {.username = KMS_USER, .role = ROLE_CRYPTO_USER};
 	struct key_object stored;
-	char arn[KMS_ARN_SIZE];
 	int rc = partition_key_load(partition, &session, key->handle, &stored, err);
 
 	if (rc != 0)
 		return rc;
-	kms_arn(key, arn);
-	if (strcmp(stored.view.label, arn) == 0)
+	if (kms_is_arn_of(key, stored.view.label))
 		rc = partition_key_delete(partition, &session, key->handle, err);
 	key_object_done(&stored);
 	return rc;

@@ -371,8 +371,8 @@ MUST_CHECK int estate_purge_backup(
     struct estate *estate, struct backup_row *row, struct error *err);
 
 /* backup/list.c: except for its tags, which are none */
-void estate_view_backup(
-    struct estate *estate, const struct backup_row *row, struct backup_view *view);
+MUST_CHECK int estate_view_backup(struct estate *estate, const struct backup_row *row,
+    struct backup_view *view, struct error *err);
 
 /* backup/change.c: ERR_API_NOT_FOUND for one that is not of the chosen region, or gone */
 MUST_CHECK int estate_find_backup(

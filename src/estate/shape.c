@@ -18,10 +18,12 @@ struct shape_rule {
 
 #define WORDS(...) {.words = (const char *const[]){__VA_ARGS__, NULL}}
 #define ID_TAIL "[2-7a-zA-Z]{11,16}"
-#define ARN_HEAD                                                                                   \
-	"arn:aws(-(us-gov))?:cloudhsm:([a-z]{2}(-(gov|isob|iso))?-"                                \
+#define ARN_HEAD(partitions) \
+	"arn:aws(-(" partitions "))?:cloudhsm:([a-z]{2}(-(gov|isob|iso))?-"                                \
 	"(east|west|north|south|central){1,2}-[0-9]{1}):[0-9]{12}:backup/"
-#define BACKUP_ARN_HEAD "(" ARN_HEAD ")?"
+/* The model leaves out China, where backups have ARNs too. */
+#define MODEL_ARN_HEAD ARN_HEAD("us-gov")
+#define ANY_ARN_HEAD ARN_HEAD("us-gov|cn")
 
 static const struct shape_rule rules[] = {
     [SHAPE_CLUSTER_ID] = {"cluster-" ID_TAIL, "^cluster-" ID_TAIL "$"},
@@ -29,8 +31,8 @@ static const struct shape_rule rules[] = {
     [SHAPE_BACKUP_ID] = {"backup-" ID_TAIL, "^backup-" ID_TAIL "$"},
     [SHAPE_REGION] = {"[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-\\d",
 	"^[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-[0-9]$"},
-    [SHAPE_BACKUP_ARN] = {"^" BACKUP_ARN_HEAD "backup-" ID_TAIL,
-	"^" BACKUP_ARN_HEAD "backup-" ID_TAIL "$"},
+    [SHAPE_BACKUP_ARN] = {"^(" MODEL_ARN_HEAD ")?backup-" ID_TAIL,
+	"^(" ANY_ARN_HEAD ")?backup-" ID_TAIL "$"},
     [SHAPE_ENI_ID] = {"eni-[0-9a-fA-F]{8,17}", "^eni-[0-9a-fA-F]{8,17}$"},
     [SHAPE_SUBNET_ID] = {"subnet-[0-9a-fA-F]{8,17}", "^subnet-[0-9a-fA-F]{8,17}$"},
     [SHAPE_ZONE] = {"[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-\\d[a-z]",
@@ -58,7 +60,8 @@ static const struct shape_rule rules[] = {
 	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 0, 256},
     [SHAPE_NEXT_TOKEN] = {".*", "^.*$", 0, 256},
     [SHAPE_RESOURCE_ID] = {"(?:cluster|backup)-" ID_TAIL, "^(cluster|backup)-" ID_TAIL "$"},
-    [SHAPE_RESOURCE_ARN] = {"^" ARN_HEAD "backup-" ID_TAIL "$", "^" ARN_HEAD "backup-" ID_TAIL "$"},
+    [SHAPE_RESOURCE_ARN] = {"^" MODEL_ARN_HEAD "backup-" ID_TAIL "$",
+	"^" ANY_ARN_HEAD "backup-" ID_TAIL "$"},
     [SHAPE_RESOURCE_POLICY] = {".*", "", 1, 20000},
 };
 

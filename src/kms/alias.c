@@ -3,14 +3,14 @@
 
 #include "base/error.h"
 #include "base/validation.h"
-#include "localhsm/resource.h"
 #include "store/rows/kms.h"
+#include "store/account.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PATTERN "^[a-zA-Z0-9:/_-]+$"
-#define ARN KMS_ARN_START "%s:" ESTATE_ACCOUNT ":%s"
 
 int kms_alias_check_name(const char *name, struct error *err)
 {
@@ -38,14 +38,25 @@ static int decode(const struct kms_row *row, void *item, struct error *err UNUSE
 
 	*alias = (struct kms_alias){.number = row->number, .key = row->owner};
 	(void)snprintf(alias->name, sizeof(alias->name), "%s", row->name);
-	(void)snprintf(alias->arn, sizeof(alias->arn), ARN, row->region, row->name);
 	bytes_reader_init(&reader, row->record.data, row->record.len);
 	alias->created = (int64_t)bytes_read_u64(&reader);
 	alias->updated = (int64_t)bytes_read_u64(&reader);
 	return 0;
 }
 
-/* The number of the alias is 0 if there is none. */
+static int write_arn(struct store *store, const char *region, const char *name,
+    struct kms_alias *alias, struct error *err)
+{
+	char account[ACCOUNT_SIZE];
+	int rc = store_account(store, account, err);
+
+	if (rc == 0)
+		arn_format(&(struct arn_scope){"kms", region, account}, "", name, alias->arn,
+		    sizeof(alias->arn));
+	return rc;
+}
+
+/* If there is no such alias, it has its ARN and the number 0. */
 static int get(struct store *store, const char *region, const char *name, struct kms_alias *alias,
     struct error *err)
 {
@@ -54,16 +65,16 @@ static int get(struct store *store, const char *region, const char *name, struct
 	int rc = store_kms_get(store, KMS_ALIAS, region, name, &row, &found, err);
 
 	*alias = (struct kms_alias){.number = 0};
-	if (rc != 0 || !found)
-		return rc;
-	rc = decode(&row, alias, err);
-	kms_row_done(&row);
-	return rc;
+	if (rc == 0 && found) {
+		rc = decode(&row, alias, err);
+		kms_row_done(&row);
+	}
+	return rc == 0 ? write_arn(store, region, name, alias, err) : rc;
 }
 
-static int not_found(const char *region, const char *name, struct error *err)
+static int not_found(const struct kms_alias *alias, struct error *err)
 {
-	return error_raisef(err, ERR_API_NOT_FOUND, "Alias " ARN " is not found.", region, name);
+	return error_raisef(err, ERR_API_NOT_FOUND, "Alias %s is not found.", alias->arn);
 }
 
 static int find(struct store *store, const char *region, const char *name, struct kms_alias *alias,
@@ -71,7 +82,7 @@ static int find(struct store *store, const char *region, const char *name, struc
 {
 	int rc = get(store, region, name, alias, err);
 
-	return rc == 0 && alias->number == 0 ? not_found(region, name, err) : rc;
+	return rc == 0 && alias->number == 0 ? not_found(alias, err) : rc;
 }
 
 static int put(struct store *store, const char *name, const struct kms_alias *old,
@@ -150,7 +161,7 @@ int kms_alias_resolve(struct store *store, const char *region, const char *name,
 
 	if (rc == 0)
 		rc = kms_key_at(store, alias.key, key, &found, err);
-	return rc == 0 && !found ? not_found(region, name, err) : rc;
+	return rc == 0 && !found ? not_found(&alias, err) : rc;
 }
 
 int kms_alias_list(struct store *store, const struct kms_range *range, struct kms_alias **aliases,
@@ -162,7 +173,14 @@ int kms_alias_list(struct store *store, const struct kms_range *range, struct km
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 
+	for (size_t i = 0; rc == 0 && i < *count; i++) {
+		struct kms_alias *alias = (struct kms_alias *)items + i;
+
+		rc = write_arn(store, range->region, alias->name, alias, err);
+	}
 	if (rc == 0)
 		*aliases = items;
+	else
+		free(items);
 	return rc;
 }

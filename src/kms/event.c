@@ -4,10 +4,7 @@
 #include "base/error.h"
 #include "base/ports.h"
 #include "base/time.h"
-#include "localhsm/resource.h"
 #include "store/rows/estate.h"
-
-#define ACCOUNT "\"" ESTATE_ACCOUNT "\""
 
 int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err)
@@ -21,16 +18,14 @@ int kms_record_event(struct store *store, const char *name, const struct kms_key
 	time_format(store_now(store), TIME_RFC3339, when);
 	kms_arn(key, arn);
 	bytes_append_format(&record,
-	    "{\"eventVersion\":\"1.09\","
-	    "\"userIdentity\":{\"accountId\":" ACCOUNT ",\"invokedBy\":\"AWS Internal\"},"
-	    "\"eventTime\":\"%s\",\"eventSource\":\"kms.amazonaws.com\",\"eventName\":\"%s\","
-	    "\"awsRegion\":\"%s\",\"sourceIPAddress\":\"AWS Internal\","
-	    "\"userAgent\":\"AWS Internal\",\"requestParameters\":null,\"responseElements\":null,"
-	    "\"eventID\":\"%s\",\"readOnly\":false,\"resources\":"
-	    "[{\"accountId\":" ACCOUNT ",\"type\":\"AWS::KMS::Key\",\"ARN\":\"%s\"}],"
-	    "\"eventType\":\"AwsServiceEvent\",\"recipientAccountId\":" ACCOUNT ","
+	    "{\"eventVersion\":\"1.09\",\"userIdentity\":{\"accountId\":\"%s\",\"invokedBy\":\"AWS "
+	    "Internal\"},\"eventTime\":\"%s\",\"eventSource\":\"kms.amazonaws.com\",\"eventName\":"
+	    "\"%s\",\"awsRegion\":\"%s\",\"sourceIPAddress\":\"AWS Internal\",\"userAgent\":\"AWS "
+	    "Internal\",\"requestParameters\":null,\"responseElements\":null,\"eventID\":\"%s\","
+	    "\"readOnly\":false,\"resources\":[{\"accountId\":\"%s\",\"type\":\"AWS::KMS::Key\","
+	    "\"ARN\":\"%s\"}],\"eventType\":\"AwsServiceEvent\",\"recipientAccountId\":\"%s\","
 	    "\"serviceEventDetails\":{\"keyId\":\"%s\"",
-	    when, name, key->region, id, arn, key->id);
+	    key->account, when, name, key->region, id, key->account, arn, key->account, key->id);
 	if (material)
 		bytes_append_format(&record, ",\"keyMaterialId\":\"%s\"", material);
 	bytes_append_text(&record, "},\"eventCategory\":\"Management\"}");

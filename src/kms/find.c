@@ -2,29 +2,50 @@
 #include "kms/kms.h"
 
 #include "base/error.h"
+#include "localhsm/api.h"
+#include "store/account.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define HEX "0123456789abcdefABCDEF"
 
-/* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */
-static int strip_arn(const char *region, const char **name, struct error *err)
+/* No key of another account has a policy that lets this one in. */
+static int check_account(
+    struct store *store, const char *region, const char *account, struct error *err)
 {
-	const char *at = *name, *end;
-	size_t len = strlen(KMS_ARN_START);
+	char own[ACCOUNT_SIZE], user[ARN_IAM_SIZE];
+	bool is_own = false;
+	int rc = store_account_is_own(store, account, &is_own, err);
 
-	if (strncmp(at, KMS_ARN_START, len) != 0)
+	if (rc != 0 || is_own)
+		return rc;
+	rc = store_account(store, own, err);
+	if (rc != 0)
+		return rc;
+	arn_format_iam(region, own, API_USER_RESOURCE, user);
+	return error_raisef(err, ERR_API_ACCESS_DENIED,
+	    "User: %s is not authorized to perform: kms:* on this resource because the resource "
+	    "does not exist in this Region, no resource-based policies allow access, or a "
+	    "resource-based policy explicitly denies access",
+	    user);
+}
+
+/* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */
+static int strip_arn(struct store *store, const char *region, const char **name, struct error *err)
+{
+	struct arn arn;
+
+	if (strncmp(*name, "arn:", strlen("arn:")) != 0)
 		return 0;
-	at += len;
-	end = strchr(at, ':');
-	if (!end || !strchr(end + 1, ':'))
+	if (!arn_parse(*name, &arn) || strcmp(arn.service, "kms") != 0)
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
-	if ((size_t)(end - at) != strlen(region) || strncmp(at, region, strlen(region)) != 0)
-		return error_raisef(
-		    err, ERR_API_NOT_FOUND, "Invalid arn %.*s", (int)(end - at), at);
-	*name = strchr(end + 1, ':') + 1;
-	return 0;
+	if (strcmp(arn.region, region) != 0)
+		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", arn.region);
+	if (!arn_is_in_region(&arn, region) || !account_is_valid(arn.account))
+		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
+	*name = arn.resource;
+	return check_account(store, region, arn.account, err);
 }
 
 /* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
@@ -56,6 +77,9 @@ static int find_id(
 
 	if (rc != 0 || found)
 		return rc;
+	rc = store_account(store, missing.account, err);
+	if (rc != 0)
+		return rc;
 	(void)snprintf(missing.region, sizeof(missing.region), "%s", region);
 	(void)snprintf(missing.id, sizeof(missing.id), "%s", id);
 	kms_arn(&missing, arn);
@@ -66,7 +90,7 @@ static int find_named(struct store *store, const char *region, const char *name,
     enum kms_names names, struct kms_key *key, struct error *err)
 {
 	const char *at = name;
-	int rc = strip_arn(region, &at, err);
+	int rc = strip_arn(store, region, &at, err);
 
 	if (rc != 0)
 		return rc;

@@ -2,8 +2,8 @@
 #include "kms/kms.h"
 
 #include "base/error.h"
-#include "localhsm/resource.h"
 #include "store/rows/kms.h"
+#include "store/account.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,10 +111,13 @@ int kms_key_put(struct store *store, struct kms_key *key, struct error *err)
 }
 
 /* Takes the row over. */
-static int take(struct kms_row *row, bool found, struct kms_key *key, struct error *err)
+static int take(
+    struct store *store, struct kms_row *row, bool found, struct kms_key *key, struct error *err)
 {
 	int rc = found ? read_key(row, key, err) : 0;
 
+	if (rc == 0 && found)
+		rc = store_account(store, key->account, err);
 	if (rc != 0)
 		kms_key_done(key);
 	if (found)
@@ -128,7 +131,7 @@ int kms_key_get(struct store *store, const char *region, const char *id, struct 
 	struct kms_row row;
 	int rc = store_kms_get(store, KMS_KEY, region, id, &row, found, err);
 
-	return rc == 0 ? take(&row, *found, key, err) : rc;
+	return rc == 0 ? take(store, &row, *found, key, err) : rc;
 }
 
 int kms_key_at(
@@ -137,7 +140,7 @@ int kms_key_at(
 	struct kms_row row;
 	int rc = store_kms_at(store, number, &row, found, err);
 
-	return rc == 0 ? take(&row, *found, key, err) : rc;
+	return rc == 0 ? take(store, &row, *found, key, err) : rc;
 }
 
 static int read_item(const struct kms_row *row, void *item, struct error *err)
@@ -157,12 +160,18 @@ int kms_key_list(struct store *store, const char *region, int64_t after, uint64_
 {
 	const struct kms_query query = {
 	    .kind = KMS_KEY, .region = region, .after = after, .most = most};
+	char account[ACCOUNT_SIZE];
 	void *items = NULL;
-	int rc = kms_list(store, &query, &reader, &items, count, err);
+	int rc = store_account(store, account, err);
 
 	if (rc == 0)
-		*keys = items;
-	return rc;
+		rc = kms_list(store, &query, &reader, &items, count, err);
+	if (rc != 0)
+		return rc;
+	*keys = items;
+	for (size_t i = 0; i < *count; i++)
+		memcpy((*keys)[i].account, account, sizeof(account));
+	return 0;
 }
 
 void kms_keys_free(struct kms_key *keys, size_t count)
@@ -172,6 +181,15 @@ void kms_keys_free(struct kms_key *keys, size_t count)
 
 void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE])
 {
-	(void)snprintf(
-	    arn, KMS_ARN_SIZE, KMS_ARN_START "%s:" ESTATE_ACCOUNT ":key/%s", key->region, key->id);
+	arn_format(&(struct arn_scope){"kms", key->region, key->account}, "key/", key->id, arn,
+	    KMS_ARN_SIZE);
+}
+
+bool kms_is_arn_of(const struct kms_key *key, const char *text)
+{
+	struct arn arn;
+
+	return arn_parse(text, &arn) && strcmp(arn.service, "kms") == 0 &&
+	       arn_is_in_region(&arn, key->region) && strncmp(arn.resource, "key/", 4) == 0 &&
+	       strcmp(arn.resource + 4, key->id) == 0;
 }

@@ -8,6 +8,7 @@
 #ifndef LOCALHSM_KMS_KMS_H
 #define LOCALHSM_KMS_KMS_H
 
+#include "base/arn.h"
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/secret.h"
@@ -63,6 +64,7 @@ struct kms_key {
 	int64_t number; /* of its row; 0: it is not stored yet */
 	char region[REGION_MAX + 1];
 	char id[KMS_KEY_ID_LEN + 1];
+	char account[ACCOUNT_SIZE]; /* the estate's: it is not stored with the key */
 	enum kms_spec spec;
 	enum kms_usage usage;
 	enum kms_origin origin;
@@ -80,9 +82,10 @@ struct kms_key {
 	bool is_unavailable; /* the key store is not connected: who looks for the key says so */
 };
 void kms_key_done(struct kms_key *key);
-#define KMS_ARN_START "arn:aws:kms:"
 #define KMS_ARN_SIZE 128
 void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE]);
+/* Whether the text is an ARN that the key has or had: its account and partition may be older. */
+bool kms_is_arn_of(const struct kms_key *key, const char *text);
 
 /* What a key encrypts with: one, or after rotations several of them. */
 struct kms_material {

@@ -41,13 +41,16 @@ static int call(struct estate *estate, const char *operation, struct bytes *inpu
 static int order(struct estate *estate, size_t index, uint64_t *serial, struct error *err)
 {
 	struct bytes input = BYTES_INIT, arn = BYTES_INIT, number = BYTES_INIT;
-	int rc;
+	char account[ACCOUNT_SIZE], role[ARN_IAM_SIZE];
+	int rc = estate_account(estate, account, err);
 
+	if (rc != 0)
+		return rc;
+	arn_format_iam(estate_chosen_region(estate), account, "role/cloudhsm", role);
 	bytes_append_format(&input,
-	    "{\"SubnetId\": \"subnet-0000001%c\", \"SshKey\": \"ssh-rsa AAAA localhsm\","
-	    " \"IamRoleArn\": \"arn:aws:iam::" ESTATE_ACCOUNT ":role/cloudhsm\","
-	    " \"SubscriptionType\": \"PRODUCTION\"}",
-	    'a' + (int)(index % ZONES));
+	    "{\"SubnetId\": \"subnet-0000001%c\", \"SshKey\": \"ssh-rsa AAAA localhsm\", "
+	    "\"IamRoleArn\": \"%s\", \"SubscriptionType\": \"PRODUCTION\"}",
+	    'a' + (int)(index % ZONES), role);
 	rc = call(estate, "CreateHsm", &input, "HsmArn", &arn, err);
 	if (rc == 0) {
 		bytes_append_format(&input, "{\"HsmArn\": \"%s\"}", bytes_text(&arn));

@@ -3,6 +3,8 @@
 
 #include "localhsm/api.h"
 #include "localhsm/resource.h"
+#include "base/error.h"
+#include "localhsm/host.h"
 
 #include <microhttpd.h>
 #include <stdio.h>
@@ -12,9 +14,10 @@
 #define TEXT_SIZE 256
 #define XMLNS " xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\""
 
-/* Both are "" if the request has none. They hold no character that XML would have to escape. */
+/* Each is "" if the request has none. They hold no character that XML would have to escape. */
 struct call {
 	char service[NAME_SIZE]; /* from the credential's scope */
+	char region[NAME_SIZE];  /* the same */
 	char action[NAME_SIZE];
 };
 
@@ -33,10 +36,12 @@ static struct call read_call(const struct request *request)
 {
 	const char *authorization = request->headers[HEADER_AUTHORIZATION];
 	const char *scope = authorization ? strstr(authorization, "Credential=") : NULL;
-	struct call call = {"", ""};
+	struct call call = {"", "", ""};
 
 	if (scope && sscanf(scope, "%*[^/]/%*[0-9]/%*[^/]/%63[a-z0-9-]", call.service) != 1)
 		call.service[0] = '\0';
+	if (scope && sscanf(scope, "%*[^/]/%*[0-9]/%63[a-z0-9-]", call.region) != 1)
+		call.region[0] = '\0';
 	if (request->headers[HEADER_TARGET] ||
 	    sscanf(find_action(request), "%63[A-Za-z0-9]", call.action) != 1)
 		call.action[0] = '\0';
@@ -56,21 +61,33 @@ bool is_for_other_service(const struct request *request)
 	return strcmp(call.service, "kms") != 0 && strcmp(call.service, "cloudhsm") != 0;
 }
 
-static void answer_identity(struct answer *answer)
+static int answer_identity(struct host *host, const struct call *call, struct answer *answer)
 {
+	char account[ACCOUNT_SIZE] = ESTATE_ACCOUNT, user[ARN_IAM_SIZE];
+	struct error err = ERROR_INIT;
+	int rc = host_open_estate(host, false, &err);
+
+	if (rc == 0)
+		rc = estate_account(host->estate, account, &err);
+	if (rc != 0 && rc != ERR_ESTATE_MISSING) {
+		answer_refuse(answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", err.text);
+		return rc;
+	}
+	arn_format_iam(call->region, account, API_USER_RESOURCE, user);
 	answer->type = "text/xml";
 	bytes_append_format(&answer->body,
 	    "<GetCallerIdentityResponse" XMLNS ">\n"
 	    "  <GetCallerIdentityResult>\n"
-	    "    <Arn>" API_USER_ARN "</Arn>\n"
+	    "    <Arn>%s</Arn>\n"
 	    "    <UserId>" API_USER_ID "</UserId>\n"
-	    "    <Account>" ESTATE_ACCOUNT "</Account>\n"
+	    "    <Account>%s</Account>\n"
 	    "  </GetCallerIdentityResult>\n"
 	    "  <ResponseMetadata>\n"
 	    "    <RequestId>%s</RequestId>\n"
 	    "  </ResponseMetadata>\n"
 	    "</GetCallerIdentityResponse>\n",
-	    answer->request_id);
+	    user, account, answer->request_id);
+	return 0;
 }
 
 static void refuse_in_xml(
@@ -90,8 +107,8 @@ static void refuse_in_xml(
 		    "<Error><Code>%s</Code><Message>%s</Message></Error>\n", code, text);
 	else
 		bytes_append_format(&answer->body,
-		    "%s<Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></Error>%s"
-		    "<RequestId>%s</RequestId>%s\n",
+		    "%s<Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></"
+		    "Error>%s<RequestId>%s</RequestId>%s\n",
 		    before, code, text, between, answer->request_id, after);
 }
 
@@ -120,8 +137,7 @@ static void refuse_call(const struct call *call, struct answer *answer)
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "UnknownOperationException", text);
 }
 
-int handle_other_service(
-    struct host *host UNUSED, const struct request *request, struct answer *answer)
+int handle_other_service(struct host *host, const struct request *request, struct answer *answer)
 {
 	const struct call call = read_call(request);
 	bool is_identity = strcmp(call.action, "GetCallerIdentity") == 0;
@@ -130,7 +146,7 @@ int handle_other_service(
 		refuse_in_xml(answer, MHD_HTTP_FORBIDDEN, "sts", "MissingAuthenticationToken",
 		    "Request is missing Authentication Token");
 	else if (is_identity && strcmp(call.service, "sts") == 0)
-		answer_identity(answer);
+		return answer_identity(host, &call, answer);
 	else if (strcmp(call.service, "sts") == 0 && call.action[0] == '\0')
 		refuse_in_xml(
 		    answer, MHD_HTTP_BAD_REQUEST, "sts", "MissingAction", "Missing Action");

@@ -3,6 +3,7 @@
 subdir('sqlite')
 
 sources = files(
+  'account.c',
   'clock.c',
   'date.c',
   'estate-key.c',

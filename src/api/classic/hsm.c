@@ -132,7 +132,7 @@ static const struct api_shape address =
     MATCHING("\\d{1,3}\\.\\d{1,3}\\.\\d{1,3}\\.\\d{1,3}", "([0-9]{1,3}\\.){3}[0-9]{1,3}");
 static const struct api_shape role =
     MATCHING("arn:aws(-iso)?:iam::[0-9]{12}:role/[a-zA-Z0-9_\\+=,\\.\\-@]{1,64}",
-	"arn:aws(-iso)?:iam::[0-9]{12}:role/[a-zA-Z0-9_+=,.@-]{1,64}");
+	"arn:aws(-iso|-us-gov)?:iam::[0-9]{12}:role/[a-zA-Z0-9_+=,.@-]{1,64}");
 
 static const struct api_member create_members[] = {
     {"SubnetId", &subnet, true},

@@ -48,7 +48,7 @@ MUST_CHECK int classic_run(
 #define PATTERN(both) MATCHING(both, both)
 #define ARN_PATTERN(kind)                                                                          \
 	MATCHING("arn:aws(-iso)?:cloudhsm:[a-zA-Z0-9\\-]*:[0-9]{12}:" kind "-[0-9a-f]{8}",         \
-	    "arn:aws(-iso)?:cloudhsm:[a-zA-Z0-9-]*:[0-9]{12}:" kind "-[0-9a-f]{8}")
+	    "arn:aws(-iso|-us-gov)?:cloudhsm:[a-zA-Z0-9-]*:[0-9]{12}:" kind "-[0-9a-f]{8}")
 extern const struct api_shape classic_hsm_arn, classic_hapg_arn, classic_client_arn;
 extern const struct api_group classic_hsm_operations, classic_status_operations,
     classic_hapg_operations, classic_client_operations, classic_config_operations,

@@ -81,9 +81,11 @@ int classic_new_id(const struct classic_call *call, const char *prefix, char id[
 int classic_new(struct classic_call *call, enum luna_kind kind)
 {
 	const char *region = estate_chosen_region(call->estate);
-	char id[CLASSIC_ID_SIZE];
+	char id[CLASSIC_ID_SIZE], account[ACCOUNT_SIZE];
 	int rc = classic_new_id(call, kinds[kind].prefix, id);
 
+	if (rc == 0)
+		rc = estate_account(call->estate, account, call->err);
 	if (rc != 0)
 		return rc;
 	classic_resource_done(&call->it);
@@ -91,8 +93,8 @@ int classic_new(struct classic_call *call, enum luna_kind kind)
 	if (!call->it.record)
 		return error_raise(call->err, ERR_MEMORY);
 	call->it.row.kind = kind;
-	(void)snprintf(call->it.row.name, sizeof(call->it.row.name),
-	    "arn:aws:cloudhsm:%s:" ESTATE_ACCOUNT ":%s", region, id);
+	arn_format(&(struct arn_scope){"cloudhsm", region, account}, "", id, call->it.row.name,
+	    sizeof(call->it.row.name));
 	classic_set(call, "Region", region);
 	return 0;
 }

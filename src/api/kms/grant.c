@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
-#include "localhsm/resource.h"
 
 #include <string.h>
 
@@ -134,6 +133,7 @@ static void put_kept(struct json_writer *answer, const struct json *grant, const
 static int put_grant(struct store *store, const struct kms_grant *row, const struct json *grant,
     struct json_writer *answer, struct error *err)
 {
+	char root[ARN_IAM_SIZE];
 	struct kms_key key;
 	bool found = false;
 	int rc = kms_key_at(store, row->key, &key, &found, err);
@@ -147,7 +147,8 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
 	kms_put_time(answer, "CreationDate", store, row->created);
 	put_kept(answer, grant, "GranteePrincipal");
 	put_kept(answer, grant, "RetiringPrincipal");
-	json_write_text(answer, "IssuingAccount", "arn:aws:iam::" ESTATE_ACCOUNT ":root");
+	arn_format_iam(key.region, key.account, "root", root);
+	json_write_text(answer, "IssuingAccount", root);
 	put_kept(answer, grant, "Operations");
 	put_kept(answer, grant, "Constraints");
 	json_write_end(answer);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/ports.h"
 #include "localhsm/estate.h"
+#include "localhsm/resource.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,6 +102,8 @@ static int read_key(
 		rc = kms_check_policy(input_text(input, "Policy"), err);
 	if (rc == 0)
 		rc = ports_uuid(store_ports(estate_store(estate)), key->id, err);
+	if (rc == 0)
+		rc = estate_account(estate, key->account, err);
 	if (rc != 0)
 		return rc;
 	(void)snprintf(key->region, sizeof(key->region), "%s", estate_chosen_region(estate));

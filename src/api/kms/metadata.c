@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 #include "localhsm/estate.h"
-#include "localhsm/resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -116,7 +115,7 @@ int kms_put_metadata(
 	int rc = 0;
 
 	json_write_object(answer, "KeyMetadata");
-	json_write_text(answer, "AWSAccountId", ESTATE_ACCOUNT);
+	json_write_text(answer, "AWSAccountId", key->account);
 	json_write_text(answer, "KeyId", key->id);
 	kms_put_arn(answer, "Arn", key);
 	kms_put_time(answer, "CreationDate", store, key->created);

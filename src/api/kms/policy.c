@@ -4,16 +4,17 @@
 #include "base/error.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
-#include "localhsm/resource.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char default_policy[] =
-    "{\n  \"Version\" : \"2012-10-17\",\n  \"Id\" : \"key-default-1\",\n  \"Statement\" : [ {\n"
-    "    \"Sid\" : \"Enable IAM User Permissions\",\n    \"Effect\" : \"Allow\",\n"
-    "    \"Principal\" : {\n      \"AWS\" : \"arn:aws:iam::" ESTATE_ACCOUNT ":root\"\n    },\n"
-    "    \"Action\" : \"kms:*\",\n    \"Resource\" : \"*\"\n  } ]\n}";
+#define DEFAULT_POLICY                                                                             \
+	"{\n  \"Version\" : \"2012-10-17\",\n  \"Id\" : \"key-default-1\",\n  \"Statement\" : [ "  \
+	"{\n"                                                                                      \
+	"    \"Sid\" : \"Enable IAM User Permissions\",\n    \"Effect\" : \"Allow\",\n"            \
+	"    \"Principal\" : {\n      \"AWS\" : \"%s\"\n    },\n"                                  \
+	"    \"Action\" : \"kms:*\",\n    \"Resource\" : \"*\"\n  } ]\n}"
 
 const struct api_shape kms_policy = {.type = JSON_STRING, .min = 1, .max = 131072};
 static const struct api_shape name = {.type = JSON_STRING, .min = 1, .max = 128};
@@ -54,7 +55,17 @@ static int check_name(const struct json *input, struct error *err)
 		   : error_raisef(err, ERR_API_NOT_FOUND, "%s", "No such policy exists");
 }
 
-/* Reads something of a key that is there. */
+static int default_policy(const struct kms_key *key, char **policy, struct error *err)
+{
+	char root[ARN_IAM_SIZE], text[sizeof(DEFAULT_POLICY) + ARN_IAM_SIZE];
+
+	arn_format_iam(key->region, key->account, "root", root);
+	(void)snprintf(text, sizeof(text), DEFAULT_POLICY, root);
+	*policy = strdup(text);
+	return *policy ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+/* The policy of the key that the input names. */
 static int find(struct estate *estate, const struct json *input, char **policy, struct error *err)
 {
 	struct kms_key key;
@@ -62,7 +73,10 @@ static int find(struct estate *estate, const struct json *input, char **policy, 
 
 	if (rc != 0)
 		return rc;
-	return kms_end_read(estate, kms_policy_get(estate_store(estate), &key, policy, err), &key);
+	rc = kms_policy_get(estate_store(estate), &key, policy, err);
+	if (rc == 0 && !*policy)
+		rc = default_policy(&key, policy, err);
+	return kms_end_read(estate, rc, &key);
 }
 
 static int get_policy(
@@ -74,7 +88,7 @@ static int get_policy(
 	if (rc == 0)
 		rc = check_name(input, err);
 	if (rc == 0) {
-		json_write_text(answer, "Policy", policy ? policy : default_policy);
+		json_write_text(answer, "Policy", policy);
 		json_write_text(answer, "PolicyName", "default");
 	}
 	free(policy);

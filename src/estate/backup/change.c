@@ -2,8 +2,10 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/region.h"
 #include "base/time.h"
 #include "localhsm/resource.h"
+#include "store/account.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,39 +13,22 @@
 /* How long a deleted backup can be restored. */
 #define PENDING (7 * USEC_PER_DAY)
 
-/* Parts of arn:aws:cloudhsm:REGION:ACCOUNT:backup/ID, which has the shape of one. */
-#define ARN_REGION 3
-#define ARN_ACCOUNT 4
-
-/* The part with this number, and its length. */
-static const char *part_of(const char *arn, int number, size_t *len)
-{
-	for (; number > 0; number--)
-		arn = strchr(arn, ':') + 1;
-	*len = strcspn(arn, ":");
-	return arn;
-}
-
-static bool part_is(const char *arn, int number, const char *text)
-{
-	size_t len;
-	const char *part = part_of(arn, number, &len);
-
-	return len == strlen(text) && strncmp(part, text, len) == 0;
-}
-
 /* An ARN says whose the backup is, and where. */
-static int check_arn(struct estate *estate, const char *arn, struct error *err)
+static int check_arn(struct estate *estate, const char *text, struct error *err)
 {
-	size_t len;
+	struct arn arn;
+	bool is_own = false;
+	int rc;
 
-	if (!part_is(arn, ARN_ACCOUNT, ESTATE_ACCOUNT))
+	if (!arn_parse(text, &arn) || !arn_is_in_region(&arn, arn.region))
+		return error_raisef(err, ERR_API_NOT_FOUND, "Backup '%s' does not exist.", text);
+	rc = store_account_is_own(estate->store, arn.account, &is_own, err);
+	if (rc == 0 && !is_own)
 		return error_raisef(err, ERR_API_ACCESS_DENIED,
-		    "Resource '%s' belongs to account %.12s.", arn,
-		    part_of(arn, ARN_ACCOUNT, &len));
-	if (!part_is(arn, ARN_REGION, estate->region))
-		return error_raisef(err, ERR_API_NOT_FOUND, "Backup '%s' does not exist.", arn);
-	return 0;
+		    "Resource '%s' belongs to account %s.", text, arn.account);
+	if (rc == 0 && strcmp(arn.region, estate->region) != 0)
+		return error_raisef(err, ERR_API_NOT_FOUND, "Backup '%s' does not exist.", text);
+	return rc;
 }
 
 /* Of the chosen region, and not gone for good. */
@@ -99,9 +84,7 @@ static int change(struct estate *estate, enum change kind, const char *backup_id
 		rc = estate_cluster_expiry(estate, row.cluster_id, err);
 	rc = estate_finish_change(
 	    estate, rc, &(struct change_note){kind, row.cluster_id, backup_id, 0}, err);
-	if (rc == 0)
-		estate_view_backup(estate, &row, view);
-	return rc;
+	return rc == 0 ? estate_view_backup(estate, &row, view, err) : rc;
 }
 
 static int delete_one(
@@ -160,15 +143,9 @@ int estate_modify_backup_attributes(struct estate *estate, const char *backup_id
 	    &never_expires, backup, err);
 }
 
-/* Regions of one partition of AWS: aws, or aws-us-gov. */
-static bool is_gov(const char *region)
-{
-	return strncmp(region, "us-gov-", 7) == 0;
-}
-
 int estate_check_backup_copy(const char *from, const char *to, struct error *err)
 {
-	if (is_gov(from) == is_gov(to))
+	if (region_same_partition(from, to))
 		return 0;
 	return error_raisef(err, ERR_API_INVALID_REQUEST,
 	    "A backup in region %s cannot be copied to region %s, which is of another partition of "
@@ -272,7 +249,5 @@ int estate_copy_backup_to_region(struct estate *estate, const char *destination_
 	rc = estate_finish_change(estate, rc,
 	    &(struct change_note){CHANGE_COPY_BACKUP_TO_REGION, row.cluster_id, row.backup_id, 0},
 	    err);
-	if (rc == 0)
-		estate_view_backup(estate, &row, copy);
-	return rc;
+	return rc == 0 ? estate_view_backup(estate, &row, copy, err) : rc;
 }

@@ -33,9 +33,14 @@ static bool is_wanted(const struct describe_backups_request *request, const stru
 		   request->n_never_expires);
 }
 
-void estate_view_backup(
-    struct estate *estate, const struct backup_row *row, struct backup_view *view)
+int estate_view_backup(struct estate *estate, const struct backup_row *row,
+    struct backup_view *view, struct error *err)
 {
+	char account[ACCOUNT_SIZE];
+	int rc = estate_account(estate, account, err);
+
+	if (rc != 0)
+		return rc;
 	*view = (struct backup_view){
 	    .state = row->state,
 	    .created = store_shown(estate->store, row->created),
@@ -50,8 +55,9 @@ void estate_view_backup(
 	memcpy(view->source_backup, row->source_backup, sizeof(view->source_backup));
 	memcpy(view->source_cluster, row->source_cluster, sizeof(view->source_cluster));
 	memcpy(view->source_region, row->source_region, sizeof(view->source_region));
-	(void)snprintf(view->arn, sizeof(view->arn),
-	    "arn:aws:cloudhsm:%s:" ESTATE_ACCOUNT ":backup/%s", row->region, row->backup_id);
+	arn_format(&(struct arn_scope){"cloudhsm", row->region, account}, "backup/", row->backup_id,
+	    view->arn, sizeof(view->arn));
+	return 0;
 }
 
 /* The model has no pattern for the ids of a filter: one that is none matches nothing. */
@@ -93,8 +99,9 @@ static int fill_page(struct estate *estate, const struct describe_backups_reques
 		if (page->count == page->limit)
 			return page_mark_write(
 			    last->created, last->backup_id, &page->next_token, err);
-		estate_view_backup(estate, row, &page->views[page->count]);
-		rc = store_tag_list(estate->store, row->backup_id, &page->views[page->count].tags,
+		rc = estate_view_backup(estate, row, &page->views[page->count], err);
+		if (rc == 0)
+			rc = store_tag_list(estate->store, row->backup_id, &page->views[page->count].tags,
 		    &page->views[page->count].n_tags, err);
 		page->count += rc == 0;
 		last = row;

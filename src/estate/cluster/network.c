@@ -5,6 +5,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/region.h"
 #include "topology/topology.h"
 
 #include <arpa/inet.h>
@@ -18,48 +19,9 @@
 #define FIRST_HOST 4
 #define LAST_HOST 254
 
-/*
- * The regions that there are to choose from. A region's place in the list is in its ids and its
- * addresses: append only.
- */
-static const char *const regions[] = {
-    "us-east-1",
-    "us-east-2",
-    "us-west-1",
-    "us-west-2",
-    "ca-central-1",
-    "sa-east-1",
-    "eu-central-1",
-    "eu-north-1",
-    "eu-south-1",
-    "eu-west-1",
-    "eu-west-2",
-    "eu-west-3",
-    "af-south-1",
-    "ap-east-1",
-    "ap-northeast-1",
-    "ap-northeast-2",
-    "ap-northeast-3",
-    "ap-south-1",
-    "ap-southeast-1",
-    "ap-southeast-2",
-    "us-gov-east-1",
-    "us-gov-west-1",
-};
-
-/* -1 for a name that is none. */
-static int region_number(const char *region)
-{
-	for (size_t i = 0; i < ARRAY_LENGTH(regions); i++) {
-		if (strcmp(regions[i], region) == 0)
-			return (int)i;
-	}
-	return -1;
-}
-
 bool estate_is_region(const char *region)
 {
-	return region_number(region) >= 0;
+	return region_index(region) >= 0;
 }
 
 int estate_check_region(const char *region, struct error *err)
@@ -69,7 +31,7 @@ int estate_check_region(const char *region, struct error *err)
 		    "There is no region %s: regions are those of AWS CloudHSM, such as %s and %s. "
 		    "Name "
 		    "one with --region",
-		    region, regions[0], regions[9]);
+		    region, region_at(0), region_at(9));
 	return 0;
 }
 
@@ -80,12 +42,12 @@ const char *estate_chosen_region(const struct estate *estate)
 
 const char *estate_region_at(size_t index)
 {
-	return index < ARRAY_LENGTH(regions) ? regions[index] : NULL;
+	return region_at(index);
 }
 
 void estate_vpc_id(const char *region, char vpc_id[32])
 {
-	(void)snprintf(vpc_id, 32, "vpc-%016d1", region_number(region));
+	(void)snprintf(vpc_id, 32, "vpc-%016d1", region_index(region));
 }
 
 bool estate_is_zone_of(const char *zone, const char *region)
@@ -111,7 +73,7 @@ int estate_subnet_list(
 
 static void name_subnet(const char *region, int zone, char subnet_id[32])
 {
-	(void)snprintf(subnet_id, 32, "subnet-%015d1%c", region_number(region), 'a' + zone);
+	(void)snprintf(subnet_id, 32, "subnet-%015d1%c", region_index(region), 'a' + zone);
 }
 
 int estate_list_subnet_ids(struct estate *estate, estate_id_fn *add, void *to, struct error *err)
@@ -135,7 +97,7 @@ int estate_network_make(struct estate *estate, struct error *err)
 {
 	struct subnet_row *rows = NULL;
 	char subnet_id[32], zone[REGION_MAX + 2], cidr[20];
-	int number = region_number(estate->region);
+	int number = region_index(estate->region);
 	size_t count = 0;
 	int rc = estate_subnet_list(estate, &rows, &count, err);
 
