@@ -41,6 +41,7 @@ sources = files(
   'kms/key-store-row.c',
   'kms/mac.c',
   'kms/metadata.c',
+  'kms/multi-region.c',
   'kms/policy.c',
   'kms/rotation.c',
   'kms/seal.c',

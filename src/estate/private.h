@@ -116,6 +116,7 @@ enum lag {
 	LAG_BACKUP,
 	LAG_HSM_MODIFY,
 	LAG_CLASSIC_SETUP,
+	LAG_KMS_TRANSITION,
 };
 /* Microseconds: on the real service, and as the setting says. */
 int64_t estate_lag_realistic(enum lag lag);

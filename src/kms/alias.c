@@ -25,7 +25,7 @@ int kms_alias_check_name(const char *name, struct error *err)
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "Alias must start with the prefix \"alias/\". Please see "
 		    "https://docs.aws.amazon.com/kms/latest/developerguide/kms-alias.html");
-	if (strncmp(name, KMS_ALIAS_START "aws/", strlen(KMS_ALIAS_START) + 4) == 0)
+	if (strncmp(name, KMS_MANAGED_START, strlen(KMS_MANAGED_START)) == 0)
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "Alias names that begin with alias/aws/ are reserved");
 	return 0;
@@ -115,7 +115,13 @@ int kms_alias_create(
 	return rc == 0 ? put(store, name, &alias, key, err) : rc;
 }
 
-static int check_same_usage(struct store *store, const struct kms_alias *alias,
+/* Keys with one usage differ in type only if one is symmetric and the other is a pair. */
+static const char *type_of(const struct kms_key *key)
+{
+	return key->spec == KMS_SYMMETRIC_DEFAULT ? "symmetric" : "asymmetric";
+}
+
+static int check_same_kind(struct store *store, const struct kms_alias *alias,
     const struct kms_key *key, struct error *err)
 {
 	struct kms_key old;
@@ -129,6 +135,10 @@ static int check_same_usage(struct store *store, const struct kms_alias *alias,
 		    "Alias %s cannot be changed from a CMK with key usage %s to a CMK with key "
 		    "usage %s",
 		    alias->arn, kms_usage_names[old.usage], kms_usage_names[key->usage]);
+	else if (strcmp(type_of(&old), type_of(key)) != 0)
+		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "Alias %s cannot be changed from a CMK that is %s to a CMK that is %s",
+		    alias->arn, type_of(&old), type_of(key));
 	kms_key_done(&old);
 	return rc;
 }
@@ -140,7 +150,7 @@ int kms_alias_update(
 	int rc = find(store, key->region, name, &alias, err);
 
 	if (rc == 0)
-		rc = check_same_usage(store, &alias, key, err);
+		rc = check_same_kind(store, &alias, key, err);
 	return rc == 0 ? put(store, name, &alias, key, err) : rc;
 }
 
@@ -152,6 +162,16 @@ int kms_alias_delete(struct store *store, const char *region, const char *name, 
 	return rc == 0 ? store_kms_remove(store, alias.number, err) : rc;
 }
 
+int kms_alias_exists(
+    struct store *store, const char *region, const char *name, bool *exists, struct error *err)
+{
+	struct kms_alias alias;
+	int rc = get(store, region, name, &alias, err);
+
+	*exists = alias.number != 0;
+	return rc;
+}
+
 int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err)
 {
@@ -159,6 +179,8 @@ int kms_alias_resolve(struct store *store, const char *region, const char *name,
 	bool found = false;
 	int rc = find(store, region, name, &alias, err);
 
+	if (rc == ERR_API_NOT_FOUND && kms_is_predefined(name))
+		return kms_refuse_managed(alias.arn, err);
 	if (rc == 0)
 		rc = kms_key_at(store, alias.key, key, &found, err);
 	return rc == 0 && !found ? not_found(&alias, err) : rc;

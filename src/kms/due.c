@@ -1,8 +1,7 @@
-/* What falls due for keys: deletion, rotation, and the expiry of what was imported. */
+/* What falls due for keys: deletion, rotation, the expiry of material, the end of a transition. */
 #include "kms/kms.h"
 
 #include "base/error.h"
-#include "base/ports.h"
 #include "store/rows/estate.h"
 #include "store/rows/kms.h"
 
@@ -18,17 +17,9 @@
 int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
 {
 	struct kms_material template = {.on_demand = on_demand};
-	struct secret plain = SECRET_INIT;
-	int rc = secret_resize(&plain, KMS_SYMMETRIC_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+	int rc = store_stamp(store, 0, &template.rotated, err);
 
-	if (rc == 0)
-		rc = ports_random(store_ports(store), plain.data, plain.len, err);
-	if (rc == 0)
-		rc = store_stamp(store, 0, &template.rotated, err);
-	if (rc == 0)
-		rc = kms_material_add(store, key, &plain, &template, err);
-	secret_done(&plain);
-	return rc;
+	return rc == 0 ? kms_material_generate(store, key, &template, err) : rc;
 }
 
 static void earlier(int64_t time, int64_t *next)
@@ -53,6 +44,12 @@ static int next_expiry(
 	return 0;
 }
 
+/* When the key rotates by itself, or 0. A replica follows its primary key. */
+static int64_t own_rotation(const struct kms_key *key)
+{
+	return key->is_replica || kms_is_scheduled(key) ? 0 : key->next_rotation;
+}
+
 int kms_expect(struct store *store, const struct kms_key *key, struct error *err)
 {
 	char resource[RESOURCE_ID_MAX + 1];
@@ -60,8 +57,8 @@ int kms_expect(struct store *store, const struct kms_key *key, struct error *err
 	int rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
 
 	earlier(key->deletion, &next);
-	if (key->deletion == 0)
-		earlier(key->next_rotation, &next);
+	earlier(own_rotation(key), &next);
+	earlier(key->transition_end, &next);
 	(void)snprintf(resource, sizeof(resource), RESOURCE, key->number);
 	if (rc != 0)
 		return rc;
@@ -69,21 +66,52 @@ int kms_expect(struct store *store, const struct kms_key *key, struct error *err
 			 : store_task_drop(store, resource, err);
 }
 
+static int count_related(
+    struct store *store, const struct kms_key *key, size_t *count, struct error *err)
+{
+	struct kms_key *keys = NULL;
+	int rc = kms_key_list_related(store, key, &keys, count, err);
+
+	if (rc == 0)
+		kms_keys_free(keys, *count);
+	return rc;
+}
+
+int kms_schedule_deletion(
+    struct store *store, struct kms_key *key, uint64_t days, struct error *err)
+{
+	size_t related = 1;
+	int rc = kms_is_primary(key) ? count_related(store, key, &related, err) : 0;
+
+	key->deletion_days = related > 1 ? days : 0;
+	if (rc == 0 && related == 1)
+		rc = store_stamp(store, (int64_t)days * KMS_DAY, &key->deletion, err);
+	return rc == 0 ? kms_key_put(store, key, err) : rc;
+}
+
+/* The primary key may have waited for the deletion of this replica. */
+static int release_primary(struct store *store, const struct kms_key *replica, struct error *err)
+{
+	struct kms_key *keys = NULL;
+	size_t count = 0;
+	int rc = kms_key_list_related(store, replica, &keys, &count, err);
+
+	if (rc == 0 && count == 1 && keys[0].deletion_days != 0)
+		rc = kms_schedule_deletion(store, &keys[0], keys[0].deletion_days, err);
+	kms_keys_free(keys, count);
+	return rc;
+}
+
 /* With its aliases and materials, which go with the row, its tags and its policy. */
 static int delete_key(struct store *store, const struct kms_key *key, struct error *err)
 {
-	struct tag *tags = NULL;
-	size_t count = 0;
-	int rc = store_tag_list(store, key->id, &tags, &count, err);
+	int rc = kms_tag_clear(store, key, err);
 
-	for (size_t i = 0; i < count && rc == 0; i++)
-		rc = store_tag_remove(store, key->id, tags[i].key, err);
-	free(tags);
-	if (rc == 0)
-		rc = store_policy_remove(store, key->id, err);
 	if (rc == 0)
 		rc = kms_record_event(store, "DeleteKey", key, NULL, err);
-	return rc == 0 ? store_kms_remove(store, key->number, err) : rc;
+	if (rc == 0)
+		rc = store_kms_remove(store, key->number, err);
+	return rc == 0 && key->is_replica ? release_primary(store, key, err) : rc;
 }
 
 static int expire(struct store *store, struct kms_key *key, int64_t now, struct error *err)
@@ -106,14 +134,18 @@ static int expire(struct store *store, struct kms_key *key, int64_t now, struct 
 	return rc;
 }
 
-static int expire_and_rotate(struct store *store, struct kms_key *key, struct error *err)
+static int advance(struct store *store, struct kms_key *key, struct error *err)
 {
 	int64_t now = store_monotonic_now(store);
 	int rc = 0;
 
+	if (key->transition_end <= now) {
+		key->transition = KMS_STEADY;
+		key->transition_end = 0;
+	}
 	if (key->origin == KMS_ORIGIN_EXTERNAL)
 		rc = expire(store, key, now, err);
-	if (rc == 0 && key->next_rotation != 0 && key->next_rotation <= now && key->deletion == 0) {
+	if (rc == 0 && own_rotation(key) != 0 && own_rotation(key) <= now) {
 		/* A key that is disabled, or has waited for long, rotates once. */
 		if (!key->is_disabled)
 			rc = kms_rotate(store, key, false, err);
@@ -143,7 +175,7 @@ int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *de
 		if (rc == 0 && key.key_store[0] != '\0')
 			rc = deleted(context, &key, err);
 	} else {
-		rc = expire_and_rotate(store, &key, err);
+		rc = advance(store, &key, err);
 	}
 	kms_key_done(&key);
 	return rc;

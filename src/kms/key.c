@@ -44,11 +44,26 @@ static void write_key(const struct kms_key *key, struct bytes *record)
 	bytes_append_blob(record, key->public_key.data, key->public_key.len);
 	bytes_append_blob(record, key->key_store, strlen(key->key_store));
 	bytes_append_u64(record, key->handle);
+	bytes_append_u32(record, key->is_managed);
+	bytes_append_u32(record, key->is_replica);
+	bytes_append_u32(record, (uint32_t)key->transition);
+	bytes_append_u64(record, (uint64_t)key->transition_end);
+	bytes_append_u64(record, key->deletion_days);
 }
 
 static int damaged(struct error *err)
 {
 	return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+}
+
+/* What records have since schema 10. */
+static void read_role(struct bytes_reader *reader, struct kms_key *key)
+{
+	key->is_managed = bytes_read_u32(reader) != 0;
+	key->is_replica = bytes_read_u32(reader) != 0;
+	key->transition = (enum kms_transition)bytes_read_u32(reader);
+	key->transition_end = (int64_t)bytes_read_u64(reader);
+	key->deletion_days = bytes_read_u64(reader);
 }
 
 static int read_key(const struct kms_row *row, struct kms_key *key, struct error *err)
@@ -78,9 +93,11 @@ static int read_key(const struct kms_row *row, struct kms_key *key, struct error
 		key_store = bytes_read_blob(&reader, &key_store_len);
 		key->handle = bytes_read_u64(&reader);
 	}
-	if (reader.failed || key->spec >= KMS_SPECS || key->usage >= KMS_USAGES ||
-	    key->origin >= KMS_ORIGINS || material_len > KMS_MATERIAL_ID_LEN ||
-	    key_store_len > KMS_STORE_ID_LEN)
+	if (!bytes_reader_at_end(&reader))
+		read_role(&reader, key);
+	if (reader.failed || key->transition >= KMS_TRANSITIONS || key->spec >= KMS_SPECS ||
+	    key->usage >= KMS_USAGES || key->origin >= KMS_ORIGINS ||
+	    material_len > KMS_MATERIAL_ID_LEN || key_store_len > KMS_STORE_ID_LEN)
 		return damaged(err);
 	if (material_len > 0)
 		memcpy(key->material, material, material_len);
@@ -107,7 +124,9 @@ int kms_key_put(struct store *store, struct kms_key *key, struct error *err)
 	rc = store_kms_put(store, &row, err);
 	key->number = row.number;
 	kms_row_done(&row);
-	return rc == 0 ? kms_expect(store, key, err) : rc;
+	if (rc == 0)
+		rc = kms_expect(store, key, err);
+	return rc == 0 && kms_is_primary(key) ? kms_synchronize(store, key, err) : rc;
 }
 
 /* Takes the row over. */
@@ -155,23 +174,38 @@ static void item_done(void *item)
 
 static const struct kms_reader reader = {sizeof(struct kms_key), read_item, item_done};
 
-int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
-    struct kms_key **keys, size_t *count, struct error *err)
+static int list(struct store *store, const struct kms_query *query, struct kms_key **keys,
+    size_t *count, struct error *err)
 {
-	const struct kms_query query = {
-	    .kind = KMS_KEY, .region = region, .after = after, .most = most};
 	char account[ACCOUNT_SIZE];
 	void *items = NULL;
 	int rc = store_account(store, account, err);
 
 	if (rc == 0)
-		rc = kms_list(store, &query, &reader, &items, count, err);
+		rc = kms_list(store, query, &reader, &items, count, err);
 	if (rc != 0)
 		return rc;
 	*keys = items;
 	for (size_t i = 0; i < *count; i++)
 		memcpy((*keys)[i].account, account, sizeof(account));
 	return 0;
+}
+
+int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
+    struct kms_key **keys, size_t *count, struct error *err)
+{
+	const struct kms_query query = {
+	    .kind = KMS_KEY, .region = region, .after = after, .most = most};
+
+	return list(store, &query, keys, count, err);
+}
+
+int kms_key_list_related(struct store *store, const struct kms_key *key, struct kms_key **keys,
+    size_t *count, struct error *err)
+{
+	const struct kms_query query = {.kind = KMS_KEY, .name = key->id};
+
+	return list(store, &query, keys, count, err);
 }
 
 void kms_keys_free(struct kms_key *keys, size_t count)

@@ -60,6 +60,9 @@ enum kms_origin { KMS_ORIGIN_AWS_KMS, KMS_ORIGIN_EXTERNAL, KMS_ORIGIN_AWS_CLOUDH
 /* Their names in the API, NULL-terminated. */
 extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
 
+/* What a multi-Region key goes through for some seconds. Stored by these numbers. */
+enum kms_transition { KMS_STEADY, KMS_BEING_CREATED, KMS_BEING_UPDATED, KMS_TRANSITIONS };
+
 struct kms_key {
 	int64_t number; /* of its row; 0: it is not stored yet */
 	char region[REGION_MAX + 1];
@@ -80,6 +83,12 @@ struct kms_key {
 	char key_store[KMS_STORE_ID_LEN + 1];
 	uint64_t handle;
 	bool is_unavailable; /* the key store is not connected: who looks for the key says so */
+	bool is_managed;     /* by AWS, for one of its services */
+	bool is_replica;
+	enum kms_transition transition;
+	int64_t transition_end;
+	uint64_t
+	    deletion_days; /* the waiting period of a primary key that waits for its replicas */
 };
 void kms_key_done(struct kms_key *key);
 #define KMS_ARN_SIZE 128
@@ -118,7 +127,7 @@ void kms_items_free(const struct kms_reader *reader, void *items, size_t count);
 
 /* key.c */
 
-/* Adds or replaces it, and puts the task for what falls due next. */
+/* Adds or replaces it, puts the task for what falls due next, and updates its replicas. */
 MUST_CHECK int kms_key_put(struct store *store, struct kms_key *key, struct error *err);
 /* *key is the caller's if it is found. */
 MUST_CHECK int kms_key_get(struct store *store, const char *region, const char *id,
@@ -128,10 +137,53 @@ MUST_CHECK int kms_key_at(
 /* In the order of creation, those after a number, and so many at most; for kms_keys_free. */
 MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
     struct kms_key **keys, size_t *count, struct error *err);
+/* The keys with the id of this one in all regions, as they are stored; for kms_keys_free. */
+MUST_CHECK int kms_key_list_related(struct store *store, const struct kms_key *key,
+    struct kms_key **keys, size_t *count, struct error *err);
 void kms_keys_free(struct kms_key *keys, size_t count);
 
 /* Gives a key that is in a cluster the id of its material there, which is none here. */
 MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struct error *err);
+
+/* multi-region.c: keys with one id and the same material in several regions */
+
+/* Gives a new key an id of the one kind or the other. */
+MUST_CHECK int kms_key_make_id(
+    struct store *store, struct kms_key *key, bool is_multi_region, struct error *err);
+bool kms_is_multi_region(const struct kms_key *key);
+bool kms_is_primary(const struct kms_key *key);
+/* A name that no other key of the estate has: the id, and for a multi-Region key its region too. */
+#define KMS_UNIQUE_NAME_SIZE (KMS_KEY_ID_LEN + 1 + REGION_MAX + 1)
+const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
+/* UnsupportedOperationException for a replica and for a single-Region key. */
+MUST_CHECK int kms_check_primary(const struct kms_key *key, struct error *err);
+/*
+ * Stores a replica, which is Creating for that many microseconds. The caller sets its region and
+ * description, and frees it.
+ */
+MUST_CHECK int kms_replicate(struct store *store, const struct kms_key *primary,
+    struct kms_key *replica, int64_t lasts, struct error *err);
+/* The primary key and its replica in that region swap roles, and are Updating for that long. */
+MUST_CHECK int kms_move_primary(struct store *store, struct kms_key *primary, const char *region,
+    int64_t lasts, struct error *err);
+/* Gives the replicas what they share with the primary key. */
+MUST_CHECK int kms_synchronize(
+    struct store *store, const struct kms_key *primary, struct error *err);
+/* Whether each key with the id of this one holds that material. */
+MUST_CHECK int kms_material_is_everywhere(struct store *store, const struct kms_key *key,
+    const char *id, bool *is_everywhere, struct error *err);
+
+/* managed.c: the keys that AWS manages, one for each predefined alias that was described */
+
+#define KMS_MANAGED_START "alias/aws/"
+bool kms_is_predefined(const char *alias);
+/* Makes the key of a predefined alias, and the alias, which must not exist yet. */
+MUST_CHECK int kms_managed_create(
+    struct store *store, const char *region, const char *alias, struct error *err);
+/* AccessDeniedException for the ARN of such a key or alias. */
+int kms_refuse_managed(const char *arn, struct error *err);
+/* The same if AWS manages the key. */
+MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *err);
 
 /* find.c */
 
@@ -151,9 +203,14 @@ enum kms_state {
 	KMS_PENDING_DELETION,
 	KMS_PENDING_IMPORT,
 	KMS_UNAVAILABLE,
+	KMS_CREATING,
+	KMS_UPDATING,
+	KMS_PENDING_REPLICA_DELETION,
 	KMS_STATES
 };
 enum kms_state kms_state(const struct kms_key *key);
+/* Whether its deletion is scheduled, with or without a date. */
+bool kms_is_scheduled(const struct kms_key *key);
 const char *kms_state_name(enum kms_state state);
 
 /* What an operation does, as far as states of keys matter. */
@@ -163,7 +220,12 @@ enum kms_action {
 	KMS_CHANGE, /* whatever goes only for keys that stay */
 	KMS_KEEP,   /* cancel the deletion */
 	KMS_ROTATE,
-	KMS_ALLOW, /* a grant */
+	KMS_ALLOW,    /* a grant */
+	KMS_SCHEDULE, /* its deletion */
+	KMS_REPLICATE,
+	KMS_PREPARE_IMPORT,
+	KMS_IMPORT,
+	KMS_DELETE_MATERIAL,
 	KMS_ACTIONS
 };
 MUST_CHECK int kms_check_state(
@@ -187,6 +249,9 @@ MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);
+/* The same with random material, for a symmetric key. */
+MUST_CHECK int kms_material_generate(struct store *store, struct kms_key *key,
+    const struct kms_material *template, struct error *err);
 MUST_CHECK int kms_material_get(struct store *store, const char *region, const char *id,
     struct kms_material *material, bool *found, struct error *err);
 /* In the order of creation; for kms_materials_free. */
@@ -195,9 +260,21 @@ MUST_CHECK int kms_material_list(struct store *store, const struct kms_key *key,
 void kms_materials_free(struct kms_material *materials, size_t count);
 MUST_CHECK int kms_material_open(struct store *store, const struct kms_material *material,
     struct secret *plain, struct error *err);
-/* Deletes imported material. Its row stays, unless it was pending. The caller puts the key. */
+/*
+ * Deletes imported material, of this key only. Its row stays, unless it was pending in a
+ * single-Region key. The caller puts the key.
+ */
 MUST_CHECK int kms_material_drop(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
+/* The same at the user's request: material that is pending in a primary key goes with its row. */
+MUST_CHECK int kms_material_delete(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
+/*
+ * Gives a replica the list of materials that its primary key has. Imported material is listed, but
+ * never copied. The caller puts the replica.
+ */
+MUST_CHECK int kms_material_share(
+    struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err);
 /* The material that waits for a rotation; *material is the caller's if it is found. */
 MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *key,
     struct kms_material *material, bool *found, struct error *err);
@@ -221,6 +298,8 @@ MUST_CHECK int kms_policy_get(
     struct store *store, const struct kms_key *key, char **policy, struct error *err);
 MUST_CHECK int kms_policy_put(
     struct store *store, const struct kms_key *key, const char *policy, struct error *err);
+/* Removes the tags and the policy. */
+MUST_CHECK int kms_tag_clear(struct store *store, const struct kms_key *key, struct error *err);
 
 /* alias.c */
 
@@ -239,7 +318,9 @@ MUST_CHECK int kms_alias_update(
     struct store *store, const char *name, const struct kms_key *key, struct error *err);
 MUST_CHECK int kms_alias_delete(
     struct store *store, const char *region, const char *name, struct error *err);
-/* *key is the caller's. */
+MUST_CHECK int kms_alias_exists(
+    struct store *store, const char *region, const char *name, bool *exists, struct error *err);
+/* *key is the caller's. AccessDeniedException for a predefined alias that has no key yet. */
 MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err);
 
@@ -321,11 +402,14 @@ MUST_CHECK int kms_record_event(struct store *store, const char *name, const str
 /* New material for a symmetric key; what was encrypted before can still be decrypted. */
 MUST_CHECK int kms_rotate(
     struct store *store, struct kms_key *key, bool on_demand, struct error *err);
+/* Starts the waiting period; that of a primary key starts after its last replica is deleted. */
+MUST_CHECK int kms_schedule_deletion(
+    struct store *store, struct kms_key *key, uint64_t days, struct error *err);
 /* Puts the task for the first thing that falls due for the key, or none. */
 MUST_CHECK int kms_expect(struct store *store, const struct kms_key *key, struct error *err);
 /* Called after a key of a key store was deleted, for its material in the cluster. */
 typedef int kms_deleted_fn(void *context, const struct kms_key *key, struct error *err);
-/* The task: deletes the key, rotates it, or lets material expire. */
+/* The task: deletes the key, rotates it, lets material expire, or ends a transition. */
 MUST_CHECK int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *deleted,
     void *context, struct error *err);
 

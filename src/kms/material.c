@@ -2,6 +2,7 @@
 #include "kms/kms.h"
 
 #include "base/error.h"
+#include "base/ports.h"
 #include "store/rows/kms.h"
 
 #include <stdio.h>
@@ -96,23 +97,30 @@ static int read_material(
 	return bytes_failed(&material->sealed) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* Stores imported material and keeps the current one. The key works only if none is missing. */
-static int put_other(
-    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+/* The key works only if no material is missing, except one that waits for a rotation. */
+static int check_complete(struct store *store, struct kms_key *key, struct error *err)
 {
 	struct kms_material *all = NULL;
 	size_t count = 0;
-	int rc = put(store, material, err);
+	int rc = kms_material_list(store, key, &all, &count, err);
 
-	if (rc == 0)
-		rc = kms_material_list(store, key, &all, &count, err);
 	if (rc != 0)
 		return rc;
-	key->has_material = true;
+	key->has_material = count > 0;
 	for (size_t i = 0; i < count; i++)
-		key->has_material = key->has_material && all[i].sealed.len > 0;
+		key->has_material =
+		    key->has_material && (all[i].sealed.len > 0 || all[i].is_pending);
 	kms_materials_free(all, count);
 	return 0;
+}
+
+/* Stores imported material and keeps the current one. */
+static int put_other(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	int rc = put(store, material, err);
+
+	return rc == 0 ? check_complete(store, key, err) : rc;
 }
 
 /* Stores it as the key's current one. */
@@ -149,6 +157,20 @@ int kms_material_add(struct store *store, struct kms_key *key, const struct secr
 	else if (rc == 0)
 		rc = put_current(store, key, &material, err);
 	kms_material_done(&material);
+	return rc;
+}
+
+int kms_material_generate(struct store *store, struct kms_key *key,
+    const struct kms_material *template, struct error *err)
+{
+	struct secret plain = SECRET_INIT;
+	int rc = secret_resize(&plain, KMS_SYMMETRIC_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+
+	if (rc == 0)
+		rc = ports_random(store_ports(store), plain.data, plain.len, err);
+	if (rc == 0)
+		rc = kms_material_add(store, key, &plain, template, err);
+	secret_done(&plain);
 	return rc;
 }
 
@@ -219,12 +241,19 @@ int kms_material_open(struct store *store, const struct kms_material *material,
 int kms_material_drop(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
-	if (material->is_pending)
+	if (material->is_pending && !kms_is_multi_region(key))
 		return store_kms_remove(store, material->number, err);
 	bytes_done(&material->sealed);
 	material->expires = 0;
-	key->has_material = false;
-	return put(store, material, err);
+	return put_other(store, key, material, err);
+}
+
+int kms_material_delete(
+    struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
+{
+	return material->is_pending && !key->is_replica
+		   ? store_kms_remove(store, material->number, err)
+		   : kms_material_drop(store, key, material, err);
 }
 
 int kms_material_pending(struct store *store, const struct kms_key *key,
@@ -252,4 +281,65 @@ int kms_material_promote(
 	material->is_pending = false;
 	material->on_demand = true;
 	return rc == 0 ? put_current(store, key, material, err) : rc;
+}
+
+/* Adds the replica's row for a material of the primary key, or updates it. */
+static int share(struct store *store, const struct kms_material *source,
+    const struct kms_key *replica, struct error *err)
+{
+	struct kms_material own = {.key = replica->number, .sealed = BYTES_INIT};
+	bool found = false;
+	int rc = kms_material_get(store, replica->region, source->id, &own, &found, err);
+
+	if (rc != 0)
+		return rc;
+	if (!found) {
+		memcpy(own.region, replica->region, sizeof(own.region));
+		memcpy(own.id, source->id, sizeof(own.id));
+		memcpy(own.description, source->description, sizeof(own.description));
+		if (replica->origin != KMS_ORIGIN_EXTERNAL)
+			bytes_append(&own.sealed, source->sealed.data, source->sealed.len);
+	}
+	if (bytes_failed(&own.sealed)) {
+		rc = error_raise(err, ERR_MEMORY);
+	} else if (!found || own.is_pending != source->is_pending) {
+		own.rotated = source->rotated;
+		own.on_demand = source->on_demand;
+		own.is_pending = source->is_pending;
+		rc = put(store, &own, err);
+	}
+	kms_material_done(&own);
+	return rc;
+}
+
+/* Removes the replica's pending material, unless it is the newest one of the primary key. */
+static int remove_withdrawn(
+    struct store *store, const struct kms_key *replica, const char *newest, struct error *err)
+{
+	struct kms_material pending;
+	bool found = false;
+	int rc = kms_material_pending(store, replica, &pending, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	if (strcmp(pending.id, newest) != 0)
+		rc = store_kms_remove(store, pending.number, err);
+	kms_material_done(&pending);
+	return rc;
+}
+
+int kms_material_share(
+    struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err)
+{
+	struct kms_material *all = NULL;
+	size_t count = 0;
+	int rc = kms_material_list(store, primary, &all, &count, err);
+
+	if (rc == 0 && count > 0)
+		rc = remove_withdrawn(store, replica, all[count - 1].id, err);
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = share(store, &all[i], replica, err);
+	kms_materials_free(all, count);
+	memcpy(replica->material, primary->material, sizeof(replica->material));
+	return rc == 0 ? check_complete(store, replica, err) : rc;
 }

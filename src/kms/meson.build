@@ -9,7 +9,9 @@ sources = files(
   'key.c',
   'key-store.c',
   'list.c',
+  'managed.c',
   'material.c',
+  'multi-region.c',
   'state.c',
   'tag.c',
 )

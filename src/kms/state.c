@@ -20,17 +20,28 @@ enum kms_state kms_state(const struct kms_key *key)
 {
 	if (key->deletion != 0)
 		return KMS_PENDING_DELETION;
+	if (key->deletion_days != 0)
+		return KMS_PENDING_REPLICA_DELETION;
+	if (key->transition == KMS_BEING_CREATED)
+		return KMS_CREATING;
 	if (!key->has_material)
 		return KMS_PENDING_IMPORT;
 	if (key->is_unavailable)
 		return KMS_UNAVAILABLE;
-	return key->is_disabled ? KMS_DISABLED : KMS_ENABLED;
+	if (key->is_disabled)
+		return KMS_DISABLED;
+	return key->transition == KMS_BEING_UPDATED ? KMS_UPDATING : KMS_ENABLED;
+}
+
+bool kms_is_scheduled(const struct kms_key *key)
+{
+	return key->deletion != 0 || key->deletion_days != 0;
 }
 
 const char *kms_state_name(enum kms_state state)
 {
-	static const char *const names[KMS_STATES] = {
-	    "Enabled", "Disabled", "PendingDeletion", "PendingImport", "Unavailable"};
+	static const char *const names[KMS_STATES] = {"Enabled", "Disabled", "PendingDeletion",
+	    "PendingImport", "Unavailable", "Creating", "Updating", "PendingReplicaDeletion"};
 
 	return names[state];
 }
@@ -41,13 +52,21 @@ const char *kms_state_name(enum kms_state state)
 #define DISABLED "is disabled."
 #define KEPT "is not pending deletion."
 #define AWAY "is unavailable."
+#define NEW "is creating."
+#define UPDATING "is updating."
+#define WAITING "is pending replica deletion."
 static const char *const refusals[KMS_ACTIONS][KMS_STATES] = {
-    [KMS_USE] = {NULL, DISABLED, DELETION, IMPORT, AWAY},
-    [KMS_SWITCH] = {NULL, NULL, DELETION, IMPORT, NULL},
-    [KMS_CHANGE] = {NULL, NULL, DELETION, NULL, NULL},
-    [KMS_KEEP] = {KEPT, KEPT, NULL, KEPT, KEPT},
-    [KMS_ROTATE] = {NULL, DISABLED, DELETION, IMPORT, AWAY},
-    [KMS_ALLOW] = {NULL, DISABLED, DELETION, IMPORT, NULL},
+    [KMS_USE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, NULL, WAITING},
+    [KMS_SWITCH] = {NULL, NULL, DELETION, IMPORT, NULL, NEW, UPDATING, WAITING},
+    [KMS_CHANGE] = {NULL, NULL, DELETION, NULL, NULL, NULL, NULL, WAITING},
+    [KMS_KEEP] = {KEPT, KEPT, NULL, KEPT, KEPT, KEPT, KEPT, NULL},
+    [KMS_ROTATE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, NULL, WAITING},
+    [KMS_ALLOW] = {NULL, DISABLED, DELETION, IMPORT, NULL, NEW, NULL, WAITING},
+    [KMS_SCHEDULE] = {NULL, NULL, DELETION, NULL, NULL, NULL, UPDATING, WAITING},
+    [KMS_REPLICATE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, UPDATING, WAITING},
+    [KMS_PREPARE_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, NEW, UPDATING, WAITING},
+    [KMS_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, NEW, NULL, WAITING},
+    [KMS_DELETE_MATERIAL] = {NULL, NULL, NULL, NULL, NULL, NEW, UPDATING, NULL},
 };
 
 int kms_check_state(const struct kms_key *key, enum kms_action action, struct error *err)
@@ -56,8 +75,8 @@ int kms_check_state(const struct kms_key *key, enum kms_action action, struct er
 	const char *refusal = refusals[action][state];
 	char arn[KMS_ARN_SIZE];
 
-	if (!refusal)
-		return 0;
+	if (!refusal || key->is_managed)
+		return kms_check_customer_key(key, err);
 	kms_arn(key, arn);
 	return error_raisef(err,
 	    state == KMS_DISABLED && action != KMS_KEEP ? ERR_KMS_DISABLED : ERR_KMS_STATE, "%s %s",
@@ -80,8 +99,8 @@ int kms_check_origin(const struct kms_key *key, enum kms_origin origin, struct e
 {
 	char arn[KMS_ARN_SIZE];
 
-	if (key->origin == origin)
-		return 0;
+	if (key->origin == origin || key->is_managed)
+		return kms_check_customer_key(key, err);
 	kms_arn(key, arn);
 	return error_raisef(err, ERR_KMS_UNSUPPORTED,
 	    "%s origin is %s which is not valid for this operation.", arn,

@@ -11,13 +11,14 @@
 int kms_tag_put(struct store *store, const struct kms_key *key, const char *name, const char *value,
     struct error *err)
 {
+	char resource[KMS_UNIQUE_NAME_SIZE];
 	struct tag row;
 
 	if (snprintf(row.key, sizeof(row.key), "%s", name) >= (int)sizeof(row.key) ||
 	    snprintf(row.value, sizeof(row.value), "%s", value) >= (int)sizeof(row.value))
 		return error_raisef(err, ERR_API_TAG, "%s",
 		    "A tag is longer than 128 bytes, or its value than 256");
-	return store_tag_put(store, key->id, &row, err);
+	return store_tag_put(store, kms_unique_name(key, resource), &row, err);
 }
 
 int kms_tag_check_count(struct store *store, const struct kms_key *key, struct error *err)
@@ -35,22 +36,44 @@ int kms_tag_check_count(struct store *store, const struct kms_key *key, struct e
 int kms_tag_remove(
     struct store *store, const struct kms_key *key, const char *name, struct error *err)
 {
-	return store_tag_remove(store, key->id, name, err);
+	char resource[KMS_UNIQUE_NAME_SIZE];
+
+	return store_tag_remove(store, kms_unique_name(key, resource), name, err);
 }
 
 int kms_tag_list(struct store *store, const struct kms_key *key, struct tag **tags, size_t *count,
     struct error *err)
 {
-	return store_tag_list(store, key->id, tags, count, err);
+	char resource[KMS_UNIQUE_NAME_SIZE];
+
+	return store_tag_list(store, kms_unique_name(key, resource), tags, count, err);
 }
 
 int kms_policy_get(struct store *store, const struct kms_key *key, char **policy, struct error *err)
 {
-	return store_policy_get(store, key->id, policy, err);
+	char resource[KMS_UNIQUE_NAME_SIZE];
+
+	return store_policy_get(store, kms_unique_name(key, resource), policy, err);
 }
 
 int kms_policy_put(
     struct store *store, const struct kms_key *key, const char *policy, struct error *err)
 {
-	return store_policy_put(store, key->id, policy, err);
+	char resource[KMS_UNIQUE_NAME_SIZE];
+	int rc = kms_check_customer_key(key, err);
+
+	return rc == 0 ? store_policy_put(store, kms_unique_name(key, resource), policy, err) : rc;
+}
+
+int kms_tag_clear(struct store *store, const struct kms_key *key, struct error *err)
+{
+	char resource[KMS_UNIQUE_NAME_SIZE];
+	struct tag *tags = NULL;
+	size_t count = 0;
+	int rc = kms_tag_list(store, key, &tags, &count, err);
+
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = kms_tag_remove(store, key, tags[i].key, err);
+	free(tags);
+	return rc == 0 ? store_policy_remove(store, kms_unique_name(key, resource), err) : rc;
 }

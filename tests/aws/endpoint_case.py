@@ -78,12 +78,12 @@ class EndpointTest(unittest.TestCase):
         return boto3.client(service, endpoint_url=cls.url, region_name=region, aws_access_key_id="test",
                             aws_secret_access_key="test", config=Config(retries={"max_attempts": 0}))
 
-    def call(self, operation, **members):
+    def call(self, operation, region=REGION, **members):
         """Calls KMS with what is newer than Debian's boto3. Blobs of the answer stay base64."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
             connection.request("POST", "/", json.dumps(members, default=lambda blob: base64.b64encode(blob).decode()), {
                 "X-Amz-Target": f"TrentService.{operation}",
-                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/kms/aws4_request, "
+                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{region}/kms/aws4_request, "
                                  "SignedHeaders=host, Signature=0"})
             answer = json.load(connection.getresponse())
         if "__type" in answer:

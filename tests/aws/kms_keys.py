@@ -48,7 +48,6 @@ class KeyTest(EndpointTest):
                      "constraint: Member must satisfy enum value set: [SYMMETRIC_DEFAULT, ", create, KeySpec="X")
         self.refused("ValidationException", "2 validation errors detected: Value 'X' at 'keyUsage'", create,
                      KeySpec="X", KeyUsage="X")
-        self.refused("UnsupportedOperationException", "not simulated", create, MultiRegion=True)
         self.refused("ValidationException", "need each other", create, Origin="AWS_CLOUDHSM")
         self.refused("UnsupportedOperationException", "not simulated", create, KeySpec="SM2", KeyUsage="SIGN_VERIFY")
 
@@ -137,6 +136,11 @@ class KeyTest(EndpointTest):
 
     # What is around keys
 
+    def test_a_disabled_key_of_any_kind_is_not_rotated(self):
+        key, arn = self.make(**EC)
+        self.kms.disable_key(KeyId=key)
+        self.refused("DisabledException", f"{arn} is disabled.", self.call, operation="RotateKeyOnDemand", KeyId=key)
+
     def test_aliases(self):
         (key, _), (other, _), (signing, _) = self.make(), self.make(), self.make(**EC)
         create, name = self.kms.create_alias, "alias/a/b_c-1"
@@ -152,6 +156,9 @@ class KeyTest(EndpointTest):
                          (listed["AliasName"], listed["AliasArn"], listed["TargetKeyId"]))
         self.refused("ValidationException", "cannot be changed from a CMK with key usage ENCRYPT_DECRYPT to a CMK with "
                      "key usage SIGN_VERIFY", self.kms.update_alias, AliasName=name, TargetKeyId=signing)
+        rsa, _ = self.make(KeySpec="RSA_2048", KeyUsage="ENCRYPT_DECRYPT")
+        self.refused("ValidationException", "from a CMK that is symmetric to a CMK that is asymmetric",
+                     self.kms.update_alias, AliasName=name, TargetKeyId=rsa)
         self.kms.delete_alias(AliasName=name)
         self.refused("NotFoundException", f"Alias {ARN}{name} is not found.", self.kms.delete_alias, AliasName=name)
 
@@ -234,8 +241,8 @@ class KeyTest(EndpointTest):
         self.refused("NotFoundException", "", self.kms.revoke_grant, KeyId=key, GrantId=made["GrantId"])
 
     def test_what_is_missing(self):
-        self.refused("UnsupportedOperationException", "not simulated", self.kms.replicate_key, KeyId=self.make()[0],
-                     ReplicaRegion="eu-west-1")
+        self.refused("UnsupportedOperationException", "not simulated", self.call, operation="GetKeyLastUsage",
+                     KeyId=self.make()[0])
 
 
 if __name__ == "__main__":

@@ -158,6 +158,15 @@ class Schema9Test(Archive, LabTest):
         again = estate.lab_command("kms", "create-grant", "--cli-input-json", json.dumps(terms)).answer
         self.assertEqual(again["GrantId"], stored["GrantId"])
 
+    def test_old_keys_stand_beside_multi_region_keys(self):
+        estate = self.of_files("kms")
+        key = estate.lab_command("kms", "create-key", "--multi-region").answer["KeyMetadata"]["KeyId"]
+        estate.lab_command("kms", "replicate-key", "--key-id", key, "--replica-region", "eu-west-1")
+        old = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]
+        self.assertEqual((old["MultiRegion"], old["KeyManager"]), (False, "CUSTOMER"))
+        # It checks the MAC of every row.
+        estate.lab_command("snapshot", "save", "both")
+
 
 class Schema4Test(Archive, LabTest):
     """Users, keys, quorum, MFA, mutual TLS and backups."""

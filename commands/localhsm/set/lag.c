@@ -44,10 +44,11 @@ const struct command command_set_lag_realistic = {
 	"- Creating an HSM: 313 seconds, with a snapshot of another HSM after 49; deleting it: "
 	"120\n"
 	"- A backup: 60 seconds\n"
-	"- A migration in place: 30 minutes for each HSM\n\n"
-	"Clients wait, too: if a key is on too few HSMs for an operation, they try again for "
-	"87 seconds before the operation fails. Each HSM serves 10 reads and 1 write of "
-	"stored certificates a second. up and apply always finish at once.\n\n"
+	"- A migration in place: 30 minutes for each HSM\n"
+	"- Replicating a KMS key, or changing its primary region: 10 seconds\n\n"
+	"Clients wait, too: if a key is on too few HSMs for an operation, they try again for 87 "
+	"seconds before the operation fails. Each HSM serves 10 reads and 1 write of stored "
+	"certificates a second. up and apply always finish at once.\n\n"
 	"The estate is created if it does not exist.",
     .examples = realistic_examples,
     .n_examples = ARRAY_LENGTH(realistic_examples),

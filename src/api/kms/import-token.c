@@ -29,7 +29,7 @@ int import_token_seal(
 	struct bytes head = BYTES_INIT;
 	int rc;
 
-	bytes_append_blob(&head, token->key_id, strlen(token->key_id));
+	bytes_append_blob(&head, token->key_name, strlen(token->key_name));
 	bytes_append_u32(&head, (uint32_t)token->wrapping);
 	bytes_append_u64(&head, (uint64_t)token->expires);
 	bytes_append_u32(&head, (uint32_t)token->private_key.len);
@@ -53,6 +53,7 @@ static int read_token(const struct secret *plain, const struct kms_key *key,
 {
 	const unsigned char *id, *private_key;
 	size_t id_len = 0, private_len = 0;
+	char name[KMS_UNIQUE_NAME_SIZE];
 	struct bytes_reader reader;
 
 	bytes_reader_init(&reader, plain->data, plain->len);
@@ -62,10 +63,9 @@ static int read_token(const struct secret *plain, const struct kms_key *key,
 	private_key = bytes_read_blob(&reader, &private_len);
 	if (!bytes_reader_at_end(&reader) || token->wrapping >= WRAPPINGS)
 		return refuse_token("is damaged.", err);
-	if (id_len != strlen(key->id) || memcmp(id, key->id, id_len) != 0)
-		return refuse_token("was made for another key: call GetParametersForImport for "
-				    "this one.",
-		    err);
+	if (id_len != strlen(kms_unique_name(key, name)) || memcmp(id, name, id_len) != 0)
+		return refuse_token(
+		    "was made for another key: call GetParametersForImport for this one.", err);
 	return secret_set(&token->private_key, private_key, private_len) == 0
 		   ? 0
 		   : error_raise(err, ERR_MEMORY);
@@ -103,10 +103,9 @@ int import_token_unwrap(const struct json *input, const struct import_token *tok
 							       : crypto_unwrap_rsa_oaep)(
 		    &token->private_key, hash, hash, wrapped.data, wrapped.len, material, err);
 	secret_done(&wrapped);
-	return rc == ERR_UNWRAP_FAILED
-		   ? error_raisef(err, ERR_KMS_CIPHERTEXT,
-			 "The key material was not encrypted with the public key of this import "
-			 "token by %s.",
-			 import_wrapping_names[token->wrapping])
-		   : rc;
+	return rc == ERR_UNWRAP_FAILED ? error_raisef(err, ERR_KMS_CIPHERTEXT,
+					     "The key material was not encrypted with the public "
+					     "key of this import token by %s.",
+					     import_wrapping_names[token->wrapping])
+				       : rc;
 }

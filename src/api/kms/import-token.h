@@ -25,7 +25,7 @@ extern const char *const import_wrapping_names[];
 bool import_takes_any_length(enum import_wrapping wrapping);
 
 struct import_token {
-	char key_id[KMS_KEY_ID_LEN + 1];
+	char key_name[KMS_UNIQUE_NAME_SIZE];
 	enum import_wrapping wrapping;
 	int64_t expires; /* of store_monotonic_now */
 	struct secret private_key;

@@ -65,7 +65,7 @@ static int find_for_import(struct estate *estate, const struct json *input, stru
 		return rc;
 	rc = kms_check_origin(key, KMS_ORIGIN_EXTERNAL, err);
 	if (rc == 0)
-		rc = kms_check_state(key, KMS_CHANGE, err);
+		rc = kms_check_state(key, KMS_PREPARE_IMPORT, err);
 	*monotonic = store_monotonic_now(store);
 	*date = store_now(store);
 	store_end_read(store);
@@ -90,7 +90,7 @@ static int get_parameters(
 		rc = crypto_generate(
 		    RSA_SPEC(strtoull(spec + strlen("RSA_"), NULL, 10), RSA_EXPONENT_DEFAULT),
 		    &token.private_key, &public_key, err);
-	memcpy(token.key_id, key.id, sizeof(token.key_id));
+	kms_unique_name(&key, token.key_name);
 	token.expires = monotonic + TOKEN_LIFE;
 	if (rc == 0)
 		rc = import_token_seal(store, &token, &sealed, err);
@@ -114,9 +114,12 @@ static const struct api_shape expiration = {.type = JSON_STRING,
     .words = (const char *const[]){"KEY_MATERIAL_EXPIRES", "KEY_MATERIAL_DOES_NOT_EXPIRE", NULL}};
 static const struct api_shape import_type = {.type = JSON_STRING,
     .words = (const char *const[]){"NEW_KEY_MATERIAL", "EXISTING_KEY_MATERIAL", NULL}};
-static const struct api_shape material_description = {
-    .type = JSON_STRING, .max = KMS_MATERIAL_DESCRIPTION_MAX};
-static const struct api_shape material_id = {.type = JSON_STRING, .min = 64, .max = 64};
+static const struct api_shape material_description = {.type = JSON_STRING,
+    .max = KMS_MATERIAL_DESCRIPTION_MAX,
+    .pattern = "^[a-zA-Z0-9:/_\\s.-]+$",
+    .regex = "^[a-zA-Z0-9:/_[:space:].-]+$"};
+static const struct api_shape material_id = {
+    .type = JSON_STRING, .min = 64, .max = 64, .pattern = "^[a-f0-9]+$", .regex = "^[a-f0-9]+$"};
 static const struct api_member import_members[] = {
     {"KeyId", &kms_key_name, true},
     {"ImportToken", &kms_ciphertext, true},
@@ -251,6 +254,11 @@ static int find_row(struct store *store, const struct json *input, const struct 
 	if (given && strcmp(given, id) != 0)
 		return error_raisef(err, ERR_KMS_MATERIAL, "%s",
 		    "The key material is not that of the KeyMaterialId.");
+	if (key->is_replica && (is_new || !found))
+		return error_raisef(err, ERR_KMS_MATERIAL, "%s",
+		    "A replica key takes only the key material of its primary key. Import new "
+		    "material into the primary key first, and then into each replica without the "
+		    "ImportType NEW_KEY_MATERIAL.");
 	if (is_new && found)
 		return error_raisef(err, ERR_KMS_MATERIAL, "%s",
 		    "The key material was imported before. Use the ImportType "
@@ -260,8 +268,7 @@ static int find_row(struct store *store, const struct json *input, const struct 
 	if (!is_new)
 		return error_raisef(err, ERR_KMS_MATERIAL,
 		    "The key material is not the same as the one that was imported before. To use "
-		    "other "
-		    "material, %s.",
+		    "other material, %s.",
 		    key->spec == KMS_SYMMETRIC_DEFAULT ? "set the ImportType NEW_KEY_MATERIAL"
 						       : "create another key");
 	row->is_pending = key->material[0] != '\0';
@@ -316,7 +323,7 @@ static int import_material(
 	if (rc == 0)
 		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
 	if (rc == 0)
-		rc = kms_check_state(&key, KMS_CHANGE, err);
+		rc = kms_check_state(&key, KMS_IMPORT, err);
 	if (rc == 0)
 		rc = take_material(estate_store(estate), input, &key, id, err);
 	if (rc == ERR_KMS_IMPORT_TOKEN || rc == ERR_KMS_IMPORT_EXPIRED ||
@@ -345,7 +352,7 @@ static int drop(struct store *store, struct kms_key *key, const char *id, struct
 		    "The key has no key material %s. ListKeyRotations lists its key materials.",
 		    id);
 	if (rc == 0)
-		rc = kms_material_drop(store, key, &material, err);
+		rc = kms_material_delete(store, key, &material, err);
 	kms_material_done(&material);
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
@@ -361,6 +368,8 @@ static int delete_material(
 		id = key.material;
 	if (rc == 0)
 		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
+	if (rc == 0)
+		rc = kms_check_state(&key, KMS_DELETE_MATERIAL, err);
 	if (rc == 0 && id[0] != '\0')
 		rc = drop(estate_store(estate), &key, id, err);
 	if (rc == 0)

@@ -79,14 +79,13 @@ static int schedule_deletion(
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "PendingWindowInDays must be between %d and %d", WINDOW_MIN, WINDOW_MAX);
 	days = days != 0 ? days : WINDOW_MAX;
-	rc = kms_begin(estate, input, KMS_CHANGE, &key, err);
+	rc = kms_begin(estate, input, KMS_SCHEDULE, &key, err);
 	if (rc == 0)
-		rc = store_stamp(store, (int64_t)days * KMS_DAY, &key.deletion, err);
-	if (rc == 0)
-		rc = kms_key_put(store, &key, err);
+		rc = kms_schedule_deletion(store, &key, days, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_time(answer, "DeletionDate", store, key.deletion);
+		if (key.deletion != 0)
+			kms_put_time(answer, "DeletionDate", store, key.deletion);
 		json_write_text(answer, "KeyState", kms_state_name(kms_state(&key)));
 		kms_put_number(answer, "PendingWindowInDays", days);
 	}
@@ -102,6 +101,7 @@ static int cancel_deletion(
 
 	if (rc == 0) {
 		key.deletion = 0;
+		key.deletion_days = 0;
 		key.is_disabled = true;
 		rc = kms_key_put(estate_store(estate), &key, err);
 	}

@@ -3,7 +3,6 @@
 
 #include "api/kms/key-store.h"
 #include "base/error.h"
-#include "base/ports.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
 
@@ -17,6 +16,8 @@ static const struct api_shape usage = {.type = JSON_STRING, .words = kms_usage_n
 static const struct api_shape spec = {.type = JSON_STRING, .words = kms_spec_names};
 static const struct api_shape origin = {.type = JSON_STRING, .words = kms_origin_names};
 
+static const struct api_shape key_store_id = {.type = JSON_STRING, .min = 1, .max = 64};
+
 static const struct api_member create_members[] = {
     {"Policy", &kms_policy, false},
     {"Description", &kms_description, false},
@@ -24,7 +25,7 @@ static const struct api_member create_members[] = {
     {"CustomerMasterKeySpec", &spec, false},
     {"KeySpec", &spec, false},
     {"Origin", &origin, false},
-    {"CustomKeyStoreId", &kms_any_text, false},
+    {"CustomKeyStoreId", &key_store_id, false},
     {"BypassPolicyLockoutSafetyCheck", &kms_flag, false},
     {"Tags", &kms_tags, false},
     {"MultiRegion", &kms_flag, false},
@@ -71,14 +72,15 @@ static int read_origin(const struct json *input, struct kms_key *key, struct err
 			   : KMS_ORIGIN_AWS_KMS;
 	if (key->origin == KMS_ORIGINS || input_text(input, "XksKeyId"))
 		return kms_refuse_missing("External key stores are", err);
-	if (input_flag(input, "MultiRegion"))
-		return kms_refuse_missing("Multi-Region keys are", err);
 	if ((key->origin == KMS_ORIGIN_AWS_CLOUDHSM) != !!input_text(input, "CustomKeyStoreId"))
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "CustomKeyStoreId and the origin AWS_CLOUDHSM need each other.");
 	if (key->origin == KMS_ORIGIN_AWS_CLOUDHSM && key->spec != KMS_SYMMETRIC_DEFAULT)
 		return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s",
 		    "A custom key store has symmetric encryption keys only.");
+	if (key->origin == KMS_ORIGIN_AWS_CLOUDHSM && input_flag(input, "MultiRegion"))
+		return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s",
+		    "A custom key store cannot have multi-Region keys.");
 	if (key->origin == KMS_ORIGIN_EXTERNAL &&
 	    !kms_spec_takes(key->spec, kms_key_spec(key->spec)))
 		return error_raisef(err, ERR_KMS_UNSUPPORTED,
@@ -101,7 +103,8 @@ static int read_key(
 	if (rc == 0 && input_text(input, "Policy"))
 		rc = kms_check_policy(input_text(input, "Policy"), err);
 	if (rc == 0)
-		rc = ports_uuid(store_ports(estate_store(estate)), key->id, err);
+		rc = kms_key_make_id(
+		    estate_store(estate), key, input_flag(input, "MultiRegion"), err);
 	if (rc == 0)
 		rc = estate_account(estate, key->account, err);
 	if (rc != 0)
@@ -150,7 +153,7 @@ static int save_key(struct estate *estate, struct creation *creation, struct err
 		return rc;
 	rc = put_key(store, creation->input, &creation->key, &creation->material, err);
 	if (rc == 0)
-		rc = kms_put_metadata(creation->answer, estate, &creation->key, err);
+		rc = kms_put_metadata(creation->answer, "KeyMetadata", estate, &creation->key, err);
 	return kms_end(estate, rc, NULL, err);
 }
 
@@ -193,15 +196,46 @@ static const struct api_member describe_members[] = {
     {"GrantTokens", &kms_words, false},
 };
 
+/* Gives a predefined alias its key. Another process may have done that since the caller looked. */
+static int associate(struct estate *estate, const char *alias, struct error *err)
+{
+	const char *region = estate_chosen_region(estate);
+	struct store *store = estate_store(estate);
+	bool exists = false;
+	int rc = store_begin(store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = kms_alias_exists(store, region, alias, &exists, err);
+	if (rc == 0 && !exists)
+		rc = kms_managed_create(store, region, alias, err);
+	return kms_end(estate, rc, NULL, err);
+}
+
+/* As kms_begin_read, and a predefined alias gets its key if it has none. */
+static int begin_describing(
+    struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
+{
+	const char *alias = strstr(input_text(input, "KeyId"), KMS_MANAGED_START);
+	int rc = kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err);
+
+	if (rc != ERR_API_ACCESS_DENIED || !alias || !kms_is_predefined(alias))
+		return rc;
+	error_clear(err);
+	rc = associate(estate, alias, err);
+	return rc == 0 ? kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err) : rc;
+}
+
 static int describe_key(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct kms_key key;
-	int rc = kms_begin_read(estate, input, KMS_BY_ANY_NAME, &key, err);
+	int rc = begin_describing(estate, input, &key, err);
 
 	if (rc != 0)
 		return rc;
-	return kms_end_read(estate, kms_put_metadata(answer, estate, &key, err), &key);
+	return kms_end_read(
+	    estate, kms_put_metadata(answer, "KeyMetadata", estate, &key, err), &key);
 }
 
 /* ListKeys */

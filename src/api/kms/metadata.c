@@ -106,15 +106,49 @@ static int put_key_store(
 	return rc;
 }
 
-int kms_put_metadata(
-    struct json_writer *answer, struct estate *estate, const struct kms_key *key, struct error *err)
+static void put_related(struct json_writer *answer, const char *name, const struct kms_key *key)
+{
+	json_write_object(answer, name);
+	kms_put_arn(answer, "Arn", key);
+	json_write_text(answer, "Region", key->region);
+	json_write_end(answer);
+}
+
+static int put_configuration(
+    struct json_writer *answer, struct store *store, const struct kms_key *key, struct error *err)
+{
+	struct kms_key *keys = NULL;
+	size_t count = 0;
+	int rc = kms_key_list_related(store, key, &keys, &count, err);
+
+	json_write_object(answer, "MultiRegionConfiguration");
+	json_write_text(answer, "MultiRegionKeyType", key->is_replica ? "REPLICA" : "PRIMARY");
+	for (size_t i = 0; i < count; i++) {
+		if (!keys[i].is_replica)
+			put_related(answer, "PrimaryKey", &keys[i]);
+	}
+	json_write_array(answer, "ReplicaKeys");
+	for (size_t i = 0; i < count; i++) {
+		if (keys[i].is_replica)
+			put_related(answer, NULL, &keys[i]);
+	}
+	json_write_end(answer);
+	json_write_end(answer);
+	if (key->deletion_days != 0)
+		kms_put_number(answer, "PendingDeletionWindowInDays", key->deletion_days);
+	kms_keys_free(keys, count);
+	return rc;
+}
+
+int kms_put_metadata(struct json_writer *answer, const char *member, struct estate *estate,
+    const struct kms_key *key, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	enum kms_state state = kms_state(key);
 	const char *expiration = NULL;
 	int rc = 0;
 
-	json_write_object(answer, "KeyMetadata");
+	json_write_object(answer, member);
 	json_write_text(answer, "AWSAccountId", key->account);
 	json_write_text(answer, "KeyId", key->id);
 	kms_put_arn(answer, "Arn", key);
@@ -132,13 +166,15 @@ int kms_put_metadata(
 		rc = put_key_store(answer, estate, key, err);
 	if (expiration)
 		json_write_text(answer, "ExpirationModel", expiration);
-	json_write_text(answer, "KeyManager", "CUSTOMER");
+	json_write_text(answer, "KeyManager", key->is_managed ? "AWS" : "CUSTOMER");
 	json_write_text(answer, "CustomerMasterKeySpec", kms_spec_names[key->spec]);
 	json_write_text(answer, "KeySpec", kms_spec_names[key->spec]);
 	kms_put_algorithms(answer, key);
-	json_write_bool(answer, "MultiRegion", false);
+	json_write_bool(answer, "MultiRegion", kms_is_multi_region(key));
+	if (rc == 0 && kms_is_multi_region(key))
+		rc = put_configuration(answer, store, key, err);
 	if (key->spec == KMS_SYMMETRIC_DEFAULT && key->material[0] != '\0' &&
-	    key->key_store[0] == '\0')
+	    key->key_store[0] == '\0' && state != KMS_CREATING)
 		json_write_text(answer, "CurrentKeyMaterialId", key->material);
 	json_write_end(answer);
 	return rc;

@@ -65,6 +65,14 @@ static int default_policy(const struct kms_key *key, char **policy, struct error
 	return *policy ? 0 : error_raise(err, ERR_MEMORY);
 }
 
+int kms_read_policy(
+    struct store *store, const struct kms_key *key, char **policy, struct error *err)
+{
+	int rc = kms_policy_get(store, key, policy, err);
+
+	return rc == 0 && !*policy ? default_policy(key, policy, err) : rc;
+}
+
 /* The policy of the key that the input names. */
 static int find(struct estate *estate, const struct json *input, char **policy, struct error *err)
 {
@@ -73,10 +81,7 @@ static int find(struct estate *estate, const struct json *input, char **policy, 
 
 	if (rc != 0)
 		return rc;
-	rc = kms_policy_get(estate_store(estate), &key, policy, err);
-	if (rc == 0 && !*policy)
-		rc = default_policy(&key, policy, err);
-	return kms_end_read(estate, rc, &key);
+	return kms_end_read(estate, kms_read_policy(estate_store(estate), &key, policy, err), &key);
 }
 
 static int get_policy(

@@ -21,7 +21,7 @@ struct store;
 extern const struct api_group kms_key_operations, kms_change_operations, kms_import_operations,
     kms_sign_operations, kms_mac_operations, kms_encrypt_operations, kms_data_key_operations,
     kms_alias_operations, kms_key_store_operations, kms_grant_operations, kms_tag_operations,
-    kms_policy_operations, kms_rotation_operations;
+    kms_policy_operations, kms_rotation_operations, kms_multi_region_operations;
 
 /* service.c */
 
@@ -101,9 +101,9 @@ void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_
 void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key);
 void kms_put_expiry(
     struct json_writer *answer, struct store *store, const struct kms_material *material);
-/* KeyMetadata. ERR_ESTATE_* */
-MUST_CHECK int kms_put_metadata(struct json_writer *answer, struct estate *estate,
-    const struct kms_key *key, struct error *err);
+/* member: "KeyMetadata". ERR_ESTATE_* */
+MUST_CHECK int kms_put_metadata(struct json_writer *answer, const char *member,
+    struct estate *estate, const struct kms_key *key, struct error *err);
 
 /* Pages of lists: a marker is the number of the last element that was told. */
 struct kms_page {
@@ -139,5 +139,8 @@ extern const struct api_shape kms_tags;
 /* policy.c: MalformedPolicyDocumentException for what is no JSON */
 MUST_CHECK int kms_check_policy(const char *policy, struct error *err);
 extern const struct api_shape kms_policy;
+/* The key's own policy, or the default one. The caller frees *policy. */
+MUST_CHECK int kms_read_policy(
+    struct store *store, const struct kms_key *key, char **policy, struct error *err);
 
 #endif

@@ -2,6 +2,7 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
+#include "base/guess.h"
 #include "localhsm/estate.h"
 
 #include <string.h>
@@ -21,9 +22,22 @@ static int check_kind(const struct kms_key *key, bool on_demand, struct error *e
 {
 	if (key->spec != KMS_SYMMETRIC_DEFAULT)
 		return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s", "");
-	if (on_demand && key->origin == KMS_ORIGIN_EXTERNAL)
+	if (key->origin == KMS_ORIGIN_AWS_KMS || (on_demand && key->origin == KMS_ORIGIN_EXTERNAL))
 		return 0;
 	return kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err);
+}
+
+/* Replicas follow their primary key. */
+static int check_rotation(const struct kms_key *key, bool on_demand, struct error *err)
+{
+	int rc = check_kind(key, on_demand, err);
+
+	if (rc == 0)
+		rc = kms_check_state(key, KMS_ROTATE, err);
+	if (rc != 0 || !key->is_replica)
+		return rc;
+	guess_record(GUESS_KMS_MULTI_REGION_REFUSALS);
+	return kms_check_primary(key, err);
 }
 
 static int set_rotation(
@@ -34,9 +48,7 @@ static int set_rotation(
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
 	if (rc == 0)
-		rc = check_kind(&key, false, err);
-	if (rc == 0)
-		rc = kms_check_state(&key, KMS_ROTATE, err);
+		rc = check_rotation(&key, false, err);
 	key.rotation_days = days;
 	key.next_rotation = 0;
 	if (rc == 0 && days > 0)
@@ -64,13 +76,15 @@ static int rotation_status(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct kms_key key;
+	bool rotates;
 	int rc = kms_begin_read(estate, input, KMS_BY_ID, &key, err);
 
 	if (rc != 0)
 		return rc;
 	kms_put_arn(answer, "KeyId", &key);
-	json_write_bool(answer, "KeyRotationEnabled", key.rotation_days != 0);
-	if (key.rotation_days != 0) {
+	rotates = key.rotation_days != 0 && !kms_is_scheduled(&key);
+	json_write_bool(answer, "KeyRotationEnabled", rotates);
+	if (rotates) {
 		kms_put_number(answer, "RotationPeriodInDays", key.rotation_days);
 		kms_put_time(answer, "NextRotationDate", estate_store(estate), key.next_rotation);
 	}
@@ -98,17 +112,25 @@ static int rotate_to_imported(struct store *store, struct kms_key *key, struct e
 {
 	struct kms_material pending;
 	char arn[KMS_ARN_SIZE];
-	bool found = false;
+	bool found = false, is_ready = false;
 	int rc = kms_material_pending(store, key, &pending, &found, err);
 
 	if (rc != 0)
 		return rc;
-	if (!found) {
-		kms_arn(key, arn);
+	kms_arn(key, arn);
+	if (!found)
 		return error_raisef(err, ERR_KMS_STATE,
 		    "No available key material pending rotation for the key: %s.", arn);
+	rc = kms_material_is_everywhere(store, key, pending.id, &is_ready, err);
+	if (rc == 0 && !is_ready) {
+		guess_record(GUESS_KMS_MULTI_REGION_REFUSALS);
+		rc = error_raisef(err, ERR_KMS_STATE,
+		    "No available key material pending rotation for the key: %s. Import key "
+		    "material %s into the key of each Region first.",
+		    arn, pending.id);
 	}
-	rc = kms_material_promote(store, key, &pending, err);
+	if (rc == 0)
+		rc = kms_material_promote(store, key, &pending, err);
 	kms_material_done(&pending);
 	return rc;
 }
@@ -120,10 +142,10 @@ static int rotate_on_demand(
 	struct kms_key key;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
+	/* A disabled key is refused as that, whatever its kind. */
 	if (rc == 0)
-		rc = check_kind(&key, true, err);
-	if (rc == 0)
-		rc = kms_check_state(&key, KMS_ROTATE, err);
+		rc = kms_state(&key) == KMS_DISABLED ? kms_check_state(&key, KMS_ROTATE, err)
+						     : check_rotation(&key, true, err);
 	if (rc == 0)
 		rc = check_count(store, &key, err);
 	if (rc == 0)
@@ -147,16 +169,23 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
-static const char *state_of(const struct kms_key *key, const struct kms_material *material)
+static const char *state_of(
+    const struct kms_key *key, const struct kms_material *material, bool is_everywhere)
 {
 	if (material->is_pending)
-		return "PENDING_ROTATION";
+		return is_everywhere ? "PENDING_ROTATION"
+				     : "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
 	return strcmp(material->id, key->material) == 0 ? "CURRENT" : "NON_CURRENT";
 }
 
-static void put_rotation(struct json_writer *answer, struct store *store, const struct kms_key *key,
-    const struct kms_material *material)
+static int put_rotation(struct json_writer *answer, struct store *store, const struct kms_key *key,
+    const struct kms_material *material, struct error *err)
 {
+	bool is_everywhere = true;
+	int rc = material->is_pending
+		     ? kms_material_is_everywhere(store, key, material->id, &is_everywhere, err)
+		     : 0;
+
 	json_write_object(answer, NULL);
 	kms_put_arn(answer, "KeyId", key);
 	json_write_text(answer, "KeyMaterialId", material->id);
@@ -165,7 +194,7 @@ static void put_rotation(struct json_writer *answer, struct store *store, const 
 	if (key->origin == KMS_ORIGIN_EXTERNAL)
 		json_write_text(answer, "ImportState",
 		    material->sealed.len > 0 ? "IMPORTED" : "PENDING_IMPORT");
-	json_write_text(answer, "KeyMaterialState", state_of(key, material));
+	json_write_text(answer, "KeyMaterialState", state_of(key, material, is_everywhere));
 	if (key->origin == KMS_ORIGIN_EXTERNAL && material->sealed.len > 0)
 		kms_put_expiry(answer, store, material);
 	if (material->rotated != 0) {
@@ -174,6 +203,7 @@ static void put_rotation(struct json_writer *answer, struct store *store, const 
 		    answer, "RotationType", material->on_demand ? "ON_DEMAND" : "AUTOMATIC");
 	}
 	json_write_end(answer);
+	return rc;
 }
 
 static int list_rotations(
@@ -199,14 +229,14 @@ static int list_rotations(
 		rc = kms_material_list(store, &key, &materials, &count, err);
 	if (rc == 0) {
 		json_write_array(answer, "Rotations");
-		for (size_t i = 0; i < count && last == 0; i++) {
+		for (size_t i = 0; i < count && last == 0 && rc == 0; i++) {
 			if ((materials[i].rotated == 0 && !lists_all) ||
 			    materials[i].number <= page.after)
 				continue;
 			if (listed == page.limit)
 				last = materials[i - 1].number;
 			else
-				put_rotation(answer, store, &key, &materials[i]);
+				rc = put_rotation(answer, store, &key, &materials[i], err);
 			listed++;
 		}
 		json_write_end(answer);

@@ -77,22 +77,8 @@ static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
 }
 
 /* With their members, the commands of these operations reach the refusal, too. */
-static const struct api_member replicate_members[] = {
-    {"KeyId", &kms_key_name, true},
-    {"ReplicaRegion", &kms_any_text, true},
-    {"Policy", &kms_policy, false},
-    {"BypassPolicyLockoutSafetyCheck", &kms_flag, false},
-    {"Description", &kms_description, false},
-    {"Tags", &kms_tags, false},
-};
-static const struct api_member primary_members[] = {
-    {"KeyId", &kms_key_name, true},
-    {"PrimaryRegion", &kms_any_text, true},
-};
 static const struct api_member usage_members[] = {{"KeyId", &kms_key_name, true}};
 static const struct api_operation missing[] = {
-    {"ReplicateKey", false, INPUT(replicate_members), refuse},
-    {"UpdatePrimaryRegion", false, INPUT(primary_members), refuse},
     {"GetKeyLastUsage", false, INPUT(usage_members), refuse},
 };
 static const struct api_group missing_operations = {missing, ARRAY_LENGTH(missing)};
@@ -102,7 +88,7 @@ static const struct api_group *const groups[] = {&kms_encrypt_operations, &kms_s
     &kms_mac_operations, &kms_data_key_operations, &kms_key_operations, &kms_change_operations,
     &kms_import_operations, &kms_alias_operations, &kms_tag_operations, &kms_policy_operations,
     &kms_rotation_operations, &kms_key_store_operations, &kms_grant_operations,
-    &missing_operations};
+    &kms_multi_region_operations, &missing_operations};
 
 const struct api_service api_kms = {
     .name = "kms",

@@ -275,8 +275,7 @@ static int add_kms_key(
 	struct key_object key;
 	int rc;
 
-	if (kms->origin != KMS_ORIGIN_EXTERNAL || !kms->has_material ||
-	    kms_state(kms) == KMS_PENDING_DELETION)
+	if (kms->origin != KMS_ORIGIN_EXTERNAL || !kms->has_material || kms_is_scheduled(kms))
 		return 0;
 	(void)snprintf(place, sizeof(place), "%s%s", kms_prefix, kms->region);
 	key_object_init(&key);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/ports.h"
+#include "kms/kms.h"
 #include "localhsm/snapshot.h"
 #include "partition/partition.h"
 #include "store/rows/audit.h"
@@ -81,6 +82,21 @@ static int check_calls(struct store *store, struct error *err)
 	return rc;
 }
 
+static int check_key_policy(struct store *store, int64_t number, struct error *err)
+{
+	struct kms_key key;
+	char *policy = NULL;
+	bool found = false;
+	int rc = kms_key_at(store, number, &key, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	rc = kms_policy_get(store, &key, &policy, err);
+	free(policy);
+	kms_key_done(&key);
+	return rc;
+}
+
 /* What KMS holds, and the policies of its keys. */
 static int check_kms(struct store *store, struct error *err)
 {
@@ -90,14 +106,12 @@ static int check_kms(struct store *store, struct error *err)
 
 	while (rc == 0 && found) {
 		int64_t after = row.number;
-		char *policy = NULL;
 
 		rc = store_kms_next(store, after, &row, &found, err);
 		if (rc != 0 || !found)
 			break;
 		if (row.kind == KMS_KEY)
-			rc = store_policy_get(store, row.name, &policy, err);
-		free(policy);
+			rc = check_key_policy(store, row.number, err);
 		kms_row_done(&row);
 	}
 	return rc;

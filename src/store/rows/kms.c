@@ -135,9 +135,8 @@ int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner
 {
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
-	    COLUMNS "owner = ? AND kind = ?"
-		    " AND EXISTS (SELECT 1 FROM kms AS owned WHERE owned.owner = kms.number)"
-		    " ORDER BY number DESC LIMIT 1",
+	    COLUMNS "owner = ? AND kind = ? AND EXISTS (SELECT 1 FROM kms AS owned WHERE "
+		    "owned.owner = kms.number) ORDER BY number DESC LIMIT 1",
 	    "ii", owner, (int64_t)kind);
 
 	return rc ? rc : read_one(store, s, row, found, err);
@@ -151,7 +150,10 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
 	struct db_rows *s = NULL;
 	int rc;
 
-	if (query->name)
+	if (query->name && !query->region)
+		rc = db_query(store->db, err, &s, COLUMNS "kind = ? AND name = ? ORDER BY number",
+		    "it", (int64_t)query->kind, query->name);
+	else if (query->name)
 		rc = db_query(store->db, err, &s,
 		    COLUMNS
 		    "kind = ? AND region = ? AND name = ? AND ? IN (0, owner) AND number > ?",

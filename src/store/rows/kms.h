@@ -36,7 +36,7 @@ MUST_CHECK int store_kms_at(
 
 struct kms_query {
 	enum kms_kind kind;
-	const char *region; /* not looked at where there is an owner and no name */
+	const char *region; /* ignored with an owner and no name; with a name, NULL is any */
 	const char *name;   /* NULL: any */
 	int64_t owner;      /* 0: whatever it goes with */
 	int64_t after;      /* a number; 0: from the first one */

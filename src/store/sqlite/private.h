@@ -171,7 +171,7 @@ void checkpoint_start(struct db *db);
 void checkpoint_end(struct db *db);
 
 /* schema.c */
-#define SCHEMA_VERSION 9
+#define SCHEMA_VERSION 10
 MUST_CHECK int schema_check(struct db *db, bool *is_empty, struct error *err);
 /* Leaves its transaction open. */
 MUST_CHECK int schema_create(struct db *db, struct error *err);

@@ -188,12 +188,18 @@ static const char version_9[] =
     " UNIQUE (owner, kind, name)) STRICT;"
     "CREATE INDEX luna_owner ON luna (owner, kind, number, size);";
 
+/*
+ * Multi-Region keys of KMS, which are found by their id in all regions. Earlier releases must not
+ * open such an estate: they would rotate and delete one of these keys without the others.
+ */
+static const char version_10[] = "CREATE INDEX kms_name ON kms (kind, name);";
+
 _Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
     "version 4 has these as numbers");
 
 /* migrations[n] turns version n into version n + 1. */
 static const char *const migrations[SCHEMA_VERSION] = {version_1, version_2, version_3, version_4,
-    version_5, version_6, version_7, version_8, version_9};
+    version_5, version_6, version_7, version_8, version_9, version_10};
 
 /* Inside a transaction. */
 static int apply(struct db *db, int64_t from, struct error *err)

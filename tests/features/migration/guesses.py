@@ -117,6 +117,7 @@ TRIGGERS = {
     "KMS_IMPORT_MESSAGES": ("keys", "openssl rand -out f 32; "
                             "kms_import HMAC_256 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f",
                             "kms_import HMAC_512 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f"),
+    "KMS_MULTI_REGION_REFUSALS": ("keys", "kms_replicate --multi-region", "kms_replicate --no-multi-region"),
     "CLASSIC_REFUSALS": ("classic", "localhsm cloudhsm describe-hsm --hsm-arn $(first_arn list-hsms)",
                          "localhsm cloudhsm delete-hsm --hsm-arn $(first_arn list-hsms)"),
     "CLASSIC_CONFIG": ("classic", f"classic register-client-to-hapg {CLIENT}",

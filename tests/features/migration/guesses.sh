@@ -81,6 +81,11 @@ kms_import() {
 	localhsm kms import-key-material --key-id "$id" --encrypted-key-material fileb://wrapped \
 		--import-token "$(jq -r .ImportToken parameters)" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE
 }
+# kms_replicate OPTION: replicates a new key.
+kms_replicate() {
+	localhsm kms replicate-key --replica-region eu-west-1 \
+		--key-id "$(localhsm kms create-key "$1" --query KeyMetadata.KeyId --output text)"
+}
 # kms_import_pair SPEC OPTION...: the same with a private key from openssl genpkey.
 kms_import_pair() {
 	openssl genpkey "${@:2}" | openssl pkcs8 -topk8 -nocrypt -outform DER -out private.der

@@ -1,0 +1,199 @@
+/*
+ * Multi-Region keys. The primary key and each replica is a key with its own rows, in its own
+ * region. They are related by their id alone, and each change of the primary key reaches its
+ * replicas in the same transaction.
+ */
+#include "kms/kms.h"
+
+#include "base/error.h"
+#include "base/guess.h"
+#include "base/ports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ID_START "mrk-"
+
+int kms_key_make_id(
+    struct store *store, struct kms_key *key, bool is_multi_region, struct error *err)
+{
+	char uuid[UUID_SIZE];
+	size_t len = 0;
+	int rc = ports_uuid(store_ports(store), uuid, err);
+
+	if (rc != 0)
+		return rc;
+	if (is_multi_region) {
+		len = strlen(ID_START);
+		memcpy(key->id, ID_START, len);
+	}
+	for (const char *at = uuid; *at != '\0'; at++) {
+		if (*at != '-' || !is_multi_region)
+			key->id[len++] = *at;
+	}
+	key->id[len] = '\0';
+	return 0;
+}
+
+bool kms_is_multi_region(const struct kms_key *key)
+{
+	return strncmp(key->id, ID_START, strlen(ID_START)) == 0;
+}
+
+bool kms_is_primary(const struct kms_key *key)
+{
+	return kms_is_multi_region(key) && !key->is_replica;
+}
+
+const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE])
+{
+	if (kms_is_multi_region(key))
+		(void)snprintf(name, KMS_UNIQUE_NAME_SIZE, "%s/%s", key->id, key->region);
+	else
+		memcpy(name, key->id, sizeof(key->id));
+	return name;
+}
+
+int kms_check_primary(const struct kms_key *key, struct error *err)
+{
+	char arn[KMS_ARN_SIZE];
+
+	if (kms_is_primary(key))
+		return 0;
+	if (!key->is_replica)
+		guess_record(GUESS_KMS_MULTI_REGION_REFUSALS);
+	kms_arn(key, arn);
+	return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region primary key.", arn);
+}
+
+static int follow(
+    struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err)
+{
+	int rc = kms_material_share(store, primary, replica, err);
+
+	replica->rotation_days = primary->rotation_days;
+	replica->next_rotation = primary->next_rotation;
+	return rc == 0 ? kms_key_put(store, replica, err) : rc;
+}
+
+int kms_synchronize(struct store *store, const struct kms_key *primary, struct error *err)
+{
+	struct kms_key *keys = NULL;
+	size_t count = 0;
+	int rc = kms_key_list_related(store, primary, &keys, &count, err);
+
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		if (keys[i].is_replica)
+			rc = follow(store, primary, &keys[i], err);
+	}
+	kms_keys_free(keys, count);
+	return rc;
+}
+
+static void begin_transition(
+    struct store *store, struct kms_key *key, enum kms_transition transition, int64_t lasts)
+{
+	key->transition = transition;
+	key->transition_end = store_monotonic_now(store) + lasts;
+}
+
+static int check_region_is_free(
+    struct store *store, const struct kms_key *replica, struct error *err)
+{
+	struct kms_key other;
+	char arn[KMS_ARN_SIZE];
+	bool found = false;
+	int rc = kms_key_get(store, replica->region, replica->id, &other, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	kms_arn(&other, arn);
+	kms_key_done(&other);
+	return error_raisef(err, ERR_KMS_EXISTS,
+	    "%s already exists. You can create only one replica of each primary key in each AWS "
+	    "Region.",
+	    arn);
+}
+
+int kms_replicate(struct store *store, const struct kms_key *primary, struct kms_key *replica,
+    int64_t lasts, struct error *err)
+{
+	int rc;
+
+	memcpy(replica->id, primary->id, sizeof(replica->id));
+	memcpy(replica->account, primary->account, sizeof(replica->account));
+	replica->spec = primary->spec;
+	replica->usage = primary->usage;
+	replica->origin = primary->origin;
+	replica->is_replica = true;
+	begin_transition(store, replica, KMS_BEING_CREATED, lasts);
+	if (primary->public_key.len > 0)
+		bytes_append(
+		    &replica->public_key, primary->public_key.data, primary->public_key.len);
+	if (bytes_failed(&replica->public_key))
+		return error_raise(err, ERR_MEMORY);
+	rc = check_region_is_free(store, replica, err);
+	if (rc == 0)
+		rc = store_stamp(store, 0, &replica->created, err);
+	if (rc == 0)
+		rc = kms_key_put(store, replica, err);
+	return rc == 0 ? follow(store, primary, replica, err) : rc;
+}
+
+static int swap_roles(struct store *store, struct kms_key *primary, struct kms_key *replica,
+    int64_t lasts, struct error *err)
+{
+	int rc;
+
+	primary->is_replica = true;
+	replica->is_replica = false;
+	begin_transition(store, primary, KMS_BEING_UPDATED, lasts);
+	begin_transition(store, replica, KMS_BEING_UPDATED, lasts);
+	/* In this order there are never two primary keys. */
+	rc = kms_key_put(store, primary, err);
+	return rc == 0 ? kms_key_put(store, replica, err) : rc;
+}
+
+int kms_move_primary(struct store *store, struct kms_key *primary, const char *region,
+    int64_t lasts, struct error *err)
+{
+	struct kms_key replica = {.public_key = BYTES_INIT};
+	char arn[KMS_ARN_SIZE];
+	bool found = false;
+	int rc = kms_key_get(store, region, primary->id, &replica, &found, err);
+
+	if (rc == 0 && (!found || !replica.is_replica)) {
+		guess_record(GUESS_KMS_MULTI_REGION_REFUSALS);
+		kms_arn(primary, arn);
+		rc = error_raisef(err, ERR_API_NOT_FOUND,
+		    "%s has no replica key in %s. DescribeKey lists its replica keys.", arn,
+		    region);
+	}
+	if (rc == 0)
+		rc = kms_check_state(&replica, KMS_USE, err);
+	if (rc == 0)
+		rc = swap_roles(store, primary, &replica, lasts, err);
+	kms_key_done(&replica);
+	return rc;
+}
+
+int kms_material_is_everywhere(struct store *store, const struct kms_key *key, const char *id,
+    bool *is_everywhere, struct error *err)
+{
+	struct kms_key *keys = NULL;
+	size_t count = 0;
+	int rc =
+	    kms_is_multi_region(key) ? kms_key_list_related(store, key, &keys, &count, err) : 0;
+
+	*is_everywhere = true;
+	for (size_t i = 0; i < count && rc == 0 && *is_everywhere; i++) {
+		struct kms_material material = {.sealed = BYTES_INIT};
+		bool found = false;
+
+		rc = kms_material_get(store, keys[i].region, id, &material, &found, err);
+		*is_everywhere = material.sealed.len > 0;
+		kms_material_done(&material);
+	}
+	kms_keys_free(keys, count);
+	return rc;
+}

@@ -1,0 +1,75 @@
+#!/usr/bin/python3
+"""Predefined aliases and their keys, which AWS manages."""
+
+import json
+import unittest
+
+from endpoint_case import ARN, EndpointTest
+
+
+class ManagedKeyTest(EndpointTest):
+    def describe(self, name):
+        return self.kms.describe_key(KeyId=name)["KeyMetadata"]
+
+    def test_an_alias_gets_one_key_in_each_region(self):
+        key = self.describe(f"{ARN}alias/aws/ssm")
+        self.assertEqual(("AWS", "Enabled", "Default key that protects my SSM parameters when no other key is defined"),
+                         (key["KeyManager"], key["KeyState"], key["Description"]))
+        self.assertEqual(key, self.describe("alias/aws/ssm"))
+        other = self.client("kms", "eu-west-1")
+        self.assertEqual([], other.list_aliases()["Aliases"])
+        there = other.describe_key(KeyId="alias/aws/ssm")["KeyMetadata"]["KeyId"]
+        self.assertNotEqual(key["KeyId"], there)
+        self.assertEqual([("alias/aws/ssm", there)],
+                         [(each["AliasName"], each["TargetKeyId"]) for each in other.list_aliases()["Aliases"]])
+        self.assertEqual([there], [each["KeyId"] for each in other.list_keys()["Keys"]])
+
+    def test_other_names_get_no_key(self):
+        before = self.kms.list_keys()["Keys"]
+        for name in ("alias/aws/nothing", "alias/aws/", "alias/my/alias/aws/rds",
+                     "arn:aws:kms:eu-west-1:111122223333:alias/aws/rds"):
+            self.refused("NotFoundException", "", self.kms.describe_key, KeyId=name)
+        self.refused("AccessDeniedException", f"{ARN}alias/aws/rds", self.kms.encrypt, KeyId="alias/aws/rds",
+                     Plaintext=b"a")
+        self.assertEqual(before, self.kms.list_keys()["Keys"])
+
+    def test_policy(self):
+        key = self.describe("alias/aws/ebs")["KeyId"]
+        policy = json.loads(self.kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"])
+        service, account = policy["Statement"]
+        self.assertEqual({"kms:CallerAccount": "111122223333", "kms:ViaService": "ec2.us-east-1.amazonaws.com"},
+                         service["Condition"]["StringEquals"])
+        self.assertEqual({"AWS": "arn:aws:iam::111122223333:root"}, account["Principal"])
+        self.assertEqual(["kms:Describe*", "kms:Get*", "kms:List*", "kms:RevokeGrant"], account["Action"])
+
+    def test_it_rotates_every_year(self):
+        key = self.describe("alias/aws/s3")["KeyId"]
+        status = self.call("GetKeyRotationStatus", KeyId=key)
+        self.assertEqual((True, 365), (status["KeyRotationEnabled"], status["RotationPeriodInDays"]))
+        self.assertEqual([], self.call("ListKeyRotations", KeyId=key)["Rotations"])
+        self.pass_time("366d")
+        self.assertEqual(["AUTOMATIC"],
+                         [each["RotationType"] for each in self.call("ListKeyRotations", KeyId=key)["Rotations"]])
+
+    def test_the_caller_can_only_read_it(self):
+        key = self.describe("alias/aws/lambda")
+        policy = self.kms.get_key_policy(KeyId=self.make()[0], PolicyName="default")["Policy"]
+        for operation, members in {
+                "Encrypt": {"Plaintext": b"a"}, "GenerateDataKey": {"NumberOfBytes": 8}, "DisableKey": {},
+                "ScheduleKeyDeletion": {}, "CancelKeyDeletion": {}, "DisableKeyRotation": {}, "RotateKeyOnDemand": {},
+                "UpdateKeyDescription": {"Description": "mine"}, "PutKeyPolicy": {"Policy": policy},
+                "TagResource": {"Tags": [{"TagKey": "a", "TagValue": "b"}]}, "DeleteImportedKeyMaterial": {},
+                "ReplicateKey": {"ReplicaRegion": "eu-west-1"},
+                "CreateGrant": {"GranteePrincipal": "arn:aws:iam::111122223333:root", "Operations": ["Encrypt"]},
+        }.items():
+            with self.subTest(operation):
+                self.refused("AccessDeniedException", key["Arn"], self.call, operation=operation, KeyId=key["KeyId"],
+                             **members)
+        self.refused("AccessDeniedException", key["Arn"], self.kms.create_alias, AliasName="alias/mine",
+                     TargetKeyId=key["KeyId"])
+        self.refused("ValidationException", "reserved", self.kms.delete_alias, AliasName="alias/aws/lambda")
+        self.assertEqual(key, self.describe("alias/aws/lambda"))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
