@@ -36,6 +36,8 @@ struct api_shape {
 	const char *sample; /* of an enumeration: its first word */
 	/* What a text must match: as AWS's model writes it, and as an extended regex of POSIX. */
 	const char *pattern, *regex;
+	/* Of a member of the input: refuses a value that is within the model. May be NULL. */
+	int (*check)(const struct json *value, struct error *err);
 };
 
 struct api_member {

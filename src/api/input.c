@@ -210,6 +210,21 @@ static int check_parts(const struct checking *checking, const struct api_shape *
 }
 /* NOLINTEND(misc-no-recursion) */
 
+static int check_members(
+    const struct api_shape *structure, const struct json *input, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < structure->n_members && rc == 0; i++) {
+		const struct api_member *member = &structure->members[i];
+		const struct json *value = input_value(input, member->name);
+
+		if (value && member->shape->check)
+			rc = member->shape->check(value, err);
+	}
+	return rc;
+}
+
 int input_check(const struct api_shape *structure, const struct json *input, struct error *err)
 {
 	struct validation validation = {.text = BYTES_INIT};
@@ -219,8 +234,10 @@ int input_check(const struct api_shape *structure, const struct json *input, str
 	if (json_type_of(input) != JSON_OBJECT)
 		return error_raisef(err, ERR_API_SERIALIZATION, "Expected a structure");
 	rc = check_structure(&checking, structure, input, "");
-	if (rc == 0)
-		return validation_end(&validation, err);
-	bytes_done(&validation.text);
-	return rc;
+	if (rc != 0) {
+		bytes_done(&validation.text);
+		return rc;
+	}
+	rc = validation_end(&validation, err);
+	return rc == 0 ? check_members(structure, input, err) : rc;
 }

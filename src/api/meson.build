@@ -30,6 +30,8 @@ sources = files(
   'kms/encrypt.c',
   'kms/find.c',
   'kms/grant.c',
+  'kms/grant-terms.c',
+  'kms/grant-token.c',
   'kms/import.c',
   'kms/import-token.c',
   'kms/import-wrap.c',

@@ -21,6 +21,7 @@
  * input.c: ERR_API_SERIALIZATION for a member of another type than the model says,
  * ERR_API_INVALID_REQUEST for one that is required and not there, or a number that is too small.
  * null is as good as not there. What breaks a limit of the model is all told at once.
+ * After that, the check of each member's shape is called.
  */
 MUST_CHECK int input_check(
     const struct api_shape *structure, const struct json *input, struct error *err);

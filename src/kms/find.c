@@ -94,8 +94,11 @@ static int find_named(struct store *store, const char *region, const char *name,
 
 	if (rc != 0)
 		return rc;
-	if (names == KMS_BY_ANY_NAME && strncmp(at, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) == 0)
-		return kms_alias_resolve(store, region, at, key, err);
+	if (strncmp(at, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) == 0)
+		return names == KMS_BY_ANY_NAME
+			   ? kms_alias_resolve(store, region, at, key, err)
+			   : error_raisef(err, ERR_KMS_ARN, "%s",
+				 "Key Aliases are not supported for this operation.");
 	if (at != name && strncmp(at, "key/", 4) == 0)
 		at += 4;
 	if (!is_id(at))

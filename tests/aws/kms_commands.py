@@ -140,6 +140,8 @@ class CommandsTest(unittest.TestCase):
                      f"{encrypt} --generate-cli-skeleton output --plaintext {secret}",
                      f"{encrypt} --plaintext {secret * 500}",
                      f"""{encrypt} --cli-input-json '{{"Plaintext": "{secret}"}}'""",
+                     f"update-custom-key-store --custom-key-store-id a --xks-proxy-authentication-credential "
+                     f"AccessKeyId=a,RawSecretAccessKey={secret}",
                      f"create-custom-key-store --custom-key-store-name a --key-store-password {secret}"]:
             self.kms(line)
         for command, kept in ("report --all", "kms decrypt"), ("api-log", "Decrypt"):

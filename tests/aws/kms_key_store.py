@@ -164,22 +164,46 @@ class KeyStoreTest(EndpointTest):
         self.refused("IncorrectTrustAnchorException", "", make, TrustAnchorCertificate="x")
         store = make()
         self.assertEqual(store, make())
+        self.refused("CustomKeyStoreNameInUseException", "", make, password="Another0ne")
         self.refused("CloudHsmClusterInUseException", "", make, name="other")
         self.refused("CustomKeyStoreNotFoundException", "", self.kms.connect_custom_key_store,
                      CustomKeyStoreId="cks-1234567890abcdef0")
+
+    def test_random_bytes_need_a_connected_store(self):
+        store = self.make_store()
+        wanted = {"NumberOfBytes": 8, "CustomKeyStoreId": store}
+        self.refused("CustomKeyStoreInvalidStateException", "not connected", self.kms.generate_random, **wanted)
+        self.connect(store)
+        self.assertEqual(8, len(self.kms.generate_random(**wanted)["Plaintext"]))
+
+    def test_strict_mode_disconnects_only_once(self):
+        store = self.make_store()
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.connect(store)
+        self.estate.lab_command("set", "strict", "on")
+        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.refused("CustomKeyStoreInvalidStateException", "DISCONNECTED", self.kms.disconnect_custom_key_store,
+                     CustomKeyStoreId=store)
 
     def test_other_clusters(self):
         subnet = self.estate.lab_command("status").data["subnets"][0]["subnet-id"]
         fresh = json.loads(self.estate.run(
             "localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS", "--subnet-ids",
             subnet, check=True).stdout)["Cluster"]["ClusterId"]
-        small, other = (self.estate.lab_command("up", "--admin-password", "Passw0rd!", "--hsms", n).data["cluster-id"]
-                        for n in ("1", "2"))
+        made = [self.estate.lab_command("up", "--admin-password", "Passw0rd!", "--hsms", n).data for n in ("1", "2")]
+        small, other = (each["cluster-id"] for each in made)
         self.refused("CloudHsmClusterNotActiveException", fresh, self.make_store, CloudHsmClusterId=fresh)
         self.refused("CloudHsmClusterInvalidConfigurationException", small, self.make_store, CloudHsmClusterId=small)
         store = self.make_store()
         self.refused("CloudHsmClusterNotRelatedException", other, self.kms.update_custom_key_store,
                      CustomKeyStoreId=store, CloudHsmClusterId=other)
+        with open(made[1]["config"], encoding="utf-8") as file:
+            anchor = json.load(file)["clusters"][-1]["cluster"]["hsm_ca_file"]
+        with open(anchor, encoding="utf-8") as file:
+            second = self.make_store("second", CloudHsmClusterId=other, TrustAnchorCertificate=file.read())
+        self.refused("CustomKeyStoreNameInUseException", "", self.kms.update_custom_key_store,
+                     CustomKeyStoreId=second, NewCustomKeyStoreName="store")
         self.connect(store)
         self.refused("CustomKeyStoreNameInUseException", "", self.make_store)
         # For the other tests there is one cluster.

@@ -205,41 +205,6 @@ class KeyTest(EndpointTest):
         self.assertFalse(status(KeyId=key)["KeyRotationEnabled"])
         self.refused("UnsupportedOperationException", None, self.kms.enable_key_rotation, KeyId=self.make(**EC)[0])
 
-    def test_named_grants_among_others(self):
-        key, other = (self.kms.create_key()["KeyMetadata"]["KeyId"] for _ in range(2))
-
-        def grant(**members):
-            terms = {"KeyId": key, "GranteePrincipal": "p", "Operations": ["Encrypt"], **members}
-            return self.kms.create_grant(**terms)["GrantId"]
-
-        ids = [grant(), grant(Name="a"), grant(), grant(Name="b"), grant(Name="a", Operations=["Decrypt"])]
-        self.assertEqual([grant(Name="a"), grant(Name="b")], [ids[1], ids[3]])
-        self.assertEqual([found["GrantId"] for found in self.kms.list_grants(KeyId=key)["Grants"]], ids)
-        self.assertNotIn(grant(Name="a", KeyId=other), ids)
-        page = self.kms.list_grants(KeyId=key, GrantId=ids[3], Limit=1)
-        self.assertEqual(([found["Name"] for found in page["Grants"]], page["Truncated"]), (["b"], False))
-        self.assertEqual(self.kms.list_grants(KeyId=other, GrantId=ids[3])["Grants"], [])
-        self.refused("NotFoundException", "", self.kms.revoke_grant, KeyId=other, GrantId=ids[1])
-        self.kms.revoke_grant(KeyId=key, GrantId=ids[1])
-        self.assertNotIn(grant(Name="a"), ids)
-
-    def test_grants(self):
-        (key, arn), user = self.make(), "arn:aws:iam::111122223333:user/u"
-        wanted = {"KeyId": key, "GranteePrincipal": user, "Operations": ["Encrypt", "Decrypt"], "Name": "n"}
-        made = self.kms.create_grant(**wanted)
-        self.assertEqual(made["GrantId"], self.kms.create_grant(**wanted)["GrantId"])
-        other = self.kms.create_grant(KeyId=key, GranteePrincipal=user, RetiringPrincipal=user,
-                                      Operations=["Encrypt"], Constraints={"EncryptionContextEquals": {"a": "b"}})
-        first, second = self.kms.list_grants(KeyId=key)["Grants"]
-        self.assertEqual((arn, "n", ["Encrypt", "Decrypt"]), (first["KeyId"], first["Name"], first["Operations"]))
-        self.assertEqual({"EncryptionContextEquals": {"a": "b"}}, second["Constraints"])
-        found = [grant["GrantId"] for grant in self.kms.list_retirable_grants(RetiringPrincipal=user)["Grants"]]
-        self.assertEqual([other["GrantId"]], found)
-        self.kms.retire_grant(GrantToken=other["GrantToken"])
-        self.kms.revoke_grant(KeyId=key, GrantId=made["GrantId"])
-        self.assertEqual([], self.kms.list_grants(KeyId=key)["Grants"])
-        self.refused("NotFoundException", "", self.kms.revoke_grant, KeyId=key, GrantId=made["GrantId"])
-
     def test_what_is_missing(self):
         self.refused("UnsupportedOperationException", "not simulated", self.call, operation="GetKeyLastUsage",
                      KeyId=self.make()[0])

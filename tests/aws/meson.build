@@ -12,6 +12,10 @@ foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_journal
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
 endforeach
+foreach name : ['kms_grants', 'kms_refusals']
+  test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
+    depends: programs, env: aws_env, suite: 'aws', timeout: 300)
+endforeach
 test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 300, priority: 4)

@@ -17,7 +17,7 @@ static const struct api_member data_key_members[] = {
     {"EncryptionContext", &kms_context, false},
     {"NumberOfBytes", &n_bytes, false},
     {"KeySpec", &spec, false},
-    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
+    {"Recipient", &kms_recipient, false},
     KMS_USE_MEMBERS,
 };
 
@@ -38,13 +38,9 @@ static int open_wrapping(struct estate *estate, const struct json *input, const 
     struct kms_key *key, struct secret *material, struct error *err)
 {
 	const struct kms_use use = {operation, KMS_ENCRYPT_DECRYPT, "SYMMETRIC_DEFAULT"};
-	int rc;
 
 	*key = (struct kms_key){.public_key = BYTES_INIT};
-	if (input_value(input, "Recipient"))
-		return kms_refuse_missing("Recipient is", err);
-	rc = kms_open_key(estate, input_text(input, "KeyId"), &use, key, material, err);
-	return rc == 0 ? kms_check_dry_run(input, err) : rc;
+	return kms_open_key(estate, input_text(input, "KeyId"), &use, key, material, err);
 }
 
 static int make_data_key(struct estate *estate, const struct json *input, const char *operation,
@@ -66,6 +62,8 @@ static int make_data_key(struct estate *estate, const struct json *input, const 
 	if (rc == 0)
 		rc = kms_seal(estate, &key, &material, input_value(input, "EncryptionContext"),
 		    &plain, &blob, err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		if (shows_plain)
@@ -101,7 +99,7 @@ static const struct api_member pair_members[] = {
     {"EncryptionContext", &kms_context, false},
     {"KeyId", &kms_key_name, true},
     {"KeyPairSpec", &pair_spec, true},
-    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
+    {"Recipient", &kms_recipient, false},
     KMS_USE_MEMBERS,
 };
 
@@ -121,6 +119,8 @@ static int make_pair(struct estate *estate, const struct json *input, const char
 		    "Keys in a custom key store cannot protect key pairs.");
 	if (rc == 0 && wanted == KMS_SPECS)
 		rc = kms_refuse_missing("SM2 pairs are", err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0)
 		rc = kms_generate(store, (enum kms_spec)wanted, &private_key, &public_key, err);
 	if (rc == 0)

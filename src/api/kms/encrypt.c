@@ -2,6 +2,7 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
+#include "base/validation.h"
 #include "crypto/crypto.h"
 #include "localhsm/estate.h"
 
@@ -11,6 +12,9 @@
 static const struct api_shape algorithm = {.type = JSON_STRING,
     .words = (const char *const[]){
 	"SYMMETRIC_DEFAULT", "RSAES_OAEP_SHA_1", "RSAES_OAEP_SHA_256", "SM2PKE", NULL}};
+static const struct api_shape modifier = {
+    .type = JSON_STRING, .words = (const char *const[]){"IGNORE_CIPHERTEXT", NULL}};
+static const struct api_shape modifiers = {.type = JSON_ARRAY, .elements = &modifier};
 
 /* The key that has made the blob, and the material that it had then. */
 static int find_sealer(struct estate *estate, const struct secret *blob, struct kms_key *key,
@@ -98,9 +102,8 @@ static int encrypt_for(struct estate *estate, const struct json *input, const st
 	rc = kms_open_key(estate, input_text(input, side->key), &use, key, &material, err);
 	if (rc == 0)
 		rc = refuse_context(context, key, err);
-	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
+	/* A dry run that ignores the ciphertext has nothing to encrypt again. */
+	if (rc == 0 && plain)
 		rc = key->spec == KMS_SYMMETRIC_DEFAULT
 			 ? kms_seal(estate, key, &material, context, plain, blob, err)
 			 : encrypt_rsa(key, name, plain, blob, err);
@@ -124,8 +127,6 @@ static int decrypt_rsa(struct estate *estate, const struct json *input, const st
 	if (rc == 0)
 		rc = refuse_context(input_value(input, side->context), key, err);
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = crypto_unwrap_rsa_oaep(
 		    &material, hash, hash, blob->data, blob->len, plain, err);
 	secret_done(&material);
@@ -134,7 +135,7 @@ static int decrypt_rsa(struct estate *estate, const struct json *input, const st
 
 /* The row of the key that the input names: it must be the one that has made the blob. */
 static int find_named(struct estate *estate, const char *name, const struct side *side,
-    int64_t *number, struct error *err)
+    const struct secret *blob, int64_t *number, struct error *err)
 {
 	struct kms_key named;
 	int rc = kms_find_key(estate, name, KMS_BY_ANY_NAME, &named, err);
@@ -142,9 +143,12 @@ static int find_named(struct estate *estate, const char *name, const struct side
 	if (rc != 0)
 		return rc;
 	*number = named.number;
-	rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, side->operation, err);
-	if (rc == 0)
-		rc = kms_check_algorithm(&named, "SYMMETRIC_DEFAULT", err);
+	/* For a blob of another key, IncorrectKeyException comes first. */
+	if (!kms_is_blob(blob)) {
+		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, side->operation, err);
+		if (rc == 0)
+			rc = kms_check_algorithm(&named, "SYMMETRIC_DEFAULT", err);
+	}
 	kms_key_done(&named);
 	return rc;
 }
@@ -161,7 +165,7 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 	if (rc != 0)
 		return rc;
 	if (name)
-		rc = find_named(estate, name, side, &named, err);
+		rc = find_named(estate, name, side, blob, &named, err);
 	if (rc == 0 && !kms_is_blob(blob))
 		rc = kms_refuse_ciphertext(err);
 	if (rc == 0)
@@ -172,23 +176,51 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 		    "operation.");
 	store_end_read(estate_store(estate));
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = kms_unseal(
 		    estate, key, &material, input_value(input, side->context), blob, plain, err);
 	secret_done(&material);
 	return rc;
 }
 
-/* *key is the caller's in any case. */
+/* IGNORE_CIPHERTEXT is the only modifier, and it applies only to a dry run. */
+static bool ignores_ciphertext(const struct json *input)
+{
+	return input_flag(input, "DryRun") && json_first(input_value(input, "DryRunModifiers"));
+}
+
+/* The checks of a decryption that do not need the ciphertext. */
+static int check_decrypting_key(struct estate *estate, const struct json *input,
+    const struct side *side, struct kms_key *key, struct error *err)
+{
+	const char *name = input_text(input, side->key);
+	const struct kms_use use = {
+	    side->operation, KMS_ENCRYPT_DECRYPT, algorithm_of(input, side->algorithm)};
+	int rc;
+
+	if (!name)
+		return error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "%s is required with the modifier IGNORE_CIPHERTEXT.", side->key);
+	rc = kms_open_key(estate, name, &use, key, NULL, err);
+	return rc == 0 ? refuse_context(input_value(input, side->context), key, err) : rc;
+}
+
+/* *key is the caller's in any case. plain stays empty if the ciphertext is ignored. */
 static int decrypt_for(struct estate *estate, const struct json *input, const struct side *side,
     struct kms_key *key, struct secret *plain, struct error *err)
 {
 	bool is_symmetric = strcmp(algorithm_of(input, side->algorithm), "SYMMETRIC_DEFAULT") == 0;
+	struct validation validation = {.text = BYTES_INIT};
 	struct secret blob = SECRET_INIT;
-	int rc = input_blob(input, "CiphertextBlob", &blob, err);
+	int rc;
 
 	*key = (struct kms_key){.public_key = BYTES_INIT};
+	if (ignores_ciphertext(input))
+		return check_decrypting_key(estate, input, side, key, err);
+	if (!input_value(input, "CiphertextBlob"))
+		validation_add_missing(&validation, "ciphertextBlob");
+	rc = validation_end(&validation, err);
+	if (rc == 0)
+		rc = input_blob(input, "CiphertextBlob", &blob, err);
 	if (rc == 0)
 		rc = (is_symmetric ? decrypt_symmetric : decrypt_rsa)(
 		    estate, input, side, &blob, key, plain, err);
@@ -225,6 +257,8 @@ static int encrypt(
 
 	if (rc == 0)
 		rc = encrypt_for(estate, input, &encrypting, &plain, &key, &blob, err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		kms_put_arn(answer, "KeyId", &key);
@@ -240,12 +274,13 @@ static int encrypt(
 /* Decrypt */
 
 static const struct api_member decrypt_members[] = {
-    {"CiphertextBlob", &kms_ciphertext, true},
+    {"CiphertextBlob", &kms_ciphertext, false},
     {"EncryptionContext", &kms_context, false},
     {"KeyId", &kms_key_name, false},
     {"EncryptionAlgorithm", &algorithm, false},
-    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
+    {"Recipient", &kms_recipient, false},
     KMS_USE_MEMBERS,
+    {"DryRunModifiers", &modifiers, false},
 };
 static const struct side decrypting = {
     "Decrypt", "KeyId", "EncryptionContext", "EncryptionAlgorithm"};
@@ -255,11 +290,10 @@ static int decrypt(
 {
 	struct secret plain = SECRET_INIT;
 	struct kms_key key;
-	int rc;
+	int rc = decrypt_for(estate, input, &decrypting, &key, &plain, err);
 
-	if (input_value(input, "Recipient"))
-		return kms_refuse_missing("Recipient is", err);
-	rc = decrypt_for(estate, input, &decrypting, &key, &plain, err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		kms_put_blob(answer, "Plaintext", plain.data, plain.len);
@@ -275,7 +309,7 @@ static int decrypt(
 /* ReEncrypt */
 
 static const struct api_member reencrypt_members[] = {
-    {"CiphertextBlob", &kms_ciphertext, true},
+    {"CiphertextBlob", &kms_ciphertext, false},
     {"SourceEncryptionContext", &kms_context, false},
     {"SourceKeyId", &kms_key_name, false},
     {"DestinationKeyId", &kms_key_name, true},
@@ -283,6 +317,7 @@ static const struct api_member reencrypt_members[] = {
     {"SourceEncryptionAlgorithm", &algorithm, false},
     {"DestinationEncryptionAlgorithm", &algorithm, false},
     KMS_USE_MEMBERS,
+    {"DryRunModifiers", &modifiers, false},
 };
 static const struct side source = {
     "ReEncrypt", "SourceKeyId", "SourceEncryptionContext", "SourceEncryptionAlgorithm"};
@@ -298,7 +333,10 @@ static int reencrypt(
 	int rc = decrypt_for(estate, input, &source, &from, &plain, err);
 
 	if (rc == 0)
-		rc = encrypt_for(estate, input, &destination, &plain, &to, &blob, err);
+		rc = encrypt_for(estate, input, &destination,
+		    ignores_ciphertext(input) ? NULL : &plain, &to, &blob, err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		kms_put_arn(answer, "SourceKeyId", &from);

@@ -7,11 +7,23 @@
 
 #include <string.h>
 
-#define TOKEN_START "grant "
-
-static const struct api_shape principal = {.type = JSON_STRING, .min = 1, .max = 256};
+static const struct api_shape principal = {.type = JSON_STRING,
+    .min = 1,
+    .max = 256,
+    .pattern = "^[\\w+=,.@:/-]+$",
+    .regex = "^[A-Za-z0-9_+=,.@:/-]+$"};
+static const struct api_shape service_principal = {.type = JSON_STRING,
+    .min = 1,
+    .max = 128,
+    .pattern = "^([A-Za-z0-9\\-]+)\\.([A-Za-z0-9\\-]+)(\\.[A-Za-z0-9\\-]+)+$",
+    .regex = "^" KMS_SERVICE_PRINCIPAL "$"};
+#define NAME_PATTERN "^[a-zA-Z0-9:/_-]+$"
+static const struct api_shape grant_name = {
+    .type = JSON_STRING, .min = 1, .max = 256, .pattern = NAME_PATTERN, .regex = NAME_PATTERN};
+#define SOURCE_PATTERN "^arn:aws[a-z0-9-]*:[a-z0-9-]+:[a-z0-9-]*:[0-9]{12}:.+$"
+static const struct api_shape source_arn = {
+    .type = JSON_STRING, .min = 20, .max = 512, .pattern = SOURCE_PATTERN, .regex = SOURCE_PATTERN};
 static const struct api_shape grant_id = {.type = JSON_STRING, .min = 1, .max = 128};
-static const struct api_shape grant_token = {.type = JSON_STRING, .min = 1, .max = 8192};
 static const struct api_shape operation_name = {.type = JSON_STRING,
     .words = (const char *const[]){"Decrypt", "Encrypt", "GenerateDataKey",
 	"GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo", "Sign", "Verify",
@@ -23,23 +35,26 @@ static const struct api_shape operation_names = {
 static const struct api_member constraint_members[] = {
     {"EncryptionContextSubset", &kms_context, false},
     {"EncryptionContextEquals", &kms_context, false},
+    {"SourceArn", &source_arn, false},
 };
 static const struct api_shape constraints = INPUT(constraint_members);
 
 /* What a grant consists of, as it was asked for. */
-static const char *const kept[] = {
-    "Name", "GranteePrincipal", "RetiringPrincipal", "Operations", "Constraints"};
+static const char *const kept[] = {"Name", "GranteePrincipal", "RetiringPrincipal", "Operations",
+    "Constraints", "GranteeServicePrincipal", "RetiringServicePrincipal"};
 
 /* CreateGrant */
 
 static const struct api_member create_members[] = {
     {"KeyId", &kms_key_name, true},
-    {"GranteePrincipal", &principal, true},
+    {"GranteePrincipal", &principal, false},
     {"RetiringPrincipal", &principal, false},
     {"Operations", &operation_names, true},
     {"Constraints", &constraints, false},
-    {"Name", &principal, false},
+    {"Name", &grant_name, false},
     KMS_USE_MEMBERS,
+    {"GranteeServicePrincipal", &service_principal, false},
+    {"RetiringServicePrincipal", &service_principal, false},
 };
 
 static int write_record(const struct json *input, struct bytes *record, struct error *err)
@@ -63,13 +78,17 @@ static int create_grant(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct bytes text = BYTES_INIT, token = BYTES_INIT;
+	struct bytes text = BYTES_INIT;
 	char id[KMS_GRANT_ID_LEN + 1] = "";
 	struct kms_key key = {.number = 0};
-	int rc = write_record(input, &text, err);
+	int rc = kms_check_grant(input, err);
 
+	if (rc == 0)
+		rc = write_record(input, &text, err);
 	if (rc == 0) {
 		rc = kms_begin(estate, input, KMS_ALLOW, &key, err);
+		if (rc == 0)
+			rc = kms_check_grant_for_key(input, &key, err);
 		if (rc == 0)
 			rc = kms_check_dry_run(input, err);
 		if (rc == 0)
@@ -78,17 +97,24 @@ static int create_grant(
 		rc = kms_end(estate, rc, &key, err);
 	}
 	if (rc == 0) {
-		bytes_append_format(&token, TOKEN_START "%s", id);
-		kms_put_blob(answer, "GrantToken", token.data, token.len);
+		kms_put_grant_token(answer, id);
 		json_write_text(answer, "GrantId", id);
 	}
-	bytes_done(&token);
 	bytes_done(&text);
 	return rc;
 }
 
 /* ListGrants, ListRetirableGrants */
 
+static int refuse_service_filter(const struct json *value UNUSED, struct error *err)
+{
+	return error_raisef(err, ERR_API_ACCESS_DENIED, "%s",
+	    "Only an AWS service can list grants by a service principal. Use ListGrants without "
+	    "this filter.");
+}
+
+static const struct api_shape service_filter = {
+    .type = JSON_STRING, .min = 1, .max = 128, .check = refuse_service_filter};
 static const struct api_shape limit = {.type = JSON_NUMBER, .min = 1, .max = 100};
 static const struct api_member list_members[] = {
     {"Limit", &limit, false},
@@ -96,11 +122,13 @@ static const struct api_member list_members[] = {
     {"KeyId", &kms_key_name, true},
     {"GrantId", &grant_id, false},
     {"GranteePrincipal", &principal, false},
+    {"GranteeServicePrincipal", &service_filter, false},
 };
 static const struct api_member retirable_members[] = {
     {"Limit", &limit, false},
     {"Marker", &kms_marker, false},
-    {"RetiringPrincipal", &principal, true},
+    {"RetiringPrincipal", &principal, false},
+    {"RetiringServicePrincipal", &service_filter, false},
 };
 
 static struct json *parse(const struct kms_grant *row)
@@ -151,6 +179,8 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
 	json_write_text(answer, "IssuingAccount", root);
 	put_kept(answer, grant, "Operations");
 	put_kept(answer, grant, "Constraints");
+	put_kept(answer, grant, "GranteeServicePrincipal");
+	put_kept(answer, grant, "RetiringServicePrincipal");
 	json_write_end(answer);
 	kms_key_done(&key);
 	return 0;
@@ -206,6 +236,17 @@ static int list(
 	return rc;
 }
 
+static int list_retirable(
+    struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
+{
+	int rc =
+	    kms_check_either(input, "RetiringPrincipal", "RetiringServicePrincipal", true, err);
+
+	if (rc == 0)
+		rc = kms_check_principal(input_text(input, "RetiringPrincipal"), err);
+	return rc == 0 ? list(estate, input, answer, err) : rc;
+}
+
 /* RevokeGrant, RetireGrant */
 
 static const struct api_member revoke_members[] = {
@@ -214,7 +255,7 @@ static const struct api_member revoke_members[] = {
     {"DryRun", &kms_flag, false},
 };
 static const struct api_member retire_members[] = {
-    {"GrantToken", &grant_token, false},
+    {"GrantToken", &kms_grant_token, false},
     {"KeyId", &kms_key_name, false},
     {"GrantId", &grant_id, false},
     {"DryRun", &kms_flag, false},
@@ -246,34 +287,29 @@ static int revoke(struct estate *estate, const struct json *input,
 	return remove_grant(estate, input, input_text(input, "GrantId"), err);
 }
 
-static bool is_token(const struct bytes *text)
-{
-	size_t start = strlen(TOKEN_START);
-
-	return strncmp(bytes_text(text), TOKEN_START, start) == 0 &&
-	       strspn(bytes_text(text) + start, "0123456789abcdef") == text->len - start;
-}
-
 static int retire(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
 	const char *token = input_text(input, "GrantToken"), *id = input_text(input, "GrantId");
-	struct bytes text = BYTES_INIT;
+	char of_token[KMS_GRANT_ID_LEN + 1];
 	int rc;
 
-	if (token && bytes_from_base64(&text, token, strlen(token)) && is_token(&text))
-		id = bytes_text(&text) + strlen(TOKEN_START);
-	rc = id ? remove_grant(estate, input, id, err)
-		: error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
-		      "Specify a GrantToken, or KeyId and GrantId.");
-	bytes_done(&text);
-	return rc;
+	if (!token)
+		return id && input_text(input, "KeyId")
+			   ? remove_grant(estate, input, id, err)
+			   : error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+				 "Specify a GrantToken, or KeyId and GrantId.");
+	rc = kms_read_grant_token(token, of_token, err);
+	if (rc == 0 && id && strcmp(id, of_token) != 0)
+		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "The GrantToken and the GrantId are of different grants.");
+	return rc == 0 ? remove_grant(estate, input, of_token, err) : rc;
 }
 
 static const struct api_operation operations[] = {
     {"CreateGrant", false, INPUT(create_members), create_grant},
     {"ListGrants", true, INPUT(list_members), list},
-    {"ListRetirableGrants", true, INPUT(retirable_members), list},
+    {"ListRetirableGrants", true, INPUT(retirable_members), list_retirable},
     {"RevokeGrant", false, INPUT(revoke_members), revoke},
     {"RetireGrant", false, INPUT(retire_members), retire},
 };

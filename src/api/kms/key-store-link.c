@@ -304,7 +304,7 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 	return rc;
 }
 
-static int connection_for_new_key(struct estate *estate, const struct key_store *row,
+static int connection_if_connected(struct estate *estate, const struct key_store *row,
     const struct kms_key *key, struct connection **connection, struct error *err)
 {
 	struct error reason = ERROR_INIT;
@@ -312,8 +312,11 @@ static int connection_for_new_key(struct estate *estate, const struct key_store 
 	if (row->state != KEY_STORE_CONNECTED)
 		return error_raisef(
 		    err, ERR_KMS_STORE_STATE, "The custom key store %s is not connected.", row->id);
-	return get_connection(estate, row, connection, &reason) == 0 ? 0
-								     : refuse(key, &reason, err);
+	if (get_connection(estate, row, connection, &reason) == 0)
+		return 0;
+	return key ? refuse(key, &reason, err)
+		   : error_raisef(err, ERR_KMS_STORE_STATE,
+			 "The custom key store %s is unavailable: %s", row->id, reason.text);
 }
 
 int key_store_login(
@@ -324,7 +327,7 @@ int key_store_login(
 	int rc = key_store_read(estate, id, &row, err);
 
 	if (rc == 0)
-		rc = connection_for_new_key(estate, &row, key, &connection, err);
+		rc = connection_if_connected(estate, &row, key, &connection, err);
 	key_store_done(&row);
 	return rc;
 }
@@ -342,7 +345,7 @@ int key_store_make_key(
 	struct key_view made;
 	char arn[KMS_ARN_SIZE];
 	struct key_template template = {.attributes = &attributes};
-	int rc = connection_for_new_key(estate, row, key, &connection, err);
+	int rc = connection_if_connected(estate, row, key, &connection, err);
 
 	if (rc != 0)
 		return rc;

@@ -3,6 +3,7 @@
 
 #include "api/kms/private.h"
 #include "base/error.h"
+#include "base/leniency.h"
 #include "base/ports.h"
 #include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
@@ -14,14 +15,41 @@
 
 #define ID_DIGITS 17
 
-static const struct api_shape store_id = {.type = JSON_STRING, .min = 1, .max = 64};
 static const struct api_shape store_name = {.type = JSON_STRING, .min = 1, .max = 256};
-static const struct api_shape cluster_id = {.type = JSON_STRING, .min = 19, .max = 24};
+static const struct api_shape cluster_id = {.type = JSON_STRING,
+    .min = 19,
+    .max = 24,
+    .pattern = "cluster-[2-7a-zA-Z]{11,16}",
+    .regex = "^cluster-[2-7a-zA-Z]{11,16}$"};
 static const struct api_shape anchor = {.type = JSON_STRING, .min = 1, .max = 5000};
 static const struct api_shape password = {
     .type = JSON_STRING, .min = 7, .max = 32, .flags = API_SECRET};
 static const struct api_shape store_type = {.type = JSON_STRING,
     .words = (const char *const[]){"AWS_CLOUDHSM", "EXTERNAL_KEY_STORE", NULL}};
+
+static int refuse_external(const struct json *value UNUSED, struct error *err)
+{
+	return kms_refuse_missing("External key stores are", err);
+}
+
+static const struct api_shape xks_text = {.type = JSON_STRING, .check = refuse_external};
+static const struct api_shape xks_credential = {
+    .type = JSON_OBJECT, .flags = API_SECRET, .check = refuse_external};
+/* clang-format off */
+#define XKS_MEMBERS \
+	{"XksProxyUriEndpoint", &xks_text, false}, \
+	{"XksProxyUriPath", &xks_text, false}, \
+	{"XksProxyVpcEndpointServiceName", &xks_text, false}, \
+	{"XksProxyVpcEndpointServiceOwner", &xks_text, false}, \
+	{"XksProxyAuthenticationCredential", &xks_credential, false}, \
+	{"XksProxyConnectivity", &xks_text, false}
+/* clang-format on */
+
+static int refuse_name(const char *name, struct error *err)
+{
+	return error_raisef(
+	    err, ERR_KMS_STORE_NAME, "There is a custom key store %s already.", name);
+}
 
 /* CreateCustomKeyStore */
 
@@ -31,6 +59,7 @@ static const struct api_member create_members[] = {
     {"TrustAnchorCertificate", &anchor, false},
     {"KeyStorePassword", &password, false},
     {"CustomKeyStoreType", &store_type, false},
+    XKS_MEMBERS,
 };
 
 /* Clones share a lineage: two stores would change one user's password. */
@@ -61,8 +90,7 @@ static int check_others(struct estate *estate, const char *name, const struct cl
 		    rows[i].state == KEY_STORE_DISCONNECTED)
 			memcpy(same->id, rows[i].id, sizeof(same->id));
 		else if (rc == 0 && has_name)
-			rc = error_raisef(err, ERR_KMS_STORE_NAME,
-			    "There is a custom key store %s already.", name);
+			rc = refuse_name(name, err);
 		else if (rc == 0 && is_related)
 			rc = error_raisef(err, ERR_KMS_CLUSTER_IN_USE,
 			    "Cluster %s, or one that shares its backups, has a custom key store.",
@@ -98,6 +126,26 @@ static int set_password(
 	return rc;
 }
 
+/* A request is a repetition only if it has the password of the key store, too. */
+static int check_same_password(
+    struct estate *estate, const struct json *input, const char *id, struct error *err)
+{
+	const char *given = input_text(input, "KeyStorePassword");
+	struct store *store = estate_store(estate);
+	struct secret kept = SECRET_INIT;
+	struct key_store row = {.password = BYTES_INIT};
+	int rc = key_store_find(store, estate_chosen_region(estate), id, &row, err);
+
+	if (rc == 0)
+		rc = key_store_unseal(store, &row, &kept, err);
+	if (rc == 0 &&
+	    (kept.len != strlen(given) || !secret_bytes_equal(kept.data, given, kept.len)))
+		rc = refuse_name(row.name, err);
+	secret_done(&kept);
+	key_store_done(&row);
+	return rc;
+}
+
 static int create_row(
     struct estate *estate, const struct json *input, struct key_store *row, struct error *err)
 {
@@ -112,6 +160,8 @@ static int create_row(
 	if (rc == 0)
 		rc = check_others(estate, name, &cluster, row, err);
 	/* One that is just the same is that one. */
+	if (rc == 0 && row->id[0] != '\0')
+		rc = check_same_password(estate, input, row->id, err);
 	if (rc == 0 && row->id[0] == '\0') {
 		rc = new_id(store, row->id, err);
 		memcpy(row->region, cluster.region, sizeof(row->region));
@@ -136,7 +186,7 @@ static int create_store(
 	int rc;
 
 	if (type && strcmp(type, "AWS_CLOUDHSM") != 0)
-		return kms_refuse_missing("External key stores are", err);
+		return refuse_external(NULL, err);
 	for (size_t i = 1; i < 4; i++) {
 		if (!input_text(input, create_members[i].name))
 			return error_raisef(err, ERR_API_INVALID_REQUEST,
@@ -155,7 +205,7 @@ static int create_store(
 
 /* ConnectCustomKeyStore, DisconnectCustomKeyStore */
 
-static const struct api_member id_members[] = {{"CustomKeyStoreId", &store_id, true}};
+static const struct api_member id_members[] = {{"CustomKeyStoreId", &kms_store_id, true}};
 
 static int write_store(struct estate *estate, struct key_store *row, struct error *err)
 {
@@ -207,6 +257,8 @@ static int disconnect_row(
 {
 	int rc = 0;
 
+	if (row->state == KEY_STORE_DISCONNECTED && !leniency_allows(LENIENCY_KMS_DISCONNECT_AGAIN))
+		return refuse_state(row, err);
 	key_store_disconnect(estate, row->id);
 	if (row->state == KEY_STORE_CONNECTED)
 		rc = key_store_end_logins(estate, row, err);
@@ -225,11 +277,28 @@ static int disconnect_store(struct estate *estate, const struct json *input,
 /* UpdateCustomKeyStore */
 
 static const struct api_member update_members[] = {
-    {"CustomKeyStoreId", &store_id, true},
+    {"CustomKeyStoreId", &kms_store_id, true},
     {"NewCustomKeyStoreName", &store_name, false},
     {"KeyStorePassword", &password, false},
     {"CloudHsmClusterId", &cluster_id, false},
+    XKS_MEMBERS,
 };
+
+static int rename_row(
+    struct estate *estate, struct key_store *row, const char *name, struct error *err)
+{
+	struct key_store *rows = NULL;
+	size_t count = 0;
+	int rc = key_store_list(estate_store(estate), row->region, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (rows[i].number != row->number && strcmp(rows[i].name, name) == 0)
+			rc = refuse_name(name, err);
+	}
+	key_stores_free(rows, count);
+	(void)snprintf(row->name, sizeof(row->name), "%s", name);
+	return rc;
+}
 
 static int change_row(
     struct estate *estate, const struct json *input, struct key_store *row, struct error *err)
@@ -243,8 +312,8 @@ static int change_row(
 	    row->state != KEY_STORE_DISCONNECTED)
 		return refuse_state(row, err);
 	if (name)
-		(void)snprintf(row->name, sizeof(row->name), "%s", name);
-	if (input_text(input, "KeyStorePassword"))
+		rc = rename_row(estate, row, name, err);
+	if (rc == 0 && input_text(input, "KeyStorePassword"))
 		rc = set_password(estate_store(estate), input, row, err);
 	if (rc == 0 && cluster) {
 		rc = key_store_cluster(estate, cluster, &found, err);
@@ -313,7 +382,7 @@ static int delete_store(struct estate *estate, const struct json *input,
 /* DescribeCustomKeyStores */
 
 static const struct api_member describe_members[] = {
-    {"CustomKeyStoreId", &store_id, false},
+    {"CustomKeyStoreId", &kms_store_id, false},
     {"CustomKeyStoreName", &store_name, false},
     {"Limit", &kms_limit, false},
     {"Marker", &kms_marker, false},

@@ -55,7 +55,8 @@ MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
 /*
  * Logs in for making the key, unless this process has a login. CustomKeyStoreInvalidStateException
- * if the store is not connected. KMSInvalidStateException, here and below.
+ * if the store is not connected, and for every failure if key is NULL. KMSInvalidStateException,
+ * here and below.
  */
 MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);

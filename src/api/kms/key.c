@@ -193,7 +193,7 @@ static int create_key(
 
 static const struct api_member describe_members[] = {
     {"KeyId", &kms_key_name, true},
-    {"GrantTokens", &kms_words, false},
+    {"GrantTokens", &kms_grant_tokens, false},
 };
 
 /* Gives a predefined alias its key. Another process may have done that since the caller looked. */

@@ -1,14 +1,16 @@
 /* Codes that authenticate messages, and random bytes. */
 #include "api/kms/private.h"
 
+#include "api/kms/key-store.h"
 #include "base/error.h"
 #include "base/ports.h"
 #include "crypto/crypto.h"
 #include "localhsm/estate.h"
 
+/* In the order of the service's message. */
 static const struct api_shape algorithm = {.type = JSON_STRING,
     .words = (const char *const[]){
-	"HMAC_SHA_224", "HMAC_SHA_256", "HMAC_SHA_384", "HMAC_SHA_512", NULL}};
+	"HMAC_SHA_384", "HMAC_SHA_256", "HMAC_SHA_224", "HMAC_SHA_512", NULL}};
 
 static const struct api_member generate_members[] = {
     {"Message", &kms_message, true},
@@ -55,8 +57,6 @@ static int compute(struct estate *estate, const struct json *input, const char *
 	if (rc == 0)
 		rc = kms_open_key(estate, input_text(input, "KeyId"), &use, key, &material, err);
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = make_mac(key, &material, &message, mac, err);
 	secret_done(&material);
 	secret_done(&message);
@@ -70,6 +70,8 @@ static int generate_mac(
 	struct kms_key key;
 	int rc = compute(estate, input, "GenerateMac", &key, &mac, err);
 
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_blob(answer, "Mac", mac.data, mac.len);
 		json_write_text(answer, "MacAlgorithm", input_text(input, "MacAlgorithm"));
@@ -92,6 +94,8 @@ static int verify_mac(
 		rc = compute(estate, input, "VerifyMac", &key, &mac, err);
 	if (rc == 0 && (mac.len != given.len || !secret_bytes_equal(mac.data, given.data, mac.len)))
 		rc = error_raisef(err, ERR_KMS_MAC, "%s", "");
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_bool(answer, "MacValid", true);
@@ -108,22 +112,24 @@ static int verify_mac(
 static const struct api_shape n_bytes = {.type = JSON_NUMBER, .min = 1, .max = 1024};
 static const struct api_member random_members[] = {
     {"NumberOfBytes", &n_bytes, false},
-    {"CustomKeyStoreId", &kms_any_text, false},
-    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
+    {"CustomKeyStoreId", &kms_store_id, false},
+    {"Recipient", &kms_recipient, false},
 };
 
 static int generate_random(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
+	const char *key_store = input_text(input, "CustomKeyStoreId");
 	uint64_t count = input_number(input, "NumberOfBytes");
 	struct secret bytes = SECRET_INIT;
 	int rc;
 
-	if (input_value(input, "Recipient"))
-		return kms_refuse_missing("Recipient is", err);
 	if (count == 0)
 		return error_raisef(
 		    err, ERR_API_INVALID_REQUEST, "%s", "NumberOfBytes is required.");
+	rc = key_store ? key_store_login(estate, key_store, NULL, err) : 0;
+	if (rc != 0)
+		return rc;
 	if (secret_resize(&bytes, count) != 0)
 		return error_raise(err, ERR_MEMORY);
 	rc = ports_random(store_ports(estate_store(estate)), bytes.data, bytes.len, err);

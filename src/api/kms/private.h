@@ -32,12 +32,14 @@ int kms_code_of_library(int rc, struct error *err);
 
 /* shapes.c: what members are */
 
-extern const struct api_shape kms_key_name, kms_flag, kms_words; /* kms_words: texts, any */
+extern const struct api_shape kms_key_name, kms_flag, kms_store_id;
+extern const struct api_shape kms_recipient; /* always refused */
 extern const struct api_shape kms_message, kms_message_type, kms_signature, kms_ciphertext,
     kms_plaintext, kms_context, kms_limit, kms_marker, kms_any_text, kms_description;
+extern const struct api_shape kms_grant_token, kms_grant_tokens; /* grant-token.c */
 /* What every use of a key takes, too. */
 #define KMS_USE_MEMBERS                                                                            \
-	{"GrantTokens", &kms_words, false},                                                        \
+	{"GrantTokens", &kms_grant_tokens, false},                                                 \
 	{                                                                                          \
 		"DryRun", &kms_flag, false                                                         \
 	}
@@ -129,6 +131,25 @@ MUST_CHECK int kms_unseal(struct estate *estate, const struct kms_key *key,
     struct secret *plain, struct error *err);
 /* InvalidCiphertextException, which says no more. */
 int kms_refuse_ciphertext(struct error *err);
+
+/* grant-token.c */
+
+void kms_put_grant_token(struct json_writer *answer, const char *grant_id);
+/* InvalidGrantTokenException */
+MUST_CHECK int kms_read_grant_token(
+    const char *token, char grant_id[KMS_GRANT_ID_LEN + 1], struct error *err);
+
+/* grant-terms.c: the rules for the input of CreateGrant */
+
+#define KMS_SERVICE_PRINCIPAL "[A-Za-z0-9-]+(\\.[A-Za-z0-9-]+){2,}" /* a regular expression */
+MUST_CHECK int kms_check_grant(const struct json *input, struct error *err);
+MUST_CHECK int kms_check_grant_for_key(
+    const struct json *input, const struct kms_key *key, struct error *err);
+/* InvalidArnException in strict mode. principal may be NULL. */
+MUST_CHECK int kms_check_principal(const char *principal, struct error *err);
+/* ValidationException if the input has both members, or lacks both while one is required. */
+MUST_CHECK int kms_check_either(const struct json *input, const char *first, const char *second,
+    bool is_required, struct error *err);
 
 /* tag.c: of a new key */
 MUST_CHECK int kms_check_tags(const struct json *tags, struct error *err);

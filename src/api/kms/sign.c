@@ -118,10 +118,10 @@ static int sign(
 	if (rc == 0)
 		rc = read_parameters(input, &message, &parameters, err);
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = kms_code_of_library(
 		    make_signature(&key, &parameters, &material, &message, &signature, err), err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		kms_put_blob(answer, "Signature", signature.data, signature.len);
@@ -183,10 +183,10 @@ static int verify(
 	if (rc == 0)
 		rc = read_parameters(input, &message, &parameters, err);
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = kms_code_of_library(
 		    check_signature(&key, &parameters, &message, &signature, err), err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_bool(answer, "SignatureValid", true);
@@ -202,7 +202,7 @@ static int verify(
 
 static const struct api_member public_members[] = {
     {"KeyId", &kms_key_name, true},
-    {"GrantTokens", &kms_words, false},
+    {"GrantTokens", &kms_grant_tokens, false},
 };
 
 static int get_public_key(
@@ -242,7 +242,7 @@ static const struct api_member derive_members[] = {
     {"KeyAgreementAlgorithm", &agreement, true},
     {"PublicKey", &public_key, true},
     KMS_USE_MEMBERS,
-    {"Recipient", &(const struct api_shape){.type = JSON_OBJECT}, false},
+    {"Recipient", &kms_recipient, false},
 };
 
 /* The x coordinate of the shared point. */
@@ -255,7 +255,10 @@ static int derive(const struct kms_key *key, const struct secret *material,
 	struct error reason = ERROR_INIT;
 	int rc = crypto_public_info(peer->data, peer->len, &theirs, &reason);
 
-	if (rc != 0 || theirs.type != KEY_EC || theirs.curve != info->curve) {
+	if (rc != 0) {
+		/* The service gives no message. */
+		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "%s", "");
+	} else if (theirs.type != KEY_EC || theirs.curve != info->curve) {
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "PublicKey must be a DER-encoded public key of the curve of KeySpec %s.",
 		    kms_spec_names[key->spec]);
@@ -278,14 +281,12 @@ static int derive_secret(
 	struct kms_key key = {.public_key = BYTES_INIT};
 	int rc = input_blob(input, "PublicKey", &peer, err);
 
-	if (rc == 0 && input_value(input, "Recipient"))
-		rc = kms_refuse_missing("Recipient is", err);
 	if (rc == 0)
 		rc = kms_open_key(estate, input_text(input, "KeyId"), &use, &key, &material, err);
 	if (rc == 0)
-		rc = kms_check_dry_run(input, err);
-	if (rc == 0)
 		rc = derive(&key, &material, &peer, &shared, err);
+	if (rc == 0)
+		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		kms_put_blob(answer, "SharedSecret", shared.data, shared.len);

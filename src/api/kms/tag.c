@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 static const struct api_shape tag_key = {.type = JSON_STRING, .min = 1, .max = 128};
 static const struct api_shape tag_value = {.type = JSON_STRING, .max = 256};
@@ -40,7 +41,7 @@ int kms_check_tags(const struct json *tags, struct error *err)
 	for (const struct json *at = json_first(tags); at; at = json_next(at)) {
 		const char *key = input_text(at, "TagKey");
 
-		if (strncmp(key, "aws:", 4) == 0)
+		if (strncasecmp(key, "aws:", 4) == 0)
 			return refuse("Tags beginning with aws: are reserved", err);
 		for (const struct json *other = json_next(at); other; other = json_next(other)) {
 			if (strcmp(key, input_text(other, "TagKey")) == 0)

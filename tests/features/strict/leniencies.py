@@ -54,6 +54,10 @@ TESTED_IN = {
     **dict.fromkeys([name for name in LENIENCIES if name.startswith("PKCS11_")] + ["SHORT_SECRET"],
                     "applications/pkcs11-strict.py"),
 
+    # Grants and key stores of KMS
+    "KMS_GRANT_PRINCIPAL": "aws/kms_grants.py",
+    "KMS_DISCONNECT_AGAIN": "aws/kms_key_store.py",
+
     # Java
     "JCE_AVAILABILITY_OPTION": "java/src/Controlled.java",
     "JCE_SECOND_PROVIDER": "java/src/Controlled.java",

@@ -1,0 +1,150 @@
+/* What a new grant may say: its principals, operations and constraints. */
+#include "api/kms/private.h"
+
+#include "base/error.h"
+#include "base/leniency.h"
+#include "base/utf8.h"
+#include "base/validation.h"
+
+#include <string.h>
+
+#define CONTEXT_PAIRS_MAX 8
+#define CONTEXT_VALUE_MAX 384 /* characters */
+
+static const char *const context_constraints[] = {
+    "EncryptionContextSubset", "EncryptionContextEquals"};
+
+/* Principals */
+
+int kms_check_either(const struct json *input, const char *first, const char *second,
+    bool is_required, struct error *err)
+{
+	bool has_first = input_value(input, first), has_second = input_value(input, second);
+
+	if (has_first != has_second || (!has_first && !is_required))
+		return 0;
+	return error_raisef(err, ERR_API_INVALID_REQUEST, "Specify either %s or %s%s.", first,
+	    second, has_first ? ", but not both" : "");
+}
+
+int kms_check_principal(const char *principal, struct error *err)
+{
+	static const char valid[] = "^([0-9]{12}|" KMS_SERVICE_PRINCIPAL
+				    "|arn:aws[a-z-]*:(iam::[0-9]{12}:(root|(user|role)/"
+				    ".+)|sts::[0-9]{12}:(assumed-role|federated-user)/.+))$";
+
+	if (!principal || pattern_match(valid, principal) == 0 ||
+	    leniency_allows(LENIENCY_KMS_GRANT_PRINCIPAL))
+		return 0;
+	return error_raisef(
+	    err, ERR_KMS_ARN, "ARN does not refer to a valid principal: %s", principal);
+}
+
+static int check_principals(const struct json *input, struct error *err)
+{
+	bool is_service = input_value(input, "GranteeServicePrincipal");
+	int rc = kms_check_either(input, "GranteePrincipal", "GranteeServicePrincipal", true, err);
+
+	if (rc == 0)
+		rc = kms_check_either(
+		    input, "RetiringPrincipal", "RetiringServicePrincipal", is_service, err);
+	if (rc == 0 && is_service && !input_value(input_value(input, "Constraints"), "SourceArn"))
+		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "A grant with a GranteeServicePrincipal needs a SourceArn constraint.");
+	if (rc == 0)
+		rc = kms_check_principal(input_text(input, "GranteePrincipal"), err);
+	return rc == 0 ? kms_check_principal(input_text(input, "RetiringPrincipal"), err) : rc;
+}
+
+/* Operations */
+
+static int check_operations(const struct json *operations, struct error *err)
+{
+	for (const struct json *at = json_first(operations); at; at = json_next(at)) {
+		if (strcmp(json_string(at), "CreateGrant") != 0)
+			return 0;
+	}
+	return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+	    json_first(operations) ? "Grants must not contain only the CreateGrant operation."
+				   : "Grants must contain at least one operation.");
+}
+
+static bool key_supports(const struct kms_key *key, const char *operation)
+{
+	static const struct {
+		const char *name;
+		enum kms_usage usage;
+	} uses[] = {
+	    {"Decrypt", KMS_ENCRYPT_DECRYPT},
+	    {"Encrypt", KMS_ENCRYPT_DECRYPT},
+	    {"ReEncryptFrom", KMS_ENCRYPT_DECRYPT},
+	    {"ReEncryptTo", KMS_ENCRYPT_DECRYPT},
+	    {"Sign", KMS_SIGN_VERIFY},
+	    {"Verify", KMS_SIGN_VERIFY},
+	    {"GenerateMac", KMS_GENERATE_VERIFY_MAC},
+	    {"VerifyMac", KMS_GENERATE_VERIFY_MAC},
+	    {"DeriveSharedSecret", KMS_KEY_AGREEMENT},
+	};
+
+	if (strncmp(operation, "GenerateDataKey", strlen("GenerateDataKey")) == 0)
+		return key->spec == KMS_SYMMETRIC_DEFAULT;
+	if (strcmp(operation, "GetPublicKey") == 0)
+		return key_type_rows[kms_key_spec(key->spec)->type].is_pair;
+	for (size_t i = 0; i < ARRAY_LENGTH(uses); i++) {
+		if (strcmp(uses[i].name, operation) == 0)
+			return uses[i].usage == key->usage;
+	}
+	return true;
+}
+
+/* Constraints */
+
+static int check_context(const struct json *constraints, const char *name, struct error *err)
+{
+	const struct json *context = input_value(constraints, name);
+
+	if (context && json_count(context) > CONTEXT_PAIRS_MAX)
+		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s can have at most %d pairs.",
+		    name, CONTEXT_PAIRS_MAX);
+	for (const struct json *at = json_first(context); at; at = json_next(at)) {
+		const char *value = json_string(at);
+
+		if (value && utf8_count(value, strlen(value)) > CONTEXT_VALUE_MAX)
+			return error_raisef(err, ERR_API_INVALID_REQUEST,
+			    "A value of %s can have at most %d characters.", name,
+			    CONTEXT_VALUE_MAX);
+	}
+	return 0;
+}
+
+int kms_check_grant(const struct json *input, struct error *err)
+{
+	int rc = check_operations(input_value(input, "Operations"), err);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(context_constraints) && rc == 0; i++)
+		rc = check_context(input_value(input, "Constraints"), context_constraints[i], err);
+	return rc == 0 ? check_principals(input, err) : rc;
+}
+
+int kms_check_grant_for_key(const struct json *input, const struct kms_key *key, struct error *err)
+{
+	const struct json *constraints = input_value(input, "Constraints");
+	const struct json *at = json_first(input_value(input, "Operations"));
+
+	for (; at; at = json_next(at)) {
+		if (!key_supports(key, json_string(at)))
+			return error_raisef(err, ERR_API_INVALID_REQUEST,
+			    "The grant operation %s is not valid for a key with KeySpec %s and "
+			    "KeyUsage %s.",
+			    json_string(at), kms_spec_names[key->spec],
+			    kms_usage_names[key->usage]);
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(context_constraints); i++) {
+		if (key->spec != KMS_SYMMETRIC_DEFAULT &&
+		    json_first(input_value(constraints, context_constraints[i])))
+			return error_raisef(err, ERR_API_INVALID_REQUEST,
+			    "%s cannot be specified with key spec %s.", context_constraints[i],
+			    kms_spec_names[key->spec]);
+	}
+	return 0;
+}

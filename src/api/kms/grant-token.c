@@ -1,0 +1,52 @@
+/*
+ * Grant tokens: "grant " and the id of the grant, in base64. The token of a retired grant stays
+ * well-formed, so a request that carries it still succeeds by the key policy.
+ */
+#include "api/kms/private.h"
+
+#include "base/error.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define START "grant "
+#define START_LEN (sizeof(START) - 1)
+
+void kms_put_grant_token(struct json_writer *answer, const char *grant_id)
+{
+	char token[START_LEN + KMS_GRANT_ID_LEN + 1];
+
+	(void)snprintf(token, sizeof(token), START "%s", grant_id);
+	kms_put_blob(answer, "GrantToken", token, strlen(token));
+}
+
+int kms_read_grant_token(const char *token, char grant_id[KMS_GRANT_ID_LEN + 1], struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	bool is_valid =
+	    bytes_from_base64(&text, token, strlen(token)) &&
+	    text.len == START_LEN + KMS_GRANT_ID_LEN && memcmp(text.data, START, START_LEN) == 0 &&
+	    strspn(bytes_text(&text) + START_LEN, "0123456789abcdef") == KMS_GRANT_ID_LEN;
+
+	if (is_valid)
+		memcpy(grant_id, bytes_text(&text) + START_LEN, KMS_GRANT_ID_LEN + 1);
+	bytes_done(&text);
+	return is_valid ? 0
+			: error_raisef(err, ERR_KMS_GRANT_TOKEN, "%s",
+			      "The grant token is not valid. Use the GrantToken that CreateGrant "
+			      "returned.");
+}
+
+static int check_tokens(const struct json *tokens, struct error *err)
+{
+	char grant_id[KMS_GRANT_ID_LEN + 1];
+	int rc = 0;
+
+	for (const struct json *at = json_first(tokens); at && rc == 0; at = json_next(at))
+		rc = kms_read_grant_token(json_string(at), grant_id, err);
+	return rc;
+}
+
+const struct api_shape kms_grant_token = {.type = JSON_STRING, .min = 1, .max = 8192};
+const struct api_shape kms_grant_tokens = {
+    .type = JSON_ARRAY, .max = 10, .elements = &kms_grant_token, .check = check_tokens};
