@@ -289,7 +289,7 @@ MUST_CHECK int estate_copy_backup_to_region(struct estate *estate, const char *d
 MUST_CHECK int estate_cluster_at(struct estate *estate, const char *address,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err);
 
-/* The subnets of the estate's VPC, one a zone, made with the estate. *subnets is the caller's. */
+/* The subnets of the region, including those that clusters brought. *subnets is the caller's. */
 MUST_CHECK int estate_subnets(
     struct estate *estate, struct subnet_view **subnets, size_t *count, struct error *err);
 
@@ -331,9 +331,9 @@ MUST_CHECK int estate_check_restore(struct estate *estate, int64_t partition, en
     enum cluster_mode mode, struct error *err);
 /* Whether CopyBackupToRegion can go from one supported region to another. Needs no transaction. */
 MUST_CHECK int estate_check_backup_copy(const char *from, const char *to, struct error *err);
-/* Calls add with each subnet that a new cluster of the region can use. */
-MUST_CHECK int estate_list_subnet_ids(
-    struct estate *estate, estate_id_fn *add, void *to, struct error *err);
+/* The id of a subnet that the region has in every estate. Each index is in another zone. */
+#define STANDARD_SUBNETS 3
+void estate_standard_subnet_id(const struct estate *estate, unsigned index, char id[32]);
 
 /*
  * What `localhsm up` needs of an operator's openssl: a new root CA, and a certificate for the

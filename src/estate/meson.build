@@ -32,6 +32,7 @@ sources = files(
   'cluster/modify.c',
   'cluster/network.c',
   'cluster/state.c',
+  'cluster/subnet.c',
   'hsm/audit.c',
   'hsm/delete.c',
   'hsm/fault.c',

@@ -167,7 +167,22 @@ void snapshot_remove_abandoned(const char *home);
 MUST_CHECK int estate_check(
     struct store *store, struct snapshot_contents *contents, struct error *err);
 
-/* cluster/network.c: the VPC, its subnets and addresses */
+/* cluster/subnet.c */
+
+/* The prefix length in the range of a subnet that a user has named: any address may be in it. */
+#define SUBNET_RANGE_UNKNOWN 0
+/* zone is below STANDARD_SUBNETS. */
+struct subnet_row estate_standard_subnet(const char *region, unsigned zone);
+/* Stores the standard subnets that the chosen region lacks. Inside a write transaction. */
+MUST_CHECK int estate_network_make(struct estate *estate, struct error *err);
+/*
+ * Checks the subnets of a new cluster, and stores each new id in the first zone that the others
+ * leave free. Inside a write transaction. ERR_API_INVALID_REQUEST.
+ */
+MUST_CHECK int estate_take_subnets(
+    struct estate *estate, const char *const *ids, size_t count, struct error *err);
+
+/* cluster/network.c: the VPC and its addresses */
 
 bool estate_is_region(const char *region);
 MUST_CHECK int estate_check_region(const char *region, struct error *err); /* ERR_LAB */
@@ -175,12 +190,6 @@ MUST_CHECK int estate_check_region(const char *region, struct error *err); /* ER
 bool estate_is_zone_of(const char *zone, const char *region);
 /* "vpc-00000000000000001" of us-east-1 */
 void estate_vpc_id(const char *region, char vpc_id[32]);
-/* Of the chosen region; *rows is for the caller to free(). */
-MUST_CHECK int estate_subnet_list(
-    struct estate *estate, struct subnet_row **rows, size_t *count, struct error *err);
-
-/* Makes the chosen region's subnets where there are none. Inside a write transaction. */
-MUST_CHECK int estate_network_make(struct estate *estate, struct error *err);
 /*
  * The address of a new HSM in subnet: wanted, which must be free and lie in it, or (NULL) the
  * lowest that is free.

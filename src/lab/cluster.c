@@ -65,17 +65,18 @@ static int create_cluster(struct job *job, struct error *err)
 	    .hsm_type = asked->hsm_type,
 	    .mode = asked->mode,
 	    .source_backup_id = asked->source_backup_id,
-	    .n_subnet_ids = job->n_subnets,
+	    .n_subnet_ids = STANDARD_SUBNETS,
 	};
-	const char **subnet_ids = calloc(job->n_subnets + 1, sizeof(*subnet_ids));
+	char ids[STANDARD_SUBNETS][32];
+	const char *subnet_ids[STANDARD_SUBNETS];
 	struct tag name = {.key = "Name"};
 	struct cluster_view cluster;
 	int rc;
 
-	if (!subnet_ids)
-		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; i < job->n_subnets; i++)
-		subnet_ids[i] = job->subnets[i].subnet_id;
+	for (unsigned i = 0; i < STANDARD_SUBNETS; i++) {
+		estate_standard_subnet_id(job->lab->estate, i, ids[i]);
+		subnet_ids[i] = ids[i];
+	}
 	request.subnet_ids = subnet_ids;
 	if (asked->name) {
 		(void)snprintf(name.value, sizeof(name.value), "%s", asked->name);
@@ -87,7 +88,6 @@ static int create_cluster(struct job *job, struct error *err)
 	if (!request.mode)
 		request.mode = cluster_mode_name(CLUSTER_MODE_FIPS);
 	rc = estate_create_cluster(job->lab->estate, &request, &cluster, err);
-	free(subnet_ids);
 	if (rc != 0)
 		return rc;
 	memcpy(job->cluster_id, cluster.cluster_id, sizeof(job->cluster_id));
@@ -99,10 +99,15 @@ static int create_cluster(struct job *job, struct error *err)
 static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct error *err)
 {
 	uint64_t all = job->request ? job->request->hsms : last;
-	int rc = 0;
+	struct cluster_view cluster;
+	int rc = job_describe(job, &cluster, err);
 
+	if (rc != 0)
+		return rc;
+	if (cluster.n_subnets == 0)
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a cluster has no subnet");
 	for (uint64_t i = first; i < last && rc == 0; i++) {
-		const char *zone = job->subnets[i % job->n_subnets].zone;
+		const char *zone = cluster.subnets[i % cluster.n_subnets].zone;
 		struct hsm_view hsm;
 
 		ports_progress(job->lab->ports, "Making HSMs", (size_t)i, (size_t)all);
@@ -111,6 +116,7 @@ static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct er
 			rc = estate_create_hsm(
 			    job->lab->estate, job->cluster_id, zone, NULL, &hsm, err);
 	}
+	cluster_view_done(&cluster);
 	return rc;
 }
 
@@ -242,11 +248,8 @@ int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *re
 	if (rc == 0)
 		rc = lab_check_quotas(lab->estate, request->hsms, err);
 	if (rc == 0)
-		rc = estate_subnets(lab->estate, &job.subnets, &job.n_subnets, err);
-	if (rc == 0)
 		rc = make_at_once(&job, cluster, err);
 	bytes_done(&job.config_text);
-	free(job.subnets);
 	free(job.ca_file);
 	return rc;
 }
@@ -255,14 +258,12 @@ int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present
     struct error *err)
 {
 	struct job job = {.lab = lab};
-	int rc = estate_subnets(lab->estate, &job.subnets, &job.n_subnets, err);
+	int rc;
 
 	estate_skip_lag(lab->estate);
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
-	if (rc == 0)
-		rc = estate_bundle_begin(lab->estate, err);
+	rc = estate_bundle_begin(lab->estate, err);
 	if (rc == 0)
 		rc = estate_bundle_end(lab->estate, create_hsms(&job, present, wanted, err), err);
-	free(job.subnets);
 	return rc;
 }

@@ -17,9 +17,7 @@ struct file_draft;
 struct job {
 	const struct lab *lab;
 	const struct lab_cluster_request *request; /* NULL unless it is being made */
-	struct subnet_view *subnets;
-	size_t n_subnets;
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": none yet */
+	char cluster_id[RESOURCE_ID_MAX + 1];      /* "": none yet */
 	struct bytes config_text;
 	struct file_draft *config; /* the new configuration, not in its place yet; NULL: none */
 	char *ca_file;             /* NULL: none yet */

@@ -115,13 +115,10 @@ static int open_destination(struct planner *planner, struct error *err)
 	return rc;
 }
 
-static void add_subnet(void *to, const char *subnet_id)
+static void add_subnets(const struct estate *estate, struct plan *plan)
 {
-	struct plan *plan = to;
-
-	if (plan->n_subnets < PLAN_SUBNETS_MAX)
-		(void)snprintf(
-		    plan->subnets[plan->n_subnets++], sizeof(plan->subnets[0]), "%s", subnet_id);
+	for (unsigned i = 0; i < STANDARD_SUBNETS && plan->n_subnets < PLAN_SUBNETS_MAX; i++)
+		estate_standard_subnet_id(estate, i, plan->subnets[plan->n_subnets++]);
 }
 
 /* A backup gathers what all HSMs hold. */
@@ -176,7 +173,9 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 		return rc;
 	}
 	plan->kind = is_clone ? DESTINATION_NEW_CLONE : DESTINATION_NEW_CLUSTER;
-	return rc != 0 ? rc : estate_list_subnet_ids(planner->estate, add_subnet, plan, err);
+	if (rc == 0)
+		add_subnets(planner->estate, plan);
+	return rc;
 }
 
 int plan_open_sides(struct planner *planner, struct error *err)

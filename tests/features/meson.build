@@ -9,6 +9,7 @@ feature_tests = {
   'cluster/missed_changes': [],
   'cluster/mutual_tls': ['long'],
   'cluster/repairs': [],
+  'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
   'config/options': [],
   'config/renewal': [],

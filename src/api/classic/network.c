@@ -11,7 +11,7 @@
 
 #define ZONES 3U
 #define ZONE_SIZE (REGION_MAX + 2)
-#define FIRST_NETWORK 101U /* the third byte of an address: clusters have 1 to 3 */
+#define FIRST_NETWORK 101U /* the third byte of an address: clusters have 1 to 6 */
 #define FIRST_HOST 4U
 #define LAST_HOST 254U
 

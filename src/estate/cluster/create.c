@@ -106,49 +106,6 @@ static int choose_network(const struct create_cluster_request *request, enum hsm
 	return 0;
 }
 
-static const struct subnet_row *find_subnet(
-    const struct subnet_row *rows, size_t count, const char *subnet_id)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(rows[i].subnet_id, subnet_id) == 0)
-			return &rows[i];
-	}
-	return NULL;
-}
-
-static int check_subnets(const struct create_cluster_request *request,
-    const struct subnet_row *rows, size_t count, struct error *err)
-{
-	for (size_t i = 0; i < request->n_subnet_ids; i++) {
-		const char *id = request->subnet_ids[i];
-
-		if (!find_subnet(rows, count, id))
-			return error_raisef(
-			    err, ERR_API_INVALID_REQUEST, "The subnet ID '%s' does not exist.", id);
-		for (size_t j = 0; j < i; j++) {
-			if (strcmp(request->subnet_ids[j], id) == 0)
-				return error_raisef(err, ERR_API_INVALID_REQUEST,
-				    "The subnet ID '%s' is given twice.", id);
-		}
-	}
-	return 0;
-}
-
-static int check_network(
-    struct estate *estate, const struct create_cluster_request *request, struct error *err)
-{
-	struct subnet_row *rows = NULL;
-	size_t count = 0;
-	int rc = estate_network_make(estate, err);
-
-	if (rc == 0)
-		rc = estate_subnet_list(estate, &rows, &count, err);
-	if (rc == 0)
-		rc = check_subnets(request, rows, count, err);
-	free(rows);
-	return rc;
-}
-
 /* A cluster row that is whole, but not stored; for the caller to be done with, also on failure. */
 static int make_row(struct estate *estate, const struct create_cluster_request *request,
     struct cluster_row *row, struct error *err)
@@ -170,7 +127,7 @@ static int make_row(struct estate *estate, const struct create_cluster_request *
 	if (rc == 0)
 		rc = choose_network(request, row->type, &row->dual_stack, err);
 	if (rc == 0)
-		rc = check_network(estate, request, err);
+		rc = estate_take_subnets(estate, request->subnet_ids, request->n_subnet_ids, err);
 	if (rc == 0)
 		rc = estate_new_id(estate, "cluster-", row->cluster_id, err);
 	if (rc == 0)

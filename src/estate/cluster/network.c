@@ -1,7 +1,4 @@
-/*
- * The VPC of each region: one subnet in each of three zones, and the addresses of the HSMs in them.
- * Ids are the same in every estate, so that a runbook can name them.
- */
+/* The VPC of each region, and the addresses of the HSMs in its subnets. */
 #include "estate/private.h"
 
 #include "base/error.h"
@@ -13,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ZONES 3
-#define PREFIX_BITS 24
 /* AWS keeps the first four addresses of a subnet and its last one. */
 #define FIRST_HOST 4
 #define LAST_HOST 254
@@ -57,7 +52,8 @@ bool estate_is_zone_of(const char *zone, const char *region)
 	return strncmp(zone, region, len) == 0 && strlen(zone) == len + 1;
 }
 
-int estate_subnet_list(
+/* Of the chosen region. */
+static int list_subnets(
     struct estate *estate, struct subnet_row **rows, size_t *count, struct error *err)
 {
 	size_t all = 0;
@@ -67,48 +63,6 @@ int estate_subnet_list(
 	for (size_t i = 0; i < all && rc == 0; i++) {
 		if (estate_is_zone_of((*rows)[i].zone, estate->region))
 			(*rows)[(*count)++] = (*rows)[i];
-	}
-	return rc;
-}
-
-static void name_subnet(const char *region, int zone, char subnet_id[32])
-{
-	(void)snprintf(subnet_id, 32, "subnet-%015d1%c", region_index(region), 'a' + zone);
-}
-
-int estate_list_subnet_ids(struct estate *estate, estate_id_fn *add, void *to, struct error *err)
-{
-	struct subnet_row *rows = NULL;
-	char subnet_id[32];
-	size_t count = 0;
-	int rc = estate_subnet_list(estate, &rows, &count, err);
-
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		add(to, rows[i].subnet_id);
-	for (int i = 0; rc == 0 && count == 0 && i < ZONES; i++) {
-		name_subnet(estate->region, i, subnet_id);
-		add(to, subnet_id);
-	}
-	free(rows);
-	return rc;
-}
-
-int estate_network_make(struct estate *estate, struct error *err)
-{
-	struct subnet_row *rows = NULL;
-	char subnet_id[32], zone[REGION_MAX + 2], cidr[20];
-	int number = region_index(estate->region);
-	size_t count = 0;
-	int rc = estate_subnet_list(estate, &rows, &count, err);
-
-	free(rows);
-	if (rc == 0 && count > 0)
-		return 0;
-	for (int i = 0; i < ZONES && rc == 0; i++) {
-		name_subnet(estate->region, i, subnet_id);
-		(void)snprintf(zone, sizeof(zone), "%s%c", estate->region, 'a' + i);
-		(void)snprintf(cidr, sizeof(cidr), "10.%d.%d.0/%d", number, i + 1, PREFIX_BITS);
-		rc = store_subnet_put(estate->store, subnet_id, zone, cidr, err);
 	}
 	return rc;
 }
@@ -131,7 +85,7 @@ static int find_subnets(
 
 	if (rc != 0)
 		return rc;
-	rc = estate_subnet_list(estate, rows, count, err);
+	rc = list_subnets(estate, rows, count, err);
 	store_end_read(estate->store);
 	return rc;
 }
@@ -207,6 +161,16 @@ static bool is_taken(const struct hsm_row *hsms, size_t count, const char *ip)
 	return false;
 }
 
+/* A VPC can have any range except "this network", loopback, link-local, multicast and above. */
+static bool is_in_range(const struct subnet_row *subnet, uint32_t base, uint32_t address)
+{
+	const uint32_t first = address >> 24;
+
+	if (strtoul(strchr(subnet->cidr, '/') + 1, NULL, 10) != SUBNET_RANGE_UNKNOWN)
+		return address >= base + FIRST_HOST && address <= base + LAST_HOST;
+	return first != 0 && first != 127 && first < 224 && address >> 16 != (169U << 8 | 254U);
+}
+
 static int pick_wanted(const struct subnet_row *subnet, uint32_t base, const char *wanted,
     const struct hsm_row *hsms, size_t n_hsms, char ip[16], struct error *err)
 {
@@ -215,7 +179,7 @@ static int pick_wanted(const struct subnet_row *subnet, uint32_t base, const cha
 	if (!parse_address(wanted, &address))
 		return error_raisef(
 		    err, ERR_API_INVALID_REQUEST, "IP address %s is not valid.", wanted);
-	if (address < base + FIRST_HOST || address > base + LAST_HOST)
+	if (!is_in_range(subnet, base, address))
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "IP address %s does not fall within the available range of subnet '%s', which "
 		    "is "

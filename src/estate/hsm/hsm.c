@@ -66,12 +66,14 @@ static int find_subnet(struct estate *estate, const struct cluster_row *cluster,
 		return rc;
 	while (i < count && strcmp(rows[i].zone, zone) != 0)
 		i++;
-	if (i < count)
+	if (i < count) {
 		*subnet = rows[i];
-	else
+	} else {
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Cluster '%s' has no subnet in Availability Zone %s.", cluster->cluster_id,
 		    zone);
+		error_advise(err, "The cluster's SubnetMapping has its zones.");
+	}
 	free(rows);
 	return rc;
 }

@@ -34,8 +34,8 @@ int store_subnet_list(
     struct store *store, struct subnet_row **rows, size_t *count, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(
-	    store->db, err, &s, "SELECT subnet_id, zone, cidr FROM subnet ORDER BY zone", "");
+	int rc = db_query(store->db, err, &s,
+	    "SELECT subnet_id, zone, cidr FROM subnet ORDER BY zone, subnet_id", "");
 
 	return rc ? rc : read_subnets(store, s, rows, count, err);
 }

@@ -436,19 +436,17 @@ static int make_row(
 /* The subnets of the lists, or those of the region where there are none. */
 static int add_network(struct making *making, struct error *err)
 {
-	struct subnet_row *rows = NULL;
-	size_t count = 0;
 	int rc;
 
 	if (making->shape->n_subnets > 0)
 		return add_subnets(making, err);
 	rc = estate_network_make(making->estate, err);
-	if (rc == 0)
-		rc = estate_subnet_list(making->estate, &rows, &count, err);
-	for (size_t i = 0; rc == 0 && i < count; i++)
+	for (unsigned zone = 0; rc == 0 && zone < STANDARD_SUBNETS; zone++) {
+		const struct subnet_row row = estate_standard_subnet(making->estate->region, zone);
+
 		rc = store_cluster_subnet_put(
-		    making->estate->store, making->row.cluster_id, rows[i].subnet_id, err);
-	free(rows);
+		    making->estate->store, making->row.cluster_id, row.subnet_id, err);
+	}
 	return rc;
 }
 

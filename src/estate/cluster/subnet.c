@@ -1,0 +1,200 @@
+/*
+ * The subnets of a region. Three are standard: their ids are the same in every estate, so that a
+ * runbook can name them. Any other id becomes a subnet when a cluster first names it.
+ */
+#include "estate/private.h"
+
+#include "base/error.h"
+#include "base/region.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SHORT_ID_LENGTH (sizeof("subnet-12345678") - 1)
+#define LONG_ID_LENGTH (sizeof("subnet-12345678901234567") - 1)
+#define ZONES_MAX 6
+#define PREFIX_BITS 24
+
+/* Regions with more zones than standard subnets. */
+static const struct {
+	const char *region;
+	unsigned zones;
+} large_regions[] = {{"us-east-1", ZONES_MAX}, {"us-west-2", 4}, {"ap-northeast-2", 4}};
+
+static unsigned count_zones(const char *region)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(large_regions); i++) {
+		if (strcmp(large_regions[i].region, region) == 0)
+			return large_regions[i].zones;
+	}
+	return STANDARD_SUBNETS;
+}
+
+/* Without an id. The subnets of a zone share its addresses. */
+static struct subnet_row row_in_zone(const char *region, unsigned zone, unsigned char prefix_bits)
+{
+	struct subnet_row row = {.subnet_id = ""};
+
+	(void)snprintf(row.zone, sizeof(row.zone), "%s%c", region, 'a' + (int)zone);
+	(void)snprintf(row.cidr, sizeof(row.cidr), "10.%hhu.%hhu.0/%hhu",
+	    (unsigned char)region_index(region), (unsigned char)(zone + 1), prefix_bits);
+	return row;
+}
+
+struct subnet_row estate_standard_subnet(const char *region, unsigned zone)
+{
+	struct subnet_row row = row_in_zone(region, zone, PREFIX_BITS);
+
+	(void)snprintf(row.subnet_id, sizeof(row.subnet_id), "subnet-%015d1%c",
+	    region_index(region), 'a' + (int)zone);
+	return row;
+}
+
+void estate_standard_subnet_id(const struct estate *estate, unsigned index, char id[32])
+{
+	const struct subnet_row row = estate_standard_subnet(estate->region, index);
+
+	memcpy(id, row.subnet_id, sizeof(row.subnet_id));
+}
+
+static const struct subnet_row *find(
+    const struct subnet_row *rows, size_t count, const char *subnet_id)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].subnet_id, subnet_id) == 0)
+			return &rows[i];
+	}
+	return NULL;
+}
+
+int estate_network_make(struct estate *estate, struct error *err)
+{
+	struct subnet_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_subnet_list(estate->store, &rows, &count, err);
+
+	for (unsigned zone = 0; rc == 0 && zone < STANDARD_SUBNETS; zone++) {
+		const struct subnet_row row = estate_standard_subnet(estate->region, zone);
+
+		if (!find(rows, count, row.subnet_id))
+			rc =
+			    store_subnet_put(estate->store, row.subnet_id, row.zone, row.cidr, err);
+	}
+	free(rows);
+	return rc;
+}
+
+/* The subnets of a new cluster */
+
+struct placing {
+	struct estate *estate;
+	struct subnet_row *rows; /* of all regions, before this call */
+	size_t n_rows;
+	const char *const *ids;
+	size_t n_ids;
+};
+
+/* The region in which the id is a standard subnet, whether that was made yet or not; or NULL. */
+static const char *standard_region(const char *subnet_id)
+{
+	const char *region;
+
+	for (size_t i = 0; (region = region_at(i)) != NULL; i++) {
+		for (unsigned zone = 0; zone < STANDARD_SUBNETS; zone++) {
+			const struct subnet_row row = estate_standard_subnet(region, zone);
+
+			if (strcmp(row.subnet_id, subnet_id) == 0)
+				return region;
+		}
+	}
+	return NULL;
+}
+
+static int check_exists(const struct placing *placing, const char *id, struct error *err)
+{
+	const struct subnet_row *row = find(placing->rows, placing->n_rows, id);
+	const char *place = row ? row->zone : standard_region(id);
+
+	if (row ? estate_is_zone_of(row->zone, placing->estate->region)
+		: !place && (strlen(id) == SHORT_ID_LENGTH || strlen(id) == LONG_ID_LENGTH))
+		return 0;
+	error_raisef(err, ERR_API_INVALID_REQUEST, "The subnet ID '%s' does not exist.", id);
+	if (place)
+		error_advise(err, "That subnet is in %s. Use another id in this region.", place);
+	else
+		error_advise(err, "The id of a subnet has 8 or 17 hexadecimal digits.");
+	return ERR_API_INVALID_REQUEST;
+}
+
+/* The first id of the request that is known to be in the zone; NULL if there is none. */
+static const char *first_in_zone(const struct placing *placing, const char *zone)
+{
+	for (size_t i = 0; i < placing->n_ids; i++) {
+		const struct subnet_row *row =
+		    find(placing->rows, placing->n_rows, placing->ids[i]);
+
+		if (row && strcmp(row->zone, zone) == 0)
+			return placing->ids[i];
+	}
+	return NULL;
+}
+
+static int check_id(const struct placing *placing, size_t index, struct error *err)
+{
+	const char *id = placing->ids[index];
+	const struct subnet_row *row = find(placing->rows, placing->n_rows, id);
+	const char *first = row ? first_in_zone(placing, row->zone) : NULL;
+	int rc = check_exists(placing, id, err);
+
+	for (size_t i = 0; rc == 0 && i < index; i++) {
+		if (strcmp(placing->ids[i], id) == 0)
+			rc = error_raisef(
+			    err, ERR_API_INVALID_REQUEST, "The subnet ID '%s' is given twice.", id);
+	}
+	if (rc != 0 || !first || strcmp(first, id) == 0)
+		return rc;
+	error_raisef(err, ERR_API_INVALID_REQUEST,
+	    "The subnets '%s' and '%s' are both in %s. Specify only one subnet per Availability "
+	    "Zone.",
+	    first, id, row->zone);
+	error_advise(err, "A subnet stays in the zone that it got with its first cluster.");
+	return ERR_API_INVALID_REQUEST;
+}
+
+/* Puts a new id into the first free zone from *zone on, and advances that. */
+static int place_id(
+    const struct placing *placing, const char *id, unsigned *zone, struct error *err)
+{
+	const char *region = placing->estate->region;
+
+	while (*zone < count_zones(region)) {
+		const struct subnet_row row = row_in_zone(region, (*zone)++, SUBNET_RANGE_UNKNOWN);
+
+		if (!first_in_zone(placing, row.zone))
+			return store_subnet_put(
+			    placing->estate->store, id, row.zone, row.cidr, err);
+	}
+	return error_raisef(err, ERR_API_INVALID_REQUEST,
+	    "Region %s has %u Availability Zones. Specify only one subnet per Availability Zone.",
+	    region, count_zones(region));
+}
+
+int estate_take_subnets(
+    struct estate *estate, const char *const *ids, size_t count, struct error *err)
+{
+	struct placing placing = {.estate = estate, .ids = ids, .n_ids = count};
+	unsigned zone = 0;
+	int rc = estate_network_make(estate, err);
+
+	if (rc == 0)
+		rc = store_subnet_list(estate->store, &placing.rows, &placing.n_rows, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = check_id(&placing, i, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (!find(placing.rows, placing.n_rows, ids[i]))
+			rc = place_id(&placing, ids[i], &zone, err);
+	}
+	free(placing.rows);
+	return rc;
+}
