@@ -195,16 +195,31 @@ static bool undo(const struct change *change)
 	return true;
 }
 
-int host_set_group(const struct host *host, const char *name, struct error *err)
+/* As chgrp: a name comes before a number, except after "+". */
+static int find_group(const char *name, gid_t *group, struct error *err)
 {
-	const struct group *group = name ? getgrnam(name) : NULL;
-	struct change change = {.steps = NULL};
-	int rc;
+	const struct group *entry = name[0] == '+' ? NULL : getgrnam(name);
+	unsigned number = 0;
 
-	if (name && !group)
+	if (!entry && !home_read_id(name + (name[0] == '+'), &number))
 		return error_raisef(
 		    err, ERR_LAB, "There is no group %s on this machine: see getent group", name);
-	rc = change_home(&change, &host->home, group ? group->gr_gid : NOBODY, err);
+	*group = entry ? entry->gr_gid : (gid_t)number;
+	return 0;
+}
+
+int host_set_group(const struct host *host, const char *name, struct error *err)
+{
+	struct change change = {.steps = NULL};
+	gid_t group = NOBODY;
+	int rc = name ? find_group(name, &group, err) : 0;
+
+	if (rc != 0)
+		return rc;
+	/* A client host outside the estate would be private if it was made later. */
+	if (name && !home_is_own(&host->home))
+		(void)!directory_make(host->home.client, home_client_owner(&host->home), NULL);
+	rc = change_home(&change, &host->home, group, err);
 	if (rc != 0 && !undo(&change))
 		error_drop_promise(err);
 	for (size_t i = 0; i < change.n_steps; i++)

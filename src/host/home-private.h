@@ -33,6 +33,8 @@ void home_explain(const struct home *home, struct error *err);
 /* home.c */
 /* The value of a variable; NULL if it is not set or empty. */
 const char *home_variable(const char *name);
+/* Reads the number of a user or group; false for anything else. */
+bool home_read_id(const char *text, unsigned *number);
 /*
  * The absolute path of what a variable names, in fresh memory; NULL with errno set. "~" is the home
  * directory unless a file of that name exists: no shell has replaced it in quotes or in a file of

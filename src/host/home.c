@@ -26,8 +26,7 @@ const char *home_variable(const char *name)
 	return value && value[0] ? value : NULL;
 }
 
-/* Reads the number of a user or group; false for anything else. */
-static bool read_number(const char *text, unsigned *number)
+bool home_read_id(const char *text, unsigned *number)
 {
 	unsigned long value;
 	char *end;
@@ -49,8 +48,8 @@ static struct caller find_caller(void)
 	unsigned user, group;
 	char *text;
 
-	if (geteuid() != 0 || !read_number(getenv("SUDO_UID"), &user) ||
-	    !read_number(getenv("SUDO_GID"), &group) || user == 0)
+	if (geteuid() != 0 || !home_read_id(getenv("SUDO_UID"), &user) ||
+	    !home_read_id(getenv("SUDO_GID"), &group) || user == 0)
 		return caller;
 	text = malloc(ENTRY_MAX);
 	if (text && getpwuid_r((uid_t)user, &entry, text, ENTRY_MAX, &found) == 0 && found &&

@@ -14,7 +14,7 @@ static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
 	.one_of = 1,
-	.help = "Local group whose members may use the estate"},
+	.help = "Name or number of the group whose members may use the estate"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
 	.one_of = 1,
@@ -55,7 +55,8 @@ const struct command command_set_access = {
 	"An estate belongs to the user who made it, and no other user can read its files. For "
 	"applications that run as another user, such as web servers, open it to a group that both "
 	"users belong to. Members of the group can do everything that the owner can: read and "
-	"change the whole estate.\n\n"
+	"change the whole estate. As with chgrp, the group can be a number that has no name, "
+	"as is usual in containers.\n\n"
 	"Members must set LOCALHSM_HOME, and need search permission (x) on every directory above "
 	"the estate. To write to it yourself, you must also be a member.\n\n"
 	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
