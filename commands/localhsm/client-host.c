@@ -26,29 +26,46 @@ struct visit {
 	struct bytes commands; /* what the user has to run */
 };
 
-static int visit_cluster(void *taker, const struct cluster_view *cluster, struct error *err)
-{
-	struct visit *visit = taker;
+struct walk {
+	struct lab lab;
+	client_host_take_fn *take;
+	void *taker;
+};
 
-	/* Before it is claimed no client can use it, and without an HSM there is none to connect
-	 * to. */
-	if (!cluster->cluster_certificate || cluster->n_hsms == 0)
-		return 0;
-	return visit->take(visit, cluster, err);
+static int step(void *context, const struct cluster_view *cluster, struct error *err)
+{
+	const struct walk *walk = context;
+
+	return walk->take(walk->taker, &walk->lab, cluster, err);
 }
 
-static int visit_all(struct visit *visit, struct error *err)
+int client_host_each_cluster(
+    const struct app *app, client_host_take_fn *take, void *taker, struct error *err)
 {
+	struct walk walk = {app_lab(app), take, taker};
 	const char *region;
 	int rc = 0;
 
-	visit->lab = app_lab(visit->app);
 	for (size_t i = 0; rc == 0 && (region = estate_region_at(i)) != NULL; i++) {
-		rc = estate_in_region(visit->app->host.estate, region, &visit->lab.estate, err);
+		rc = estate_in_region(app->host.estate, region, &walk.lab.estate, err);
 		if (rc == 0)
-			rc = estate_each_cluster(visit->lab.estate, visit_cluster, visit, err);
+			rc = estate_each_cluster(walk.lab.estate, step, &walk, err);
 	}
 	return rc;
+}
+
+bool client_host_can_use(const struct cluster_view *cluster)
+{
+	return cluster->cluster_certificate && cluster->n_hsms > 0;
+}
+
+static int visit_cluster(
+    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
+{
+	struct visit *visit = taker;
+
+	visit->lab = *lab;
+	return client_host_can_use(cluster) ? visit->take(visit, cluster, err) : 0;
 }
 
 /* No configuration yet */
@@ -65,11 +82,11 @@ static int enter(struct visit *visit, const struct cluster_view *cluster, struct
 	return rc;
 }
 
-static void take_back_ca_files(const struct visit *visit)
+void client_host_take_back(const struct bytes *ca_files)
 {
-	const char *paths = bytes_text(&visit->ca_files);
+	const char *paths = bytes_text(ca_files);
 
-	for (size_t at = 0; at < visit->ca_files.len; at += strlen(paths + at) + 1)
+	for (size_t at = 0; at < ca_files->len; at += strlen(paths + at) + 1)
 		(void)unlink(paths + at);
 }
 
@@ -79,11 +96,11 @@ static int configure(struct visit *visit, struct error *err)
 	int rc;
 
 	visit->take = enter;
-	rc = visit_all(visit, err);
+	rc = client_host_each_cluster(app, visit_cluster, visit, err);
 	if (rc == 0 && visit->n_new > 0)
 		rc = host_save_config(&app->host, err);
 	if (rc != 0)
-		take_back_ca_files(visit);
+		client_host_take_back(&visit->ca_files);
 	return rc;
 }
 
@@ -162,7 +179,7 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	int rc;
 
 	visit->take = advise_adding;
-	rc = visit_all(visit, err);
+	rc = client_host_each_cluster(visit->app, visit_cluster, visit, err);
 	if (rc == 0)
 		rc = advise_removing(visit, err);
 	/* A user who configured one cluster by its address wants that one. */

@@ -1,4 +1,4 @@
-/* The client host of an estate that came as a whole, from a snapshot. */
+/* The client host of an estate whose clusters it did not make: from a snapshot, or shared. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
 #define LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
 
@@ -7,10 +7,24 @@
 #include <stdbool.h>
 
 struct app;
+struct bytes;
 struct cluster_view;
 struct command_context;
 struct config;
 struct error;
+struct lab;
+
+/* Calls take with each cluster of each region, and with the lab in that region. */
+typedef int client_host_take_fn(
+    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err);
+MUST_CHECK int client_host_each_cluster(
+    const struct app *app, client_host_take_fn *take, void *taker, struct error *err);
+
+/* Whether the cluster is initialized, and has an HSM to connect to. */
+bool client_host_can_use(const struct cluster_view *cluster);
+
+/* Removes CA files after a failure. The list has their paths, each with its '\0'. */
+void client_host_take_back(const struct bytes *ca_files);
 
 /*
  * Configures the client host for all clusters of the open estate that a client can use, as up would

@@ -5,7 +5,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT",
 	"LOCALHSM_HOME\tThe directory of the estate. Without it, $XDG_STATE_HOME/localhsm or "
 	"~/.local/state/localhsm.\n"
-	"LOCALHSM_CLIENT\tThe directory of the client host that up configures. Without it, the "
+	"LOCALHSM_CLIENT\tThe directory of the client host that up and join configure. Without it, the "
 	"program chooses as configure-cli(1) does.\n"
 	"LOCALHSM_ADMIN_PASSWORD\tThe first admin's password for up, if --admin-password is not "
 	"given.\n"

@@ -12,6 +12,7 @@ sources = files(
   'compare.c',
   'destroy.c',
   'fault.c',
+  'join.c',
   'lab-time.c',
   'leftover.c',
   'manual.c',

@@ -96,6 +96,7 @@ MUST_CHECK int config_limit_copy(
     struct config *config, bool gets_cluster, bool gets_ca_file, struct error *err);
 /* Marks the configuration of cloudhsm-cli as that of all programs, even in strict mode. ERR_MEMORY. */
 MUST_CHECK int config_share(struct config *config, struct error *err);
+bool config_is_shared(const struct config *config);
 void config_free(struct config *config); /* takes NULL */
 /*
  * Writes the file, making client_dir, etc and run as needed. ERR_CONFIG_WRITE, or ERR_HOME_UNUSABLE

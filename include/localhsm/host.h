@@ -65,6 +65,8 @@ const struct file_owner *home_owner(const struct home *home);
 bool home_is_shared(const struct home *home);
 /* Whether it is the one in the estate's directory. */
 bool home_is_own(const struct home *home);
+/* Whether its directory has the programs of AWS's Client SDK. */
+bool home_has_real_sdk(const struct home *home);
 /* Who owns files that are created on the client host, except its logs, which home_owner owns. */
 const struct file_owner *home_client_owner(const struct home *home);
 
@@ -153,8 +155,9 @@ bool host_is_orphaned(struct host *host);
 char *host_find_ca_file(const struct host *host, const char *cluster_id);
 
 /*
- * Lets the members of a group use the estate and its client host, after host_find; NULL: nobody but
- * the owner. New files are then the group's, too. ERR_ACCESS; ERR_LAB for an unknown group.
+ * Lets the members of a group use the estate and its client host, after host_find. name is a name
+ * or a number, as for chgrp; NULL: nobody but the owner. New files are then the group's, too.
+ * ERR_ACCESS; ERR_LAB for an unknown group.
  */
 MUST_CHECK int host_set_group(const struct host *host, const char *name, struct error *err);
 

@@ -74,6 +74,14 @@ MUST_CHECK int lab_enter_cluster(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err);
 
 /*
+ * The same, and repairs a cluster that the configuration has: a standard CA file that is missing or
+ * wrong, or addresses none of which is the cluster's. Sets *is_changed if there was anything to do.
+ * The caller frees *ca_file, the path of a file that was written or NULL, also after a failure.
+ */
+MUST_CHECK int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster,
+    bool *is_changed, char **ca_file, struct error *err);
+
+/*
  * Writes the CA file of a cluster that the configuration does not have, beside those of others. The
  * caller frees the path.
  */

@@ -11,18 +11,21 @@
 /* In the file of cloudhsm-cli, once localhsm has written a cluster into it. */
 static const char shared_member[] = "localhsm_shared";
 
+bool config_is_shared(const struct config *config)
+{
+	return json_member(config->root, shared_member) != NULL;
+}
+
 int config_share(struct config *config, struct error *err)
 {
-	if (json_member(config->root, shared_member) ||
-	    json_set(config->root, shared_member, json_new_bool(true)))
+	if (config_is_shared(config) || json_set(config->root, shared_member, json_new_bool(true)))
 		return 0;
 	return error_raise(err, ERR_MEMORY);
 }
 
 void config_note_borrowed(struct config *config)
 {
-	config->is_borrowed =
-	    !json_member(config->root, shared_member) && !config_is_template(config);
+	config->is_borrowed = !config_is_shared(config) && !config_is_template(config);
 	json_remove(config->root, shared_member);
 }
 

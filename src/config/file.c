@@ -110,6 +110,14 @@ static int read_tree(struct config *config, struct error *err)
 	return rc;
 }
 
+/* A file of the client host itself, not one that a user has named. */
+static int read_own_tree(struct config *config, struct error *err)
+{
+	int rc = read_tree(config, err);
+
+	return rc == 0 ? config_follow_move(config, err) : rc;
+}
+
 /* A program that has no file of its own has cloudhsm-cli's settings, except the log. */
 static int borrow(struct config *config, struct error *err)
 {
@@ -122,7 +130,7 @@ static int borrow(struct config *config, struct error *err)
 	if (rc == 0 && !config->path)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = read_tree(config, err);
+		rc = read_own_tree(config, err);
 	if (rc == 0)
 		config_note_borrowed(config);
 	if (rc == 0 && strcmp(config_log_file(config), other_log) == 0)
@@ -144,7 +152,7 @@ static int read_config(const char *program, const char *client_dir, const char *
 	if (rc == 0 && strcmp(program, CONFIG_CLI) != 0 && !file && !file_exists(loaded->path))
 		rc = borrow(loaded, err);
 	else if (rc == 0)
-		rc = read_tree(loaded, err);
+		rc = file ? read_tree(loaded, err) : read_own_tree(loaded, err);
 	if (rc != 0)
 		config_free(loaded);
 	else

@@ -7,6 +7,7 @@ sources = files(
   'config.c',
   'edit.c',
   'file.c',
+  'moved.c',
   'place.c',
   'sdk3.c',
   'sdk3-write.c',

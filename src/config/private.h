@@ -41,6 +41,11 @@ void config_note_borrowed(struct config *config);
 /* In strict mode, a borrowed configuration is as the template: ERR_CONFIG_HOSTNAME. */
 MUST_CHECK int config_check_borrowed(const struct config *config, struct error *err);
 
+/* moved.c: points the paths of a client host that was moved to where it is now. ERR_MEMORY. */
+MUST_CHECK int config_follow_move(struct config *config, struct error *err);
+/* Of a standard file that does not exist, its name below the client host; otherwise NULL. */
+const char *config_moved_name(const char *path);
+
 /* check.c: ERR_CONFIG_INVALID, which names the key and what it must be. */
 MUST_CHECK int config_check(const struct json *root, const char *path, struct error *err);
 /*

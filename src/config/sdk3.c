@@ -76,10 +76,13 @@ static int take(struct reading *reading, const struct json *object, const struct
 /* NULL when memory runs out. */
 static char *locate(const struct config *config, const char *path)
 {
-	if (strncmp(path, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0) {
-		char *own = path_join(config->client_dir, path + strlen(SERVICE_PREFIX));
+	bool is_service = strncmp(path, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0;
+	const char *name = is_service ? path + strlen(SERVICE_PREFIX) : config_moved_name(path);
 
-		if (!own || file_exists(own) || !file_exists(path))
+	if (name) {
+		char *own = path_join(config->client_dir, name);
+
+		if (!own || file_exists(own) || (is_service && !file_exists(path)))
 			return own;
 		free(own);
 	}

@@ -92,6 +92,19 @@ bool home_is_own(const struct home *home)
 	return strcmp(home->own, home->client) == 0;
 }
 
+bool home_has_real_sdk(const struct home *home)
+{
+	/* One for each of AWS's packages. */
+	static const char *const programs[] = {"bin/cloudhsm-cli", "bin/configure-pkcs11",
+	    "bin/configure-jce", "bin/configure-dyn", "bin/configure-openssl-provider",
+	    "bin/cloudhsm_client"};
+	bool found = false;
+
+	for (size_t i = 0; !found && i < ARRAY_LENGTH(programs); i++)
+		found = has_file(home->client, programs[i]);
+	return found && !has_file(home->client, "bin/localhsm");
+}
+
 const struct file_owner *home_client_owner(const struct home *home)
 {
 	return home_is_shared(home) ? &home->everybody : home_owner(home);

@@ -10,6 +10,7 @@
 #include "localhsm/journal.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -229,6 +230,41 @@ void host_adopt_config(struct host *host, struct config *config)
 	open_log(host, &ignored);
 }
 
+static int note_cluster(void *found, const struct cluster_view *cluster, struct error *err UNUSED)
+{
+	*(bool *)found |= cluster->cluster_certificate && cluster->n_hsms > 0;
+	return 0;
+}
+
+/* Whether the estate has a cluster that a client can use. Opens nothing in the host. */
+static bool can_join(const struct host *host)
+{
+	struct error ignored = ERROR_INIT;
+	struct estate *estate = NULL, *regional;
+	const char *region;
+	bool found = false;
+	int rc = estate_open(
+	    host->home.estate, false, home_owner(&host->home), &host->ports, &estate, &ignored);
+
+	for (size_t i = 0; rc == 0 && !found && (region = estate_region_at(i)) != NULL; i++) {
+		rc = estate_in_region(estate, region, &regional, &ignored);
+		if (rc == 0)
+			rc = estate_each_cluster(regional, note_cluster, &found, &ignored);
+	}
+	estate_close(estate);
+	return found;
+}
+
+/* In the text, not in a hint: a container has no terminal. */
+static void explain_missing_config(const struct host *host, struct error *err)
+{
+	size_t len = strlen(err->text);
+
+	if (config_state_at(host->home.client) == CONFIG_ABSENT && can_join(host))
+		(void)snprintf(err->text + len, sizeof(err->text) - len,
+		    ". To use the clusters that the estate has already, run 'localhsm join'");
+}
+
 /* Neither configure-cli nor localhsm up changes the template in a library's own file. */
 static int refuse_template(const struct host *host, struct error *err)
 {
@@ -237,6 +273,9 @@ static int refuse_template(const struct host *host, struct error *err)
 
 	if (strcmp(program, CONFIG_CLI) != 0 && config_exists_for(program, host->home.client))
 		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", program);
+	else if (can_join(host))
+		error_advise(err, "Run 'localhsm join' for the clusters of the estate, or "
+				  "'configure-cli -a <HSM IP>' for one of them.");
 	return rc;
 }
 
@@ -250,6 +289,8 @@ int host_open_client(
 		rc = load_config(host, config_file, err);
 		if (rc == 0)
 			open_log(host, warning);
+		else if (rc == ERR_CONFIG_MISSING && err)
+			explain_missing_config(host, err);
 	}
 	/* A host that was never configured needs no estate to be told so. */
 	if (rc == 0 && config_is_template(host->config))

@@ -138,6 +138,82 @@ int lab_enter_cluster(
 	return rc;
 }
 
+static bool has_address(
+    const struct config *config, size_t index, const struct cluster_view *cluster)
+{
+	for (size_t i = 0; i < config_server_count(config, index); i++) {
+		for (size_t j = 0; j < cluster->n_hsms; j++) {
+			const char *server = config_server(config, index, i);
+
+			if (strcmp(server, cluster->hsms[j].eni_ip) == 0 ||
+			    strcmp(server, cluster->hsms[j].eni_ip_v6) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Sets job->ca_file: the user's own, a standard one that holds the CA, or else a new one. */
+static int provide_ca_file(struct job *job, size_t index, char **written, struct error *err)
+{
+	const struct config *config = job->lab->config;
+	struct bytes ca = BYTES_INIT;
+	int rc;
+
+	if (index < config_cluster_count(config) && !config_has_standard_ca_file(config, index) &&
+	    file_exists(config_ca_file(config, index))) {
+		job->ca_file = strdup(config_ca_file(config, index));
+		return job->ca_file ? 0 : error_raise(err, ERR_MEMORY);
+	}
+	rc = estate_trust_anchor(job->lab->estate, job->cluster_id, &ca, err);
+	if (rc == 0)
+		job->ca_file = config_find_ca_file(
+		    config_client_dir(config), job->cluster_id, bytes_text(&ca));
+	bytes_done(&ca);
+	if (rc != 0 || job->ca_file)
+		return rc;
+	rc = job_write_ca_file(job, err);
+	if (rc == 0)
+		*written = strdup(job->ca_file);
+	return rc == 0 && !*written ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+/* Gives a configured cluster its addresses and its CA file, and keeps its other settings. */
+static int repair(const struct job *job, size_t index, struct error *err)
+{
+	struct config *config = job->lab->config, *fresh = NULL;
+	int rc = config_new(config_client_dir(config), &fresh, err);
+
+	if (rc == 0)
+		rc = job_configure(job, fresh, true, err);
+	if (rc == 0)
+		rc = config_copy_cluster(config, index, fresh, 0, err);
+	config_free(fresh);
+	return rc == 0 ? config_share(config, err) : rc;
+}
+
+int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, bool *is_changed,
+    char **ca_file, struct error *err)
+{
+	const size_t index = config_find_cluster(lab->config, cluster->cluster_id);
+	struct job job = {.lab = lab, .is_first = index == 0 || config_is_template(lab->config)};
+	int rc;
+
+	*ca_file = NULL;
+	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster->cluster_id);
+	rc = provide_ca_file(&job, index, ca_file, err);
+	if (rc == 0 && !is_configured(lab->config, job.cluster_id)) {
+		*is_changed = true;
+		rc = job_configure(&job, lab->config, job.is_first, err);
+	} else if (rc == 0 && (*ca_file || !has_address(lab->config, index, cluster) ||
+				  strcmp(job.ca_file, config_ca_file(lab->config, index)) != 0)) {
+		*is_changed = true;
+		rc = repair(&job, index, err);
+	}
+	free(job.ca_file);
+	return rc;
+}
+
 int lab_write_ca_file(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err)
 {

@@ -11,6 +11,7 @@ feature_tests = {
   'cluster/repairs': [],
   'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
+  'config/join': [],
   'config/options': [],
   'config/renewal': [],
   'key/capacity': ['long'],

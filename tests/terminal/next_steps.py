@@ -83,7 +83,7 @@ class NextStepTest(LabTest):
         ca = os.path.join(self.estate.client, "etc", "customerCA.crt")
         refusal = self.on_terminal(*LIST)
         self.assertIn("Could not read configuration file at location", refusal.stderr)
-        self.assertEqual([["localhsm", "up"], ["configure-cli", "-a", "10.0.1.4"]],
+        self.assertEqual([["localhsm", "up"], ["configure-cli", "-a", "10.0.1.4"], ["localhsm", "join"]],
                          self.steps_of(refusal, {"<HSM IP>": "10.0.1.4"}))
         self.take([["localhsm", "up"]], LIST, None)
         self.assertTrue(os.path.exists(ca))

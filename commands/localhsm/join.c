@@ -1,0 +1,289 @@
+/* join: configures this host for the clusters of an estate that exists. */
+#include "commands/localhsm/commands.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/complete.h"
+#include "commands/common/naming.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/advice.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/client-host.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum option { OPT_CLUSTER_ID };
+
+static const struct option_spec options[] = {
+    [OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.complete = complete_clusters,
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.default_text = "all clusters",
+	.help = "Cluster to configure, in any region"},
+};
+
+static const struct example examples[] = {
+    {"Configure this host for all clusters of the estate", "join"},
+};
+
+static const struct reply_node cluster_fields[] = {
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "ca-file", .type = REPLY_STRING},
+};
+
+static const struct reply_node cluster_node[] = {OBJECT_NODE("", cluster_fields)};
+
+static const struct reply_node members[] = {
+    {.name = "estate", .type = REPLY_STRING},
+    {.name = "config", .type = REPLY_STRING},
+    {.name = "changed", .type = REPLY_BOOL},
+    LIST_NODE("clusters", cluster_node),
+};
+
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+struct joining {
+	struct command_context *context;
+	struct app *app;
+	const char *cluster_id; /* NULL: all */
+	size_t n_usable;
+	size_t n_before; /* clusters that the configuration had, and keeps */
+	bool is_changed;
+	struct bytes skipped;  /* ids of clusters that no client can use */
+	struct bytes ca_files; /* the new ones, for client_host_take_back */
+};
+
+static bool is_wanted(const struct joining *joining, const struct cluster_view *cluster)
+{
+	return cluster->state != CLUSTER_DELETED &&
+	       (!joining->cluster_id || strcmp(joining->cluster_id, cluster->cluster_id) == 0);
+}
+
+/* Checks that come before any file is written */
+
+static int count_cluster(void *taker, const struct lab *lab UNUSED,
+    const struct cluster_view *cluster, struct error *err UNUSED)
+{
+	struct joining *joining = taker;
+
+	if (!is_wanted(joining, cluster))
+		return 0;
+	if (client_host_can_use(cluster))
+		joining->n_usable++;
+	else
+		bytes_append_format(&joining->skipped, "%s%s", joining->skipped.len > 0 ? ", " : "",
+		    cluster->cluster_id);
+	return 0;
+}
+
+static int check_estate(struct joining *joining, struct error *err)
+{
+	const char *estate = joining->app->host.home.estate;
+	int rc = client_host_each_cluster(joining->app, count_cluster, joining, err);
+
+	if (rc != 0 || joining->n_usable > 0)
+		return rc;
+	if (joining->skipped.len > 0)
+		return error_raisef(err, ERR_JOIN,
+		    "A client cannot use %s yet. Give the cluster an HSM, and initialize it",
+		    bytes_text(&joining->skipped));
+	if (joining->cluster_id)
+		return error_raisef(err, ERR_JOIN,
+		    "The estate at %s has no cluster %s. Run 'localhsm status' to see its clusters",
+		    estate, joining->cluster_id);
+	return error_raisef(err, ERR_JOIN,
+	    "The estate at %s has no cluster. Run 'localhsm up' to make one", estate);
+}
+
+static int check_host(const struct home *home, struct error *err)
+{
+	if (!home_has_real_sdk(home))
+		return 0;
+	return error_raisef(err, ERR_JOIN,
+	    "%s belongs to AWS's Client SDK. Set LOCALHSM_CLIENT to another directory",
+	    home->client);
+}
+
+static int refuse_foreign(const struct config *config, const char *cluster, struct error *err)
+{
+	return error_raisef(err, ERR_JOIN,
+	    "The configuration %s names %s, which is not in this estate. Move the file away, or "
+	    "set LOCALHSM_CLIENT to another directory. Nothing was changed",
+	    config_path(config), cluster);
+}
+
+/* Gives each configured cluster its id. One of another estate, or of AWS, is refused. */
+static int check_config(const struct host *host, struct error *err)
+{
+	enum naming naming;
+	int rc = naming_carry_out(host->config, host->estate, &naming, err);
+
+	if (rc == 0 && naming == NAMING_UNKNOWN)
+		return refuse_foreign(host->config, config_server(host->config, 0, 0), err);
+	for (size_t i = 0; rc == 0 && i < advice_count_clusters(host->config); i++) {
+		const char *id = config_cluster_id(host->config, i);
+		bool is_known = false;
+
+		rc = estate_knows_cluster(host->estate, id, &is_known, err);
+		if (rc == 0 && !is_known)
+			rc = refuse_foreign(host->config, id, err);
+	}
+	return rc;
+}
+
+/* The configuration */
+
+/* What localhsm wrote for an estate that is gone makes room, as when a volume was made again. */
+static int open_config(struct joining *joining, struct error *err)
+{
+	struct app *app = joining->app;
+	int rc = host_edit_config(&app->host, err);
+	const struct lab lab = app_lab(app);
+	size_t before;
+
+	if (rc != 0)
+		return rc;
+	before = advice_count_clusters(lab.config);
+	app->renewal.is_own_host = config_is_shared(lab.config);
+	rc = renewal_begin(&lab, &app->renewal, err);
+	joining->n_before = advice_count_clusters(lab.config);
+	if (rc == 0 && joining->n_before < before)
+		context_warn_after(joining->context,
+		    "The configuration was for another estate. This one has replaced it");
+	return rc == 0 ? check_config(&app->host, err) : rc;
+}
+
+static int join_cluster(
+    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
+{
+	struct joining *joining = taker;
+	char *ca_file = NULL;
+	int rc;
+
+	if (!is_wanted(joining, cluster) || !client_host_can_use(cluster))
+		return 0;
+	rc = lab_join_cluster(lab, cluster, &joining->is_changed, &ca_file, err);
+	if (ca_file)
+		bytes_append(&joining->ca_files, ca_file, strlen(ca_file) + 1);
+	free(ca_file);
+	return rc;
+}
+
+static int configure(struct joining *joining, struct error *err)
+{
+	int rc = open_config(joining, err);
+
+	if (rc == 0)
+		rc = client_host_each_cluster(joining->app, join_cluster, joining, err);
+	if (rc == 0 && joining->is_changed)
+		rc = host_save_config(&joining->app->host, err);
+	if (rc != 0)
+		client_host_take_back(&joining->ca_files);
+	return rc;
+}
+
+/* The answer */
+
+static void warn(const struct joining *joining)
+{
+	const struct host *host = &joining->app->host;
+	struct bytes text = BYTES_INIT;
+
+	if (joining->skipped.len > 0) {
+		bytes_append_format(&text, "Skipped, because not initialized or without an HSM: %s",
+		    bytes_text(&joining->skipped));
+		context_warn_after(joining->context, bytes_text(&text));
+	}
+	bytes_done(&text);
+	advise_several(joining->context, host->estate, host->config, joining->n_before);
+}
+
+static void show(const struct joining *joining, struct reply *reply)
+{
+	const struct host *host = &joining->app->host;
+
+	reply_object(reply, NULL);
+	reply_string(reply, "estate", host->home.estate);
+	reply_string(reply, "config", config_path(host->config));
+	reply_bool(reply, "changed", joining->is_changed);
+	reply_array(reply, "clusters");
+	for (size_t i = 0; i < config_cluster_count(host->config); i++) {
+		reply_object(reply, NULL);
+		reply_string(reply, "cluster-id", config_cluster_id(host->config, i));
+		reply_string(reply, "ca-file", config_ca_file(host->config, i));
+		reply_end(reply);
+	}
+	reply_end(reply);
+	reply_end(reply);
+}
+
+static int open_estate(struct host *host, struct error *err)
+{
+	int rc = host_open_estate(host, false, err);
+
+	if (rc == ERR_ESTATE_MISSING)
+		return error_raisef(err, ERR_JOIN,
+		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate to "
+		    "join",
+		    host->home.estate);
+	return rc;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct app *app = context->app;
+	struct joining joining = {.context = context,
+	    .app = app,
+	    .cluster_id = args_text(args, OPT_CLUSTER_ID),
+	    .skipped = BYTES_INIT,
+	    .ca_files = BYTES_INIT};
+	int rc = check_host(&app->host.home, err);
+
+	if (rc == 0)
+		rc = open_estate(&app->host, err);
+	if (rc == 0)
+		rc = check_estate(&joining, err);
+	interrupt_hold(&app->host.ports);
+	if (rc == 0)
+		rc = configure(&joining, err);
+	if (rc == 0) {
+		show(&joining, reply);
+		warn(&joining);
+	}
+	bytes_done(&joining.skipped);
+	bytes_done(&joining.ca_files);
+	return rc;
+}
+
+const struct command command_join = {
+    .path = "join",
+    .summary = "Configure this host for the clusters of an existing estate",
+    .description =
+	"Writes the configuration and the CA files of this client host from the estate in "
+	"LOCALHSM_HOME, as up does for a new cluster. After that, cloudhsm-cli and the libraries "
+	"can use the clusters, also in strict mode. Use it in a container or on a second client "
+	"host that shares an estate. It skips clusters that are not initialized or have no HSM.\n\n"
+	"If the host is configured already, join adds the clusters that are missing. It also "
+	"replaces a CA file that is missing, a wrong one of a standard name, and addresses that no "
+	"longer lead to the cluster. Other settings stay. If there is nothing to do, nothing is "
+	"written, and changed is false. If it fails, the configuration stays as it is.\n\n"
+	"A configuration that up or join wrote for another estate is replaced. Any other that "
+	"names a cluster outside this estate is refused, and so is the directory of AWS's Client "
+	"SDK.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .run = run,
+};

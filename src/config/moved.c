@@ -1,0 +1,121 @@
+/*
+ * A client host that is not where its files were written, as a volume under another mount path.
+ * The format has absolute paths, and the standard ones tell where the directory was.
+ */
+#include "localhsm/config.h"
+
+#include "base/error.h"
+#include "base/files.h"
+#include "config/private.h"
+#include "json/json.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "client_key_path",
+    "client_cert_hsm_tls_path", "client_key_hsm_tls_path"};
+
+/* The length of the directory in which path is a standard CA file or log; 0 if it is neither. */
+static size_t host_length(const char *path)
+{
+	const char *name = path && path[0] == '/' ? strrchr(path, '/') : NULL;
+	const size_t folder = strlen("/etc");
+
+	if (!name || (size_t)(name - path) <= folder)
+		return 0;
+	name -= folder;
+	if (fnmatch("/etc/customerCA*.crt", name, 0) != 0 &&
+	    fnmatch("/run/cloudhsm-*.log", name, 0) != 0)
+		return 0;
+	return (size_t)(name - path);
+}
+
+/* The rest of a path below a directory; NULL if it is not there. */
+static const char *below(const char *path, const char *dir)
+{
+	size_t len = strlen(dir);
+
+	while (len > 0 && dir[len - 1] == '/')
+		len--;
+	return path && strncmp(path, dir, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
+}
+
+/* A standard path of another directory; NULL if there is none, or if any path is of this one. */
+static const char *find_old_path(const struct config *config)
+{
+	const char *log = config_log_file(config);
+	const char *old = host_length(log) > 0 ? log : NULL;
+
+	if (below(log, config->client_dir))
+		return NULL;
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		const char *ca_file = config_text(config_cluster(config, i), "hsm_ca_file");
+
+		if (below(ca_file, config->client_dir))
+			return NULL;
+		if (!old && host_length(ca_file) > 0)
+			old = ca_file;
+	}
+	return old;
+}
+
+/* A user may have copied a configuration, and mean the files of the other host. */
+static bool has_left(const struct config *config, const char *old_dir)
+{
+	char *etc = path_join(old_dir, "etc");
+	bool is_gone = etc && !file_exists(etc);
+
+	free(etc);
+	return is_gone || config_is_shared(config) || !file_exists(config_ca_file(config, 0));
+}
+
+/* An input follows only if the file came along. Returns false when memory runs out. */
+static bool follow(const struct config *config, const char *old_dir, struct json *object,
+    const char *name, bool is_input)
+{
+	const char *rest = below(config_text(object, name), old_dir);
+	char *path = rest ? path_join(config->client_dir, rest) : NULL;
+	bool ok = !rest || path;
+
+	if (path && (!is_input || file_exists(path)))
+		ok = json_set(object, name, json_new_string(path));
+	free(path);
+	return ok;
+}
+
+static bool follow_all(struct config *config, const char *old_dir)
+{
+	struct json *clusters = json_member_mutable(config->root, "clusters");
+	bool ok = follow(
+	    config, old_dir, json_member_mutable(config->root, "logging"), "log_file", false);
+
+	for (size_t i = 0; i < json_count(clusters); i++) {
+		struct json *cluster = json_member_mutable(json_at_mutable(clusters, i), "cluster");
+
+		for (size_t j = 0; ok && j < ARRAY_LENGTH(file_members); j++)
+			ok = follow(config, old_dir, cluster, file_members[j], true);
+	}
+	return ok;
+}
+
+int config_follow_move(struct config *config, struct error *err)
+{
+	const char *old_path = find_old_path(config);
+	char *old_dir;
+	bool ok;
+
+	if (!old_path)
+		return 0;
+	old_dir = strndup(old_path, host_length(old_path));
+	ok = old_dir && (!has_left(config, old_dir) || follow_all(config, old_dir));
+	free(old_dir);
+	return ok ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+const char *config_moved_name(const char *path)
+{
+	size_t len = host_length(path);
+
+	return len > 0 && !file_exists(path) ? path + len + 1 : NULL;
+}
