@@ -31,6 +31,8 @@ class ManagedKeyTest(EndpointTest):
             self.refused("NotFoundException", "", self.kms.describe_key, KeyId=name)
         self.refused("AccessDeniedException", f"{ARN}alias/aws/rds", self.kms.encrypt, KeyId="alias/aws/rds",
                      Plaintext=b"a")
+        self.refused("AccessDeniedException", "not authorized", self.kms.describe_key,
+                     KeyId="arn:aws:kms:us-east-1:444455556666:alias/aws/rds")
         self.assertEqual(before, self.kms.list_keys()["Keys"])
 
     def test_policy(self):

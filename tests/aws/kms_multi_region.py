@@ -251,6 +251,24 @@ class ImportTest(RegionsTest):
         self.pass_time("2d")
         self.assertEqual(["Enabled", "PendingImport"], self.states(key, HOME, WEST))
 
+    def test_imports_wait_for_a_transition(self):
+        key, material = self.replicated(Origin="EXTERNAL"), os.urandom(32)
+        at_home = self.wrapped(key, HOME, material)
+        self.call("ImportKeyMaterial", **at_home)
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        refused = {"GetParametersForImport": WRAPPING, "DeleteImportedKeyMaterial": {}}
+        self.kms.replicate_key(KeyId=key, ReplicaRegion=WEST)
+        self.all_refused("is creating.", key, WEST, refused)
+        self.refused(STATE, "is creating.", self.call, operation="ImportKeyMaterial", region=WEST, **at_home)
+        self.pass_time("10s")
+        self.refused(STATE, f"{arn(key, WEST)} is pending import.", self.kms.update_primary_region, KeyId=key,
+                     PrimaryRegion=WEST)
+        self.bring(key, WEST, material)
+        self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
+        self.all_refused("is updating.", key, HOME, refused)
+        self.call("ImportKeyMaterial", **at_home)
+
     def test_rotation_needs_the_material_everywhere(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
         current = ("CURRENT", "IMPORTED")

@@ -16,8 +16,6 @@ static const struct api_shape usage = {.type = JSON_STRING, .words = kms_usage_n
 static const struct api_shape spec = {.type = JSON_STRING, .words = kms_spec_names};
 static const struct api_shape origin = {.type = JSON_STRING, .words = kms_origin_names};
 
-static const struct api_shape key_store_id = {.type = JSON_STRING, .min = 1, .max = 64};
-
 static const struct api_member create_members[] = {
     {"Policy", &kms_policy, false},
     {"Description", &kms_description, false},
@@ -25,7 +23,7 @@ static const struct api_member create_members[] = {
     {"CustomerMasterKeySpec", &spec, false},
     {"KeySpec", &spec, false},
     {"Origin", &origin, false},
-    {"CustomKeyStoreId", &key_store_id, false},
+    {"CustomKeyStoreId", &kms_store_id, false},
     {"BypassPolicyLockoutSafetyCheck", &kms_flag, false},
     {"Tags", &kms_tags, false},
     {"MultiRegion", &kms_flag, false},
@@ -196,11 +194,15 @@ static const struct api_member describe_members[] = {
     {"GrantTokens", &kms_grant_tokens, false},
 };
 
-/* Gives a predefined alias its key. Another process may have done that since the caller looked. */
-static int associate(struct estate *estate, const char *alias, struct error *err)
+/*
+ * Gives a predefined alias its key, unless another process has done that since the caller looked.
+ * Nothing is kept if the name is still refused: it may be an ARN of another account.
+ */
+static int associate(struct estate *estate, const char *name, const char *alias, struct error *err)
 {
 	const char *region = estate_chosen_region(estate);
 	struct store *store = estate_store(estate);
+	struct kms_key key = {.number = 0};
 	bool exists = false;
 	int rc = store_begin(store, STORE_FLUSH, err);
 
@@ -209,20 +211,22 @@ static int associate(struct estate *estate, const char *alias, struct error *err
 	rc = kms_alias_exists(store, region, alias, &exists, err);
 	if (rc == 0 && !exists)
 		rc = kms_managed_create(store, region, alias, err);
-	return kms_end(estate, rc, NULL, err);
+	if (rc == 0)
+		rc = kms_find_key(estate, name, KMS_BY_ANY_NAME, &key, err);
+	return kms_end(estate, rc, &key, err);
 }
 
 /* As kms_begin_read, and a predefined alias gets its key if it has none. */
 static int begin_describing(
     struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
 {
-	const char *alias = strstr(input_text(input, "KeyId"), KMS_MANAGED_START);
+	const char *name = input_text(input, "KeyId"), *alias = strstr(name, KMS_MANAGED_START);
 	int rc = kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err);
 
 	if (rc != ERR_API_ACCESS_DENIED || !alias || !kms_is_predefined(alias))
 		return rc;
 	error_clear(err);
-	rc = associate(estate, alias, err);
+	rc = associate(estate, name, alias, err);
 	return rc == 0 ? kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err) : rc;
 }
 
