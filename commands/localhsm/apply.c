@@ -1,5 +1,5 @@
 /* apply: an estate as a file declares it. */
-#include "commands/localhsm/commands.h"
+#include "commands/localhsm/apply.h"
 
 #include "base/error.h"
 #include "cli/args.h"
@@ -9,6 +9,7 @@
 #include "commands/common/roles.h"
 #include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/commands.h"
 #include "localhsm/config.h"
 #include "localhsm/lab.h"
 
@@ -197,18 +198,17 @@ static int carry_out(struct app *app, const char *path, struct lab_plan *plan, s
 	struct lab_report report = LAB_REPORT_INIT;
 	int rc = lab_apply(&lab, plan, &report, err);
 
-	if (rc == 0)
-		show(reply, &report, config_path(app->host.config));
-	else
+	if (rc != 0)
 		rc = tell_failure(path, &report, err);
+	else if (reply)
+		show(reply, &report, config_path(app->host.config));
 	lab_report_done(&report);
 	return rc;
 }
 
-static int run(struct command_context *context, const struct args *args, struct reply *reply,
-    struct error *err)
+int apply_file(
+    struct command_context *context, const char *path, struct reply *reply, struct error *err)
 {
-	const char *path = args_text(args, OPT_FILE);
 	struct app *app = context->app;
 	struct lab_plan *plan = NULL;
 	size_t before = 0;
@@ -224,42 +224,47 @@ static int run(struct command_context *context, const struct args *args, struct 
 	}
 	if (rc == 0)
 		rc = carry_out(app, path, plan, reply, err);
-	if (rc == 0)
+	if (rc == 0 && reply)
 		advise_several(context, app->host.estate, app->host.config, before);
 	lab_plan_free(plan);
 	return rc;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	return apply_file(context, args_text(args, OPT_FILE), reply, err);
 }
 
 const struct command command_apply = {
     .path = "apply",
     .summary = "Create clusters, users and keys from a JSON file",
     .description =
-	"Creates the clusters, users and keys that a JSON file declares, if they do not exist "
-	"yet: a second run changes nothing. Anything that the file does not mention is left "
-	"alone. The answer says for each item whether it was created, changed or unchanged.\n\n"
+	"Creates the clusters, users and keys that a JSON file declares, if they do not exist yet: "
+	"a second run changes nothing. Anything that the file does not mention is left alone. The "
+	"answer says for each item whether it was created, changed or unchanged.\n\n"
 	"A cluster is identified by its Name tag, a user by the username, a key by its label, "
 	"class and owner.\n\n"
-	"A new cluster is created as by localhsm up, with hsm-type, mode, hsms and "
-	"admin-password. If it names another cluster of the file as its source, it is made "
-	"from the newest backup of that cluster. Users and keys that the file declares for "
-	"both are then replicated, and the keys get the attributes that the file gives them "
-	"here. A key that cannot be a copy of the source's key is refused. quorum-values are "
-	"set after everything else, the value that guards the others last.\n\n"
+	"A new cluster is created as by localhsm up, with hsm-type, mode, hsms and admin-password. "
+	"If it names another cluster of the file as its source, it is made from the newest backup "
+	"of that cluster. Users and keys that the file declares for both are then replicated, and "
+	"the keys get the attributes that the file gives them here. A key that cannot be a copy of "
+	"the source's key is refused. quorum-values are set after everything else, the value that "
+	"guards the others last.\n\n"
 	"These are changed in place: the password of a user (a login tests the old one), "
-	"attributes of a key, and quorum values. HSMs are added, and keys are shared. HSM "
-	"type, mode, role, key type and key size cannot be changed, and leaving a user out "
-	"does not unshare a key. The password of a user with a second factor cannot be tested "
-	"and is not changed: the answer says untried, and counts it as unchanged.\n\n"
-	"If a cluster of that name exists but was never activated, it is deleted and made "
-	"again: the answer says remade, and counts it as created. If a cluster exists but is "
-	"missing from the configuration of this client host, it is added there, which counts as "
-	"changed.\n\n"
+	"attributes of a key, and quorum values. HSMs are added, and keys are shared. HSM type, "
+	"mode, role, key type and key size cannot be changed, and leaving a user out does not "
+	"unshare a key. The password of a user with a second factor cannot be tested and is not "
+	"changed: the answer says untried, and counts it as unchanged.\n\n"
+	"If a cluster of that name exists but was never activated, it is deleted and made again: "
+	"the answer says remade, and counts it as created. If a cluster exists but is missing from "
+	"the configuration of this client host, it is added there, which counts as changed.\n\n"
 	"The member kms declares KMS keys and key-stores, and the answer has their ids. A file "
-	"with kms needs no clusters. A KMS key is identified by its aliases and its region, "
-	"which is us-east-1 unless the key names another. Its description, "
-	"tags, rotation and enabled are changed in place, and aliases are added. key-spec, "
-	"key-usage, key-store and the material cannot be changed. Known material is imported "
-	"from material-file, or as base64 from material or material-env.\n\n"
+	"with kms needs no clusters. A KMS key is identified by its aliases and its region, which "
+	"is us-east-1 unless the key names another. Its description, tags, rotation and enabled "
+	"are changed in place, and aliases are added. key-spec, key-usage, key-store and the "
+	"material cannot be changed. Known material is imported from material-file, or as base64 "
+	"from material or material-env.\n\n"
 	"A key store has a name, a cluster of the file, and a password, with which the user "
 	"kmsuser is made. It is connected unless connected is false. KMS then changes the "
 	"password. A later run sets it again only if the key store has to be connected and KMS "
@@ -268,13 +273,13 @@ const struct command command_apply = {
 	"the line and member: line 12, clusters[0].users[2].role. The same goes for differences "
 	"that cannot be changed, more clusters or HSMs than the quotas allow, and more users or "
 	"keys than an HSM holds. If an HSM refuses something later, the earlier changes are kept, "
-	"and the error counts them. If you interrupt the command, it stops after the current "
-	"step. Run it again to finish.\n\n"
-	"The directory share/localhsm of the installation has an example, estate.example.json, "
-	"and a JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. "
-	"Members have the names that cloudhsm-cli prints. Instead of a password, the file can "
-	"name the environment variable that holds it, with password-env or admin-password-env. "
-	"The file can be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe.",
+	"and the error counts them. If you interrupt the command, it stops after the current step. "
+	"Run it again to finish.\n\n"
+	"The directory share/localhsm of the installation has an example, estate.example.json, and "
+	"a JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. Members "
+	"have the names that cloudhsm-cli prints. Instead of a password, the file can name the "
+	"environment variable that holds it, with password-env or admin-password-env. The file can "
+	"be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -9,6 +9,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"program chooses as configure-cli(1) does.\n"
 	"LOCALHSM_ADMIN_PASSWORD\tThe first admin's password for up, if --admin-password is not "
 	"given.\n"
+	"LOCALHSM_SECRET_ACCESS_KEY\tThe secret that clients of serve must sign with.\n"
 	"AWS_REGION, AWS_DEFAULT_REGION\tThe region, if --region is not given. The default is the "
 	"profile's region, or us-east-1.\n"
 	"AWS_DEFAULT_OUTPUT\tThe output format of cloudhsmv2 and kms, if --output is not given. "

@@ -3,21 +3,36 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/ports.h"
+#include "base/quoted.h"
+#include "base/secret.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
 #include "commands/common/aws-settings.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/apply.h"
 #include "localhsm/server.h"
 
-#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
-#define ADDRESS "http://127.0.0.1:%u"
-#define ADDRESS_SIZE 32
+#define SECRET_VARIABLE "LOCALHSM_SECRET_ACCESS_KEY"
+#define SECRET_MAX 1024
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]"
+/* A signal that comes just before a sleep is noticed after it. */
+#define SLEEP_MS 250
 
-enum option { OPT_PORT, OPT_PRINT_ENV };
+enum option {
+	OPT_PORT,
+	OPT_LISTEN,
+	OPT_SECRET_FILE,
+	OPT_NO_AUTH,
+	OPT_ALLOW_HOST,
+	OPT_APPLY,
+	OPT_PRINT_ENV
+};
 
 static const struct option_spec options[] = {
     [OPT_PORT] = {.name = "port",
@@ -27,6 +42,26 @@ static const struct option_spec options[] = {
 	.max = 65535,
 	.default_text = "4577",
 	.help = "Port to listen on; 0 chooses a free one"},
+    [OPT_LISTEN] = {.name = "listen",
+	.type = OPTION_LIST,
+	.metavar = "ADDRESS",
+	.help = "IP addresses to listen on, with or without a port, in place of 127.0.0.1 and ::1"},
+    [OPT_SECRET_FILE] = {.name = "secret-file",
+	.type = OPTION_PATH,
+	.metavar = "FILE",
+	.help = "File with the secret access key that clients must sign with, in place "
+		"of " SECRET_VARIABLE},
+    [OPT_NO_AUTH] = {.name = "no-auth",
+	.type = OPTION_FLAG,
+	.help = "Accept any credentials, also beyond loopback"},
+    [OPT_ALLOW_HOST] = {.name = "allow-host",
+	.type = OPTION_LIST,
+	.metavar = "NAME",
+	.help = "Host names that unsigned requests may use, besides localhost"},
+    [OPT_APPLY] = {.name = "apply",
+	.type = OPTION_PATH,
+	.metavar = "FILE",
+	.help = "Create what this JSON file declares before listening"},
     [OPT_PRINT_ENV] = {.name = "print-env",
 	.type = OPTION_FLAG,
 	.help = "Print the client settings for the endpoint, and exit"},
@@ -39,16 +74,138 @@ static const struct example examples[] = {
 
 static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
 
-/* Old clients know none of the variables, and need the alias. */
-static void fill_environment(struct reply *reply, const char *address)
+/* Options */
+
+static int read_addresses(
+    const struct args *args, struct server_addresses *addresses, struct error *err)
 {
+	const uint16_t port = (uint16_t)args_number(args, OPT_PORT, SERVER_PORT);
+	size_t count = 0;
+	const char *const *texts = args_list(args, OPT_LISTEN, &count);
+	int rc = 0;
+
+	addresses->count = 0;
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = server_addresses_add(addresses, texts[i], port, err);
+	return count > 0 ? rc : server_addresses_add(addresses, "localhost", port, err);
+}
+
+static int check_hosts(const struct args *args, struct error *err)
+{
+	size_t count = 0;
+	const char *const *names = args_list(args, OPT_ALLOW_HOST, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (names[i][0] == '\0' || names[i][strspn(names[i], NAME_CHARACTERS)] != '\0')
+			return error_raisef(err, ERR_USAGE,
+			    "invalid value '%s' for '--allow-host': give each name by itself, such "
+			    "as kms.internal",
+			    names[i]);
+	}
+	return 0;
+}
+
+static int check(const struct args *args, struct error *err)
+{
+	struct server_addresses addresses;
+	int rc = read_addresses(args, &addresses, err);
+
+	if (rc != 0)
+		return rc;
+	if (args_has(args, OPT_PRINT_ENV) && addresses.items[0].port == 0)
+		return error_raise(
+		    err, ERR_USAGE, "--print-env needs the port that serve has printed");
+	if (args_has(args, OPT_NO_AUTH) && args_has(args, OPT_SECRET_FILE))
+		return error_raise(err, ERR_USAGE, "--no-auth cannot be used with --secret-file");
+	return check_hosts(args, err);
+}
+
+/* The secret */
+
+/* NULL if it is not set or empty, or if an option overrules it. */
+static char *secret_variable(const struct args *args)
+{
+	char *value = getenv(SECRET_VARIABLE);
+
+	if (args_has(args, OPT_NO_AUTH) || args_has(args, OPT_SECRET_FILE))
+		return NULL;
+	return value && value[0] != '\0' ? value : NULL;
+}
+
+static int read_secret_file(const char *path, struct secret *secret, struct error *err)
+{
+	int rc = file_read_secret_any(path, SECRET_MAX, secret, err);
+	const char *text = secret_text(secret);
+	const size_t len = strcspn(text, "\r\n");
+
+	if (rc != 0)
+		return rc;
+	if (len == 0 || len + strspn(text + len, "\r\n") != secret->len)
+		return error_raisef(
+		    err, ERR_SERVE, "%s must have one line, the secret access key", path);
+	return secret_resize(secret, len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+/* The secret stays empty if there is none. */
+static int read_secret(const struct args *args, struct secret *secret, struct error *err)
+{
+	char *value = secret_variable(args);
+
+	if (args_has(args, OPT_SECRET_FILE))
+		return read_secret_file(args_text(args, OPT_SECRET_FILE), secret, err);
+	if (!value)
+		return 0;
+	if (secret_set_text(secret, value) != 0)
+		return error_raise(err, ERR_MEMORY);
+	secret_wipe(value, strlen(value));
+	return 0;
+}
+
+static int require_loopback(const struct server_addresses *addresses, struct error *err)
+{
+	char url[SERVER_URL_SIZE];
+
+	for (size_t i = 0; i < addresses->count; i++) {
+		if (!server_address_is_loopback(&addresses->items[i]))
+			return error_raisef(err, ERR_SERVE,
+			    "Other machines could use every key at %s. Set " SECRET_VARIABLE
+			    " or give --secret-file, so that clients must sign with that secret; "
+			    "or give --no-auth",
+			    server_address_url(&addresses->items[i], url));
+	}
+	return 0;
+}
+
+/* Settings of clients */
+
+/* A word for the shell, which reads the secret itself: it is never printed. */
+static void append_secret_word(struct bytes *text, const struct args *args)
+{
+	if (args_has(args, OPT_SECRET_FILE)) {
+		bytes_append_text(text, "\"$(tr -d '\\r' <");
+		quoted_append_word(text, args_text(args, OPT_SECRET_FILE));
+		bytes_append_text(text, ")\"");
+	} else {
+		bytes_append_text(
+		    text, secret_variable(args) ? "\"$" SECRET_VARIABLE "\"" : "test");
+	}
+}
+
+/* Old clients know none of the variables, and need the alias. */
+static void fill_environment(struct reply *reply, const struct args *args, const char *address)
+{
+	const bool has_secret = args_has(args, OPT_SECRET_FILE) || secret_variable(args);
 	struct bytes text = BYTES_INIT;
 
 	bytes_append_format(&text,
 	    "export AWS_ENDPOINT_URL_KMS=%s AWS_ENDPOINT_URL_CLOUDHSM_V2=%s\n"
 	    "export AWS_ENDPOINT_URL_CLOUDHSM=%s\n"
 	    "export AWS_ENDPOINT_URL=\"${AWS_ENDPOINT_URL:-%s}\"\n"
-	    "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test\n"
+	    "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=",
+	    address, address, address, address);
+	append_secret_word(&text, args);
+	bytes_append_format(&text,
+	    "\n"
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-us-east-1}}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
 	    "export AWS_REGION=\"${AWS_REGION:-$AWS_DEFAULT_REGION}\"\n"
@@ -57,9 +214,7 @@ static void fill_environment(struct reply *reply, const char *address)
 	    "# Terraform:\n"
 	    "# provider \"aws\" {\n"
 	    "#   region                      = \"us-east-1\"\n"
-	    "#   access_key                  = \"test\"\n"
-	    "#   secret_key                  = \"test\"\n"
-	    "#   skip_credentials_validation = true\n"
+	    "%s#   skip_credentials_validation = true\n"
 	    "#   skip_metadata_api_check     = true\n"
 	    "#   skip_requesting_account_id  = true\n"
 	    "#   endpoints {\n"
@@ -67,62 +222,118 @@ static void fill_environment(struct reply *reply, const char *address)
 	    "#     cloudhsmv2 = \"%s\"\n"
 	    "#   }\n"
 	    "# }\n",
-	    address, address, address, address, address, address, address);
+	    address,
+	    has_secret ? ""
+		       : "#   access_key                  = \"test\"\n"
+			 "#   secret_key                  = \"test\"\n",
+	    address, address);
 	reply_document(reply, bytes_text(&text));
 	bytes_done(&text);
 }
 
-static int check(const struct args *args, struct error *err)
+static void print_environment(struct command_context *context, const struct args *args,
+    const struct server_address *first, struct reply *reply)
 {
-	return args_has(args, OPT_PRINT_ENV) && args_has(args, OPT_PORT) &&
-		       args_number(args, OPT_PORT, 0) == 0
-		   ? error_raise(
-			 err, ERR_USAGE, "--print-env needs the port that serve has printed")
-		   : 0;
+	const struct server_address address = server_address_for_client(first);
+	char url[SERVER_URL_SIZE];
+
+	fill_environment(reply, args, server_address_url(&address, url));
+	context_warn_after(
+	    context, "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
+		     "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
+		     "address, or use 'localhsm run'");
 }
 
-static int serve(struct command_context *context, uint16_t port, struct error *err)
+/* Serving */
+
+static int prepare_estate(struct command_context *context, const char *plan, struct error *err)
 {
 	struct app *app = context->app;
-	char address[ADDRESS_SIZE];
-	struct server *server = NULL;
-	struct ports ports;
+	int rc = 0;
+
+	app->host.ports.progress = NULL;
+	if (plan) {
+		rc = app_export_password(app, err);
+		if (rc == 0)
+			rc = apply_file(context, plan, NULL, err);
+		/* Other programs need the configurations while the server runs. */
+		app_finish(context, &command_serve);
+		host_reset(&app->host);
+	}
+	interrupt_hold(&app->host.ports);
+	return rc == 0 ? host_open_estate(&app->host, true, err) : rc;
+}
+
+static int print_addresses(
+    struct command_context *context, const struct server_addresses *addresses, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	char url[SERVER_URL_SIZE];
 	int rc;
 
-	interrupt_hold(&app->host.ports);
-	app->host.ports.progress = NULL;
-	ports = app->host.ports;
-	rc = server_start(&app->host, port, &server, err);
-	if (rc != 0)
-		return rc;
-	(void)snprintf(address, sizeof(address), ADDRESS "\n", server_port(server));
-	rc = context_print(context, address, err);
-	while (rc == 0 && ports_sleep(&ports, SERVER_WATCH_MS))
-		server_watch(server);
+	for (size_t i = 0; i < addresses->count; i++) {
+		if (!addresses->items[i].is_implied)
+			bytes_append_format(
+			    &text, "%s\n", server_address_url(&addresses->items[i], url));
+	}
+	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY)
+				 : context_print(context, bytes_text(&text), err);
+	bytes_done(&text);
+	return rc;
+}
+
+static int serve_until_signal(struct command_context *context, struct server_addresses *addresses,
+    const struct server_access *access, struct error *err)
+{
+	struct app *app = context->app;
+	const struct ports ports = app->host.ports;
+	struct server *server = NULL;
+	int rc = server_start(&app->host, addresses, access, &server, err);
+
+	if (rc == 0)
+		rc = print_addresses(context, addresses, err);
+	while (rc == 0 && ports_sleep(&ports, SLEEP_MS))
+		continue;
 	server_stop(server);
+	return rc;
+}
+
+static int serve(struct command_context *context, const struct args *args,
+    struct server_addresses *addresses, struct error *err)
+{
+	struct server_access access = {.secret = NULL};
+	struct secret secret = SECRET_INIT;
+	int rc = read_secret(args, &secret, err);
+
+	access.hosts = args_list(args, OPT_ALLOW_HOST, &access.n_hosts);
+	if (secret.len > 0)
+		access.secret = &secret;
+	else if (rc == 0 && !args_has(args, OPT_NO_AUTH))
+		rc = require_loopback(addresses, err);
+	if (rc == 0)
+		rc = prepare_estate(context, args_text(args, OPT_APPLY), err);
+	if (rc == 0)
+		rc = serve_until_signal(context, addresses, &access, err);
+	secret_done(&secret);
 	return rc;
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	uint16_t port = (uint16_t)args_number(args, OPT_PORT, SERVER_PORT);
-	char address[ADDRESS_SIZE];
-	int rc;
+	struct server_addresses addresses;
+	int rc = read_addresses(args, &addresses, err);
 
-	if (!args_has(args, OPT_PRINT_ENV)) {
-		rc = serve(context, port, err);
-		if (rc == 0)
-			reply_document(reply, "");
+	if (rc != 0)
 		return rc;
+	if (args_has(args, OPT_PRINT_ENV)) {
+		print_environment(context, args, &addresses.items[0], reply);
+		return 0;
 	}
-	(void)snprintf(address, sizeof(address), ADDRESS, port);
-	fill_environment(reply, address);
-	context_warn_after(context,
-	    "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 before "
-	    "1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the address, or use "
-	    "'localhsm run'");
-	return 0;
+	rc = serve(context, args, &addresses, err);
+	if (rc == 0)
+		reply_document(reply, "");
+	return rc;
 }
 
 const struct command command_serve = {
@@ -130,20 +341,25 @@ const struct command command_serve = {
     .summary = "Serve AWS CLI, SDKs and Terraform",
     .description =
 	"Answers the requests of AWS clients for cloudhsmv2, kms and cloudhsm (Classic), over "
-	"HTTP on the loopback address. The clusters and KMS keys are stored in the estate, and "
-	"the cryptography is real. Commands can change the estate at the same time. Of STS it "
-	"answers GetCallerIdentity.\n\n"
+	"HTTP. The clusters and KMS keys are stored in the estate, and the cryptography is real. "
+	"Commands can change the estate at the same time. Of STS it answers GetCallerIdentity.\n\n"
 	"The server prints its address when it is ready. On Ctrl-C or SIGTERM it finishes the "
-	"current request and exits. The estate is created if it does not exist.\n\n"
-	"Any credentials work: signatures and key policies are not checked. The region is taken "
-	"from the request.",
+	"current requests and exits. The estate is created if it does not exist.\n\n"
+	"By default it listens on 127.0.0.1 and ::1, and any credentials work. If " SECRET_VARIABLE
+	" is set or --secret-file is given, each request must be signed with that secret access "
+	"key (Signature Version 4). An address beyond loopback needs a secret, or --no-auth. There "
+	"is no TLS, and key policies are not enforced. The region is taken from the request.\n\n"
+	"GET /health answers 200 while the estate can be read, and 503 otherwise; it needs no "
+	"signature. GET /metrics answers as localhsm metrics does. Requests from web pages are "
+	"refused. So are requests without the header Authorization that name a host other than "
+	"localhost, an IP address or one of --allow-host, except for /health.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
+    .flags = COMMAND_PRIVATE_INPUT,
     .check = check,
     .run = run,
 };

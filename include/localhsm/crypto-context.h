@@ -20,4 +20,10 @@ void crypto_context_leave(void *before);
 /* After the last use of the engine. */
 void crypto_context_end(void);
 
+/*
+ * For a server, before it starts threads: passwords are then hashed one at a time, because each
+ * hash takes 16 MiB.
+ */
+void crypto_queue_password_hashes(void);
+
 #endif

@@ -22,6 +22,9 @@ void digest_free(struct digest *digest); /* takes NULL */
 /* All steps at once. */
 MUST_CHECK int digest_whole(enum hash_function hash, const void *data, size_t len,
     unsigned char value[DIGEST_MAX], struct error *err);
+/* HMAC (RFC 2104). value may be the key. */
+MUST_CHECK int digest_hmac(enum hash_function hash, const void *key, size_t key_len,
+    const void *data, size_t len, unsigned char value[DIGEST_MAX], struct error *err);
 size_t digest_length(enum hash_function hash);
 
 #endif

@@ -3,12 +3,14 @@
 
 #include "base/error.h"
 #include "crypto/private.h"
+#include "localhsm/crypto-context.h"
 
 #include <limits.h>
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -174,10 +176,19 @@ void crypto_mac_done(struct crypto_kept_mac *kept)
 	kept->context = NULL;
 }
 
+static pthread_mutex_t hash_queue = PTHREAD_MUTEX_INITIALIZER;
+static bool has_hash_queue;
+
+void crypto_queue_password_hashes(void)
+{
+	has_hash_queue = true;
+}
+
 int crypto_password_verifier(const struct secret *password, const unsigned char salt[16],
     uint64_t cost, unsigned char verifier[32], struct error *err)
 {
 	uint64_t memory;
+	int result;
 
 	if (cost < 2 || cost > SCRYPT_COST_MAX || (cost & (cost - 1)) != 0)
 		return error_raise(
@@ -185,10 +196,13 @@ int crypto_password_verifier(const struct secret *password, const unsigned char 
 	crypto_start();
 	/* V, B and the working block of RFC 7914, section 5 and 6, with room to spare. */
 	memory = 128 * SCRYPT_R * (cost + SCRYPT_P + 8);
-	if (EVP_PBE_scrypt(secret_text(password), password->len, salt, 16, cost, SCRYPT_R, SCRYPT_P,
-		memory, verifier, 32) != 1)
-		return crypto_fail(err, "scrypt");
-	return 0;
+	if (has_hash_queue)
+		pthread_mutex_lock(&hash_queue);
+	result = EVP_PBE_scrypt(secret_text(password), password->len, salt, 16, cost, SCRYPT_R,
+	    SCRYPT_P, memory, verifier, 32);
+	if (has_hash_queue)
+		pthread_mutex_unlock(&hash_queue);
+	return result == 1 ? 0 : crypto_fail(err, "scrypt");
 }
 
 /* What a seal is made and opened with; the IV stands before the ciphertext. */

@@ -58,3 +58,13 @@ int digest_whole(enum hash_function hash, const void *data, size_t len,
 		   ? 0
 		   : crypto_fail(err, "a hash");
 }
+
+int digest_hmac(enum hash_function hash, const void *key, size_t key_len, const void *data,
+    size_t len, unsigned char value[DIGEST_MAX], struct error *err)
+{
+	crypto_start();
+	return EVP_Q_mac(NULL, "HMAC", NULL, EVP_MD_get0_name(crypto_digest_of(hash)), NULL, key,
+		   key_len, data, len, value, DIGEST_MAX, NULL)
+		   ? 0
+		   : crypto_fail(err, "an HMAC");
+}

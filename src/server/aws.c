@@ -23,9 +23,6 @@ static bool is_refused(const struct request *request, struct answer *answer)
 	else if (encoding && strcmp(encoding, "identity") != 0)
 		answer_refuse(answer, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "SerializationException",
 		    "The body must not be compressed.");
-	else if (request->is_too_large)
-		answer_refuse(answer, MHD_HTTP_CONTENT_TOO_LARGE, "RequestEntityTooLargeException",
-		    "The body is longer than 1 MiB.");
 	else if (bytes_failed(&request->body))
 		answer_refuse(
 		    answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", "Out of memory");
@@ -39,7 +36,7 @@ static bool is_refused(const struct request *request, struct answer *answer)
 
 /*
  * The region, which is a part of the credential's scope: key id, date, region, service and
- * "aws4_request". Signatures are not checked: the keys of clients are made up.
+ * "aws4_request". The signature is a matter of the route's access rule.
  */
 static bool read_region(
     const struct request *request, char region[REGION_MAX + 1], struct answer *answer)
@@ -58,8 +55,8 @@ static bool read_region(
 	    strcmp(end, "aws4_request") == 0)
 		return true;
 	answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "IncompleteSignatureException",
-	    "Authorization header requires 'Credential' parameter: "
-	    "AWS4-HMAC-SHA256 Credential=<key id>/<date>/<region>/<service>/aws4_request.");
+	    "Authorization header requires 'Credential' parameter: AWS4-HMAC-SHA256 "
+	    "Credential=<key id>/<date>/<region>/<service>/aws4_request.");
 	return false;
 }
 
@@ -81,7 +78,7 @@ int handle_aws(struct host *host, const struct request *request, struct answer *
 		   *agent = request->headers[HEADER_AGENT];
 	const struct api_service *service = target ? server_find_service(target) : NULL;
 	char region[REGION_MAX + 1];
-	struct api_caller caller = {.source_ip = "127.0.0.1",
+	struct api_caller caller = {.source_ip = request->peer,
 	    .user_agent = agent ? agent : "",
 	    .region = region,
 	    .service = service,

@@ -10,6 +10,9 @@
 
 struct api_service;
 struct host;
+struct server_access;
+
+#define ANSWER_JSON "application/x-amz-json-1.1"
 
 /* The headers that the endpoint reads. */
 enum header {
@@ -18,16 +21,26 @@ enum header {
 	HEADER_AGENT,
 	HEADER_ENCODING,
 	HEADER_ORIGIN,
+	HEADER_HOST,
 	HEADERS
 };
 extern const char *const server_header_names[HEADERS];
+
+/* Headers or query parameters, decoded and in the order of the request. The texts are borrowed. */
+struct fields {
+	struct field {
+		const char *name, *value;
+	} * items;
+	size_t count;
+};
 
 struct request {
 	struct bytes body;
 	bool is_too_large;
 	const char *method, *path;    /* borrowed */
-	const char *action;           /* of the query string; borrowed; NULL: absent */
+	const char *peer;             /* the client's IP address; borrowed */
 	const char *headers[HEADERS]; /* borrowed; NULL: absent */
+	struct fields all_headers, query;
 };
 
 struct answer {
@@ -39,8 +52,11 @@ struct answer {
 
 /* routes.c */
 
+/* The first value of a name, in any case; NULL: none. */
+const char *fields_find(const struct fields *fields, const char *name);
 /* Answers a complete request. The caller frees the body of the answer. */
-void server_answer(struct host *host, const struct request *request, struct answer *answer);
+void server_answer(struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer);
 /* Answers {"__type":type,member:text}. An empty text is left out, as AWS does. */
 void answer_error(
     struct answer *answer, unsigned status, const char *type, const char *member, const char *text);
@@ -52,7 +68,15 @@ void answer_refuse(struct answer *answer, unsigned status, const char *type, con
  * ERR_ESTATE_REPLACED it is called once more, and host_open_estate then opens the new estate.
  */
 typedef int handler_fn(struct host *host, const struct request *request, struct answer *answer);
-handler_fn handle_aws, handle_metrics;
+handler_fn handle_aws, handle_health, handle_metrics;
+
+/* access.c: a rule says whether a request may use a route. If not, it fills the answer. */
+typedef bool access_fn(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer);
+/* Everybody except web pages. */
+access_fn access_open;
+/* Also checks the signature if there is a secret, and the header Host of an unsigned request. */
+access_fn access_signed;
 
 /* aws.c: the service that a value of X-Amz-Target belongs to; NULL: none. */
 const struct api_service *server_find_service(const char *target);
@@ -62,5 +86,8 @@ const struct api_service *server_find_service(const char *target);
 /* Whether a request is for STS, or for a service that is not simulated. */
 bool is_for_other_service(const struct request *request);
 handler_fn handle_other_service;
+/* Refuses it in XML and returns true, if its client expects that. */
+bool refuse_other_service(const struct request *request, unsigned status, const char *code,
+    const char *text, struct answer *answer);
 
 #endif

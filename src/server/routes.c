@@ -7,22 +7,31 @@
 
 #include <microhttpd.h>
 #include <string.h>
+#include <strings.h>
 
-enum access {
-	ACCESS_ANY,
-	ACCESS_NO_BROWSER, /* refuses the header Origin, which browsers add to each POST */
-};
+/* Versions of libmicrohttpd have different names for it. */
+#define HTTP_TOO_LARGE 413
 
-/* The first match counts. */
+static int handle_unknown(
+    struct host *host UNUSED, const struct request *request UNUSED, struct answer *answer)
+{
+	answer_refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "UnknownOperationException",
+	    "This is localhsm, an endpoint for AWS CLI and SDKs: they send POST.");
+	return 0;
+}
+
+/* The first match counts. GET includes HEAD. */
 static const struct route {
 	const char *method, *path; /* NULL: any */
-	enum access access;
+	access_fn *allows;
 	handler_fn *handle;
 	bool (*matches)(const struct request *request); /* NULL: any */
 } routes[] = {
-    {"GET", "/metrics", ACCESS_ANY, handle_metrics},
-    {NULL, NULL, ACCESS_NO_BROWSER, handle_other_service, is_for_other_service},
-    {"POST", NULL, ACCESS_NO_BROWSER, handle_aws},
+    {"GET", "/health", access_open, handle_health},
+    {"GET", "/metrics", access_signed, handle_metrics},
+    {NULL, NULL, access_signed, handle_other_service, is_for_other_service},
+    {"POST", NULL, access_signed, handle_aws},
+    {NULL, NULL, access_open, handle_unknown},
 };
 
 const char *const server_header_names[HEADERS] = {
@@ -31,7 +40,17 @@ const char *const server_header_names[HEADERS] = {
     [HEADER_AGENT] = "User-Agent",
     [HEADER_ENCODING] = "Content-Encoding",
     [HEADER_ORIGIN] = "Origin",
+    [HEADER_HOST] = "Host",
 };
+
+const char *fields_find(const struct fields *fields, const char *name)
+{
+	for (size_t i = 0; i < fields->count; i++) {
+		if (strcasecmp(fields->items[i].name, name) == 0)
+			return fields->items[i].value;
+	}
+	return NULL;
+}
 
 void answer_error(
     struct answer *answer, unsigned status, const char *type, const char *member, const char *text)
@@ -54,15 +73,23 @@ void answer_refuse(struct answer *answer, unsigned status, const char *type, con
 	answer_error(answer, status, type, "message", text);
 }
 
+static bool is_match(const struct route *route, const struct request *request)
+{
+	const char *method = strcmp(request->method, "HEAD") == 0 ? "GET" : request->method;
+
+	return (!route->method || strcmp(method, route->method) == 0) &&
+	       (!route->path || strcmp(request->path, route->path) == 0) &&
+	       (!route->matches || route->matches(request));
+}
+
+/* The last route matches every request. */
 static const struct route *find_route(const struct request *request)
 {
-	for (const struct route *route = routes; route < routes + ARRAY_LENGTH(routes); route++) {
-		if ((!route->method || strcmp(request->method, route->method) == 0) &&
-		    (!route->path || strcmp(request->path, route->path) == 0) &&
-		    (!route->matches || route->matches(request)))
-			return route;
-	}
-	return NULL;
+	const struct route *route = routes;
+
+	while (!is_match(route, request))
+		route++;
+	return route;
 }
 
 static void dispatch(const struct route *route, struct host *host, const struct request *request,
@@ -78,22 +105,21 @@ static void dispatch(const struct route *route, struct host *host, const struct 
 	route->handle(host, request, answer);
 }
 
-void server_answer(struct host *host, const struct request *request, struct answer *answer)
+void server_answer(struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
 {
 	const struct route *route = find_route(request);
 	struct error ignored = ERROR_INIT;
 
-	*answer = (struct answer){.status = MHD_HTTP_OK, .type = "application/x-amz-json-1.1"};
+	*answer = (struct answer){.status = MHD_HTTP_OK, .type = ANSWER_JSON};
 	if (ports_uuid(&host->ports, answer->request_id, &ignored) != 0)
 		answer->request_id[0] = '\0';
 	host_judge_leniencies(host);
-	if (!route)
-		answer_refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "UnknownOperationException",
-		    "This is localhsm, an endpoint for AWS CLI and SDKs: they send POST.");
-	else if (route->access == ACCESS_NO_BROWSER && request->headers[HEADER_ORIGIN])
-		answer_refuse(answer, MHD_HTTP_FORBIDDEN, "AccessDeniedException",
-		    "Web pages cannot use this endpoint.");
-	else
+	/* A part of a body can be neither verified nor read. */
+	if (request->is_too_large)
+		answer_refuse(answer, HTTP_TOO_LARGE, "RequestEntityTooLargeException",
+		    "The body is longer than 1 MiB.");
+	else if (route->allows(host, access, request, answer))
 		dispatch(route, host, request, answer);
 	host_judge_leniencies(NULL);
 }

@@ -1,244 +1,327 @@
-/* Connections: who may connect, how much may come, and how long that may take. */
+/*
+ * The server's threads. One of them, the leader, runs the connections and answers each request
+ * itself: to pass a quick request to another thread would cost as much as to answer it. A second
+ * one stands by. If the leader stays with one request for too long, the standby becomes the leader,
+ * and the old one ends when it has finished that request.
+ */
 #include "localhsm/server.h"
 
 #include "base/error.h"
+#include "localhsm/crypto-context.h"
 #include "localhsm/host.h"
-#include "server/private.h"
+#include "server/connections.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <microhttpd.h>
+#include <malloc.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
+#include <time.h>
 
-#define IDLE_SECONDS 60
-#define CONNECTIONS_MAX 1000
-#define HEADERS_MAX ((size_t)32 * 1024)
-#define BODY_MAX ((size_t)1024 * 1024)
+#define WORKERS 20
+/* So many may run the same operation, so that a flood of slow ones leaves workers for others. */
+#define WORKERS_ALIKE 8
+/* The standby takes over after one or two of these. */
+#define TICK_NS 5000000L
+#define NS_PER_SECOND 1000000000L
+#define MMAP_THRESHOLD (2 * 1024 * 1024)
 
-/* Watches without a whole request. */
-#define PATIENCE (5000 / SERVER_WATCH_MS)
-
-/* A connection that has begun to send a request, or has not sent one yet. */
-struct visitor {
-	struct visitor *next, **before; /* before NULL: it is in no list */
-	int socket;
-	unsigned watches;
+/* A thread borrows a worker for one request. Its estate is opened at its first use, and stays. */
+struct worker {
+	struct host *host;
+	struct host own;
+	const struct job *job; /* NULL: it is free */
 };
 
 struct server {
-	struct MHD_Daemon *daemon;
-	struct host *host;
-	pthread_mutex_t lock;     /* of the next two */
-	struct visitor *visitors; /* those who are being waited for */
-	bool is_busy;             /* somebody is being answered, and the others wait for that */
+	struct server_access access;
+	struct connections *connections; /* only the leader uses them */
+
+	pthread_mutex_t lock; /* of all that follows */
+	pthread_cond_t standby_alarm, thread_ended;
+	struct worker workers[WORKERS];
+	struct job *waiting, *answered;
+	const struct job *leader_job; /* NULL: the leader is at the connections */
+	uint64_t jobs_begun;
+	unsigned threads;
+	pthread_t last_ended; /* the next thread that ends joins it */
+	bool has_ended, has_leader, has_standby, is_standby_asleep, is_stopping;
 };
 
-/* Waiting */
+/* The static functions that take a server are called with its lock held. */
 
-static void wait_for(struct server *server, struct visitor *visitor)
+static void *run_thread(void *context);
+
+static int start_thread(struct server *server)
 {
-	pthread_mutex_lock(&server->lock);
-	if (!visitor->before) {
-		visitor->watches = 0;
-		visitor->next = server->visitors;
-		if (visitor->next)
-			visitor->next->before = &visitor->next;
-		visitor->before = &server->visitors;
-		server->visitors = visitor;
+	sigset_t all, before;
+	pthread_t thread;
+	int failure;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	failure = pthread_create(&thread, NULL, run_thread, server);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	server->threads += failure == 0;
+	return failure;
+}
+
+/* Jobs */
+
+static void append_jobs(struct job **list, struct job *jobs)
+{
+	while (jobs && *list)
+		list = &(*list)->next;
+	if (jobs)
+		*list = jobs;
+}
+
+static const char *operation_of(const struct job *job)
+{
+	const char *target = job->request.headers[HEADER_TARGET];
+
+	return target ? target : job->request.path;
+}
+
+/* The first that is free, so that the same caches and logins are used again. NULL: it must wait. */
+static struct worker *find_worker(struct server *server, const struct job *job)
+{
+	struct worker *first = NULL;
+	unsigned alike = 0;
+
+	for (struct worker *at = server->workers; at < server->workers + WORKERS; at++) {
+		if (at->job)
+			alike += strcmp(operation_of(at->job), operation_of(job)) == 0;
+		else if (!first)
+			first = at;
 	}
-	pthread_mutex_unlock(&server->lock);
+	return alike < WORKERS_ALIKE ? first : NULL;
 }
 
-static void wait_no_more(struct server *server, struct visitor *visitor)
+/* The place of the oldest job that can begin. It holds NULL if there is none. */
+static struct job **find_job(struct server *server)
 {
-	pthread_mutex_lock(&server->lock);
-	if (visitor->before) {
-		*visitor->before = visitor->next;
-		if (visitor->next)
-			visitor->next->before = visitor->before;
-		visitor->before = NULL;
+	struct job **at = &server->waiting;
+
+	while (*at && !find_worker(server, *at))
+		at = &(*at)->next;
+	return at;
+}
+
+/* The leader */
+
+/* If no thread can be started, the others wait for this job, and the next one tries again. */
+static void alert_standby(struct server *server)
+{
+	if (!server->has_standby) {
+		server->has_standby = start_thread(server) == 0;
+	} else if (server->is_standby_asleep) {
+		server->is_standby_asleep = false;
+		pthread_cond_signal(&server->standby_alarm);
 	}
-	pthread_mutex_unlock(&server->lock);
 }
 
-static void set_busy(struct server *server, bool is_busy)
+/* Returns whether this thread is still the leader. */
+static bool do_job(struct server *server, struct job **place)
 {
-	pthread_mutex_lock(&server->lock);
-	server->is_busy = is_busy;
-	pthread_mutex_unlock(&server->lock);
-}
+	struct job *job = *place;
+	struct worker *worker = find_worker(server, job);
 
-void server_watch(struct server *server)
-{
+	*place = job->next;
+	worker->job = job;
+	server->leader_job = job;
+	server->jobs_begun++;
+	alert_standby(server);
+
+	pthread_mutex_unlock(&server->lock);
+	server_answer(worker->host, &server->access, &job->request, &job->answer);
 	pthread_mutex_lock(&server->lock);
-	for (struct visitor *at = server->visitors; at && !server->is_busy; at = at->next) {
-		/* The server's thread sees the end, and cleans up. */
-		if (++at->watches == PATIENCE)
-			(void)shutdown(at->socket, SHUT_RDWR);
+
+	worker->job = NULL;
+	job->next = server->answered;
+	server->answered = job;
+	if (server->leader_job != job) {
+		connections_wake(server->connections);
+		return false;
 	}
-	pthread_mutex_unlock(&server->lock);
+	server->leader_job = NULL;
+	return true;
 }
 
-static void notify_connection(void *context, struct MHD_Connection *connection, void **place,
-    enum MHD_ConnectionNotificationCode code)
+static void exchange_jobs(struct server *server)
 {
-	const union MHD_ConnectionInfo *info;
+	const bool may_wait = !*find_job(server);
+	struct job *answered = server->answered, *arrived;
+
+	server->answered = NULL;
+	pthread_mutex_unlock(&server->lock);
+	connections_reply(server->connections, answered);
+	arrived = connections_run(server->connections, may_wait);
+	pthread_mutex_lock(&server->lock);
+	append_jobs(&server->waiting, arrived);
+}
+
+static void lead(struct server *server)
+{
+	while (!server->is_stopping) {
+		struct job **place = find_job(server);
+
+		if (*place && !do_job(server, place))
+			return;
+		if (!server->is_stopping)
+			exchange_jobs(server);
+	}
+}
+
+/* The standby */
+
+static void wait_a_tick(struct server *server)
+{
+	struct timespec end = {0, 0};
+
+	clock_gettime(CLOCK_MONOTONIC, &end);
+	end.tv_sec += (end.tv_nsec + TICK_NS) / NS_PER_SECOND;
+	end.tv_nsec = (end.tv_nsec + TICK_NS) % NS_PER_SECOND;
+	while (!server->is_stopping &&
+	       pthread_cond_timedwait(&server->standby_alarm, &server->lock, &end) == 0)
+		continue;
+}
+
+/* Returns when this thread has to lead, or to end. It sleeps while no requests come. */
+static void stand_by(struct server *server)
+{
+	while (!server->is_stopping) {
+		const uint64_t begun = server->jobs_begun;
+
+		wait_a_tick(server);
+		if (server->jobs_begun != begun)
+			continue;
+		if (server->leader_job)
+			break;
+		server->is_standby_asleep = true;
+		while (server->is_standby_asleep && !server->is_stopping)
+			pthread_cond_wait(&server->standby_alarm, &server->lock);
+	}
+	server->leader_job = NULL;
+	server->has_standby = false;
+}
+
+static void *run_thread(void *context)
+{
 	struct server *server = context;
-	struct visitor *visitor = *place;
+	pthread_t previous;
+	bool has_previous;
 
-	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
-		if (visitor)
-			wait_no_more(server, visitor);
-		free(visitor);
-		*place = NULL;
-		return;
+	pthread_mutex_lock(&server->lock);
+	if (server->has_leader)
+		stand_by(server);
+	server->has_leader = true;
+	lead(server);
+
+	previous = server->last_ended;
+	has_previous = server->has_ended;
+	server->last_ended = pthread_self();
+	server->has_ended = true;
+	server->threads--;
+	pthread_cond_signal(&server->thread_ended);
+	pthread_mutex_unlock(&server->lock);
+	if (has_previous)
+		pthread_join(previous, NULL);
+	return NULL;
+}
+
+/* Starting and stopping */
+
+/* glibc would give each thread an arena, and keep the memory of a password's hash in each. */
+static void limit_memory(void)
+{
+#ifdef __GLIBC__
+	(void)mallopt(M_ARENA_MAX, 1);
+	(void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
+	(void)mallopt(M_TRIM_THRESHOLD, MMAP_THRESHOLD);
+#endif
+	crypto_queue_password_hashes();
+}
+
+/* The first worker has the caller's host, and the others borrow its home. */
+static void init_workers(struct worker workers[WORKERS], struct host *host)
+{
+	workers[0].host = host;
+	for (struct worker *at = workers + 1; at < workers + WORKERS; at++) {
+		host_init(&at->own, host->find_prefix);
+		at->own.ports = host->ports;
+		at->own.home = host->home;
+		at->own.entry = host->entry;
+		at->host = &at->own;
 	}
-	visitor = calloc(1, sizeof(*visitor));
-	*place = visitor;
-	info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	if (!visitor || !info)
-		return;
-	visitor->socket = info->connect_fd;
-	wait_for(server, visitor);
 }
 
-static struct visitor *visitor_of(struct MHD_Connection *connection)
+static struct server *new_server(struct host *host, const struct server_access *access)
 {
-	const union MHD_ConnectionInfo *info =
-	    MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+	struct server *server = calloc(1, sizeof(*server));
+	pthread_condattr_t monotonic;
 
-	return info ? info->socket_context : NULL;
+	if (!server)
+		return NULL;
+	server->access = *access;
+	init_workers(server->workers, host);
+	pthread_mutex_init(&server->lock, NULL);
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(&server->standby_alarm, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&server->thread_ended, NULL);
+	return server;
 }
 
-/* Requests */
-
-static void take_piece(struct request *request, const char *data, size_t len)
+int server_start(struct host *host, struct server_addresses *addresses,
+    const struct server_access *access, struct server **server, struct error *err)
 {
-	if (request->body.len + len > BODY_MAX)
-		request->is_too_large = true;
-	else if (!request->is_too_large)
-		bytes_append(&request->body, data, len);
-}
-
-static enum MHD_Result send_answer(struct MHD_Connection *connection, struct answer *answer)
-{
-	struct MHD_Response *response;
-	enum MHD_Result result;
-	size_t len = 0;
-	char *text = bytes_detach(&answer->body, &len);
-
-	if (!text)
-		return MHD_NO;
-	response = MHD_create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
-	if (!response) {
-		free(text);
-		return MHD_NO;
-	}
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
-	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
-	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
-		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
-	result = MHD_queue_response(connection, answer->status, response);
-	MHD_destroy_response(response);
-	return result;
-}
-
-/* Called when the headers are there, for each piece of the body, and at its end. */
-static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
-    const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
-{
-	struct visitor *visitor = visitor_of(connection);
-	struct server *server = context;
-	struct request *request = *place;
-	struct answer answer;
-
-	if (!visitor)
-		return MHD_NO;
-	if (!request) {
-		wait_for(server, visitor);
-		request = calloc(1, sizeof(*request));
-		*place = request;
-		return request ? MHD_YES : MHD_NO;
-	}
-	if (*len > 0) {
-		take_piece(request, data, *len);
-		*len = 0;
-		return MHD_YES;
-	}
-	wait_no_more(server, visitor);
-	request->method = method;
-	request->path = url;
-	request->action = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "Action");
-	for (size_t i = 0; i < HEADERS; i++)
-		request->headers[i] = MHD_lookup_connection_value(
-		    connection, MHD_HEADER_KIND, server_header_names[i]);
-	set_busy(server, true);
-	server_answer(server->host, request, &answer);
-	set_busy(server, false);
-	return send_answer(connection, &answer);
-}
-
-static void request_done(void *context UNUSED, struct MHD_Connection *connection UNUSED,
-    void **place, enum MHD_RequestTerminationCode code UNUSED)
-{
-	struct request *request = *place;
-
-	if (request)
-		bytes_done(&request->body);
-	free(request);
-	*place = NULL;
-}
-
-/* Its own messages are for nobody. */
-static void ignore(void *context UNUSED, const char *format UNUSED, va_list arguments UNUSED)
-{
-}
-
-int server_start(struct host *host, uint16_t port, struct server **server, struct error *err)
-{
-	struct sockaddr_in address = {.sin_family = AF_INET,
-	    .sin_port = htons(port),
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	struct server *made = calloc(1, sizeof(*made));
+	struct server *made = new_server(host, access);
+	int rc, failure = 0;
 
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
-	made->host = host;
-	pthread_mutex_init(&made->lock, NULL);
-	errno = 0;
-	made->daemon = MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, port, NULL, NULL, handle,
-	    made, MHD_OPTION_EXTERNAL_LOGGER, ignore, NULL, MHD_OPTION_SOCK_ADDR, &address,
-	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS, MHD_OPTION_CONNECTION_LIMIT,
-	    (unsigned)CONNECTIONS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT, HEADERS_MAX,
-	    MHD_OPTION_NOTIFY_CONNECTION, notify_connection, made, MHD_OPTION_NOTIFY_COMPLETED,
-	    request_done, NULL, MHD_OPTION_END);
-	if (made->daemon) {
-		*server = made;
-		return 0;
+	limit_memory();
+	rc = connections_open(addresses, &made->connections, err);
+	if (rc == 0) {
+		pthread_mutex_lock(&made->lock);
+		failure = start_thread(made);
+		pthread_mutex_unlock(&made->lock);
 	}
-	pthread_mutex_destroy(&made->lock);
-	free(made);
-	return error_raisef(err, ERR_LAB,
-	    "Cannot listen on port %u of 127.0.0.1: %s. Choose another with --port, or 0 for any",
-	    port, errno != 0 ? strerror(errno) : "the HTTP server did not start");
-}
-
-uint16_t server_port(const struct server *server)
-{
-	const union MHD_DaemonInfo *info =
-	    MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_BIND_PORT);
-
-	return info ? info->port : 0;
+	if (failure != 0)
+		rc = error_raisef(err, ERR_SERVE, "Cannot start a thread: %s", strerror(failure));
+	if (rc == 0)
+		*server = made;
+	else
+		server_stop(made);
+	return rc;
 }
 
 void server_stop(struct server *server)
 {
 	if (!server)
 		return;
-	MHD_stop_daemon(server->daemon);
+	pthread_mutex_lock(&server->lock);
+	server->is_stopping = true;
+	pthread_cond_signal(&server->standby_alarm);
+	if (server->connections)
+		connections_wake(server->connections);
+	while (server->threads > 0)
+		pthread_cond_wait(&server->thread_ended, &server->lock);
+	pthread_mutex_unlock(&server->lock);
+	if (server->has_ended)
+		pthread_join(server->last_ended, NULL);
+
+	if (server->connections) {
+		connections_reply(server->connections, server->answered);
+		connections_reply(server->connections, server->waiting);
+		connections_close(server->connections);
+	}
+	for (size_t i = 1; i < WORKERS; i++)
+		host_reset(&server->workers[i].own);
+	pthread_cond_destroy(&server->thread_ended);
+	pthread_cond_destroy(&server->standby_alarm);
 	pthread_mutex_destroy(&server->lock);
 	free(server);
 }

@@ -24,9 +24,10 @@ struct call {
 static const char *find_action(const struct request *request)
 {
 	const char *form = bytes_text(&request->body), *later = strstr(form, "&Action=");
+	const char *in_query = fields_find(&request->query, "Action");
 
-	if (request->action)
-		return request->action;
+	if (in_query)
+		return in_query;
 	if (strncmp(form, "Action=", strlen("Action=")) == 0)
 		return form + strlen("Action=");
 	return later ? later + strlen("&Action=") : "";
@@ -35,7 +36,8 @@ static const char *find_action(const struct request *request)
 static struct call read_call(const struct request *request)
 {
 	const char *authorization = request->headers[HEADER_AUTHORIZATION];
-	const char *scope = authorization ? strstr(authorization, "Credential=") : NULL;
+	const char *scope = authorization ? strstr(authorization, "Credential=")
+					  : fields_find(&request->query, "X-Amz-Credential");
 	struct call call = {"", "", ""};
 
 	if (scope && sscanf(scope, "%*[^/]/%*[0-9]/%*[^/]/%63[a-z0-9-]", call.service) != 1)
@@ -121,6 +123,17 @@ static bool expects_xml(const struct call *call)
 			return true;
 	}
 	return call->action[0] != '\0';
+}
+
+bool refuse_other_service(const struct request *request, unsigned status, const char *code,
+    const char *text, struct answer *answer)
+{
+	const struct call call = read_call(request);
+
+	if (!is_for_other_service(request) || !expects_xml(&call))
+		return false;
+	refuse_in_xml(answer, status, call.service, code, text);
+	return true;
 }
 
 static void refuse_call(const struct call *call, struct answer *answer)

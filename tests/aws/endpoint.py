@@ -3,8 +3,10 @@
 
 import concurrent.futures
 import contextlib
+import fcntl
 import json
 import os
+import select
 import signal
 import socket
 import sqlite3
@@ -129,6 +131,28 @@ class ServerTest(EndpointTest):
         with concurrent.futures.ThreadPoolExecutor(32) as pool:
             list(pool.map(work, range(32)))
 
+    @contextlib.contextmanager
+    def blocked(self, count):
+        """Connections whose CreateKey waits for the writers' lock, which this test holds until the block ends."""
+        with open(os.path.join(os.path.dirname(self.estate.database()), "estate.lock"), "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            ends = [self.connect() for _ in range(count)]
+            for end in ends:
+                end.sendall(f"POST / HTTP/1.1\r\nHost: x\r\nX-Amz-Target: TrentService.CreateKey\r\n{SIGNED}\r\n"
+                            "Connection: close\r\nContent-Length: 2\r\n\r\n{}".encode())
+            # They are accepted in order, so the server has read them when it answers this.
+            self.assertEqual(200, self.send(line="GET /health HTTP/1.1", body=b"")[0])
+            yield ends
+
+    def test_slow_requests_stop_nobody(self):
+        # More than the server has workers. One client gives up.
+        with self.blocked(30) as ends:
+            ends.pop(0).close()
+            self.works()
+            self.assertEqual([], select.select(ends, [], [], 0)[0])
+        keys = {json.loads(self.read(end)[1])["KeyMetadata"]["KeyId"] for end in ends}
+        self.assertEqual(len(ends), len(keys))
+
     # Both services, and the command line beside them
 
     def test_clusters(self):
@@ -183,6 +207,15 @@ class ServerTest(EndpointTest):
         self.stop(signal.SIGKILL)
         type(self).start(self.port)
         self.assertEqual("Enabled", self.state("alias/killed"))
+
+    def test_stopped_while_requests_run(self):
+        self.addCleanup(type(self).start, self.port)
+        with self.blocked(12) as ends:
+            self.server.terminate()
+        statuses = [self.read(end)[0] for end in ends]
+        self.assertEqual((("", ""), 0), (self.server.communicate(timeout=60), self.server.returncode))
+        self.assertEqual(200, statuses[0])
+        self.assertLessEqual(set(statuses), {200, 503})
 
     def test_a_port_that_is_taken(self):
         done = self.estate.run("localhsm", "serve", "--port", str(self.port), timeout=20)

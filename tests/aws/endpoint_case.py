@@ -43,6 +43,7 @@ def raise_loopback():
 
 class EndpointTest(unittest.TestCase):
     recipe = None
+    secret = ""  # that the server verifies signatures with
 
     @classmethod
     def setUpClass(cls):
@@ -59,7 +60,8 @@ class EndpointTest(unittest.TestCase):
     @classmethod
     def start(cls, port=0):
         cls.server = subprocess.Popen(
-            [os.path.join(cls.lab.bin, "localhsm"), "serve", "--port", str(port)], env=cls.estate.environment(),
+            [os.path.join(cls.lab.bin, "localhsm"), "serve", "--port", str(port)],
+            env=cls.estate.environment({"LOCALHSM_SECRET_ACCESS_KEY": cls.secret}),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8")
         cls.url = cls.server.stdout.readline().strip()
         if not cls.url:
@@ -74,9 +76,10 @@ class EndpointTest(unittest.TestCase):
             raise AssertionError(f"{cls.server.returncode} {said}")
 
     @classmethod
-    def client(cls, service, region=REGION):
+    def client(cls, service, region=REGION, secret=None):
         return boto3.client(service, endpoint_url=cls.url, region_name=region, aws_access_key_id="test",
-                            aws_secret_access_key="test", config=Config(retries={"max_attempts": 0}))
+                            aws_secret_access_key=secret or cls.secret or "test",
+                            config=Config(retries={"max_attempts": 0}))
 
     def call(self, operation, region=REGION, **members):
         """Calls KMS with what is newer than Debian's boto3. Blobs of the answer stay base64."""

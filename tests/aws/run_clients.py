@@ -119,6 +119,25 @@ class ClientsTest(EndpointTest):
         self.assertEqual(f"[--endpoint-url][{url}][kms][][--encryption-context][a=b *][--endpoint-id=c]", words)
         self.assertEqual(2, done.stderr.count("sends this call to its own endpoint"))
 
+    def test_with_the_network_other_services_keep_the_users_endpoint(self):
+        def run(script, **env):
+            return self.estate.run("localhsm", "run", "--network", "sh", "-ec", script, check=True,
+                                   env={"AWS_ENDPOINT_URL": self.url, **env}).stdout.split()
+
+        self.estate.write("urls.py", "import boto3\nfor name in 'kms', 'cloudhsmv2', 'sts', 'ec2', 'iam', 's3':\n"
+                                     "    print(boto3.client(name).meta.endpoint_url)")
+        ours, *found = run(f"echo $AWS_ENDPOINT_URL_KMS $AWS_ENDPOINT_URL; {sys.executable} urls.py")
+        self.assertNotEqual(self.url, ours)
+        self.assertEqual([self.url] + [ours] * 3 + [self.url] * 3, found)
+
+        os.chmod(self.estate.write("echo", ECHO), 0o755)
+        ours, *found = run("echo $AWS_ENDPOINT_URL_KMS; aws --debug --region x kms a; echo; aws --profile kms ssm kms",
+                           PATH=self.path_with_aws(self.estate.path("echo")))
+        self.assertEqual([f"[--endpoint-url][{ours}][--debug][--region][x][kms][a]",
+                          f"[--endpoint-url][{self.url}][--profile][kms][ssm][kms]"], found)
+        # What serve --print-env has set is not the user's.
+        self.assertNotEqual([self.url], run("echo $AWS_ENDPOINT_URL", AWS_ENDPOINT_URL_CLOUDHSM_V2=self.url))
+
 
 class OtherServicesTest(EndpointTest):
     def test_the_caller_is_the_user_of_the_api_log(self):

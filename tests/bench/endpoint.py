@@ -2,22 +2,33 @@
 """Prints how long requests to localhsm serve take, and what happens with many: see docs/performance.md."""
 
 import base64
+import concurrent.futures
 import http.client
 import json
 import os
+import statistics
 import subprocess
+import threading
+import time
 
 from lab import Lab
 
 REQUESTS, BESIDE = os.environ["LOCALHSM_TEST_REQUESTS"], os.environ["LOCALHSM_TEST_BESIDE"]
-COUNT, MANY, CLIENTS = 2000, 100000, 32
+COUNT, MANY, CLIENTS, CONNECTIONS = 2000, 100000, 32, 800
 HEADERS = {"Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/kms/aws4_request"}
 
 
-def kms(port, operation, **members):
-    end = http.client.HTTPConnection("127.0.0.1", port)
+def connect(port):
+    return http.client.HTTPConnection("127.0.0.1", port)
+
+
+def call(end, operation, **members):
     end.request("POST", "/", json.dumps(members), {**HEADERS, "X-Amz-Target": f"TrentService.{operation}"})
     return json.loads(end.getresponse().read())
+
+
+def kms(port, operation, **members):
+    return call(connect(port), operation, **members)
 
 
 def request(port, operation, count, **members):
@@ -33,10 +44,46 @@ def microseconds(client):
     return float(said)
 
 
-def memory(process):
-    """Resident, in KiB."""
+def memory(process, kind="VmRSS"):
+    """Resident, in KiB; VmHWM is the peak."""
     with open(f"/proc/{process.pid}/status", encoding="utf-8") as file:
-        return int(next(line for line in file if line.startswith("VmRSS")).split()[1])
+        return int(next(line for line in file if line.startswith(kind)).split()[1])
+
+
+def processor_time(process):
+    """Of all its threads, in microseconds."""
+    return time.clock_gettime(~process.pid << 3 | 2) * 1e6  # as clock_getcpuclockid(3)
+
+
+def median_with_pauses(port, members):
+    """Of a client that waits between its requests, so that the server has to wake up for each."""
+    end, times = connect(port), []
+    for _ in range(COUNT // 10):
+        time.sleep(0.002)
+        start = time.perf_counter()
+        call(end, "Encrypt", **members)
+        times.append(time.perf_counter() - start)
+    return statistics.median(times) * 1e6
+
+
+def beside_slow_requests(port, encrypt):
+    def medians():
+        return microseconds(request(port, "Encrypt", COUNT, **encrypt)), median_with_pauses(port, encrypt)
+
+    def make_keys():
+        while not done.is_set():
+            kms(port, "CreateKey", KeySpec="RSA_4096", KeyUsage="SIGN_VERIFY")
+
+    done, idle = threading.Event(), medians()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        makers = [pool.submit(make_keys) for _ in range(2)]
+        time.sleep(0.1)
+        busy = medians()
+        done.set()
+        for maker in makers:
+            maker.result()
+    for what, before, after in zip(("without pauses", "with pauses"), idle, busy):
+        print(f"Encrypt {what}: {before:.0f} µs, and {after:.0f} µs while two RSA-4096 keys are made")
 
 
 def main():
@@ -49,17 +96,24 @@ def main():
         key = kms(port, "CreateKey")["KeyMetadata"]["KeyId"]
         sign = {"KeyId": signing, "Message": "bQ==", "SigningAlgorithm": "ECDSA_SHA_256"}
         encrypt = {"KeyId": key, "Plaintext": base64.b64encode(bytes(1024)).decode()}
-        print("| Request | localhsm | OpenSSL alone |\n| --- | --- | --- |")
+        print("| Request | localhsm | Processor time | OpenSSL alone |\n| --- | --- | --- | --- |")
         for what, operation, members, alone in (("Sign, P-256", "Sign", sign, "ecdsa"),
                                                 ("Encrypt 1 KiB", "Encrypt", encrypt, "gcm")):
             bare = subprocess.run([BESIDE, "evp", alone, str(COUNT)], check=True, capture_output=True).stdout
+            before = processor_time(server)
             took = microseconds(request(port, operation, COUNT, **members))
-            print(f"| {what} | {took:.0f} µs | {float(bare):.0f} µs |", flush=True)
+            used = (processor_time(server) - before) / COUNT
+            print(f"| {what} | {took:.0f} µs | {used:.0f} µs | {float(bare):.0f} µs |", flush=True)
+        beside_slow_requests(port, encrypt)
         crowd = [request(port, "Encrypt", COUNT // 10, **encrypt) for _ in range(CLIENTS)]
         print(f"{CLIENTS} clients at once: {max(map(microseconds, crowd)):.0f} µs each")
         before = memory(server)
         microseconds(request(port, "Encrypt", MANY, **encrypt))
         print(f"Memory: {before} KiB, and {memory(server)} KiB after {MANY} requests")
+        ends = [connect(port) for _ in range(CONNECTIONS)]
+        for end in ends:
+            call(end, "Encrypt", **encrypt)
+        print(f"Peak of memory, with {CONNECTIONS} connections: {memory(server, 'VmHWM')} KiB")
         server.terminate()
         server.wait()
 

@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "json/json.h"
 #include "localhsm/api.h"
+#include "localhsm/server.h"
 #include "server/private.h"
 
 #include <stdio.h>
@@ -48,7 +49,7 @@ static bool send_request(const struct request *request)
 	struct answer answer;
 	const char *body;
 
-	server_answer(&host, request, &answer);
+	server_answer(&host, &(struct server_access){NULL}, request, &answer);
 	body = bytes_text(&answer.body);
 	(void)printf("%u %s\n", answer.status, body);
 	REQUIRE(answer.status < 500, body);
@@ -83,6 +84,7 @@ bool fuzz_input(const struct bytes *input)
 {
 	struct request request = {.method = "POST",
 	    .path = "/",
+	    .peer = "127.0.0.1",
 	    .headers[HEADER_AUTHORIZATION] =
 		"AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/kms/aws4_request"};
 	struct api_log_filter sent = {.newest = 0};

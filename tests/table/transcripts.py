@@ -13,8 +13,8 @@ FOLDER = os.path.join(HERE, os.pardir, "transcripts")
 
 import transcript
 
-# Commands that no answer of error_code 1 can come from. What refuses to serve, tests/aws/endpoint.py knows.
-NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm serve", "localhsm status", "cloudhsm version"}
+# Commands that no answer of error_code 1 can come from.
+NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm status", "cloudhsm version"}
 
 
 def blocks():
@@ -52,6 +52,8 @@ FAMILIES = ("localhsm cloudhsmv2 ", "cloudhsm ")
 ELSEWHERE = {"localhsm set access": {"group"}}
 # tests/sdk3/translate.py compares its answer with the page.
 ELSEWHERE["localhsm translate"] = {"table"}
+# These need a server that runs: tests/aws/endpoint_access.py has them.
+ELSEWHERE["localhsm serve"] = {"allow-host", "apply", "no-auth", "secret-file"}
 
 
 class CoverageTest(unittest.TestCase):

@@ -14,10 +14,12 @@
 #include "commands/localhsm/run/environment.h"
 #include "commands/localhsm/run/programs.h"
 #include "commands/localhsm/run/scratch.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #define CONFIG_FILE "aws-config"
@@ -45,8 +47,18 @@ static const char wrapper_body[] =
     "\tesac\n"
     "\trest=${rest#*:}\n"
     "done\n"
+    "# The service is the first word that is neither an option nor the value of one.\n"
+    "url=$AWS_ENDPOINT_URL is_value=\n"
+    "for word; do\n"
+    "\tcase $is_value:$word in\n"
+    "\t1:* | :--*=* | :--debug | :--no-* | :--cli-auto-prompt) is_value= ;;\n"
+    "\t:--*) is_value=1 ;;\n"
+    "\t:kms | :cloudhsm | :cloudhsmv2 | :sts) url=$AWS_ENDPOINT_URL_KMS && break ;;\n"
+    "\t*) break ;;\n"
+    "\tesac\n"
+    "done\n"
     "replaced() {\n"
-    "\t[ \"${1%/}\" = \"$AWS_ENDPOINT_URL\" ] ||\n"
+    "\t[ \"${1%/}\" = \"${url%/}\" ] ||\n"
     "\t\tprintf 'Warning: localhsm run sends this call to its own endpoint, not to %s\\n' \\\n"
     "\t\t\t\"$1\" >&2\n"
     "}\n"
@@ -69,13 +81,13 @@ static const char wrapper_body[] =
     "\t\tset -- \"$@\" \"$word\"\n"
     "\tfi\n"
     "done\n"
-    "exec aws --endpoint-url \"$AWS_ENDPOINT_URL\" \"$@\"\n";
+    "exec aws --endpoint-url \"$url\" \"$@\"\n";
 
 /* The environment is changed, and the wrapper repeats it for scripts that change it back. */
 struct redirection {
 	const struct scratch *scratch;
-	char host[sizeof("127.0.0.1:65535")];
 	char url[sizeof("http://127.0.0.1:65535")];
+	char *other_url; /* for the services that are not simulated */
 	struct aws_settings settings;
 	struct bytes wrapper;
 };
@@ -119,7 +131,36 @@ static int write_profiles(const struct redirection *to, struct error *err)
 	return rc;
 }
 
-/* In botocore's format: every service of every region is at our address. */
+static void append_defaults(struct bytes *table, const char *url)
+{
+	const char *scheme_end = strstr(url, "://");
+
+	bytes_append_text(table, "\"defaults\": {\"hostname\": ");
+	json_print_string(scheme_end ? scheme_end + strlen("://") : url, table);
+	bytes_append_format(table, ", \"protocols\": [\"%s\"], \"signatureVersions\": [\"v4\"]}",
+	    strncasecmp(url, "https:", strlen("https:")) == 0 ? "https" : "http");
+}
+
+/* In botocore's format, for every region. */
+static void append_endpoint_table(struct bytes *table, const struct redirection *to)
+{
+	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
+
+	bytes_append_text(
+	    table, "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
+		   "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", "
+		   "\"regions\": {}, \"services\": {");
+	for (size_t i = 0; i < ARRAY_LENGTH(ours); i++) {
+		bytes_append_format(
+		    table, "%s\"%s\": {\"endpoints\": {}, ", i > 0 ? ", " : "", ours[i]);
+		append_defaults(table, to->url);
+		bytes_append_char(table, '}');
+	}
+	bytes_append_text(table, "}, ");
+	append_defaults(table, to->other_url);
+	bytes_append_text(table, "}]}\n");
+}
+
 static int write_endpoint_table(const struct redirection *to, struct error *err)
 {
 	struct bytes table = BYTES_INIT;
@@ -128,12 +169,7 @@ static int write_endpoint_table(const struct redirection *to, struct error *err)
 
 	if (mkdirat(to->scratch->fd, DATA_DIRECTORY, S_IRWXU) != 0)
 		return scratch_refuse(to->scratch, DATA_DIRECTORY, err);
-	bytes_append_format(&table,
-	    "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
-	    "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", \"regions\": "
-	    "{}, \"services\": {}, \"defaults\": {\"hostname\": \"%s\", \"protocols\": [\"http\"], "
-	    "\"signatureVersions\": [\"v4\"]}}]}\n",
-	    to->host);
+	append_endpoint_table(&table, to);
 	rc =
 	    scratch_write(to->scratch, DATA_DIRECTORY "/endpoints.json", &table, PRIVATE_FILE, err);
 	if (rc != 0)
@@ -146,7 +182,7 @@ static int set_variables(struct redirection *to, struct error *err)
 {
 	char config[PATH_MAX], credentials[PATH_MAX];
 	const char *const variables[][2] = {
-	    {"AWS_ENDPOINT_URL", to->url},
+	    {"AWS_ENDPOINT_URL", to->other_url},
 	    {"AWS_ENDPOINT_URL_CLOUDHSM", to->url},
 	    {"AWS_ENDPOINT_URL_CLOUDHSM_V2", to->url},
 	    {"AWS_ENDPOINT_URL_KMS", to->url},
@@ -215,16 +251,27 @@ static int redirect(struct redirection *to, struct error *err)
 	return scratch_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
 }
 
+/* NULL if there is none, or if it comes from an outer run or from serve --print-env. */
+static const char *users_endpoint(void)
+{
+	const char *url = getenv("AWS_ENDPOINT_URL"),
+		   *ours = getenv("AWS_ENDPOINT_URL_CLOUDHSM_V2");
+
+	return url && url[0] != '\0' && (!ours || strcmp(url, ours) != 0) ? url : NULL;
+}
+
 int aws_clients_redirect(struct command_context *context, const struct scratch *scratch,
-    uint16_t port, struct error *err)
+    uint16_t port, bool has_network, struct error *err)
 {
 	struct redirection to = {.scratch = scratch, .wrapper = BYTES_INIT};
+	const char *kept = has_network ? users_endpoint() : NULL;
 	int rc = read_settings(context, &to.settings, err);
 
-	(void)snprintf(to.host, sizeof(to.host), "127.0.0.1:%u", port);
-	(void)snprintf(to.url, sizeof(to.url), "http://%s", to.host);
+	(void)snprintf(to.url, sizeof(to.url), "http://127.0.0.1:%u", port);
+	to.other_url = strdup(kept ? kept : to.url);
 	if (rc == 0)
-		rc = redirect(&to, err);
+		rc = to.other_url ? redirect(&to, err) : error_raise(err, ERR_MEMORY);
+	free(to.other_url);
 	aws_settings_done(&to.settings);
 	bytes_done(&to.wrapper);
 	return rc;

@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct command_context;
@@ -12,9 +13,10 @@ struct scratch;
 
 /*
  * Changes the environment, and writes the files that it names. programs_put_first comes first.
+ * With the network, the user's AWS_ENDPOINT_URL stays for the services that are not simulated.
  * Warns if the user's settings cannot be read. ERR_RUN, ERR_MEMORY.
  */
 MUST_CHECK int aws_clients_redirect(struct command_context *context, const struct scratch *scratch,
-    uint16_t port, struct error *err);
+    uint16_t port, bool has_network, struct error *err);
 
 #endif

@@ -18,6 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define WAIT_MS 250
+
 enum option { OPT_COMMAND, OPT_FRESH, OPT_APPLY, OPT_SNAPSHOT, OPT_STRICT, OPT_NETWORK };
 
 static const struct option_spec options[] = {
@@ -118,21 +120,26 @@ static int prepare(struct run *run, struct error *err)
 	return rc == 0 ? guard_network(run, err) : rc;
 }
 
-/* The endpoint is a thread of this process, so it cannot outlive it. */
+/* The endpoint runs in threads of this process, so it cannot outlive it. */
 static int serve_command(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
+	const struct server_access access = {.secret = NULL};
+	struct server_addresses addresses = {.count = 0};
 	struct server *server = NULL;
 	size_t count;
 	const char *const *words = args_list(run->args, OPT_COMMAND, &count);
-	int rc = server_start(&app->host, 0, &server, err);
+	int rc = server_addresses_add(&addresses, "localhost", 0, err);
 
 	if (rc == 0)
-		rc = aws_clients_redirect(run->context, &run->scratch, server_port(server), err);
+		rc = server_start(&app->host, &addresses, &access, &server, err);
+	if (rc == 0)
+		rc = aws_clients_redirect(run->context, &run->scratch, addresses.items[0].port,
+		    args_has(run->args, OPT_NETWORK), err);
 	if (rc == 0)
 		rc = child_start(&run->child, words, count, &app->inheritance, err);
-	while (rc == 0 && !child_wait(&run->child, SERVER_WATCH_MS))
-		server_watch(server);
+	while (rc == 0 && !child_wait(&run->child, WAIT_MS))
+		continue;
 	server_stop(server);
 	return rc;
 }
@@ -183,15 +190,15 @@ const struct command command_run = {
 	"keep them.\n\n"
 	"The command finds the programs of localhsm first on PATH. AWS CLI and the SDKs call the "
 	"endpoint, with dummy credentials: yours are hidden. Profiles keep their names, regions "
-	"and output formats. LOCALHSM_RUN is 1, and AWS_ENDPOINT_URL has the address.\n\n"
+	"and output formats. LOCALHSM_RUN is 1, and AWS_ENDPOINT_URL has the address. With "
+	"--network, your own AWS_ENDPOINT_URL stays, for the services that are not simulated.\n\n"
 	"The command runs in a network namespace that has only its own loopback interface. If the "
 	"system does not allow that, a warning says so, and the command runs with the network. "
 	"Unless you are root, sudo does not work in the namespace. This guards against mistakes, "
 	"not against hostile code: the command can read your files.\n\n"
 	"The command uses your estate, which is created if it does not exist. With --fresh, "
 	"--apply, --snapshot or --strict it gets a temporary estate and client host instead, with "
-	"fast "
-	"password checks. A snapshot is loaded before a file is applied.\n\n"
+	"fast password checks. A snapshot is loaded before a file is applied.\n\n"
 	"Signals are passed on to the command, and the exit status is the command's. It is 125 if "
 	"run itself fails, 126 if the command cannot be executed, and 127 if it is not found.",
     .options = options,

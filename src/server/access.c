@@ -1,0 +1,117 @@
+/* The access rules of routes. */
+#include "server/private.h"
+
+#include "localhsm/api-model.h"
+#include "localhsm/api.h"
+#include "localhsm/host.h"
+#include "localhsm/server.h"
+#include "server/signature.h"
+
+#include <microhttpd.h>
+#include <string.h>
+#include <strings.h>
+
+/* How AWS refuses a signature, in the protocols with JSON and in those with XML. */
+static const struct refusal {
+	const char *json_type, *xml_code;
+	unsigned json_status, xml_status;
+} refusals[] = {
+    [SIGNATURE_MISSING] = {"MissingAuthenticationTokenException", "MissingAuthenticationToken",
+	MHD_HTTP_BAD_REQUEST, MHD_HTTP_FORBIDDEN},
+    [SIGNATURE_INCOMPLETE] = {"IncompleteSignatureException", "IncompleteSignature",
+	MHD_HTTP_BAD_REQUEST, MHD_HTTP_BAD_REQUEST},
+    [SIGNATURE_INVALID] = {"InvalidSignatureException", "SignatureDoesNotMatch",
+	MHD_HTTP_BAD_REQUEST, MHD_HTTP_FORBIDDEN},
+    [SIGNATURE_UNCHECKED] = {"InternalFailure", "InternalFailure", MHD_HTTP_INTERNAL_SERVER_ERROR,
+	MHD_HTTP_INTERNAL_SERVER_ERROR},
+};
+
+static bool deny(struct answer *answer, const char *text)
+{
+	answer_refuse(answer, MHD_HTTP_FORBIDDEN, "AccessDeniedException", text);
+	return false;
+}
+
+bool access_open(const struct host *host UNUSED, const struct server_access *access UNUSED,
+    const struct request *request, struct answer *answer)
+{
+	return !request->headers[HEADER_ORIGIN] ||
+	       deny(answer, "Web pages cannot use this endpoint.");
+}
+
+/* The length of a name without its port and its final dot. */
+static size_t name_length(const char *host)
+{
+	const size_t len = strcspn(host, ":");
+
+	return len > 0 && host[len - 1] == '.' ? len - 1 : len;
+}
+
+/*
+ * A web page can point its own name at this machine (DNS rebinding), and then reads without the
+ * header Origin. It cannot do that with an IP address or with localhost (RFC 6761).
+ */
+static bool is_known_host(const struct server_access *access, const char *host)
+{
+	const size_t len = name_length(host), suffix = strlen(".localhost");
+	struct server_addresses addresses = {.count = 0};
+
+	if (server_addresses_add(&addresses, host, 0, NULL) == 0 ||
+	    (len > suffix && strncasecmp(host + len - suffix, ".localhost", suffix) == 0))
+		return true;
+	for (size_t i = 0; i < access->n_hosts; i++) {
+		if (name_length(access->hosts[i]) == len &&
+		    strncasecmp(host, access->hosts[i], len) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool check_host(
+    const struct server_access *access, const struct request *request, struct answer *answer)
+{
+	const char *host = request->headers[HEADER_HOST];
+
+	return request->headers[HEADER_AUTHORIZATION] || !host || is_known_host(access, host) ||
+	       deny(answer, "The name in the header Host is not allowed. Give it to 'localhsm "
+			    "serve --allow-host', or use an IP address.");
+}
+
+/* NULL: any, since the request is for none of the simulated services. */
+static const char *signing_name(const struct request *request)
+{
+	const char *target = request->headers[HEADER_TARGET];
+	const struct api_service *service = target ? server_find_service(target) : NULL;
+
+	if (!service)
+		return NULL;
+	return service == &api_kms ? "kms" : "cloudhsm";
+}
+
+static bool check_signature(const struct host *host, const struct secret *secret,
+    const struct request *request, struct answer *answer)
+{
+	/* By the machine's clock: clients know nothing of the estate's. */
+	struct signature_check check = {.secret = secret,
+	    .service = signing_name(request),
+	    .now = host->ports.now(host->ports.context)};
+	const enum signature_verdict verdict = signature_verify(request, &check);
+	const struct refusal *refusal = &refusals[verdict];
+
+	if (verdict == SIGNATURE_VALID)
+		return true;
+	/* Without a target it is no call in JSON, and HTTP's usual status applies. */
+	if (!refuse_other_service(
+		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
+		answer_refuse(answer,
+		    request->headers[HEADER_TARGET] ? refusal->json_status : refusal->xml_status,
+		    refusal->json_type, check.reason);
+	return false;
+}
+
+bool access_signed(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
+{
+	return access_open(host, access, request, answer) && check_host(access, request, answer) &&
+	       (!access->secret || check_signature(host, access->secret, request, answer));
+}

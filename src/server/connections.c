@@ -1,0 +1,413 @@
+/* Connections: how many there may be, how much may come, and how long that may take. */
+#include "server/connections.h"
+
+#include "base/error.h"
+#include "base/locks.h"
+#include "server/listen.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <microhttpd.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define IDLE_SECONDS 60
+#define CONNECTIONS_MAX 1000U
+/* Descriptors that connections leave to the workers' estates. */
+#define FILES_RESERVED 128U
+/* Each connection takes so much memory. */
+#define HEADERS_MAX ((size_t)16 * 1024)
+#define BODY_MAX ((size_t)1024 * 1024)
+
+#define WATCH_MS 250
+/* Watches without a whole request. */
+#define PATIENCE (5000 / WATCH_MS)
+/* Runs that the last answers get. */
+#define LAST_RUNS 4
+
+struct visitor {
+	struct visitor *next, **before; /* before NULL: it is in no list */
+	int socket;
+	unsigned watches;
+	char address[INET6_ADDRSTRLEN];
+};
+
+struct connections {
+	struct MHD_Daemon *daemon;
+	struct listeners listeners;
+	int events, wakeup; /* the daemon's epoll descriptor, and an eventfd */
+	unsigned count, limit;
+	struct visitor *visitors; /* who have begun to send a request, or have not sent one yet */
+	struct deadline next_watch;
+	struct job **jobs_end; /* of the list that this run returns; NULL: it takes no jobs */
+	bool has_replies;
+	bool is_short_of_files; /* until the next watch */
+};
+
+/* Waiting */
+
+static void wait_for(struct connections *connections, struct visitor *visitor)
+{
+	if (visitor->before)
+		return;
+	visitor->watches = 0;
+	visitor->next = connections->visitors;
+	if (visitor->next)
+		visitor->next->before = &visitor->next;
+	visitor->before = &connections->visitors;
+	connections->visitors = visitor;
+}
+
+static void wait_no_more(struct visitor *visitor)
+{
+	if (!visitor->before)
+		return;
+	*visitor->before = visitor->next;
+	if (visitor->next)
+		visitor->next->before = visitor->before;
+	visitor->before = NULL;
+}
+
+static void watch(struct connections *connections)
+{
+	if (!deadline_has_passed(&connections->next_watch))
+		return;
+	connections->next_watch = deadline_after(WATCH_MS);
+	connections->is_short_of_files = false;
+	for (struct visitor *at = connections->visitors; at; at = at->next) {
+		/* The daemon sees the end, and cleans up. */
+		if (++at->watches == PATIENCE)
+			(void)shutdown(at->socket, SHUT_RDWR);
+	}
+}
+
+/* A client with IPv4 has its own address also on a socket of IPv6. */
+static void name_peer(struct visitor *visitor)
+{
+	union socket_address peer = {.v6 = {.sin6_family = AF_UNSPEC}};
+	socklen_t len = sizeof(peer);
+	const void *address = &peer.v4.sin_addr;
+	int family = AF_INET;
+
+	if (getpeername(visitor->socket, &peer.any, &len) != 0)
+		return;
+	if (peer.any.sa_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&peer.v6.sin6_addr)) {
+		address =
+		    peer.v6.sin6_addr.s6_addr + sizeof(struct in6_addr) - sizeof(struct in_addr);
+	} else if (peer.any.sa_family == AF_INET6) {
+		address = &peer.v6.sin6_addr;
+		family = AF_INET6;
+	}
+	(void)inet_ntop(family, address, visitor->address, sizeof(visitor->address));
+}
+
+static void notify_connection(void *context, struct MHD_Connection *connection, void **place,
+    enum MHD_ConnectionNotificationCode code)
+{
+	const union MHD_ConnectionInfo *info;
+	struct connections *connections = context;
+	struct visitor *visitor = *place;
+
+	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+		connections->count--;
+		if (visitor)
+			wait_no_more(visitor);
+		free(visitor);
+		*place = NULL;
+		return;
+	}
+	connections->count++;
+	visitor = calloc(1, sizeof(*visitor));
+	*place = visitor;
+	info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+	if (!visitor || !info)
+		return;
+	visitor->socket = info->connect_fd;
+	name_peer(visitor);
+	wait_for(connections, visitor);
+}
+
+static struct visitor *visitor_of(struct MHD_Connection *connection)
+{
+	const union MHD_ConnectionInfo *info =
+	    MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+
+	return info ? info->socket_context : NULL;
+}
+
+/* Requests */
+
+static void take_piece(struct request *request, const char *data, size_t len)
+{
+	if (request->body.len + len > BODY_MAX)
+		request->is_too_large = true;
+	else if (!request->is_too_large)
+		bytes_append(&request->body, data, len);
+}
+
+static enum MHD_Result send_answer(struct MHD_Connection *connection, struct answer *answer)
+{
+	struct MHD_Response *response;
+	enum MHD_Result result;
+	size_t len = 0;
+	char *text = bytes_detach(&answer->body, &len);
+
+	if (!text)
+		return MHD_NO;
+	response = MHD_create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
+	if (!response) {
+		free(text);
+		return MHD_NO;
+	}
+	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
+	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
+	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
+		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
+	result = MHD_queue_response(connection, answer->status, response);
+	MHD_destroy_response(response);
+	return result;
+}
+
+static enum MHD_Result add_field(
+    void *context, enum MHD_ValueKind kind UNUSED, const char *name, const char *value)
+{
+	struct fields *fields = context;
+
+	fields->items[fields->count++] = (struct field){name, value ? value : ""};
+	return MHD_YES;
+}
+
+static bool read_fields(
+    struct MHD_Connection *connection, enum MHD_ValueKind kind, struct fields *fields)
+{
+	const int count = MHD_get_connection_values(connection, kind, NULL, NULL);
+
+	if (count <= 0)
+		return true;
+	fields->items = calloc((size_t)count, sizeof(*fields->items));
+	return fields->items && MHD_get_connection_values(connection, kind, add_field, fields) > 0;
+}
+
+static enum MHD_Result hand_over(struct connections *connections, struct job *job)
+{
+	struct request *request = &job->request;
+
+	if (!connections->jobs_end ||
+	    !read_fields(job->connection, MHD_HEADER_KIND, &request->all_headers) ||
+	    !read_fields(job->connection, MHD_GET_ARGUMENT_KIND, &request->query))
+		return MHD_NO;
+	for (size_t i = 0; i < HEADERS; i++)
+		request->headers[i] = fields_find(&request->all_headers, server_header_names[i]);
+	MHD_suspend_connection(job->connection);
+	*connections->jobs_end = job;
+	connections->jobs_end = &job->next;
+	return MHD_YES;
+}
+
+/* Called when the headers are there, for each piece of the body, at its end, and for the reply. */
+static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
+    const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
+{
+	struct visitor *visitor = visitor_of(connection);
+	struct job *job = *place;
+
+	if (!visitor)
+		return MHD_NO;
+	if (!job) {
+		wait_for(context, visitor);
+		job = calloc(1, sizeof(*job));
+		*place = job;
+		return job ? MHD_YES : MHD_NO;
+	}
+	if (*len > 0) {
+		take_piece(&job->request, data, *len);
+		*len = 0;
+		return MHD_YES;
+	}
+	if (job->answer.status != 0)
+		return send_answer(connection, &job->answer);
+	wait_no_more(visitor);
+	job->connection = connection;
+	job->request.method = method;
+	job->request.path = url;
+	job->request.peer = visitor->address;
+	return hand_over(context, job);
+}
+
+static void request_done(void *context UNUSED, struct MHD_Connection *connection UNUSED,
+    void **place, enum MHD_RequestTerminationCode code UNUSED)
+{
+	struct job *job = *place;
+
+	if (!job)
+		return;
+	bytes_done(&job->request.body);
+	free(job->request.all_headers.items);
+	free(job->request.query.items);
+	bytes_done(&job->answer.body);
+	free(job);
+	*place = NULL;
+}
+
+void connections_reply(struct connections *connections, struct job *jobs)
+{
+	for (struct job *job = jobs; job; job = job->next) {
+		if (job->answer.status == 0) {
+			job->answer.type = ANSWER_JSON;
+			answer_refuse(&job->answer, MHD_HTTP_SERVICE_UNAVAILABLE,
+			    "ServiceUnavailable", "The server is stopping.");
+		}
+		MHD_resume_connection(job->connection);
+		connections->has_replies = true;
+	}
+}
+
+/* The loop */
+
+static bool has_room(const struct connections *connections)
+{
+	return connections->count < connections->limit && !connections->is_short_of_files;
+}
+
+static void accept_one(struct connections *connections, int listener)
+{
+	union socket_address peer;
+	socklen_t len = sizeof(peer);
+	const int fd = accept4(listener, &peer.any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+	/* The daemon closes the socket, also if it fails. */
+	if (fd >= 0)
+		(void)MHD_add_connection(connections->daemon, fd, &peer.any, len);
+	else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
+		connections->is_short_of_files = true;
+}
+
+/* In milliseconds; -1: until something happens. */
+static int longest_wait(const struct connections *connections)
+{
+	MHD_UNSIGNED_LONG_LONG wanted = 0;
+
+	if (connections->has_replies)
+		return 0;
+	if (MHD_get_timeout(connections->daemon, &wanted) == MHD_YES && wanted < WATCH_MS)
+		return (int)wanted;
+	return connections->count > 0 || connections->is_short_of_files ? WATCH_MS : -1;
+}
+
+static void wait_and_accept(struct connections *connections, int milliseconds)
+{
+	enum { EVENTS, WAKEUP, LISTENERS };
+	struct pollfd waits[LISTENERS + SERVER_ADDRESSES_MAX] = {
+	    [EVENTS] = {connections->events, POLLIN, 0},
+	    [WAKEUP] = {connections->wakeup, POLLIN, 0}};
+	nfds_t count = LISTENERS;
+	eventfd_t ignored;
+
+	for (size_t i = 0; has_room(connections) && i < connections->listeners.count; i++)
+		waits[count++] = (struct pollfd){connections->listeners.sockets[i], POLLIN, 0};
+	if (poll(waits, count, milliseconds) <= 0)
+		return;
+	if (waits[WAKEUP].revents != 0)
+		(void)eventfd_read(connections->wakeup, &ignored);
+	for (nfds_t i = LISTENERS; i < count && has_room(connections); i++) {
+		if (waits[i].revents != 0)
+			accept_one(connections, waits[i].fd);
+	}
+}
+
+struct job *connections_run(struct connections *connections, bool may_wait)
+{
+	struct job *jobs = NULL;
+
+	wait_and_accept(connections, may_wait ? longest_wait(connections) : 0);
+	connections->has_replies = false;
+	connections->jobs_end = &jobs;
+	(void)MHD_run(connections->daemon);
+	connections->jobs_end = NULL;
+	watch(connections);
+	return jobs;
+}
+
+void connections_wake(const struct connections *connections)
+{
+	(void)eventfd_write(connections->wakeup, 1);
+}
+
+/* Opening and closing */
+
+/* Its own messages are for nobody. */
+static void ignore(void *context UNUSED, const char *format UNUSED, va_list arguments UNUSED)
+{
+}
+
+static unsigned connection_limit(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 ||
+	    files.rlim_cur >= CONNECTIONS_MAX + FILES_RESERVED)
+		return CONNECTIONS_MAX;
+	return (unsigned)(files.rlim_cur / 2 > FILES_RESERVED ? files.rlim_cur - FILES_RESERVED
+							      : files.rlim_cur / 2);
+}
+
+static int start_daemon(struct connections *connections, struct error *err)
+{
+	const union MHD_DaemonInfo *info = NULL;
+
+	errno = 0;
+	connections->wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (connections->wakeup >= 0)
+		connections->daemon = MHD_start_daemon(
+		    MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL,
+		    NULL, handle, connections, MHD_OPTION_EXTERNAL_LOGGER, ignore, NULL,
+		    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
+		    MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+		    MHD_OPTION_CONNECTION_MEMORY_LIMIT, HEADERS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
+		    notify_connection, connections, MHD_OPTION_NOTIFY_COMPLETED, request_done, NULL,
+		    MHD_OPTION_END);
+	if (connections->daemon)
+		info = MHD_get_daemon_info(connections->daemon, MHD_DAEMON_INFO_EPOLL_FD);
+	if (!info)
+		return error_raisef(err, ERR_SERVE, "Cannot start the HTTP server: %s",
+		    errno != 0 ? strerror(errno) : "libmicrohttpd was built without epoll");
+	connections->events = info->epoll_fd;
+	return 0;
+}
+
+int connections_open(
+    struct server_addresses *addresses, struct connections **connections, struct error *err)
+{
+	struct connections *made = calloc(1, sizeof(*made));
+	int rc;
+
+	if (!made)
+		return error_raise(err, ERR_MEMORY);
+	made->limit = connection_limit();
+	rc = start_daemon(made, err);
+	if (rc == 0)
+		rc = listeners_open(&made->listeners, addresses, err);
+	if (rc == 0)
+		*connections = made;
+	else
+		connections_close(made);
+	return rc;
+}
+
+void connections_close(struct connections *connections)
+{
+	listeners_close(&connections->listeners);
+	if (connections->daemon) {
+		for (int i = 0; i < LAST_RUNS; i++)
+			(void)MHD_run(connections->daemon);
+		MHD_stop_daemon(connections->daemon);
+	}
+	if (connections->wakeup >= 0)
+		close(connections->wakeup);
+	free(connections);
+}

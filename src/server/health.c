@@ -1,0 +1,24 @@
+/* The health check. Everybody may ask, so the answer names no paths. */
+#include "server/private.h"
+
+#include "base/error.h"
+#include "localhsm/estate.h"
+#include "localhsm/host.h"
+
+#include <microhttpd.h>
+
+int handle_health(struct host *host, const struct request *request UNUSED, struct answer *answer)
+{
+	struct error err = ERROR_INIT;
+	int rc = host_open_estate(host, false, &err);
+
+	if (rc == 0)
+		rc = estate_settle(host->estate, &err);
+	answer->type = "application/json";
+	answer->status = rc == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
+	bytes_append_text(
+	    &answer->body, rc == 0 ? "{\"status\":\"ok\"}\n"
+				   : "{\"status\":\"unavailable\",\"message\":\"The estate cannot "
+				     "be read. 'localhsm status' says why.\"}\n");
+	return rc;
+}

@@ -1,0 +1,282 @@
+#!/usr/bin/python3
+"""Where the endpoint listens, and whom it serves. All addresses are loopbacks or belong to this test's namespaces."""
+
+import contextlib
+import datetime
+import http.client
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import unittest
+import urllib.parse
+from unittest import mock
+
+from endpoint_case import REGION, EndpointTest, raise_loopback
+
+from botocore import auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+
+from lab import Lab
+
+SECRET = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
+VARIABLE = "LOCALHSM_SECRET_ACCESS_KEY"
+MISMATCH = "The request signature we calculated does not match the signature you provided."
+LIST_KEYS = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
+IP = shutil.which("ip", path=os.environ["PATH"] + ":/usr/sbin:/sbin")
+
+# Runs in the second namespace. Prints what becomes of a call with each secret; "" sends no signature.
+CLIENT = """
+import sys, boto3, botocore, botocore.config
+for secret in sys.argv[2:]:
+    config = botocore.config.Config(signature_version=None if secret else botocore.UNSIGNED)
+    kms = boto3.client("kms", "us-east-1", endpoint_url=sys.argv[1], aws_access_key_id="any",
+                       aws_secret_access_key=secret or "unused", config=config)
+    try:
+        print(kms.create_key()["KeyMetadata"]["KeyState"])
+    except botocore.exceptions.ClientError as error:
+        print(error.response["Error"]["Code"])
+"""
+
+
+def has_ipv6():
+    with contextlib.suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
+        return True
+    return False
+
+
+def fetch(url, method="GET", body=None, headers=None):
+    """The status and the body."""
+    parts = urllib.parse.urlsplit(url)
+    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=60)) as connection:
+        connection.request(method, url.partition(parts.netloc)[2] or "/", body, headers or {})
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+
+
+def clock_ahead(minutes):
+    """Changes the time that botocore signs with."""
+    then = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=minutes)
+    if hasattr(auth, "get_current_datetime"):
+        return mock.patch.object(auth, "get_current_datetime", return_value=then)
+    return mock.patch.object(auth, "datetime", **{"datetime.utcnow.return_value": then})
+
+
+class SignatureTest(EndpointTest):
+    secret = SECRET
+
+    def signed(self, method="POST", path="/", body="{}", headers=LIST_KEYS, service="kms", signer=auth.SigV4Auth):
+        """The arguments of fetch."""
+        request = AWSRequest(method, self.url + path, data=body, headers=headers)
+        signer(Credentials("any", SECRET, "token"), service, REGION).add_auth(request)
+        return {"url": request.url, "method": method, "body": body, "headers": dict(request.headers)}
+
+    def answers(self, status, text, request, **changes):
+        found, body = fetch(**{**request, **changes})
+        self.assertEqual(status, found, body)
+        self.assertIn(text, body)
+
+    def test_each_service_takes_only_the_secret(self):
+        for service, operation, code in (("kms", "list_keys", "InvalidSignatureException"),
+                                         ("cloudhsmv2", "describe_clusters", "InvalidSignatureException"),
+                                         ("cloudhsm", "list_hsms", "InvalidSignatureException"),
+                                         ("sts", "get_caller_identity", "SignatureDoesNotMatch")):
+            getattr(self.client(service), operation)()
+            self.refused(code, MISMATCH, getattr(self.client(service, secret="wrong"), operation))
+
+    def test_body_path_and_target_are_signed(self):
+        request = self.signed()
+        self.answers(200, "Keys", request)
+        self.answers(400, MISMATCH, request, body='{"Limit": 1}')
+        self.answers(400, MISMATCH, request, url=self.url + "/other")
+        self.answers(400, MISMATCH, request, url=self.url + "/?a=b")
+        for change in {"X-Amz-Target": "TrentService.CreateKey"}, {"Host": "localhost"}:
+            self.answers(400, MISMATCH, request, headers={**request["headers"], **change})
+        request = self.signed(headers={})
+        self.answers(400, "'X-Amz-Target' must be", request, headers={**request["headers"], **LIST_KEYS})
+        self.answers(400, MISMATCH, self.signed(headers={**LIST_KEYS, "X-Amz-Content-SHA256": "UNSIGNED-PAYLOAD"}),
+                     body='{"Limit": 1}')
+
+    def test_the_canonical_form(self):
+        self.answers(200, "Keys", self.signed(path="/a%20b//c?z=1&a-b=%2F&a=2&a=1&a%3A=&e",
+                                              headers={**LIST_KEYS, "X-Spaces": "a   b  c"}))
+        self.answers(200, "Keys", self.signed(headers={**LIST_KEYS, "Date": "replaced by botocore"}))
+
+    def test_incomplete_signatures(self):
+        request = self.signed()
+        whole = request["headers"]["Authorization"]
+        self.answers(400, "MissingAuthenticationTokenException", request, headers=LIST_KEYS)
+        for name, value, text in (("Authorization", "Basic dGVzdA==", "Unsupported AWS 'algorithm'"),
+                                  ("Authorization", whole.partition(", Signature")[0], "'Signature' parameter"),
+                                  ("Authorization", whole.replace("/kms", ""), "exactly 5"),
+                                  ("Authorization", whole.replace("host;", ""), "'Host' must be"),
+                                  ("Authorization", whole[:-1], MISMATCH),
+                                  ("Authorization", whole.replace("aws4_r", "r"), "valid terminator"),
+                                  ("X-Amz-Date", "today", "ISO-8601"),
+                                  ("X-Amz-Date", "20200101T000000Z", "Date in Credential scope")):
+            self.answers(400, text, request, headers={**request["headers"], name: value})
+        self.answers(400, "scoped to correct service: 'kms'", self.signed(service="s3"))
+
+    def test_the_machines_clock_counts(self):
+        self.pass_time("48h")
+        for minutes, status, text in (-2, 200, "Keys"), (-20, 400, "Signature expired"), (20, 400, "not yet current"):
+            with clock_ahead(minutes):
+                request = self.signed()
+            self.answers(status, text, request)
+
+    def test_a_presigned_url(self):
+        arguments = ("GET", "/?Action=GetCallerIdentity&Version=2011-06-15", None, {}, "sts", auth.SigV4QueryAuth)
+        request = self.signed(*arguments)
+        self.answers(200, "<Account>", request)
+        self.answers(403, "SignatureDoesNotMatch", request, url=request["url"].replace("=3600", "=7200"))
+        for minutes, status, text in (-30, 200, "<Account>"), (-90, 403, "Signature expired"):
+            with clock_ahead(minutes):
+                request = self.signed(*arguments)
+            self.answers(status, text, request)
+
+    def test_metrics_need_a_signature_and_health_does_not(self):
+        self.assertEqual([403, 200], [fetch(self.url + path)[0] for path in ("/metrics", "/health")])
+        self.answers(200, "# EOF", self.signed("GET", "/metrics", None, {}, "aps"))
+
+
+class StartTest(unittest.TestCase):
+    def setUp(self):
+        raise_loopback()
+        self.lab = Lab()
+        self.addCleanup(self.lab.close)
+        self.estate = self.lab.estate("none")
+
+    def start(self, *options, env=None, before=()):
+        return self.enter([*before, self.lab.program("localhsm"), "serve", "--port", "0", *options], env)
+
+    def enter(self, words, env=None):
+        """A process that lives until the test ends."""
+        process = subprocess.Popen(words, env=self.estate.environment(env or {}), stdin=subprocess.PIPE,
+                                   stdout=subprocess.PIPE, encoding="utf-8")
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.terminate)
+        return process
+
+    def serve(self, *options, **more):
+        """The first address of a new server."""
+        return self.start(*options, **more).stdout.readline().strip()
+
+    def fails(self, text, *options):
+        done = self.estate.run("localhsm", "serve", "--port", "0", *options, timeout=60)
+        self.assertEqual(1, done.status, done)
+        self.assertIn(text, done.stdout)
+
+    def need_namespaces(self):
+        if not IP or subprocess.run(["unshare", "--net", IP, "link", "add", "type", "veth"],
+                                    capture_output=True, check=False).returncode != 0:
+            self.skipTest("network namespaces with a veth pair cannot be made here")
+
+    def test_both_loopbacks_have_the_same_port(self):
+        if not has_ipv6():
+            self.skipTest("this machine has no IPv6")
+        url = self.serve()
+        for address in url, url.replace("127.0.0.1", "[::1]"):
+            self.assertEqual((200, '{"status":"ok"}\n'), fetch(address + "/health"))
+
+    def test_each_address_is_printed(self):
+        server = self.start("--listen", "127.0.0.2", "--listen", "127.0.0.3:0")
+        first, second = (server.stdout.readline().strip() for _ in range(2))
+        self.assertEqual(first.replace(".0.2:", ".0.3:"), second)
+        self.assertEqual([200, 200], [fetch(url + "/health")[0] for url in (first, second)])
+
+    def test_without_ipv6(self):
+        self.need_namespaces()
+        script = f'echo 1 >/proc/sys/net/ipv6/conf/lo/disable_ipv6; {IP} link set lo up; exec "$@"'
+        self.assertRegex(self.serve(before=["unshare", "--net", "sh", "-c", script, "sh"]), r"^http://127.0.0.1:\d+$")
+
+    def test_beyond_loopback_it_needs_a_secret(self):
+        self.fails(VARIABLE, "--listen", "0.0.0.0")
+        self.fails("--no-auth", "--listen", "::1", "::")
+        for content in "\n", "one\ntwo\n":
+            self.fails("must have one line", "--secret-file", self.estate.write("secret", content))
+        self.assertFalse(os.path.exists(self.estate.database()))
+
+    def test_from_a_second_namespace(self):
+        self.need_namespaces()
+        here, there = (self.enter(["unshare", "--net", "sh", "-c", "echo; read -r line"]) for _ in range(2))
+        for process in here, there:
+            process.stdout.readline()
+        on_server, on_client = (["nsenter", "--net", "--target", str(process.pid)] for process in (here, there))
+        subprocess.run([*on_server, IP, "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns",
+                        str(there.pid)], check=True)
+        for place, address in (on_server, "192.0.2.1/24"), (on_client, "192.0.2.2/24"):
+            subprocess.run([*place, IP, "address", "add", address, "dev", "wire"], check=True)
+            subprocess.run([*place, IP, "link", "set", "wire", "up"], check=True)
+        checked = ["Enabled", "InvalidSignatureException", "MissingAuthenticationTokenException"]
+        for options, env, expected in (
+                (["0.0.0.0", "::"], {VARIABLE: SECRET}, checked),
+                (["::", "--secret-file", self.estate.write("secret", SECRET + "\r\n")], {VARIABLE: "wrong"}, checked),
+                (["192.0.2.1", "--no-auth"], {VARIABLE: SECRET}, ["Enabled", "Enabled", checked[2]])):
+            port = self.serve("--listen", *options, env=env, before=on_server).rpartition(":")[2]
+            said = subprocess.run([*on_client, sys.executable, "-c", CLIENT, f"http://192.0.2.1:{port}", SECRET,
+                                   "wrong", ""], check=True, capture_output=True, encoding="utf-8").stdout
+            self.assertEqual(expected, said.split())
+        records = self.estate.lab_command("api-log").data["Records"]
+        self.assertEqual(["192.0.2.2"] * 4, [record["sourceIPAddress"] for record in records])
+
+    def test_origin_host_and_head(self):
+        url = self.serve("--allow-host", "kms.internal")
+        for path in "/health", "/metrics":
+            self.assertEqual((200, ""), fetch(url + path, "HEAD"))
+        for path in "/health", "/metrics", "/", "/other":
+            self.assertEqual(403, fetch(url + path, headers={"Origin": "http://page.example"})[0])
+        for host, status in (("localhost:1", 200), ("a.localhost", 200), ("[::1]:1", 200), ("10.1.2.3", 200),
+                             ("KMS.internal.:80", 200), ("page.example", 403), ("kms.internal.page.example", 403),
+                             ("127.0.0.1.page.example", 403), ("notlocalhost", 403)):
+            self.assertEqual(status, fetch(url + "/metrics", headers={"Host": host})[0], host)
+        self.assertEqual(200, fetch(url + "/health", headers={"Host": "page.example"})[0])
+        scope = "AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/kms/aws4_request"
+        self.assertEqual(200, fetch(url, "POST", "{}", {**LIST_KEYS, "Host": "other", "Authorization": scope})[0])
+
+    def test_health_follows_the_estate(self):
+        url, home = self.serve() + "/health", os.path.dirname(self.estate.database())
+        self.assertEqual(200, fetch(url)[0])
+        os.rename(home, home + ".away")
+        status, body = fetch(url)
+        os.rename(home + ".away", home)
+        self.assertEqual((503, "unavailable", 200), (status, json.loads(body)["status"], fetch(url)[0]))
+        self.assertNotIn(home, body)
+
+    def test_apply_comes_before_the_address(self):
+        plan = self.estate.write("plan.json", json.dumps({
+            "clusters": [{"name": "one", "admin-password-env": "LOCALHSM_ADMIN_PASSWORD"}],
+            "kms": {"keys": [{"aliases": ["alias/first"]}]}}))
+        for _ in range(2):
+            self.assertIn("http://", self.serve("--apply", plan, env={"LOCALHSM_ADMIN_PASSWORD": "Passw0rd!"}))
+            self.assertEqual(1, len(self.estate.lab_command("kms", "list-keys").answer["Keys"]))
+        # The servers keep no lock on the configuration.
+        self.estate.run("configure-cli", "--log-level", "debug", check=True)
+        self.fails("bad.json", "--apply", self.estate.write("bad.json", '{"clusters": 1}'))
+
+    def test_print_env_shows_no_secret_and_makes_no_estate(self):
+        self.estate.write("a secret", SECRET + "\n")
+        for options, env in ("", {VARIABLE: SECRET}), ("--secret-file 'a secret'", {}):
+            done = self.estate.shell(f"localhsm serve --print-env --listen 0.0.0.0:80 {options} >env; . ./env\n"
+                                     "echo $AWS_SECRET_ACCESS_KEY $AWS_ENDPOINT_URL_KMS; cat env", env=env)
+            first, _, printed = done.stdout.partition("\n")
+            self.assertEqual(f"{SECRET} http://127.0.0.1:80", first)
+            self.assertNotIn(SECRET, printed)
+        self.assertFalse(os.path.exists(self.estate.database()))
+
+    def test_signals_stop_process_1(self):
+        before = ["unshare", "--pid", "--fork", "--kill-child"]
+        if subprocess.run([*before, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("a namespace of process ids cannot be made here")
+        for number in signal.SIGTERM, signal.SIGINT:
+            parent = self.start(before=["env", "--default-signal", *before])
+            parent.stdout.readline()
+            os.kill(int(subprocess.check_output(["ps", "-o", "pid=", "--ppid", str(parent.pid)])), number)
+            self.assertEqual(0, parent.wait(60))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
