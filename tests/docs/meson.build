@@ -5,6 +5,7 @@ foreach page, not_run : {
   'README': 2,
   'docs/ci': 3,
   'docs/classic': 0,
+  'docs/containers': 3,
   'docs/fidelity': 0,
   'docs/from-sdk3': 0,
   'docs/lab': 0,

@@ -14,6 +14,7 @@ feature_tests = {
   'config/join': [],
   'config/options': [],
   'config/renewal': [],
+  'config/volume': [],
   'key/capacity': ['long'],
   'key/concurrent_changes': [],
   'key/filters': [],

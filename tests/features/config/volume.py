@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Containers share an estate by a volume. Each is a set of namespaces with its own user and mount path."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+import lab
+from lab import PASSWORD, LabTest
+
+SKIPPED = 77
+TREE = pathlib.Path(__file__).resolve().parents[3]
+PAGE = (TREE / "docs/containers.md").read_text()
+OWNER, MEMBER, STRANGER = "1000:54321", "1001:54321", "1002:1002"
+NAMESPACES = ["unshare", "--mount", "--pid", "--mount-proc", "--kill-child"]
+# Mounts the volume, and hides where it came from.
+ENTER = 'mount --bind -o "$3" "$1" "$2" && mount -t tmpfs none "${1%/*}" && shift 3 && exec "$@"'
+USE = "cloudhsm-cli user list"
+
+
+def service(name):
+    """The user, the command and the environment of a service in the page's compose file."""
+    text = re.search(rf"(?m)^  {name}:\n((?:    .*\n)+)", PAGE)[1]
+    user, command = (json.loads(re.search(rf"(?m)^    {key}: (.*)", text)[1]) for key in ("user", "command"))
+    return user, command[-1], dict(re.findall(r"(?m)^      ([A-Z_0-9]+): (.*)", text))
+
+
+class VolumeTest(LabTest):
+    def setUp(self):
+        self.estate = lab.Estate(self.lab, self.id().split(".")[-1])
+        self.root = self.estate.work
+        shutil.copy(TREE / "scripts/health-check", self.lab.bin)
+        self.estate.shell(f"mkdir engine data hsm && mkdir -m 1777 engine/volume tmp && chmod -R a+rX {self.lab.dir}")
+
+    def command(self, user, place, script, mode="rw"):
+        uid, gid = user.split(":")
+        return [*NAMESPACES, "sh", "-c", ENTER, "sh", f"{self.root}/engine/volume", f"{self.root}/{place}", mode,
+                "setpriv", "--reuid", uid, "--regid", gid, "--clear-groups", "--pdeathsig", "KILL", "sh", "-ec", script]
+
+    def places(self, place):
+        return {"LOCALHSM_HOME": f"{self.root}/{place}/estate", "LOCALHSM_CLIENT": f"{self.root}/{place}/client"}
+
+    def container(self, user, place, script, check=True, mode="rw", **variables):
+        return self.estate.run(*self.command(user, place, script, mode), check=check,
+                               env={**self.places(place), **variables})
+
+    def make_cluster(self):
+        self.container(OWNER, "data", "localhsm set access --group 54321; localhsm set password-cost fast; "
+                       f"localhsm up --hsm-type hsm1.medium --admin-password {PASSWORD}")
+
+    def test_another_mount_path(self):
+        self.make_cluster()
+        self.container(OWNER, "data", "configure-pkcs11 --log-level warn; configure -a 10.0.1.4")
+        self.assertEqual(self.container(MEMBER, "hsm", USE).stderr, "")
+        self.container(MEMBER, "hsm", f"key_mgmt_util singlecmd getHSMInfo; test ! -e {self.root}/data/client")
+        # A change from the new path must not break the old one.
+        self.container(MEMBER, "hsm", "configure-cli --log-level debug; configure-pkcs11 --log-level info")
+        self.container(OWNER, "data", USE)
+        library = json.loads(pathlib.Path(self.root, "engine/volume/client/etc/cloudhsm-pkcs11.cfg").read_text())
+        self.assertEqual(library["clusters"][0]["cluster"]["hsm_ca_file"], f"{self.root}/hsm/client/etc/customerCA.crt")
+        self.assertIn("belongs to user 1000", self.container(STRANGER, "hsm", USE, check=False).stderr)
+
+    def test_a_read_only_client_host(self):
+        self.make_cluster()
+        home = f"{self.root}/tmp/estate"
+        self.estate.shell(f"mv engine/volume/estate {home}")
+        used = self.container(MEMBER, "hsm", f"{USE} >&2; localhsm join", mode="ro", LOCALHSM_HOME=home)
+        self.assertFalse(used.data["changed"])
+
+    def test_numbers_of_groups(self):
+        for group in ("54321", "+54321"):
+            self.container(OWNER, "data", f"localhsm set access --owner-only; localhsm set access --group {group}")
+            self.assertEqual(os.stat(f"{self.root}/engine/volume/estate/estate.key").st_mode & 0o777, 0o660)
+        for group in ("4294967295", "99999999999", "12x", "+", "+root"):
+            refused = self.container(OWNER, "data", f"localhsm set access --group {group}", check=False)
+            self.assertRefused(refused, re.compile("^There is no group"))
+
+    def start(self, user, script, variables):
+        """A function that runs the image's health check in the new container."""
+        server = subprocess.Popen(self.command(user, "data", script), cwd=self.root, stdout=subprocess.DEVNULL,
+                                  env=self.estate.environment(self.places("data"), variables))
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+
+        def is_healthy():
+            self.assertIsNone(server.poll())
+            first = self.estate.run("pgrep", "-P", str(server.pid), "-f", "^(sh -ec|localhsm) ").stdout.strip()
+            return bool(first) and self.estate.run("nsenter", "-t", first, "-m", "-p", "health-check").status == 0
+        return is_healthy
+
+    def wait_for(self, condition):
+        for _ in range(600):
+            if condition():
+                return
+            time.sleep(0.2)
+        self.fail("it did not happen")
+
+    def test_the_compose_file(self):
+        self.estate.write("estate.json", re.search(r"(?s)<<'END'\n(.*?)END", PAGE)[1])
+        os.chmod(self.estate.path("estate.json"), 0o644)
+        user, script, variables = service("hsm")
+        is_healthy = self.start(user, script.replace(" /", f" {self.root}/"), variables)
+        self.wait_for(is_healthy)
+        user, script, variables = service("app")
+        variables = {name: re.sub("^/", f"{self.root}/", value) for name, value in variables.items()}
+        joined, made = self.container(user, "hsm", script, **variables).answers
+        self.assertTrue(joined["data"]["changed"])
+        self.assertEqual(made["data"]["key"]["attributes"]["label"], "data")
+
+    def test_health(self):
+        self.container(OWNER, "data", "health-check")
+        early = self.container(OWNER, "data", "health-check; localhsm serve --port 4599", check=False)
+        self.assertIn("4599", early.stderr)
+        self.assertNotEqual(early.status, 0)
+        for options in ("--listen 127.0.0.2 --port=4600", "--listen=127.0.0.1:4601"):
+            self.wait_for(self.start(OWNER, f"exec localhsm serve {options}", {}))
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0 or subprocess.run([*NAMESPACES, "--net", "true"], check=False).returncode != 0:
+        print("needs root, and the right to make namespaces")
+        sys.exit(SKIPPED)
+    if "LOCALHSM_TEST_ISOLATED" in os.environ:
+        lab.main()
+    os.environ["LOCALHSM_TEST_ISOLATED"] = "1"
+    os.execvp("unshare", ["unshare", "--net", "/usr/bin/python3", str(TREE / "tests/aws/loopback.py"), sys.executable,
+                          *sys.argv])
