@@ -54,7 +54,7 @@ fi
 readonly PAGE_SIZE=500
 readonly ANSWER_TIMEOUT=180 # seconds; the client itself retries for 87
 readonly TOKEN_LIFETIME=600
-readonly SIMULATED_ACCOUNT=111122223333
+readonly SIMULATED_ACCOUNT=111122223333 SIMULATED_USER=AIDACKCEVSQ6C2EXAMPLE
 readonly TAG=localhsm-migrate
 readonly OAEP=(--hash-function sha256 --mgf mgf1-sha256)
 
@@ -314,7 +314,11 @@ guard_real() {
 check_account() {
 	call_aws source sts get-caller-identity --query Account || die "aws cannot say which account it uses: $cause"
 	[[ $answer != "$SIMULATED_ACCOUNT" ]] || die "--real refuses the account $answer: the simulation has answered"
-	say "AWS account $answer"
+	local account=$answer
+	# The simulation's account can be set, and its user cannot.
+	call_aws source sts get-caller-identity --query UserId || die "aws cannot say which user it is: $cause"
+	[[ $answer != "$SIMULATED_USER" ]] || die "--real refuses the account $account: the simulation has answered"
+	say "AWS account $account"
 }
 
 ### Credentials

@@ -193,7 +193,7 @@ const struct command command_api_log = {
 	"service, and those that failed because the estate is damaged. Each page that is "
 	"fetched counts as one call. up makes its cluster without such calls, and leaves no "
 	"record. The caller is not known: each record names the same user of the account "
-	"111122223333.\n\n"
+	"111122223333, or the one of 'localhsm set account-id'.\n\n"
 	"A call is recorded after it has ended. If the record cannot be written, the call "
 	"succeeds without one: for example, when the estate is read-only, or when other "
 	"processes block a read-only call for a second. A power failure can lose the newest "

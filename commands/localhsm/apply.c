@@ -57,7 +57,7 @@ static const struct reply_node key_store_fields[] = {
 static const struct reply_node key_store_node = OBJECT_NODE("", key_store_fields);
 
 static const struct reply_node kms_key_fields[] = {
-    {.name = "alias", .type = REPLY_STRING},
+    OPTIONAL_STRING("alias"),
     {.name = "key-id", .type = REPLY_STRING},
     {.name = "arn", .type = REPLY_STRING},
 };
@@ -113,7 +113,8 @@ static void show_kms(struct reply *reply, const struct lab_report *report)
 	reply_array(reply, "keys");
 	for (size_t i = 0; i < report->n_kms_keys; i++) {
 		reply_object(reply, NULL);
-		reply_string(reply, "alias", report->kms_keys[i].alias);
+		if (report->kms_keys[i].alias)
+			reply_string(reply, "alias", report->kms_keys[i].alias);
 		reply_string(reply, "key-id", report->kms_keys[i].id);
 		reply_string(reply, "arn", report->kms_keys[i].arn);
 		reply_end(reply);
@@ -260,11 +261,11 @@ const struct command command_apply = {
 	"the answer says remade, and counts it as created. If a cluster exists but is missing from "
 	"the configuration of this client host, it is added there, which counts as changed.\n\n"
 	"The member kms declares KMS keys and key-stores, and the answer has their ids. A file "
-	"with kms needs no clusters. A KMS key is identified by its aliases and its region, which "
-	"is us-east-1 unless the key names another. Its description, tags, rotation and enabled "
-	"are changed in place, and aliases are added. key-spec, key-usage, key-store and the "
-	"material cannot be changed. Known material is imported from material-file, or as base64 "
-	"from material or material-env.\n\n"
+	"with kms needs no clusters. A KMS key is identified by its key-id or aliases and its "
+	"region, which is us-east-1 unless the key names another. Its description, tags, rotation "
+	"and enabled are changed in place, and aliases are added. key-spec, key-usage, key-store "
+	"and the material cannot be changed. Known material is imported from material-file, or as "
+	"base64 from material or material-env.\n\n"
 	"A key store has a name, a cluster of the file, and a password, with which the user "
 	"kmsuser is made. It is connected unless connected is false. KMS then changes the "
 	"password. A later run sets it again only if the key store has to be connected and KMS "

@@ -49,6 +49,7 @@ sources = files(
   'run/run.c',
   'run/scratch.c',
   'set/access.c',
+  'set/account-id.c',
   'set/journal.c',
   'set/lag.c',
   'set/password-cost.c',

@@ -31,7 +31,7 @@ void arn_format_iam(
 
 /*
  * Whether the ARN has this region and its partition. Earlier releases wrote the partition aws in
- * GovCloud, and such ARNs are accepted too.
+ * GovCloud, and to accept such ARNs is a leniency.
  */
 bool arn_is_in_region(const struct arn *arn, const char *region);
 

@@ -7,6 +7,7 @@
 
 struct bytes;
 struct error;
+struct estate;
 struct secret;
 
 #define KMS_USER "kmsuser"   /* the crypto user that a key store logs in as */
@@ -22,6 +23,14 @@ struct kms_import {
 };
 /* Steps through all kinds that take the material. import begins as zeros. False after the last. */
 bool api_kms_next_import(const struct key_spec *material, struct kms_import *import);
+
+/* Whether KMS could give a key this id. */
+bool api_kms_is_key_id(const char *text);
+/*
+ * In a bundle: CreateKey gives its key this id, until the next call. NULL: a random one again.
+ * ERR_LAB if a key of any region has the id.
+ */
+MUST_CHECK int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *err);
 
 /* A WrappingAlgorithm that takes the material of a key of this KeySpec. */
 const char *api_kms_wrapping(const char *spec);

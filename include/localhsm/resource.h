@@ -14,9 +14,11 @@
 
 struct error;
 
-/* The account that owns an estate's resources until the setting account-id names another one. */
+/* The account that owns an estate's resources unless another one is set. */
 #define ESTATE_ACCOUNT "111122223333"
 MUST_CHECK int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct error *err);
+/* ARNs that the estate has given out keep resolving. ERR_LAB unless it is 12 digits. */
+MUST_CHECK int estate_set_account(struct estate *estate, const char *account, struct error *err);
 
 #define RESOURCE_TAGS_MAX 50
 #define RESOURCE_POLICY_MAX 20000 /* characters */

@@ -58,6 +58,8 @@ static int call(struct estate *estate, const struct api_caller *caller,
 					   caller->region)
 				     : rc;
 	rc = input ? run(view, operation, input, answer, err) : (int)err->code;
+	if (rc != 0 && record.service->name_action)
+		record.service->name_action(operation->name, err);
 	record.answer = *answer;
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API)
 		trail_add(view, &record);

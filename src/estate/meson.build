@@ -1,6 +1,7 @@
 # The control plane, the journal and snapshots.
 
 sources = files(
+  'account.c',
   'clock.c',
   'complete.c',
   'estate.c',

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "localhsm/estate-sdk3.h"
-#include "localhsm/resource.h"
-#include "store/account.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -92,11 +90,6 @@ int estate_set(struct estate *estate, const char *name, const char *value, struc
 		return rc;
 	rc = store_setting_set(estate->store, name, value, err);
 	return estate_finish(estate, rc, err);
-}
-
-int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct error *err)
-{
-	return store_account(estate->store, account, err);
 }
 
 int estate_setting_flag(

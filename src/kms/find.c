@@ -25,9 +25,10 @@ static int check_account(
 		return rc;
 	arn_format_iam(region, own, API_USER_RESOURCE, user);
 	return error_raisef(err, ERR_API_ACCESS_DENIED,
-	    "User: %s is not authorized to perform: kms:* on this resource because the resource "
-	    "does not exist in this Region, no resource-based policies allow access, or a "
-	    "resource-based policy explicitly denies access",
+	    "User: %s is not authorized to perform: " KMS_ANY_ACTION
+	    " on this resource because the resource does not exist in this Region, no "
+	    "resource-based policies allow access, or a resource-based policy explicitly denies "
+	    "access",
 	    user);
 }
 
@@ -48,8 +49,7 @@ static int strip_arn(struct store *store, const char *region, const char **name,
 	return check_account(store, region, arn.account, err);
 }
 
-/* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
-static bool is_id(const char *name)
+bool kms_is_key_id(const char *name)
 {
 	static const size_t parts[] = {8, 4, 4, 4, 12};
 	const char *at = name;
@@ -101,7 +101,7 @@ static int find_named(struct store *store, const char *region, const char *name,
 				 "Key Aliases are not supported for this operation.");
 	if (at != name && strncmp(at, "key/", 4) == 0)
 		at += 4;
-	if (!is_id(at))
+	if (!kms_is_key_id(at))
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid keyId '%s'", name);
 	return find_id(store, region, at, key, err);
 }

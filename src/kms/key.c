@@ -224,6 +224,6 @@ bool kms_is_arn_of(const struct kms_key *key, const char *text)
 	struct arn arn;
 
 	return arn_parse(text, &arn) && strcmp(arn.service, "kms") == 0 &&
-	       arn_is_in_region(&arn, key->region) && strncmp(arn.resource, "key/", 4) == 0 &&
+	       strcmp(arn.region, key->region) == 0 && strncmp(arn.resource, "key/", 4) == 0 &&
 	       strcmp(arn.resource + 4, key->id) == 0;
 }

@@ -187,6 +187,11 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 
 /* find.c */
 
+/* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
+bool kms_is_key_id(const char *name);
+/* In the refusal of another account's ARN. The API replaces it with the operation. */
+#define KMS_ANY_ACTION "kms:*"
+
 enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
 /* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
 MUST_CHECK int kms_key_find(struct store *store, const char *region, const char *name,
@@ -239,7 +244,10 @@ MUST_CHECK int kms_check_origin(
 
 /* material.c */
 
-/* The id that this material has in this key: a keyed digest, which tells nobody what it is. */
+/*
+ * The id that this material has in this key: a digest of the key's id and the material, and so the
+ * same in each region and estate. Material that an earlier release has stored keeps its id.
+ */
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
 /*

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/ports.h"
 #include "store/rows/kms.h"
+#include "crypto/crypto.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,30 +22,56 @@ void kms_material_done(struct kms_material *material)
 	bytes_done(&material->sealed);
 }
 
-int kms_material_id(struct store *store, const struct kms_key *key, const struct secret *plain,
-    char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
+static int write_id(const unsigned char digest[CRYPTO_SHA256_LEN], char id[KMS_MATERIAL_ID_LEN + 1],
+    struct error *err)
 {
-	struct secret data = SECRET_INIT;
 	struct bytes hex = BYTES_INIT;
-	unsigned char mac[KMS_MATERIAL_ID_LEN / 2];
-	int rc = secret_set_text(&data, "kms material id ");
+	int rc = 0;
 
-	if (rc == 0)
-		rc = secret_append(&data, key->id, strlen(key->id));
-	if (rc == 0)
-		rc = secret_append(&data, plain->data, plain->len);
-	rc = rc == 0 ? store_mac(store, data.data, data.len, mac, err)
-		     : error_raise(err, ERR_MEMORY);
-	secret_done(&data);
-	if (rc != 0)
-		return rc;
-	bytes_append_hex(&hex, mac, sizeof(mac));
+	bytes_append_hex(&hex, digest, CRYPTO_SHA256_LEN);
 	if (!bytes_failed(&hex))
 		memcpy(id, hex.data, KMS_MATERIAL_ID_LEN + 1);
 	else
 		rc = error_raise(err, ERR_MEMORY);
 	bytes_done(&hex);
 	return rc;
+}
+
+/* Earlier releases made the id with a key of the estate. */
+static int find_old_id(struct store *store, const struct kms_key *key, const struct secret *data,
+    char id[KMS_MATERIAL_ID_LEN + 1], bool *found, struct error *err)
+{
+	unsigned char mac[CRYPTO_SHA256_LEN];
+	struct kms_row row;
+	int rc = store_mac(store, data->data, data->len, mac, err);
+
+	if (rc == 0)
+		rc = write_id(mac, id, err);
+	if (rc == 0)
+		rc = store_kms_get(store, KMS_MATERIAL, key->region, id, &row, found, err);
+	if (rc == 0 && *found)
+		kms_row_done(&row);
+	return rc;
+}
+
+int kms_material_id(struct store *store, const struct kms_key *key, const struct secret *plain,
+    char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
+{
+	struct secret data = SECRET_INIT;
+	unsigned char digest[CRYPTO_SHA256_LEN];
+	bool is_old = false;
+	int rc = 0;
+
+	if (secret_set_text(&data, "kms material id ") != 0 ||
+	    secret_append(&data, key->id, strlen(key->id)) != 0 ||
+	    secret_append(&data, plain->data, plain->len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0 && key->material[0] != '\0')
+		rc = find_old_id(store, key, &data, id, &is_old, err);
+	if (rc == 0 && !is_old)
+		rc = crypto_sha256(data.data, data.len, digest, err);
+	secret_done(&data);
+	return rc == 0 && !is_old ? write_id(digest, id, err) : rc;
 }
 
 /* New members go to the end. */

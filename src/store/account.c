@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SETTING "account-id"
 /* Account ids, each followed by a space. */
 #define FORMER_SETTING "former-account-ids"
 
 int store_account(struct store *store, char account[ACCOUNT_SIZE], struct error *err)
 {
 	char *text = NULL;
-	int rc = store_setting_get(store, STORE_ACCOUNT_SETTING, &text, err);
+	int rc = store_setting_get(store, SETTING, &text, err);
 
 	if (rc == 0)
 		(void)snprintf(account, ACCOUNT_SIZE, "%s", text ? text : ESTATE_ACCOUNT);
@@ -65,5 +66,5 @@ int store_account_set(struct store *store, const char *account, bool keeps_old, 
 		return rc;
 	if (keeps_old)
 		rc = add_former(store, old, err);
-	return rc == 0 ? store_setting_set(store, STORE_ACCOUNT_SETTING, account, err) : rc;
+	return rc == 0 ? store_setting_set(store, SETTING, account, err) : rc;
 }

@@ -7,8 +7,6 @@
 
 #include <stdbool.h>
 
-#define STORE_ACCOUNT_SETTING "account-id"
-
 /* Within a transaction this takes no statement of its own. */
 MUST_CHECK int store_account(struct store *store, char account[ACCOUNT_SIZE], struct error *err);
 /* Whether it is the estate's account, or was so when the estate gave out ARNs. */

@@ -106,6 +106,28 @@ class CryptoTest(EndpointTest):
                      "constraint: Member must have length less than or equal to 4096", self.kms.encrypt, KeyId=key,
                      Plaintext=bytes(4097))
 
+    def test_ciphertexts_have_the_form_of_published_ones(self):
+        key, _ = self.make()
+        # The last one follows from the rules of DER.
+        for size, length in (8, 160), (16, 168), (32, 184), (35, 187), (56, 212), (96, 252), (4096, 4258):
+            blob = self.kms.encrypt(KeyId=key, Plaintext=bytes(size))["CiphertextBlob"]
+            self.assertEqual(length, len(blob), size)
+            parsed = subprocess.run(["openssl", "asn1parse", "-inform", "DER"], input=blob[58:], check=True,
+                                    capture_output=True).stdout
+            self.assertIn(b"aes-256-gcm", parsed)
+
+    def test_ciphertexts_open_where_lengths_change_their_form(self):
+        key, _ = self.make()
+        for size in *range(33, 58), *range(99, 103), *range(157, 186), *range(227, 231):
+            blob = self.kms.encrypt(KeyId=key, Plaintext=bytes(size))["CiphertextBlob"]
+            self.assertEqual(bytes(size), self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
+
+    def test_every_byte_of_a_ciphertext_counts(self):
+        blob = self.kms.encrypt(KeyId=self.make()[0], Plaintext=b"t")["CiphertextBlob"]
+        for at in range(len(blob)):
+            self.refused("AccessDeniedException" if 5 <= at < 37 else "InvalidCiphertextException", "",
+                         self.kms.decrypt, CiphertextBlob=blob[:at] + bytes([blob[at] ^ 2]) + blob[at + 1:])
+
     def test_rsa_encryption(self):
         key, _ = self.make(KeySpec="RSA_2048", KeyUsage="ENCRYPT_DECRYPT")
         for name, size, most in (("RSAES_OAEP_SHA_1", 1, 214), ("RSAES_OAEP_SHA_256", 256, 190)):

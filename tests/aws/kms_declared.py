@@ -64,6 +64,45 @@ class KeysTest(DeclaredCase):
         self.assertFalse(self.kms.get_key_rotation_status(KeyId=made["arn"])["KeyRotationEnabled"])
         self.assertDecrypts("alias/b", self.encrypt("alias/a"))
 
+    def test_ciphertexts_open_in_each_estate_of_the_file(self):
+        material = base64.b64encode(bytes(range(32))).decode()
+        first, twin = (f"{digit * 8}-4f50-4172-8394-a5b6c7d8e9f0" for digit in "12")
+        document = keys({"key-id": first, "material": material},
+                        {"key-id": twin, "aliases": ["alias/twin"], "material": material})
+        self.assertEqual(self.apply(document), {first: "created", "alias/twin": "created"})
+        self.assertEqual([key["key-id"] for key in self.made["keys"]], [first, twin])
+        other = Estate(self.lab, self.id())
+        other.write("kms.json", json.dumps(document))
+        other.run("localhsm", "apply", "kms.json", check=True)
+        blob = base64.b64decode(other.run("localhsm", "kms", "encrypt", "--key-id", first, "--plaintext", "dGV4dA==",
+                                          "--query", "CiphertextBlob", "--output", "text", check=True).stdout)
+        self.assertDecrypts(first, blob)
+        self.refused("IncorrectKeyException", "", self.kms.decrypt, KeyId=twin, CiphertextBlob=blob)
+        renamed = self.encrypt(twin)[:37] + blob[37:]
+        self.refused("InvalidCiphertextException", None, self.kms.decrypt, CiphertextBlob=renamed)
+        self.assertNotIn(self.make()[0], (first, twin))
+
+    def test_a_multi_region_key_opens_in_any_region(self):
+        key = {"key-id": "mrk-" + "5a" * 16, "material": base64.b64encode(bytes(range(32))).decode()}
+        self.apply(keys(key, {"aliases": ["alias/everywhere"], "multi-region": True}))
+        self.assertTrue(self.kms.describe_key(KeyId="alias/everywhere")["KeyMetadata"]["MultiRegion"])
+        other = Estate(self.lab, self.id())
+        other.write("kms.json", json.dumps(keys({**key, "region": "eu-west-1"})))
+        other.run("localhsm", "apply", "kms.json", check=True)
+        opened = other.lab_command("kms", "decrypt", "--region", "eu-west-1", "--ciphertext-blob",
+                                   base64.b64encode(self.encrypt(key["key-id"])).decode())
+        self.assertEqual(base64.b64decode(opened.answer["Plaintext"]), b"text")
+        self.conflict(keys({"aliases": ["alias/everywhere"], "multi-region": False}), "keys[0].multi-region",
+                      "cannot be changed")
+
+    def test_declared_ids_that_conflict(self):
+        taken, free = (f"{digit * 8}-4f50-4172-8394-a5b6c7d8e9f0" for digit in "34")
+        self.apply(keys({"key-id": taken, "aliases": ["alias/taken"]}))
+        self.conflict(keys({"key-id": free, "aliases": ["alias/taken"]}), "keys[0].key-id", "cannot be changed")
+        self.conflict(keys({"key-id": free}, {"key-id": free}), "keys[1].key-id", "twice")
+        self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "begins with mrk-")
+        self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "exists in us-east-1")
+
     def test_known_material(self):
         self.estate.shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-521 -out ec.pem && "
                           "openssl pkcs8 -topk8 -nocrypt -in ec.pem -outform DER -out ec.der")

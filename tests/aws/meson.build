@@ -8,7 +8,7 @@ test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 600, priority: 5)
 
 # The endpoint, with boto3 and AWS CLI as its clients.
-foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal', 'recorded_secrets', 'kms_commands', 'kms_crypto', 'kms_declared', 'kms_key_store', 'kms_keys', 'kms_managed', 'kms_multi_region', 'run_clients']
+foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal', 'recorded_secrets', 'kms_commands', 'kms_crypto', 'kms_declared', 'kms_key_store', 'kms_keys', 'kms_managed', 'kms_multi_region', 'kms_policies', 'kms_regions', 'run_clients']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
 endforeach

@@ -98,11 +98,11 @@ static int read_key(
 		rc = read_origin(input, key, err);
 	if (rc == 0)
 		rc = kms_check_tags(input_value(input, "Tags"), err);
-	if (rc == 0 && input_text(input, "Policy"))
-		rc = kms_check_policy(input_text(input, "Policy"), err);
 	if (rc == 0)
 		rc = kms_key_make_id(
 		    estate_store(estate), key, input_flag(input, "MultiRegion"), err);
+	if (rc == 0)
+		rc = kms_take_declared_id(estate, key, err);
 	if (rc == 0)
 		rc = estate_account(estate, key->account, err);
 	if (rc != 0)
@@ -113,7 +113,7 @@ static int read_key(
 		if (!key->description)
 			return error_raise(err, ERR_MEMORY);
 	}
-	return 0;
+	return kms_check_policy(input, key, err);
 }
 
 static int put_key(struct store *store, const struct json *input, struct kms_key *key,

@@ -101,8 +101,6 @@ static int read_replica(
 	const char *description = input_text(input, "Description");
 	int rc = kms_check_tags(input_value(input, "Tags"), err);
 
-	if (rc == 0 && input_text(input, "Policy"))
-		rc = kms_check_policy(input_text(input, "Policy"), err);
 	(void)snprintf(replica->region, sizeof(replica->region), "%s", estate_chosen_region(other));
 	if (rc != 0 || !description)
 		return rc;
@@ -177,6 +175,8 @@ static int replicate_key(
 		rc = read_replica(call.estate, input, &replica, err);
 	if (rc == 0)
 		rc = kms_replicate(estate_store(estate), &primary, &replica, lasts, err);
+	if (rc == 0)
+		rc = kms_check_policy(input, &replica, err);
 	if (rc == 0)
 		rc = finish_replica(call.estate, input, &replica, answer, err);
 	if (rc == 0)

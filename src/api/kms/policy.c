@@ -1,14 +1,18 @@
-/* Key policies: they are kept as they were put, byte by byte, and nobody is held to them. */
+/* Key policies: they are checked when they are put and kept byte for byte, but not enforced. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
+#include "api/kms/policy-check.h"
+#include "base/leniency.h"
+#include "localhsm/api.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#define POLICY_QUOTA 32768 /* bytes */
 #define DEFAULT_POLICY                                                                             \
 	"{\n  \"Version\" : \"2012-10-17\",\n  \"Id\" : \"key-default-1\",\n  \"Statement\" : [ "  \
 	"{\n"                                                                                      \
@@ -34,16 +38,68 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
-int kms_check_policy(const char *policy, struct error *err)
+static int check_lockout(const struct json *policy, const struct kms_key *key, struct error *err)
 {
-	char reason[160] = "it is no object";
-	struct json *document = json_parse(policy, strlen(policy), reason, sizeof(reason));
-	bool is_object = document && json_type_of(document) == JSON_OBJECT;
+	char arn[KMS_ARN_SIZE];
+	struct policy_request request = {key->region, key->account, arn};
 
-	json_free(document);
-	return is_object ? 0
-			 : error_raisef(err, ERR_KMS_POLICY,
-			       "The policy is not a valid JSON document: %s", reason);
+	kms_arn(key, arn);
+	arn_format_iam(key->region, key->account, API_USER_RESOURCE, request.user_arn);
+	arn_format_iam(key->region, key->account, "root", request.root_arn);
+	if (policy_allows_change(policy, &request))
+		return 0;
+	return error_raisef(err, ERR_KMS_POLICY, "%s",
+	    "The new key policy will not allow you to update the key policy in the future.");
+}
+
+/* What the service checks, and earlier releases did not. */
+static int check_as_aws(const struct json *input, const struct json *policy,
+    const struct kms_key *key, struct error *err)
+{
+	int rc;
+
+	if (strlen(input_text(input, "Policy")) > POLICY_QUOTA)
+		return error_raisef(
+		    err, ERR_API_LIMIT, "The key policy is longer than %d bytes.", POLICY_QUOTA);
+	rc = policy_check_form(policy, key->region, err);
+	if (rc != 0 || input_flag(input, "BypassPolicyLockoutSafetyCheck"))
+		return rc;
+	return check_lockout(policy, key, err);
+}
+
+int kms_check_policy(const struct json *input, const struct kms_key *key, struct error *err)
+{
+	const char *text = input_text(input, "Policy");
+	char reason[160] = "it is no object";
+	struct json *policy;
+	int rc;
+
+	if (!text)
+		return 0;
+	policy = json_parse(text, strlen(text), reason, sizeof(reason));
+	if (!policy || json_type_of(policy) != JSON_OBJECT) {
+		json_free(policy);
+		return error_raisef(
+		    err, ERR_KMS_POLICY, "The policy is not a valid JSON document: %s", reason);
+	}
+	rc = check_as_aws(input, policy, key, err);
+	json_free(policy);
+	if (rc == 0)
+		return 0;
+	if (!leniency_allows(LENIENCY_KEY_POLICY))
+		return leniency_blame(LENIENCY_KEY_POLICY, err);
+	error_clear(err);
+	return 0;
+}
+
+void kms_name_action(const char *operation, struct error *err)
+{
+	const struct error given = *err;
+	const char *at = strstr(given.text, KMS_ANY_ACTION);
+
+	if (given.code == ERR_API_ACCESS_DENIED && at)
+		error_raisef(err, given.code, "%.*skms:%s%s", (int)(at - given.text), given.text,
+		    operation, at + strlen(KMS_ANY_ACTION));
 }
 
 static int check_name(const struct json *input, struct error *err)
@@ -107,11 +163,11 @@ static int put_policy(struct estate *estate, const struct json *input,
 	struct kms_key key;
 	int rc = check_name(input, err);
 
-	if (rc == 0)
-		rc = kms_check_policy(policy, err);
 	if (rc != 0)
 		return rc;
 	rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
+	if (rc == 0)
+		rc = kms_check_policy(input, &key, err);
 	if (rc == 0)
 		rc = kms_policy_put(estate_store(estate), &key, policy, err);
 	return kms_end(estate, rc, &key, err);

@@ -157,8 +157,19 @@ MUST_CHECK int kms_put_tags(
     struct store *store, const struct kms_key *key, const struct json *tags, struct error *err);
 extern const struct api_shape kms_tags;
 
-/* policy.c: MalformedPolicyDocumentException for what is no JSON */
-MUST_CHECK int kms_check_policy(const char *policy, struct error *err);
+/* key-id.c: replaces the id of a new key if api_kms_declare_key_id has named one */
+MUST_CHECK int kms_take_declared_id(struct estate *estate, struct kms_key *key, struct error *err);
+
+/* policy.c */
+
+/*
+ * Checks the input's Policy, if it has one, and heeds its BypassPolicyLockoutSafetyCheck. key is
+ * the one that gets the policy: only its region, account and id count.
+ */
+MUST_CHECK int kms_check_policy(
+    const struct json *input, const struct kms_key *key, struct error *err);
+/* Puts the operation into the text of an AccessDeniedException. */
+void kms_name_action(const char *operation, struct error *err);
 extern const struct api_shape kms_policy;
 /* The key's own policy, or the default one. The caller frees *policy. */
 MUST_CHECK int kms_read_policy(

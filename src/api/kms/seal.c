@@ -1,29 +1,43 @@
 /*
- * What symmetric keys encrypt. The blobs look like the service's, and only this estate opens them:
+ * What symmetric keys encrypt. A blob has the form and the length of the service's:
  *
  *	5   01 02 02 00 78
  *	32  the id of the material, and so of the key
  *	1   01
- *	12  the IV
- *	4   zeros
+ *	16  random, and the last four are not all zeros
  *	4   the length of the rest
- *	    what AES-256-GCM makes of the text, with its tag
+ *	    the envelope (envelope.c), with the IV, and as its content:
+ *	    11  random
+ *	        what AES-256-GCM makes of the text, with its tag
  *
- * All that stands before the IV is authenticated, and so is the encryption context.
+ * The first 38 bytes, the random ones and the encryption context are authenticated.
+ *
+ * Blobs of earlier releases still open. They have the IV and four zeros in place of the 16 bytes,
+ * and their rest is only what AES-256-GCM made.
  */
 #include "api/kms/private.h"
 
+#include "api/kms/envelope.h"
 #include "api/kms/key-store.h"
 #include "base/error.h"
+#include "base/ports.h"
 #include "crypto/crypto.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define HEAD_LEN 38
-#define REST_AT (HEAD_LEN + WRAP_IV_LEN + 8)
+#define OUTER_LEN 16 /* random bytes before the envelope */
+#define INNER_LEN 11 /* and in it */
+#define REST_AT (HEAD_LEN + OUTER_LEN + 4)
 #define TAG_BITS 128
 static const unsigned char start[] = {0x01, 0x02, 0x02, 0x00, 0x78};
+
+/* Points into a blob. */
+struct sealed {
+	const unsigned char *iv, *data;
+	size_t len;
+};
 
 static int by_name(const void *left, const void *right)
 {
@@ -70,13 +84,13 @@ static int seal_in_cluster(struct estate *estate, const struct kms_key *key,
 }
 
 static int unseal_in_cluster(struct estate *estate, const struct kms_key *key,
-    const struct bytes *aad, const struct secret *blob, struct secret *plain, struct error *err)
+    const struct bytes *aad, const struct sealed *parts, struct secret *plain, struct error *err)
 {
 	struct bytes sealed = BYTES_INIT, made = BYTES_INIT;
 	int rc;
 
-	bytes_append(&sealed, blob->data + HEAD_LEN, WRAP_IV_LEN);
-	bytes_append(&sealed, blob->data + REST_AT, blob->len - REST_AT);
+	bytes_append(&sealed, parts->iv, WRAP_IV_LEN);
+	bytes_append(&sealed, parts->data, parts->len);
 	rc = bytes_failed(&sealed)
 		 ? error_raise(err, ERR_MEMORY)
 		 : key_store_crypt(estate, key, false, aad, sealed.data, sealed.len, &made, err);
@@ -87,37 +101,57 @@ static int unseal_in_cluster(struct estate *estate, const struct kms_key *key,
 	return rc;
 }
 
+/* Appends all that is authenticated, except the context: the head, then the random bytes. */
+static int begin_blob(
+    struct estate *estate, const struct kms_key *key, struct bytes *aad, struct error *err)
+{
+	unsigned char filler[OUTER_LEN + INNER_LEN];
+	int rc = ports_random(store_ports(estate_store(estate)), filler, sizeof(filler), err);
+
+	if (rc != 0)
+		return rc;
+	filler[OUTER_LEN - 1] |= 1U;
+	bytes_append(aad, start, sizeof(start));
+	if (!bytes_from_hex(aad, key->material, strlen(key->material)))
+		return error_raise(err, ERR_INTERNAL, "a key has no material");
+	bytes_append_u8(aad, 1);
+	bytes_append(aad, filler, sizeof(filler));
+	return 0;
+}
+
+static int write_blob(const struct bytes *aad, const unsigned char iv[WRAP_IV_LEN],
+    const struct bytes *sealed, struct bytes *blob, struct error *err)
+{
+	size_t content_len = INNER_LEN + sealed->len;
+
+	bytes_append(blob, aad->data, HEAD_LEN + OUTER_LEN);
+	bytes_append_u32(blob, (uint32_t)envelope_len(content_len));
+	envelope_begin(blob, iv, content_len);
+	bytes_append(blob, aad->data + HEAD_LEN + OUTER_LEN, INNER_LEN);
+	bytes_append(blob, sealed->data, sealed->len);
+	return bytes_failed(blob) || bytes_failed(sealed) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
 int kms_seal(struct estate *estate, const struct kms_key *key, const struct secret *material,
     const struct json *context, const struct secret *plain, struct bytes *blob, struct error *err)
 {
-	struct bytes data = BYTES_INIT, sealed = BYTES_INIT;
+	struct bytes aad = BYTES_INIT, sealed = BYTES_INIT;
 	unsigned char iv[WRAP_IV_LEN];
-	int rc = 0;
+	int rc = begin_blob(estate, key, &aad, err);
 
-	bytes_append(&data, start, sizeof(start));
-	if (!bytes_from_hex(&data, key->material, strlen(key->material)))
-		rc = error_raise(err, ERR_INTERNAL, "a key has no material");
-	bytes_append_u8(&data, 1);
-	bytes_append(blob, data.data, data.len);
 	if (rc == 0)
-		rc = append_context(context, &data, err);
-	if (rc == 0 && bytes_failed(&data))
+		rc = append_context(context, &aad, err);
+	if (rc == 0 && bytes_failed(&aad))
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = key->key_store[0] == '\0'
 			 ? crypto_wrap_aes_gcm(
-			       material, TAG_BITS, data.data, data.len, plain, iv, &sealed, err)
-			 : seal_in_cluster(estate, key, &data, plain, iv, &sealed, err);
-	if (rc == 0) {
-		bytes_append(blob, iv, sizeof(iv));
-		bytes_append_u32(blob, 0);
-		bytes_append_u32(blob, (uint32_t)sealed.len);
-		bytes_append(blob, sealed.data, sealed.len);
-		if (bytes_failed(blob))
-			rc = error_raise(err, ERR_MEMORY);
-	}
+			       material, TAG_BITS, aad.data, aad.len, plain, iv, &sealed, err)
+			 : seal_in_cluster(estate, key, &aad, plain, iv, &sealed, err);
+	if (rc == 0)
+		rc = write_blob(&aad, iv, &sealed, blob, err);
 	bytes_done(&sealed);
-	bytes_done(&data);
+	bytes_done(&aad);
 	return rc;
 }
 
@@ -132,28 +166,48 @@ bool kms_is_blob(const struct secret *blob)
 
 	if (blob->len < REST_AT || memcmp(blob->data, start, sizeof(start)) != 0)
 		return false;
-	bytes_reader_init(&reader, blob->data + REST_AT - 8, 8);
-	return bytes_read_u32(&reader) == 0 && bytes_read_u32(&reader) == blob->len - REST_AT;
+	bytes_reader_init(&reader, blob->data + REST_AT - 4, 4);
+	return bytes_read_u32(&reader) == blob->len - REST_AT;
+}
+
+/* Appends to aad what begin_blob wrote, or what earlier releases authenticated. */
+static int read_blob(
+    const struct secret *blob, struct sealed *parts, struct bytes *aad, struct error *err)
+{
+	static const unsigned char zeros[OUTER_LEN - WRAP_IV_LEN];
+	const unsigned char *outer = blob->data + HEAD_LEN;
+	struct envelope envelope;
+
+	bytes_append(aad, blob->data, HEAD_LEN);
+	*parts = (struct sealed){outer, blob->data + REST_AT, blob->len - REST_AT};
+	if (memcmp(outer + WRAP_IV_LEN, zeros, sizeof(zeros)) == 0)
+		return 0;
+	if (!envelope_read(parts->data, parts->len, &envelope) || envelope.len < INNER_LEN)
+		return kms_refuse_ciphertext(err);
+	bytes_append(aad, outer, OUTER_LEN);
+	bytes_append(aad, envelope.content, INNER_LEN);
+	*parts =
+	    (struct sealed){envelope.iv, envelope.content + INNER_LEN, envelope.len - INNER_LEN};
+	return 0;
 }
 
 int kms_unseal(struct estate *estate, const struct kms_key *key, const struct secret *material,
     const struct json *context, const struct secret *blob, struct secret *plain, struct error *err)
 {
-	struct bytes data = BYTES_INIT;
-	unsigned char iv[WRAP_IV_LEN];
-	int rc;
+	struct bytes aad = BYTES_INIT;
+	struct sealed parts;
+	int rc = read_blob(blob, &parts, &aad, err);
 
-	memcpy(iv, blob->data + HEAD_LEN, sizeof(iv));
-	bytes_append(&data, blob->data, HEAD_LEN);
-	rc = append_context(context, &data, err);
-	if (rc == 0 && bytes_failed(&data))
+	if (rc == 0)
+		rc = append_context(context, &aad, err);
+	if (rc == 0 && bytes_failed(&aad))
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && key->key_store[0] != '\0')
-		rc = unseal_in_cluster(estate, key, &data, blob, plain, err);
+		rc = unseal_in_cluster(estate, key, &aad, &parts, plain, err);
 	else if (rc == 0)
-		rc = crypto_unwrap_aes_gcm(material, TAG_BITS, data.data, data.len, iv,
-		    blob->data + REST_AT, blob->len - REST_AT, plain, err);
-	bytes_done(&data);
+		rc = crypto_unwrap_aes_gcm(material, TAG_BITS, aad.data, aad.len, parts.iv,
+		    parts.data, parts.len, plain, err);
+	bytes_done(&aad);
 	return rc == ERR_UNWRAP_FAILED ? kms_refuse_ciphertext(err) : rc;
 }
 

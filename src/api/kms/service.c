@@ -99,4 +99,5 @@ const struct api_service api_kms = {
     .groups = groups,
     .n_groups = ARRAY_LENGTH(groups),
     .exception_name = exception_name,
+    .name_action = kms_name_action,
 };

@@ -1,4 +1,4 @@
-/* Makes a KMS key as a document declares it, or changes the one that has its aliases. */
+/* Makes a KMS key as a document declares it, or changes the one that has its id or aliases. */
 #include "lab/apply/kms.h"
 
 #include "base/bytes.h"
@@ -40,12 +40,12 @@ static struct lab_call about(
 
 /* Finding and creating */
 
-/* *answer is NULL if the alias does not exist. */
-static int describe(const struct key_work *work, const struct place *place,
-    const struct json *alias, struct json **answer, struct error *err)
+/* name: an alias or an id. *answer is NULL if there is no such key. */
+static int describe(const struct key_work *work, const struct place *place, const char *name,
+    struct json **answer, struct error *err)
 {
-	const struct lab_call call = {"DescribeKey", place,
-	    .texts = {{"KeyId", json_string(alias)}}, .tolerated = ERR_API_NOT_FOUND};
+	const struct lab_call call = {
+	    "DescribeKey", place, .texts = {{"KeyId", name}}, .tolerated = ERR_API_NOT_FOUND};
 
 	return lab_call_kms(work->estate, &call, answer, err);
 }
@@ -57,6 +57,7 @@ static int check_kind(const struct key_work *work, struct error *err)
 	const struct {
 		const char *member, *name, *wanted;
 	} fixed[] = {
+	    {"key-id", "KeyId", key->declared_id},
 	    {"key-spec", "KeySpec", key->spec},
 	    {"key-usage", "KeyUsage", key->usage},
 	    {key->material_member, "Origin", key->material_member ? "EXTERNAL" : NULL},
@@ -71,10 +72,16 @@ static int check_kind(const struct key_work *work, struct error *err)
 			    lab_answer_text(metadata, "KeyId"), fixed[i].name,
 			    lab_answer_text(metadata, fixed[i].name));
 	}
+	if (key->multi_region != FLAG_UNDECLARED &&
+	    json_bool(json_member(metadata, "MultiRegion")) != (key->multi_region == FLAG_TRUE))
+		return place_refuse_member(&key->place, "multi-region", err,
+		    "the key %s differs in this, which cannot be changed",
+		    lab_answer_text(metadata, "KeyId"));
 	if (has(work, "KeyState", "PendingDeletion"))
 		return place_refuse(&key->place, err,
-		    "the key %s is pending deletion. Cancel that, or delete its aliases",
-		    lab_answer_text(metadata, "KeyId"));
+		    "the key %s is pending deletion. Cancel that, or %s",
+		    lab_answer_text(metadata, "KeyId"),
+		    key->declared_id ? "declare another key-id" : "delete its aliases");
 	return 0;
 }
 
@@ -82,12 +89,20 @@ static int create(
     struct key_work *work, const char *origin, const char *store_id, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
-	const struct lab_call call = {"CreateKey", &key->place, "key-spec",
+	struct lab_call call = {"CreateKey", &key->place, "key-spec",
 	    {{"KeySpec", key->spec}, {"KeyUsage", key->usage}, {"Origin", origin},
 		{"CustomKeyStoreId", store_id}},
 	    .tolerated = work->is_rehearsal ? ERR_KMS_STORE_MISSING : 0};
+	int rc = api_kms_declare_key_id(work->estate, key->declared_id, err);
 
-	return lab_call_kms(work->estate, &call, &work->described, err);
+	if (rc != 0)
+		return place_blame(&key->place, "key-id", err);
+	if (key->multi_region == FLAG_TRUE) {
+		call.other_name = "MultiRegion";
+		call.other = json_new_bool(true);
+	}
+	rc = lab_call_kms(work->estate, &call, &work->described, err);
+	return api_kms_declare_key_id(work->estate, NULL, err) == 0 ? rc : ERR_MEMORY;
 }
 
 static int create_key(struct key_work *work, struct error *err)
@@ -114,9 +129,11 @@ static int find_or_create(struct key_work *work, struct error *err)
 	struct place place = {.within = &key->aliases_place};
 	int rc = 0;
 
+	if (key->declared_id)
+		rc = describe(work, &key->place, key->declared_id, &work->described, err);
 	for (const struct json *at = json_first(key->aliases); rc == 0 && at && !work->described;
 	     at = json_next(at), place.index++)
-		rc = describe(work, &place, at, &work->described, err);
+		rc = describe(work, &place, json_string(at), &work->described, err);
 	key->action = work->described ? LAB_UNCHANGED : LAB_CREATED;
 	if (rc == 0)
 		rc = work->described ? check_kind(work, err) : create_key(work, err);
@@ -142,7 +159,7 @@ static int provide_aliases(struct key_work *work, struct error *err)
 		    .texts = {{"AliasName", json_string(at)}, {"TargetKeyId", key->id}}};
 		struct json *found = NULL;
 
-		rc = describe(work, &place, at, &found, err);
+		rc = describe(work, &place, json_string(at), &found, err);
 		if (rc == 0 && !found)
 			rc = change(work, &call, err);
 		else if (rc == 0 && !lab_answer_is(metadata_of(found), "KeyId", key->id))

@@ -68,7 +68,7 @@ static int open_store(const struct work *work, struct declared_store *store, str
 
 static int provide_key(const struct work *work, struct declared_kms_key *key, struct error *err)
 {
-	const char *alias = json_string(json_first(key->aliases));
+	const char *alias = key->aliases ? json_string(json_first(key->aliases)) : NULL;
 	struct estate *estate = work->lab->estate;
 	struct lab_report *report = work->report;
 
@@ -82,8 +82,8 @@ static int provide_key(const struct work *work, struct declared_kms_key *key, st
 			return rc;
 	}
 	report->kms_keys[report->n_kms_keys++] = (struct lab_kms_key){alias, key->id, key->arn};
-	return work_report(
-	    work, key->store ? key->store->cluster : NULL, LAB_KMS_KEY, alias, key->action, err);
+	return work_report(work, key->store ? key->store->cluster : NULL, LAB_KMS_KEY,
+	    alias ? alias : key->id, key->action, err);
 }
 
 /* Disconnects the reported key stores that are declared so, also after the failure rc. */

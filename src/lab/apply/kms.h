@@ -29,8 +29,8 @@ enum declared_flag { FLAG_UNDECLARED, FLAG_FALSE, FLAG_TRUE };
 struct declared_kms_key {
 	struct place place, aliases_place;
 	const struct json *aliases, *tags;
-	const char *region, *spec, *usage, *description;
-	enum declared_flag enabled, rotation;
+	const char *declared_id, *region, *spec, *usage, *description;
+	enum declared_flag enabled, rotation, multi_region;
 	uint64_t rotation_days;
 	struct declared_store *store;
 	const char *material_member; /* "material-file" */

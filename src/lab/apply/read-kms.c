@@ -210,9 +210,9 @@ static int check_aliases(
 {
 	struct place place = {.within = &key->aliases_place};
 
-	if (json_count(key->aliases) == 0)
+	if (key->aliases ? json_count(key->aliases) == 0 : !key->declared_id)
 		return place_refuse(&key->aliases_place, err,
-		    "a key needs an alias, by which apply finds it again");
+		    "a key needs an alias or a key-id, by which apply finds it again");
 	for (const struct json *at = json_first(key->aliases); at;
 	     at = json_next(at), place.index++) {
 		const char *name = json_string(at);
@@ -221,9 +221,34 @@ static int check_aliases(
 		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
 			return place_refuse(
 			    &place, err, "it must be a string that begins with alias/");
+		/* DescribeKey would find an AWS managed key, or make one. */
+		if (strncmp(name, "alias/aws/", strlen("alias/aws/")) == 0)
+			return place_refuse(
+			    &place, err, "aliases that begin with alias/aws/ are reserved for AWS");
 		if (is_repeated(kms, key->region, at))
 			return place_refuse(&place, err, "the file has %s twice", name);
 	}
+	return 0;
+}
+
+/* The form of the id says whether it is a multi-Region key. */
+static int check_id(const struct declared_kms *kms, struct declared_kms_key *key, struct error *err)
+{
+	const char *id = key->declared_id;
+	enum declared_flag multi_region = strncmp(id, "mrk-", 4) == 0 ? FLAG_TRUE : FLAG_FALSE;
+
+	if (!api_kms_is_key_id(id))
+		return place_refuse_member(&key->place, "key-id", err,
+		    "it must be a UUID, or mrk- and 32 hexadecimal digits, in lower case");
+	if (key->multi_region != FLAG_UNDECLARED && key->multi_region != multi_region)
+		return place_refuse_member(&key->place, "key-id", err,
+		    "the id of a multi-Region key begins with mrk-, and no other does");
+	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
+		if (other->declared_id && strcmp(other->declared_id, id) == 0)
+			return place_refuse_member(
+			    &key->place, "key-id", err, "the file has %s twice", id);
+	}
+	key->multi_region = multi_region;
 	return 0;
 }
 
@@ -267,7 +292,9 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 {
 	const struct api_shape *period = shape_of("EnableKeyRotation", "RotationPeriodInDays");
 	const struct json_field fields[] = {
-	    {"aliases", JSON_ARRAY, JSON_REQUIRED, AT(aliases)},
+	    {"aliases", JSON_ARRAY, 0, AT(aliases)},
+	    {"key-id", JSON_STRING, 0, AT(declared_id)},
+	    {"multi-region", JSON_BOOL, 0, AT(multi_region), .take = take_flag},
 	    {"key-spec", JSON_STRING, 0, AT(spec),
 		.words = shape_of("CreateKey", "KeySpec")->words},
 	    {"key-usage", JSON_STRING, 0, AT(usage),
@@ -302,6 +329,8 @@ static int read_key(struct lab_plan *plan, const struct json *object, struct err
 	rc = read_members(object, key, err);
 	if (rc == 0)
 		rc = check_aliases(kms, key, err);
+	if (rc == 0 && key->declared_id)
+		rc = check_id(kms, key, err);
 	if (rc == 0)
 		rc = read_origin(plan, object, key, err);
 	return rc == 0 ? check_settings(key, err) : rc;

@@ -145,6 +145,9 @@ KMS_BOTH_REFUSE = (
     ("kms.keys.0.aliases.1", "orders", "kms.keys[0].aliases[1]"),
     ("kms.keys.0.aliases.1", "alias/orders", "kms.keys[0].aliases[1]"),
     ("kms.keys.0.tags.team", 1, "kms.keys[0].tags.team"),
+    *(("kms.keys.0.key-id", text, "kms.keys[0].key-id")
+      for text in (1, "", "alias/orders", "0B1C2D3E-4F50-4172-8394-A5B6C7D8E9F0", "mrk-0123")),
+    ("kms.keys.0.multi-region", "yes", "kms.keys[0].multi-region"),
     ("kms.keys.0.enabled", "no", "kms.keys[0].enabled"),
     ("kms.keys.0.rotation", False, "kms.keys[0].rotation-period-in-days"),
     ("kms.keys.3.key-store", "store", "kms.keys[3]"),

@@ -18,10 +18,11 @@ class GuardTest(SmallEstate):
         os.makedirs(self.estate.path("stubs"), exist_ok=True)
         os.chmod(self.estate.write(f"stubs/{name}", f'#!/bin/sh\necho "{name} $*" >>called\n{text}\n'), 0o700)
 
-    def disguise(self, account="444455556666"):
+    def disguise(self, account="444455556666", user="AIDAOTHER"):
         self.stub("cloudhsm-cli",
                   f'[ "$1" != --version ] || exec echo cloudhsm-cli 5.18.1\nexec {self.lab.bin}/cloudhsm-cli "$@"')
-        self.stub("aws", f'case $1 in --version) exec echo aws-cli/2.30.0 ;; sts) exec echo {account} ;; esac\n'
+        self.stub("aws", f'case $* in --version) exec echo aws-cli/2.30.0 ;; sts*UserId*) exec echo {user} ;;\n'
+                         f'sts*) exec echo {account} ;; esac\n'
                          'exec localhsm "$@"')
 
     def start(self, *options, **variables):
@@ -63,6 +64,8 @@ class GuardTest(SmallEstate):
         os.remove(self.estate.path("stubs", "aws"))
         self.assertStopped("it is localhsm", "--real", AWS_CONFIG_FILE=config, AWS_PROFILE="production")
         self.disguise("111122223333")
+        self.assertIn("the simulation has answered", self.start("--real").stderr)
+        self.disguise(user="AIDACKCEVSQ6C2EXAMPLE")
         self.assertIn("the simulation has answered", self.start("--real").stderr)
         self.assertEqual(self.keys(self.other), {})
 

@@ -28,6 +28,10 @@ TRIGGERS = {
     "QUORUM_TOKEN_WHILE_OFF": ("quorum", f"{TOKEN} quorum", "needs no quorum"),
     "ADMIN_TOKEN_WHILE_OFF": ("quorum", f"{TOKEN} user", "needs no quorum"),
     "USER_ABOVE_QUORUM": ("quorum", "set_quorum user 3; set_quorum quorum 2", "Invalid quorum value"),
+    "ARN_PARTITION": (
+        "hsm2m", "arn=$(localhsm kms create-key --region us-gov-west-1 --query KeyMetadata.Arn --output text); "
+        "localhsm kms describe-key --region us-gov-west-1 --key-id ${arn/aws-us-gov/aws}", "Invalid arn"),
+    "KEY_POLICY": ("hsm2m", "localhsm kms create-key --policy {}", "MalformedPolicyDocumentException"),
     "BORROWED_CONFIG": ("hsm2m", "by_hand; p11 --list-objects", "CKR_GENERAL_ERROR"),
     "COPIED_CONFIG": ("hsm2m", "by_hand; configure-pkcs11 --log-level info; p11 --list-objects", "CKR_GENERAL_ERROR"),
     "ADD_CLUSTER_AFTER_ADDRESS": (

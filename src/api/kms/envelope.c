@@ -1,0 +1,102 @@
+/* Writes and reads the one form of EncryptedData (RFC 5652) that blobs have. */
+#include "api/kms/envelope.h"
+
+#include <string.h>
+
+#define TAG_SEQUENCE 0x30
+#define TAG_EXPLICIT 0xa0
+#define TAG_CONTENT 0x80
+#define PREFIX_MAX 96
+
+static const unsigned char encrypted_data[] = {
+    0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07, 0x06};
+static const unsigned char version[] = {0x02, 0x01, 0x00};
+/* The content type data, and the algorithm aes256-GCM up to its IV. */
+static const unsigned char before_iv[] = {0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01,
+    0x07, 0x01, 0x30, 0x1e, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x01, 0x2e, 0x30,
+    0x11, 0x04, 0x0c};
+static const unsigned char tag_length[] = {0x02, 0x01, 0x10};
+
+/* What precedes the content. It is written backwards, so that each length is known in time. */
+struct prefix {
+	unsigned char buffer[PREFIX_MAX];
+	size_t len, content_len;
+	size_t iv_from_end;
+};
+
+static const unsigned char *start_of(const struct prefix *prefix)
+{
+	return prefix->buffer + PREFIX_MAX - prefix->len;
+}
+
+static void prepend(struct prefix *prefix, const unsigned char *data, size_t len)
+{
+	prefix->len += len;
+	memcpy(prefix->buffer + PREFIX_MAX - prefix->len, data, len);
+}
+
+/* Makes one element of all that follows. */
+static void enclose(struct prefix *prefix, unsigned char tag)
+{
+	size_t len = prefix->len + prefix->content_len;
+	unsigned char high = (unsigned char)(len >> 8), low = (unsigned char)len;
+
+	if (len > 0xff)
+		prepend(prefix, (const unsigned char[]){tag, 0x82, high, low}, 4);
+	else if (len > 0x7f)
+		prepend(prefix, (const unsigned char[]){tag, 0x81, low}, 3);
+	else
+		prepend(prefix, (const unsigned char[]){tag, low}, 2);
+}
+
+static void make_prefix(
+    struct prefix *prefix, const unsigned char iv[WRAP_IV_LEN], size_t content_len)
+{
+	*prefix = (struct prefix){.content_len = content_len};
+	enclose(prefix, TAG_CONTENT);
+	prepend(prefix, tag_length, sizeof(tag_length));
+	prepend(prefix, iv, WRAP_IV_LEN);
+	prefix->iv_from_end = prefix->len;
+	prepend(prefix, before_iv, sizeof(before_iv));
+	enclose(prefix, TAG_SEQUENCE);
+	prepend(prefix, version, sizeof(version));
+	enclose(prefix, TAG_SEQUENCE);
+	enclose(prefix, TAG_EXPLICIT);
+	prepend(prefix, encrypted_data, sizeof(encrypted_data));
+	enclose(prefix, TAG_SEQUENCE);
+}
+
+static const unsigned char any_iv[WRAP_IV_LEN];
+
+size_t envelope_len(size_t content_len)
+{
+	struct prefix prefix;
+
+	make_prefix(&prefix, any_iv, content_len);
+	return prefix.len + content_len;
+}
+
+void envelope_begin(struct bytes *out, const unsigned char iv[WRAP_IV_LEN], size_t content_len)
+{
+	struct prefix prefix;
+
+	make_prefix(&prefix, iv, content_len);
+	bytes_append(out, start_of(&prefix), prefix.len);
+}
+
+bool envelope_read(const unsigned char *data, size_t len, struct envelope *envelope)
+{
+	size_t content_len = len > PREFIX_MAX ? len - PREFIX_MAX : 0;
+	struct prefix prefix;
+
+	/* At most one length of the content gives an envelope of this length. */
+	while (envelope_len(content_len) < len)
+		content_len++;
+	make_prefix(&prefix, any_iv, content_len);
+	if (prefix.len + content_len != len)
+		return false;
+	*envelope = (struct envelope){
+	    data + prefix.len - prefix.iv_from_end, data + prefix.len, content_len};
+	make_prefix(&prefix, envelope->iv, content_len);
+	return memcmp(data, start_of(&prefix), prefix.len) == 0;
+}

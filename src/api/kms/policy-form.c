@@ -1,0 +1,178 @@
+/*
+ * The grammar of a key policy. As on the service, a statement without Action or Resource passes
+ * and has no effect. There is no IAM here, so every principal of the right form exists.
+ */
+#include "api/kms/policy-check.h"
+
+#include "base/error.h"
+#include "base/region.h"
+#include "json/json-object.h"
+
+#include <string.h>
+
+#define NO_PRINCIPAL "Policy contains a statement with no principal."
+#define BAD_PRINCIPAL "Policy contains a statement with one or more invalid principals."
+
+static int refuse(const char *text, struct error *err)
+{
+	return error_raisef(err, ERR_KMS_POLICY, "%s", text);
+}
+
+static int refuse_fault(void *context, const struct json_fault *fault)
+{
+	if (!fault->name)
+		return refuse("Policy contains a statement that is not an object.", context);
+	return error_raisef(context, ERR_KMS_POLICY, "Policy contains %s %s.",
+	    fault->kind == JSON_FAULT_MISSING   ? "no"
+	    : fault->kind == JSON_FAULT_UNKNOWN ? "the unknown element"
+						: "an invalid",
+	    fault->name);
+}
+
+/* Principals */
+
+static bool is_named(const char *resource, const char *kind)
+{
+	return strncmp(resource, kind, strlen(kind)) == 0 && resource[strlen(kind)] != '\0';
+}
+
+static bool is_identity(const char *text, const char *region)
+{
+	struct arn arn;
+
+	if (strcmp(text, "*") == 0 || account_is_valid(text))
+		return true;
+	if (!arn_parse(text, &arn) || strpbrk(text, "*?") || arn.region[0] != '\0' ||
+	    strcmp(arn.partition, region_partition(region)) != 0 || !account_is_valid(arn.account))
+		return false;
+	if (strcmp(arn.service, "sts") == 0)
+		return is_named(arn.resource, "assumed-role/") ||
+		       is_named(arn.resource, "federated-user/");
+	return strcmp(arn.service, "iam") == 0 &&
+	       (strcmp(arn.resource, "root") == 0 || is_named(arn.resource, "user/") ||
+		   is_named(arn.resource, "role/"));
+}
+
+static bool is_principal(const char *kind, const char *text, const char *region)
+{
+	if (!text || text[0] == '\0')
+		return false;
+	if (strcmp(kind, "AWS") == 0)
+		return is_identity(text, region);
+	if (strcmp(kind, "Service") == 0)
+		return strchr(text, '.') && !strpbrk(text, "*?:/ ");
+	return strcmp(kind, "Federated") == 0 || strcmp(kind, "CanonicalUser") == 0;
+}
+
+static int check_principals(const struct json *principals, const char *region, struct error *err)
+{
+	size_t count = 0;
+
+	if (!principals)
+		return refuse(NO_PRINCIPAL, err);
+	if (json_type_of(principals) != JSON_OBJECT)
+		return json_string(principals) && strcmp(json_string(principals), "*") == 0
+			   ? 0
+			   : refuse(BAD_PRINCIPAL, err);
+	for (const struct json *kind = json_first(principals); kind; kind = json_next(kind)) {
+		for (const struct json *at = policy_first(kind); at; at = policy_next(kind, at)) {
+			if (!is_principal(json_name(kind), json_string(at), region))
+				return refuse(BAD_PRINCIPAL, err);
+			count++;
+		}
+	}
+	return count > 0 ? 0 : refuse(NO_PRINCIPAL, err);
+}
+
+/* Statements */
+
+static bool take_texts(const struct json *list, void *place)
+{
+	for (const struct json *at = policy_first(list); at; at = policy_next(list, at)) {
+		if (!json_string(at))
+			return false;
+	}
+	*(const struct json **)place = list;
+	return true;
+}
+
+static bool are_values(const struct json *list)
+{
+	for (const struct json *at = policy_first(list); at; at = policy_next(list, at)) {
+		enum json_type type = json_type_of(at);
+
+		if (type != JSON_STRING && type != JSON_BOOL && type != JSON_NUMBER)
+			return false;
+	}
+	return true;
+}
+
+static bool take_conditions(const struct json *conditions, void *place)
+{
+	for (const struct json *test = json_first(conditions); test; test = json_next(test)) {
+		if (!policy_is_operator(json_name(test)) || json_type_of(test) != JSON_OBJECT)
+			return false;
+		for (const struct json *key = json_first(test); key; key = json_next(key)) {
+			if (!are_values(key))
+				return false;
+		}
+	}
+	*(const struct json **)place = conditions;
+	return true;
+}
+
+/* Each pair is an element and its negation. */
+struct statement {
+	const struct json *principal[2], *action[2], *resource[2], *conditions;
+};
+
+#define AT(member) offsetof(struct statement, member)
+static const char *const effects[] = {"Allow", "Deny", NULL};
+static const struct json_field statement_fields[] = {
+    {"Sid", JSON_STRING, 0, JSON_NOWHERE},
+    {"Effect", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE, .words = effects},
+    {"Principal", JSON_OBJECT, JSON_ANY_TYPE, AT(principal[0])},
+    {"NotPrincipal", JSON_OBJECT, JSON_ANY_TYPE, AT(principal[1])},
+    {"Action", JSON_ARRAY, JSON_ANY_TYPE, AT(action[0]), .take = take_texts},
+    {"NotAction", JSON_ARRAY, JSON_ANY_TYPE, AT(action[1]), .take = take_texts},
+    {"Resource", JSON_ARRAY, JSON_ANY_TYPE, AT(resource[0]), .take = take_texts},
+    {"NotResource", JSON_ARRAY, JSON_ANY_TYPE, AT(resource[1]), .take = take_texts},
+    {"Condition", JSON_OBJECT, 0, AT(conditions), .take = take_conditions},
+};
+#undef AT
+
+static int check_statement(const struct json *object, const char *region, struct error *err)
+{
+	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
+	struct statement it = {.conditions = NULL};
+	int rc = json_read_object(
+	    &reader, object, statement_fields, ARRAY_LENGTH(statement_fields), &it);
+
+	if (rc != 0)
+		return rc;
+	if ((it.principal[0] && it.principal[1]) || (it.action[0] && it.action[1]) ||
+	    (it.resource[0] && it.resource[1]))
+		return refuse("Policy contains a statement with an element and its negation.", err);
+	return check_principals(it.principal[0] ? it.principal[0] : it.principal[1], region, err);
+}
+
+static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};
+static const struct json_field policy_fields[] = {
+    {"Version", JSON_STRING, 0, JSON_NOWHERE, .words = versions},
+    {"Id", JSON_STRING, 0, JSON_NOWHERE},
+    {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0}, /* it alone is stored */
+};
+
+int policy_check_form(const struct json *policy, const char *region, struct error *err)
+{
+	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
+	const struct json *list = NULL;
+	int rc =
+	    json_read_object(&reader, policy, policy_fields, ARRAY_LENGTH(policy_fields), &list);
+
+	if (rc == 0 && !policy_first(list))
+		return refuse("Policy contains no Statement.", err);
+	for (const struct json *at = policy_first(list); rc == 0 && at; at = policy_next(list, at))
+		rc = check_statement(at, region, err);
+	return rc;
+}

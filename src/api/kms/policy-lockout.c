@@ -1,0 +1,66 @@
+/*
+ * The lock-out check: whether a key policy lets the caller put another one. The caller is an
+ * administrator, so what the policy allows the account is allowed to the caller.
+ */
+#include "api/kms/policy-check.h"
+
+#include <string.h>
+
+static bool any_matches(const struct json *patterns, const char *text, bool ignores_case)
+{
+	for (const struct json *at = policy_first(patterns); at; at = policy_next(patterns, at)) {
+		if (policy_matches(json_string(at), text, ignores_case))
+			return true;
+	}
+	return false;
+}
+
+static bool covers_principal(const struct json *statement, const struct policy_request *request)
+{
+	const struct json *named = json_member(statement, "Principal");
+	const struct json *principals = named ? named : json_member(statement, "NotPrincipal");
+	const struct json *list =
+	    json_string(principals) ? principals : json_member(principals, "AWS");
+	bool has_user = any_matches(list, request->user_arn, false);
+
+	/* To except an account does not except its users. */
+	if (!named)
+		return !has_user;
+	return has_user || any_matches(list, request->root_arn, false) ||
+	       any_matches(list, request->account, false);
+}
+
+/* A statement that has neither the element nor its negation covers nothing. */
+static bool covers(
+    const struct json *element, const struct json *negation, const char *text, bool ignores_case)
+{
+	return negation ? !any_matches(negation, text, ignores_case)
+			: any_matches(element, text, ignores_case);
+}
+
+static enum truth applies(const struct json *statement, const struct policy_request *request)
+{
+	if (!covers_principal(statement, request) ||
+	    !covers(json_member(statement, "Action"), json_member(statement, "NotAction"),
+		"kms:PutKeyPolicy", true) ||
+	    !covers(json_member(statement, "Resource"), json_member(statement, "NotResource"),
+		request->key_arn, false))
+		return TRUTH_NO;
+	return policy_conditions_hold(json_member(statement, "Condition"), request);
+}
+
+bool policy_allows_change(const struct json *policy, const struct policy_request *request)
+{
+	const struct json *list = json_member(policy, "Statement");
+	bool is_allowed = false;
+
+	for (const struct json *at = policy_first(list); at; at = policy_next(list, at)) {
+		enum truth truth = applies(at, request);
+
+		if (strcmp(json_string(json_member(at, "Effect")), "Allow") == 0)
+			is_allowed = is_allowed || truth != TRUTH_NO;
+		else if (truth == TRUTH_YES)
+			return false;
+	}
+	return is_allowed;
+}

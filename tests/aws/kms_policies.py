@@ -1,0 +1,141 @@
+#!/usr/bin/python3
+"""Key policies that AWS takes or refuses: all are taken by default, and strict mode agrees with AWS."""
+
+import json
+import unittest
+
+from endpoint_case import ARN, EndpointTest
+
+ACCOUNT = "111122223333"
+IAM = f"arn:aws:iam::{ACCOUNT}:"
+LOCKOUT = "The new key policy will not allow you to update the key policy in the future."
+NO_PRINCIPAL = "Policy contains a statement with no principal."
+BAD_PRINCIPAL = "Policy contains a statement with one or more invalid principals."
+
+
+def allow(**changes):
+    """The default statement; None removes an element."""
+    statement = {"Effect": "Allow", "Principal": {"AWS": IAM + "root"}, "Action": "kms:*", "Resource": "*", **changes}
+    return {name: value for name, value in statement.items() if value is not None}
+
+
+def deny(**changes):
+    return allow(**{"Effect": "Deny", "Principal": "*", **changes})
+
+
+def policy(*statements):
+    return {"Version": "2012-10-17", "Statement": list(statements)}
+
+
+GOOD = [
+    {"Statement": allow()},
+    {"Id": "key", **policy(allow(Sid="Enable IAM User Permissions"), allow(Sid=""))},
+    *(policy(allow(Principal=who)) for who in (
+        "*", {"AWS": "*"}, {"AWS": ACCOUNT}, {"AWS": [IAM + "role/path/app", IAM + "user/admin"]})),
+    *(policy(allow(Action=action)) for action in ("*", ["kms:Create*", "kms:Put*"], "KMS:putkeypolic?")),
+    policy(allow(Action=None, NotAction="kms:Decrypt", Resource=[ARN + "key/*"])),
+    policy(allow(), allow(Action=None), allow(Resource=None)),
+    policy(allow(), allow(Principal={"Service": ["logs.us-east-1.amazonaws.com"], "AWS": "444455556666"},
+                          Condition={"Bool": {"kms:GrantIsForAWSResource": True}})),
+    policy(allow(Principal="*", Condition={"StringEquals": {"kms:CallerAccount": ACCOUNT}})),
+    policy(allow(Condition={"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}})),
+    policy(allow(), deny(Action="kms:ScheduleKeyDeletion")),
+    policy(allow(), deny(Principal=None, NotPrincipal={"AWS": [IAM + "root", IAM + "user/admin"]})),
+    policy(allow(), deny(Condition={"Bool": {"aws:SecureTransport": "false"}})),
+    policy(allow(), deny(Condition={"ArnNotLike": {"aws:PrincipalArn": IAM + "user/*"}})),
+    policy(allow(), deny(Condition={"StringNotEquals": {"aws:PrincipalOrgID": "o-1"}})),
+    policy(allow(), deny(Condition={"ForAnyValue:StringNotEquals": {"kms:EncryptionContextKeys": "a"}})),
+]
+
+LOCKING = [
+    *(policy(allow(Principal=who)) for who in (
+        {"Service": "logs.amazonaws.com"}, {"AWS": "444455556666"}, {"AWS": IAM + "role/app"})),
+    policy(allow(Action=["kms:Get*", "kms:Decrypt"])),
+    policy(allow(Action=None, NotAction="kms:Put*")),
+    policy(allow(Action=None)),
+    policy(allow(Resource=None)),
+    policy(allow(Resource=ARN + "key/other")),
+    policy(allow(Condition={"StringEquals": {"kms:ViaService": "s3.us-east-1.amazonaws.com"}})),
+    policy(allow(Principal="*", Condition={"StringEquals": {"kms:CallerAccount": "444455556666"}})),
+    policy(allow(), deny()),
+    policy(deny(Principal={"AWS": ACCOUNT}, Action=None, NotAction="kms:Decrypt"), allow()),
+    policy(allow(), deny(Principal=None, NotPrincipal={"AWS": IAM + "role/app"})),
+    policy(allow(), deny(Condition={"StringNotLike": {"aws:PrincipalArn": IAM + "role/*"}})),
+    policy(allow(), deny(Condition={"Null": {"kms:ViaService": "true"}})),
+]
+
+MALFORMED = [
+    ({}, "no Statement"),
+    (policy(), "no Statement"),
+    (policy("text"), "not an object"),
+    ({**policy(allow()), "Version": "2020-01-01"}, "an invalid Version"),
+    (policy(allow(Effect=None)), "no Effect"),
+    (policy(allow(Effect="allow")), "an invalid Effect"),
+    (policy(allow(Actions="kms:*")), "the unknown element Actions"),
+    (policy(allow(Action=[1])), "an invalid Action"),
+    (policy(allow(NotAction="kms:Decrypt")), "its negation"),
+    (policy(allow(Condition={"StringIs": {"aws:username": "admin"}})), "an invalid Condition"),
+    *((policy(allow(), allow(Principal=who)), NO_PRINCIPAL) for who in (None, {}, {"AWS": []})),
+    *((policy(allow(), allow(Principal=who)), BAD_PRINCIPAL) for who in (
+        IAM + "root", {"User": "admin"}, {"Service": "*"}, *({"AWS": name} for name in (
+            "", 1, "admin", "1234", "arn:aws:iam:::root", IAM + "role/*", IAM + "group/all", IAM + "user/",
+            f"arn:aws-cn:iam::{ACCOUNT}:root")))),
+]
+
+
+class PolicyTest(EndpointTest):
+    def calls(self, strict):
+        """Each takes Policy and BypassPolicyLockoutSafetyCheck."""
+        self.estate.lab_command("set", "strict", strict)
+        key, _ = self.make()
+        return self.kms.create_key, lambda **more: self.kms.put_key_policy(KeyId=key, PolicyName="default", **more)
+
+    def test_by_default_all_are_taken(self):
+        _, put = self.calls("off")
+        for document in LOCKING + [document for document, _ in MALFORMED]:
+            with self.subTest(document):
+                put(Policy=json.dumps(document))
+
+    def test_good_ones(self):
+        for call in self.calls("on"):
+            for document in GOOD:
+                with self.subTest(document):
+                    call(Policy=json.dumps(document))
+
+    def test_lock_out(self):
+        for call in self.calls("on"):
+            for document in LOCKING:
+                with self.subTest(document):
+                    self.refused("MalformedPolicyDocumentException", LOCKOUT, call, Policy=json.dumps(document))
+            call(Policy=json.dumps(LOCKING[0]), BypassPolicyLockoutSafetyCheck=True)
+
+    def test_malformed_ones(self):
+        for call in self.calls("on"):
+            for document, text in MALFORMED:
+                with self.subTest(document):
+                    self.refused("MalformedPolicyDocumentException", text, call, Policy=json.dumps(document),
+                                 BypassPolicyLockoutSafetyCheck=True)
+
+    def test_replicas(self):
+        self.calls("on")
+        replica = {"KeyId": self.make(MultiRegion=True)[0], "ReplicaRegion": "eu-west-1"}
+        here, there = (json.dumps(policy(allow(Resource=ARN.replace("us-east-1", region) + "key/*")))
+                       for region in ("us-east-1", "eu-west-1"))
+        self.refused("MalformedPolicyDocumentException", LOCKOUT, self.kms.replicate_key, **replica, Policy=here)
+        self.assertEqual(there, self.kms.replicate_key(**replica, Policy=there)["ReplicaPolicy"])
+
+    def test_the_quota(self):
+        for call in self.calls("on"):
+            call(Policy=json.dumps(GOOD[0]).ljust(32768))
+            self.refused("LimitExceededException", "32768", call, Policy=json.dumps(GOOD[0]).ljust(32769))
+
+    def test_the_default_policy_can_be_put_again(self):
+        self.calls("on")
+        for region in "us-east-1", "us-gov-west-1", "cn-north-1":
+            kms = self.client("kms", region)
+            name = {"KeyId": kms.create_key()["KeyMetadata"]["Arn"], "PolicyName": "default"}
+            kms.put_key_policy(**name, Policy=kms.get_key_policy(**name)["Policy"])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
