@@ -52,7 +52,7 @@ static const struct shape_rule rules[] = {
 	"DELETED", "DEGRADED"),
     [SHAPE_BACKUP_STATE] = WORDS("CREATE_IN_PROGRESS", "READY", "DELETED",
 	"PENDING_DELETION"),
-    [SHAPE_BOOLEAN] = WORDS("true", "false"),
+    [SHAPE_BOOLEAN] = WORDS("true", "false", "True", "False"),
     /* Letters, blanks and digits of any script: all but ASCII's other marks. */
     [SHAPE_TAG_KEY] = {"^([\\p{L}\\p{Z}\\p{N}_.:/=+\\-@]*)$",
 	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 1, 128},

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define TAGS_A_PAGE 100
 #define TOKEN_HEAD "tag:"
@@ -23,7 +24,7 @@ int estate_check_tags(const struct tag *tags, size_t count, struct error *err)
 			rc = shape_check(SHAPE_TAG_VALUE, "tagList.member.value", tag->value, err);
 		if (rc != 0)
 			return rc;
-		if (strncmp(tag->key, "aws:", 4) == 0)
+		if (strncasecmp(tag->key, "aws:", 4) == 0)
 			return error_raisef(err, ERR_API_TAG,
 			    "Tag key '%s' is not allowed: keys that begin with aws: are reserved.",
 			    tag->key);

@@ -29,8 +29,10 @@ static bool is_wanted(const struct describe_backups_request *request, const stru
 		   row->source_backup, request->source_backup_ids, request->n_source_backup_ids) &&
 	       passes(row->cluster_id, request->cluster_ids, request->n_cluster_ids) &&
 	       passes(state, request->states, request->n_states) &&
-	       passes(row->never_expires ? "true" : "false", request->never_expires,
-		   request->n_never_expires);
+	       (passes(row->never_expires ? "true" : "false", request->never_expires,
+		    request->n_never_expires) ||
+		   passes(row->never_expires ? "True" : "False", request->never_expires,
+		       request->n_never_expires));
 }
 
 int estate_view_backup(struct estate *estate, const struct backup_row *row,
@@ -101,8 +103,8 @@ static int fill_page(struct estate *estate, const struct describe_backups_reques
 			    last->created, last->backup_id, &page->next_token, err);
 		rc = estate_view_backup(estate, row, &page->views[page->count], err);
 		if (rc == 0)
-			rc = store_tag_list(estate->store, row->backup_id, &page->views[page->count].tags,
-		    &page->views[page->count].n_tags, err);
+			rc = store_tag_list(estate->store, row->backup_id,
+			    &page->views[page->count].tags, &page->views[page->count].n_tags, err);
 		page->count += rc == 0;
 		last = row;
 	}
