@@ -84,10 +84,23 @@ class RefusalsTest(EndpointTest):
             for operation in "GetKeyPolicy", "DisableKey", "ListGrants", "ListResourceTags", "GetKeyRotationStatus":
                 self.refused("InvalidArnException", "Key Aliases are not supported for this operation.", self.call,
                              operation=operation, KeyId=name)
+            self.refused("ValidationException", "Aliases must refer to keys. Not aliases", self.kms.create_alias,
+                         AliasName="alias/two", TargetKeyId=name)
+
+    def test_the_limit_of_rotations_on_demand(self):
+        key, arn = self.make()
+        for _ in range(25):
+            self.call("RotateKeyOnDemand", KeyId=key)
+        self.refused("LimitExceededException", f"No more on-demand rotations can be performed for this key: {arn}",
+                     self.call, operation="RotateKeyOnDemand", KeyId=key)
 
     def test_a_public_key_that_is_none(self):
         self.refused("ValidationException", None, self.call, operation="DeriveSharedSecret", KeyId=self.ecdh,
                      KeyAgreementAlgorithm="ECDH", PublicKey=b"text")
+
+    def test_the_deprecated_member_lacks_the_newer_key_specs(self):
+        self.fails("ValidationException", "CreateKey", CustomerMasterKeySpec="ECC_NIST_EDWARDS25519",
+                   KeyUsage="SIGN_VERIFY")
 
     def test_reserved_tags_in_any_case(self):
         for name in "aws:a", "AWS:a", "aWs:":

@@ -5,6 +5,7 @@
 #include "localhsm/estate.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static const struct api_shape alias_name = {.type = JSON_STRING, .min = 1, .max = KMS_ALIAS_MAX};
 static const struct api_member alias_members[] = {
@@ -16,13 +17,17 @@ static const struct api_member delete_members[] = {{"AliasName", &alias_name, tr
 static int begin(
     struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
 {
+	const char *target = input_text(input, "TargetKeyId");
 	int rc = kms_alias_check_name(input_text(input, "AliasName"), err);
 
 	*key = (struct kms_key){.number = 0};
+	if (rc == 0 && strstr(target, KMS_ALIAS_START))
+		rc = error_raisef(
+		    err, ERR_API_INVALID_REQUEST, "%s", "Aliases must refer to keys. Not aliases");
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_FLUSH, err);
 	if (rc == 0)
-		rc = kms_find_key(estate, input_text(input, "TargetKeyId"), KMS_BY_ID, key, err);
+		rc = kms_find_key(estate, target, KMS_BY_ID, key, err);
 	return rc == 0 ? kms_check_state(key, KMS_CHANGE, err) : rc;
 }
 

@@ -15,12 +15,17 @@
 static const struct api_shape usage = {.type = JSON_STRING, .words = kms_usage_names};
 static const struct api_shape spec = {.type = JSON_STRING, .words = kms_spec_names};
 static const struct api_shape origin = {.type = JSON_STRING, .words = kms_origin_names};
+/* The deprecated member lacks the newer key specs. */
+static const struct api_shape old_spec = {.type = JSON_STRING,
+    .words = (const char *const[]){"RSA_2048", "RSA_3072", "RSA_4096", "ECC_NIST_P256",
+	"ECC_NIST_P384", "ECC_NIST_P521", "ECC_SECG_P256K1", "SYMMETRIC_DEFAULT", "HMAC_224",
+	"HMAC_256", "HMAC_384", "HMAC_512", "SM2", NULL}};
 
 static const struct api_member create_members[] = {
     {"Policy", &kms_policy, false},
     {"Description", &kms_description, false},
     {"KeyUsage", &usage, false},
-    {"CustomerMasterKeySpec", &spec, false},
+    {"CustomerMasterKeySpec", &old_spec, false},
     {"KeySpec", &spec, false},
     {"Origin", &origin, false},
     {"CustomKeyStoreId", &kms_store_id, false},

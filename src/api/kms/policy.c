@@ -176,12 +176,16 @@ static int put_policy(struct estate *estate, const struct json *input,
 static int list_policies(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
+	const char *marker = input_text(input, "Marker");
 	char *policy = NULL;
 	int rc = find(estate, input, &policy, err);
 
 	free(policy);
 	if (rc != 0)
 		return rc;
+	/* A key has one policy, so no answer has had a marker. */
+	if (marker)
+		return error_raisef(err, ERR_KMS_MARKER, "Invalid marker: %s", marker);
 	json_write_array(answer, "PolicyNames");
 	json_write_text(answer, NULL, "default");
 	json_write_end(answer);

@@ -95,6 +95,7 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 {
 	struct kms_material *materials = NULL;
 	size_t count = 0, on_demand = 0;
+	char arn[KMS_ARN_SIZE];
 	int rc = kms_material_list(store, key, &materials, &count, err);
 
 	if (rc != 0)
@@ -102,10 +103,13 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 	for (size_t i = 0; i < count; i++)
 		on_demand += materials[i].on_demand;
 	kms_materials_free(materials, count);
-	return on_demand < ON_DEMAND_MAX
-		   ? 0
-		   : error_raisef(err, ERR_API_LIMIT, "A key can be rotated on demand %d times.",
-			 ON_DEMAND_MAX);
+	if (on_demand < ON_DEMAND_MAX)
+		return 0;
+	kms_arn(key, arn);
+	return error_raisef(err, ERR_API_LIMIT,
+	    "The on-demand rotations limit has been reached for the given keyId. No more on-demand "
+	    "rotations can be performed for this key: %s",
+	    arn);
 }
 
 static int rotate_to_imported(struct store *store, struct kms_key *key, struct error *err)
