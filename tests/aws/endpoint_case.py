@@ -29,6 +29,7 @@ from lab import Lab
 
 REGION = "us-east-1"
 ARN = f"arn:aws:kms:{REGION}:111122223333:"
+TARGETS = {"kms": "TrentService", "cloudhsmv2": "BaldrApiService"}
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 0x1
 
 
@@ -81,16 +82,17 @@ class EndpointTest(unittest.TestCase):
                             aws_secret_access_key=secret or cls.secret or "test",
                             config=Config(retries={"max_attempts": 0}))
 
-    def call(self, operation, region=REGION, **members):
-        """Calls KMS with what is newer than Debian's boto3. Blobs of the answer stay base64."""
+    def call(self, operation, region=REGION, service="kms", **members):
+        """Calls a service with what is newer than Debian's boto3. Blobs of the answer stay base64."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
             connection.request("POST", "/", json.dumps(members, default=lambda blob: base64.b64encode(blob).decode()), {
-                "X-Amz-Target": f"TrentService.{operation}",
-                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{region}/kms/aws4_request, "
+                "X-Amz-Target": f"{TARGETS[service]}.{operation}",
+                "Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{region}/{service}/aws4_request, "
                                  "SignedHeaders=host, Signature=0"})
             answer = json.load(connection.getresponse())
         if "__type" in answer:
-            raise ClientError({"Error": {"Code": answer["__type"], "Message": answer.get("message", "")}}, operation)
+            message = answer.get("message", answer.get("Message", ""))
+            raise ClientError({"Error": {"Code": answer["__type"], "Message": message}}, operation)
         return answer
 
     def refused(self, name, text, function, /, **arguments):

@@ -12,7 +12,7 @@ foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_access'
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
 endforeach
-foreach name : ['kms_grants', 'kms_refusals']
+foreach name : ['api_members', 'kms_grants', 'kms_refusals']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: programs, env: aws_env, suite: 'aws', timeout: 300)
 endforeach
