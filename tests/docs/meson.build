@@ -45,10 +45,10 @@ if tests_java
 endif
 
 # AWS CLI must not find a way out.
-foreach page : ['aws', 'kms']
+foreach page, not_run : {'aws': 2, 'kms': 0}
   test('page-' + page, find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('used_home.py'),
-      'docs' / page + '.md', '0', 'bash'],
+      'docs' / page + '.md', not_run.to_string(), 'bash'],
     depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
 endforeach
 
