@@ -2,7 +2,8 @@
  * The server's threads. One of them, the leader, runs the connections and answers each request
  * itself: to pass a quick request to another thread would cost as much as to answer it. A second
  * one stands by. If the leader stays with one request for too long, the standby becomes the leader,
- * and the old one ends when it has finished that request.
+ * and the old one finishes that request with a lower priority. It then ends, because only root may
+ * raise a priority again.
  */
 #include "localhsm/server.h"
 
@@ -16,7 +17,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <time.h>
+#include <unistd.h>
 
 #define WORKERS 20
 /* So many may run the same operation, so that a flood of slow ones leaves workers for others. */
@@ -24,6 +27,8 @@
 /* The standby takes over after one or two of these. */
 #define TICK_NS 5000000L
 #define NS_PER_SECOND 1000000000L
+/* Enough for quick requests to preempt a slow one, which still gets on in a busy machine. */
+#define SLOW_NICENESS 5
 #define MMAP_THRESHOLD (2 * 1024 * 1024)
 
 /* A thread borrows a worker for one request. Its estate is opened at its first use, and stays. */
@@ -42,10 +47,11 @@ struct server {
 	struct worker workers[WORKERS];
 	struct job *waiting, *answered;
 	const struct job *leader_job; /* NULL: the leader is at the connections */
+	pid_t leader;
 	uint64_t jobs_begun;
 	unsigned threads;
 	pthread_t last_ended; /* the next thread that ends joins it */
-	bool has_ended, has_leader, has_standby, is_standby_asleep, is_stopping;
+	bool has_ended, has_standby, is_standby_asleep, is_stopping;
 };
 
 /* The static functions that take a server are called with its lock held. */
@@ -187,6 +193,13 @@ static void wait_a_tick(struct server *server)
 		continue;
 }
 
+/* In Linux each thread has its own. */
+static void lower_priority(pid_t thread)
+{
+	(void)setpriority(
+	    PRIO_PROCESS, (id_t)thread, getpriority(PRIO_PROCESS, (id_t)thread) + SLOW_NICENESS);
+}
+
 /* Returns when this thread has to lead, or to end. It sleeps while no requests come. */
 static void stand_by(struct server *server)
 {
@@ -196,8 +209,10 @@ static void stand_by(struct server *server)
 		wait_a_tick(server);
 		if (server->jobs_begun != begun)
 			continue;
-		if (server->leader_job)
+		if (server->leader_job) {
+			lower_priority(server->leader);
 			break;
+		}
 		server->is_standby_asleep = true;
 		while (server->is_standby_asleep && !server->is_stopping)
 			pthread_cond_wait(&server->standby_alarm, &server->lock);
@@ -213,9 +228,9 @@ static void *run_thread(void *context)
 	bool has_previous;
 
 	pthread_mutex_lock(&server->lock);
-	if (server->has_leader)
+	if (server->leader != 0)
 		stand_by(server);
-	server->has_leader = true;
+	server->leader = gettid();
 	lead(server);
 
 	previous = server->last_ended;
