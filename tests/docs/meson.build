@@ -45,10 +45,10 @@ if tests_java
 endif
 
 # AWS CLI must not find a way out.
-foreach page, not_run : {'aws': 2, 'kms': 0}
-  test('page-' + page, find_program('sh'),
+foreach page, not_run : {'docs/aws': 2, 'docs/kms': 0}
+  test('page-' + page.split('/')[-1], find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('used_home.py'),
-      'docs' / page + '.md', not_run.to_string(), 'bash'],
+      page + '.md', not_run.to_string(), 'bash'],
     depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
 endforeach
 
