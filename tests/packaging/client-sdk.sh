@@ -12,7 +12,7 @@ lab=$(mktemp -d)
 trap 'rm -rf "$lab"' EXIT
 root=$lab/root
 config=$root/opt/cloudhsm/etc/cloudhsm-cli.cfg
-template=$tree/debian/cloudhsm-cli.cfg
+template=$tree/packaging/cloudhsm-cli.cfg
 export PATH=$PATH:/usr/sbin:/sbin LC_ALL=C.UTF-8
 unset DPKG_ROOT DPKG_ADMINDIR
 
@@ -44,7 +44,7 @@ make_ours() {
 		install -m 0755 "$tree/debian/localhsm.$name" "$ours/DEBIAN/$name"
 	done
 	install -m 0644 "$tree/debian/localhsm.triggers" "$ours/DEBIAN/triggers"
-	install -m 0755 "$tree/debian/client-host" "$ours/usr/lib/localhsm/"
+	install -m 0755 "$tree/debian/client-host" "$tree/packaging/links.sh" "$ours/usr/lib/localhsm/"
 	install -m 0644 "$template" "$ours/usr/share/localhsm/"
 	for name in bin/{cloudhsm-cli,configure-cli,configure-pkcs11,localhsm} lib/libcloudhsm_{pkcs11,openssl_engine}.so \
 		lib/{,engines-3/,ossl-modules/}cloudhsm.so java/cloudhsm-jce-5.jar; do
