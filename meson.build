@@ -47,7 +47,7 @@ openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
-microhttpd = dependency('libmicrohttpd')
+microhttpd = dependency('libmicrohttpd', version: '>=0.9.73')
 libm = cc.find_library('m', required: false)
 threads = dependency('threads')
 
@@ -90,6 +90,7 @@ if get_option('record-errors')
     c_args: '-DRECORD_DIRECTORY="@0@"'.format(meson.project_build_root() / 'raised-errors'))
 endif
 
+subdir('packaging')
 subdir('src')
 subdir('cli')
 subdir('commands')
@@ -98,7 +99,8 @@ subdir('commands')
 programs = []
 foreach name : program_names
   programs += executable(name, mains[name], c_args: version + ['-DPROGRAM=' + name.underscorify()],
-    link_with: [tables[name], cli] + engine, install: true)
+    link_with: [tables[name], cli] + engine, dependencies: portable['crypto'], kwargs: portable['program'],
+    install: true)
 endforeach
 
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')

@@ -2,19 +2,42 @@
 # Compiles the Java library into a jar with the native library in it, and writes a Maven repository beside it.
 # Meson's own jar() can neither hold a built library nor be optional in Meson 0.61.
 #
-# usage: make-jar.sh JDK JAR DEPFILE NATIVE_LIBRARY SDK_VERSION VERSION JAVAC_ARGUMENT...
+# usage: make-jar.sh JDK JAR DEPFILE NATIVE_LIBRARY CJSON ARCHIVES SDK_VERSION VERSION JAVAC_ARGUMENT...
+#
+# ARCHIVES are the static libraries that are linked into NATIVE_LIBRARY, separated by colons.
 set -eu
 
-jdk=$1 jar=$2 depfile=$3 native=$4 sdk_version=$5 version=$6
-shift 6
+jdk=$1 jar=$2 depfile=$3 native=$4 cjson=$5 archives=$6 sdk_version=$7 version=$8
+shift 8
 sources=$(dirname -- "$0")/src
+tree=$(dirname -- "$0")/../..
 work=$jar.p
+# shellcheck source=packaging/bundle.sh
+. "$tree/packaging/bundle.sh"
+
+# add_native DIRECTORY LICENCES: the libraries, and what NativeLibrary.java has to know of them.
+add_native() {
+	cp "$native" "$1/libcloudhsm_jce.so"
+	beside=$(needed_libraries "$native" | grep '^libcjson\.') || beside=
+	[ -z "$beside" ] || cp -L "$cjson" "$1/$beside"
+	cat >"$1/needs.properties" <<END
+beside=$beside
+glibc=$(needed_glibc "$1"/lib*)
+libraries=$(needed_libraries "$1"/lib* | grep -vxF "$beside" | paste -sd ' ')
+END
+	mkdir -p "$2"
+	cp "$tree/LICENSE" "$2/"
+	echo "$archives:${beside:+$cjson}" | tr : '\n' | while read -r file; do
+		[ -z "$file" ] || add_licence "$2" "$file" ||
+			echo "Add that licence to the jar before you distribute it." >&2
+	done
+}
 
 rm -rf "$work"
 mkdir -p "$work/classes/native"
 # Joining strings without invokedynamic makes the first provider faster.
 find "$sources" -name '*.java' -exec "$jdk/bin/javac" -XDstringConcat=inline -d "$work/classes" "$@" {} +
-cp "$native" "$work/classes/native/"
+add_native "$work/classes/native" "$work/classes/META-INF/licenses/localhsm"
 cat >"$work/manifest" <<END
 Implementation-Title: localhsm
 Implementation-Version: $sdk_version

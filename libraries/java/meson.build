@@ -16,17 +16,33 @@ endif
 
 sdk_version = '5.18.1'
 java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : get_option('prefix')
-jce_native = shared_module('cloudhsm_jce',
+jni = static_library('jni',
   'native/argument.c', 'native/call.c', 'native/entry.c', 'native/find.c', 'native/make.c', 'native/scratch.c',
   'native/session.c', 'native/test-estate.c', 'native/use-key.c',
   c_args: see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
-  dependencies: dependency('threads'),
+  dependencies: threads)
+# Not by link_whole: the symbols of archives are hidden.
+jni_objects = jni.extract_all_objects(recursive: false)
+jce_native = shared_module('cloudhsm_jce',
+  objects: jni_objects,
+  dependencies: [portable['crypto'], portable['sqlite']],
   link_with: engine,
+  kwargs: portable['library'],
   install: true)
+
+# The copy in the jar. Debian has cJSON only as a shared library, so the jar has that beside it.
+jar_native = shared_module('cloudhsm_jce_in_jar',
+  objects: jni_objects,
+  link_args: '-Wl,--strip-debug',
+  dependencies: [static_crypto, static_sqlite],
+  link_with: engine)
+summary('The jar needs', has_archives ? 'only the C library' :
+  'the shared OpenSSL and SQLite, for want of libcrypto.a or libsqlite3.a: scripts/deps build installs them')
 
 build_class = configure_file(input: 'Build.java.in', output: 'Build.java', configuration: {
   'VERSION': meson.project_version(),
   'SDK_VERSION': sdk_version,
+  'ARCHITECTURE': settings.split('os.arch = ')[1].split('\n')[0],
   'LIBRARY_DIRECTORY': get_option('prefix') / get_option('libdir'),
 })
 # Debian's jars name others in their manifests that need not be installed.
@@ -34,7 +50,8 @@ javac_args = ['--release', '17', '-encoding', 'UTF-8', '-Xlint:all,-path'] + (ge
 jce = custom_target('cloudhsm-jce',
   output: ['cloudhsm-jce-@0@.jar'.format(sdk_version), 'maven'],
   depfile: 'cloudhsm-jce.d',
-  command: [find_program('sh'), files('make-jar.sh'), jdk, '@OUTPUT0@', '@DEPFILE@', jce_native, sdk_version,
-    meson.project_version(), javac_args, build_class],
+  command: [find_program('sh'), files('make-jar.sh'), jdk, '@OUTPUT0@', '@DEPFILE@', jar_native, cjson_file,
+    ':'.join(library_archives), sdk_version, meson.project_version(), javac_args, build_class],
+  depend_files: files('../../packaging/bundle.sh'),
   install: true,
   install_dir: [import('fs').parent(get_option('bindir')) / 'java', get_option('datadir') / 'localhsm'])

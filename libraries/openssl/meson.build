@@ -17,9 +17,9 @@ foreach kind, parts : openssl_kinds
   name = 'cloudhsm_openssl_' + kind
   # Servers unload and load it when they read their configuration: its login and its fork handlers stay.
   openssl_modules += {kind: shared_module(name, parts[1],
-    kwargs: layer,
+    kwargs: layer + portable['library'],
     link_args: '-Wl,-z,nodelete',
-    dependencies: [openssl, cc.find_library('dl', required: false), dependency('threads')],
+    dependencies: [openssl, cc.find_library('dl', required: false), dependency('threads'), portable['sqlite']],
     link_with: [openssl_shared] + engine,
     install: true)}
   openssl_libraries += openssl_modules[kind]

@@ -31,8 +31,9 @@ sources = files(
 )
 pkcs11_module = shared_module('cloudhsm_pkcs11', sources,
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true),
-    cc.find_library('dl', required: false), dependency('threads')],
+    cc.find_library('dl', required: false), dependency('threads'), portable['crypto'], portable['sqlite']],
   link_with: engine,
+  kwargs: portable['library'],
   install: true)
 
 # The headers that the Client SDK has. The standard's are thin ones over a copy of p11-kit's.

@@ -33,7 +33,7 @@ OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if
 
 
 def shell_scripts():
-    for folder in ("scripts", ".ci", "libraries", "tests"):
+    for folder in ("scripts", ".ci", "libraries", "packaging", "tests"):
         for path, _, names in os.walk(os.path.join(tree.ROOT, folder)):
             if path.startswith(FUZZ_SEEDS):
                 continue

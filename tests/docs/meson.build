@@ -18,7 +18,7 @@ foreach page, not_run : {
   'docs/runbook': 1,
   'docs/sdk3': 0,
   'docs/sessions': 0,
-  'docs/setup': 3,
+  'docs/setup': 6,
   'docs/tour': 0,
 }
   name = 'page-' + page.split('/')[-1].to_lower()

@@ -5,10 +5,12 @@ import filecmp
 import glob
 import os
 import re
+import shutil
 import subprocess
 import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from xml.etree import ElementTree
 
 from lab import ALICE, PASSWORD, Lab
@@ -224,6 +226,99 @@ class Tools(JavaTest):
         self.java("--class-path=" + CLASSES.replace(JAR, "fat"), "Life")
         symbols = self.estate.run("nm", "--dynamic", "--defined-only", "-j", "fat/native/libcloudhsm_jce.so").stdout
         self.assertEqual({"JNI_OnLoad", "Java_localhsm_internal_Native_run"}, set(symbols.split()))
+
+
+class Systems(JavaTest):
+    """What the jar needs, and what it says on a system that lacks it."""
+
+    def setUp(self):
+        self.start()
+        self.unpacked = Path(self.estate.path("jar"))
+        with zipfile.ZipFile(JAR) as jar:
+            jar.extractall(self.unpacked)
+        self.library = self.unpacked / "native/libcloudhsm_jce.so"
+        self.needs = dict(re.findall("(.*)=(.*)", (self.unpacked / "native/needs.properties").read_text()))
+        # The build's prefix may have an installed library.
+        installed = os.environ["LOCALHSM_TEST_LIBDIR"].encode()
+        self.patch(self.unpacked / "localhsm/internal/NativeLibrary.class", installed, b"/" * len(installed))
+
+    def patch(self, path, old, new):
+        data = path.read_bytes()
+        self.assertIn(old, data)
+        path.write_bytes(data.replace(old, new))
+
+    def refusal(self, *options, env={}):
+        done = self.java("--class-path=" + CLASSES.replace(JAR, "jar"), *options, "Life", env=env, check=False)
+        self.assertNotIn("ExceptionInInitializerError", done.stderr)
+        self.assertEqual([], os.listdir(self.temporary))
+        return re.search(r"InternalException: Failed to load cloudhsm_jce native library. Error: (.*)", done.stderr)[1]
+
+    def assert_names_needs(self, text):
+        self.assertRegex(text, rf"needs Linux on \w+ with glibc {self.needs['glibc']} or later\. .*docs/containers.md")
+
+    def test_it_needs_only_the_c_library(self):
+        files = map(str, self.library.parent.glob("lib*"))
+        listing = self.estate.run("readelf", "--wide", "--dynamic", "--version-info", *files).stdout
+        needed = {name for name in re.findall(r"NEEDED.*\[(.*)]", listing) if not re.match(r"lib[cm]\.so|ld-", name)}
+        self.assertEqual({self.needs["beside"]}, needed)
+        self.assertEqual("", self.needs["libraries"])
+        self.assertNotRegex(listing, "RPATH|RUNPATH")
+        newest = max(map(int, re.findall(r"GLIBC_2\.(\d+)", listing)))
+        self.assertEqual(f"2.{newest}", self.needs["glibc"])
+        # The libraries of Debian 12 allow it, so only our code could need more.
+        if os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36":
+            self.assertLessEqual(newest, 34)
+
+    def test_its_openssl_loads_no_module_of_the_system(self):
+        config = Path(self.estate.path("openssl.cnf"))
+        config.write_text("openssl_conf=init\n[init]\nproviders=all\n[all]\nother=other\n"
+                          "[other]\nmodule=/absent/other-provider.so\nactivate=1\n")
+        loaded = self.java("Life", env={**USER, "OPENSSL_CONF": str(config), "LD_DEBUG": "files"}).stderr
+        self.assertEqual({"libcloudhsm_jce"}, set(re.findall("libcloudhsm_jce|other-provider", loaded)))
+
+    def test_licences(self):
+        folder = self.unpacked / "META-INF/licenses/localhsm"
+        texts = dict(re.findall(r"^(lib\w+)\S*: licence in (\S+),", (folder / "NOTICE").read_text(), re.M))
+        for library, word in {"libcrypto": "OpenSSL", "libsqlite3": "public", "libcjson": "Dave Gamble"}.items():
+            self.assertIn(word, (folder / texts[library]).read_text())
+        self.assertIn("Apache License", (folder / "LICENSE").read_text())
+
+    def test_other_systems(self):
+        musl = shutil.copy(self.library.with_name(self.needs["beside"]), self.estate.path("ld-musl-x86_64.so.1"))
+        for options, env, cause in ((["-Dos.name=Windows 11"], {}, "This system is Windows 11 on "),
+                                    (["-Dos.arch=riscv32"], {}, "This system is Linux on riscv32. "),
+                                    ([], {"LD_PRELOAD": musl}, "This system has the C library musl")):
+            with self.subTest(cause):
+                text = self.refusal(*options, env=env)
+                self.assertIn(cause, text)
+                self.assert_names_needs(text)
+
+    def test_older_glibc(self):
+        self.patch(self.library, b"GLIBC_2.34\0", b"GLIBC_9.99\0")
+        text = self.refusal()
+        self.assertIn("The glibc of this system is too old", text)
+        self.assert_names_needs(text)
+
+    def test_missing_temporary_directory(self):
+        self.assertRegex(self.refusal("-Djava.io.tmpdir=absent"), r"into java.io.tmpdir \(absent\).*-Djava.io.tmpdir=")
+
+    def test_noexec_temporary_directory(self):
+        def without_exec(*words):
+            return self.estate.run("unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o noexec none "$0" && exec "$@"',
+                                   self.temporary, *words, env={**self.place, **USER}, check=False)
+
+        if without_exec("true").status != 0:
+            self.skipTest("no mount namespace can be made here")
+        done = without_exec(*self.words("--class-path=" + CLASSES.replace(JAR, "jar"), "Life"))
+        self.assertRegex(done.stderr, "probably mounted noexec. Start the JVM with -Djava.io.tmpdir=")
+
+        prefix = Path(self.estate.path("a prefix"))
+        files = {"java/jce.jar": JAR, "lib/libcloudhsm_jce.so": self.library, "bin/localhsm": os.devnull}
+        for name, source in files.items():
+            (prefix / name).parent.mkdir(parents=True)
+            shutil.copyfile(source, prefix / name)
+        done = without_exec(*self.words("--class-path=" + CLASSES.replace(JAR, f"{prefix}/java/jce.jar"), "Life"))
+        self.assertEqual("1\n", done.stdout, done.stderr)
 
 
 if __name__ == "__main__":

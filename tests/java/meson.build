@@ -24,9 +24,10 @@ java_programs = custom_target('java-programs', input: sources + files('../bench/
 java_env = base_env + {
   'LOCALHSM_TEST_JDK': jdk,
   'LOCALHSM_TEST_JAR': jce[0].full_path(),
+  'LOCALHSM_TEST_LIBDIR': get_option('prefix') / get_option('libdir'),
   'LOCALHSM_TEST_CLASSES': class_path + ':' + meson.current_build_dir(),
 }
-foreach name : ['Services', 'Estates', 'Tools']
+foreach name : ['Services', 'Estates', 'Tools', 'Systems']
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
     env: java_env, suite: 'applications', timeout: 240, priority: 5)
 endforeach

@@ -32,7 +32,8 @@ done
 tool id 'echo 0'
 tool meson 'echo 0.55.3'
 # shellcheck disable=SC2016
-tool pkg-config 'case $* in "--modversion libcrypto") echo 1.1.1n ;; "--modversion sqlite3") echo 3.9.0 ;; esac'
+tool pkg-config 'case $* in "--modversion libcrypto") echo 1.1.1n ;; "--modversion sqlite3") echo 3.9.0 ;;
+	"--modversion libmicrohttpd") echo 0.9.73 ;; esac'
 
 says 1 'too old: meson libssl-dev libsqlite3-dev'
 says 1 'libssl-dev is 1.1.1n, and has to be 3.0 or newer'

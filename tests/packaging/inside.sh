@@ -36,6 +36,7 @@ for program in /usr/lib/localhsm/bin/*; do
 	man --where "$program" >/dev/null || fail "no man page of $program"
 done
 command -v jq openssl >/dev/null
+[ -s /opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar ] || fail 'no jar'
 openssl list -providers -provider cloudhsm >/dev/null
 openssl engine cloudhsm >/dev/null
 ! dpkg-query --listfiles localhsm | grep '^/opt' || fail 'the package owns files under /opt'

@@ -1,5 +1,5 @@
-# The package, as far as it can be tried without a Debian of its own; tests/package does the rest.
+# The packages, as far as they can be tried without a system of their own; tests/package and tests/tarball do the rest.
 
-foreach name : ['client-sdk', 'deps']
+foreach name : ['client-sdk', 'deps', 'tarball']
   test('package-' + name, bash, args: tests / 'packaging' / name + '.sh', suite: 'package', timeout: 300)
 endforeach

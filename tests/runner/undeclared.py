@@ -11,7 +11,8 @@ import packages
 
 SKIPPED = 77
 # These run in a Debian of their own, set the PATH for the others, or test this check.
-EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py"}
+EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py",
+          "tests/tarball"}
 SYSTEM_DIRECTORY = r"(?:/usr(?:/local)?)?/s?bin"
 ABSOLUTE_PATH = re.compile(rf"(?:^|[\s=:(\[!`])[\"']?((?:{SYSTEM_DIRECTORY}|/usr/share/java)/[\w.+-]*\w)")
 # After $PATH such a directory does no harm: the traps come first.

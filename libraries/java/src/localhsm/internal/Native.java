@@ -8,10 +8,6 @@ import java.util.List;
 
 /** Calls the native library. Its file call.h describes requests and answers. */
 public final class Native {
-    static {
-        NativeLibrary.load();
-    }
-
     private Native() {}
 
     private static native byte[] run(byte[] request);
@@ -23,6 +19,7 @@ public final class Native {
 
     /** Runs an operation. A refusal is thrown as an unchecked exception whose cause is a {@link Refusal}. */
     public static Answer call(String operation, long session, Object... arguments) {
+        NativeLibrary.require();
         Buffer buffer = new Buffer();
         write(buffer, new Object[] {operation, session, arguments});
         byte[] request = buffer.take();

@@ -1,0 +1,107 @@
+#!/bin/sh
+# Completes an installed prefix of a build with -Dportable=true, and packs it as NAME.tar.gz in the current directory.
+#
+# usage: make-tarball.sh PREFIX NAME
+#        make-tarball.sh --check-system    fails if the libraries of this system are too new for the tarball
+set -eu
+
+tree=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
+# shellcheck source=packaging/bundle.sh
+. "$tree/packaging/bundle.sh"
+
+oldest_glibc=2.34
+
+fail() {
+	echo "$*" >&2
+	exit 1
+}
+
+# check_glibc FILE...
+check_glibc() {
+	too_new=
+	for file; do
+		needed=$(needed_glibc "$file")
+		if [ "$(printf '%s\n' "$needed" "$oldest_glibc" | sort -V | tail -n 1)" != "$oldest_glibc" ]; then
+			too_new="$too_new  ${file##*/} needs glibc $needed
+"
+		fi
+	done
+	[ -z "$too_new" ] || fail "The tarball must run with glibc $oldest_glibc, but on this system:
+${too_new}Build it on Debian 12, or in its container image."
+}
+
+# library_file MODULE NAME: the file in the directory that pkg-config names.
+library_file() {
+	echo "$(pkg-config --variable libdir "$1")/$2"
+}
+
+check_system() {
+	check_glibc "$(library_file libcrypto libcrypto.so)" "$(library_file sqlite3 libsqlite3.so)" \
+		"$(library_file libcjson libcjson.so)" "$(library_file libedit libedit.so)" \
+		"$(library_file libmicrohttpd libmicrohttpd.so)"
+}
+
+# loaded_libraries PROGRAM...: the paths of all that the programs load, except the C library.
+loaded_libraries() {
+	LC_ALL=C ldd "$@" | sed -n 's/^\t\([^ ]* => .*\)/\1/p' | without_c_library | sed 's/.* => //; s/ (0x.*//' | sort -u
+}
+
+add_private_libraries() {
+	loaded_libraries "$prefix"/bin/* | while read -r library; do
+		cp -L -- "$library" "$prefix/lib/private/"
+		add_licence "$licences" "$library"
+	done
+}
+
+# The jar has the same static libraries as the programs, and knows which.
+add_licences_of_jar() {
+	jar_licences=META-INF/licenses/localhsm
+	(cd "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licences")
+	cp -- "$scratch/$jar_licences"/* "$licences/"
+	# cJSON is named again with the private libraries.
+	sed -i '/^libcjson/d' "$licences/NOTICE"
+}
+
+# check_needs PATTERN FILE...: the files name no shared library except those that match.
+check_needs() {
+	allowed=$1
+	shift
+	for file; do
+		extra=$(needed_libraries "$file" | grep -Ev "$allowed" | paste -sd ' ')
+		[ -z "$extra" ] || fail "${file##*/} needs $extra, which it must not load. Was it built with -Dportable=true?"
+	done
+}
+
+# In another process, a shared OpenSSL or SQLite of ours would be mixed with that of the process.
+check_contents() {
+	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
+	check_needs '^lib(cjson|edit|microhttpd|sqlite3)\.' "$prefix"/bin/*
+	for library in "$prefix"/lib/lib*.so "$scratch"/native/lib*; do
+		case ${library##*/} in
+		libcloudhsm_openssl_*) check_needs '^lib(cjson|crypto)\.' "$library" ;;
+		*) check_needs '^libcjson\.' "$library" ;;
+		esac
+	done
+}
+
+make_tarball() {
+	prefix=$(realpath -- "$1")
+	licences=$prefix/licenses
+	scratch=$(mktemp -d)
+	trap 'rm -rf "$scratch"' EXIT
+	mkdir "$prefix/lib/private" "$licences"
+	add_licences_of_jar
+	add_private_libraries
+	check_contents
+	cp "$tree/packaging/link-opt" "$prefix/"
+	cp "$tree/packaging/links.sh" "$tree/packaging/cloudhsm-cli.cfg" "$prefix/share/localhsm/"
+	tar -C "$prefix" --sort=name --owner=0 --group=0 --numeric-owner --mode=u+w,a+rX,go-w \
+		--transform="s|^\\.|$2|S" -czf "$scratch/archive" .
+	mv -- "$scratch/archive" "$2.tar.gz"
+}
+
+case $#${1-} in
+1--check-system) check_system ;;
+2*) make_tarball "$@" ;;
+*) fail 'usage: make-tarball.sh PREFIX NAME | --check-system' ;;
+esac

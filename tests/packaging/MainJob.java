@@ -1,0 +1,58 @@
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.Provider;
+import java.security.Security;
+import java.security.Signature;
+import java.util.Arrays;
+import javax.crypto.Cipher;
+import javax.crypto.spec.IvParameterSpec;
+
+/** For tests/tarball. Without an argument it uses only the jar. With one, it also uses that PKCS #11 library. */
+class MainJob {
+    private static final byte[] MESSAGE = "sixteen bytes...".getBytes();
+
+    public static void main(String[] arguments) throws Exception {
+        Provider provider = new CloudHsmProvider();
+        sign(provider, "EC", 256, "SHA256withECDSA");
+        sign(provider, "RSA", 2048, "SHA256withRSA");
+        if (arguments.length > 0) {
+            compare(provider, Security.getProvider("SunPKCS11").configure(
+                    "--name=hsm\nlibrary=\"" + arguments[0] + "\"\nslotListIndex=0"));
+        }
+    }
+
+    /** The JDK verifies what the HSM signs. */
+    private static void sign(Provider provider, String type, int size, String algorithm) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(type, provider);
+        generator.initialize(size);
+        KeyPair pair = generator.generateKeyPair();
+        Signature signer = Signature.getInstance(algorithm, provider);
+        signer.initSign(pair.getPrivate());
+        signer.update(MESSAGE);
+        Signature verifier = Signature.getInstance(algorithm);
+        verifier.initVerify(pair.getPublic());
+        verifier.update(MESSAGE);
+        if (!verifier.verify(signer.sign())) {
+            throw new AssertionError("The signature is wrong: " + algorithm);
+        }
+    }
+
+    /** Both libraries find the key "data" of the estate, in one process. */
+    private static void compare(Provider jce, Provider pkcs11) throws Exception {
+        KeyStore own = KeyStore.getInstance("CloudHSM", jce);
+        own.load(null, null);
+        KeyStore token = KeyStore.getInstance("PKCS11", pkcs11);
+        token.load(null, (System.getenv("HSM_USER") + ":" + System.getenv("HSM_PASSWORD")).toCharArray());
+        if (!Arrays.equals(encrypt(own), encrypt(token))) {
+            throw new AssertionError("The ciphertexts differ");
+        }
+    }
+
+    private static byte[] encrypt(KeyStore store) throws Exception {
+        Cipher cipher = Cipher.getInstance("AES/CBC/NoPadding", store.getProvider());
+        cipher.init(Cipher.ENCRYPT_MODE, store.getKey("data", null), new IvParameterSpec(MESSAGE));
+        return cipher.doFinal(MESSAGE);
+    }
+}
