@@ -44,7 +44,7 @@ static const struct api_help create_cluster_help = {
 	"in the zones of its subnets. Each region of an estate has a VPC with three "
 	"subnets, the same in every estate; status --region shows them. Those of "
 	"us-east-1 are subnet-0000000000000001a in us-east-1a, subnet-0000000000000001b "
-	"in us-east-1b and subnet-0000000000000001c in us-east-1c. Any other id of 8 or 17 "
+	"in us-east-1b and subnet-0000000000000001c in us-east-1c. Any other id of 8 to 17 "
 	"hexadecimal digits becomes a subnet, in the first zone that the cluster's other subnets "
 	"leave free, and stays in that zone.\n\n"
 	"Add an HSM to a new cluster, then initialize and activate it. A cluster created from a "

@@ -11,8 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHORT_ID_LENGTH (sizeof("subnet-12345678") - 1)
-#define LONG_ID_LENGTH (sizeof("subnet-12345678901234567") - 1)
 #define ZONES_MAX 6
 #define PREFIX_BITS 24
 
@@ -116,14 +114,10 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 	const struct subnet_row *row = find(placing->rows, placing->n_rows, id);
 	const char *place = row ? row->zone : standard_region(id);
 
-	if (row ? estate_is_zone_of(row->zone, placing->estate->region)
-		: !place && (strlen(id) == SHORT_ID_LENGTH || strlen(id) == LONG_ID_LENGTH))
+	if (row ? estate_is_zone_of(row->zone, placing->estate->region) : !place)
 		return 0;
 	error_raisef(err, ERR_API_INVALID_REQUEST, "The subnet ID '%s' does not exist.", id);
-	if (place)
-		error_advise(err, "That subnet is in %s. Use another id in this region.", place);
-	else
-		error_advise(err, "The id of a subnet has 8 or 17 hexadecimal digits.");
+	error_advise(err, "That subnet is in %s. Use another id in this region.", place);
 	return ERR_API_INVALID_REQUEST;
 }
 

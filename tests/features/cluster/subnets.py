@@ -46,12 +46,14 @@ class SubnetTest(LabTest):
         self.assertInvalid(self.create(STANDARD_A, NEW[1]), "are both in us-east-1a")
         self.assertInvalid(self.create(NEW[0], NEW[0]), "given twice")
 
+    def test_each_length_of_the_api_model(self):
+        self.assertEqual(self.zones("subnet-0123456789"), {"a": "subnet-0123456789"})
+
     def test_ids_that_are_no_subnets_here(self):
         self.zones(NEW[0])
         self.assertInvalid(self.create(NEW[0], "--region", "eu-west-1"), "does not exist")
         # The standard subnet of a region that nobody has used yet.
         self.assertInvalid(self.create("subnet-0000000000000031a"), "does not exist")
-        self.assertInvalid(self.create("subnet-0123456789"), "does not exist")
         self.assertInvalid(self.create("subnet-private1"), "subnetIds")
 
     def test_hsms_and_backups(self):

@@ -98,8 +98,8 @@ END_TEST
 
 START_TEST(members_of_the_request_are_checked)
 {
-	static const char *const bad_subnet[] = {"subnet-xyz"}, *const unknown[] = {
-								    "subnet-0123456789ab"};
+	static const char *const bad_subnet[] = {"subnet-xyz"};
+	static const char *const unknown[] = {"subnet-0000000000000031a"}; /* of another region */
 	static const char *const twice[] = {SUBNET_A, SUBNET_A};
 	const struct tag reserved = {"aws:x", "y"}, marked = {"a{b}", ""};
 	struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
