@@ -124,6 +124,14 @@ class PolicyTest(EndpointTest):
         self.refused("MalformedPolicyDocumentException", LOCKOUT, self.kms.replicate_key, **replica, Policy=here)
         self.assertEqual(there, self.kms.replicate_key(**replica, Policy=there)["ReplicaPolicy"])
 
+    def test_characters(self):
+        last, beyond = (json.dumps({"Id": text, **policy(allow())}, ensure_ascii=False) for text in "\u00ff\u0100")
+        for call in self.calls("on"):
+            call(Policy=last)
+            self.refused("ValidationException", "'policy'", call, Policy=beyond)
+        for call in self.calls("off"):
+            call(Policy=beyond)
+
     def test_the_quota(self):
         for call in self.calls("on"):
             call(Policy=json.dumps(GOOD[0]).ljust(32768))

@@ -52,13 +52,27 @@ static int check_lockout(const struct json *policy, const struct kms_key *key, s
 	    "The new key policy will not allow you to update the key policy in the future.");
 }
 
+/* In UTF-8, each character after U+00FF begins with a byte after 0xc3. */
+static bool is_latin1(const char *text)
+{
+	while (*text != '\0' && (unsigned char)*text <= 0xc3)
+		text++;
+	return *text == '\0';
+}
+
 /* What the service checks, and earlier releases did not. */
 static int check_as_aws(const struct json *input, const struct json *policy,
     const struct kms_key *key, struct error *err)
 {
+	const char *text = input_text(input, "Policy");
 	int rc;
 
-	if (strlen(input_text(input, "Policy")) > POLICY_QUOTA)
+	if (!is_latin1(text))
+		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+		    "1 validation error detected: Value at 'policy' failed to satisfy constraint: "
+		    "Member must satisfy regular expression pattern: "
+		    "[\\u0009\\u000A\\u000D\\u0020-\\u00FF]+");
+	if (strlen(text) > POLICY_QUOTA)
 		return error_raisef(
 		    err, ERR_API_LIMIT, "The key policy is longer than %d bytes.", POLICY_QUOTA);
 	rc = policy_check_form(policy, key->region, err);
