@@ -95,6 +95,28 @@ class KeysTest(DeclaredCase):
         self.conflict(keys({"aliases": ["alias/everywhere"], "multi-region": False}), "keys[0].multi-region",
                       "cannot be changed")
 
+    def test_a_primary_key_and_its_replica(self):
+        key = "mrk-" + "6b" * 16
+        primary = {"key-id": key, "aliases": ["alias/both"], "material": base64.b64encode(bytes(32)).decode()}
+        replica = {**primary, "region": "eu-west-1"}
+        self.conflict(keys(primary, replica), "keys[1].key-id", "replicate-key")
+        self.apply(keys(primary))
+        self.conflict(keys(primary, replica), "keys[1].key-id", "replicate-key")
+        self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
+        self.apply(keys(primary, replica))
+        opened = self.client("kms", "eu-west-1").decrypt(KeyId="alias/both", CiphertextBlob=self.encrypt(key))
+        self.assertEqual(opened["Plaintext"], b"text")
+        self.conflict(keys({"aliases": ["alias/both"]}, {"key-id": key}), "keys[1]", "the same key as keys[0]")
+        self.kms.schedule_key_deletion(KeyId=key)
+        self.conflict(keys({"key-id": key}), "keys[0]", "pending deletion")
+
+    def test_a_key_in_transition(self):
+        key, _ = self.make(MultiRegion=True)
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
+        self.conflict(keys({"key-id": key, "region": "eu-west-1", "enabled": False}), "keys[0]", "Creating")
+
     def test_declared_ids_that_conflict(self):
         taken, free = (f"{digit * 8}-4f50-4172-8394-a5b6c7d8e9f0" for digit in "34")
         self.apply(keys({"key-id": taken, "aliases": ["alias/taken"]}))
@@ -122,6 +144,23 @@ class KeysTest(DeclaredCase):
         self.conflict(keys({"aliases": ["alias/aes"], "material": base64.b64encode(b"x" * 32).decode()}),
                       "keys[0].material", "IncorrectKeyMaterialException")
         self.assertDecrypts("alias/aes", blob)
+
+    def test_a_rotated_key_needs_all_its_material(self):
+        document = keys({"aliases": ["alias/rotated"], "material": base64.b64encode(bytes(32)).decode()})
+        self.apply(document)
+        key = self.made["keys"][0]["key-id"]
+        given = self.kms.get_parameters_for_import(
+            KeyId=key, WrappingAlgorithm="RSAES_OAEP_SHA_1", WrappingKeySpec="RSA_2048")
+        self.estate.write("public", given["PublicKey"])
+        self.estate.shell("openssl rand 32 | openssl pkeyutl -encrypt -pubin -keyform DER -inkey public "
+                          "-pkeyopt rsa_padding_mode:oaep -out wrapped")
+        with open(self.estate.path("wrapped"), "rb") as wrapped:
+            self.call("ImportKeyMaterial", KeyId=key, ImportToken=given["ImportToken"], ImportType="NEW_KEY_MATERIAL",
+                      EncryptedKeyMaterial=wrapped.read(), ExpirationModel="KEY_MATERIAL_DOES_NOT_EXPIRE")
+        self.call("RotateKeyOnDemand", KeyId=key)
+        self.assertEqual(self.apply(document), {})
+        self.kms.delete_imported_key_material(KeyId=key)
+        self.conflict(document, "keys[0].material", "lacks other material")
 
     def test_conflicts(self):
         self.apply(keys({"aliases": ["alias/x", "alias/y"]}, {"aliases": ["alias/z"]}))

@@ -35,9 +35,14 @@ static int check_unused(struct store *store, const char *id, struct error *err)
 
 		rc = kms_key_get(store, region_at(i), id, &key, &found, err);
 		if (rc == 0 && found) {
+			const char *next =
+			    kms_is_multi_region(&key)
+				? "Make its replica with 'localhsm kms replicate-key' first"
+				: "Declare that region, or another key-id";
+
 			kms_key_done(&key);
-			rc =
-			    error_raisef(err, ERR_LAB, "the key %s exists in %s", id, region_at(i));
+			rc = error_raisef(
+			    err, ERR_LAB, "the key %s exists in %s. %s", id, region_at(i), next);
 		}
 	}
 	return rc;

@@ -50,6 +50,25 @@ static int describe(const struct key_work *work, const struct place *place, cons
 	return lab_call_kms(work->estate, &call, answer, err);
 }
 
+static int check_state(const struct key_work *work, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct json *metadata = metadata_of(work->described);
+	const char *id = lab_answer_text(metadata, "KeyId");
+
+	if (has(work, "KeyState", "PendingDeletion") ||
+	    has(work, "KeyState", "PendingReplicaDeletion"))
+		return place_refuse(&key->place, err,
+		    "the key %s is pending deletion. Cancel that, or %s", id,
+		    key->declared_id ? "declare another key-id" : "delete its aliases");
+	/* These states do not say whether the key is enabled or has its material. */
+	if (has(work, "KeyState", "Creating") || has(work, "KeyState", "Updating"))
+		return place_refuse(&key->place, err,
+		    "the key %s is in the state %s. Try again in a few seconds", id,
+		    lab_answer_text(metadata, "KeyState"));
+	return 0;
+}
+
 static int check_kind(const struct key_work *work, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
@@ -77,12 +96,7 @@ static int check_kind(const struct key_work *work, struct error *err)
 		return place_refuse_member(&key->place, "multi-region", err,
 		    "the key %s differs in this, which cannot be changed",
 		    lab_answer_text(metadata, "KeyId"));
-	if (has(work, "KeyState", "PendingDeletion"))
-		return place_refuse(&key->place, err,
-		    "the key %s is pending deletion. Cancel that, or %s",
-		    lab_answer_text(metadata, "KeyId"),
-		    key->declared_id ? "declare another key-id" : "delete its aliases");
-	return 0;
+	return check_state(work, err);
 }
 
 static int create(
@@ -270,6 +284,12 @@ static int provide_material(struct key_work *work, struct error *err)
 		return rc;
 	json_free(work->described);
 	rc = lab_call_kms(work->estate, &look, &work->described, err);
+	if (rc == 0 && has(work, "KeyState", "PendingImport"))
+		return place_refuse_member(&key->place, key->material_member, err,
+		    "the key %s was rotated, and lacks other material too. Import that first: "
+		    "'localhsm kms list-key-rotations --include-key-material ALL_KEY_MATERIAL' "
+		    "shows it",
+		    key->id);
 	work->is_enabled = rc == 0 && has(work, "KeyState", "Enabled");
 	return rc;
 }

@@ -9,6 +9,22 @@
 
 /* Rehearsing. Each key has a bundle of its own, so that other writers do not wait long. */
 
+/* Both are rehearsed. A replica that exists has the id of its primary key, and another ARN. */
+static int check_distinct(
+    const struct declared_kms_key *key, const struct declared_kms_key *other, struct error *err)
+{
+	if (strcmp(other->arn, key->arn) == 0)
+		return place_refuse(key->aliases ? &key->aliases_place : &key->place, err,
+		    "this is the same key as keys[%zu], and apply moves no alias",
+		    other->place.index);
+	if (strcmp(other->id, key->id) == 0 && key->action == LAB_CREATED)
+		return place_refuse_member(&key->place, "key-id", err,
+		    "keys[%zu] has this id, and apply makes no replica. Apply the file without "
+		    "this key, and run 'localhsm kms replicate-key' first",
+		    other->place.index);
+	return 0;
+}
+
 static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
     struct declared_kms_key *key, struct error *err)
 {
@@ -18,13 +34,8 @@ static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
 		return rc;
 	rc = apply_provide_kms_key(lab->estate, key, true, err);
 	estate_bundle_undo(lab->estate);
-	for (const struct declared_kms_key *other = kms->keys; rc == 0 && other < key; other++) {
-		if (strcmp(other->id, key->id) == 0)
-			rc = place_refuse(&key->aliases_place, err,
-			    "they name the same key as those of keys[%zu], and apply moves no "
-			    "alias",
-			    other->place.index);
-	}
+	for (const struct declared_kms_key *other = kms->keys; rc == 0 && other < key; other++)
+		rc = check_distinct(key, other, err);
 	return rc == 0 ? ports_check_interrupt(lab->ports, err) : rc;
 }
 

@@ -244,7 +244,8 @@ static int check_id(const struct declared_kms *kms, struct declared_kms_key *key
 		return place_refuse_member(&key->place, "key-id", err,
 		    "the id of a multi-Region key begins with mrk-, and no other does");
 	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
-		if (other->declared_id && strcmp(other->declared_id, id) == 0)
+		if (other->declared_id && strcmp(other->declared_id, id) == 0 &&
+		    (multi_region == FLAG_FALSE || strcmp(other->region, key->region) == 0))
 			return place_refuse_member(
 			    &key->place, "key-id", err, "the file has %s twice", id);
 	}
