@@ -117,7 +117,7 @@ static int refuse_foreign(const struct config *config, const char *cluster, stru
 	return error_raisef(err, ERR_JOIN,
 	    "The configuration %s names %s, which is not in this estate. Move the file away, or "
 	    "set LOCALHSM_CLIENT to another directory. Nothing was changed",
-	    config_path(config), cluster);
+	    config_path(config), cluster[0] != '\0' ? cluster : "a cluster without id or address");
 }
 
 /* Gives each configured cluster its id. One of another estate, or of AWS, is refused. */
