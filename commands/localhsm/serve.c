@@ -352,7 +352,8 @@ const struct command command_serve = {
 	"GET /health answers 200 while the estate can be read, and 503 otherwise; it needs no "
 	"signature. GET /metrics answers as localhsm metrics does. Requests from web pages are "
 	"refused. So are requests without the header Authorization that name a host other than "
-	"localhost, an IP address or one of --allow-host, except for /health.",
+	"localhost, an IP address or one of --allow-host, except for /health. Without a secret, "
+	"/metrics refuses such a host even with that header.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

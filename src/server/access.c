@@ -72,7 +72,7 @@ static bool check_host(
 {
 	const char *host = request->headers[HEADER_HOST];
 
-	return request->headers[HEADER_AUTHORIZATION] || !host || is_known_host(access, host) ||
+	return !host || is_known_host(access, host) ||
 	       deny(answer, "The name in the header Host is not allowed. Give it to 'localhsm "
 			    "serve --allow-host', or use an IP address.");
 }
@@ -112,6 +112,15 @@ static bool check_signature(const struct host *host, const struct secret *secret
 bool access_signed(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
-	return access_open(host, access, request, answer) && check_host(access, request, answer) &&
+	return access_open(host, access, request, answer) &&
+	       (request->headers[HEADER_AUTHORIZATION] || check_host(access, request, answer)) &&
 	       (!access->secret || check_signature(host, access->secret, request, answer));
+}
+
+/* A page's GET to its own name has no Origin, and any Authorization that the page makes up. */
+bool access_read(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
+{
+	return access_signed(host, access, request, answer) &&
+	       (access->secret || check_host(access, request, answer));
 }

@@ -44,11 +44,30 @@ static bool is_same(const struct server_address *a, const struct server_address 
 				     : memcmp(a->v6.s6_addr, b->v6.s6_addr, sizeof(a->v6)) == 0);
 }
 
+static bool is_wildcard(const struct server_address *address)
+{
+	return address->family == AF_INET ? address->v4.s_addr == INADDR_ANY
+					  : IN6_IS_ADDR_UNSPECIFIED(&address->v6);
+}
+
+/* 0.0.0.0 and :: can be given together. */
+static bool includes(const struct server_address *all, const struct server_address *one)
+{
+	return all->port == one->port && is_wildcard(all) && !is_wildcard(one) &&
+	       (all->family == AF_INET6 || one->family == AF_INET);
+}
+
 static int add(struct server_addresses *addresses, struct server_address address, struct error *err)
 {
 	for (size_t i = 0; i < addresses->count; i++) {
 		if (is_same(&addresses->items[i], &address))
 			return 0;
+		if (includes(&addresses->items[i], &address) ||
+		    includes(&address, &addresses->items[i]))
+			return error_raise(err, ERR_USAGE,
+			    "--listen has overlapping addresses: 0.0.0.0 includes every IPv4 "
+			    "address, and :: every address. Leave out the others, or give them "
+			    "another port");
 	}
 	if (addresses->count == SERVER_ADDRESSES_MAX)
 		return error_raisef(err, ERR_USAGE,
@@ -106,10 +125,7 @@ bool server_address_is_loopback(const struct server_address *address)
 
 struct server_address server_address_for_client(const struct server_address *address)
 {
-	const bool is_wildcard = address->family == AF_INET ? address->v4.s_addr == INADDR_ANY
-							    : IN6_IS_ADDR_UNSPECIFIED(&address->v6);
-
-	return is_wildcard ? loopback(AF_INET, address->port) : *address;
+	return is_wildcard(address) ? loopback(AF_INET, address->port) : *address;
 }
 
 const char *server_address_url(const struct server_address *address, char url[SERVER_URL_SIZE])

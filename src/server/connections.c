@@ -23,10 +23,15 @@
 /* Each connection takes so much memory. */
 #define HEADERS_MAX ((size_t)16 * 1024)
 #define BODY_MAX ((size_t)1024 * 1024)
+/* Bodies come before their signature is verified. Only small ones may go beyond the total. */
+#define BODIES_MAX (8 * BODY_MAX)
+#define SMALL_BODY ((size_t)8 * 1024)
 
 #define WATCH_MS 250
 /* Watches without a whole request. */
 #define PATIENCE (5000 / WATCH_MS)
+/* Watches from an answer to the next request's headers, while there is room for others. */
+#define IDLE_PATIENCE (IDLE_SECONDS * 1000 / WATCH_MS)
 /* Runs that the last answers get. */
 #define LAST_RUNS 4
 
@@ -34,6 +39,7 @@ struct visitor {
 	struct visitor *next, **before; /* before NULL: it is in no list */
 	int socket;
 	unsigned watches;
+	bool is_idle; /* between two requests */
 	char address[INET6_ADDRSTRLEN];
 };
 
@@ -42,7 +48,8 @@ struct connections {
 	struct listeners listeners;
 	int events, wakeup; /* the daemon's epoll descriptor, and an eventfd */
 	unsigned count, limit;
-	struct visitor *visitors; /* who have begun to send a request, or have not sent one yet */
+	struct visitor *visitors; /* all except those who wait for an answer */
+	size_t body_bytes;        /* of all requests */
 	struct deadline next_watch;
 	struct job **jobs_end; /* of the list that this run returns; NULL: it takes no jobs */
 	bool has_replies;
@@ -51,11 +58,18 @@ struct connections {
 
 /* Waiting */
 
-static void wait_for(struct connections *connections, struct visitor *visitor)
+static bool has_room(const struct connections *connections)
 {
+	return connections->count < connections->limit && !connections->is_short_of_files;
+}
+
+static void wait_for(struct connections *connections, struct visitor *visitor, bool is_idle)
+{
+	if (!visitor->before || visitor->is_idle != is_idle)
+		visitor->watches = 0;
+	visitor->is_idle = is_idle;
 	if (visitor->before)
 		return;
-	visitor->watches = 0;
 	visitor->next = connections->visitors;
 	if (visitor->next)
 		visitor->next->before = &visitor->next;
@@ -75,13 +89,15 @@ static void wait_no_more(struct visitor *visitor)
 
 static void watch(struct connections *connections)
 {
+	const unsigned idle_patience = has_room(connections) ? IDLE_PATIENCE : PATIENCE;
+
 	if (!deadline_has_passed(&connections->next_watch))
 		return;
 	connections->next_watch = deadline_after(WATCH_MS);
 	connections->is_short_of_files = false;
 	for (struct visitor *at = connections->visitors; at; at = at->next) {
 		/* The daemon sees the end, and cleans up. */
-		if (++at->watches == PATIENCE)
+		if (++at->watches >= (at->is_idle ? idle_patience : PATIENCE))
 			(void)shutdown(at->socket, SHUT_RDWR);
 	}
 }
@@ -129,7 +145,7 @@ static void notify_connection(void *context, struct MHD_Connection *connection, 
 		return;
 	visitor->socket = info->connect_fd;
 	name_peer(visitor);
-	wait_for(connections, visitor);
+	wait_for(connections, visitor, false);
 }
 
 static struct visitor *visitor_of(struct MHD_Connection *connection)
@@ -142,12 +158,36 @@ static struct visitor *visitor_of(struct MHD_Connection *connection)
 
 /* Requests */
 
-static void take_piece(struct request *request, const char *data, size_t len)
+static void refuse_for_now(struct job *job, const char *text)
 {
-	if (request->body.len + len > BODY_MAX)
+	job->answer.type = ANSWER_JSON;
+	answer_refuse(&job->answer, MHD_HTTP_SERVICE_UNAVAILABLE, "ServiceUnavailable", text);
+}
+
+static void drop_body(struct connections *connections, struct request *request)
+{
+	connections->body_bytes -= request->body.len;
+	bytes_done(&request->body);
+}
+
+static void take_piece(
+    struct connections *connections, struct job *job, const char *data, size_t len)
+{
+	struct request *request = &job->request;
+	const size_t before = request->body.len;
+
+	if (request->is_too_large || job->answer.status != 0)
+		return;
+	if (before + len > BODY_MAX) {
 		request->is_too_large = true;
-	else if (!request->is_too_large)
+		drop_body(connections, request);
+	} else if (before + len > SMALL_BODY && connections->body_bytes + len > BODIES_MAX) {
+		refuse_for_now(job, "Too many large requests at once. Try again.");
+		drop_body(connections, request);
+	} else {
 		bytes_append(&request->body, data, len);
+		connections->body_bytes += request->body.len - before;
+	}
 }
 
 static enum MHD_Result send_answer(struct MHD_Connection *connection, struct answer *answer)
@@ -219,18 +259,20 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 	if (!visitor)
 		return MHD_NO;
 	if (!job) {
-		wait_for(context, visitor);
+		wait_for(context, visitor, false);
 		job = calloc(1, sizeof(*job));
 		*place = job;
 		return job ? MHD_YES : MHD_NO;
 	}
 	if (*len > 0) {
-		take_piece(&job->request, data, *len);
+		take_piece(context, job, data, *len);
 		*len = 0;
 		return MHD_YES;
 	}
-	if (job->answer.status != 0)
+	if (job->answer.status != 0) {
+		wait_for(context, visitor, true);
 		return send_answer(connection, &job->answer);
+	}
 	wait_no_more(visitor);
 	job->connection = connection;
 	job->request.method = method;
@@ -239,14 +281,14 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 	return hand_over(context, job);
 }
 
-static void request_done(void *context UNUSED, struct MHD_Connection *connection UNUSED,
-    void **place, enum MHD_RequestTerminationCode code UNUSED)
+static void request_done(void *context, struct MHD_Connection *connection UNUSED, void **place,
+    enum MHD_RequestTerminationCode code UNUSED)
 {
 	struct job *job = *place;
 
 	if (!job)
 		return;
-	bytes_done(&job->request.body);
+	drop_body(context, &job->request);
 	free(job->request.all_headers.items);
 	free(job->request.query.items);
 	bytes_done(&job->answer.body);
@@ -257,22 +299,14 @@ static void request_done(void *context UNUSED, struct MHD_Connection *connection
 void connections_reply(struct connections *connections, struct job *jobs)
 {
 	for (struct job *job = jobs; job; job = job->next) {
-		if (job->answer.status == 0) {
-			job->answer.type = ANSWER_JSON;
-			answer_refuse(&job->answer, MHD_HTTP_SERVICE_UNAVAILABLE,
-			    "ServiceUnavailable", "The server is stopping.");
-		}
+		if (job->answer.status == 0)
+			refuse_for_now(job, "The server is stopping.");
 		MHD_resume_connection(job->connection);
 		connections->has_replies = true;
 	}
 }
 
 /* The loop */
-
-static bool has_room(const struct connections *connections)
-{
-	return connections->count < connections->limit && !connections->is_short_of_files;
-}
 
 static void accept_one(struct connections *connections, int listener)
 {
@@ -369,8 +403,8 @@ static int start_daemon(struct connections *connections, struct error *err)
 		    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
 		    MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
 		    MHD_OPTION_CONNECTION_MEMORY_LIMIT, HEADERS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
-		    notify_connection, connections, MHD_OPTION_NOTIFY_COMPLETED, request_done, NULL,
-		    MHD_OPTION_END);
+		    notify_connection, connections, MHD_OPTION_NOTIFY_COMPLETED, request_done,
+		    connections, MHD_OPTION_END);
 	if (connections->daemon)
 		info = MHD_get_daemon_info(connections->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	if (!info)

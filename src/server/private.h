@@ -77,6 +77,8 @@ typedef bool access_fn(const struct host *host, const struct server_access *acce
 access_fn access_open;
 /* Also checks the signature if there is a secret, and the header Host of an unsigned request. */
 access_fn access_signed;
+/* For GET: also checks Host whenever no signature is verified. */
+access_fn access_read;
 
 /* aws.c: the service that a value of X-Amz-Target belongs to; NULL: none. */
 const struct api_service *server_find_service(const char *target);

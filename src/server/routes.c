@@ -28,7 +28,7 @@ static const struct route {
 	bool (*matches)(const struct request *request); /* NULL: any */
 } routes[] = {
     {"GET", "/health", access_open, handle_health},
-    {"GET", "/metrics", access_signed, handle_metrics},
+    {"GET", "/metrics", access_read, handle_metrics},
     {NULL, NULL, access_signed, handle_other_service, is_for_other_service},
     {"POST", NULL, access_signed, handle_aws},
     {NULL, NULL, access_open, handle_unknown},

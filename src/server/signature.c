@@ -86,6 +86,8 @@ static bool take_item(struct span *list, char separator, struct span *item)
 static bool read_header(
     const char *text, struct signature *signature, struct signature_check *check)
 {
+	const char *credential = strstr(text, "Credential=");
+
 	if (strncmp(text, ALGORITHM " ", strlen(ALGORITHM " ")) != 0)
 		return refuse(
 		    check, "Unsupported AWS 'algorithm': only " ALGORITHM " is supported.");
@@ -106,7 +108,9 @@ static bool read_header(
 			return refuse(
 			    check, "Authorization header requires '%s' parameter.", part_names[i]);
 	}
-	return true;
+	/* Handlers take the region from the first, so that must be the one that is verified. */
+	return signature->parts[CREDENTIAL].text == credential + strlen("Credential=") ||
+	       refuse(check, "Authorization header must have only one 'Credential' parameter.");
 }
 
 static bool read_query(
@@ -184,6 +188,21 @@ static bool is_signed(const struct signature *signature, const char *header)
 	return false;
 }
 
+/* Each repetition would add the header's whole value to the canonical request. */
+static bool has_repetition(struct span list)
+{
+	struct span name, other;
+
+	while (take_item(&list, ';', &name)) {
+		for (struct span rest = list; take_item(&rest, ';', &other);) {
+			if (other.len == name.len &&
+			    strncasecmp(other.text, name.text, name.len) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 static bool read_signature(
     const struct request *request, struct signature *signature, struct signature_check *check)
 {
@@ -194,6 +213,8 @@ static bool read_signature(
 
 	if (!is_read || !read_scope(signature, check) || !read_time(request, signature, check))
 		return false;
+	if (has_repetition(signature->parts[SIGNED_HEADERS]))
+		return refuse(check, "'SignedHeaders' must name each header once.");
 	if (!is_signed(signature, "host"))
 		return refuse(check, "'Host' must be a 'SignedHeader' in the AWS Authorization.");
 	/* Or else the signature of one operation would be good for another. */

@@ -6,6 +6,7 @@ import datetime
 import http.client
 import json
 import os
+import select
 import shutil
 import signal
 import socket
@@ -109,11 +110,14 @@ class SignatureTest(EndpointTest):
     def test_incomplete_signatures(self):
         request = self.signed()
         whole = request["headers"]["Authorization"]
+        elsewhere = "Credential=any/20260101/eu-west-1/kms/aws4_request"
         self.answers(400, "MissingAuthenticationTokenException", request, headers=LIST_KEYS)
         for name, value, text in (("Authorization", "Basic dGVzdA==", "Unsupported AWS 'algorithm'"),
                                   ("Authorization", whole.partition(", Signature")[0], "'Signature' parameter"),
                                   ("Authorization", whole.replace("/kms", ""), "exactly 5"),
                                   ("Authorization", whole.replace("host;", ""), "'Host' must be"),
+                                  ("Authorization", whole.replace("host;", "host;Host;"), "each header once"),
+                                  ("Authorization", whole.replace(" ", f" {elsewhere}, ", 1), "only one"),
                                   ("Authorization", whole[:-1], MISMATCH),
                                   ("Authorization", whole.replace("aws4_r", "r"), "valid terminator"),
                                   ("X-Amz-Date", "today", "ISO-8601"),
@@ -195,7 +199,7 @@ class StartTest(unittest.TestCase):
 
     def test_beyond_loopback_it_needs_a_secret(self):
         self.fails(VARIABLE, "--listen", "0.0.0.0")
-        self.fails("--no-auth", "--listen", "::1", "::")
+        self.fails("--no-auth", "--listen", "::1", "0.0.0.0")
         for content in "\n", "one\ntwo\n":
             self.fails("must have one line", "--secret-file", self.estate.write("secret", content))
         self.assertFalse(os.path.exists(self.estate.database()))
@@ -236,6 +240,50 @@ class StartTest(unittest.TestCase):
         self.assertEqual(200, fetch(url + "/health", headers={"Host": "page.example"})[0])
         scope = "AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/kms/aws4_request"
         self.assertEqual(200, fetch(url, "POST", "{}", {**LIST_KEYS, "Host": "other", "Authorization": scope})[0])
+        for method in "GET", "HEAD":
+            self.assertEqual(403, fetch(url + "/metrics", method, None, {"Host": "other", "Authorization": scope})[0])
+
+    def connect(self, url):
+        connection = http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc, timeout=60)
+        self.addCleanup(connection.close)
+        return connection
+
+    def test_idle_connections_make_room(self):
+        # With 64 descriptors it holds 32 connections.
+        url = self.serve(before=["sh", "-c", 'ulimit -n 64; exec "$@"', "sh"])
+        idle = [self.connect(url) for _ in range(32)]
+        for connection in idle:
+            connection.request("GET", "/health")
+            connection.getresponse().read()
+        newcomer = self.connect(url)
+        newcomer.request("GET", "/health")
+        # Each byte would renew a limit that counts only silence.
+        for _ in range(50):
+            if select.select([newcomer.sock], [], [], 1)[0]:
+                break
+            for connection in idle:
+                with contextlib.suppress(OSError):
+                    connection.sock.sendall(b"G")
+        else:
+            self.fail("the server made no room")
+        self.assertEqual(200, newcomer.getresponse().status)
+
+    def test_large_bodies_share_a_limit(self):
+        url, body = self.serve(), b" " * 1024 * 1024
+        connections = [self.connect(url) for _ in range(12)]
+        for connection in connections:
+            connection.request("GET", "/health", body[1:], {"Content-Length": str(len(body))})
+        self.assertEqual(200, fetch(url + "/health", body="small")[0])
+        for connection in connections:
+            connection.send(b" ")
+        self.assertEqual({200, 503}, {connection.getresponse().status for connection in connections})
+        for _ in connections:
+            self.assertEqual(200, fetch(url + "/health", body=body)[0])
+
+    def test_addresses_that_overlap(self):
+        for pair in ("0.0.0.0", "127.0.0.1"), ("localhost", "0.0.0.0"), ("::", "::1"), ("127.0.0.1", "::"):
+            done = self.estate.run("localhsm", "serve", "--print-env", "--listen", *pair)
+            self.assertIn("overlapping addresses", done.stderr)
 
     def test_health_follows_the_estate(self):
         url, home = self.serve() + "/health", os.path.dirname(self.estate.database())
