@@ -97,5 +97,6 @@ subdir('docs')
 
 subdir('checks')
 subdir('library')
+subdir('postgres')
 
 subdir('bench')

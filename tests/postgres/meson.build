@@ -1,0 +1,4 @@
+# Tests of shared estates. Each starts PostgreSQL servers of its own. Only `scripts/test postgres` runs them.
+# Give each the suite 'postgres', and a name that begins with 'postgres-'.
+
+test('postgres-server', python, args: files('server.py'), env: base_env, depends: programs, suite: 'postgres', timeout: 120)
