@@ -45,6 +45,8 @@ coverage = has_libfuzzer ? ['-fsanitize-coverage=inline-8bit-counters,pc-table,t
 
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
+# Only the header: the library is loaded when an estate is shared.
+libpq = dependency('libpq').partial_dependency(compile_args: true, includes: true)
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
 microhttpd = dependency('libmicrohttpd', version: '>=0.9.73')

@@ -18,6 +18,19 @@ struct descriptor;
 
 /* As open(2), close-on-exec and never with a number below 3. NULL with errno set. */
 MUST_CHECK struct descriptor *descriptor_open(const char *path, int flags, mode_t mode);
+/*
+ * For a descriptor that a library opens and closes: a child does not inherit it, and
+ * descriptor_verify works. descriptor_disown forgets it without closing it, and takes NULL.
+ */
+MUST_CHECK struct descriptor *descriptor_adopt(int fd);
+void descriptor_disown(struct descriptor *descriptor);
+/* Between these two calls nothing gets a number below 3, which the application may print to. */
+struct descriptor_fillers {
+	int fds[3];
+};
+struct descriptor_fillers descriptor_fill_standard(void);
+void descriptor_free_standard(const struct descriptor_fillers *fillers); /* keeps errno */
+
 /* Releases its locks. Takes NULL, and keeps errno. */
 void descriptor_close(struct descriptor *descriptor);
 

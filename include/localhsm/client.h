@@ -60,7 +60,8 @@ MUST_CHECK int connection_admit(struct connection *connection, unsigned *delay, 
  * the revision is current and the client is settled. Both checks take microseconds.
  */
 void client_revision(struct client *client, struct revision *revision);
-bool client_is_current(struct client *client, const struct revision *revision);
+/* resumes: the same operation has asked before. */
+bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
 /* Whether nothing has fallen due. Any thread may ask, at any time while the client is open. */
 bool client_is_settled(struct client *client);
 

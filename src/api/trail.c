@@ -172,7 +172,7 @@ static int write_record(
 	struct store *store = estate_store(estate);
 	bool changes = call->answer && !call->operation->is_read_only;
 	int rc = changes ? store_begin(store, STORE_FLUSH, err)
-			 : store_begin_within(store, STORE_NO_FLUSH, WAIT_MS, err);
+			 : store_begin_within(store, STORE_APPEND, WAIT_MS, err);
 
 	if (rc != 0)
 		return rc;

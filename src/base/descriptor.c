@@ -70,27 +70,26 @@ static bool is_valid(const struct descriptor *descriptor)
 	return descriptor->process == getpid() && has_its_file(descriptor);
 }
 
-/* Fills the standard descriptors meanwhile: what the application prints must not reach the file. */
-static int open_above_standard(const char *path, int flags, mode_t mode)
+struct descriptor_fillers descriptor_fill_standard(void)
 {
-	int fillers[STDERR_FILENO + 1];
-	int fd;
+	struct descriptor_fillers fillers;
 
 	for (int i = 0; i <= STDERR_FILENO; i++)
-		fillers[i] = fcntl(i, F_GETFD) < 0 ? open("/", O_PATH | O_CLOEXEC) : -1;
-	fd = (int)TEMP_FAILURE_RETRY(open(path, flags | O_CLOEXEC, mode));
-	for (int i = 0; i <= STDERR_FILENO; i++)
-		file_close_quietly(fillers[i]);
-	return fd;
+		fillers.fds[i] = fcntl(i, F_GETFD) < 0 ? open("/", O_PATH | O_CLOEXEC) : -1;
+	return fillers;
 }
 
-static struct descriptor *open_new(const char *path, int flags, mode_t mode)
+void descriptor_free_standard(const struct descriptor_fillers *fillers)
+{
+	for (int i = 0; i <= STDERR_FILENO; i++)
+		file_close_quietly(fillers->fds[i]);
+}
+
+static struct descriptor *add(int fd, int flags)
 {
 	struct descriptor *opened = calloc(1, sizeof(*opened));
-	int fd = opened ? open_above_standard(path, flags, mode) : -1;
 
-	if (fd < 0 || !file_id_read(fd, "", &opened->file)) {
-		file_close_quietly(fd);
+	if (!opened || !file_id_read(fd, "", &opened->file)) {
 		free(opened);
 		return NULL;
 	}
@@ -104,6 +103,18 @@ static struct descriptor *open_new(const char *path, int flags, mode_t mode)
 	opened->process = getpid();
 	opened->next = list;
 	list = opened;
+	return opened;
+}
+
+static struct descriptor *open_new(const char *path, int flags, mode_t mode)
+{
+	const struct descriptor_fillers fillers = descriptor_fill_standard();
+	int fd = (int)TEMP_FAILURE_RETRY(open(path, flags | O_CLOEXEC, mode));
+	struct descriptor *opened = fd >= 0 ? add(fd, flags) : NULL;
+
+	descriptor_free_standard(&fillers);
+	if (!opened)
+		file_close_quietly(fd);
 	return opened;
 }
 
@@ -172,6 +183,24 @@ void descriptor_close(struct descriptor *descriptor)
 	close_unused();
 	unlock_list();
 	errno = saved;
+}
+
+struct descriptor *descriptor_adopt(int fd)
+{
+	struct descriptor *descriptor;
+
+	lock_list();
+	descriptor = atfork_error == 0 ? add(fd, 0) : NULL;
+	unlock_list();
+	return descriptor;
+}
+
+void descriptor_disown(struct descriptor *descriptor)
+{
+	if (!descriptor)
+		return;
+	descriptor->fd = -1;
+	descriptor_close(descriptor);
 }
 
 bool descriptor_verify(struct descriptor *descriptor)

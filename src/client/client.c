@@ -64,10 +64,10 @@ void client_free(struct client *client)
 
 void client_revision(struct client *client, struct revision *revision)
 {
-	store_revision(client->store, revision);
+	store_revision(client->store, true, revision);
 }
 
-bool client_is_current(struct client *client, const struct revision *revision)
+bool client_is_current(struct client *client, bool resumes, const struct revision *revision)
 {
 	struct revision now;
 
@@ -78,7 +78,7 @@ bool client_is_current(struct client *client, const struct revision *revision)
 		    connection_is_slow(&client->connections[i]))
 			return false;
 	}
-	store_revision(client->store, &now);
+	store_revision(client->store, resumes, &now);
 	return revision_equal(&now, revision);
 }
 

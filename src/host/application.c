@@ -237,7 +237,7 @@ static int ensure_open(struct application *application, struct error *err)
 
 bool application_note_result(struct application *application, int rc)
 {
-	if (rc != ERR_ESTATE_REPLACED && rc != ERR_ESTATE_CLOSED)
+	if (rc != ERR_ESTATE_REPLACED && rc != ERR_ESTATE_CLOSED && rc != ERR_DATABASE_LOST)
 		return false;
 	application->is_usable = false;
 	return true;
@@ -275,7 +275,7 @@ static int enter_once(struct application *application, bool resumes, struct erro
 	bool is_settled = rc == 0 && (resumes || client_is_settled(client));
 
 	application_lock(application);
-	if (rc != 0 || (is_settled && client_is_current(client, &application->revision)))
+	if (rc != 0 || (is_settled && client_is_current(client, resumes, &application->revision)))
 		return rc;
 	return refresh(application, err);
 }

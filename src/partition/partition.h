@@ -339,6 +339,9 @@ MUST_CHECK int partition_key_load(const struct partition *partition,
 MUST_CHECK int partition_key_load_public(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
     struct error *err);
+/* Announces what partition_key_insert will read, so that a shared estate answers it all at once. */
+void partition_expect_key(
+    const struct partition *partition, const struct partition_session *session, uint64_t handle);
 MUST_CHECK int partition_handle_is_free(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, bool *is_free, struct error *err);
 

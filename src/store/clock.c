@@ -65,17 +65,23 @@ void clock_forget(struct store *store)
 	store->now_is_known = store->machine_is_known = false;
 }
 
-/* The machine is asked once in each transaction. */
+/* The machine is asked once in each transaction. The hosts of a shared estate go by its server. */
 static void ask_machine(struct store *store)
 {
 	const struct ports *ports = store->ports;
-	struct clock_mark *machine = &store->machine;
+	struct clock_mark *host = &store->host;
 
 	if (store->machine_is_known)
 		return;
-	if (!ports->uptime || !ports->uptime(ports->context, &machine->uptime, &machine->start))
-		*machine = (struct clock_mark){.start = 0};
-	store->machine_now = ports->now(ports->context);
+	if (!ports->uptime || !ports->uptime(ports->context, &host->uptime, &host->start))
+		*host = (struct clock_mark){.start = 0};
+	if (db_now(store->db, &store->machine_now)) {
+		/* A server has no uptime that outlives a failover: its clock stands in. */
+		store->machine = (struct clock_mark){.uptime = store->machine_now, .start = 1};
+	} else {
+		store->machine = *host;
+		store->machine_now = ports->now(ports->context);
+	}
 	store->machine_is_known = store->state != STORE_IDLE;
 }
 

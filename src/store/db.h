@@ -1,10 +1,13 @@
 /*
- * The driver: all that the store asks of a database. The folder sqlite has the one that there is;
- * another database is another folder with these functions.
+ * All that the store asks of a database. The folders sqlite and postgres have a driver each (see
+ * driver.h), and the estate's place says which one is used.
  *
  * The SQL that the store passes is plain: ? and ?1 for parameters, ON CONFLICT, and no names or
- * functions of one database, except instr(text, part), which a driver can add where it is missing.
- * Tables are made by the driver, with the columns of sqlite/sqlite-schema.c.
+ * functions of one database, except instr(text, part). The tables are those of schema.h. A result
+ * has only integers, texts and blobs: a sum needs CAST(… AS BIGINT).
+ *
+ * A server gets statements without rows only with the next query or the commit, which then report
+ * their errors. After an error, the transaction can only be rolled back.
  *
  * Functions that can fail return 0 or an enum error_code with err filled.
  */
@@ -24,11 +27,13 @@ struct error;
 struct file_owner;
 struct ports;
 struct revision;
+struct store_address;
 
 struct db_place {
 	const char *home;
-	const struct file_owner *owner; /* of files that are made; NULL: this process's */
-	const struct ports *ports;      /* borrowed as long as the connection lives */
+	const struct file_owner *owner;      /* of files that are made; NULL: this process's */
+	const struct ports *ports;           /* borrowed as long as the connection lives */
+	const struct store_address *address; /* of a shared estate; NULL: estate.db in home */
 };
 
 /* Opening */
@@ -38,16 +43,8 @@ MUST_CHECK int db_new(const struct db_place *place, struct db **db, struct error
 void db_free(struct db *db); /* takes NULL; rolls back what is open */
 /* ERR_ESTATE_MISSING if there is none. */
 MUST_CHECK int db_open(struct db *db, struct error *err);
-/* For db_create, between db_lock and db_unlock: puts the estate's files in order, and says if there
- * is a database. */
-MUST_CHECK int db_prepare(struct db *db, bool *exists, struct error *err);
-/*
- * Opens the database, or makes it. *is_fresh says that the tables were just
- * made, in a transaction that the caller fills and ends with db_commit.
- */
-MUST_CHECK int db_create(struct db *db, bool *is_fresh, struct error *err);
 /* ERR_ESTATE_REPLACED if another database has taken the place of the open one. */
-MUST_CHECK int db_in_place(const struct db *db, struct error *err);
+MUST_CHECK int db_in_place(struct db *db, struct error *err);
 /* Whether db_in_place would succeed. It is faster, and any thread may ask at any time. */
 bool db_is_in_place(struct db *db);
 
@@ -57,12 +54,20 @@ bool db_is_in_place(struct db *db);
 #define DB_WAIT_MS 30000
 
 /* The queue of writers: one at a time has the lock. ERR_ESTATE_BUSY after wait_ms, or at once if
- * the last wait has just timed out. */
+ * the last wait has just timed out. A driver may leave the wait to db_begin. */
 MUST_CHECK int db_lock(struct db *db, int wait_ms, struct error *err);
 void db_unlock(struct db *db);
 void db_stop_waiting(struct db *db); /* as if a wait of DB_WAIT_MS had just timed out */
-/* For writing. With flush, db_commit waits for the disk. */
-MUST_CHECK int db_begin(struct db *db, bool flush, struct error *err);
+enum db_write {
+	DB_WRITE_UNFLUSHED, /* may be lost with the machine's power */
+	DB_WRITE_FLUSHED,   /* db_commit waits for the disk */
+	DB_WRITE_BUNDLE,    /* the same, and it may compute for minutes between two statements */
+	DB_WRITE_APPEND,    /* unflushed, and changes only api_call: see db_appends_unlocked */
+};
+MUST_CHECK int db_begin(struct db *db, enum db_write kind, struct error *err);
+/* Whether DB_WRITE_APPEND passes the queue of writers. It then sees what the last transaction saw.
+ */
+bool db_appends_unlocked(const struct db *db);
 /* For reading: nothing that others commit is seen until db_rollback. */
 MUST_CHECK int db_begin_read(struct db *db, struct error *err);
 /* Rolls back if it fails. ERR_ESTATE_DOUBT if the change may still appear. */
@@ -82,8 +87,13 @@ struct db_changes {
 /* In a transaction they count what that transaction sees. */
 struct db_changes db_changes(struct db *db);
 int64_t db_own_changes(struct db *db);
-/* Takes no lock. The revision is unknown if the driver cannot read it. */
-void db_revision(struct db *db, struct revision *revision);
+/*
+ * Takes no lock. The revision is unknown if the driver cannot read it. resumes: the caller's
+ * operation has asked before, so that an answer of the last millisecond will do.
+ */
+void db_revision(struct db *db, bool resumes, struct revision *revision);
+/* The server's clock in microseconds since 1970. False if the machine's clock counts. */
+bool db_now(struct db *db, int64_t *now);
 
 /* Statements */
 
@@ -104,12 +114,22 @@ MUST_CHECK int db_query(struct db *db, struct error *err, struct db_rows **rows,
  */
 MUST_CHECK int db_query_cached(struct db *db, struct error *err, struct db_rows **rows,
     int64_t version, const char *text, const char *format, ...);
+/*
+ * Announces a query of this transaction. A server gets it with the next round trip, and db_query
+ * then needs none.
+ */
+void db_expect(struct db *db, const char *text, const char *format, ...);
+/*
+ * For a text that is made at run time: a copy that has the same address each time, and lives as
+ * long as the connection. For few texts: all are kept. NULL: no memory.
+ */
+const char *db_keep_text(struct db *db, const char *text);
 /* Goes to the next row. *found is false after the last; then, and on failure, the statement has
  * ended. */
 MUST_CHECK int db_next(struct db_rows *rows, bool *found, struct error *err);
 void db_done(struct db_rows *rows); /* ends a statement early; takes NULL, and one that has ended */
 /* The number that the database gave to the row that was inserted last. */
-int64_t db_last_id(struct db *db);
+MUST_CHECK int db_last_id(struct db *db, int64_t *id, struct error *err);
 /* Appends how the database finds the rows of a statement, in its own words, for tests. */
 MUST_CHECK int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err);
 
@@ -126,7 +146,12 @@ MUST_CHECK int db_blob(
  * Slots are positive.
  */
 /* Takes one, if this process has none. */
-MUST_CHECK int db_slot_take(struct db *db, int64_t *slot, struct error *err);
+MUST_CHECK int db_slot_take(struct db *db, struct error *err);
+/* 0 before db_slot_take, and after the connection to a server was lost. */
+int64_t db_slot(const struct db *db);
 MUST_CHECK int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err);
+
+/* copy.c: adds the rows of a table to the empty one of another database, with their numbers. */
+MUST_CHECK int db_copy_table(struct db *from, struct db *to, const char *table, struct error *err);
 
 #endif

@@ -3,7 +3,9 @@
 #include "base/quoted.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
+#include "store/db-server.h"
 #include "store/private.h"
+#include "store/share.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -69,13 +71,78 @@ static int key_derive(struct store *store, const struct secret *key, struct erro
 	return rc ? rc : crypto_mac(key->data, "localhsm digest 1", 17, store->digest_key, err);
 }
 
-int estate_key_read(struct store *store, struct secret *key, struct error *err)
+int store_invitation_key(const char *home, struct secret *key, struct error *err)
 {
-	char *path = path_join(store->home, "estate.key");
-	int rc = path ? key_read(path, directory_is_shared(store->home), key, err)
+	char *path = path_join(home, "estate.key");
+	int rc = path ? key_read(path, directory_is_shared(home), key, err)
 		      : error_raise(err, ERR_MEMORY);
 
 	free(path);
+	return rc;
+}
+
+static const char envelope_label[] = "localhsm envelope 1";
+
+int estate_key_envelope(const struct secret *host_key, const struct secret *key,
+    struct bytes *envelope, struct error *err)
+{
+	unsigned char sealing[32];
+	int rc;
+
+	if (secret_equal(host_key, key))
+		return 0;
+	rc = crypto_mac(host_key->data, envelope_label, strlen(envelope_label), sealing, err);
+	if (!rc)
+		rc = crypto_seal(sealing, "", 0, key->data, key->len, envelope, err);
+	secret_wipe(sealing, sizeof(sealing));
+	return rc;
+}
+
+static int refuse_foreign_key(const struct store *store, struct error *err)
+{
+	return key_error(store->home,
+	    store->is_shared ? "does not belong to the shared estate, or a setting there was edited"
+			     : "does not belong to its estate.db, or a setting there was edited",
+	    err);
+}
+
+/* Turns the key of the host into that of the rows. */
+static int open_envelope(struct store *store, struct secret *key, struct error *err)
+{
+	const struct bytes *envelope = store->is_shared ? db_envelope(store->db) : NULL;
+	struct secret inner = SECRET_INIT;
+	unsigned char sealing[32];
+	int rc;
+
+	if (!envelope || envelope->len == 0)
+		return 0;
+	rc = crypto_mac(key->data, envelope_label, strlen(envelope_label), sealing, err);
+	if (!rc)
+		rc = crypto_open(sealing, "", 0, envelope->data, envelope->len, &inner, err);
+	secret_wipe(sealing, sizeof(sealing));
+	secret_move(key, &inner);
+	return rc == ERR_ESTATE_ALTERED ? refuse_foreign_key(store, err) : rc;
+}
+
+int estate_key_read(struct store *store, struct secret *key, struct error *err)
+{
+	int rc = store_invitation_key(store->home, key, err);
+
+	return rc ? rc : open_envelope(store, key, err);
+}
+
+int estate_key_use(struct store *store, const struct secret *host_key, struct error *err)
+{
+	struct secret key = SECRET_INIT;
+	int rc = host_key->len == KEY_LEN ? 0 : key_error(store->home, "does not have 32 bytes", err);
+
+	if (!rc && secret_copy(&key, host_key) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (!rc)
+		rc = open_envelope(store, &key, err);
+	if (!rc)
+		rc = key_derive(store, &key, err);
+	secret_done(&key);
 	return rc;
 }
 
@@ -101,7 +168,7 @@ int estate_key_load(struct store *store, bool create, struct error *err)
 	else if (!rc)
 		rc = key_read(path, directory_is_shared(store->home), &key, err);
 	if (!rc)
-		rc = key_derive(store, &key, err);
+		rc = estate_key_use(store, &key, err);
 	secret_done(&key);
 	free(path);
 	return rc;
@@ -125,8 +192,7 @@ int estate_key_confirm(struct store *store, bool create, struct error *err)
 		rc = store_setting_get(store, "key-check", &stored, err);
 		if (rc == ERR_ESTATE_ALTERED ||
 		    (!rc && (!stored || strcmp(stored, bytes_text(&hex)) != 0)))
-			rc = error_raise(err, ERR_ESTATE_KEY, store->home,
-			    "does not belong to its estate.db, or a setting there was edited");
+			rc = refuse_foreign_key(store, err);
 	}
 	free(stored);
 	bytes_done(&hex);

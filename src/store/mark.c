@@ -43,9 +43,9 @@ int64_t mark_version(struct store *store, enum mark_scope scope)
 	       store->undos;
 }
 
-void store_revision(struct store *store, struct revision *revision)
+void store_revision(struct store *store, bool resumes, struct revision *revision)
 {
-	db_revision(store->db, revision);
+	db_revision(store->db, resumes, revision);
 }
 
 /* Microseconds. Uptimes are whole seconds, and to read one takes longer than a short request. */

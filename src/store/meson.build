@@ -1,15 +1,22 @@
 # Rows and transactions: the only SQL.
 
+subdir('postgres')
 subdir('sqlite')
 
 sources = files(
   'account.c',
+  'address.c',
   'clock.c',
+  'copy.c',
   'date.c',
+  'db.c',
+  'db-query.c',
   'estate-key.c',
   'mac.c',
   'mark.c',
   'open.c',
+  'schema.c',
+  'share.c',
   'snapshot.c',
   'store.c',
   'transaction.c',
@@ -38,4 +45,4 @@ sources = files(
   'rows/trace.c',
   'rows/user.c',
 )
-store = static_library('store', sources, link_with: sqlite_driver, kwargs: layer)
+store = static_library('store', sources, link_with: [postgres_driver, sqlite_driver], kwargs: layer)

@@ -1,6 +1,8 @@
 /* Opening and closing a store: the database and the estate's key, which belong together. */
 #include "base/secret.h"
+#include "store/db-file.h"
 #include "store/private.h"
+#include "store/share.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +14,9 @@ static int create_locked(struct store *store, struct error *err)
 	bool exists = false, is_fresh = false;
 	int rc = db_prepare(store->db, &exists, err);
 
+	/* It was shared while this process waited for the lock. */
+	if (!rc && !exists && address_exists(store->home))
+		return error_raise(err, ERR_ESTATE_REPLACED, store->home);
 	if (!rc)
 		rc = estate_key_load(store, !exists, err);
 	if (!rc)
@@ -40,6 +45,8 @@ static int open_existing(struct store *store, struct error *err)
 	struct error replaced = ERROR_INIT;
 	int rc = db_open(store->db, err);
 
+	if (rc == ERR_ESTATE_MISSING && address_exists(store->home))
+		return error_raise(err, ERR_ESTATE_REPLACED, store->home);
 	if (rc)
 		return rc;
 	rc = estate_key_load(store, false, err);
@@ -53,27 +60,39 @@ static int open_existing(struct store *store, struct error *err)
 	return ERR_ESTATE_REPLACED;
 }
 
-/* NULL on failure. */
-static struct store *make(const struct db_place *place, struct error *err)
+int store_new(const struct db_place *place, struct store **out, struct error *err)
 {
 	struct store *store = calloc(1, sizeof(*store));
 
-	if (!store) {
-		error_raise(err, ERR_MEMORY);
-		return NULL;
-	}
+	*out = store;
+	if (!store)
+		return error_raise(err, ERR_MEMORY);
 	store->ports = place->ports;
+	store->is_shared = place->address != NULL;
 	if (place->owner) {
 		store->has_owner = true;
 		store->owner = *place->owner;
 	}
 	store->home = strdup(place->home);
-	if (!store->home)
-		error_raise(err, ERR_MEMORY);
-	else if (db_new(place, &store->db, err) == 0)
-		return store;
-	store_close(store);
-	return NULL;
+	return store->home ? db_new(place, &store->db, err) : error_raise(err, ERR_MEMORY);
+}
+
+static int open_once(struct db_place place, bool create, struct store **store, struct error *err)
+{
+	struct store_address address;
+	bool is_shared = false;
+	int rc = store_address_read(place.home, &is_shared, &address, err);
+
+	place.address = is_shared ? &address : NULL;
+	if (!rc)
+		rc = store_new(&place, store, err);
+	store_address_done(&address);
+	if (rc)
+		return rc;
+	if (is_shared || !create)
+		return open_existing(*store, err);
+	rc = directory_make(place.home, place.owner, err);
+	return rc ? rc : open_or_create(*store, err);
 }
 
 /* Times that an estate may be replaced while it is being opened. */
@@ -83,23 +102,16 @@ int store_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct store **out, struct error *err)
 {
 	const struct db_place place = {home, owner, ports};
-	int rc = 0;
+	int rc = ERR_ESTATE_REPLACED;
 
-	for (int tries = 0; tries < OPEN_TRIES; tries++) {
-		struct store *store = make(&place, err);
+	for (int tries = 0; rc == ERR_ESTATE_REPLACED && tries < OPEN_TRIES; tries++) {
+		struct store *store = NULL;
 
-		if (!store)
-			return (int)err->code;
-		rc = create ? directory_make(home, owner, err) : 0;
-		if (!rc)
-			rc = create ? open_or_create(store, err) : open_existing(store, err);
-		if (!rc) {
+		rc = open_once(place, create, &store, err);
+		if (rc)
+			store_close(store);
+		else
 			*out = store;
-			return 0;
-		}
-		store_close(store);
-		if (rc != ERR_ESTATE_REPLACED)
-			break;
 	}
 	return rc;
 }
@@ -108,14 +120,12 @@ void store_close(struct store *store)
 {
 	if (!store)
 		return;
+	db_free(store->copy);
 	db_free(store->db);
 	crypto_mac_done(&store->kept_mac);
 	secret_wipe(store->seal_key, sizeof(store->seal_key));
 	secret_wipe(store->mac_key, sizeof(store->mac_key));
 	secret_wipe(store->digest_key, sizeof(store->digest_key));
-	for (size_t i = 0; i < store->n_texts; i++)
-		free(store->texts[i]);
-	free(store->texts);
 	free(store->key_tallies);
 	free(store->kept_audit);
 	free(store->home);

@@ -66,6 +66,8 @@ struct key_batch {
 
 struct store {
 	struct db *db;
+	bool is_shared;  /* db is on a server */
+	struct db *copy; /* of a shared estate, between store_image_open and store_image_close */
 	char *home;
 	const struct ports *ports;
 	bool has_owner;
@@ -73,7 +75,6 @@ struct store {
 	/* One key for each purpose, so that no use can be turned against another. */
 	unsigned char seal_key[32], mac_key[32], digest_key[32];
 	struct crypto_kept_mac kept_mac; /* of mac_key */
-	int64_t login_slot;              /* of the driver; 0 until store_login_prepare */
 	enum store_state state;
 	bool is_bundling; /* transactions are parts of one that stays open */
 	struct store_settling settling;
@@ -87,7 +88,8 @@ struct store {
 	bool now_is_known;
 	bool machine_is_known; /* the next two, in this transaction */
 	int64_t machine_now;
-	struct clock_mark machine; /* its uptime and start alone */
+	struct clock_mark machine; /* its uptime and start alone; of the server, if there is one */
+	struct clock_mark host;    /* the same of this machine */
 	int64_t now;               /* of the transaction that is open */
 	int64_t behind;            /* how far that is behind the clock that never goes back */
 	int64_t entry;             /* see store_set_entry */
@@ -100,8 +102,6 @@ struct store {
 	struct key_tallies *key_tallies; /* see rows/key-count.c; NULL: none */
 	struct audit_row *kept_audit;    /* see store_audit_keep */
 	size_t n_kept_audit;
-	char **texts; /* see sql_keep_text */
-	size_t n_texts;
 };
 
 /* mark.c */
@@ -150,9 +150,36 @@ void key_tallies_drop(struct store *store);
 MUST_CHECK int version_open(
     struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err);
 
+/* open.c: makes the handles alone. The caller closes *store, also on failure. */
+MUST_CHECK int store_new(const struct db_place *place, struct store **store, struct error *err);
+
+/* address.c */
+bool address_exists(const char *home);
+/*
+ * The file of the address, also beside an estate.db. *generation is that of the estate that the
+ * writer was about to make, or 0. The caller calls store_address_done.
+ */
+MUST_CHECK int address_read(const char *home, bool *found, struct store_address *address,
+    int64_t *generation, struct error *err);
+MUST_CHECK int address_write(const char *home, const struct store_address *address,
+    int64_t generation, const struct file_owner *owner, struct error *err);
+
+/* share.c */
+/* Puts the rows of a local estate in the place of those of the shared one. */
+MUST_CHECK int share_replace(const struct db_place *place, struct store *from, struct error *err);
+MUST_CHECK int share_remove(const struct db_place *place, struct error *err);
+
 /* estate-key.c */
-/* Appends what the file holds. */
+/* Appends the key that the rows are sealed with. */
 MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct error *err);
+/* Takes a key as estate.key has it, in the place of estate_key_load. */
+MUST_CHECK int estate_key_use(struct store *store, const struct secret *key, struct error *err);
+/*
+ * A shared estate that was loaded from the snapshot of another one has that one's key in an
+ * envelope, sealed under the key of its hosts. The envelope stays empty if the keys are the same.
+ */
+MUST_CHECK int estate_key_envelope(const struct secret *host_key, const struct secret *key,
+    struct bytes *envelope, struct error *err);
 /* Whether it is the key that the store was opened with: ERR_ESTATE_REPLACED. */
 MUST_CHECK int estate_key_belongs(struct store *store, const struct secret *key, struct error *err);
 MUST_CHECK int estate_key_load(struct store *store, bool create, struct error *err);
@@ -194,12 +221,6 @@ MUST_CHECK int sql_collect(struct store *store, struct db_rows *rows,
 /* The same. array is the address of a pointer to the reader's type; it is set on success. */
 MUST_CHECK int sql_list(struct store *store, struct db_rows *rows, const struct sql_reader *reader,
     const void *context, void *array, size_t *count, struct error *err);
-
-/*
- * A text that is made at run time, for db_query: a copy that has the same address each time, and
- * lives as long as the store. For few texts: all are kept. NULL: no memory.
- */
-const char *sql_keep_text(struct store *store, const char *text);
 
 /* rows/quorum.c: what the MAC of a token covers. */
 struct token_row;

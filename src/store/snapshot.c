@@ -2,23 +2,36 @@
 #include "store/snapshot.h"
 
 #include "base/secret.h"
-#include "store/db-snapshot.h"
+#include "store/db-file.h"
 #include "store/private.h"
+#include "store/schema.h"
+#include "store/share.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 int store_image_open(struct store *store, struct source *image, struct error *err)
 {
+	const struct db_place place = {store->home, NULL, store->ports};
 	/* What is due is carried out before. */
 	int rc = store_begin_read(store, err);
 
+	if (!rc && store->is_shared)
+		rc = db_memory_copy(&place, store->db, SCHEMA_VERSION, &store->copy, err);
 	store_end_read(store);
-	return rc ? rc : db_image_open(store->db, image, err);
+	if (!rc)
+		rc = db_image_open(store->is_shared ? store->copy : store->db, image, err);
+	if (rc)
+		store_image_close(store);
+	return rc;
 }
 
 void store_image_close(struct store *store)
 {
-	db_image_close(store->db);
+	if (!store->is_shared || store->copy)
+		db_image_close(store->is_shared ? store->copy : store->db);
+	db_free(store->copy);
+	store->copy = NULL;
 }
 
 int store_estate_key(struct store *store, struct secret *key, struct error *err)
@@ -65,7 +78,7 @@ static int check_settings(struct store *store, struct error *err)
 
 int store_check(struct store *store, struct error *err)
 {
-	int rc = db_check(store->db, err);
+	int rc = store->is_shared ? 0 : db_check(store->db, err);
 
 	return rc ? rc : check_settings(store, err);
 }
@@ -74,6 +87,7 @@ int store_check(struct store *store, struct error *err)
 
 struct store_loading {
 	struct db_loading *files;
+	char *home;
 	struct store *inner; /* what is loaded */
 	struct file_owner owner;
 	bool has_owner;
@@ -93,7 +107,9 @@ int store_loading_begin(const char *home, bool replace, const struct file_owner 
 	loading->has_owner = owner != NULL;
 	if (owner)
 		loading->owner = *owner;
-	rc = db_loading_begin(&place, replace, &loading->files, existed, err);
+	loading->home = strdup(home);
+	rc = loading->home ? db_loading_begin(&place, replace, &loading->files, existed, err)
+			   : error_raise(err, ERR_MEMORY);
 	if (rc)
 		store_loading_free(loading);
 	else
@@ -115,7 +131,7 @@ int store_loading_open(struct store_loading *loading, const struct secret *key,
 	return rc;
 }
 
-int store_loading_place(struct store_loading *loading, struct error *err)
+static int place_files(struct store_loading *loading, struct error *err)
 {
 	int rc = db_complete(loading->inner->db, err);
 
@@ -124,19 +140,41 @@ int store_loading_place(struct store_loading *loading, struct error *err)
 	return rc ? rc : db_loading_place(loading->files, err);
 }
 
+int store_loading_place(struct store_loading *loading, struct error *err)
+{
+	struct store_address address;
+	const struct db_place place = {loading->home, NULL, loading->ports, &address};
+	bool is_shared = false;
+	int rc = store_address_read(loading->home, &is_shared, &address, err);
+
+	if (!rc)
+		rc = is_shared ? share_replace(&place, loading->inner, err)
+			       : place_files(loading, err);
+	store_address_done(&address);
+	return rc;
+}
+
 void store_loading_free(struct store_loading *loading)
 {
 	if (!loading)
 		return;
 	store_close(loading->inner);
 	db_loading_free(loading->files);
+	free(loading->home);
 	free(loading);
 }
 
 int store_remove(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err)
 {
-	const struct db_place place = {home, owner, ports};
+	struct store_address address;
+	struct db_place place = {home, owner, ports, &address};
+	bool is_shared = false;
+	int rc = store_address_read(home, &is_shared, &address, err);
 
-	return db_remove(&place, err);
+	if (!rc && is_shared)
+		rc = share_remove(&place, err);
+	store_address_done(&address);
+	place.address = NULL;
+	return rc ? rc : db_remove(&place, err);
 }

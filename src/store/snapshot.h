@@ -42,7 +42,8 @@ MUST_CHECK int store_loading_place(struct store_loading *loading, struct error *
 /* Leaves nothing behind but what was placed. Takes NULL. */
 void store_loading_free(struct store_loading *loading);
 
-/* Removes the files of the estate in home. ERR_ESTATE_MISSING when there are none. */
+/* Removes the files of the estate in home, and a shared one from its database. ERR_ESTATE_MISSING
+ * when there are none. */
 MUST_CHECK int store_remove(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err);
 

@@ -1,7 +1,7 @@
 /*
- * The store: the only SQL. One SQLite file an estate, its key, its locks and its transactions.
+ * The store: the only SQL. An estate's database, its key, its locks and its transactions.
  *
- * A write transaction is short: begin (a file lock for fairness, BEGIN IMMEDIATE, settling), one
+ * A write transaction is short: begin (the writers' lock, settling), one
  * savepoint for each HSM's part, commit. Readers wait for nobody. Rows are in rows/estate.h (what
  * the control plane knows) and rows/partition.h (what the HSMs hold).
  *
@@ -26,8 +26,8 @@ struct secret;
 struct store;
 
 /*
- * Opens home/estate.db with home/estate.key. create makes both (and home) when there is neither;
- * otherwise ERR_ESTATE_MISSING. owner may be NULL. ports are borrowed.
+ * Opens home/estate.db, or a shared estate (share.h), with home/estate.key. create makes both (and
+ * home) when there is neither; otherwise ERR_ESTATE_MISSING. owner may be NULL. ports are borrowed.
  */
 MUST_CHECK int store_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct store **store, struct error *err);
@@ -49,7 +49,12 @@ struct store_settling {
 void store_set_settling(struct store *store, const struct store_settling *settling);
 
 /* FLUSH waits for the disk at commit; NO_FLUSH is for what may be lost with the machine's power. */
-enum store_durability { STORE_FLUSH, STORE_NO_FLUSH };
+enum store_durability {
+	STORE_FLUSH,
+	STORE_NO_FLUSH,
+	STORE_APPEND, /* as NO_FLUSH, for the record of calls alone, right after another transaction
+		       */
+};
 
 /* One transaction is open at a time; they do not nest. */
 MUST_CHECK int store_begin(
@@ -82,9 +87,10 @@ bool store_is_current(struct store *store, const struct store_mark *mark);
 
 /*
  * For callers that cache rows between transactions: take the revision before reading. The rows are
- * valid while the revision stays equal and the store is settled. Both checks take microseconds.
+ * valid while the revision stays equal and the store is settled. Both checks take microseconds,
+ * but the revision of a shared estate takes a round trip, unless an operation resumes at once.
  */
-void store_revision(struct store *store, struct revision *revision);
+void store_revision(struct store *store, bool resumes, struct revision *revision);
 /*
  * Whether nothing has fallen due since that read, and the estate is still in its place. Any thread
  * may ask, at any time while the store is open.

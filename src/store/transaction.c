@@ -14,10 +14,10 @@ static bool is_due(struct store *store)
 	monotonic = store_monotonic_now(store);
 	if (store->due <= monotonic)
 		return true;
-	store->due_start = store->machine.start;
+	store->due_start = store->host.start;
 	/* The later of them is far enough from where its arithmetic ends. */
 	store->due_uptime =
-	    store->due == INT64_MAX ? INT64_MAX : store->machine.uptime + (store->due - monotonic);
+	    store->due == INT64_MAX ? INT64_MAX : store->host.uptime + (store->due - monotonic);
 	return false;
 }
 
@@ -28,7 +28,9 @@ static int settle(struct store *store, enum store_durability durability, struct 
 
 	if (!store->settling.settle || store->settling_now)
 		return 0;
-	if (durability == STORE_NO_FLUSH && store->settling.due && !is_due(store))
+	if (durability == STORE_APPEND && db_appends_unlocked(store->db))
+		return 0;
+	if (durability != STORE_FLUSH && store->settling.due && !is_due(store))
 		return store_clock_watch(store, err);
 	store->settling_now = true;
 	rc = store->settling.settle(store->settling.context, err);
@@ -37,8 +39,7 @@ static int settle(struct store *store, enum store_durability durability, struct 
 }
 
 /* The lock, and the driver's transaction. */
-static int open_whole(
-    struct store *store, enum store_durability durability, int wait_ms, struct error *err)
+static int open_whole(struct store *store, enum db_write kind, int wait_ms, struct error *err)
 {
 	int rc = db_lock(store->db, wait_ms, err);
 
@@ -46,7 +47,7 @@ static int open_whole(
 		return rc;
 	rc = db_in_place(store->db, err);
 	if (!rc)
-		rc = db_begin(store->db, durability == STORE_FLUSH, err);
+		rc = db_begin(store->db, kind, err);
 	if (rc)
 		db_unlock(store->db);
 	return rc;
@@ -55,12 +56,15 @@ static int open_whole(
 int store_begin_within(
     struct store *store, enum store_durability durability, int wait_ms, struct error *err)
 {
+	static const enum db_write kinds[] = {[STORE_FLUSH] = DB_WRITE_FLUSHED,
+	    [STORE_NO_FLUSH] = DB_WRITE_UNFLUSHED,
+	    [STORE_APPEND] = DB_WRITE_APPEND};
 	int rc;
 
 	if (store->state != STORE_IDLE)
 		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
 	rc = store->is_bundling ? db_run(store->db, err, "SAVEPOINT step", "")
-				: open_whole(store, durability, wait_ms, err);
+				: open_whole(store, kinds[durability], wait_ms, err);
 	if (rc)
 		return rc;
 	store->state = STORE_WRITING;
@@ -137,7 +141,7 @@ int store_bundle_begin(struct store *store, struct error *err)
 
 	if (store->state != STORE_IDLE || store->is_bundling)
 		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
-	rc = open_whole(store, STORE_FLUSH, DB_WAIT_MS, err);
+	rc = open_whole(store, DB_WRITE_BUNDLE, DB_WAIT_MS, err);
 	store->is_bundling = rc == 0;
 	return rc;
 }
@@ -213,6 +217,9 @@ int store_begin_read(struct store *store, struct error *err)
 
 bool store_is_current(struct store *store, const struct store_mark *mark)
 {
+	/* To ask a server takes as long as the transaction. */
+	if (store->is_shared)
+		return false;
 	return store->state == STORE_IDLE && !store->is_bundling && mark_holds(store, mark) &&
 	       mark_holds(store, &store->due_seen) && !is_due(store) && db_is_in_place(store->db);
 }

@@ -18,6 +18,7 @@ LAYERS = {
     "src/crypto": ENGINE,
     "src/json": ["include/base", "include/json"],
     "src/store": ENGINE + ["src/crypto"],
+    "src/store/postgres": [],
     "src/store/sqlite": [],
     "src/partition": ENGINE + STORAGE,
     "src/topology": ENGINE + ["src/store"],
@@ -61,6 +62,7 @@ LAYERS = {
 # Headers of other libraries, and the only layers that may include them.
 RESERVED = {
     "openssl/": ["src/crypto", "libraries/openssl"],
+    "libpq-fe.h": ["src/store/postgres"],
     "sqlite3.h": ["src/store/sqlite"],
     "cjson/": ["src/json"],
     "microhttpd.h": ["src/server"],

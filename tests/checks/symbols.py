@@ -38,8 +38,9 @@ COMMANDS_FORBIDDEN = {name: ENGINE_FORBIDDEN[name] for name in ("the terminal", 
 # The host reads them for all other layers.
 HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()
                   if name not in ("the environment", "time")}
-# A wait for a lock and the age of a file are measured in real time, whatever clock the ports have.
-ALLOWED = {("base", "locks", "clock_gettime"), ("sqlite-driver", "open", "clock_gettime")}
+# A wait for a lock and the age of a file or an answer are measured in real time, whatever clock the ports have.
+ALLOWED = {("base", "locks", "clock_gettime"), ("sqlite-driver", "open", "clock_gettime"),
+           ("postgres-driver", "head", "clock_gettime")}
 
 
 def undefined_symbols(library):

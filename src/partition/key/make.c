@@ -5,6 +5,7 @@
 #include "partition/key/conditions.h"
 #include "partition/private.h"
 #include "partition/rules/key-attributes.h"
+#include "store/rows/audit.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -381,6 +382,14 @@ static int write_arrival(const struct partition *partition, const struct partiti
 	if (rc == 0 && key_view_flag(key, ATTR_TOKEN))
 		rc = partition_audit_key(partition, session, AUDIT_EXTRACT_MASKED_OBJECT, key, err);
 	return rc;
+}
+
+void partition_expect_key(const struct partition *partition, const struct partition_session *session, uint64_t handle)
+{
+	store_key_get_expect(partition->store, partition->row.id, handle);
+	store_key_count_expect(partition->store, partition->row.id);
+	store_login_expect(partition->store, session->login, partition->row.id, session->username, session->role);
+	store_audit_expect(partition->store, partition->row.id);
 }
 
 int partition_key_insert(struct partition *partition, struct partition_session *session,

@@ -37,12 +37,18 @@ int store_api_call_add(
 
 int store_api_call_purge(struct store *store, int64_t before, struct error *err)
 {
-	if (db_last_id(store->db) % LOOK_PERIOD != 0)
-		return 0;
-	return db_run(store->db, err,
+	int64_t changes = db_own_changes(store->db), turn = store_now(store);
+	/* Where the number would cost a round trip, the microsecond does as well. */
+	int rc = db_appends_unlocked(store->db) ? 0 : db_last_id(store->db, &turn, err);
+
+	if (rc || turn % LOOK_PERIOD != 0)
+		return rc;
+	rc = db_run(store->db, err,
 	    "DELETE FROM api_call WHERE number IN"
 	    " (SELECT number FROM api_call ORDER BY number LIMIT ?) AND at < ?",
 	    "ii", (int64_t)PURGED_AT_ONCE, before);
+	mark_skip(store, MARK_LOGS, changes);
+	return rc;
 }
 
 static int read_call(

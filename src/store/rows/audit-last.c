@@ -22,7 +22,7 @@ static int read_word(
 /* The last row of each group. */
 #define LAST_FROM                                                                                  \
 	", partition, number, opcode FROM audit WHERE number IN (SELECT max(number) FROM audit"    \
-	" WHERE (?1 >> opcode) & 1 = 1 AND response = 0"                                           \
+	" WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND response = 0"                          \
 	" AND partition IN (SELECT others.partition FROM audit_stream AS own"                      \
 	" JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?2)"
 

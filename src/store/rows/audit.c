@@ -41,6 +41,22 @@ static struct log_end *end_of(struct store *store, int64_t partition)
 	return &store->log_ends.list[(uint64_t)partition % LOG_ENDS];
 }
 
+static const char last_sequence[] =
+    "SELECT sequence FROM audit WHERE partition = ? ORDER BY sequence DESC LIMIT 1";
+
+static bool knows_end(struct store *store, int64_t partition)
+{
+	const struct log_end *end = end_of(store, partition);
+
+	return end->partition == partition && end->version == log_version(store);
+}
+
+void store_audit_expect(struct store *store, int64_t partition)
+{
+	if (!knows_end(store, partition))
+		db_expect(store->db, last_sequence, "i", partition);
+}
+
 static int next_sequence(
     struct store *store, int64_t partition, uint64_t *sequence, struct error *err)
 {
@@ -49,13 +65,11 @@ static int next_sequence(
 	bool found = false;
 	int rc;
 
-	if (end->partition == partition && end->version == log_version(store)) {
+	if (knows_end(store, partition)) {
 		*sequence = end->sequence;
 		return 0;
 	}
-	rc = db_query(store->db, err, &s,
-	    "SELECT sequence FROM audit WHERE partition = ? ORDER BY sequence DESC LIMIT 1", "i",
-	    partition);
+	rc = db_query(store->db, err, &s, last_sequence, "i", partition);
 
 	if (!rc)
 		rc = db_next(s, &found, err);
@@ -158,7 +172,7 @@ static int has_enough(
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
 	    "SELECT count(*) FROM (SELECT opcode, response FROM audit WHERE partition = ?1"
-	    " ORDER BY sequence DESC LIMIT ?4) WHERE opcode = ?2 AND response = ?3",
+	    " ORDER BY sequence DESC LIMIT ?4) AS latest WHERE opcode = ?2 AND response = ?3",
 	    "iiii", row->partition, (int64_t)row->opcode, (int64_t)row->response,
 	    (int64_t)AUDIT_ALIKE_MAX);
 	bool found = false;
@@ -355,7 +369,7 @@ int store_audit_last_of_key(struct store *store, int64_t partition, uint64_t opc
 {
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
-	    "SELECT opcode FROM audit WHERE (?1 >> opcode) & 1 = 1"
+	    "SELECT opcode FROM audit WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1"
 	    " AND (secret_handle = ?2 OR public_handle = ?2)"
 	    " AND partition IN (SELECT others.partition FROM audit_stream AS own"
 	    " JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?3)"

@@ -194,8 +194,8 @@ int store_fault_list(struct store *store, const char *hsm_id, struct fault_row *
 {
 	static const struct sql_reader reader = {sizeof(struct fault_row), read_fault, NULL};
 	struct db_rows *s = NULL;
-	int rc =
-	    db_query(store->db, err, &s, "SELECT kind FROM fault WHERE hsm_id = ?", "t", hsm_id);
+	int rc = db_query(
+	    store->db, err, &s, "SELECT kind FROM fault WHERE hsm_id = ? ORDER BY kind", "t", hsm_id);
 
 	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }

@@ -69,17 +69,20 @@ void key_tallies_add(
 }
 
 /* Each count is a range of index key_class. */
+static const char count_keys[] =
+    "SELECT (SELECT count(*) FROM key WHERE partition = ?1),"
+    " (SELECT count(*) FROM key WHERE partition = ?1 AND class IN (?2, ?3)),"
+    " (SELECT count(*) FROM key WHERE partition = ?1 AND class = ?4 AND type = ?5)";
+#define COUNT_KEYS(partition)                                                                      \
+	count_keys, "iiiii", (partition), (int64_t)KEY_CLASS_PUBLIC, (int64_t)KEY_CLASS_PRIVATE,   \
+	    (int64_t)KEY_CLASS_SECRET, (int64_t)KEY_DES3
+
 static int count_rows(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err)
 {
 	struct db_rows *s = NULL;
 	bool found = false;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT (SELECT count(*) FROM key WHERE partition = ?1),"
-	    " (SELECT count(*) FROM key WHERE partition = ?1 AND class IN (?2, ?3)),"
-	    " (SELECT count(*) FROM key WHERE partition = ?1 AND class = ?4 AND type = ?5)",
-	    "iiiii", partition, (int64_t)KEY_CLASS_PUBLIC, (int64_t)KEY_CLASS_PRIVATE,
-	    (int64_t)KEY_CLASS_SECRET, (int64_t)KEY_DES3);
+	int rc = db_query(store->db, err, &s, COUNT_KEYS(partition));
 
 	if (!rc)
 		rc = db_next(s, &found, err);
@@ -90,6 +93,13 @@ static int count_rows(
 	}
 	db_done(s);
 	return rc;
+}
+
+void store_key_count_expect(struct store *store, int64_t partition)
+{
+	if (!tally_of(store, partition) ||
+	    store->key_tallies->others != db_changes(store->db).others_beyond_logs)
+		db_expect(store->db, COUNT_KEYS(partition));
 }
 
 int store_key_count(

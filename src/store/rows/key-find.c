@@ -63,7 +63,7 @@ static int find_open(struct store *store, int64_t partition, const struct key_qu
 	const char *text;
 
 	find_text(query, made);
-	text = sql_keep_text(store, made);
+	text = db_keep_text(store->db, made);
 	if (!text)
 		return error_raise(err, ERR_MEMORY);
 	needles[0] = needle_of(query->shared_with);
@@ -149,8 +149,9 @@ int store_key_fingerprint(
 	struct db_rows *s = NULL;
 	bool found = false;
 	int rc = db_query(store->db, err, &s,
-	    "SELECT count(*), coalesce(sum(handle), 0) FROM key WHERE partition = ?", "i",
-	    partition);
+	    "SELECT count(*), CAST(coalesce(sum(handle), 0) AS BIGINT) FROM key WHERE partition = "
+	    "?",
+	    "i", partition);
 
 	if (!rc)
 		rc = db_next(s, &found, err);

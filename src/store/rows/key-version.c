@@ -20,13 +20,14 @@ static int version_tag(
 	return crypto_mac(store->digest_key, plain, len, tag->digest, err);
 }
 
+static const char find_version[] = "SELECT id FROM key_version WHERE digest = ?";
+
 static int version_find(
     struct store *store, const unsigned char digest[32], int64_t *version, struct error *err)
 {
 	struct db_rows *s = NULL;
 	bool found = false;
-	int rc = db_query(store->db, err, &s, "SELECT id FROM key_version WHERE digest = ?", "b",
-	    digest, (size_t)32);
+	int rc = db_query(store->db, err, &s, find_version, "b", digest, (size_t)32);
 
 	if (!rc)
 		rc = db_next(s, &found, err);
@@ -52,8 +53,10 @@ int store_version_add(
 		rc =
 		    db_run(store->db, err, "INSERT INTO key_version (digest, sealed) VALUES (?, ?)",
 			"bb", tag.digest, sizeof(tag.digest), sealed.data, sealed.len);
+	/* The next HSM asks for the same version. */
+	db_expect(store->db, find_version, "b", tag.digest, sizeof(tag.digest));
 	if (!rc)
-		*version = db_last_id(store->db);
+		rc = db_last_id(store->db, version, err);
 	mark_skip(store, MARK_KEYS, changes);
 	bytes_done(&sealed);
 	return rc;

@@ -61,14 +61,19 @@ static int read_key(struct db_rows *s, struct key_row *row, struct error *err)
 	return rc ? rc : sql_text(s, 6, row->owner, sizeof(row->owner), err);
 }
 
+static const char get_key[] = "SELECT handle, version, type, class, label, key_id, owner FROM key"
+			      " WHERE partition = ? AND handle = ?";
+
+void store_key_get_expect(struct store *store, int64_t partition, uint64_t handle)
+{
+	db_expect(store->db, get_key, "ii", partition, (int64_t)handle);
+}
+
 int store_key_get(struct store *store, int64_t partition, uint64_t handle, struct key_row *row,
     bool *found, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT handle, version, type, class, label, key_id, owner FROM key"
-	    " WHERE partition = ? AND handle = ?",
-	    "ii", partition, (int64_t)handle);
+	int rc = db_query(store->db, err, &s, get_key, "ii", partition, (int64_t)handle);
 
 	*found = false;
 	if (!rc)

@@ -24,7 +24,7 @@ static int add(
 	    row->record.len, mac, (size_t)32);
 
 	if (!rc)
-		row->number = db_last_id(store->db);
+		rc = db_last_id(store->db, &row->number, err);
 	return rc;
 }
 

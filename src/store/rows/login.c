@@ -8,7 +8,7 @@
 
 int store_login_prepare(struct store *store, struct error *err)
 {
-	return store->login_slot ? 0 : db_slot_take(store->db, &store->login_slot, err);
+	return db_slot(store->db) ? 0 : db_slot_take(store->db, err);
 }
 
 /* A row of a login, and whether its process lives. */
@@ -32,7 +32,7 @@ static int read_login(
 		rc = db_slot_alive(store->db, slot, &state->is_alive, err);
 	state->row.id = db_int64(s, 0);
 	state->row.role = (enum user_role)role;
-	state->row.is_own = store->login_slot && slot == store->login_slot;
+	state->row.is_own = slot != 0 && slot == db_slot(store->db);
 	return rc;
 }
 
@@ -80,9 +80,9 @@ int store_login_add(struct store *store, int64_t partition, const char *username
 	if (!rc)
 		rc = db_run(store->db, err,
 		    "INSERT INTO login (partition, username, role, slot) VALUES (?, ?, ?, ?)",
-		    "itii", partition, username, (int64_t)role, store->login_slot);
+		    "itii", partition, username, (int64_t)role, db_slot(store->db));
 	if (!rc)
-		*login = db_last_id(store->db);
+		rc = db_last_id(store->db, login, err);
 	mark_skip(store, MARK_LOGS, before);
 	return rc;
 }
@@ -108,17 +108,29 @@ int store_login_remove_all(
 	    "it", partition, username);
 }
 
+static const char find_login[] =
+    "SELECT slot FROM login WHERE id = ? AND partition = ? AND username = ? AND role = ?";
+static const char others_keys[] = "SELECT slot, keys, asymmetric_keys FROM login"
+				  " WHERE partition = ? AND keys <> 0 AND id <> ?";
+
+void store_login_expect(struct store *store, int64_t login, int64_t partition, const char *username,
+    enum user_role role)
+{
+	db_expect(store->db, find_login, "iiti", login, partition, username, (int64_t)role);
+	db_expect(store->db, others_keys, "ii", partition, login);
+}
+
 int store_login_exists(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role, bool *exists, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT 1 FROM login WHERE id = ? AND partition = ? AND username = ? AND role = ?",
-	    "iiti", login, partition, username, (int64_t)role);
+	int rc = db_query(store->db, err, &s, find_login, "iiti", login, partition, username, (int64_t)role);
 
 	*exists = false;
 	if (!rc)
 		rc = db_next(s, exists, err);
+	/* A login ends with the connection to a server, also while its row is still there. */
+	*exists = *exists && db_int64(s, 0) == db_slot(store->db);
 	db_done(s);
 	return rc;
 }
@@ -182,10 +194,8 @@ int store_login_count_keys(struct store *store, int64_t partition, int64_t excep
 {
 	struct db_rows *s = NULL;
 	bool more = false, alive = false;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT slot, keys, asymmetric_keys FROM login"
-	    " WHERE partition = ? AND keys <> 0 AND id <> ?",
-	    "ii", partition, except);
+	int rc = db_query(store->db, err, &s, others_keys, "ii", partition, except);
+
 	while (!rc && !(rc = db_next(s, &more, err)) && more) {
 		rc = db_slot_alive(store->db, db_int64(s, 0), &alive, err);
 		if (!rc && alive)

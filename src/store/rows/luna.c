@@ -37,7 +37,7 @@ static int reserve(struct store *store, struct luna_row *row, struct error *err)
 	    "ii", (int64_t)row->kind, row->owner);
 
 	if (rc == 0)
-		row->number = db_last_id(store->db);
+		rc = db_last_id(store->db, &row->number, err);
 	return rc;
 }
 
@@ -164,8 +164,9 @@ int store_luna_usage(struct store *store, enum luna_kind kind, int64_t owner, ui
 	struct db_rows *s = NULL;
 	bool found = false;
 	int rc = db_query(store->db, err, &s,
-	    "SELECT count(*), coalesce(sum(size), 0) FROM luna WHERE owner = ? AND kind = ?", "ii",
-	    owner, (int64_t)kind);
+	    "SELECT count(*), CAST(coalesce(sum(size), 0) AS BIGINT) FROM luna WHERE owner = ? AND "
+	    "kind = ?",
+	    "ii", owner, (int64_t)kind);
 
 	if (rc == 0)
 		rc = db_next(s, &found, err);

@@ -44,10 +44,9 @@ int store_partition_add(struct store *store, struct partition_row *row, struct e
 	    (int64_t)row->type, (int64_t)row->mode, row->lineage, sizeof(row->lineage), mac,
 	    sizeof(mac));
 
-	if (rc)
-		return rc;
-	row->id = db_last_id(store->db);
-	return store_partition_update(store, row, err);
+	if (!rc)
+		rc = db_last_id(store->db, &row->id, err);
+	return rc ? rc : store_partition_update(store, row, err);
 }
 
 int store_partition_update(struct store *store, const struct partition_row *row, struct error *err)

@@ -136,19 +136,3 @@ int sql_list(struct store *store, struct db_rows *rows, const struct sql_reader 
 	*count = items.count;
 	return 0;
 }
-
-const char *sql_keep_text(struct store *store, const char *text)
-{
-	char **grown;
-
-	for (size_t i = 0; i < store->n_texts; i++) {
-		if (strcmp(store->texts[i], text) == 0)
-			return store->texts[i];
-	}
-	grown = reallocarray(store->texts, store->n_texts + 1, sizeof(*grown));
-	if (!grown)
-		return NULL;
-	store->texts = grown;
-	grown[store->n_texts] = strdup(text);
-	return grown[store->n_texts] ? grown[store->n_texts++] : NULL;
-}

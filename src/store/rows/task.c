@@ -35,11 +35,15 @@ int store_task_next(
     struct store *store, int64_t by, struct task_row *task, bool *found, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT " TASK_COLUMNS " FROM task WHERE due <= ? ORDER BY due, id LIMIT 1", "i", by);
+	/* Without the time in it, the query has the same answer until a task changes. */
+	int rc = db_query(
+	    store->db, err, &s, "SELECT " TASK_COLUMNS " FROM task ORDER BY due, id LIMIT 1", "");
 
 	*found = false;
-	return rc ? rc : read_task(s, task, found, err);
+	if (!rc)
+		rc = read_task(s, task, found, err);
+	*found = *found && task->due <= by;
+	return rc;
 }
 
 int store_task_get(struct store *store, enum task_kind kind, const char *resource_id,

@@ -59,7 +59,7 @@ static int read_row(struct store *store, uint64_t index, char **text, struct err
 
 int store_trace_begin(struct store *store, struct error *err)
 {
-	int rc = db_run(store->db, err, "DELETE FROM setting WHERE name GLOB 'trace:*'", "");
+	int rc = db_run(store->db, err, "DELETE FROM setting WHERE name LIKE 'trace:%'", "");
 
 	return rc != 0 ? rc : write_head(store, &(struct head){.is_on = true}, err);
 }

@@ -125,8 +125,9 @@ static int choose_id(struct store *store, int64_t partition, const struct user_r
 	int rc = db_query(store->db, err, &s,
 	    "WITH here AS NOT MATERIALIZED (SELECT id, name FROM \"user\" WHERE partition = ?)"
 	    " SELECT coalesce((SELECT id FROM here WHERE name = ?),"
-	    " (SELECT n FROM (SELECT ? AS n) WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)),"
-	    " (SELECT min(n) FROM (SELECT 1 AS n UNION ALL SELECT id + 1 FROM here)"
+	    " (SELECT n FROM (SELECT ? AS n) AS wanted"
+	    " WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)),"
+	    " (SELECT min(n) FROM (SELECT 1 AS n UNION ALL SELECT id + 1 FROM here) AS free"
 	    " WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)))",
 	    "iti", partition, row->name, (int64_t)(row->id > 0 ? row->id : 1));
 

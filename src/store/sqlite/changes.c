@@ -21,7 +21,7 @@ struct note {
 	uint64_t check; /* binds the epoch to one header, and shows a note that is half written */
 };
 
-void wal_header_read(const struct db *db, struct wal_header *header)
+void wal_header_read(const struct sqlite_db *db, struct wal_header *header)
 {
 	const volatile uint32_t *index = vfs_wal_index(&db->vfs);
 
@@ -64,7 +64,7 @@ static uint64_t hash(const struct wal_header *header, uint64_t seed)
 	return value;
 }
 
-static uint64_t epoch_of(struct db *db, const struct wal_header *header)
+static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
 	/* A process whose files were closed has lost its logins, and must find that out. */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
@@ -76,15 +76,7 @@ static uint64_t epoch_of(struct db *db, const struct wal_header *header)
 	return hash(header, 0);
 }
 
-/* Revisions differ between connections, too: callers keep them when an estate is opened again. */
-static void new_revision(struct db *db)
-{
-	static _Atomic uint64_t last;
-
-	db->revision = ++last;
-}
-
-void changes_observe(struct db *db, const struct wal_header *before)
+void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 {
 	struct wal_header now;
 	uint64_t epoch;
@@ -98,7 +90,7 @@ void changes_observe(struct db *db, const struct wal_header *before)
 	db->changes.others++;
 	if (!now.is_known || !db->header.is_known || epoch != db->epoch) {
 		db->changes.others_beyond_logs++;
-		new_revision(db);
+		db->revision = db_new_revision();
 	}
 	db->header = now;
 	db->epoch = epoch;
@@ -108,7 +100,7 @@ void changes_observe(struct db *db, const struct wal_header *before)
  * Takes the present header as this connection's work, if no more than its own commits lie between
  * that and the known one: sqlite3 does not wait for the writers' lock.
  */
-static void adopt(struct db *db, uint32_t commits, bool continues_epoch)
+static void adopt(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
 	struct wal_header now;
 	struct note note;
@@ -126,45 +118,51 @@ static void adopt(struct db *db, uint32_t commits, bool continues_epoch)
 		db->epoch = note.epoch;
 }
 
-void changes_begin_write(struct db *db)
+void changes_begin_write(struct sqlite_db *db)
 {
 	changes_observe(db, NULL);
 	/* The note may have been written, or its file opened, after this header was first seen. */
 	db->shared_epoch = db->epoch = epoch_of(db, &db->header);
 }
 
-void changes_committed(struct db *db)
+void changes_committed(struct sqlite_db *db)
 {
 	adopt(db, 1, db->commits_logs);
-	new_revision(db);
+	db->revision = db_new_revision();
 }
 
-void changes_checkpointed(struct db *db)
+void changes_checkpointed(struct sqlite_db *db)
 {
 	adopt(db, 0, db->shared_epoch != hash(&db->header, 0));
 }
 
 /* What a transaction sees was observed when it began. */
-static void observe_if_idle(struct db *db)
+static void observe_if_idle(struct sqlite_db *db)
 {
 	if (!db->is_writing && !db->snapshot)
 		changes_observe(db, NULL);
 }
 
-struct db_changes db_changes(struct db *db)
+struct db_changes sqlite_changes(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	observe_if_idle(db);
-	db->changes.own = db_own_changes(db);
+	db->changes.own = db_own_changes(&db->base);
 	return db->changes;
 }
 
-int64_t db_own_changes(struct db *db)
+int64_t sqlite_own_changes(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	return sqlite3_total_changes64(db->sqlite);
 }
 
-void db_revision(struct db *db, struct revision *revision)
+void sqlite_revision(struct db *handle, bool resumes UNUSED, struct revision *revision)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	observe_if_idle(db);
 	*revision = (struct revision){db->header.is_known, db->revision};
 }

@@ -17,7 +17,7 @@
 /* For the writers' lock. If it is held longer, the checkpoint is left to a later writer. */
 #define WAIT_MS 250
 
-static void checkpoint_locked(struct db *db, int mode)
+static void checkpoint_locked(struct sqlite_db *db, int mode)
 {
 	changes_begin_write(db);
 	/* Does not wait for readers: the next checkpoint will do. */
@@ -30,17 +30,17 @@ static void checkpoint_locked(struct db *db, int mode)
 }
 
 /* Under the writers' lock, so that nobody restarts the log or replaces the files meanwhile. */
-void checkpoint(struct db *db)
+void checkpoint(struct sqlite_db *db)
 {
 	if (db->is_locked) {
 		checkpoint_locked(db, SQLITE_CHECKPOINT_TRUNCATE);
-	} else if (db_in_place(db, NULL) == 0 && lock_try(db, WAIT_MS)) {
+	} else if (db_in_place(&db->base, NULL) == 0 && lock_try(db, WAIT_MS)) {
 		checkpoint_locked(db, SQLITE_CHECKPOINT_TRUNCATE);
-		db_unlock(db);
+		db_unlock(&db->base);
 	}
 }
 
-static bool is_long(const struct db *db, int frames)
+static bool is_long(const struct sqlite_db *db, int frames)
 {
 	if (db->commits < COMMITS_FEW || !db->header.is_known)
 		return frames >= FRAMES_MAX;
@@ -49,7 +49,7 @@ static bool is_long(const struct db *db, int frames)
 
 static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNUSED, int frames)
 {
-	struct db *db = context;
+	struct sqlite_db *db = context;
 
 	changes_committed(db);
 	db->frames = frames;
@@ -64,13 +64,13 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	return SQLITE_OK;
 }
 
-void checkpoint_end(struct db *db)
+void checkpoint_end(struct sqlite_db *db)
 {
 	if (db->has_flushed || db->has_long_log || db->frames >= FRAMES_MAX)
 		checkpoint(db);
 }
 
-void checkpoint_start(struct db *db)
+void checkpoint_start(struct sqlite_db *db)
 {
 	sqlite3_wal_hook(db->sqlite, committed, db);
 }

@@ -26,7 +26,7 @@ static bool is_about_sharing(int result)
 
 /* An operation on the files failed; number is errno, or 0. */
 static int fail_by_system(
-    struct db *db, int result, int number, const char *reason, struct error *err)
+    struct sqlite_db *db, int result, int number, const char *reason, struct error *err)
 {
 	if (result == SQLITE_IOERR_NOMEM || number == ENOMEM)
 		return error_raise(err, ERR_MEMORY);
@@ -38,7 +38,7 @@ static int fail_by_system(
 	return error_raise(err, ERR_ESTATE_WRITE, db->path, reason);
 }
 
-static int fail_busy(struct db *db, struct error *err)
+static int fail_busy(struct sqlite_db *db, struct error *err)
 {
 	char holder[LOCK_HOLDER_SIZE];
 
@@ -46,7 +46,7 @@ static int fail_busy(struct db *db, struct error *err)
 	return lock_timeout(db, holder, err);
 }
 
-int sqlite_fail(struct db *db, int result, struct error *err)
+int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 {
 	const char *reason = db->sqlite ? sqlite3_errmsg(db->sqlite) : sqlite3_errstr(result);
 	int number = db->sqlite ? sqlite3_system_errno(db->sqlite) : 0;

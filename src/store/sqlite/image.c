@@ -1,15 +1,19 @@
 /* The database as a whole: its pages, and what SQLite can check of them. */
 #include "base/source.h"
-#include "store/db-snapshot.h"
+#include "store/db-file.h"
 #include "store/sqlite/private.h"
 
 #include <stdio.h>
 #include <string.h>
 
+/* The versions for writing and reading: see SQLite's "Database File Format". */
+#define FILE_FORMAT_OFFSET 18
+#define FILE_FORMAT_WAL 2
+
 /* By the file that SQLite has open: another may have taken its name. */
 static int read_file(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
-	struct db *db = context;
+	struct sqlite_db *db = context;
 	sqlite3_file *file = NULL;
 	int result = sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_FILE_POINTER, &file);
 
@@ -20,7 +24,7 @@ static int read_file(void *context, uint64_t at, void *data, size_t len, struct 
 
 static int read_copy(void *context, uint64_t at, void *data, size_t len, struct error *err UNUSED)
 {
-	const struct db *db = context;
+	const struct sqlite_db *db = context;
 
 	memcpy(data, db->copy + at, len);
 	return 0;
@@ -30,7 +34,7 @@ static int read_copy(void *context, uint64_t at, void *data, size_t len, struct 
  * Whether the log is empty. Then the file is what this transaction reads, and stays so: nobody
  * moves pages to it that a reader does not have yet.
  */
-static bool is_in_file(struct db *db)
+static bool is_in_file(struct sqlite_db *db)
 {
 	sqlite3_file *log = NULL;
 	sqlite3_int64 len = 0;
@@ -42,11 +46,14 @@ static bool is_in_file(struct db *db)
 }
 
 /* Where others read or write at this moment, all pages are held. */
-static int copy_pages(struct db *db, struct source *image, struct error *err)
+static int copy_pages(struct sqlite_db *db, struct source *image, struct error *err)
 {
 	sqlite3_int64 len = 0;
 
 	db->copy = sqlite3_serialize(db->sqlite, "main", &len, 0);
+	/* An estate's file has a write-ahead log, and a database in memory none. */
+	if (db->copy && db->is_in_memory)
+		memset(db->copy + FILE_FORMAT_OFFSET, FILE_FORMAT_WAL, 2);
 	*image = (struct source){(uint64_t)len, read_copy, db};
 	if (db->copy)
 		return 0;
@@ -55,13 +62,16 @@ static int copy_pages(struct db *db, struct source *image, struct error *err)
 		   : sqlite_fail(db, sqlite3_errcode(db->sqlite), err);
 }
 
-int db_image_open(struct db *db, struct source *image, struct error *err)
+int db_image_open(struct db *handle, struct source *image, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	int64_t pages = 0, size = 0;
 	int rc;
 
+	if (db->is_in_memory)
+		return copy_pages(db, image, err);
 	checkpoint(db);
-	rc = db_begin_read(db, err);
+	rc = db_begin_read(&db->base, err);
 	if (!rc)
 		rc = sqlite_number(db, "PRAGMA page_count", &pages, err);
 	if (!rc)
@@ -70,22 +80,25 @@ int db_image_open(struct db *db, struct source *image, struct error *err)
 	if (!rc && !is_in_file(db))
 		rc = copy_pages(db, image, err);
 	if (rc)
-		db_image_close(db);
+		db_image_close(&db->base);
 	return rc;
 }
 
-void db_image_close(struct db *db)
+void db_image_close(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	sqlite3_free(db->copy);
 	db->copy = NULL;
-	db_rollback(db);
+	db_rollback(&db->base);
 }
 
 /*
  * Whether an index has an entry for each row. What is in the entries would take longer to compare
  * than all else together.
  */
-static int check_index(struct db *db, const char *table, const char *index, struct error *err)
+static int check_index(
+    struct sqlite_db *db, const char *table, const char *index, struct error *err)
 {
 	char text[256], word[32];
 	int rc;
@@ -99,12 +112,12 @@ static int check_index(struct db *db, const char *table, const char *index, stru
 					     : rc;
 }
 
-static int check_indexes(struct db *db, struct error *err)
+static int check_indexes(struct sqlite_db *db, struct error *err)
 {
 	struct db_rows *rows = NULL;
 	bool more = false;
-	int rc = db_query(
-	    db, err, &rows, "SELECT tbl_name, name FROM sqlite_schema WHERE type = 'index'", "");
+	int rc = db_query(&db->base, err, &rows,
+	    "SELECT tbl_name, name FROM sqlite_schema WHERE type = 'index'", "");
 
 	while (!rc && !(rc = db_next(rows, &more, err)) && more) {
 		const char *table = NULL, *index = NULL;
@@ -120,8 +133,9 @@ static int check_indexes(struct db *db, struct error *err)
 	return rc;
 }
 
-int db_check(struct db *db, struct error *err)
+int db_check(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	char word[128];
 	/* The first fault, or "ok". */
 	int rc = sqlite_word(db, "PRAGMA quick_check(1)", word, sizeof(word), err);
@@ -137,8 +151,9 @@ int db_check(struct db *db, struct error *err)
 	return rc;
 }
 
-int db_complete(struct db *db, struct error *err)
+int db_complete(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	int result =
 	    sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
 

@@ -1,7 +1,7 @@
 /* Loading an estate beside the one that is there, until it is complete and takes its place. */
 #include "base/secret.h"
 #include "base/source.h"
-#include "store/db-snapshot.h"
+#include "store/db-file.h"
 #include "store/sqlite/private.h"
 
 #include <errno.h>
@@ -11,20 +11,20 @@
 #include <unistd.h>
 
 struct db_loading {
-	struct db *outer; /* the home, with the lock of its writers; no database */
+	struct sqlite_db *outer; /* the home, with the lock of its writers; no database */
 	char *dir;
 	bool made_home;
 };
 
 static int prepare_home(struct db_loading *loading, bool replace, bool *existed, struct error *err)
 {
-	struct db *outer = loading->outer;
+	struct sqlite_db *outer = loading->outer;
 	int rc;
 
 	loading->made_home = !file_exists(outer->home);
 	rc = directory_make(outer->home, outer->has_owner ? &outer->owner : NULL, err);
 	if (!rc)
-		rc = db_lock(outer, DB_WAIT_MS, err);
+		rc = db_lock(&outer->base, DB_WAIT_MS, err);
 	if (!rc)
 		rc = replacement_finish(outer, err);
 	if (rc)
@@ -46,7 +46,7 @@ int db_loading_begin(const struct db_place *place, bool replace, struct db_loadi
 
 	if (!loading)
 		return error_raise(err, ERR_MEMORY);
-	rc = db_new(place, &loading->outer, err);
+	rc = sqlite_new(place, &loading->outer, err);
 	if (!rc) {
 		loading->dir = path_join(place->home, LOADING_NAME);
 		rc = loading->dir ? prepare_home(loading, replace, existed, err)
@@ -81,7 +81,7 @@ static int write_image(
 int db_loading_fill(struct db_loading *loading, const struct secret *key,
     const struct source *image, struct error *err)
 {
-	const struct db *outer = loading->outer;
+	const struct sqlite_db *outer = loading->outer;
 	const struct file_owner *owner = outer->has_owner ? &outer->owner : NULL;
 	char *key_path = path_join(loading->dir, "estate.key");
 	char *path = path_join(loading->dir, "estate.db");
@@ -129,7 +129,7 @@ static int make_pending(const struct db_loading *loading, const char *pending, s
 
 int db_loading_place(struct db_loading *loading, struct error *err)
 {
-	struct db *outer = loading->outer;
+	struct sqlite_db *outer = loading->outer;
 	struct error postponed = ERROR_INIT;
 	char *pending = home_path(outer, "", PENDING_NAME);
 	int rc = pending ? remove_side_files(loading, err) : error_raise(err, ERR_MEMORY);
@@ -157,11 +157,12 @@ void db_loading_free(struct db_loading *loading)
 		rc = home_remove_directory(loading->outer, LOADING_NAME, &ignored);
 		if (!rc && loading->made_home)
 			rc = home_remove_file(loading->outer, "", "estate.lock", &ignored);
-		db_unlock(loading->outer);
+		db_unlock(&loading->outer->base);
 	}
 	if (!rc && loading->made_home && loading->outer)
 		(void)rmdir(loading->outer->home);
-	db_free(loading->outer);
+	if (loading->outer)
+		db_free(&loading->outer->base);
 	free(loading->dir);
 	free(loading);
 }

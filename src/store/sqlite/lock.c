@@ -14,7 +14,7 @@
  */
 #define SAME_WAIT_MS 1000
 
-static void begin_wait(struct db *db, int wait_ms)
+static void begin_wait(struct sqlite_db *db, int wait_ms)
 {
 	if (deadline_has_passed(&db->after_timeout) || wait_ms > db->wait.limit_ms) {
 		db->wait = deadline_after(wait_ms);
@@ -22,18 +22,20 @@ static void begin_wait(struct db *db, int wait_ms)
 	}
 }
 
-void lock_end_timeout(struct db *db)
+void lock_end_timeout(struct sqlite_db *db)
 {
 	db->after_timeout = (struct deadline){0};
 }
 
-void db_stop_waiting(struct db *db)
+void sqlite_stop_waiting(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	db->wait = (struct deadline){.limit_ms = DB_WAIT_MS, .slept_ms = DB_WAIT_MS};
 	db->after_timeout = deadline_after(SAME_WAIT_MS);
 }
 
-int lock_timeout(struct db *db, const char *holder, struct error *err)
+int lock_timeout(struct sqlite_db *db, const char *holder, struct error *err)
 {
 	char seconds[16];
 
@@ -45,7 +47,7 @@ int lock_timeout(struct db *db, const char *holder, struct error *err)
 
 int lock_wait_for_sqlite(void *context, int attempts)
 {
-	struct db *db = context;
+	struct sqlite_db *db = context;
 
 	/* A writer has one deadline for both locks. */
 	if (attempts == 0 && !db->is_locked)
@@ -53,13 +55,13 @@ int lock_wait_for_sqlite(void *context, int attempts)
 	return deadline_pause(&db->wait);
 }
 
-static void lock_close(struct db *db)
+static void lock_close(struct sqlite_db *db)
 {
 	descriptor_close(db->lock);
 	db->lock = NULL;
 }
 
-static int lock_open(struct db *db, struct error *err)
+static int lock_open(struct sqlite_db *db, struct error *err)
 {
 	if (descriptor_verify(db->lock))
 		return 0;
@@ -74,7 +76,7 @@ static int lock_open(struct db *db, struct error *err)
 }
 
 /* Succeeds without the lock if the deadline passes. */
-static int lock_until(struct db *db, struct deadline *deadline, struct error *err)
+static int lock_until(struct sqlite_db *db, struct deadline *deadline, struct error *err)
 {
 	for (int tries = 0; tries < 3; tries++) {
 		int rc = lock_open(db, err);
@@ -98,8 +100,9 @@ static int lock_until(struct db *db, struct deadline *deadline, struct error *er
 	return error_raise(err, ERR_ESTATE_REPLACED, db->home);
 }
 
-int db_lock(struct db *db, int wait_ms, struct error *err)
+int sqlite_lock(struct db *handle, int wait_ms, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	char holder[LOCK_HOLDER_SIZE];
 	int rc;
 
@@ -111,15 +114,17 @@ int db_lock(struct db *db, int wait_ms, struct error *err)
 	return lock_timeout(db, holder, err);
 }
 
-bool lock_try(struct db *db, int wait_ms)
+bool lock_try(struct sqlite_db *db, int wait_ms)
 {
 	struct deadline deadline = deadline_after(wait_ms);
 
 	return lock_until(db, &deadline, NULL) == 0 && db->is_locked;
 }
 
-void db_unlock(struct db *db)
+void sqlite_unlock(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	if (db->is_locked)
 		flock(descriptor_fd(db->lock), LOCK_UN);
 	db->is_locked = false;

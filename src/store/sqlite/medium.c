@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool is_beside(const struct db *db, const char *name)
+static bool is_beside(const struct sqlite_db *db, const char *name)
 {
 	char *path = path_join(db->home, name);
 	bool there = path && file_exists(path);
@@ -17,7 +17,7 @@ static bool is_beside(const struct db *db, const char *name)
 	return there;
 }
 
-enum medium medium_of(const struct db *db)
+enum medium medium_of(const struct sqlite_db *db)
 {
 	if (access(db->home, W_OK) == 0 || (errno != EROFS && errno != EACCES))
 		return MEDIUM_WRITABLE;
@@ -28,7 +28,7 @@ enum medium medium_of(const struct db *db)
 }
 
 /* The file alone is the whole database, and nobody changes it. */
-static int open_alone(struct db *db)
+static int open_alone(struct sqlite_db *db)
 {
 	static const char reserved[] = "%?#";
 	struct bytes uri = BYTES_INIT;
@@ -49,7 +49,7 @@ static int open_alone(struct db *db)
 	return result;
 }
 
-int medium_open(struct db *db, enum medium medium)
+int medium_open(struct sqlite_db *db, enum medium medium)
 {
 	int result;
 

@@ -3,6 +3,7 @@
 
 #include "base/descriptor.h"
 #include "base/time.h"
+#include "store/db-file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,12 +13,13 @@
 #include <time.h>
 #include <unistd.h>
 
-int db_new(const struct db_place *place, struct db **out, struct error *err)
+int sqlite_new(const struct db_place *place, struct sqlite_db **out, struct error *err)
 {
-	struct db *db = calloc(1, sizeof(*db));
+	struct sqlite_db *db = calloc(1, sizeof(*db));
 
 	if (!db)
 		return error_raise(err, ERR_MEMORY);
+	db->base.driver = &sqlite_driver;
 	db->ports = place->ports;
 	if (place->owner) {
 		db->has_owner = true;
@@ -27,20 +29,30 @@ int db_new(const struct db_place *place, struct db **out, struct error *err)
 	db->path = path_join(place->home, "estate.db");
 	db->lock_path = path_join(place->home, "estate.lock");
 	if (!db->home || !db->path || !db->lock_path) {
-		db_free(db);
+		db_free(&db->base);
 		return error_raise(err, ERR_MEMORY);
 	}
 	*out = db;
 	return 0;
 }
 
-void db_free(struct db *db)
+int sqlite_make(const struct db_place *place, struct db **handle, struct error *err)
 {
-	if (!db)
-		return;
+	struct sqlite_db *db = NULL;
+	int rc = sqlite_new(place, &db, err);
+
+	if (rc == 0)
+		*handle = &db->base;
+	return rc;
+}
+
+void sqlite_free(struct db *handle)
+{
+	struct sqlite_db *db = sqlite_of(handle);
+
 	/* A child process lets go of what its parent has opened, and nothing more. */
 	if (vfs_verify(&db->vfs)) {
-		db_rollback(db);
+		db_rollback(&db->base);
 		/* A writer leaves a database that is complete by itself, for those who copy it or
 		 * open it next. */
 		checkpoint_end(db);
@@ -55,15 +67,16 @@ void db_free(struct db *db)
 	free(db);
 }
 
-int db_prepare(struct db *db, bool *exists, struct error *err)
+int db_prepare(struct db *handle, bool *exists, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	int rc = replacement_finish(db, err);
 
 	*exists = file_exists(db->path);
 	return rc;
 }
 
-int database_confirm(const struct db *db, struct error *err)
+int database_confirm(const struct sqlite_db *db, struct error *err)
 {
 	if (access(db->path, F_OK) == 0)
 		return 0;
@@ -74,7 +87,7 @@ int database_confirm(const struct db *db, struct error *err)
 }
 
 /* Which file is open, to be told from one that is put in its place later. */
-static int identify(struct db *db, struct error *err)
+static int identify(struct sqlite_db *db, struct error *err)
 {
 	if (!file_id_read(AT_FDCWD, db->path, &db->file))
 		return error_raise(err, ERR_ESTATE_MISSING, db->home);
@@ -82,8 +95,10 @@ static int identify(struct db *db, struct error *err)
 }
 
 /* What is written to a file that nobody will open again is lost. */
-int db_in_place(const struct db *db, struct error *err)
+int sqlite_in_place(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	if (file_id_matches(&db->file, AT_FDCWD, db->path) && !replacement_is_pending(db))
 		return 0;
 	return error_raise(err, ERR_ESTATE_REPLACED, db->home);
@@ -103,8 +118,9 @@ static bool is_past(const struct timespec *time)
 }
 
 /* Whatever replaces or removes the database changes its directory, unless the name is a link. */
-bool db_is_in_place(struct db *db)
+bool sqlite_is_in_place(struct db *handle)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	struct stat home, file;
 	uint64_t state;
 	bool can_remember;
@@ -118,14 +134,14 @@ bool db_is_in_place(struct db *db)
 		return true;
 	can_remember =
 	    is_past(&home.st_ctim) && lstat(db->path, &file) == 0 && S_ISREG(file.st_mode);
-	if (db_in_place(db, NULL) != 0)
+	if (db_in_place(&db->base, NULL) != 0)
 		return false;
 	if (can_remember)
 		db->checked_home = state;
 	return true;
 }
 
-static int configure(struct db *db, struct error *err)
+static int configure(struct sqlite_db *db, struct error *err)
 {
 	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
 	sqlite3_extended_result_codes(db->sqlite, 1);
@@ -141,7 +157,7 @@ static int configure(struct db *db, struct error *err)
 	return sqlite_script(db, "PRAGMA synchronous = NORMAL", err);
 }
 
-static int connect_to(struct db *db, enum medium medium, struct error *err)
+static int connect_to(struct sqlite_db *db, enum medium medium, struct error *err)
 {
 	int result = medium == MEDIUM_WRITABLE
 			 ? vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READWRITE, &db->sqlite)
@@ -151,7 +167,7 @@ static int connect_to(struct db *db, enum medium medium, struct error *err)
 }
 
 /* Those of a database that is gone: they must not be taken for the new one's. */
-static void remove_side_files(const struct db *db)
+static void remove_side_files(const struct sqlite_db *db)
 {
 	static const char *const names[] = {"estate.db-wal", "estate.db-shm"};
 
@@ -165,7 +181,7 @@ static void remove_side_files(const struct db *db)
 }
 
 /* Made by us first: its side files get the owner and mode of this one. */
-static int make_file(struct db *db, struct error *err)
+static int make_file(struct sqlite_db *db, struct error *err)
 {
 	int fd = open(db->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	int rc = 0;
@@ -180,8 +196,9 @@ static int make_file(struct db *db, struct error *err)
 	return rc;
 }
 
-int db_create(struct db *db, bool *is_fresh, struct error *err)
+int db_create(struct db *handle, bool *is_fresh, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	bool is_empty = false;
 	int rc = file_exists(db->path) ? 0 : make_file(db, err);
 
@@ -198,7 +215,7 @@ int db_create(struct db *db, bool *is_fresh, struct error *err)
 	return rc;
 }
 
-static int open_identified(struct db *db, struct error *err)
+static int open_identified(struct sqlite_db *db, struct error *err)
 {
 	bool is_empty = false;
 	int rc = connect_to(db, medium_of(db), err);
@@ -208,8 +225,9 @@ static int open_identified(struct db *db, struct error *err)
 	return !rc && is_empty ? error_raise(err, ERR_ESTATE_MISSING, db->home) : rc;
 }
 
-int db_open(struct db *db, struct error *err)
+int sqlite_open(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	struct error replaced = ERROR_INIT;
 	int rc = replacement_settle(db, err);
 
@@ -221,7 +239,7 @@ int db_open(struct db *db, struct error *err)
 		return rc;
 	rc = open_identified(db, err);
 	/* Files that do not belong together can fail in any way, and this is why. */
-	if (!rc || db_in_place(db, &replaced) == 0)
+	if (!rc || db_in_place(&db->base, &replaced) == 0)
 		return rc;
 	*err = replaced;
 	return ERR_ESTATE_REPLACED;

@@ -8,7 +8,8 @@
 #include "base/files.h"
 #include "base/locks.h"
 #include "base/ports.h"
-#include "store/db.h"
+#include "store/driver.h"
+#include "store/schema.h"
 #include "store/sqlite/vfs/vfs.h"
 
 #include <sqlite3.h>
@@ -20,15 +21,16 @@
 #define STATEMENT_CACHE 64
 #define RESULT_CACHE 32
 
-struct db_rows {
-	struct db *db;
+struct sqlite_rows {
+	struct db_rows base;
+	struct sqlite_db *db;
 	const char *text; /* the caller's pointer */
 	sqlite3_stmt *statement;
 	struct result *result; /* in the place of statement, for a result that is kept */
 };
 
 struct result {
-	struct db_rows rows; /* its text is NULL in a free place */
+	struct sqlite_rows rows; /* its text is NULL in a free place */
 	struct bytes parameters;
 	int64_t version;
 	sqlite3_value **values; /* row after row */
@@ -46,7 +48,8 @@ struct wal_header {
 	uint32_t words[WAL_HEADER_WORDS];
 };
 
-struct db {
+struct sqlite_db {
+	struct db base;
 	sqlite3 *sqlite;
 	struct vfs vfs;
 	char *home, *path, *lock_path;
@@ -59,7 +62,7 @@ struct db {
 	bool is_locked;
 	struct deadline wait;          /* for a lock */
 	struct deadline after_timeout; /* until then, wait is not begun again */
-	int64_t slot;
+	bool is_in_memory;
 	bool is_writing;
 	bool flushes;        /* PRAGMA synchronous is FULL */
 	bool has_flushed;    /* something was committed that is to last */
@@ -67,7 +70,7 @@ struct db {
 	bool has_long_log;   /* the log's file was reused, and not emptied since */
 	int frames;          /* pages in the log after the last of them */
 	unsigned char *copy; /* see db_image_open; of SQLite's memory */
-	struct db_rows cache[STATEMENT_CACHE];
+	struct sqlite_rows cache[STATEMENT_CACHE];
 	size_t n_cached, next_evicted;
 	struct result results[RESULT_CACHE];
 	uint64_t result_uses;
@@ -81,47 +84,64 @@ struct db {
 	uint64_t revision;
 };
 
+static inline struct sqlite_db *sqlite_of(struct db *handle)
+{
+	return (struct sqlite_db *)handle;
+}
+
+static inline struct sqlite_rows *rows_of(struct db_rows *handle)
+{
+	return (struct sqlite_rows *)handle;
+}
+
+/* The functions of sqlite_driver. */
+DB_FUNCTIONS(DB_PROTOTYPE, sqlite)
+int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err);
+
 /* error.c: turns a result of SQLite into an error, and returns its code. */
-int sqlite_fail(struct db *db, int result, struct error *err);
+int sqlite_fail(struct sqlite_db *db, int result, struct error *err);
 
 /* statement.c: for pragmas and transactions. */
-MUST_CHECK int sqlite_script(struct db *db, const char *text, struct error *err);
+MUST_CHECK int sqlite_script(struct sqlite_db *db, const char *text, struct error *err);
 /* One statement, kept as those of db_run are. Returns a result of SQLite. */
-int sqlite_step(struct db *db, const char *text);
+int sqlite_step(struct sqlite_db *db, const char *text);
 /* The first column of the first row as a number; 0 if there is none. */
-MUST_CHECK int sqlite_number(struct db *db, const char *text, int64_t *value, struct error *err);
+MUST_CHECK int sqlite_number(
+    struct sqlite_db *db, const char *text, int64_t *value, struct error *err);
 /* The same as text; "" if there is none. */
 MUST_CHECK int sqlite_word(
-    struct db *db, const char *text, char *word, size_t size, struct error *err);
-void statements_free(struct db *db);
+    struct sqlite_db *db, const char *text, char *word, size_t size, struct error *err);
+void statements_free(struct sqlite_db *db);
 
 /* results.c */
 /* The result that is kept for this query, or else an empty place; NULL if all are being read. */
 struct result *result_find(
-    struct db *db, int64_t version, const char *text, const struct bytes *parameters);
+    struct sqlite_db *db, int64_t version, const char *text, const struct bytes *parameters);
 /* Reads all rows into an empty place. On success it takes parameters over. */
-MUST_CHECK int result_fill(struct result *result, struct db_rows *rows, int64_t version,
+MUST_CHECK int result_fill(struct result *result, struct sqlite_rows *rows, int64_t version,
     struct bytes *parameters, struct error *err);
-struct db_rows *result_open(struct result *result);
+struct sqlite_rows *result_open(struct result *result);
 bool result_next(struct result *result); /* closes it after the last row */
 sqlite3_value *result_value(const struct result *result, int column);
 void result_close(struct result *result);
-void results_free(struct db *db);
+void results_free(struct sqlite_db *db);
 
 /* changes.c */
 uint64_t hash_add(uint64_t hash, uint64_t value);
-void wal_header_read(const struct db *db, struct wal_header *header);
+void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
 int64_t wal_page_size(const struct wal_header *header);
 /* Counts what others have committed. before: the header before a snapshot was taken, or NULL. */
-void changes_observe(struct db *db, const struct wal_header *before);
+void changes_observe(struct sqlite_db *db, const struct wal_header *before);
 /* Under the writers' lock: before a transaction's first change or a checkpoint, and after them. */
-void changes_begin_write(struct db *db);
-void changes_committed(struct db *db);
-void changes_checkpointed(struct db *db);
+void changes_begin_write(struct sqlite_db *db);
+void changes_committed(struct sqlite_db *db);
+void changes_checkpointed(struct sqlite_db *db);
 
-/* open.c: 0 if there is a database; else ERR_ESTATE_MISSING, or ERR_HOME_UNUSABLE if this
+/* open.c */
+MUST_CHECK int sqlite_new(const struct db_place *place, struct sqlite_db **db, struct error *err);
+/* 0 if there is a database; else ERR_ESTATE_MISSING, or ERR_HOME_UNUSABLE if this
  * user cannot look. */
-MUST_CHECK int database_confirm(const struct db *db, struct error *err);
+MUST_CHECK int database_confirm(const struct sqlite_db *db, struct error *err);
 
 /* medium.c: media that cannot be written. */
 enum medium {
@@ -129,15 +149,15 @@ enum medium {
 	MEDIUM_WITHOUT_LOG, /* the database alone */
 	MEDIUM_WITH_LOG,    /* a log, but not the memory that its readers share */
 };
-enum medium medium_of(const struct db *db);
-int medium_open(struct db *db, enum medium medium); /* a result of SQLite */
+enum medium medium_of(const struct sqlite_db *db);
+int medium_open(struct sqlite_db *db, enum medium medium); /* a result of SQLite */
 
 /* replace.c: another estate that is complete and waits to take the place of this one. */
-bool replacement_is_pending(const struct db *db);
+bool replacement_is_pending(const struct sqlite_db *db);
 /* Puts it there, and removes what an interrupted loading has left. Under the lock. */
-MUST_CHECK int replacement_finish(struct db *db, struct error *err);
+MUST_CHECK int replacement_finish(struct sqlite_db *db, struct error *err);
 /* The same before the estate is opened. Waits for the lock only if there is something to put. */
-MUST_CHECK int replacement_settle(struct db *db, struct error *err);
+MUST_CHECK int replacement_settle(struct sqlite_db *db, struct error *err);
 
 #define LOADING_NAME                                                                               \
 	"estate.loading" /* a directory in the home: still being written or checked                \
@@ -146,34 +166,38 @@ MUST_CHECK int replacement_settle(struct db *db, struct error *err);
 	"estate.new" /* complete: the next process that opens the estate puts it in place */
 
 /* Also there, files of a home: errors name the home. dir is "" or one of these directories. */
-int home_write_error(const struct db *db, struct error *err);            /* for errno */
-char *home_path(const struct db *db, const char *dir, const char *name); /* NULL: no memory */
-bool home_has_estate(const struct db *db);
+int home_write_error(const struct sqlite_db *db, struct error *err); /* for errno */
+char *home_path(
+    const struct sqlite_db *db, const char *dir, const char *name); /* NULL: no memory */
+bool home_has_estate(const struct sqlite_db *db);
 /* These two succeed if there is nothing to remove. */
 MUST_CHECK int home_remove_file(
-    const struct db *db, const char *dir, const char *name, struct error *err);
-MUST_CHECK int home_remove_directory(const struct db *db, const char *name, struct error *err);
+    const struct sqlite_db *db, const char *dir, const char *name, struct error *err);
+MUST_CHECK int home_remove_directory(
+    const struct sqlite_db *db, const char *name, struct error *err);
 /* Makes renamed files last through a crash, where the file system can do that. 0, or errno. */
-int home_sync(const struct db *db);
+int home_sync(const struct sqlite_db *db);
 
 /* lock.c */
-bool lock_try(struct db *db, int wait_ms); /* as db_lock, for work that can be left out */
-int lock_wait_for_sqlite(void *context, int attempts);                  /* SQLite's busy handler */
-int lock_timeout(struct db *db, const char *holder, struct error *err); /* ERR_ESTATE_BUSY */
-void lock_end_timeout(struct db *db); /* the estate is free again: the next wait is a whole one */
+bool lock_try(struct sqlite_db *db, int wait_ms); /* as db_lock, for work that can be left out */
+int lock_wait_for_sqlite(void *context, int attempts); /* SQLite's busy handler */
+int lock_timeout(struct sqlite_db *db, const char *holder, struct error *err); /* ERR_ESTATE_BUSY */
+void lock_end_timeout(
+    struct sqlite_db *db); /* the estate is free again: the next wait is a whole one */
 
 /* checkpoint.c: of an open database, outside of transactions. If it fails, all stays in the
  * log. */
-void checkpoint(struct db *db);
+void checkpoint(struct sqlite_db *db);
 /* From now on, after each commit that leaves a long log. */
-void checkpoint_start(struct db *db);
+void checkpoint_start(struct sqlite_db *db);
 /* Before the database is closed. */
-void checkpoint_end(struct db *db);
+void checkpoint_end(struct sqlite_db *db);
 
 /* schema.c */
-#define SCHEMA_VERSION 10
-MUST_CHECK int schema_check(struct db *db, bool *is_empty, struct error *err);
+/* In a transaction: runs the steps between two versions. 0 is an empty database. */
+MUST_CHECK int schema_migrate(struct sqlite_db *db, int64_t from, int64_t to, struct error *err);
+MUST_CHECK int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err);
 /* Leaves its transaction open. */
-MUST_CHECK int schema_create(struct db *db, struct error *err);
+MUST_CHECK int schema_create(struct sqlite_db *db, struct error *err);
 
 #endif

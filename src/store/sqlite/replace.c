@@ -1,5 +1,6 @@
 /* Putting an estate that was loaded in the place of the one that is there, and removing one. */
-#include "store/db-snapshot.h"
+#include "store/db-file.h"
+#include "store/share.h"
 #include "store/sqlite/private.h"
 
 #include <dirent.h>
@@ -10,12 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
-int home_write_error(const struct db *db, struct error *err)
+int home_write_error(const struct sqlite_db *db, struct error *err)
 {
 	return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(errno));
 }
 
-char *home_path(const struct db *db, const char *dir, const char *name)
+char *home_path(const struct sqlite_db *db, const char *dir, const char *name)
 {
 	char *path = NULL;
 
@@ -24,7 +25,7 @@ char *home_path(const struct db *db, const char *dir, const char *name)
 	return path;
 }
 
-static bool is_there(const struct db *db, const char *name)
+static bool is_there(const struct sqlite_db *db, const char *name)
 {
 	char *path = home_path(db, "", name);
 	/* The next call reports that memory has run out. */
@@ -34,7 +35,8 @@ static bool is_there(const struct db *db, const char *name)
 	return there;
 }
 
-int home_remove_file(const struct db *db, const char *dir, const char *name, struct error *err)
+int home_remove_file(
+    const struct sqlite_db *db, const char *dir, const char *name, struct error *err)
 {
 	char *path = home_path(db, dir, name);
 	int rc = 0;
@@ -47,7 +49,7 @@ int home_remove_file(const struct db *db, const char *dir, const char *name, str
 	return rc;
 }
 
-int home_remove_directory(const struct db *db, const char *name, struct error *err)
+int home_remove_directory(const struct sqlite_db *db, const char *name, struct error *err)
 {
 	char *path = home_path(db, "", name);
 	struct dirent *entry;
@@ -69,7 +71,7 @@ int home_remove_directory(const struct db *db, const char *name, struct error *e
 	return rc;
 }
 
-int home_sync(const struct db *db)
+int home_sync(const struct sqlite_db *db)
 {
 	int fd = open(db->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int number = fd < 0 || fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
@@ -80,7 +82,7 @@ int home_sync(const struct db *db)
 }
 
 /* A file of the pending estate goes where it belongs, unless an earlier attempt has moved it. */
-static int move_in(const struct db *db, const char *name, struct error *err)
+static int move_in(const struct sqlite_db *db, const char *name, struct error *err)
 {
 	char *from = home_path(db, PENDING_NAME, name), *to = home_path(db, "", name);
 	int rc = from && to ? 0 : error_raise(err, ERR_MEMORY);
@@ -93,7 +95,7 @@ static int move_in(const struct db *db, const char *name, struct error *err)
 }
 
 /* The side files are those of the old database as long as the new one has not come. */
-static int move_all_in(const struct db *db, struct error *err)
+static int move_all_in(const struct sqlite_db *db, struct error *err)
 {
 	int rc = 0;
 
@@ -110,12 +112,12 @@ static int move_all_in(const struct db *db, struct error *err)
 	return rc ? rc : home_remove_directory(db, PENDING_NAME, err);
 }
 
-bool replacement_is_pending(const struct db *db)
+bool replacement_is_pending(const struct sqlite_db *db)
 {
 	return is_there(db, PENDING_NAME);
 }
 
-int replacement_finish(struct db *db, struct error *err)
+int replacement_finish(struct sqlite_db *db, struct error *err)
 {
 	int rc = replacement_is_pending(db) ? move_all_in(db, err) : 0;
 
@@ -124,40 +126,43 @@ int replacement_finish(struct db *db, struct error *err)
 	return rc;
 }
 
-int replacement_settle(struct db *db, struct error *err)
+int replacement_settle(struct sqlite_db *db, struct error *err)
 {
 	struct error ignored = ERROR_INIT;
 	int rc;
 
 	if (replacement_is_pending(db)) {
-		rc = db_lock(db, DB_WAIT_MS, err);
+		rc = db_lock(&db->base, DB_WAIT_MS, err);
 		if (!rc)
 			rc = replacement_finish(db, err);
-		db_unlock(db);
+		db_unlock(&db->base);
 		return rc;
 	}
 	/* A process that loads holds the lock: if it is free, the loading was interrupted. */
 	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
 		if (replacement_finish(db, &ignored) != 0)
 			error_clear(&ignored);
-		db_unlock(db);
+		db_unlock(&db->base);
 	}
 	return 0;
 }
 
-bool home_has_estate(const struct db *db)
+bool home_has_estate(const struct sqlite_db *db)
 {
 	return is_there(db, "estate.db") || is_there(db, "estate.key");
 }
 
 /* The database first: without it there is no estate, however far this comes. */
-static int remove_all(struct db *db, struct error *err)
+static int remove_all(struct sqlite_db *db, struct error *err)
 {
 	static const char *const names[] = {
 	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
 	/* One that waits is the estate: the one before it must not come back. */
 	int rc = replacement_finish(db, err);
 
+	/* Without estate.db, what an interrupted move to a server has left would be the estate. */
+	if (!rc)
+		rc = home_remove_file(db, "", STORE_ADDRESS_FILE, err);
 	if (!rc)
 		rc = home_remove_file(db, "", names[0], err);
 	if (rc)
@@ -178,18 +183,34 @@ static int remove_all(struct db *db, struct error *err)
 
 int db_remove(const struct db_place *place, struct error *err)
 {
-	struct db *db = NULL;
-	int rc = db_new(place, &db, err);
+	struct sqlite_db *db = NULL;
+	int rc = sqlite_new(place, &db, err);
 
 	if (rc)
 		return rc;
 	if (!home_has_estate(db) && !replacement_is_pending(db))
 		rc = database_confirm(db, err);
 	if (!rc)
-		rc = db_lock(db, DB_WAIT_MS, err);
+		rc = db_lock(&db->base, DB_WAIT_MS, err);
 	if (!rc)
 		rc = remove_all(db, err);
-	db_unlock(db);
-	db_free(db);
+	db_unlock(&db->base);
+	db_free(&db->base);
 	return rc;
+}
+
+int db_retire(struct db *handle, struct error *err)
+{
+	const struct sqlite_db *db = sqlite_of(handle);
+	int rc = home_remove_file(db, "", "estate.db", err);
+
+	if (rc)
+		return rc;
+	(void)home_sync(db);
+	/* They mean nothing without the database, and making another one removes them. */
+	if (home_remove_file(db, "", "estate.db-wal", NULL) != 0 ||
+	    home_remove_file(db, "", "estate.db-shm", NULL) != 0)
+		ports_log(
+		    db->ports, LOG_LEVEL_WARN, "store", "The log of estate.db is still there");
+	return 0;
 }

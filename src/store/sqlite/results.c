@@ -18,7 +18,7 @@ static void clear(struct result *result)
 	*result = (struct result){.parameters = BYTES_INIT};
 }
 
-void results_free(struct db *db)
+void results_free(struct sqlite_db *db)
 {
 	for (size_t i = 0; i < RESULT_CACHE; i++)
 		clear(&db->results[i]);
@@ -32,7 +32,7 @@ static bool answers(const struct result *result, const char *text, const struct 
 }
 
 struct result *result_find(
-    struct db *db, int64_t version, const char *text, const struct bytes *parameters)
+    struct sqlite_db *db, int64_t version, const char *text, const struct bytes *parameters)
 {
 	struct result *oldest = NULL;
 
@@ -71,29 +71,30 @@ static bool add_row(struct result *result, sqlite3_stmt *statement)
 	return true;
 }
 
-int result_fill(struct result *result, struct db_rows *rows, int64_t version,
+int result_fill(struct result *result, struct sqlite_rows *rows, int64_t version,
     struct bytes *parameters, struct error *err)
 {
 	bool more = false;
-	int rc = db_next(rows, &more, err);
+	int rc = sqlite_next(&rows->base, &more, err);
 
 	result->n_columns = (size_t)sqlite3_column_count(rows->statement);
 	while (rc == 0 && more)
-		rc = add_row(result, rows->statement) ? db_next(rows, &more, err)
+		rc = add_row(result, rows->statement) ? sqlite_next(&rows->base, &more, err)
 						      : error_raise(err, ERR_MEMORY);
-	db_done(rows);
+	sqlite_done(&rows->base);
 	if (rc != 0) {
 		clear(result);
 		return rc;
 	}
-	result->rows = (struct db_rows){.db = rows->db, .text = rows->text, .result = result};
+	result->rows = (struct sqlite_rows){
+	    .base = rows->base, .db = rows->db, .text = rows->text, .result = result};
 	result->version = version;
 	result->parameters = *parameters;
 	*parameters = (struct bytes)BYTES_INIT;
 	return 0;
 }
 
-struct db_rows *result_open(struct result *result)
+struct sqlite_rows *result_open(struct result *result)
 {
 	result->is_open = true;
 	result->next = 0;

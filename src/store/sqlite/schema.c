@@ -1,4 +1,4 @@
-/* The schema, and how a database of an older version becomes one of this version. */
+/* Makes the tables, and turns a database of an older version into one of this version. */
 #include "store/rows/estate.h"
 #include "store/sqlite/private.h"
 
@@ -201,49 +201,55 @@ _Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_S
 static const char *const migrations[SCHEMA_VERSION] = {version_1, version_2, version_3, version_4,
     version_5, version_6, version_7, version_8, version_9, version_10};
 
-/* Inside a transaction. */
-static int apply(struct db *db, int64_t from, struct error *err)
+static int set_version(struct sqlite_db *db, int64_t version, struct error *err)
 {
-	char pragma[64];
+	char pragma[96];
+
+	(void)snprintf(pragma, sizeof(pragma),
+	    "PRAGMA application_id = %d; PRAGMA user_version = %d", APPLICATION_ID, (int)version);
+	return sqlite_script(db, pragma, err);
+}
+
+int schema_migrate(struct sqlite_db *db, int64_t from, int64_t to, struct error *err)
+{
 	int rc = 0;
 
-	for (int64_t version = from; !rc && version < SCHEMA_VERSION; version++)
+	for (int64_t version = from; !rc && version < to; version++)
 		rc = sqlite_script(db, migrations[version], err);
-	(void)snprintf(pragma, sizeof(pragma), "PRAGMA user_version = %d", SCHEMA_VERSION);
-	return rc ? rc : sqlite_script(db, pragma, err);
+	return rc ? rc : set_version(db, to, err);
 }
 
 /* The version is read again in the transaction: another process may have been here first. */
-static int migrate(struct db *db, struct error *err)
+static int migrate(struct sqlite_db *db, struct error *err)
 {
 	int64_t from = 0;
 	bool was_locked = db->is_locked;
-	int rc = was_locked ? 0 : db_lock(db, DB_WAIT_MS, err);
+	int rc = was_locked ? 0 : db_lock(&db->base, DB_WAIT_MS, err);
 
 	/* What was opened while another took its place is not migrated in that one's log. */
 	if (!rc && !was_locked)
-		rc = db_in_place(db, err);
+		rc = db_in_place(&db->base, err);
 	if (!rc)
-		rc = db_begin(db, false, err);
+		rc = db_begin(&db->base, DB_WRITE_UNFLUSHED, err);
 	if (!rc)
 		rc = sqlite_number(db, "PRAGMA user_version", &from, err);
 	if (!rc && from < SCHEMA_VERSION)
-		rc = apply(db, from, err);
+		rc = schema_migrate(db, from, SCHEMA_VERSION, err);
 	if (!rc)
-		rc = db_commit(db, err);
+		rc = db_commit(&db->base, err);
 	else
-		db_rollback(db);
+		db_rollback(&db->base);
 	if (!was_locked)
-		db_unlock(db);
+		db_unlock(&db->base);
 	return rc;
 }
 
 /* A trigger or view is foreign: it would change what our statements do. */
-static int count_tables(struct db *db, int64_t *tables, int64_t *foreign, struct error *err)
+static int count_tables(struct sqlite_db *db, int64_t *tables, int64_t *foreign, struct error *err)
 {
 	struct db_rows *rows = NULL;
 	bool found = false;
-	int rc = db_query(db, err, &rows,
+	int rc = db_query(&db->base, err, &rows,
 	    "SELECT count(*), sum(type IN ('trigger', 'view')) FROM sqlite_schema", "");
 
 	if (!rc)
@@ -254,7 +260,7 @@ static int count_tables(struct db *db, int64_t *tables, int64_t *foreign, struct
 	return rc;
 }
 
-int schema_check(struct db *db, bool *is_empty, struct error *err)
+int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err)
 {
 	int64_t version = 0, application = 0, tables = 0, foreign = 0;
 	char number[24];
@@ -290,16 +296,25 @@ int schema_check(struct db *db, bool *is_empty, struct error *err)
 	return rc;
 }
 
-int schema_create(struct db *db, struct error *err)
+int schema_create(struct sqlite_db *db, struct error *err)
 {
-	char pragma[64];
+	struct bytes script = BYTES_INIT;
 	/* A commit writes a whole page for each table and index, and most rows are short. */
 	int rc = sqlite_script(db, "PRAGMA page_size = 1024; PRAGMA journal_mode = WAL", err);
 
+	for (const struct schema_table *table = schema_tables; table->name; table++) {
+		bytes_append_format(
+		    &script, "CREATE TABLE \"%s\" (%s) STRICT;", table->name, table->columns);
+		for (const struct schema_index *index = table->indexes; index->name; index++)
+			bytes_append_format(&script, "CREATE INDEX %s ON \"%s\" (%s);", index->name,
+			    table->name, index->columns);
+	}
+	if (!rc && bytes_failed(&script))
+		rc = error_raise(err, ERR_MEMORY);
 	if (!rc)
-		rc = db_begin(db, false, err);
-	(void)snprintf(pragma, sizeof(pragma), "PRAGMA application_id = %d", APPLICATION_ID);
+		rc = db_begin(&db->base, DB_WRITE_UNFLUSHED, err);
 	if (!rc)
-		rc = sqlite_script(db, pragma, err);
-	return rc ? rc : apply(db, 0, err);
+		rc = sqlite_script(db, bytes_text(&script), err);
+	bytes_done(&script);
+	return rc ? rc : set_version(db, SCHEMA_VERSION, err);
 }

@@ -2,54 +2,46 @@
 #include "base/bytes.h"
 #include "store/sqlite/private.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-int sqlite_script(struct db *db, const char *text, struct error *err)
+int sqlite_script(struct sqlite_db *db, const char *text, struct error *err)
 {
 	int result = sqlite3_exec(db->sqlite, text, NULL, NULL, NULL);
 
 	return result == SQLITE_OK ? 0 : sqlite_fail(db, result, err);
 }
 
-static int bind_all(
-    struct db *db, sqlite3_stmt *statement, const char *format, va_list values, struct error *err)
+static int bind_one(sqlite3_stmt *statement, int index, const struct db_value *value)
+{
+	if (value->type == DB_INTEGER)
+		return sqlite3_bind_int64(statement, index, value->number);
+	if (!value->data)
+		return sqlite3_bind_null(statement, index);
+	if (value->type == DB_TEXT)
+		return sqlite3_bind_text64(
+		    statement, index, value->data, value->len, SQLITE_STATIC, SQLITE_UTF8);
+	return sqlite3_bind_blob64(statement, index, value->data, value->len, SQLITE_STATIC);
+}
+
+static int bind_all(struct sqlite_db *db, sqlite3_stmt *statement, const struct db_query *query,
+    struct error *err)
 {
 	int result = SQLITE_OK;
-	int index = 0;
 
-	for (const char *f = format; *f && result == SQLITE_OK; f++) {
-		if (*f == 'i') {
-			result = sqlite3_bind_int64(statement, ++index, va_arg(values, int64_t));
-		} else if (*f == 't') {
-			result = sqlite3_bind_text(
-			    statement, ++index, va_arg(values, const char *), -1, SQLITE_STATIC);
-		} else if (*f == 'a') {
-			const int64_t *numbers = va_arg(values, const int64_t *);
-			size_t count = va_arg(values, size_t);
-
-			for (size_t i = 0; i < count && result == SQLITE_OK; i++)
-				result = sqlite3_bind_int64(statement, ++index, numbers[i]);
-		} else {
-			const void *data = va_arg(values, const void *);
-			size_t len = va_arg(values, size_t);
-
-			result = sqlite3_bind_blob64(
-			    statement, ++index, data ? data : "", len, SQLITE_STATIC);
-		}
-	}
+	for (size_t i = 0; i < query->n_values && result == SQLITE_OK; i++)
+		result = bind_one(statement, (int)i + 1, &query->values[i]);
 	return result == SQLITE_OK ? 0 : sqlite_fail(db, result, err);
 }
 
 /* A free place for a statement, or that of one that is idle; NULL if all are running. */
-static struct db_rows *cache_place(struct db *db)
+static struct sqlite_rows *cache_place(struct sqlite_db *db)
 {
 	if (db->n_cached < STATEMENT_CACHE)
 		return &db->cache[db->n_cached++];
 	/* In turn, so that a statement that has just ended keeps its place for a while. */
 	for (size_t tries = 0; tries < STATEMENT_CACHE; tries++) {
-		struct db_rows *place = &db->cache[db->next_evicted];
+		struct sqlite_rows *place = &db->cache[db->next_evicted];
 
 		db->next_evicted = (db->next_evicted + 1) % STATEMENT_CACHE;
 		if (!sqlite3_stmt_busy(place->statement)) {
@@ -60,10 +52,10 @@ static struct db_rows *cache_place(struct db *db)
 	return NULL;
 }
 
-static int prepare(struct db *db, const char *text, struct db_rows **rows, struct error *err)
+static int prepare(struct sqlite_db *db, const char *text, struct sqlite_rows **rows, struct error *err)
 {
 	sqlite3_stmt *statement = NULL;
-	struct db_rows *place;
+	struct sqlite_rows *place;
 	int result;
 
 	for (size_t i = 0; i < db->n_cached; i++) {
@@ -81,14 +73,14 @@ static int prepare(struct db *db, const char *text, struct db_rows **rows, struc
 		sqlite3_finalize(statement);
 		return error_raise(err, ERR_INTERNAL, "too many SQL statements at once");
 	}
-	*place = (struct db_rows){.db = db, .text = text, .statement = statement};
+	*place = (struct sqlite_rows){.base = {&sqlite_driver}, .db = db, .text = text, .statement = statement};
 	*rows = place;
 	return 0;
 }
 
-int sqlite_step(struct db *db, const char *text)
+int sqlite_step(struct sqlite_db *db, const char *text)
 {
-	struct db_rows *rows = NULL;
+	struct sqlite_rows *rows = NULL;
 	struct error ignored = ERROR_INIT;
 	int result;
 
@@ -99,79 +91,37 @@ int sqlite_step(struct db *db, const char *text)
 	return result == SQLITE_DONE ? SQLITE_OK : result;
 }
 
-void statements_free(struct db *db)
+void statements_free(struct sqlite_db *db)
 {
 	for (size_t i = 0; i < db->n_cached; i++)
 		sqlite3_finalize(db->cache[i].statement);
 	db->n_cached = 0;
 }
 
-static int open_bound(struct db *db, struct error *err, struct db_rows **rows, const char *text,
-    const char *format, va_list values)
+static int open_bound(struct sqlite_db *db, const struct db_query *query,
+    struct sqlite_rows **rows, struct error *err)
 {
-	int rc = db_check_transaction(db, err);
+	int rc = sqlite_check_transaction(&db->base, err);
 
 	if (!rc)
-		rc = prepare(db, text, rows, err);
-	return rc ? rc : bind_all(db, (*rows)->statement, format, values, err);
+		rc = prepare(db, query->text, rows, err);
+	return rc ? rc : bind_all(db, (*rows)->statement, query, err);
 }
 
-int db_query(struct db *db, struct error *err, struct db_rows **rows, const char *text,
-    const char *format, ...)
-{
-	va_list values;
-	int rc;
-
-	va_start(values, format);
-	rc = open_bound(db, err, rows, text, format, values);
-	va_end(values);
-	return rc;
-}
-
-/* The values of bind_all, in a form that can be compared. */
-static void encode_all(const char *format, va_list values, struct bytes *encoded)
-{
-	for (const char *f = format; *f; f++) {
-		if (*f == 'i') {
-			int64_t number = va_arg(values, int64_t);
-
-			bytes_append(encoded, &number, sizeof(number));
-		} else if (*f == 't') {
-			const char *text = va_arg(values, const char *);
-
-			bytes_append_blob(encoded, text ? text : "", text ? strlen(text) + 1 : 0);
-		} else if (*f == 'a') {
-			const int64_t *numbers = va_arg(values, const int64_t *);
-
-			bytes_append_blob(
-			    encoded, numbers, va_arg(values, size_t) * sizeof(*numbers));
-		} else {
-			const void *data = va_arg(values, const void *);
-
-			bytes_append_blob(encoded, data ? data : "", va_arg(values, size_t));
-		}
-	}
-}
-
-int db_query_cached(struct db *db, struct error *err, struct db_rows **rows, int64_t version,
-    const char *text, const char *format, ...)
+static int open_cached(struct sqlite_db *db, const struct db_query *query,
+    struct sqlite_rows **rows, struct error *err)
 {
 	struct bytes parameters = BYTES_INIT;
 	struct result *result = NULL;
-	va_list values;
-	int rc = db_check_transaction(db, err);
+	int rc = sqlite_check_transaction(&db->base, err);
 
-	va_start(values, format);
-	encode_all(format, values, &parameters);
-	va_end(values);
-	if (version != 0 && !bytes_failed(&parameters))
-		result = result_find(db, version, text, &parameters);
+	db_encode_values(query, &parameters);
+	if (!bytes_failed(&parameters))
+		result = result_find(db, query->version, query->text, &parameters);
 	if (!rc && (!result || !result->rows.text)) {
-		va_start(values, format);
-		rc = open_bound(db, err, rows, text, format, values);
-		va_end(values);
+		rc = open_bound(db, query, rows, err);
 		if (!rc && result)
-			rc = result_fill(result, *rows, version, &parameters, err);
+			rc = result_fill(result, *rows, query->version, &parameters, err);
 	}
 	if (!rc && result)
 		*rows = result_open(result);
@@ -179,23 +129,32 @@ int db_query_cached(struct db *db, struct error *err, struct db_rows **rows, int
 	return rc;
 }
 
-int db_run(struct db *db, struct error *err, const char *text, const char *format, ...)
+int sqlite_query(
+    struct db *handle, const struct db_query *query, struct db_rows **out, struct error *err)
 {
-	struct db_rows *rows = NULL;
-	bool more = true;
-	va_list values;
-	int rc;
+	struct sqlite_rows *rows = NULL;
+	int rc = query->version != 0 ? open_cached(sqlite_of(handle), query, &rows, err)
+				     : open_bound(sqlite_of(handle), query, &rows, err);
 
-	va_start(values, format);
-	rc = open_bound(db, err, &rows, text, format, values);
-	va_end(values);
-	while (!rc && more)
-		rc = db_next(rows, &more, err);
+	if (rows)
+		*out = &rows->base;
 	return rc;
 }
 
-int db_next(struct db_rows *rows, bool *found, struct error *err)
+int sqlite_run(struct db *handle, const struct db_query *query, struct error *err)
 {
+	struct sqlite_rows *rows = NULL;
+	bool more = true;
+	int rc = open_bound(sqlite_of(handle), query, &rows, err);
+
+	while (!rc && more)
+		rc = sqlite_next(&rows->base, &more, err);
+	return rc;
+}
+
+int sqlite_next(struct db_rows *handle, bool *found, struct error *err)
+{
+	struct sqlite_rows *rows = rows_of(handle);
 	int result, rc = 0;
 
 	if (rows->result) {
@@ -208,41 +167,47 @@ int db_next(struct db_rows *rows, bool *found, struct error *err)
 		return 0;
 	if (result != SQLITE_DONE)
 		rc = sqlite_fail(rows->db, result, err);
-	db_done(rows);
+	sqlite_done(handle);
 	return rc;
 }
 
-void db_done(struct db_rows *rows)
+void sqlite_done(struct db_rows *handle)
 {
-	if (rows && rows->result)
+	struct sqlite_rows *rows = rows_of(handle);
+
+	if (rows->result)
 		result_close(rows->result);
-	if (!rows || !rows->statement)
+	if (!rows->statement)
 		return;
 	sqlite3_reset(rows->statement);
 	sqlite3_clear_bindings(rows->statement);
 }
 
-int64_t db_last_id(struct db *db)
+int sqlite_last_id(struct db *handle, int64_t *id, struct error *err UNUSED)
 {
-	return sqlite3_last_insert_rowid(db->sqlite);
+	*id = sqlite3_last_insert_rowid(sqlite_of(handle)->sqlite);
+	return 0;
 }
 
 /* Columns */
 
-static sqlite3_value *value_of(const struct db_rows *rows, int column)
+static sqlite3_value *value_of(const struct sqlite_rows *rows, int column)
 {
 	return rows->result ? result_value(rows->result, column)
 			    : sqlite3_column_value(rows->statement, column);
 }
 
-int64_t db_int64(struct db_rows *rows, int column)
+int64_t sqlite_integer(struct db_rows *handle, int column)
 {
+	struct sqlite_rows *rows = rows_of(handle);
+
 	return sqlite3_value_int64(value_of(rows, column));
 }
 
 /* SQLite gives a NULL for a value that it has no memory for, and for an empty blob. */
-int db_text(struct db_rows *rows, int column, const char **text, size_t *len, struct error *err)
+int sqlite_text(struct db_rows *handle, int column, const char **text, size_t *len, struct error *err)
 {
+	struct sqlite_rows *rows = rows_of(handle);
 	sqlite3_value *value = value_of(rows, column);
 	bool is_null = sqlite3_value_type(value) == SQLITE_NULL;
 
@@ -253,8 +218,9 @@ int db_text(struct db_rows *rows, int column, const char **text, size_t *len, st
 	return 0;
 }
 
-int db_blob(struct db_rows *rows, int column, const void **data, size_t *len, struct error *err)
+int sqlite_blob(struct db_rows *handle, int column, const void **data, size_t *len, struct error *err)
 {
+	struct sqlite_rows *rows = rows_of(handle);
 	sqlite3_value *value = value_of(rows, column);
 
 	*len = (size_t)sqlite3_value_bytes(value);
@@ -262,11 +228,32 @@ int db_blob(struct db_rows *rows, int column, const void **data, size_t *len, st
 	return !*data && *len > 0 ? error_raise(err, ERR_MEMORY) : 0;
 }
 
+size_t sqlite_n_columns(struct db_rows *handle)
+{
+	const struct sqlite_rows *rows = rows_of(handle);
+
+	return rows->result ? rows->result->n_columns : (size_t)sqlite3_column_count(rows->statement);
+}
+
+enum db_type sqlite_type(struct db_rows *handle, int column)
+{
+	switch (sqlite3_value_type(value_of(rows_of(handle), column))) {
+	case SQLITE_NULL:
+		return DB_NULL;
+	case SQLITE_TEXT:
+		return DB_TEXT;
+	case SQLITE_BLOB:
+		return DB_BLOB;
+	default:
+		return DB_INTEGER;
+	}
+}
+
 /* Statements that are run once, and not kept */
 
 /* Steps to the first row; the caller finalizes *statement, which may be NULL. */
 static int step_once(
-    struct db *db, const char *text, sqlite3_stmt **statement, bool *found, struct error *err)
+    struct sqlite_db *db, const char *text, sqlite3_stmt **statement, bool *found, struct error *err)
 {
 	int result = sqlite3_prepare_v2(db->sqlite, text, -1, statement, NULL);
 
@@ -276,7 +263,7 @@ static int step_once(
 	return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : sqlite_fail(db, result, err);
 }
 
-int sqlite_number(struct db *db, const char *text, int64_t *value, struct error *err)
+int sqlite_number(struct sqlite_db *db, const char *text, int64_t *value, struct error *err)
 {
 	sqlite3_stmt *statement = NULL;
 	bool found = false;
@@ -287,7 +274,7 @@ int sqlite_number(struct db *db, const char *text, int64_t *value, struct error 
 	return rc;
 }
 
-int sqlite_word(struct db *db, const char *text, char *word, size_t size, struct error *err)
+int sqlite_word(struct sqlite_db *db, const char *text, char *word, size_t size, struct error *err)
 {
 	sqlite3_stmt *statement = NULL;
 	const char *first = NULL;
@@ -301,8 +288,9 @@ int sqlite_word(struct db *db, const char *text, char *word, size_t size, struct
 	return rc;
 }
 
-int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err)
+int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err)
 {
+	struct sqlite_rows *rows = rows_of(handle);
 	struct bytes text = BYTES_INIT;
 	sqlite3_stmt *statement = NULL;
 	bool found = false;

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-static int set_flush(struct db *db, bool flush, struct error *err)
+static int set_flush(struct sqlite_db *db, bool flush, struct error *err)
 {
 	int rc;
 
@@ -16,9 +16,10 @@ static int set_flush(struct db *db, bool flush, struct error *err)
 	return rc;
 }
 
-int db_begin(struct db *db, bool flush, struct error *err)
+int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 {
-	int result, rc = set_flush(db, flush, err);
+	struct sqlite_db *db = sqlite_of(handle);
+	int result, rc = set_flush(db, kind == DB_WRITE_FLUSHED || kind == DB_WRITE_BUNDLE, err);
 
 	if (rc)
 		return rc;
@@ -32,15 +33,16 @@ int db_begin(struct db *db, bool flush, struct error *err)
 }
 
 /* A statement that has given a row holds its snapshot until it ends: BEGIN would add nothing. */
-int db_begin_read(struct db *db, struct error *err)
+int sqlite_begin_read(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	struct db_rows *rows = NULL;
 	struct wal_header before;
 	bool found = false;
 	int rc;
 
 	wal_header_read(db, &before);
-	rc = db_query(db, err, &rows, "PRAGMA data_version", "");
+	rc = db_query(&db->base, err, &rows, "PRAGMA data_version", "");
 	if (!rc)
 		rc = db_next(rows, &found, err);
 	if (rc)
@@ -52,8 +54,10 @@ int db_begin_read(struct db *db, struct error *err)
 
 /* SQLite may give up a transaction by itself. Statements after that would be committed one by one.
  */
-int db_check_transaction(struct db *db, struct error *err)
+int sqlite_check_transaction(struct db *handle, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
+
 	if (!db->is_writing || !sqlite3_get_autocommit(db->sqlite))
 		return 0;
 	return error_raise(err, ERR_ESTATE_WRITE, db->path, "the transaction was given up");
@@ -64,7 +68,7 @@ int db_check_transaction(struct db *db, struct error *err)
  * forgets the change, but the next process that reads the log from its beginning finds it there,
  * complete. Another change in its place ends that: one page, which needs no more room on the disk.
  */
-static bool take_back(struct db *db, int result)
+static bool take_back(struct sqlite_db *db, int result)
 {
 	char script[128];
 
@@ -80,7 +84,7 @@ static bool take_back(struct db *db, int result)
 	return false;
 }
 
-static int commit(struct db *db, struct error *err)
+static int commit(struct sqlite_db *db, struct error *err)
 {
 	struct error doubt = ERROR_INIT;
 	int result = sqlite_step(db, "COMMIT");
@@ -101,15 +105,18 @@ static int commit(struct db *db, struct error *err)
 	return rc;
 }
 
-int db_commit(struct db *db, struct error *err)
+int sqlite_commit(struct db *handle, bool only_logs, struct error *err)
 {
+	struct sqlite_db *db = sqlite_of(handle);
 	bool flushed = db->flushes;
-	int rc = db_check_transaction(db, err);
+	int rc = db_check_transaction(&db->base, err);
 
+	db->commits_logs = only_logs;
 	if (!rc)
 		rc = commit(db, err);
+	db->commits_logs = false;
 	if (rc) {
-		db_rollback(db);
+		db_rollback(&db->base);
 		return rc;
 	}
 	db->is_writing = false;
@@ -117,18 +124,10 @@ int db_commit(struct db *db, struct error *err)
 	return 0;
 }
 
-int db_commit_logs(struct db *db, struct error *err)
+void sqlite_rollback(struct db *handle)
 {
-	int rc;
+	struct sqlite_db *db = sqlite_of(handle);
 
-	db->commits_logs = true;
-	rc = db_commit(db, err);
-	db->commits_logs = false;
-	return rc;
-}
-
-void db_rollback(struct db *db)
-{
 	db_done(db->snapshot);
 	db->snapshot = NULL;
 	db->is_writing = false;

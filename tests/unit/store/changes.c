@@ -114,7 +114,7 @@ START_TEST(logins_and_logs_are_no_change)
 {
 	struct revision before, after;
 
-	store_revision(store, &before);
+	store_revision(store, false, &before);
 	for (int i = 0; i < 500; i++) {
 		int64_t login = log_in(other);
 
@@ -126,7 +126,7 @@ START_TEST(logins_and_logs_are_no_change)
 	store_close(other);
 	other = NULL;
 	ck_assert(is_unchanged());
-	store_revision(store, &after);
+	store_revision(store, false, &after);
 	ck_assert(revision_equal(&before, &after));
 }
 END_TEST

@@ -1,7 +1,7 @@
-/* The driver's part in snapshots: an estate taken out as bytes, checked, put in another one's
- * place, and removed. */
-#ifndef LOCALHSM_STORE_DB_SNAPSHOT_H
-#define LOCALHSM_STORE_DB_SNAPSHOT_H
+/* What only an estate in SQLite has: files that are made, taken out as bytes, replaced and removed.
+ */
+#ifndef LOCALHSM_STORE_DB_FILE_H
+#define LOCALHSM_STORE_DB_FILE_H
 
 #include "base/attributes.h"
 #include "store/db.h"
@@ -11,6 +11,22 @@
 
 struct secret;
 struct source;
+
+/* For db_create, between db_lock and db_unlock: puts the estate's files in order, and says if there
+ * is a database. */
+MUST_CHECK int db_prepare(struct db *db, bool *exists, struct error *err);
+/*
+ * Opens the database, or makes it. *is_fresh says that the tables were just
+ * made, in a transaction that the caller fills and ends with db_commit.
+ */
+MUST_CHECK int db_create(struct db *db, bool *is_fresh, struct error *err);
+
+/*
+ * A copy in memory of another database, which has that schema version and is in a transaction. The
+ * copy has this version's schema. The caller frees it, also on failure.
+ */
+MUST_CHECK int db_memory_copy(const struct db_place *place, struct db *from, int64_t version,
+    struct db **copy, struct error *err);
 
 /*
  * Begins a transaction for reading, and gives the whole database as it is seen there. Outside of
@@ -42,6 +58,8 @@ MUST_CHECK int db_loading_place(struct db_loading *loading, struct error *err);
 /* Removes what was not placed. Takes NULL. */
 void db_loading_free(struct db_loading *loading);
 
+/* Removes the open database, and leaves the estate's key. Between db_lock and db_unlock. */
+MUST_CHECK int db_retire(struct db *db, struct error *err);
 /* Removes the estate. ERR_ESTATE_MISSING if there is none. */
 MUST_CHECK int db_remove(const struct db_place *place, struct error *err);
 

@@ -1,0 +1,121 @@
+/* Statements: collects their values for the driver, and keeps texts that are made at run time. */
+#include "base/array.h"
+#include "base/bytes.h"
+#include "store/driver.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void add(struct db_query *query, struct db_value value)
+{
+	assert(query->n_values < DB_VALUES_MAX);
+	query->values[query->n_values++] = value;
+}
+
+static void collect(struct db_query *query, const char *text, const char *format, va_list values)
+{
+	query->text = text;
+	query->version = 0;
+	query->n_values = 0;
+	for (const char *f = format; *f != '\0'; f++) {
+		if (*f == 'i') {
+			add(query, (struct db_value){DB_INTEGER, va_arg(values, int64_t)});
+		} else if (*f == 't') {
+			const char *data = va_arg(values, const char *);
+
+			add(query, (struct db_value){DB_TEXT, 0, data, data ? strlen(data) : 0});
+		} else if (*f == 'a') {
+			const int64_t *numbers = va_arg(values, const int64_t *);
+			size_t count = va_arg(values, size_t);
+
+			for (size_t i = 0; i < count; i++)
+				add(query, (struct db_value){DB_INTEGER, numbers[i]});
+		} else {
+			const void *data = va_arg(values, const void *);
+
+			add(query, (struct db_value){
+				       DB_BLOB, 0, data ? data : "", va_arg(values, size_t)});
+		}
+	}
+}
+
+void db_encode_values(const struct db_query *query, struct bytes *encoded)
+{
+	for (size_t i = 0; i < query->n_values; i++) {
+		const struct db_value *value = &query->values[i];
+		/* The number, the length of what follows, or -1 for NULL. */
+		int64_t head = value->data ? (int64_t)value->len : -1;
+
+		bytes_append(
+		    encoded, value->type == DB_INTEGER ? &value->number : &head, sizeof(head));
+		if (value->data)
+			bytes_append(encoded, value->data, value->len);
+	}
+}
+
+int db_run(struct db *db, struct error *err, const char *text, const char *format, ...)
+{
+	struct db_query query;
+	va_list values;
+
+	va_start(values, format);
+	collect(&query, text, format, values);
+	va_end(values);
+	return db->driver->run(db, &query, err);
+}
+
+int db_query(struct db *db, struct error *err, struct db_rows **rows, const char *text,
+    const char *format, ...)
+{
+	struct db_query query;
+	va_list values;
+
+	va_start(values, format);
+	collect(&query, text, format, values);
+	va_end(values);
+	return db->driver->query(db, &query, rows, err);
+}
+
+int db_query_cached(struct db *db, struct error *err, struct db_rows **rows, int64_t version,
+    const char *text, const char *format, ...)
+{
+	struct db_query query;
+	va_list values;
+
+	va_start(values, format);
+	collect(&query, text, format, values);
+	va_end(values);
+	query.version = version;
+	return db->driver->query(db, &query, rows, err);
+}
+
+void db_expect(struct db *db, const char *text, const char *format, ...)
+{
+	struct db_query query;
+	va_list values;
+
+	if (!db->driver->expect)
+		return;
+	va_start(values, format);
+	collect(&query, text, format, values);
+	va_end(values);
+	db->driver->expect(db, &query);
+}
+
+const char *db_keep_text(struct db *db, const char *text)
+{
+	char **grown;
+
+	for (size_t i = 0; i < db->n_texts; i++) {
+		if (strcmp(db->texts[i], text) == 0)
+			return db->texts[i];
+	}
+	grown = (char **)array_grow((void *)db->texts, db->n_texts, sizeof(*grown));
+	if (!grown)
+		return NULL;
+	db->texts = grown;
+	grown[db->n_texts] = strdup(text);
+	return grown[db->n_texts] ? grown[db->n_texts++] : NULL;
+}

@@ -1,0 +1,92 @@
+/* What may be shown of a database's address. libpq's own errors quote it with the password. */
+#include "store/postgres/private.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *find(const PQconninfoOption *options, const char *keyword)
+{
+	for (; options && options->keyword; options++) {
+		if (strcmp(options->keyword, keyword) == 0 && options->val)
+			return options->val;
+	}
+	return "";
+}
+
+struct options {
+	PQconninfoOption *given, *defaults;
+};
+
+static const char *value_of(const struct options *options, const char *keyword)
+{
+	const char *given = find(options->given, keyword);
+
+	return given[0] != '\0' ? given : find(options->defaults, keyword);
+}
+
+/* A password with an unescaped @ or / ends up in one of these. */
+static bool is_misread(const PQconninfoOption *given)
+{
+	const char *host = find(given, "host"), *port = find(given, "port");
+
+	return (host[0] != '\0' && strchr(host + 1, '@')) || strchr(find(given, "dbname"), '@') ||
+	       strspn(port, "0123456789,") != strlen(port);
+}
+
+/* An empty host is the default socket. */
+static bool has_tcp_host(const char *hosts)
+{
+	for (const char *at = hosts; *at != '\0'; at++) {
+		if ((at == hosts || at[-1] == ',') && *at != '/' && *at != ',')
+			return true;
+	}
+	return false;
+}
+
+static void describe(const struct options *options, struct store_server *server)
+{
+	const char *host = value_of(options, "host"), *numeric = value_of(options, "hostaddr");
+	const char *port = value_of(options, "port"), *service = value_of(options, "service");
+	const char *database = value_of(options, "dbname");
+
+	if (host[0] == '\0')
+		host = numeric;
+	/* A service's file may name any host. */
+	server->uses_tcp =
+	    has_tcp_host(host) || numeric[0] != '\0' || (service[0] != '\0' && host[0] == '\0');
+	server->has_password = find(options->given, "password")[0] != '\0' ||
+			       find(options->given, "sslpassword")[0] != '\0';
+	if (host[0] == '\0' && service[0] != '\0')
+		(void)snprintf(server->text, sizeof(server->text), "of the service %s", service);
+	else
+		(void)snprintf(server->text, sizeof(server->text), "%s:%s/%s",
+		    host[0] != '\0' ? host : "localhost", port,
+		    database[0] != '\0' ? database : value_of(options, "user"));
+	for (char *at = server->text; *at != '\0'; at++) {
+		if ((unsigned char)*at < ' ' || *at == '\x7f')
+			*at = '?';
+	}
+}
+
+int store_address_describe(
+    const struct store_address *address, struct store_server *server, struct error *err)
+{
+	struct options options;
+	char *reason = NULL;
+	int rc = libpq_load(err);
+
+	if (rc != 0)
+		return rc;
+	options = (struct options){
+	    pq.conninfoParse(secret_text(&address->database), &reason), pq.conndefaults()};
+	if (!options.given && !reason)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (!options.given || is_misread(options.given))
+		rc = error_raise(err, ERR_DATABASE_ADDRESS, "is none that libpq can read");
+	else
+		describe(&options, server);
+	pq.freemem(reason);
+	pq.conninfoFree(options.given);
+	pq.conninfoFree(options.defaults);
+	return rc;
+}

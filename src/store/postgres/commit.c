@@ -1,0 +1,141 @@
+/*
+ * Commits, and finds out what became of a commit whose answer was lost. Each lasting change writes
+ * a receipt. pg_xact_status cannot tell: after a crash, a transaction's id is used again.
+ */
+#include "store/postgres/private.h"
+
+#include "base/time.h"
+
+/* For a server to come back, or for another to take over. */
+#define RECONNECT_MS 10000
+#define RECONNECT_PAUSE_MS 200
+/* Receipts are kept for twice as long, and one commit in PURGE_PERIOD removes the older ones. */
+#define RECEIPT_AGE (1800 * USEC_PER_SEC)
+#define PURGE_PERIOD 256
+
+static void queue_receipt(struct pg_db *db, int64_t mark)
+{
+	pg_queue(db, QUERY("INSERT INTO receipt VALUES (?, clock_timestamp())", 1, INTEGER(mark)));
+	if (mark % PURGE_PERIOD == 0)
+		pg_queue(db, PLAIN("DELETE FROM receipt WHERE at < now() - interval '1 hour'"));
+}
+
+static void queue_no_flush(struct pg_db *db)
+{
+	pg_queue(db, PLAIN("SELECT set_config('synchronous_commit', 'off', true)"));
+}
+
+/* After an error, COMMIT succeeds with the tag ROLLBACK. */
+static int send_commit(struct pg_db *db)
+{
+	struct pg_result *result = NULL;
+
+	if (pg_ask(db, PLAIN("COMMIT"), &result) == 0 &&
+	    strcmp(pq.cmdStatus(result->pq), "COMMIT") != 0)
+		error_raise(
+		    &db->failure, ERR_DATABASE, db->server.text, "it has rolled the change back");
+	pg_result_release(result);
+	return (int)db->failure.code;
+}
+
+/*
+ * Under the writers' lock, the lost session has ended. The commit here waits for a synchronous
+ * replica, which may not have had the lost one yet.
+ */
+static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
+{
+	int64_t has_table = 0;
+	int rc = pg_connect(db);
+
+	db->kind = DB_WRITE_FLUSHED;
+	if (rc == 0)
+		rc = pg_lock(db, pg_wait);
+	if (rc != 0)
+		return rc;
+	rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
+	if (rc == 0 && has_table != 0)
+		rc = pg_ask_integer(db,
+		    QUERY("SELECT count(*) FROM receipt WHERE mark = ?", 1, INTEGER(mark)), count);
+	if (rc == 0 && *count > 0) {
+		queue_receipt(db, mark);
+		rc = send_commit(db);
+	}
+	pg_abort(db);
+	return rc;
+}
+
+/* Leaves no failure if the change was made, ERR_DATABASE_LOST if it was not, or ERR_ESTATE_DOUBT.
+ */
+static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
+{
+	const struct deadline deadline = deadline_after(RECONNECT_MS);
+	struct error lost = db->failure;
+	int64_t count = 0;
+	int rc;
+
+	pg_end(db);
+	do {
+		error_clear(&db->failure);
+		rc = find_receipt(db, mark, &count);
+	} while (rc != 0 && !deadline_has_passed(&deadline) &&
+		 ports_sleep(db->ports, RECONNECT_PAUSE_MS));
+	if (rc == 0 && count > 0)
+		return;
+	db->failure = lost;
+	if (rc == 0 && !db->is_dropping && pg_uptime() - sent_at < RECEIPT_AGE)
+		return;
+	error_raisef(&lost, ERR_ESTATE_DOUBT,
+	    "The connection to the database %s was lost during the commit", db->server.text);
+	error_raise(&db->failure, ERR_ESTATE_DOUBT, lost.text);
+}
+
+/* A record must not reach an estate that was loaded meanwhile: its MAC would not hold there. */
+static void commit_append(struct pg_db *db)
+{
+	pg_queue(db, QUERY("SELECT 1 / count(*) FROM head WHERE generation = ? AND version = ?", 2,
+			 INTEGER(db->head.generation), INTEGER(SCHEMA_VERSION)));
+	queue_no_flush(db);
+	(void)send_commit(db);
+}
+
+/* Only logins and logs are committed without a flush: a spent approval must stay spent. */
+static void commit_changes(struct pg_db *db, bool only_logs)
+{
+	bool lasts = !only_logs || db->kind != DB_WRITE_UNFLUSHED;
+	int64_t mark = 0, sent_at = pg_uptime();
+	struct pg_head head = db->head;
+
+	if (ports_random(db->ports, &mark, sizeof(mark), &db->failure) != 0)
+		return;
+	if (!db->is_dropping)
+		pg_head_write(db, mark, only_logs, &head);
+	if (!lasts)
+		queue_no_flush(db);
+	else if (!db->is_dropping)
+		queue_receipt(db, mark);
+	if (db->failure.code != ERR_OK)
+		return;
+	if (send_commit(db) == 0)
+		db->head = head;
+	else if (db->failure.code == ERR_DATABASE_LOST && lasts)
+		resolve(db, mark, sent_at);
+	db->revision = db_new_revision();
+}
+
+int postgres_commit(struct db *handle, bool only_logs, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	if (db->failure.code != ERR_OK)
+		pg_abort(db);
+	else if (db->state == PG_APPENDING)
+		commit_append(db);
+	else if (db->written != 0 || db->kind == DB_WRITE_BUNDLE)
+		commit_changes(db, only_logs);
+	else
+		(void)send_commit(db);
+	if (db->failure.code != ERR_OK && db->state != PG_IDLE)
+		pg_abort(db);
+	pg_end(db);
+	return pg_report(db, err);
+}

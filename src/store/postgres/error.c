@@ -1,0 +1,135 @@
+/* Answers of PostgreSQL as errors of localhsm. Only the first failure of a transaction counts. */
+#include "store/postgres/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define REASON_SIZE 512
+
+/* One line, without libpq's indented questions and a closing full stop. */
+static void flatten(const char *message, char reason[REASON_SIZE])
+{
+	size_t len = 0;
+
+	while (*message != '\0') {
+		size_t line = strcspn(message, "\n");
+
+		if (*message != '\t' && line > 0 && len < REASON_SIZE - 1) {
+			(void)snprintf(reason + len, REASON_SIZE - len, "%s%.*s",
+			    len > 0 ? "; " : "", (int)line, message);
+			len = strlen(reason);
+		}
+		message += line + (message[line] == '\n');
+	}
+	len -= len > 0 && reason[len - 1] == '.';
+	reason[len] = '\0';
+	for (size_t i = 0; i < len; i++) {
+		if ((unsigned char)reason[i] < ' ' || (unsigned char)reason[i] >= '\x7f')
+			reason[i] = '?';
+	}
+}
+
+/* libpq has no code for a refused connection. */
+void pg_fail_connect(struct pg_db *db, const char *message)
+{
+	static const char *const full[] = {"too many clients", "too many connections",
+	    "connection slots are reserved", "no more connections allowed"};
+	char reason[REASON_SIZE];
+
+	flatten(message, reason);
+	error_raise(&db->failure, ERR_DATABASE_CONNECT, db->server.text, reason);
+	for (size_t i = 0; i < ARRAY_LENGTH(full); i++) {
+		if (strstr(message, full[i]))
+			error_raise(&db->failure, ERR_DATABASE_FULL, db->server.text);
+	}
+}
+
+void pg_fail_lost(struct pg_db *db)
+{
+	pg_disconnect(db);
+	if (db->failure.code == ERR_OK)
+		error_raise(&db->failure, ERR_DATABASE_LOST, db->server.text);
+}
+
+void pg_fail_memory(struct pg_db *db)
+{
+	if (db->failure.code == ERR_OK)
+		error_raise(&db->failure, ERR_MEMORY);
+}
+
+void pg_fail_busy(struct pg_db *db)
+{
+	char seconds[16];
+
+	(void)snprintf(seconds, sizeof(seconds), "%d", db->wait_ms / 1000);
+	error_raise(&db->failure, ERR_ESTATE_BUSY, "a process on one of its hosts", seconds);
+}
+
+void pg_fail_version(struct pg_db *db)
+{
+	char theirs[24], ours[24];
+
+	(void)snprintf(theirs, sizeof(theirs), "%" PRId64, db->head.version);
+	(void)snprintf(ours, sizeof(ours), "%d", SCHEMA_VERSION);
+	error_raise(&db->failure, ERR_DATABASE_SCHEMA, db->address.name, theirs, ours,
+	    db->head.version > SCHEMA_VERSION
+		? "Install a newer localhsm on this host"
+		: "Run 'localhsm upgrade' when all hosts have this version");
+}
+
+void pg_fail_missing(struct pg_db *db)
+{
+	db->is_replaced = db->has_head;
+	if (db->has_head)
+		error_raise(&db->failure, ERR_ESTATE_REPLACED, db->home);
+	else
+		error_raise(
+		    &db->failure, ERR_DATABASE_NO_ESTATE, db->server.text, db->address.name);
+}
+
+static bool begins_with(const char *state, const char *prefix)
+{
+	return strncmp(state, prefix, strlen(prefix)) == 0;
+}
+
+/* The codes are in appendix A of PostgreSQL's manual. */
+void pg_fail(struct pg_db *db, const PGresult *result)
+{
+	const char *state = pq.resultErrorField(result, PG_DIAG_SQLSTATE);
+	const char *message = pq.resultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	struct error *failure = &db->failure;
+	char reason[REASON_SIZE];
+
+	if (failure->code != ERR_OK)
+		return;
+	flatten(message ? message : "no reason was given", reason);
+	if (!state)
+		state = "";
+	if (begins_with(state, "55P03"))
+		pg_fail_busy(db);
+	else if (begins_with(state, "42P01") && strstr(reason, "head"))
+		pg_fail_missing(db);
+	else if (begins_with(state, "26000") || begins_with(state, "42P05"))
+		error_raise(failure, ERR_DATABASE_POOLER, db->server.text);
+	else if (begins_with(state, "23") || begins_with(state, "42P01") ||
+		 begins_with(state, "42703"))
+		error_raise(failure, ERR_ESTATE_ALTERED, reason);
+	else if (begins_with(state, "53100") || begins_with(state, "25006"))
+		error_raise(failure, ERR_ESTATE_WRITE, db->server.text, reason);
+	else
+		error_raise(failure, ERR_DATABASE, db->server.text, reason);
+}
+
+int pg_report(struct pg_db *db, struct error *err)
+{
+	enum error_code code = db->failure.code;
+
+	if (code == ERR_OK)
+		return 0;
+	if (err)
+		*err = db->failure;
+	if (db->state == PG_IDLE)
+		error_clear(&db->failure);
+	return (int)code;
+}

@@ -1,0 +1,41 @@
+/* libpq, loaded when it is first needed: linked, it would double the time that a program starts in.
+ */
+#ifndef LOCALHSM_STORE_POSTGRES_LIBPQ_H
+#define LOCALHSM_STORE_POSTGRES_LIBPQ_H
+
+#include "base/attributes.h"
+
+#include <libpq-fe.h>
+
+struct error;
+
+/* An older header will do for the build. */
+#ifndef LIBPQ_HAS_PIPELINING
+#define PGRES_PIPELINE_SYNC 10
+int PQenterPipelineMode(PGconn *conn);
+int PQpipelineSync(PGconn *conn);
+#endif
+
+#define LIBPQ_FUNCTIONS(F)                                                                         \
+	F(backendPID)                                                                              \
+	F(clear)                                                                                   \
+	F(cmdStatus) F(connectdbParams) F(conndefaults) F(conninfoFree) F(conninfoParse)           \
+	    F(consumeInput) F(enterPipelineMode) F(errorMessage) F(finish) F(freemem) F(ftype)     \
+		F(getResult) F(getisnull) F(getlength) F(getvalue) F(isBusy) F(nfields) F(ntuples) \
+		    F(pipelineSync) F(resultErrorField) F(resultStatus) F(sendPrepare)             \
+			F(sendQueryParams) F(sendQueryPrepared) F(setNoticeProcessor) F(socket)    \
+			    F(status)
+
+/* pq.clear is PQclear. */
+struct libpq {
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member. */
+#define LIBPQ_MEMBER(name) __typeof__(PQ##name) *name;
+	LIBPQ_FUNCTIONS(LIBPQ_MEMBER)
+#undef LIBPQ_MEMBER
+};
+extern struct libpq pq;
+
+/* Fills pq. ERR_DATABASE_LIBRARY. */
+MUST_CHECK int libpq_load(struct error *err);
+
+#endif

@@ -1,0 +1,215 @@
+/* Queues statements, sends them together, and matches the answers to them. */
+#include "store/postgres/private.h"
+
+#include <endian.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A statement takes two places, and a sync one. */
+#define QUEUE_RESERVE 4
+/* How often a wait looks at its deadline. */
+#define POLL_MS 100
+
+/* Values in PostgreSQL's binary format. */
+struct parameters {
+	Oid types[DB_VALUES_MAX];
+	const char *values[DB_VALUES_MAX];
+	int lengths[DB_VALUES_MAX], formats[DB_VALUES_MAX];
+	uint64_t numbers[DB_VALUES_MAX];
+};
+
+static void convert(const struct db_query *query, struct parameters *parameters)
+{
+	/* The server finds the type of DB_NULL itself. */
+	static const Oid types[] = {
+	    [DB_INTEGER] = OID_INT8, [DB_TEXT] = OID_TEXT, [DB_BLOB] = OID_BYTEA};
+
+	for (size_t i = 0; i < query->n_values; i++) {
+		const struct db_value *value = &query->values[i];
+		bool is_number = value->type == DB_INTEGER;
+
+		parameters->types[i] = types[value->type];
+		parameters->formats[i] = 1;
+		parameters->numbers[i] = htobe64((uint64_t)value->number);
+		parameters->values[i] =
+		    is_number ? (const void *)&parameters->numbers[i] : value->data;
+		parameters->lengths[i] = (int)(is_number ? sizeof(uint64_t) : value->len);
+	}
+}
+
+/* Whether another statement can be queued. */
+static bool has_room(struct pg_db *db)
+{
+	if (db->failure.code == ERR_OK && !db->connection)
+		pg_fail_lost(db);
+	if (db->failure.code == ERR_OK && db->n_queued > QUEUE_MAX - QUEUE_RESERVE)
+		(void)pg_wait(db);
+	return db->failure.code == ERR_OK;
+}
+
+static bool add(struct pg_db *db, int is_sent, struct pg_request request)
+{
+	if (!is_sent) {
+		pg_fail_lost(db);
+		return false;
+	}
+	if (request.result)
+		request.result->references++;
+	db->queue[db->n_queued++] = request;
+	return true;
+}
+
+static void queue(struct pg_db *db, const struct db_query *query, struct pg_result *result)
+{
+	struct pg_statement *statement = pg_statement_of(db, query->text);
+	const struct pg_request request = {.result = result};
+	const int count = (int)query->n_values;
+	struct parameters p;
+
+	if (!statement)
+		pg_fail_memory(db);
+	if (!statement || !has_room(db))
+		return;
+	convert(query, &p);
+	if (!db->is_ready) {
+		add(db,
+		    pq.sendQueryParams(db->connection, statement->sql, count, p.types, p.values,
+			p.lengths, p.formats, 1),
+		    request);
+		return;
+	}
+	if (!statement->is_prepared)
+		statement->is_prepared = add(db,
+		    pq.sendPrepare(db->connection, statement->name, statement->sql, count, p.types),
+		    (struct pg_request){.prepares = statement});
+	if (statement->is_prepared)
+		add(db,
+		    pq.sendQueryPrepared(
+			db->connection, statement->name, count, p.values, p.lengths, p.formats, 1),
+		    request);
+}
+
+void pg_queue(struct pg_db *db, const struct db_query *query)
+{
+	queue(db, query, NULL);
+}
+
+struct pg_result *pg_queue_result(struct pg_db *db, const struct db_query *query)
+{
+	struct pg_result *result = calloc(1, sizeof(*result));
+
+	if (!result) {
+		pg_fail_memory(db);
+		return NULL;
+	}
+	result->references = 1;
+	queue(db, query, result);
+	if (db->failure.code == ERR_OK)
+		return result;
+	pg_result_release(result);
+	return NULL;
+}
+
+void pg_queue_once(struct pg_db *db, struct bytes *sql)
+{
+	if (bytes_failed(sql))
+		pg_fail_memory(db);
+	if (has_room(db))
+		add(db,
+		    pq.sendQueryParams(
+			db->connection, bytes_text(sql), 0, NULL, NULL, NULL, NULL, 1),
+		    (struct pg_request){.result = NULL});
+	bytes_done(sql);
+}
+
+void pg_send(struct pg_db *db)
+{
+	if (db->n_queued > 0 && !db->queue[db->n_queued - 1].is_sync)
+		add(db, pq.pipelineSync(db->connection), (struct pg_request){.is_sync = true});
+}
+
+bool pg_await(PGconn *connection, const struct deadline *deadline)
+{
+	while (pq.isBusy(connection)) {
+		struct pollfd socket = {pq.socket(connection), POLLIN, 0};
+		int ready = poll(&socket, 1, POLL_MS);
+
+		/* After this process was stopped, the answer is there although the deadline has
+		 * passed. */
+		if (socket.fd < 0 ||
+		    (ready > 0 ? !pq.consumeInput(connection) : deadline_has_passed(deadline)))
+			return false;
+	}
+	return true;
+}
+
+static void take(struct pg_db *db, const struct pg_request *request, PGresult *answer)
+{
+	ExecStatusType status = pq.resultStatus(answer);
+	bool is_good = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
+
+	if (!is_good && request->prepares)
+		request->prepares->is_prepared = false;
+	if (!is_good)
+		pg_fail(db, answer);
+	if (is_good && request->result)
+		request->result->pq = answer;
+	else
+		pq.clear(answer);
+}
+
+/* False if the connection is of no more use. */
+static bool receive(struct pg_db *db, const struct pg_request *request)
+{
+	bool is_long = db->state == PG_WRITING && db->kind == DB_WRITE_BUNDLE;
+	const struct deadline deadline = deadline_after(is_long ? LONG_IDLE_MS : ANSWER_MS);
+	PGresult *answer =
+	    pg_await(db->connection, &deadline) ? pq.getResult(db->connection) : NULL;
+	const char *severity = pq.resultErrorField(answer, PG_DIAG_SEVERITY_NONLOCALIZED);
+	ExecStatusType status = pq.resultStatus(answer);
+
+	/* An error without a severity is libpq's own. */
+	if (!answer ||
+	    (status == PGRES_FATAL_ERROR && (!severity || strcmp(severity, "ERROR") != 0))) {
+		pq.clear(answer);
+		return false;
+	}
+	if (request->is_sync) {
+		pq.clear(answer);
+		return status == PGRES_PIPELINE_SYNC;
+	}
+	take(db, request, answer);
+	/* The answer to a statement ends with NULL. */
+	answer = pq.getResult(db->connection);
+	pq.clear(answer);
+	return !answer;
+}
+
+int pg_wait(struct pg_db *db)
+{
+	pg_send(db);
+	for (size_t i = 0; i < db->n_queued; i++) {
+		if (!receive(db, &db->queue[i]))
+			pg_fail_lost(db);
+	}
+	pg_queue_clear(db);
+	return (int)db->failure.code;
+}
+
+int pg_ask(struct pg_db *db, const struct db_query *query, struct pg_result **result)
+{
+	*result = pg_queue_result(db, query);
+	if (pg_wait(db) == 0 && *result)
+		return 0;
+	pg_result_release(*result);
+	*result = NULL;
+	return error_never_ok((int)db->failure.code);
+}
+
+void pg_queue_clear(struct pg_db *db)
+{
+	for (size_t i = 0; i < db->n_queued; i++)
+		pg_result_release(db->queue[i].result);
+	db->n_queued = 0;
+}

@@ -1,0 +1,206 @@
+/* Makes, empties and drops the tables of an estate. */
+#include "store/db-server.h"
+#include "store/postgres/private.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+static void queue_format(struct pg_db *db, const char *format, ...) PRINTF_LIKE(2, 3);
+
+static void queue_format(struct pg_db *db, const char *format, ...)
+{
+	struct bytes sql = BYTES_INIT;
+	char text[1024];
+	va_list values;
+
+	va_start(values, format);
+	(void)vsnprintf(text, sizeof(text), format, values);
+	va_end(values);
+	bytes_append_text(&sql, text);
+	pg_queue_once(db, &sql);
+}
+
+/* head and receipt keep their form in all versions: every version must be able to read them. */
+static void create_tables(struct pg_db *db, int64_t generation)
+{
+	queue_format(db, "CREATE TABLE head (version bigint NOT NULL, generation bigint NOT NULL,"
+			 " commit_mark bigint NOT NULL, data_mark bigint NOT NULL,"
+			 " table_marks bytea NOT NULL, envelope bytea NOT NULL)");
+	queue_format(db, "CREATE TABLE receipt (mark bigint NOT NULL, at timestamptz NOT NULL)");
+	pg_queue(
+	    db, QUERY("INSERT INTO head VALUES (?, ?, 0, 0, '', ?)", 3, INTEGER(SCHEMA_VERSION),
+		    INTEGER(generation), BLOB(db->envelope.data, db->envelope.len)));
+	for (const struct schema_table *table = schema_tables; table->name; table++) {
+		struct bytes sql = BYTES_INIT;
+
+		bytes_append_format(&sql, "CREATE TABLE \"%s\" (", table->name);
+		pg_translate_columns(table, &sql);
+		bytes_append_char(&sql, ')');
+		pg_queue_once(db, &sql);
+		for (const struct schema_index *index = table->indexes; index->name; index++)
+			queue_format(db, "CREATE INDEX %s ON \"%s\" (%s)", index->name, table->name,
+			    index->columns);
+	}
+}
+
+/* Those who add to api_call hold no writers' lock, and read head afterwards. Readers begin with
+ * head. */
+static void lock_tables(struct pg_db *db, bool with_readers)
+{
+	queue_format(db, "SET LOCAL lock_timeout = %d", DB_WAIT_MS);
+	queue_format(db, "LOCK TABLE api_call IN EXCLUSIVE MODE");
+	if (with_readers)
+		queue_format(db, "LOCK TABLE head");
+}
+
+/* The schema stays, with the rights that were granted on it. */
+static void drop_tables(struct pg_db *db)
+{
+	lock_tables(db, true);
+	queue_format(db,
+	    "DO $$ BEGIN EXECUTE (SELECT 'DROP TABLE ' || string_agg(quote_ident(tablename), ', ')"
+	    " FROM pg_tables WHERE schemaname = current_schema()); END $$");
+}
+
+/* The schema may have been made for a role that cannot make one. */
+static int claim_name(struct pg_db *db, int64_t abandoned)
+{
+	int64_t has_schema = 0, tables = 0, generation = 0, has_head = 0;
+	int rc = pg_ask_integer(db, PLAIN("SELECT current_schema() IS NOT NULL"), &has_schema);
+
+	if (rc == 0 && has_schema == 0) {
+		queue_format(db, "CREATE SCHEMA %s", db->schema);
+		return pg_wait(db);
+	}
+	if (rc == 0)
+		rc = pg_ask_integer(db,
+		    PLAIN("SELECT count(*) FROM pg_tables WHERE schemaname = current_schema()"),
+		    &tables);
+	if (rc == 0)
+		rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('head') IS NOT NULL"), &has_head);
+	if (rc == 0 && has_head != 0 && abandoned != 0)
+		rc = pg_ask_integer(db, PLAIN("SELECT generation FROM head"), &generation);
+	if (rc != 0 || tables == 0)
+		return rc;
+	if (generation == 0 || generation != abandoned)
+		return error_raisef(&db->failure, ERR_SHARE,
+		    "The database %s has an estate '%s' already. Choose another name with --name, "
+		    "or join that one with its invitation",
+		    db->server.text, db->address.name);
+	drop_tables(db);
+	return 0;
+}
+
+static int lock_without_head(struct pg_db *db)
+{
+	return pg_lock(db, pg_wait);
+}
+
+static int lock_any_version(struct pg_db *db)
+{
+	return pg_lock(db, pg_head_read);
+}
+
+static int finish(struct pg_db *db, struct error *err)
+{
+	(void)pg_wait(db);
+	return pg_report(db, err);
+}
+
+int db_server_create(struct db *handle, int64_t generation, int64_t abandoned, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	db->kind = DB_WRITE_BUNDLE;
+	if (pg_start(db, lock_without_head) == 0 && claim_name(db, abandoned) == 0)
+		create_tables(db, generation);
+	return finish(db, err);
+}
+
+int db_server_begin(struct db *handle, bool is_upgrade, int64_t *version, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	db->kind = DB_WRITE_BUNDLE;
+	if (pg_start(db, lock_any_version) != 0)
+		return pg_report(db, err);
+	*version = db->head.version;
+	if (is_upgrade && *version > SCHEMA_VERSION)
+		pg_fail_version(db);
+	else if (is_upgrade && *version < 1)
+		error_raise(&db->failure, ERR_ESTATE_ALTERED, "its schema version is missing");
+	else if (is_upgrade && *version < SCHEMA_VERSION)
+		lock_tables(db, false);
+	return finish(db, err);
+}
+
+static int64_t new_generation(struct pg_db *db)
+{
+	int64_t generation = 0;
+
+	return ports_random(db->ports, &generation, sizeof(generation), &db->failure) == 0
+		   ? generation
+		   : 0;
+}
+
+/* Not TRUNCATE: a running reader would see empty tables. */
+int db_server_empty(struct db *handle, const struct bytes *envelope, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+	int64_t generation = new_generation(db);
+
+	lock_tables(db, false);
+	for (size_t i = SCHEMA_TABLES; i > 0; i--)
+		queue_format(db, "DELETE FROM \"%s\"", schema_tables[i - 1].name);
+	pg_queue(db, QUERY("UPDATE head SET generation = ?, envelope = ?", 2, INTEGER(generation),
+			 BLOB(envelope->data, envelope->len)));
+	return finish(db, err);
+}
+
+int db_server_rebuild(struct db *handle, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+	int64_t generation = new_generation(db);
+
+	drop_tables(db);
+	create_tables(db, generation);
+	return finish(db, err);
+}
+
+int db_server_drop(struct db *handle, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	db->is_dropping = true;
+	drop_tables(db);
+	/* It stays if it is another role's, or holds something else. */
+	queue_format(db,
+	    "DO $$ BEGIN DROP SCHEMA %s; EXCEPTION WHEN insufficient_privilege"
+	    " OR dependent_objects_still_exist THEN NULL; END $$",
+	    db->schema);
+	return finish(db, err);
+}
+
+/* Counters. Tables without one have no such sequence, and these functions of NULL are NULL. */
+
+int postgres_counter(struct db *handle, const char *table, int64_t *last, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	(void)pg_ask_integer(db,
+	    QUERY("SELECT pg_sequence_last_value(to_regclass(? || '_counter'))", 1, TEXT(table)),
+	    last);
+	return pg_report(db, err);
+}
+
+/* After RESTART a rollback undoes setval, too. */
+int postgres_set_counter(struct db *handle, const char *table, int64_t last, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	queue_format(db, "ALTER SEQUENCE IF EXISTS %s_counter RESTART", table);
+	if (last > 0)
+		pg_queue(db, QUERY("SELECT setval(to_regclass(? || '_counter'), ?)", 2, TEXT(table),
+				 INTEGER(last)));
+	return pg_report(db, err);
+}

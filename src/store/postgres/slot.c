@@ -1,0 +1,54 @@
+/* Life signs of processes: each holds an advisory lock, which the server releases with its session.
+ */
+#include "store/postgres/private.h"
+
+static int take(struct pg_db *db)
+{
+	uint64_t random = 0;
+	int64_t is_taken = 0;
+	int rc = 0;
+
+	while (rc == 0 && is_taken == 0) {
+		rc = ports_random(db->ports, &random, sizeof(random), &db->failure);
+		random = random >> 1 | 1;
+		if (rc == 0)
+			rc = pg_ask_integer(db,
+			    QUERY("SELECT pg_try_advisory_lock(?)", 1, INTEGER((int64_t)random)),
+			    &is_taken);
+	}
+	if (rc == 0)
+		db->base.slot = (int64_t)random;
+	return rc;
+}
+
+int postgres_slot_take(struct db *handle, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	if (db->state == PG_IDLE)
+		(void)pg_start(db, take);
+	else if (db->failure.code == ERR_OK)
+		(void)take(db);
+	return pg_report(db, err);
+}
+
+/* A process takes its slot before it adds a login, so this list lacks none that the transaction
+ * sees. */
+int postgres_slot_alive(struct db *handle, int64_t slot, bool *alive, struct error *err)
+{
+	static const char sql[] =
+	    "SELECT CAST(classid AS bigint) << 32 | CAST(objid AS bigint) FROM pg_locks"
+	    " WHERE locktype = 'advisory' AND objsubid = 1 AND granted";
+	struct pg_db *db = pg_of(handle);
+
+	*alive = slot != 0 && slot == handle->slot;
+	if (*alive)
+		return 0;
+	if (!db->slots && pg_ask(db, PLAIN(sql), &db->slots) != 0)
+		return pg_report(db, err);
+	for (int row = 0; !*alive && row < pq.ntuples(db->slots->pq); row++)
+		*alive = pg_integer(db->slots->pq, row, 0) == slot;
+	if (db->state == PG_IDLE)
+		pg_end(db);
+	return 0;
+}

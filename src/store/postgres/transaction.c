@@ -1,0 +1,189 @@
+/* Begins and ends transactions, and queues for the writers' lock. */
+#include "store/postgres/private.h"
+
+/*
+ * A writer leaves the queue after this long, and joins it again. Otherwise each stopped process in
+ * the queue would get the lock in turn, and hold it for WRITER_IDLE_MS.
+ */
+#define QUEUE_MS 2000
+/* A command has several transactions. Those that follow a timeout this closely do not wait again.
+ */
+#define SAME_WAIT_MS 1000
+
+int pg_start(struct pg_db *db, int (*step)(struct pg_db *db))
+{
+	bool was_connected = db->connection != NULL;
+	int rc = pg_connect(db);
+
+	if (rc == 0)
+		rc = step(db);
+	if (rc != ERR_DATABASE_LOST || !was_connected)
+		return rc;
+	error_clear(&db->failure);
+	rc = pg_connect(db);
+	return rc != 0 ? rc : step(db);
+}
+
+void pg_abort(struct pg_db *db)
+{
+	struct error failure;
+
+	/* What follows an error in the same round trip would be skipped. */
+	if (pg_wait(db) != 0)
+		pg_cache_clear(db);
+	failure = db->failure;
+	error_clear(&db->failure);
+	if (db->connection) {
+		struct bytes sql = BYTES_INIT;
+
+		/* Not prepared: that may be what has failed. */
+		bytes_append_text(&sql, "ROLLBACK");
+		pg_queue_once(db, &sql);
+	}
+	if (pg_wait(db) != 0)
+		pg_disconnect(db);
+	db->failure = failure;
+	pg_cache_invalidate(db, db->written);
+	pg_end(db);
+}
+
+void pg_end(struct pg_db *db)
+{
+	pg_result_release(db->slots);
+	db->slots = NULL;
+	db->written = 0;
+	db->state = PG_IDLE;
+}
+
+/* Advisory locks belong to the whole database: FNV-1a tells the estates apart. */
+static int64_t lock_number(const struct pg_db *db)
+{
+	uint32_t hash = UINT32_C(2166136261);
+
+	for (const char *at = db->address.name; *at != '\0'; at++)
+		hash = (hash ^ (unsigned char)*at) * UINT32_C(16777619);
+	return hash >> 1;
+}
+
+/* READ COMMITTED, so that the statements after the wait see what was committed during it. */
+static int try_lock(struct pg_db *db, int wait_ms, int (*step)(struct pg_db *db))
+{
+	static const char sql[] =
+	    "SELECT set_config('idle_in_transaction_session_timeout', CAST(? AS text), true),"
+	    " set_config('lock_timeout', CAST(? AS text), true),"
+	    " pg_advisory_xact_lock(CAST(x'6c68736d' AS integer), CAST(? AS integer))";
+	int idle_ms = db->kind == DB_WRITE_BUNDLE ? LONG_IDLE_MS : WRITER_IDLE_MS;
+
+	pg_queue(db, PLAIN("BEGIN ISOLATION LEVEL READ COMMITTED"));
+	pg_queue(db, QUERY(sql, 3, INTEGER(idle_ms), INTEGER(wait_ms > 0 ? wait_ms : 1),
+			 INTEGER(lock_number(db))));
+	if (step(db) == 0)
+		db->state = PG_WRITING;
+	else
+		pg_abort(db);
+	return (int)db->failure.code;
+}
+
+int pg_lock(struct pg_db *db, int (*step)(struct pg_db *db))
+{
+	int wait_ms = deadline_has_passed(&db->no_wait) ? db->wait_ms : 0;
+	const struct deadline deadline = deadline_after(wait_ms);
+	int rc;
+
+	do {
+		error_clear(&db->failure);
+		rc = try_lock(db, wait_ms < QUEUE_MS ? wait_ms : QUEUE_MS, step);
+	} while (rc == ERR_ESTATE_BUSY && !deadline_has_passed(&deadline));
+	if (rc == 0)
+		db->no_wait = (struct deadline){0};
+	else if (rc == ERR_ESTATE_BUSY && wait_ms == DB_WAIT_MS)
+		postgres_stop_waiting(&db->base);
+	return rc;
+}
+
+int postgres_lock(struct db *handle, int wait_ms, struct error *err UNUSED)
+{
+	pg_of(handle)->wait_ms = wait_ms;
+	return 0;
+}
+
+/* The lock ends with its transaction. */
+void postgres_unlock(struct db *handle)
+{
+	pg_of(handle)->wait_ms = DB_WAIT_MS;
+}
+
+void postgres_stop_waiting(struct db *handle)
+{
+	pg_of(handle)->no_wait = deadline_after(SAME_WAIT_MS);
+}
+
+static int begin_write(struct pg_db *db)
+{
+	return pg_lock(db, pg_head_check);
+}
+
+/* Takes no round trip. */
+static int begin_append(struct pg_db *db)
+{
+	pg_queue(db, PLAIN("BEGIN ISOLATION LEVEL READ COMMITTED"));
+	pg_queue(db, QUERY("SELECT set_config('lock_timeout', CAST(? AS text), true)", 1,
+			 INTEGER(db->wait_ms + 1)));
+	if (db->failure.code == ERR_OK)
+		db->state = PG_APPENDING;
+	return (int)db->failure.code;
+}
+
+static int begin_read(struct pg_db *db)
+{
+	pg_queue(db, PLAIN("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
+	if (pg_head_check(db) == 0)
+		db->state = PG_READING;
+	else
+		pg_abort(db);
+	return (int)db->failure.code;
+}
+
+/* The first transaction of a new connection tells a process that its logins have ended. */
+static int begin(struct pg_db *db, int (*step)(struct pg_db *db), struct error *err)
+{
+	if (pg_start(db, step) == 0 && db->has_unreported_loss) {
+		db->has_unreported_loss = false;
+		error_raise(&db->failure, ERR_DATABASE_LOST, db->server.text);
+		pg_abort(db);
+	}
+	return pg_report(db, err);
+}
+
+int postgres_begin(struct db *handle, enum db_write kind, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	db->kind = kind;
+	return begin(db, kind == DB_WRITE_APPEND ? begin_append : begin_write, err);
+}
+
+int postgres_begin_read(struct db *handle, struct error *err)
+{
+	return begin(pg_of(handle), begin_read, err);
+}
+
+int postgres_check_transaction(struct db *handle, struct error *err)
+{
+	return pg_report(pg_of(handle), err);
+}
+
+void postgres_rollback(struct db *handle)
+{
+	struct pg_db *db = pg_of(handle);
+
+	if (db->state == PG_READING && db->n_queued == 0 && db->failure.code == ERR_OK) {
+		/* Nobody needs to wait for the end of a read. */
+		pg_queue(db, PLAIN("COMMIT"));
+		pg_send(db);
+		pg_end(db);
+	} else if (db->state != PG_IDLE) {
+		pg_abort(db);
+	}
+	error_clear(&db->failure);
+}

@@ -1,0 +1,360 @@
+/* Moves an estate to a server, points hosts to it, and replaces, upgrades and removes it there. */
+#include "store/share.h"
+
+#include "base/bytes.h"
+#include "base/source.h"
+#include "store/db-file.h"
+#include "store/db-server.h"
+#include "store/private.h"
+#include "store/schema.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Fills the empty tables of the server, and ends its transaction. */
+static int fill(struct db *from, struct db *server, const struct ports *ports, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < SCHEMA_TABLES; i++) {
+		ports_progress(ports, "Copying tables", i, SCHEMA_TABLES);
+		rc = db_copy_table(from, server, schema_tables[i].name, err);
+		if (rc == 0)
+			rc = ports_check_interrupt(ports, err);
+	}
+	return rc != 0 ? rc : db_commit(server, err);
+}
+
+static int remove_file(const char *home, const char *name, struct error *err)
+{
+	char *path = path_join(home, name);
+	int rc = path ? 0 : error_raise(err, ERR_MEMORY);
+
+	if (path && unlink(path) != 0 && errno != ENOENT)
+		rc = error_raise(err, ERR_ESTATE_WRITE, home, strerror(errno));
+	free(path);
+	return rc;
+}
+
+/* Sharing */
+
+struct move {
+	struct store *store;
+	const struct store_address *address;
+	store_keep_fn *keep;
+	void *context;
+	struct db *server;
+	int64_t generation;
+};
+
+/*
+ * An earlier attempt that was killed may have left its estate on the server. This one takes the
+ * same generation, so that the next one can replace what either has left.
+ */
+static int begin_on_server(struct move *move, struct error *err)
+{
+	const struct store *store = move->store;
+	struct store_address earlier;
+	int64_t abandoned = 0;
+	bool found = false;
+	int rc = 0;
+
+	if (address_read(store->home, &found, &earlier, &abandoned, NULL) != 0)
+		abandoned = 0;
+	store_address_done(&earlier);
+	move->generation = abandoned;
+	while (rc == 0 && move->generation == 0)
+		rc = ports_random(store->ports, &move->generation, sizeof(move->generation), err);
+	return rc != 0 ? rc : db_server_create(move->server, move->generation, abandoned, err);
+}
+
+static int write_address(const struct move *move, int64_t generation, struct error *err)
+{
+	const struct store *store = move->store;
+
+	return address_write(
+	    store->home, move->address, generation, store->has_owner ? &store->owner : NULL, err);
+}
+
+static int move_image(const struct move *move, const struct source *image, struct error *err)
+{
+	struct store *store = move->store;
+	struct secret key = SECRET_INIT;
+	int rc = estate_key_read(store, &key, err);
+
+	if (rc == 0)
+		rc = estate_key_belongs(store, &key, err);
+	if (rc == 0)
+		rc = move->keep(move->context, &key, image, err);
+	secret_done(&key);
+	if (rc == 0)
+		rc = write_address(move, move->generation, err);
+	return rc != 0 ? rc : fill(store->db, move->server, store->ports, err);
+}
+
+static int move_locked(struct move *move, struct error *err)
+{
+	struct db *local = move->store->db;
+	struct source image;
+	int rc = db_in_place(local, err);
+
+	if (rc == 0)
+		rc = begin_on_server(move, err);
+	if (rc == 0)
+		rc = db_image_open(local, &image, err);
+	if (rc != 0)
+		return rc;
+	rc = move_image(move, &image, err);
+	db_image_close(local);
+	if (rc == 0)
+		rc = db_retire(local, err);
+	/* From now on no later attempt may take the estate on the server for an abandoned one. */
+	if (rc == 0 && write_address(move, 0, NULL) != 0)
+		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",
+		    "Cannot write " STORE_ADDRESS_FILE " again");
+	return rc;
+}
+
+int store_share(struct store *store, const struct store_address *address, store_keep_fn *keep,
+    void *context, struct error *err)
+{
+	const struct db_place place = {store->home, NULL, store->ports, address};
+	struct move move = {store, address, keep, context};
+	int rc;
+
+	if (store->is_shared)
+		return error_raisef(
+		    err, ERR_SHARE, "The estate at %s is shared already", store->home);
+	rc = db_new(&place, &move.server, err);
+	if (rc == 0)
+		rc = db_lock(store->db, DB_WAIT_MS, err);
+	if (rc == 0)
+		rc = move_locked(&move, err);
+	db_unlock(store->db);
+	db_free(move.server);
+	return rc;
+}
+
+/* Joining and leaving */
+
+static int try_key(const struct db_place *place, const struct secret *key, struct error *err)
+{
+	struct store *store = NULL;
+	int rc = store_new(place, &store, err);
+
+	if (rc == 0)
+		rc = db_open(store->db, err);
+	if (rc == 0)
+		rc = estate_key_use(store, key, err);
+	if (rc == 0)
+		rc = estate_key_confirm(store, false, err);
+	store_close(store);
+	return rc;
+}
+
+/* A key without an estate is the rest of an interrupted join or destroy, unless it is another. */
+static int check_key_file(const char *home, const struct secret *key, struct error *err)
+{
+	struct secret present = SECRET_INIT;
+	int rc = store_invitation_key(home, &present, err);
+
+	if (rc == 0 && !secret_equal(&present, key))
+		rc = error_raisef(err, ERR_JOIN,
+		    "%s has the key of another estate. Run 'localhsm %s' first, or set "
+		    "LOCALHSM_HOME to another directory",
+		    home, address_exists(home) ? "leave" : "destroy");
+	secret_done(&present);
+	return rc == ERR_ESTATE_KEY ? 0 : rc;
+}
+
+/* *is_same: home has this address already. */
+static int check_home(const struct db_place *place, bool *is_same, struct error *err)
+{
+	struct store_address present;
+	char *database = path_join(place->home, "estate.db");
+	bool is_shared = false;
+	int rc = store_address_read(place->home, &is_shared, &present, err);
+
+	if (rc == 0 && !database)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0 && file_exists(database))
+		rc = error_raisef(err, ERR_JOIN,
+		    "%s has a local estate. Set LOCALHSM_HOME to another directory, or run "
+		    "'localhsm destroy' first",
+		    place->home);
+	if (rc == 0 && is_shared && strcmp(present.name, place->address->name) != 0)
+		rc = error_raisef(err, ERR_JOIN,
+		    "%s has the shared estate '%s'. Run 'localhsm leave' first, or set "
+		    "LOCALHSM_HOME to another directory",
+		    place->home, present.name);
+	*is_same = is_shared && secret_equal(&present.database, &place->address->database);
+	store_address_done(&present);
+	free(database);
+	return rc;
+}
+
+static int write_key(const struct db_place *place, const struct secret *key, struct error *err)
+{
+	char *path = path_join(place->home, "estate.key");
+	int rc = path ? file_write(path, key->data, key->len, 0600, place->owner, err)
+		      : error_raise(err, ERR_MEMORY);
+
+	free(path);
+	return rc;
+}
+
+static int join_locked(const struct db_place *place, const struct secret *key, struct error *err)
+{
+	bool is_same = false;
+	int rc = check_home(place, &is_same, err);
+
+	if (rc == 0)
+		rc = check_key_file(place->home, key, err);
+	if (rc == 0)
+		rc = write_key(place, key, err);
+	/* Running programs would take a new file for another estate. */
+	return rc != 0 || is_same
+		   ? rc
+		   : address_write(place->home, place->address, 0, place->owner, err);
+}
+
+int store_join(const char *home, const struct store_address *address, const struct secret *key,
+    const struct file_owner *owner, const struct ports *ports, struct error *err)
+{
+	const struct db_place place = {home, owner, ports, address}, local = {home, owner, ports};
+	struct db *files = NULL;
+	int rc = try_key(&place, key, err);
+
+	if (rc == 0)
+		rc = directory_make(home, owner, err);
+	if (rc == 0)
+		rc = db_new(&local, &files, err);
+	if (rc == 0)
+		rc = db_lock(files, DB_WAIT_MS, err);
+	if (rc == 0)
+		rc = join_locked(&place, key, err);
+	db_free(files);
+	return rc;
+}
+
+static int refuse_local(const char *home, struct error *err)
+{
+	return error_raisef(err, ERR_SHARE, "%s has no shared estate", home);
+}
+
+int store_leave(const char *home, struct error *err)
+{
+	int rc = address_exists(home) ? remove_file(home, STORE_ADDRESS_FILE, err)
+				      : refuse_local(home, err);
+
+	if (rc == 0)
+		rc = remove_file(home, "estate.key", err);
+	return rc != 0 ? rc : remove_file(home, "estate.lock", err);
+}
+
+/* The whole estate */
+
+/* Opens the estate to see that this host's key is still good, and seals the new key under it. */
+static int make_envelope(
+    const struct db_place *place, struct store *from, struct bytes *envelope, struct error *err)
+{
+	struct secret host_key = SECRET_INIT, key = SECRET_INIT;
+	int rc = store_invitation_key(place->home, &host_key, err);
+
+	if (rc == 0)
+		rc = try_key(place, &host_key, err);
+	if (rc == 0)
+		rc = estate_key_read(from, &key, err);
+	if (rc == 0)
+		rc = estate_key_envelope(&host_key, &key, envelope, err);
+	secret_done(&host_key);
+	secret_done(&key);
+	return rc;
+}
+
+int share_replace(const struct db_place *place, struct store *from, struct error *err)
+{
+	struct bytes envelope = BYTES_INIT;
+	struct db *server = NULL;
+	int rc = make_envelope(place, from, &envelope, err);
+
+	if (rc == 0)
+		rc = db_new(place, &server, err);
+	if (rc == 0)
+		rc = db_begin(server, DB_WRITE_BUNDLE, err);
+	if (rc == 0)
+		rc = db_server_empty(server, &envelope, err);
+	if (rc == 0)
+		rc = fill(from->db, server, place->ports, err);
+	db_free(server);
+	bytes_done(&envelope);
+	return rc;
+}
+
+/* Another team may have taken the name since this host joined. */
+static int check_owner(const struct db_place *place, struct error *err)
+{
+	struct secret key = SECRET_INIT;
+	int rc = store_invitation_key(place->home, &key, err);
+
+	if (rc == 0)
+		rc = try_key(place, &key, err);
+	secret_done(&key);
+	return rc == ERR_DATABASE_SCHEMA ? 0 : rc;
+}
+
+int share_remove(const struct db_place *place, struct error *err)
+{
+	struct db *server = NULL;
+	int64_t version;
+	int rc = check_owner(place, err);
+
+	if (rc == 0)
+		rc = db_new(place, &server, err);
+	if (rc == 0)
+		rc = db_server_begin(server, false, &version, err);
+	if (rc == 0)
+		rc = db_server_drop(server, err);
+	if (rc == 0)
+		rc = db_commit(server, err);
+	db_free(server);
+	return rc;
+}
+
+static int upgrade(const struct db_place *place, int64_t *version, struct error *err)
+{
+	struct db *server = NULL, *copy = NULL;
+	int rc = db_new(place, &server, err);
+
+	if (rc == 0)
+		rc = db_server_begin(server, true, version, err);
+	if (rc == 0 && *version < SCHEMA_VERSION) {
+		rc = db_memory_copy(place, server, *version, &copy, err);
+		if (rc == 0)
+			rc = db_server_rebuild(server, err);
+		if (rc == 0)
+			rc = fill(copy, server, place->ports, err);
+	}
+	db_free(copy);
+	db_free(server);
+	return rc;
+}
+
+int store_upgrade(
+    const char *home, const struct ports *ports, int *from, int *to, struct error *err)
+{
+	struct store_address address;
+	const struct db_place place = {home, NULL, ports, &address};
+	int64_t version = 0;
+	bool is_shared = false;
+	int rc = store_address_read(home, &is_shared, &address, err);
+
+	if (rc == 0)
+		rc = is_shared ? upgrade(&place, &version, err) : refuse_local(home, err);
+	store_address_done(&address);
+	*from = (int)version;
+	*to = SCHEMA_VERSION;
+	return rc;
+}
