@@ -227,7 +227,7 @@ static void inspect_positional(struct inspection *in, const struct option_spec *
 		fault(in, "the word <%s> by itself has a name", title);
 	if (!one_word)
 		fault(in, "the word <%s> by itself is a flag, a list or a secret", title);
-	if ((option->flags & OPTION_REQUIRED) == 0 && !is_free)
+	if ((option->flags & (OPTION_REQUIRED | OPTION_IN_USAGE)) == 0 && !is_free)
 		fault(in, "the word <%s> by itself is not required", title);
 	if (table_has_children(in->program, in->command->path))
 		fault(in, "the word <%s> by itself could be a command below it", title);

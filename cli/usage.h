@@ -23,7 +23,7 @@ int usage_print(const struct program *program, const struct words *words,
 int usage_print_text(const struct program *program, const struct words *words,
     const struct parsed *parsed, const char *text, bool interactive, struct bytes *out);
 
-/* The refused word, in quotes and on one line whatever it holds. */
+/* The refused word, in quotes and on one line whatever it holds, without a password. */
 void usage_append_word(const struct usage *usage, struct bytes *out);
 
 /* How one of the modelled tools words each fault. None ends with a line break. */

@@ -154,6 +154,7 @@ int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err)
 {
 	struct app *app = context->app;
+	const bool removes_estate = command == &command_destroy || command == &command_leave;
 	int rc;
 
 	/* It may use another estate, and the programs that it starts write their own entries. */
@@ -161,7 +162,7 @@ int app_prepare(struct command_context *context, const struct command *command,
 		app->is_unrecorded = true;
 		return 0;
 	}
-	rc = host_find(&app->host, command == &command_destroy ? HOME_EDIT : HOME_MAKE, err);
+	rc = host_find(&app->host, removes_estate ? HOME_EDIT : HOME_MAKE, err);
 	host_begin_entry(&app->host);
 	/* The other commands do not exist on AWS, and work the same in strict mode. */
 	host_judge_leniencies(command->style == ANSWER_AWS ? &app->host : NULL);

@@ -5,170 +5,71 @@
 
 #include "base/error.h"
 #include "cli/args.h"
-#include "cli/reply.h"
-#include "commands/common/reply-nodes.h"
 #include "commands/localhsm/app.h"
-#include "localhsm/config.h"
-#include "localhsm/estate.h"
+#include "commands/localhsm/removal.h"
+#include "localhsm/share.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-enum option { OPT_YES };
+enum option { OPT_YES, OPT_NAME };
 
 static const struct option_spec options[] = {
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
 	.help = "Confirm the removal: without it, nothing is removed",
 	.flags = OPTION_IN_USAGE},
+    [OPT_NAME] = {.name = "name",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Confirm the name of a shared estate, which is removed for all hosts"},
 };
 
 static const struct example examples[] = {
     {"Remove the estate and everything in it", "destroy --yes"},
 };
 
-static const struct reply_node cluster[] = {{.name = "", .type = REPLY_STRING}};
-
-static const struct reply_node members[] = {
-    {.name = "estate", .type = REPLY_STRING},
-    LIST_NODE("removed-from-config", cluster),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
-
-static int check(const struct args *args, struct error *err)
+static int confirm_local(const struct args *args, const char *home, struct error *err)
 {
-	struct host host;
-	int rc;
-
+	if (args_has(args, OPT_NAME))
+		return error_raisef(err, ERR_SHARE,
+		    "There is no shared estate at %s, and only a shared one has a name. Nothing was changed", home);
 	if (args_has(args, OPT_YES))
 		return 0;
-	host_init(&host, host_program_prefix);
-	rc = host_find(&host, HOME_EDIT, err);
-	if (rc == 0)
-		rc = error_raisef(err, ERR_USAGE,
-		    "destroy removes the estate at %s for good, with all its clusters, users, keys "
-		    "and backups. If that is meant, add --yes",
-		    host.home.estate);
-	host_close(&host);
-	return rc;
+	return error_raisef(err, ERR_USAGE,
+	    "destroy removes the estate at %s for good, with all its clusters, users, keys "
+	    "and backups. If that is meant, add --yes",
+	    home);
 }
 
-/* Ids of clusters, as texts that are freed one by one. */
-struct ids {
-	char **at;
-	size_t count;
-};
-
-static void ids_done(struct ids *ids)
+static int confirm_shared(const struct args *args, const struct share_view *view, struct error *err)
 {
-	while (ids->count > 0)
-		free(ids->at[--ids->count]);
-	free(ids->at);
-	ids->at = NULL;
+	const char *name = args_text(args, OPT_NAME);
+
+	if (name && strcmp(name, view->name) != 0)
+		return error_raisef(err, ERR_SHARE,
+		    "The shared estate of this host is '%s', and --name says another. Nothing was changed", view->name);
+	if (name && args_has(args, OPT_YES))
+		return 0;
+	return error_raisef(err, ERR_USAGE,
+	    "destroy removes the shared estate '%s' from the database %s for good, and for all hosts. If that is meant, give --yes --name %s. To take only this host out of it, run 'localhsm leave'",
+	    view->name, view->server, view->name);
 }
 
-static int take_id(struct ids *ids, const char *id, struct error *err)
+static int destroy(const struct host *host, struct error *err)
 {
-	char *copy = strdup(id);
-
-	if (!copy)
-		return error_raise(err, ERR_MEMORY);
-	ids->at[ids->count++] = copy;
-	return 0;
+	return estate_destroy(host->home.estate, home_owner(&host->home), &host->ports, err);
 }
 
-/* Those of a configuration that are in the estate. */
-static int list_known(
-    struct app *app, const struct config *config, struct ids *ids, struct error *err)
-{
-	size_t count = config_cluster_count(config);
-	int rc = 0;
-
-	ids->at = calloc(count + 1, sizeof(*ids->at));
-	if (!ids->at)
-		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		const char *id = config_cluster_id(config, i);
-		bool known = false;
-
-		rc = estate_knows_cluster(app->host.estate, id, &known, err);
-		if (rc == 0 && known)
-			rc = take_id(ids, id, err);
-	}
-	return rc;
-}
-
-/* Without a configuration, or of an estate that does not open, there are none. */
-static void list_configured(struct app *app, struct ids *ids)
-{
-	struct error ignored = ERROR_INIT;
-	struct config *config = NULL;
-	int rc = config_load(app->host.home.client, &config, &ignored);
-
-	if (rc == 0)
-		rc = host_open_estate(&app->host, false, &ignored);
-	if (rc == 0)
-		rc = list_known(app, config, ids, &ignored);
-	if (rc != 0)
-		ids_done(ids);
-	estate_close(app->host.estate);
-	app->host.estate = NULL;
-	config_free(config);
-}
-
-/* They stand in the configuration no more. */
-static int take_out(struct app *app, const struct ids *ids, struct error *err)
-{
-	int rc = host_edit_config(&app->host, err);
-
-	for (size_t i = 0; rc == 0 && i < ids->count; i++) {
-		rc = config_remove_cluster(app->host.config, ids->at[i], err);
-		/* Somebody else was faster. */
-		if (rc == ERR_CONFIG_NO_CLUSTER)
-			rc = 0;
-	}
-	return rc == 0 ? host_save_config(&app->host, err) : rc;
-}
-
-/* A configuration that cannot be written stays as it is: the estate is gone all the same. */
-static void clean_config(struct command_context *context, struct ids *ids)
-{
-	struct error error = ERROR_INIT;
-
-	if (ids->count == 0 || take_out(context->app, ids, &error) == 0)
-		return;
-	context_warn(context, error.text);
-	ids_done(ids);
-}
-
-static void show(const struct app *app, const struct ids *ids, struct reply *reply)
-{
-	reply_object(reply, NULL);
-	reply_string(reply, "estate", app->host.home.estate);
-	reply_array(reply, "removed-from-config");
-	for (size_t i = 0; i < ids->count; i++)
-		reply_string(reply, NULL, ids->at[i]);
-	reply_end(reply);
-	reply_end(reply);
-}
-
-static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	struct app *app = context->app;
-	struct ids ids = {NULL, 0};
-	int rc;
+	const char *home = ((struct app *)context->app)->host.home.estate;
+	struct share_view view;
+	int rc = share_describe(home, &view, err);
 
-	list_configured(app, &ids);
-	rc = estate_destroy(
-	    app->host.home.estate, home_owner(&app->host.home), &app->host.ports, err);
-	if (rc == 0) {
-		clean_config(context, &ids);
-		show(app, &ids, reply);
-	}
-	ids_done(&ids);
-	return rc;
+	if (rc == 0)
+		rc = view.is_shared ? confirm_shared(args, &view, err) : confirm_local(args, home, err);
+	return rc == 0 ? removal_run(context, destroy, &view, reply, err) : rc;
 }
 
 const struct command command_destroy = {
@@ -180,6 +81,7 @@ const struct command command_destroy = {
 	"lost. Other files in the directory stay, and so does the directory. Sessions that "
 	"have the estate open get an error at their next command. An estate that cannot be "
 	"opened any more can be removed, too.\n\n"
+	"A shared estate is removed from its database, for all hosts, and so needs --name, too. The other hosts then run leave. To take only this host out of it, run leave instead. Snapshots stay, also the one that share has saved.\n\n"
 	"The clusters are also removed from the configuration of cloudhsm-cli. Other "
 	"clusters in that configuration stay, and so do CA files, logs and the history. A "
 	"server that was set by its address alone stays, too: configure-cli -a sets "
@@ -191,8 +93,7 @@ const struct command command_destroy = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &removal_answer,
     .style = ANSWER_CLOUDHSM,
-    .check = check,
     .run = run,
 };

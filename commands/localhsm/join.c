@@ -1,4 +1,4 @@
-/* join: configures this host for the clusters of an estate that exists. */
+/* join: configures this host for the clusters of an estate that exists, here or in a database. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"
@@ -12,16 +12,25 @@
 #include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/client-host.h"
+#include "commands/localhsm/sharing.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
-enum option { OPT_CLUSTER_ID };
+enum option { OPT_INVITATION, OPT_DATABASE, OPT_CLUSTER_ID };
 
 static const struct option_spec options[] = {
+    [OPT_INVITATION] = {.type = OPTION_PATH,
+	.metavar = "FILE",
+	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE,
+	.help = "Invitation to a shared estate, which localhsm share has written"},
+    [OPT_DATABASE] = DATABASE_OPTION(
+	"Address by which this host reaches the database. Without it, " DATABASE_VARIABLE
+	" or the address in the invitation"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.complete = complete_clusters,
 	.type = OPTION_STRING,
@@ -32,6 +41,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Configure this host for all clusters of the estate", "join"},
+    {"Use an estate that another host has shared", "join team.json"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -43,6 +53,7 @@ static const struct reply_node cluster_node[] = {OBJECT_NODE("", cluster_fields)
 
 static const struct reply_node members[] = {
     {.name = "estate", .type = REPLY_STRING},
+    SHARING_REPLY_FIELDS,
     {.name = "config", .type = REPLY_STRING},
     {.name = "changed", .type = REPLY_BOOL},
     LIST_NODE("clusters", cluster_node),
@@ -54,9 +65,12 @@ struct joining {
 	struct command_context *context;
 	struct app *app;
 	const char *cluster_id; /* NULL: all */
+	const char *invitation; /* NULL: none */
+	enum share_change share_change;
+	struct share_view view;
 	size_t n_usable;
-	size_t n_before; /* clusters that the configuration had, and keeps */
-	bool is_changed;
+	size_t n_before;       /* clusters that the configuration had, and keeps */
+	bool is_changed;       /* the configuration */
 	struct bytes skipped;  /* ids of clusters that no client can use */
 	struct bytes ca_files; /* the new ones, for client_host_take_back */
 };
@@ -91,6 +105,9 @@ static int check_estate(struct joining *joining, struct error *err)
 
 	if (rc != 0 || joining->n_usable > 0)
 		return rc;
+	/* The host can make the first cluster itself. */
+	if (joining->invitation && !joining->cluster_id)
+		return 0;
 	if (joining->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
 		    "A client cannot use %s yet. Give the cluster an HSM, and initialize it",
@@ -155,7 +172,8 @@ static int open_config(struct joining *joining, struct error *err)
 	app->renewal.is_own_host = config_is_shared(lab.config);
 	rc = renewal_begin(&lab, &app->renewal, err);
 	joining->n_before = advice_count_clusters(lab.config);
-	if (rc == 0 && joining->n_before < before)
+	joining->is_changed = joining->n_before < before;
+	if (rc == 0 && joining->is_changed)
 		context_warn_after(joining->context,
 		    "The configuration was for another estate. This one has replaced it");
 	return rc == 0 ? check_config(&app->host, err) : rc;
@@ -190,7 +208,50 @@ static int configure(struct joining *joining, struct error *err)
 	return rc;
 }
 
+/* The shared estate */
+
+static int accept_invitation(struct joining *joining, const struct args *args, struct error *err)
+{
+	struct share_request request = sharing_request(joining->app, args, joining->invitation);
+	struct secret database = SECRET_INIT;
+	enum share_change change = SHARE_UNCHANGED;
+	int rc = sharing_use_environment(&request, &database, err);
+
+	if (rc == 0)
+		rc = share_join(&request, &joining->view, &change, err);
+	if (rc == 0)
+		joining->share_change = change;
+	secret_done(&database);
+	return rc;
+}
+
+/* After a failure. A new address stays, because it is known to work. */
+static void take_back(const struct joining *joining, struct error *err)
+{
+	struct host *host = &joining->app->host;
+	struct error ignored = ERROR_INIT;
+
+	if (joining->share_change == SHARE_UNCHANGED)
+		return;
+	if (joining->share_change == SHARE_JOINED &&
+	    share_leave(host->home.estate, &ignored) == 0) {
+		joining->app->renewal = (struct renewal){.stale = 0};
+		host_reset(host);
+		return;
+	}
+	error_drop_promise(err);
+	error_prefix(err, "This host has the address of the shared estate, but is not configured");
+}
+
 /* The answer */
+
+static bool is_public(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+	       (status.st_mode & S_IROTH) != 0;
+}
 
 static void warn(const struct joining *joining)
 {
@@ -202,6 +263,14 @@ static void warn(const struct joining *joining)
 		    bytes_text(&joining->skipped));
 		context_warn_after(joining->context, bytes_text(&text));
 	}
+	if (joining->n_usable == 0)
+		context_warn_after(
+		    joining->context, "The estate has no cluster to use yet. Run 'localhsm up' to "
+				      "make one, or 'localhsm join' after another host has");
+	if (joining->invitation && is_public(joining->invitation))
+		context_warn_after(
+		    joining->context, "Other users can read the invitation, which has the estate's "
+				      "key. Give it the mode 0600, or remove it");
 	bytes_done(&text);
 	advise_several(joining->context, host->estate, host->config, joining->n_before);
 }
@@ -212,10 +281,12 @@ static void show(const struct joining *joining, struct reply *reply)
 
 	reply_object(reply, NULL);
 	reply_string(reply, "estate", host->home.estate);
+	sharing_reply_fill(reply, &joining->view);
 	reply_string(reply, "config", config_path(host->config));
-	reply_bool(reply, "changed", joining->is_changed);
+	reply_bool(
+	    reply, "changed", joining->is_changed || joining->share_change != SHARE_UNCHANGED);
 	reply_array(reply, "clusters");
-	for (size_t i = 0; i < config_cluster_count(host->config); i++) {
+	for (size_t i = 0; i < advice_count_clusters(host->config); i++) {
 		reply_object(reply, NULL);
 		reply_string(reply, "cluster-id", config_cluster_id(host->config, i));
 		reply_string(reply, "ca-file", config_ca_file(host->config, i));
@@ -232,9 +303,18 @@ static int open_estate(struct host *host, struct error *err)
 	if (rc == ERR_ESTATE_MISSING)
 		return error_raisef(err, ERR_JOIN,
 		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate to "
-		    "join",
+		    "join, or give the invitation to a shared one",
 		    host->home.estate);
 	return rc;
+}
+
+static int check(const struct args *args, struct error *err)
+{
+	if (args_has(args, OPT_DATABASE) && !args_has(args, OPT_INVITATION))
+		return error_raise(err, ERR_USAGE,
+		    "'--database <URL>' needs an invitation, which has the estate's key: localhsm "
+		    "join <FILE> --database <URL>");
+	return sharing_check(args, args_text(args, OPT_INVITATION), err);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -244,10 +324,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct joining joining = {.context = context,
 	    .app = app,
 	    .cluster_id = args_text(args, OPT_CLUSTER_ID),
+	    .invitation = args_text(args, OPT_INVITATION),
 	    .skipped = BYTES_INIT,
 	    .ca_files = BYTES_INIT};
 	int rc = check_host(&app->host.home, err);
 
+	if (rc == 0)
+		rc = joining.invitation ? accept_invitation(&joining, args, err)
+					: share_describe(app->host.home.estate, &joining.view, err);
 	if (rc == 0)
 		rc = open_estate(&app->host, err);
 	if (rc == 0)
@@ -258,6 +342,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0) {
 		show(&joining, reply);
 		warn(&joining);
+	} else {
+		take_back(&joining, err);
 	}
 	bytes_done(&joining.skipped);
 	bytes_done(&joining.ca_files);
@@ -272,10 +358,16 @@ const struct command command_join = {
 	"LOCALHSM_HOME, as up does for a new cluster. After that, cloudhsm-cli and the libraries "
 	"can use the clusters, also in strict mode. Use it in a container or on a second client "
 	"host that shares an estate. It skips clusters that are not initialized or have no HSM.\n\n"
+	"With an invitation, join first points LOCALHSM_HOME to the shared estate in the database. "
+	"The directory must not have another estate. The host keeps the key and the address, and "
+	"does not need the file again. The estate may be without clusters. Run join again, with or "
+	"without the file, after another host has made one. With the file, it also takes a new "
+	"address or password.\n\n"
 	"If the host is configured already, join adds the clusters that are missing. It also "
 	"replaces a CA file that is missing, a wrong one of a standard name, and addresses that no "
 	"longer lead to the cluster. Other settings stay. If there is nothing to do, nothing is "
-	"written, and changed is false. If it fails, the configuration stays as it is.\n\n"
+	"written, and changed is false. If it fails, the configuration stays as it is, and the "
+	"host has not joined.\n\n"
 	"A configuration that up or join wrote for another estate is replaced. Any other that "
 	"names a cluster outside this estate is refused, and so is the directory of AWS's Client "
 	"SDK.",
@@ -285,5 +377,6 @@ const struct command command_join = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .check = check,
     .run = run,
 };

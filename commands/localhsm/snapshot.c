@@ -11,6 +11,7 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/client-host.h"
 #include "commands/localhsm/commands.h"
+#include "commands/localhsm/sharing.h"
 #include "localhsm/config.h"
 
 enum option { OPT_FILE, OPT_REPLACE };
@@ -51,6 +52,7 @@ static const struct reply_node save_answer = OBJECT_NODE("", save_members);
 
 static const struct reply_node load_members[] = {
     {.name = "estate", .type = REPLY_STRING},
+    SHARING_REPLY_FIELDS,
     {.name = "clusters", .type = REPLY_NUMBER},
     {.name = "hsms", .type = REPLY_NUMBER},
     {.name = "backups", .type = REPLY_NUMBER},
@@ -101,13 +103,25 @@ static bool configure_client_host(struct command_context *context)
 	return done;
 }
 
+static int refuse_shared(const struct share_view *view, struct error *err)
+{
+	return error_raisef(err, ERR_LAB,
+	    "The estate is shared, as '%s' in the database %s. With --replace the snapshot takes its place for all hosts, and what is there now is lost. To load it only here, run 'localhsm leave' first",
+	    view->name, view->server);
+}
+
 static int run_load(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
 	struct snapshot_contents contents;
-	int rc;
+	struct share_view view;
+	int rc = share_describe(app->host.home.estate, &view, err);
 
+	if (rc != 0)
+		return rc;
+	if (view.is_shared && !args_has(args, OPT_REPLACE))
+		return refuse_shared(&view, err);
 	/* Ctrl-C ends it with an answer: the estate is replaced, or it is not. */
 	interrupt_hold(&app->host.ports);
 	rc = snapshot_load(app->host.home.estate, args_text(args, OPT_FILE),
@@ -119,6 +133,7 @@ static int run_load(struct command_context *context, const struct args *args, st
 		return rc;
 	reply_object(reply, NULL);
 	reply_string(reply, "estate", app->host.home.estate);
+	sharing_reply_fill(reply, &view);
 	reply_number(reply, "clusters", contents.clusters);
 	reply_number(reply, "hsms", contents.hsms);
 	reply_number(reply, "backups", contents.backups);
@@ -167,6 +182,7 @@ const struct command command_snapshot_load = {
 	"An existing estate is kept, unless --replace is given. The replacement is atomic, even "
 	"if the power fails or the command is interrupted. Sessions that have the old estate open "
 	"get an error at their next command. Nothing of the old estate is left: save it first.\n\n"
+	"A shared estate is replaced in its database, for all hosts. Their invitations stay valid. To load the file only on this host, run leave first.\n\n"
 	"The file has no client configuration. If this client host has none yet, it is configured "
 	"for the clusters of the file, as localhsm up would do it, and the answer has the path as "
 	"config. The same happens if the configured clusters have the same ids as those in the "

@@ -11,6 +11,7 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
+#include "commands/localhsm/sharing.h"
 #include "localhsm/estate.h"
 #include "localhsm/report.h"
 
@@ -61,6 +62,7 @@ static const struct reply_node members[] = {
     LIST_NODE("clusters", cluster),
     LUNA_REPLY_FIELD,
     LIST_NODE("subnets", subnet),
+    SHARING_REPLY_FIELDS,
 };
 
 static const struct reply_node answer = OBJECT_NODE("", members);
@@ -70,6 +72,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct app *app = context->app;
 	struct estate *estate = NULL;
+	struct share_view view;
 	size_t n_clusters = 0;
 	char *region;
 	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
@@ -77,10 +80,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = estate_in_region(app->host.estate, region, &estate, err);
 	free(region);
+	if (rc == 0)
+		rc = share_describe(app->host.home.estate, &view, err);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
 	rc = report_status(reply_members(reply), estate, app->host.home.estate, &n_clusters, err);
+	if (rc == 0)
+		sharing_reply_fill(reply, &view);
 	reply_end(reply);
 	if (rc == 0 && n_clusters == 0)
 		context_hint_after(context,
@@ -97,7 +104,7 @@ const struct command command_status = {
 	"Shows the clusters of one region with their HSMs, and the subnets in which clusters "
 	"can be created: as a table on a terminal, otherwise as JSON. A cluster has a name if "
 	"it has the tag Name, which apply sets. cloudhsmv2 describe-clusters shows more about "
-	"a cluster. The Luna appliances of all regions are also listed, and strict if it is on.",
+	"a cluster. The Luna appliances of all regions are also listed, and strict if it is on. A shared estate has its name and its database, without the password.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -50,6 +50,8 @@ static const struct mistake mistakes[] = {
     {"describe-clusters", "cloudhsmv2 describe-clusters"},
     {"cloudhsm create-cluster", "cloudhsmv2 create-cluster"},
     {"cloudhsm describe-clusters", "cloudhsmv2 describe-clusters"},
+    {"invite", "share --invitation FILE"},
+    {"unshare", "leave"},
     {"exec", "run"},
     {"server", "serve"},
     {"endpoint", "serve"},

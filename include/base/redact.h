@@ -47,4 +47,7 @@ void redaction_append_refusal(const struct redaction *redaction, struct bytes *o
 /* Whether other output of a refused command may repeat what was withheld. */
 bool redaction_affects(const struct redaction *redaction, const char *text);
 
+/* Where a password may begin in a URL or a connection string; NULL if the value shows none. */
+const char *redact_password_at(const char *value);
+
 #endif

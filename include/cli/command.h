@@ -46,8 +46,8 @@ enum option_flag {
 	    1U << 8,           /* LIST in the modelled tool, which takes one word all the same */
 	OPTION_BARE = 1U << 9, /* ENUM that stands for its first choice without a value */
 	/* No option at all but a word by itself, shown as "<FILE>": it has a metavar and neither
-	 * name nor letter, takes one value and is required. Several take the words in the order of
-	 * the table; behind "--" those that begin with a hyphen, too. */
+	 * name nor letter, takes one value, and is required or OPTION_IN_USAGE. Several take the
+	 * words in the order of the table; after "--" those that begin with a hyphen, too. */
 	OPTION_POSITIONAL = 1U << 10,
 	OPTION_SUFFICES =
 	    1U << 11, /* with it no other option is required; of an ENUM, with its first choice */

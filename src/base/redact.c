@@ -160,13 +160,29 @@ static bool has_fixed_text(const struct error *refusal)
 	return strcmp(refusal->text, error_text(refusal->code)) == 0;
 }
 
+const char *redact_password_at(const char *value)
+{
+	const char *authority = strstr(value, "://"), *found = NULL;
+
+	if (authority && strchr(authority, '@'))
+		found = authority + strlen("://");
+	for (const char *at = value; (at = strcasestr(at, "password")) && (!found || at < found);) {
+		at += strlen("password");
+		at += strspn(at, " \t\n");
+		if (*at == '=')
+			return at + 1;
+	}
+	return found;
+}
+
 /* Free text of a refused command. */
 static bool is_understood(struct redaction *redaction, bool is_named, const char *value)
 {
 	const struct error *refusal = redaction->refusal;
 	enum verdict verdict = verdict_of(refusal);
 
-	if (++redaction->n_examined > EXAMINED_MAX || strlen(value) > WITHHELD_MAX)
+	if (++redaction->n_examined > EXAMINED_MAX || strlen(value) > WITHHELD_MAX ||
+	    redact_password_at(value))
 		return false;
 	if (verdict == NAME_EXISTS || (is_named && is_short_word(value)) || is_identifier(value))
 		return true;

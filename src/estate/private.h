@@ -17,6 +17,7 @@
 
 struct error;
 struct snapshot_contents;
+struct source;
 
 #define RETENTION_DAYS_MIN 7
 #define RETENTION_DAYS_MAX 379
@@ -159,6 +160,10 @@ MUST_CHECK int estate_hsm_replaced(struct estate *estate, const char *hsm_id, st
 MUST_CHECK int estate_backup_ready(struct estate *estate, const char *backup_id, struct error *err);
 MUST_CHECK int estate_backup_purged(
     struct estate *estate, const char *backup_id, struct error *err);
+
+/* snapshot/snapshot.c: writes a key and an image of the store as a snapshot. */
+MUST_CHECK int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
+    const struct secret *key, const struct source *image, struct error *err);
 
 /* snapshot/inspect.c: removes the copies of snapshots that killed processes left in home. */
 void snapshot_remove_abandoned(const char *home);

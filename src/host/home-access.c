@@ -163,7 +163,7 @@ static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)
 {
 	static const char *const files[] = {
-	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.lock"};
+	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.lock", "estate.shared"};
 	struct stat status;
 	int rc = 0;
 

@@ -140,10 +140,9 @@ static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 		option_append_flag(usage->option, out);
 		bytes_append_text(out, "'\n\n  tip: put a value that holds blanks in quotes");
 	} else {
-		bytes_append_text(out, "unexpected argument '");
-		visible_append(
-		    out, VISIBLE_LINE, usage->word, strnlen(usage->word, usage->word_len));
-		bytes_append_text(out, "' found");
+		bytes_append_text(out, "unexpected argument ");
+		usage_append_word(usage, out);
+		bytes_append_text(out, " found");
 	}
 }
 

@@ -8,6 +8,7 @@
 #include "commands/localhsm/run/environment.h"
 #include "commands/localhsm/run/scratch.h"
 #include "localhsm/estate.h"
+#include "localhsm/share.h"
 #include "localhsm/snapshot.h"
 
 #include <stdlib.h>
@@ -26,11 +27,27 @@ static bool has_one_client(const struct host *host)
 	return is_same;
 }
 
+static int check_reach(const char *home, struct error *err)
+{
+	struct share_view view;
+	int rc = share_describe(home, &view, err);
+
+	if (rc != 0 || !view.uses_tcp)
+		return rc;
+	return error_raisef(err, ERR_RUN,
+	    "The estate is shared, and the command cannot reach its database %s by TCP from a "
+	    "network namespace. Give --network to keep the network, or run on a copy: 'localhsm "
+	    "snapshot save FILE', and then --snapshot FILE",
+	    view.server);
+}
+
 /* The paths are absolute, so the command may change its directory and HOME. */
-int run_use_estate(struct host *host, struct error *err)
+int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 {
 	int rc = host_find(host, HOME_MAKE, err);
 
+	if (rc == 0 && !keeps_network)
+		rc = check_reach(host->home.estate, err);
 	if (rc == 0)
 		rc = host_open_estate(host, true, err);
 	if (rc == 0 && has_one_client(host))

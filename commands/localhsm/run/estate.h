@@ -22,8 +22,8 @@ struct fresh_contents {
 
 /* Both functions leave the estate open in the host, and name it in the environment. */
 
-/* Creates the user's estate if there is none. */
-MUST_CHECK int run_use_estate(struct host *host, struct error *err);
+/* Creates the user's estate if there is none. ERR_RUN if it needs a network that is not kept. */
+MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
 /* Makes an estate and its client host in the scratch directory. */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);

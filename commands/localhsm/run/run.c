@@ -69,7 +69,7 @@ static int prepare_estate(struct run *run, struct error *err)
 	    run->contents.is_strict)
 		rc = run_make_estate(run->context, &run->scratch, &run->contents, err);
 	else
-		rc = run_use_estate(&app->host, err);
+		rc = run_use_estate(&app->host, args_has(run->args, OPT_NETWORK), err);
 	/* The endpoint opens the estate when it is called, and no lock is held until then. */
 	host_reset(&app->host);
 	return rc;
@@ -198,7 +198,8 @@ const struct command command_run = {
 	"not against hostile code: the command can read your files.\n\n"
 	"The command uses your estate, which is created if it does not exist. With --fresh, "
 	"--apply, --snapshot or --strict it gets a temporary estate and client host instead, with "
-	"fast password checks. A snapshot is loaded before a file is applied.\n\n"
+	"fast password checks. A snapshot is loaded before a file is applied. A shared estate "
+	"needs --network, unless its database is reached by a Unix socket.\n\n"
 	"Signals are passed on to the command, and the exit status is the command's. It is 125 if "
 	"run itself fails, 126 if the command cannot be executed, and 127 if it is not found.",
     .options = options,

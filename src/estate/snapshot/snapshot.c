@@ -76,12 +76,17 @@ static int put_all(struct writing *writing, const struct secret *key, const stru
 	return rc;
 }
 
-static int write_snapshot(const char *path, bool replace, const struct file_owner *owner,
+int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
     const struct secret *key, const struct source *image, struct error *err)
 {
 	struct writing writing = {.draft = NULL};
-	int rc = file_draft_begin(path, 0600, owner, &writing.draft, err);
+	int rc;
 
+	if (image->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
+		return error_raise(err, ERR_LAB,
+		    "The estate is larger than the 2 GiB that a snapshot can hold. Copy its "
+		    "directory instead, while nobody works on it");
+	rc = file_draft_begin(path, 0600, owner, &writing.draft, err);
 	if (rc != 0)
 		return rc;
 	rc = put_all(&writing, key, image, err);
@@ -107,12 +112,8 @@ int snapshot_save(struct estate *estate, const char *path, bool replace,
 	if (rc != 0)
 		return rc;
 	rc = store_estate_key(estate->store, &key, err);
-	if (rc == 0 && image.len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
-		rc = error_raise(err, ERR_LAB,
-		    "The estate is larger than the 2 GiB that a snapshot can hold. Copy its "
-		    "directory instead, while nobody works on it");
 	if (rc == 0)
-		rc = write_snapshot(path, replace, owner, &key, &image, err);
+		rc = snapshot_write(path, replace, owner, &key, &image, err);
 	store_image_close(estate->store);
 	secret_done(&key);
 	return rc;

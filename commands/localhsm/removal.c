@@ -1,0 +1,143 @@
+/* What destroy and leave do to the client host, and their answer. */
+#include "commands/localhsm/removal.h"
+
+#include "base/error.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/sharing.h"
+#include "localhsm/config.h"
+#include "localhsm/estate.h"
+#include "localhsm/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const struct reply_node cluster[] = {{.name = "", .type = REPLY_STRING}};
+
+static const struct reply_node members[] = {
+    {.name = "estate", .type = REPLY_STRING},
+    SHARING_REPLY_FIELDS,
+    LIST_NODE("removed-from-config", cluster),
+};
+
+const struct reply_node removal_answer = OBJECT_NODE("", members);
+
+/* Ids of clusters, as texts that are freed one by one. */
+struct ids {
+	char **at;
+	size_t count;
+};
+
+static void ids_done(struct ids *ids)
+{
+	while (ids->count > 0)
+		free(ids->at[--ids->count]);
+	free(ids->at);
+	ids->at = NULL;
+}
+
+static int take_id(struct ids *ids, const char *id, struct error *err)
+{
+	char *copy = strdup(id);
+
+	if (!copy)
+		return error_raise(err, ERR_MEMORY);
+	ids->at[ids->count++] = copy;
+	return 0;
+}
+
+/* Those of a configuration that are in the estate. */
+static int list_known(
+    struct app *app, const struct config *config, struct ids *ids, struct error *err)
+{
+	size_t count = config_cluster_count(config);
+	int rc = 0;
+
+	ids->at = calloc(count + 1, sizeof(*ids->at));
+	if (!ids->at)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const char *id = config_cluster_id(config, i);
+		bool known = false;
+
+		rc = estate_knows_cluster(app->host.estate, id, &known, err);
+		if (rc == 0 && known)
+			rc = take_id(ids, id, err);
+	}
+	return rc;
+}
+
+/* Without a configuration, or of an estate that does not open, there are none. */
+static void list_configured(struct app *app, struct ids *ids)
+{
+	struct error ignored = ERROR_INIT;
+	struct config *config = NULL;
+	int rc = config_load(app->host.home.client, &config, &ignored);
+
+	if (rc == 0)
+		rc = host_open_estate(&app->host, false, &ignored);
+	if (rc == 0)
+		rc = list_known(app, config, ids, &ignored);
+	if (rc != 0)
+		ids_done(ids);
+	estate_close(app->host.estate);
+	app->host.estate = NULL;
+	config_free(config);
+}
+
+/* They stand in the configuration no more. */
+static int take_out(struct app *app, const struct ids *ids, struct error *err)
+{
+	int rc = host_edit_config(&app->host, err);
+
+	for (size_t i = 0; rc == 0 && i < ids->count; i++) {
+		rc = config_remove_cluster(app->host.config, ids->at[i], err);
+		/* Somebody else was faster. */
+		if (rc == ERR_CONFIG_NO_CLUSTER)
+			rc = 0;
+	}
+	return rc == 0 ? host_save_config(&app->host, err) : rc;
+}
+
+/* A configuration that cannot be written stays as it is: the estate is gone all the same. */
+static void clean_config(struct command_context *context, struct ids *ids)
+{
+	struct error error = ERROR_INIT;
+
+	if (ids->count == 0 || take_out(context->app, ids, &error) == 0)
+		return;
+	context_warn(context, error.text);
+	ids_done(ids);
+}
+
+static void show(const struct app *app, const struct share_view *view, const struct ids *ids,
+    struct reply *reply)
+{
+	reply_object(reply, NULL);
+	reply_string(reply, "estate", app->host.home.estate);
+	sharing_reply_fill(reply, view);
+	reply_array(reply, "removed-from-config");
+	for (size_t i = 0; i < ids->count; i++)
+		reply_string(reply, NULL, ids->at[i]);
+	reply_end(reply);
+	reply_end(reply);
+}
+
+int removal_run(struct command_context *context,
+    int (*remove)(const struct host *host, struct error *err), const struct share_view *view,
+    struct reply *reply, struct error *err)
+{
+	struct app *app = context->app;
+	struct ids ids = {NULL, 0};
+	int rc;
+
+	list_configured(app, &ids);
+	rc = remove(&app->host, err);
+	if (rc == 0) {
+		clean_config(context, &ids);
+		show(app, view, &ids, reply);
+	}
+	ids_done(&ids);
+	return rc;
+}

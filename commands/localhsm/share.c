@@ -1,0 +1,141 @@
+/* share: moves the estate to a PostgreSQL database, and writes the invitation for other hosts. */
+#include "commands/localhsm/commands.h"
+
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/sharing.h"
+
+#include <stdlib.h>
+
+enum option { OPT_DATABASE, OPT_INVITATION, OPT_NAME, OPT_REPLACE };
+
+static const struct option_spec options[] = {
+    [OPT_DATABASE] = DATABASE_OPTION(
+	"Address of the database, in any form that psql takes. Without it, " DATABASE_VARIABLE),
+    [OPT_INVITATION] = {.name = "invitation",
+	.type = OPTION_PATH,
+	.metavar = "FILE",
+	.flags = OPTION_REQUIRED,
+	.help = "File to write for localhsm join"},
+    [OPT_NAME] = {.name = "name",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.default_text = SHARE_DEFAULT_NAME,
+	.help = "Name of the estate in the database: up to 48 letters, digits, '-', '_' and '.'"},
+    [OPT_REPLACE] = {.name = "replace",
+	.type = OPTION_FLAG,
+	.help = "Replace an existing file with the invitation"},
+};
+
+static const struct example examples[] = {
+    {"Share the estate", "share --database postgresql://db/lab --invitation team.json"},
+    {"Write the invitation of a shared estate again", "share --invitation copy.json"},
+};
+
+static const struct reply_node members[] = {
+    {.name = "estate", .type = REPLY_STRING},
+    SHARING_REPLY_FIELDS,
+    {.name = "invitation", .type = REPLY_STRING},
+    {.name = "snapshot", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "message", .type = REPLY_STRING},
+};
+
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static int check(const struct args *args, struct error *err)
+{
+	return sharing_check(args, args_text(args, OPT_INVITATION), err);
+}
+
+/* A shared estate has its address, whatever the environment says. */
+static int find_database(struct share_request *request, struct secret *storage, struct error *err)
+{
+	struct share_view view;
+	int rc = share_describe(request->home, &view, err);
+
+	if (rc != 0 || view.is_shared)
+		return rc;
+	rc = sharing_use_environment(request, storage, err);
+	if (rc == 0 && !request->database)
+		rc = error_raise(err, ERR_USAGE,
+		    "the estate is not shared yet. Give the address of a PostgreSQL database with "
+		    "'--database <URL>', or in " DATABASE_VARIABLE);
+	return rc;
+}
+
+static void show(const struct share_request *request, const struct share_view *view,
+    const char *snapshot, struct reply *reply)
+{
+	reply_object(reply, NULL);
+	reply_string(reply, "estate", request->home);
+	sharing_reply_fill(reply, view);
+	reply_string(reply, "invitation", request->invitation);
+	if (snapshot)
+		reply_string(reply, "snapshot", snapshot);
+	reply_string(reply, "message",
+	    view->has_password ? "The invitation has the estate's key and the database's password: "
+				 "a host that has it can read every key"
+			       : "The invitation has the estate's key: a host that has it and can "
+				 "log in to the database can read every key");
+	reply_end(reply);
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct app *app = context->app;
+	struct share_request request = sharing_request(app, args, args_text(args, OPT_INVITATION));
+	struct secret database = SECRET_INIT;
+	struct share_view view;
+	char *snapshot = NULL;
+	int rc = find_database(&request, &database, err);
+
+	request.name = args_text(args, OPT_NAME);
+	request.replace = args_has(args, OPT_REPLACE);
+	interrupt_hold(&app->host.ports);
+	if (rc == 0)
+		rc = share_estate(&request, &view, &snapshot, err);
+	secret_done(&database);
+	if (rc == ERR_INTERRUPTED)
+		return error_raise(err, ERR_SHARE, "Interrupted. Nothing was changed");
+	if (rc != 0)
+		return rc;
+	show(&request, &view, snapshot, reply);
+	free(snapshot);
+	context_hint_after(context,
+	    view.uses_tcp ? "Copy the invitation to each host, and run 'localhsm join FILE' there"
+			  : "The address is a socket of this machine. On another one, run "
+			    "'localhsm join FILE --database URL'");
+	return 0;
+}
+
+const struct command command_share = {
+    .path = "share",
+    .summary = "Move the estate to PostgreSQL, for several hosts",
+    .description =
+	"Checks the estate, moves it to a PostgreSQL database, and writes an invitation. With that "
+	"file, localhsm join lets other hosts use the same clusters, users and keys. Without an "
+	"estate, share makes an empty one. The database must exist, and the role must be allowed "
+	"to create a schema in it.\n\n"
+	"The invitation has the address as you gave it, and the estate's key. A host that has it "
+	"can read every key. Its mode is 0600, and it appears only after the estate has moved. An "
+	"existing file is kept, unless it is the same invitation or --replace is given. To keep "
+	"the password out of the invitation, put it in ~/.pgpass on each host.\n\n"
+	"The estate moves as a whole or not at all. If the command is killed, run it again. A "
+	"snapshot of the local estate stays in the estate's directory, and the answer names it. "
+	"Sessions that have the local estate open get an error at their next command.\n\n"
+	"For an estate that is shared already, share only writes the invitation.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .progress = "Sharing the estate",
+    .check = check,
+    .run = run,
+};

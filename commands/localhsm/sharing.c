@@ -1,0 +1,64 @@
+/* The database's address and the answer, for the commands about shared estates. */
+#include "commands/localhsm/sharing.h"
+
+#include "base/error.h"
+#include "base/redact.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/localhsm/app.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void sharing_reply_fill(struct reply *reply, const struct share_view *view)
+{
+	if (!view->is_shared)
+		return;
+	reply_bool(reply, "shared", true);
+	reply_string(reply, "name", view->name);
+	reply_string(reply, "database", view->server);
+}
+
+static bool is_address(const char *word)
+{
+	return word && (strstr(word, "://") || redact_password_at(word));
+}
+
+int sharing_check(const struct args *args, const char *invitation, struct error *err)
+{
+	const struct secret *database = args_secret(args, args_option(args, "database"));
+
+	if (database && database->len == 0)
+		return error_raise(err, ERR_USAGE, "the value of '--database <URL>' is empty");
+	if (is_address(invitation) || is_address(args_text_by_name(args, "name")) ||
+	    is_address(args_text_by_name(args, "cluster-id")))
+		return error_raise(err, ERR_USAGE,
+		    "the address of a database can only follow '--database'. An invitation is a "
+		    "file");
+	return 0;
+}
+
+struct share_request sharing_request(
+    const struct app *app, const struct args *args, const char *invitation)
+{
+	return (struct share_request){
+	    .home = app->host.home.estate,
+	    .owner = home_owner(&app->host.home),
+	    .ports = &app->host.ports,
+	    .invitation = invitation,
+	    .database = args_secret(args, args_option(args, "database")),
+	};
+}
+
+int sharing_use_environment(
+    struct share_request *request, struct secret *storage, struct error *err)
+{
+	const char *database = getenv(DATABASE_VARIABLE);
+
+	if (request->database || !database || database[0] == '\0')
+		return 0;
+	if (secret_set_text(storage, database) != 0)
+		return error_raise(err, ERR_MEMORY);
+	request->database = storage;
+	return 0;
+}

@@ -1,0 +1,74 @@
+/* upgrade: brings the estate to the schema of this version. */
+#include "commands/localhsm/commands.h"
+
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/sharing.h"
+
+static const struct example examples[] = {
+    {"Upgrade the estate after installing a new version of localhsm", "upgrade"},
+};
+
+static const struct reply_node members[] = {
+    {.name = "estate", .type = REPLY_STRING},
+    SHARING_REPLY_FIELDS,
+    {.name = "previous-schema", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
+    {.name = "schema", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
+    {.name = "message", .type = REPLY_STRING},
+};
+
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static const char *message_of(const struct share_view *view, int from, int to)
+{
+	if (!view->is_shared)
+		return "The estate is current. A local estate is upgraded whenever it is opened";
+	if (from == to)
+		return "The estate is current. Nothing was changed";
+	return "The estate is upgraded. Every host now needs this version of localhsm";
+}
+
+static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
+    struct error *err)
+{
+	struct host *host = &((struct app *)context->app)->host;
+	struct share_view view;
+	int from = 0, to = 0, rc = share_describe(host->home.estate, &view, err);
+
+	if (rc == 0)
+		rc = view.is_shared
+			 ? share_upgrade(host->home.estate, &host->ports, &from, &to, err)
+			 : host_open_estate(host, false, err);
+	if (rc != 0)
+		return rc;
+	reply_object(reply, NULL);
+	reply_string(reply, "estate", host->home.estate);
+	sharing_reply_fill(reply, &view);
+	if (view.is_shared) {
+		reply_number(reply, "previous-schema", (uint64_t)from);
+		reply_number(reply, "schema", (uint64_t)to);
+	}
+	reply_string(reply, "message", message_of(&view, from, to));
+	reply_end(reply);
+	return 0;
+}
+
+const struct command command_upgrade = {
+    .path = "upgrade",
+    .summary = "Bring a shared estate to the schema of this version",
+    .description =
+	"All hosts of a shared estate need a version of localhsm with the estate's schema. No "
+	"other command changes that schema, so one host that installs a new version does not lock "
+	"out the others. Run upgrade once, on any host that has the new version. Hosts with an "
+	"older schema get an error from then on.\n\n"
+	"The upgrade is whole or does not happen, and other hosts wait for it. There is no "
+	"downgrade: save a snapshot with the old version first.\n\n"
+	"A local estate needs no such step. It is upgraded whenever a newer version opens it.",
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .progress = "Upgrading the estate",
+    .run = run,
+};

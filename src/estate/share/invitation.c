@@ -1,0 +1,166 @@
+/* The file format of invitations. */
+#include "estate/share/private.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/utf8.h"
+#include "json/json-object.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#define INVITATION_MAX 65536
+#define INVITATION_VERSION 1
+#define VERSION_MEMBER "localhsm-invitation"
+#define KEY_LEN 32
+
+struct members {
+	const char *database, *name, *key;
+};
+
+static const struct json_field fields[] = {
+    {"database", JSON_STRING, JSON_REQUIRED, offsetof(struct members, database)},
+    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct members, name)},
+    {"key", JSON_STRING, JSON_REQUIRED, offsetof(struct members, key)},
+};
+
+struct reading {
+	const char *path;
+	struct error *err;
+};
+
+void invitation_done(struct invitation *invitation)
+{
+	store_address_done(&invitation->address);
+	secret_done(&invitation->key);
+}
+
+static int refuse(const struct reading *reading, const char *why)
+{
+	return error_raisef(reading->err, ERR_JOIN,
+	    "Cannot use %s: %s. 'localhsm share --invitation FILE' writes an invitation on any "
+	    "host that has the estate",
+	    reading->path, why);
+}
+
+static int refuse_member(const struct reading *reading, const char *name)
+{
+	return error_raisef(reading->err, ERR_JOIN,
+	    "Cannot use %s: its member \"%s\" is missing or damaged. Copy the invitation again",
+	    reading->path, name);
+}
+
+static int refuse_fault(void *reading, const struct json_fault *fault)
+{
+	return refuse_member(reading, fault->name);
+}
+
+static int check_version(const struct reading *reading, const struct json *root)
+{
+	const struct json *member =
+	    json_type_of(root) == JSON_OBJECT ? json_member(root, VERSION_MEMBER) : NULL;
+	uint64_t version = 0;
+
+	if (!member)
+		return refuse(reading, "it is not an invitation of localhsm");
+	if (!json_uint(member, &version) || version == 0)
+		return refuse_member(reading, VERSION_MEMBER);
+	if (version == INVITATION_VERSION)
+		return 0;
+	return error_raisef(reading->err, ERR_JOIN,
+	    "Cannot use %s: a newer version of localhsm wrote it. Install that version",
+	    reading->path);
+}
+
+static int take_members(
+    const struct reading *reading, const struct members *members, struct invitation *invitation)
+{
+	struct error ignored = ERROR_INIT;
+	struct bytes key = BYTES_INIT;
+	int rc = 0;
+
+	if (members->database[0] == '\0')
+		rc = refuse_member(reading, "database");
+	else if (store_address_set_name(&invitation->address, members->name, &ignored) != 0)
+		rc = refuse_member(reading, "name");
+	else if (!bytes_from_base64(&key, members->key, strlen(members->key)) || key.len != KEY_LEN)
+		rc = refuse_member(reading, "key");
+	else if (secret_set(&invitation->key, key.data, key.len) != 0 ||
+		 secret_set_text(&invitation->address.database, members->database) != 0)
+		rc = error_raise(reading->err, ERR_MEMORY);
+	bytes_wipe(&key);
+	return rc;
+}
+
+static int parse(struct reading *reading, const struct secret *text, struct invitation *invitation)
+{
+	const struct json_reader reader = {refuse_fault, reading, 0};
+	struct members members = {"", "", ""};
+	char unshown[ERROR_TEXT_MAX];
+	struct json *root;
+	int rc;
+
+	if (text->len == 0)
+		return refuse(reading, "it is empty");
+	root = json_parse(text->data, text->len, unshown, sizeof(unshown));
+	if (!root)
+		return refuse(reading, "it is not JSON, or it is cut off");
+	rc = check_version(reading, root);
+	if (rc == 0)
+		rc = json_read_object(&reader, root, fields, ARRAY_LENGTH(fields), &members);
+	if (rc == 0)
+		rc = take_members(reading, &members, invitation);
+	json_free(root);
+	return rc;
+}
+
+int invitation_read(const char *path, struct invitation *invitation, struct error *err)
+{
+	struct reading reading = {path, err};
+	struct secret text = SECRET_INIT;
+	int rc = file_read_secret_any(path, INVITATION_MAX, &text, err);
+
+	if (rc == 0)
+		rc = parse(&reading, &text, invitation);
+	secret_done(&text);
+	return rc;
+}
+
+bool invitation_is_at(const struct invitation *invitation, const char *path)
+{
+	struct error ignored = ERROR_INIT;
+	struct reading reading = {path, &ignored};
+	struct invitation found = {.key = SECRET_INIT};
+	struct secret text = SECRET_INIT;
+	bool is_same = file_read_secret(path, INVITATION_MAX, &text, &ignored) == 0 &&
+		       parse(&reading, &text, &found) == 0 &&
+		       secret_equal(&found.key, &invitation->key) &&
+		       secret_equal(&found.address.database, &invitation->address.database) &&
+		       strcmp(found.address.name, invitation->address.name) == 0;
+
+	invitation_done(&found);
+	secret_done(&text);
+	return is_same;
+}
+
+int invitation_print(const struct invitation *invitation, struct bytes *text, struct error *err)
+{
+	const char *database = secret_text(&invitation->address.database);
+
+	if (!utf8_is_text(database))
+		return error_raise(err, ERR_DATABASE_ADDRESS, "is not UTF-8");
+	bytes_append_format(
+	    text, "{\n  \"" VERSION_MEMBER "\": %d,\n  \"name\": ", INVITATION_VERSION);
+	json_print_string(invitation->address.name, text);
+	bytes_append_text(text, ",\n  \"database\": ");
+	json_print_string(database, text);
+	bytes_append_text(text, ",\n  \"key\": \"");
+	bytes_append_base64(text, invitation->key.data, invitation->key.len);
+	bytes_append_text(text, "\"\n}\n");
+	if (bytes_failed(text))
+		return error_raise(err, ERR_MEMORY);
+	if (text->len > INVITATION_MAX)
+		return error_raise(err, ERR_DATABASE_ADDRESS, "is too long");
+	return 0;
+}

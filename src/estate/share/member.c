@@ -1,0 +1,108 @@
+/* One host of a shared estate: what it points to, and how it joins and leaves. */
+#include "localhsm/share.h"
+
+#include "base/error.h"
+#include "estate/private.h"
+#include "estate/share/private.h"
+
+#include <assert.h>
+#include <string.h>
+
+static_assert(SHARE_NAME_SIZE == STORE_NAME_MAX + 1, "a view holds every name");
+static_assert(SHARE_SERVER_SIZE == STORE_SERVER_SIZE, "a view holds every server");
+
+int share_view_fill(const struct store_address *address, struct share_view *view, struct error *err)
+{
+	struct store_server server;
+	int rc = store_address_describe(address, &server, err);
+
+	*view = (struct share_view){.is_shared = true, .server = "unknown"};
+	memcpy(view->name, address->name, sizeof(view->name));
+	if (rc != 0)
+		return rc;
+	memcpy(view->server, server.text, sizeof(view->server));
+	view->uses_tcp = server.uses_tcp;
+	view->has_password = server.has_password;
+	return 0;
+}
+
+int share_describe(const char *home, struct share_view *view, struct error *err)
+{
+	struct store_address address = {.database = SECRET_INIT};
+	struct error ignored = ERROR_INIT;
+	bool is_shared = false;
+	int rc = store_address_read(home, &is_shared, &address, err);
+
+	*view = (struct share_view){.is_shared = false};
+	/* A host without libpq can still leave. */
+	if (rc == 0 && is_shared)
+		(void)!share_view_fill(&address, view, &ignored);
+	store_address_done(&address);
+	return rc;
+}
+
+static enum share_change change_to(const char *home, const struct store_address *address)
+{
+	struct store_address before = {.database = SECRET_INIT};
+	struct error ignored = ERROR_INIT;
+	enum share_change change = SHARE_READDRESSED;
+	bool is_shared = false;
+	int rc = store_address_read(home, &is_shared, &before, &ignored);
+
+	if (rc == 0 && !is_shared)
+		change = SHARE_JOINED;
+	else if (rc == 0 && secret_equal(&before.database, &address->database))
+		change = SHARE_UNCHANGED;
+	store_address_done(&before);
+	return change;
+}
+
+/* The store's texts are for a host that has joined. */
+static int blame_invitation(const char *path, const struct share_view *view, struct error *err)
+{
+	if (err->code == ERR_ESTATE_KEY)
+		return error_raisef(err, ERR_JOIN,
+		    "The key in %s does not open the estate '%s' in the database %s. If the estate "
+		    "was destroyed and shared again, ask for a new invitation",
+		    path, view->name, view->server);
+	if (err->code == ERR_DATABASE_NO_ESTATE)
+		return error_raisef(err, ERR_JOIN,
+		    "The database %s has no estate '%s' that this role may use. Check the address "
+		    "and the rights of the role. If the estate was destroyed, ask for a new "
+		    "invitation",
+		    view->server, view->name);
+	return (int)err->code;
+}
+
+int share_join(const struct share_request *request, struct share_view *view,
+    enum share_change *change, struct error *err)
+{
+	struct invitation invitation = {.key = SECRET_INIT};
+	struct store_address *address = &invitation.address;
+	int rc = invitation_read(request->invitation, &invitation, err);
+
+	if (rc == 0 && request->database && secret_copy(&address->database, request->database) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = share_view_fill(address, view, err);
+	if (rc == 0) {
+		*change = change_to(request->home, address);
+		if (store_join(request->home, address, &invitation.key, request->owner,
+			request->ports, err) != 0)
+			rc = blame_invitation(request->invitation, view, err);
+	}
+	invitation_done(&invitation);
+	return rc;
+}
+
+int share_leave(const char *home, struct error *err)
+{
+	snapshot_remove_abandoned(home);
+	return store_leave(home, err);
+}
+
+int share_upgrade(
+    const char *home, const struct ports *ports, int *from, int *to, struct error *err)
+{
+	return store_upgrade(home, ports, from, to, err);
+}

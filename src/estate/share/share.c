@@ -1,0 +1,248 @@
+/*
+ * Moves an estate to a database. The invitation is on the disk before the move, and gets its name
+ * after it. So a full disk stops the move, and no invitation leads to an estate that is not there.
+ */
+#include "localhsm/share.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "base/time.h"
+#include "estate/private.h"
+#include "estate/share/private.h"
+#include "localhsm/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define INVITATION_MODE 0600
+
+struct sharing {
+	const struct share_request *request;
+	struct invitation invitation;
+	bool was_shared;
+	struct estate *estate;
+	bool is_new;             /* there was no estate */
+	struct store_mark empty; /* of a new one */
+	struct bytes text;       /* of the invitation */
+	struct file_draft *draft;
+	bool overwrites;
+	char *snapshot; /* NULL until it is written */
+};
+
+/* The address */
+
+static int check_same_address(
+    const struct sharing *sharing, const struct share_view *view, struct error *err)
+{
+	const struct share_request *request = sharing->request;
+	const struct secret *database = &sharing->invitation.address.database;
+
+	if ((!request->database || secret_equal(request->database, database)) &&
+	    (!request->name || strcmp(request->name, view->name) == 0))
+		return 0;
+	return error_raisef(err, ERR_SHARE,
+	    "The estate is shared already, as '%s' in the database %s. To write its invitation, "
+	    "give only --invitation. To move it, save a snapshot, run 'localhsm leave', load the "
+	    "snapshot and share it",
+	    view->name, view->server);
+}
+
+static int take_address(struct sharing *sharing, struct error *err)
+{
+	const struct share_request *request = sharing->request;
+	struct store_address *address = &sharing->invitation.address;
+
+	if (!request->database)
+		return error_raise(
+		    err, ERR_INTERNAL, "a local estate is shared without an address");
+	if (secret_copy(&address->database, request->database) != 0)
+		return error_raise(err, ERR_MEMORY);
+	return store_address_set_name(
+	    address, request->name ? request->name : SHARE_DEFAULT_NAME, err);
+}
+
+static int find_address(struct sharing *sharing, struct share_view *view, struct error *err)
+{
+	struct store_address *address = &sharing->invitation.address;
+	int rc = store_address_read(sharing->request->home, &sharing->was_shared, address, err);
+
+	if (rc == 0 && !sharing->was_shared)
+		rc = take_address(sharing, err);
+	if (rc == 0)
+		rc = share_view_fill(address, view, err);
+	return rc == 0 && sharing->was_shared ? check_same_address(sharing, view, err) : rc;
+}
+
+/* The local estate */
+
+/* Whether nobody has changed the estate since the last call. */
+static bool is_still_empty(struct sharing *sharing)
+{
+	struct store *store = sharing->estate->store;
+	struct error ignored = ERROR_INIT;
+	bool is_unchanged;
+
+	if (store_begin_read(store, &ignored) != 0)
+		return false;
+	is_unchanged = store_is_unchanged(store, &sharing->empty);
+	store_end_read(store);
+	return is_unchanged;
+}
+
+static int open_estate(struct sharing *sharing, struct error *err)
+{
+	const struct share_request *request = sharing->request;
+	int rc = estate_open(
+	    request->home, false, request->owner, request->ports, &sharing->estate, err);
+
+	if (rc != ERR_ESTATE_MISSING || sharing->was_shared)
+		return rc;
+	error_clear(err);
+	rc =
+	    estate_open(request->home, true, request->owner, request->ports, &sharing->estate, err);
+	sharing->is_new = rc == 0;
+	if (sharing->is_new)
+		(void)is_still_empty(sharing);
+	return rc;
+}
+
+/* Earlier snapshots stay. NULL when memory runs out. */
+static char *choose_snapshot_path(const struct share_request *request)
+{
+	char date[TIME_TEXT_SIZE];
+	struct bytes path = BYTES_INIT;
+
+	time_format(request->ports->now(request->ports->context), "%Y%m%d-%H%M%S", date);
+	bytes_append_format(&path, "%s/before-share-%s.snapshot", request->home, date);
+	for (unsigned n = 2; !bytes_failed(&path) && file_exists(bytes_text(&path)); n++) {
+		bytes_clear(&path);
+		bytes_append_format(
+		    &path, "%s/before-share-%s-%u.snapshot", request->home, date, n);
+	}
+	return bytes_detach(&path, NULL);
+}
+
+static int keep_snapshot(
+    void *context, const struct secret *key, const struct source *image, struct error *err)
+{
+	struct sharing *sharing = context;
+	const struct share_request *request = sharing->request;
+	int rc = ports_check_interrupt(request->ports, err);
+	char *path;
+
+	if (rc != 0 || sharing->is_new)
+		return rc;
+	path = choose_snapshot_path(request);
+	if (!path)
+		return error_raise(err, ERR_MEMORY);
+	rc = snapshot_write(path, false, request->owner, key, image, err);
+	if (rc == 0)
+		sharing->snapshot = path;
+	else
+		free(path);
+	return rc;
+}
+
+static int move(struct sharing *sharing, struct error *err)
+{
+	struct store *store = sharing->estate->store;
+	struct snapshot_contents contents = {.clusters = 0};
+	int rc = estate_check(store, &contents, err);
+
+	if (rc != 0)
+		return rc;
+	ports_progress(sharing->request->ports, "Copying the estate", 0, 0);
+	return store_share(store, &sharing->invitation.address, keep_snapshot, sharing, err);
+}
+
+/* Removes the snapshot, and an empty estate, which would stand in the way of join. */
+static void take_back(struct sharing *sharing)
+{
+	const struct share_request *request = sharing->request;
+	struct error ignored = ERROR_INIT;
+	struct share_view view;
+
+	/* The failure may have come after the move. */
+	if (share_describe(request->home, &view, &ignored) != 0 || view.is_shared)
+		return;
+	if (sharing->snapshot)
+		(void)unlink(sharing->snapshot);
+	if (!sharing->is_new || !is_still_empty(sharing))
+		return;
+	estate_close(sharing->estate);
+	sharing->estate = NULL;
+	(void)!estate_destroy(request->home, request->owner, request->ports, &ignored);
+}
+
+/* The invitation */
+
+static int draft_invitation(struct sharing *sharing, struct error *err)
+{
+	const struct share_request *request = sharing->request;
+	const char *path = request->invitation;
+	int rc = store_invitation_key(request->home, &sharing->invitation.key, err);
+
+	if (rc == 0)
+		rc = invitation_print(&sharing->invitation, &sharing->text, err);
+	if (rc != 0)
+		return rc;
+	sharing->overwrites = request->replace || invitation_is_at(&sharing->invitation, path);
+	if (!sharing->overwrites && file_exists(path))
+		return error_raisef(err, ERR_SHARE,
+		    "There is a file %s already, and it is not this invitation. Choose another "
+		    "path, or add --replace",
+		    path);
+	return file_draft_make(path, sharing->text.data, sharing->text.len, INVITATION_MODE,
+	    request->owner, &sharing->draft, err);
+}
+
+static int place_invitation(struct sharing *sharing, struct error *err)
+{
+	const char *path = sharing->request->invitation;
+	struct error cause = ERROR_INIT;
+	struct stat status;
+	int rc = file_draft_end(sharing->draft, sharing->overwrites, &cause);
+
+	sharing->draft = NULL;
+	if (rc != 0)
+		return error_raisef(err, ERR_SHARE,
+		    "The estate is shared, but its invitation was not written: %s. Run 'localhsm "
+		    "share --invitation FILE'",
+		    cause.text);
+	/* In a directory that a group shares, new files are the group's, too. */
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IRWXG) != 0)
+		(void)chmod(path, INVITATION_MODE);
+	return 0;
+}
+
+int share_estate(const struct share_request *request, struct share_view *view, char **snapshot,
+    struct error *err)
+{
+	struct sharing sharing = {.request = request};
+	int rc = find_address(&sharing, view, err);
+
+	if (rc == 0)
+		rc = open_estate(&sharing, err);
+	if (rc == 0)
+		rc = draft_invitation(&sharing, err);
+	if (rc == 0 && !sharing.was_shared)
+		rc = move(&sharing, err);
+	/* After a doubt, only this estate can replace what may be in the database. */
+	if (rc == 0)
+		rc = place_invitation(&sharing, err);
+	else if (rc != ERR_ESTATE_DOUBT)
+		take_back(&sharing);
+	if (rc == 0)
+		*snapshot = sharing.snapshot;
+	else
+		free(sharing.snapshot);
+	file_draft_drop(sharing.draft);
+	bytes_wipe(&sharing.text);
+	estate_close(sharing.estate);
+	invitation_done(&sharing.invitation);
+	return rc;
+}
