@@ -28,7 +28,7 @@ SECRET = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 VARIABLE = "LOCALHSM_SECRET_ACCESS_KEY"
 MISMATCH = "The request signature we calculated does not match the signature you provided."
 LIST_KEYS = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
-IP = shutil.which("ip", path=os.environ["PATH"] + ":/usr/sbin:/sbin")
+IP = shutil.which("ip")
 
 # Runs in the second namespace. Prints what becomes of a call with each secret; "" sends no signature.
 CLIENT = """

@@ -14,7 +14,7 @@ foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_access'
 endforeach
 foreach name : ['api_members', 'kms_grants', 'kms_refusals']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
-    depends: programs, env: aws_env, suite: 'aws', timeout: 300)
+    depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
 endforeach
 test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],

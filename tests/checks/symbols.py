@@ -40,7 +40,9 @@ HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()
                   if name not in ("the environment", "time")}
 # A wait for a lock and the age of a file or an answer are measured in real time, whatever clock the ports have.
 ALLOWED = {("base", "locks", "clock_gettime"), ("sqlite-driver", "open", "clock_gettime"),
-           ("postgres-driver", "head", "clock_gettime")}
+           ("postgres-driver", "head", "clock_gettime"), ("server", "server", "clock_gettime"),
+           # Its threads leave all signals to the program's own.
+           ("server", "server", "pthread_sigmask")}
 
 
 def undefined_symbols(library):

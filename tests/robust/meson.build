@@ -2,6 +2,7 @@
 
 robust = {'depends': tested, 'env': test_env, 'suite': 'robust', 'timeout': 300}
 test('altered', python, args: files('altered.py'), kwargs: robust)
+test('store-schema', python, args: files('one_schema.py'), kwargs: robust)
 test('crowd', python, args: files('crowd.py'), is_parallel: false, kwargs: robust)
 
 breaker = []

@@ -12,7 +12,7 @@ import packages
 SKIPPED = 77
 # These run in a Debian of their own, set the PATH for the others, or test this check.
 EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py",
-          "tests/tarball"}
+          "tests/package", "tests/tarball"}
 SYSTEM_DIRECTORY = r"(?:/usr(?:/local)?)?/s?bin"
 ABSOLUTE_PATH = re.compile(rf"(?:^|[\s=:(\[!`])[\"']?((?:{SYSTEM_DIRECTORY}|/usr/share/java)/[\w.+-]*\w)")
 # After $PATH such a directory does no harm: the traps come first.

@@ -1,3 +1,4 @@
+/* Loads libpq, and finds its functions. */
 #include "store/postgres/libpq.h"
 
 #include "base/error.h"

@@ -15,7 +15,8 @@ static void clear(struct result *result)
 		sqlite3_value_free(result->values[i]);
 	free((void *)result->values);
 	bytes_done(&result->parameters);
-	*result = (struct result){.parameters = BYTES_INIT};
+	/* db_done may still be called for its rows. */
+	*result = (struct result){.rows.base = {&sqlite_driver}, .parameters = BYTES_INIT};
 }
 
 void results_free(struct sqlite_db *db)
