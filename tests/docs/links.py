@@ -77,7 +77,7 @@ def source_faults(directory):
         faults += link_faults(page, linked)
         faults += man_faults(page, directory)
     faults += [f"{page}: no page links to it" for page in all_pages() if page not in linked | {"README.md"}]
-    tested = markdown.read("tests/docs/meson.build")
+    tested = markdown.read("tests/docs/meson.build") + markdown.read("tests/postgres/meson.build")
     faults += [f"{page}: tests/docs/meson.build does not run it" for page in markdown.pages()
                if f"'{page.removesuffix('.md')}'" not in tested]
     return faults

@@ -63,6 +63,8 @@ KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto ve
 SEVERAL = re.compile(r"\A(Warning: There are \d+ clusters in the configuration now\..*\n(  --cluster-id \S+\n){2,})?\Z")
 # The example lists show only the label of one key.
 ONE_GAP = r"\AWarning: The twin is incomplete: it has 1 gap\..*\nWarning: key 0x0000000000040007: .*\n\Z"
+# tests/postgres/commands.py runs these.
+NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
 WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Old clients ignore AWS_ENDPOINT_URL.*\n\Z"}
 
 
@@ -186,6 +188,8 @@ class ExampleTest(LabTest):
         for name in ("configure", "configure-cli", "localhsm"):
             for command in tables.programs()[name][0]:
                 for example in command.examples:
+                    if NEEDS_DATABASE.match(example["command"]):
+                        continue
                     with self.subTest(example=f"{name} {example['command']}"):
                         estate = self.estate_of(command)
                         text = f"{name} {substitute(estate, example['command'])}"

@@ -14,7 +14,7 @@ FOLDER = os.path.join(HERE, os.pardir, "transcripts")
 import transcript
 
 # Commands that no answer of error_code 1 can come from.
-NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm status", "cloudhsm version"}
+NEVER_REFUSED = {"cloudhsm-cli interactive", "localhsm status", "localhsm upgrade", "cloudhsm version"}
 
 
 def blocks():
@@ -54,6 +54,12 @@ ELSEWHERE = {"localhsm set access": {"group"}}
 ELSEWHERE["localhsm translate"] = {"table"}
 # These need a server that runs: tests/aws/endpoint_access.py has them.
 ELSEWHERE["localhsm serve"] = {"allow-host", "apply", "no-auth", "secret-file"}
+# These succeed only with a database: tests/postgres/commands.py has them.
+NEED_DATABASE = {"localhsm share", "localhsm leave"}
+ELSEWHERE["localhsm share"] = {"database", "invitation", "name", "replace"}
+ELSEWHERE["localhsm leave"] = {"yes"}
+ELSEWHERE["localhsm join"] = {"database"}
+ELSEWHERE["localhsm destroy"] = {"name"}
 
 
 class CoverageTest(unittest.TestCase):
@@ -78,7 +84,7 @@ class CoverageTest(unittest.TestCase):
     def test_every_command_has_its_three(self):
         for name, seen in self.seen.items():
             with self.subTest(command=name):
-                self.assertTrue(seen["0"], "no transcript in which it succeeds")
+                self.assertTrue(seen["0"] or name in NEED_DATABASE, "no transcript in which it succeeds")
                 self.assertTrue(seen["2"], "no transcript of a usage error")
                 if name not in NEVER_REFUSED:
                     self.assertTrue(seen["1"], "no transcript in which it is refused")
