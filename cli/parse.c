@@ -165,9 +165,10 @@ int parser_take_stray(struct parser *parser, char *word, size_t at)
 	const char *path = parser->parsed->path;
 	bool may_go_on = table_has_children(parser->program, path);
 
-	/* The word may be the rest of a secret, unless the usage line has a place for it there. */
-	if (parser->after_secret &&
-	    (positional < 0 || (table_option(command, (size_t)positional)->flags & OPTION_IN_USAGE) == 0))
+	if (positional >= 0 && (table_option(command, (size_t)positional)->flags & OPTION_IN_USAGE))
+		return take_positional(parser, positional, word, at);
+	/* Any other word may be the rest of the secret. */
+	if (parser->after_secret)
 		return parser_refuse(
 		    parser, USAGE_WORD_AFTER_SECRET, parser->after_secret, NULL, at);
 	if (positional >= 0)

@@ -32,7 +32,9 @@ static int confirm_local(const struct args *args, const char *home, struct error
 {
 	if (args_has(args, OPT_NAME))
 		return error_raisef(err, ERR_SHARE,
-		    "There is no shared estate at %s, and only a shared one has a name. Nothing was changed", home);
+		    "There is no shared estate at %s, and only a shared one has a name. Nothing "
+		    "was changed",
+		    home);
 	if (args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
@@ -47,11 +49,15 @@ static int confirm_shared(const struct args *args, const struct share_view *view
 
 	if (name && strcmp(name, view->name) != 0)
 		return error_raisef(err, ERR_SHARE,
-		    "The shared estate of this host is '%s', and --name says another. Nothing was changed", view->name);
+		    "The shared estate of this host is '%s', and --name says another. Nothing was "
+		    "changed",
+		    view->name);
 	if (name && args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "destroy removes the shared estate '%s' from the database %s for good, and for all hosts. If that is meant, give --yes --name %s. To take only this host out of it, run 'localhsm leave'",
+	    "destroy removes the shared estate '%s' from the database %s for good, and for all "
+	    "hosts. If that is meant, give --yes --name %s. To take only this host out of it, run "
+	    "'localhsm leave'",
 	    view->name, view->server, view->name);
 }
 
@@ -68,7 +74,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	int rc = share_describe(home, &view, err);
 
 	if (rc == 0)
-		rc = view.is_shared ? confirm_shared(args, &view, err) : confirm_local(args, home, err);
+		rc = view.is_shared ? confirm_shared(args, &view, err)
+				    : confirm_local(args, home, err);
 	return rc == 0 ? removal_run(context, destroy, &view, reply, err) : rc;
 }
 
@@ -81,7 +88,9 @@ const struct command command_destroy = {
 	"lost. Other files in the directory stay, and so does the directory. Sessions that "
 	"have the estate open get an error at their next command. An estate that cannot be "
 	"opened any more can be removed, too.\n\n"
-	"A shared estate is removed from its database, for all hosts, and so needs --name, too. The other hosts then run leave. To take only this host out of it, run leave instead. Snapshots stay, also the one that share has saved.\n\n"
+	"A shared estate is removed from its database, for all hosts, and so needs --name, too. "
+	"The other hosts then run leave. To take only this host out of it, run leave instead. "
+	"Snapshots stay, also the one that share has saved.\n\n"
 	"The clusters are also removed from the configuration of cloudhsm-cli. Other "
 	"clusters in that configuration stay, and so do CA files, logs and the history. A "
 	"server that was set by its address alone stays, too: configure-cli -a sets "

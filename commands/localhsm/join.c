@@ -264,13 +264,13 @@ static void warn(const struct joining *joining)
 		context_warn_after(joining->context, bytes_text(&text));
 	}
 	if (joining->n_usable == 0)
-		context_warn_after(
-		    joining->context, "The estate has no cluster to use yet. Run 'localhsm up' to "
-				      "make one, or 'localhsm join' after another host has");
+		context_warn_after(joining->context,
+		    "The estate has no cluster to use yet. Run 'localhsm up' to "
+		    "make one, or 'localhsm join' after another host has");
 	if (joining->invitation && is_public(joining->invitation))
-		context_warn_after(
-		    joining->context, "Other users can read the invitation, which has the estate's "
-				      "key. Give it the mode 0600, or remove it");
+		context_warn_after(joining->context,
+		    "Other users can read the invitation, which has the estate's "
+		    "key. Give it the mode 0600, or remove it");
 	bytes_done(&text);
 	advise_several(joining->context, host->estate, host->config, joining->n_before);
 }

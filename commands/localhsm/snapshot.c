@@ -106,7 +106,9 @@ static bool configure_client_host(struct command_context *context)
 static int refuse_shared(const struct share_view *view, struct error *err)
 {
 	return error_raisef(err, ERR_LAB,
-	    "The estate is shared, as '%s' in the database %s. With --replace the snapshot takes its place for all hosts, and what is there now is lost. To load it only here, run 'localhsm leave' first",
+	    "The estate is shared, as '%s' in the database %s. With --replace the snapshot takes "
+	    "its place for all hosts, and what is there now is lost. To load it only here, run "
+	    "'localhsm leave' first",
 	    view->name, view->server);
 }
 
@@ -182,7 +184,8 @@ const struct command command_snapshot_load = {
 	"An existing estate is kept, unless --replace is given. The replacement is atomic, even "
 	"if the power fails or the command is interrupted. Sessions that have the old estate open "
 	"get an error at their next command. Nothing of the old estate is left: save it first.\n\n"
-	"A shared estate is replaced in its database, for all hosts. Their invitations stay valid. To load the file only on this host, run leave first.\n\n"
+	"A shared estate is replaced in its database, for all hosts. Their invitations stay valid. "
+	"To load the file only on this host, run leave first.\n\n"
 	"The file has no client configuration. If this client host has none yet, it is configured "
 	"for the clusters of the file, as localhsm up would do it, and the answer has the path as "
 	"config. The same happens if the configured clusters have the same ids as those in the "

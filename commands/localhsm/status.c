@@ -104,7 +104,8 @@ const struct command command_status = {
 	"Shows the clusters of one region with their HSMs, and the subnets in which clusters "
 	"can be created: as a table on a terminal, otherwise as JSON. A cluster has a name if "
 	"it has the tag Name, which apply sets. cloudhsmv2 describe-clusters shows more about "
-	"a cluster. The Luna appliances of all regions are also listed, and strict if it is on. A shared estate has its name and its database, without the password.",
+	"a cluster. The Luna appliances of all regions are also listed, and strict if it is on. A "
+	"shared estate has its name and its database, without the password.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -12,8 +12,8 @@ import postgres
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "docs"))
 
-import markdown
-import run
+import markdown  # noqa: E402
+import run  # noqa: E402
 
 URL_OF_THE_PAGE = "postgresql://lab@db.example.com/lab"
 PROLOGUE = "echo '*:*:lab:lab:change-me' >~/.pgpass; chmod 600 ~/.pgpass\n"
