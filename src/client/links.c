@@ -203,6 +203,9 @@ int connection_adopt_links(
 		return rc;
 	}
 	log_changes(connection, links, count);
+	for (size_t i = 0; i < connection->n_links; i++)
+		partition_expect_session(
+		    &connection->links[i].partition, &connection->links[i].session);
 	for (size_t i = 0; !rc && i < count; i++)
 		rc = take_over_session(connection, &links[i], err);
 	migrated = was_migrated(connection, links, count);

@@ -342,6 +342,11 @@ MUST_CHECK int partition_key_load_public(const struct partition *partition,
 /* Announces what partition_key_insert will read, so that a shared estate answers it all at once. */
 void partition_expect_key(
     const struct partition *partition, const struct partition_session *session, uint64_t handle);
+/* Lets the store keep those answers. A key on another HSM would void them before they are used. */
+MUST_CHECK int partition_read_ahead(const struct partition *partition, struct error *err);
+/* Announces partition_session_check. */
+void partition_expect_session(
+    const struct partition *partition, const struct partition_session *session);
 MUST_CHECK int partition_handle_is_free(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, bool *is_free, struct error *err);
 

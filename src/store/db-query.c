@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void add(struct db_query *query, struct db_value value)
+static inline void add(struct db_query *query, struct db_value value)
 {
 	assert(query->n_values < DB_VALUES_MAX);
 	query->values[query->n_values++] = value;
@@ -41,67 +41,72 @@ static void collect(struct db_query *query, const char *text, const char *format
 	}
 }
 
+/* First each number, length, or -1 for NULL; then the texts and blobs. */
 void db_encode_values(const struct db_query *query, struct bytes *encoded)
 {
+	int64_t heads[DB_VALUES_MAX] = {0};
+	size_t last_data = 0;
+
 	for (size_t i = 0; i < query->n_values; i++) {
 		const struct db_value *value = &query->values[i];
-		/* The number, the length of what follows, or -1 for NULL. */
-		int64_t head = value->data ? (int64_t)value->len : -1;
 
-		bytes_append(
-		    encoded, value->type == DB_INTEGER ? &value->number : &head, sizeof(head));
-		if (value->data)
-			bytes_append(encoded, value->data, value->len);
+		if (value->data) {
+			heads[i] = (int64_t)value->len;
+			last_data = i + 1;
+		} else {
+			heads[i] = value->type == DB_INTEGER ? value->number : -1;
+		}
+	}
+	bytes_append(encoded, heads, query->n_values * sizeof(*heads));
+	for (size_t i = 0; i < last_data; i++) {
+		if (query->values[i].data)
+			bytes_append(encoded, query->values[i].data, query->values[i].len);
 	}
 }
 
 int db_run(struct db *db, struct error *err, const char *text, const char *format, ...)
 {
-	struct db_query query;
 	va_list values;
 
 	va_start(values, format);
-	collect(&query, text, format, values);
+	collect(&db->query, text, format, values);
 	va_end(values);
-	return db->driver->run(db, &query, err);
+	return db->driver->run(db, &db->query, err);
 }
 
 int db_query(struct db *db, struct error *err, struct db_rows **rows, const char *text,
     const char *format, ...)
 {
-	struct db_query query;
 	va_list values;
 
 	va_start(values, format);
-	collect(&query, text, format, values);
+	collect(&db->query, text, format, values);
 	va_end(values);
-	return db->driver->query(db, &query, rows, err);
+	return db->driver->query(db, &db->query, rows, err);
 }
 
 int db_query_cached(struct db *db, struct error *err, struct db_rows **rows, int64_t version,
     const char *text, const char *format, ...)
 {
-	struct db_query query;
 	va_list values;
 
 	va_start(values, format);
-	collect(&query, text, format, values);
+	collect(&db->query, text, format, values);
 	va_end(values);
-	query.version = version;
-	return db->driver->query(db, &query, rows, err);
+	db->query.version = version;
+	return db->driver->query(db, &db->query, rows, err);
 }
 
 void db_expect(struct db *db, const char *text, const char *format, ...)
 {
-	struct db_query query;
 	va_list values;
 
 	if (!db->driver->expect)
 		return;
 	va_start(values, format);
-	collect(&query, text, format, values);
+	collect(&db->query, text, format, values);
 	va_end(values);
-	db->driver->expect(db, &query);
+	db->driver->expect(db, &db->query);
 }
 
 const char *db_keep_text(struct db *db, const char *text)

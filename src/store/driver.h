@@ -4,19 +4,6 @@
 
 #include "store/db.h"
 
-/* The first member of a driver's own handle. */
-struct db {
-	const struct db_driver *driver;
-	int64_t slot; /* the driver sets it */
-	char **texts; /* see db_keep_text */
-	size_t n_texts;
-};
-
-/* The first member of a driver's own rows. */
-struct db_rows {
-	const struct db_driver *driver;
-};
-
 enum db_type { DB_NULL, DB_INTEGER, DB_TEXT, DB_BLOB };
 
 struct db_value {
@@ -33,6 +20,20 @@ struct db_query {
 	int64_t version; /* see db_query_cached */
 	size_t n_values;
 	struct db_value values[DB_VALUES_MAX];
+};
+
+/* The first member of a driver's own handle. */
+struct db {
+	const struct db_driver *driver;
+	int64_t slot; /* the driver sets it */
+	char **texts; /* see db_keep_text */
+	size_t n_texts;
+	struct db_query query; /* the latest; on the stack, each call would first clear all of it */
+};
+
+/* The first member of a driver's own rows. */
+struct db_rows {
+	const struct db_driver *driver;
 };
 
 /* Appends the values in a form that can be compared. */

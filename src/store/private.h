@@ -140,9 +140,12 @@ void row_mac_text(struct bytes *data, const char *text);
 void row_mac_field(struct bytes *data, const char *name, const char *text);
 
 /* rows/key-count.c: keeps the counts of store_key_count right. */
+struct key_row;
 /* After a row was added (1) or removed (-1). */
-void key_tallies_add(
-    struct store *store, int64_t partition, enum key_class class, enum key_type type, int change);
+void key_tallies_add(struct store *store, int64_t partition, const struct key_row *row, int change);
+/* Whether the partition is known to have no such key. If not, and a query finds none, note it. */
+bool key_tallies_is_free(struct store *store, int64_t partition, uint64_t handle);
+void key_tallies_note_free(struct store *store, int64_t partition, uint64_t handle);
 /* After a rollback, and after any other change of keys. */
 void key_tallies_drop(struct store *store);
 

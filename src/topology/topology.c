@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "store/rows/estate.h"
+#include "store/rows/partition.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,17 @@ static int load_hsm(
 	return load_faults(store, hsm, err);
 }
 
+/* A client opens the partitions next. */
+static void expect_hsms(struct store *store, const struct hsm_row *rows, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!rows[i].partition || rows[i].state != HSM_ACTIVE)
+			continue;
+		store_fault_expect(store, rows[i].hsm_id);
+		store_partition_expect(store, rows[i].partition);
+	}
+}
+
 static int load_hsms(struct store *store, struct topology_cluster *cluster, struct error *err)
 {
 	struct hsm_row *rows = NULL;
@@ -46,6 +58,7 @@ static int load_hsms(struct store *store, struct topology_cluster *cluster, stru
 	cluster->joining = calloc(count ? count : 1, sizeof(*cluster->joining));
 	if (!cluster->hsms || !cluster->joining)
 		rc = error_raise(err, ERR_MEMORY);
+	expect_hsms(store, rows, count);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (!rows[i].partition)
 			continue;

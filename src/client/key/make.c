@@ -36,7 +36,8 @@ int make_handle(struct connection *connection, uint64_t *handle, struct error *e
 		number &= HANDLE_MASK;
 		is_free = number >= HANDLE_MIN;
 		for (size_t i = 0; i < connection->n_links; i++)
-			partition_expect_key(&connection->links[i].partition, &connection->links[i].session, number);
+			partition_expect_key(
+			    &connection->links[i].partition, &connection->links[i].session, number);
 		for (size_t i = 0; !rc && is_free && i < connection->n_links; i++)
 			rc = partition_handle_is_free(&connection->links[i].partition,
 			    &connection->links[i].session, number, &is_free, err);
@@ -109,6 +110,8 @@ static int place_before(struct connection *connection, struct fan_out *fan_out, 
 		} while (!rc && i == 1 &&
 			 making->keys[0]->view.reference == making->keys[1]->view.reference);
 	}
+	for (size_t i = 0; !rc && !fan_out->only && i < connection->n_links; i++)
+		rc = partition_read_ahead(&connection->links[i].partition, err);
 	return rc;
 }
 
@@ -117,10 +120,8 @@ static int insert_each(struct hsm_link *link, void *context, struct error *err)
 {
 	struct making *making = context;
 	enum key_arrival arrival = making->placed ? KEY_COPIED_HERE : KEY_MADE_HERE;
-	int rc;
+	int rc = partition_check_id(&link->partition, &link->session, making->keys[0], err);
 
-	partition_expect_key(&link->partition, &link->session, making->keys[0]->view.reference);
-	rc = partition_check_id(&link->partition, &link->session, making->keys[0], err);
 	if (!rc && making->unwrapping && !making->placed)
 		rc = partition_unwrapped(&link->partition, &link->session,
 		    making->unwrapping->handle, making->unwrapping->approval, err);

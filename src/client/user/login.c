@@ -72,6 +72,8 @@ static int read_parameters(
 
 	if (rc)
 		return rc;
+	for (size_t i = 0; i < connection->n_links; i++)
+		store_user_expect(store, connection->links[i].hsm.partition, attempt->username);
 	for (size_t i = 0; !rc && i < connection->n_links; i++) {
 		attempt->offers[i].partition = connection->links[i].hsm.partition;
 		attempt->offers[i].signature =

@@ -82,7 +82,9 @@ static int check_request(const struct partition *partition, enum key_origin orig
 		return ERR_STRICT;
 	if (!by_sdk3) {
 		rc = check_kind(partition, kind, err);
-		return rc == 0 && is_new_des3 ? partition_check_des3_use(partition, "A new 3DES key", err) : rc;
+		return rc == 0 && is_new_des3
+			   ? partition_check_des3_use(partition, "A new 3DES key", err)
+			   : rc;
 	}
 	if (is_new_des3)
 		rc = partition_check_policy(partition, POLICY_DES3_SDK3, err);
@@ -266,9 +268,8 @@ static int refuse_room(
 	int rc = error_raise(err, ERR_KEY_LIMIT);
 
 	error_advise(err,
-	    "An %s holds %" PRIu64
-	    " %skeys, session keys included, and has no room for more. Delete "
-	    "keys that are not needed.",
+	    "An %s holds %" PRIu64 " %skeys, session keys included, and has no room for more. "
+				   "Delete keys that are not needed.",
 	    hsm_type_name(partition->row.type), limit, kind);
 	return rc;
 }
@@ -384,12 +385,21 @@ static int write_arrival(const struct partition *partition, const struct partiti
 	return rc;
 }
 
-void partition_expect_key(const struct partition *partition, const struct partition_session *session, uint64_t handle)
+void partition_expect_key(
+    const struct partition *partition, const struct partition_session *session, uint64_t handle)
 {
 	store_key_get_expect(partition->store, partition->row.id, handle);
 	store_key_count_expect(partition->store, partition->row.id);
-	store_login_expect(partition->store, session->login, partition->row.id, session->username, session->role);
+	store_login_count_keys_expect(partition->store, partition->row.id, session->login);
 	store_audit_expect(partition->store, partition->row.id);
+}
+
+int partition_read_ahead(const struct partition *partition, struct error *err)
+{
+	struct key_counts counts;
+	int rc = store_key_count(partition->store, partition->row.id, &counts, err);
+
+	return rc != 0 ? rc : store_audit_find_end(partition->store, partition->row.id, err);
 }
 
 int partition_key_insert(struct partition *partition, struct partition_session *session,

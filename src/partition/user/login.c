@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
+#include "store/rows/audit.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -213,9 +214,10 @@ static int begin_session(struct partition *partition, const char *name, enum use
     struct partition_session *session, struct error *err)
 {
 	static const struct audit_entry entry = {.opcode = AUDIT_LOGIN};
-	int rc =
-	    store_login_add(partition->store, partition->row.id, name, role, &session->login, err);
+	int rc;
 
+	store_audit_expect(partition->store, partition->row.id);
+	rc = store_login_add(partition->store, partition->row.id, name, role, &session->login, err);
 	if (rc != 0)
 		return rc;
 	strncpy(session->username, name, USERNAME_MAX);
@@ -273,6 +275,14 @@ int partition_logout(
 		rc = end_session(partition, session, err);
 	partition_session_done(session);
 	return rc;
+}
+
+void partition_expect_session(
+    const struct partition *partition, const struct partition_session *session)
+{
+	if (session->role != ROLE_NONE)
+		store_login_expect(partition->store, session->login, partition->row.id,
+		    session->username, session->role);
 }
 
 int partition_session_check(

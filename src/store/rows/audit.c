@@ -57,23 +57,20 @@ void store_audit_expect(struct store *store, int64_t partition)
 		db_expect(store->db, last_sequence, "i", partition);
 }
 
-static int next_sequence(
-    struct store *store, int64_t partition, uint64_t *sequence, struct error *err)
+int store_audit_find_end(struct store *store, int64_t partition, struct error *err)
 {
-	const struct log_end *end = end_of(store, partition);
 	struct db_rows *s = NULL;
 	bool found = false;
 	int rc;
 
-	if (knows_end(store, partition)) {
-		*sequence = end->sequence;
+	if (knows_end(store, partition))
 		return 0;
-	}
 	rc = db_query(store->db, err, &s, last_sequence, "i", partition);
-
 	if (!rc)
 		rc = db_next(s, &found, err);
-	*sequence = !rc && found ? (uint64_t)db_int64(s, 0) + 1 : 0;
+	if (!rc)
+		*end_of(store, partition) = (struct log_end){
+		    partition, log_version(store), found ? (uint64_t)db_int64(s, 0) + 1 : 0};
 	db_done(s);
 	return rc;
 }
@@ -100,8 +97,8 @@ int store_audit_stream_put(struct store *store, int64_t partition, const char *c
 	rc = row_mac(store, &data, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"INSERT INTO audit_stream (partition, cluster_id, hsm_id, mac)"
-			" VALUES (?, ?, ?, ?) ON CONFLICT (partition) DO NOTHING",
+			"INSERT INTO audit_stream (partition, cluster_id, hsm_id, mac) VALUES (?, "
+			"?, ?, ?) ON CONFLICT (partition) DO NOTHING",
 			"ittb", partition, cluster_id, hsm_id, mac, sizeof(mac));
 }
 
@@ -126,8 +123,9 @@ int store_audit_add(struct store *store, const struct audit_row *row, struct err
 	struct bytes data = BYTES_INIT;
 	unsigned char mac[32];
 	int64_t before;
-	int rc = next_sequence(store, row->partition, &numbered.sequence, err);
+	int rc = store_audit_find_end(store, row->partition, err);
 
+	numbered.sequence = end_of(store, row->partition)->sequence;
 	if (!rc && numbered.sequence == 0)
 		rc = begin_stream(store, row->partition, err);
 	if (rc)
@@ -138,9 +136,9 @@ int store_audit_add(struct store *store, const struct audit_row *row, struct err
 	rc = row_mac(store, &data, mac, err);
 	if (!rc)
 		rc = db_run(store->db, err,
-		    "INSERT INTO audit (partition, sequence, at, opcode, session, response,"
-		    " username, role, secret_handle, public_handle, mac, entry)"
-		    " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		    "INSERT INTO audit (partition, sequence, at, opcode, session, response, "
+		    "username, role, secret_handle, public_handle, mac, entry) VALUES (?, ?, ?, ?, "
+		    "?, ?, ?, ?, ?, ?, ?, ?)",
 		    "iiiiiitiiibi", row->partition, (int64_t)numbered.sequence, row->at,
 		    (int64_t)row->opcode, row->session, (int64_t)row->response, row->username,
 		    (int64_t)row->role, (int64_t)row->secret_handle, (int64_t)row->public_handle,
@@ -171,8 +169,8 @@ static int has_enough(
 {
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
-	    "SELECT count(*) FROM (SELECT opcode, response FROM audit WHERE partition = ?1"
-	    " ORDER BY sequence DESC LIMIT ?4) AS latest WHERE opcode = ?2 AND response = ?3",
+	    "SELECT count(*) FROM (SELECT opcode, response FROM audit WHERE partition = ?1 ORDER "
+	    "BY sequence DESC LIMIT ?4) AS latest WHERE opcode = ?2 AND response = ?3",
 	    "iiii", row->partition, (int64_t)row->opcode, (int64_t)row->response,
 	    (int64_t)AUDIT_ALIKE_MAX);
 	bool found = false;
@@ -246,14 +244,13 @@ static int list_streams(struct store *store, const char *cluster_id, const char 
     struct sql_items *streams, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc =
-	    cluster_id
-		? db_query(store->db, err, &s,
-		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream"
-		      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
-		      "tt", cluster_id, hsm_id)
-		: db_query(store->db, err, &s,
-		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
+	int rc = cluster_id
+		     ? db_query(store->db, err, &s,
+			   "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream WHERE "
+			   "cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
+			   "tt", cluster_id, hsm_id)
+		     : db_query(store->db, err, &s,
+			   "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
 
 	return rc ? rc : sql_collect(store, s, &stream_reader, NULL, streams, err);
 }
@@ -319,16 +316,16 @@ int store_audit_list(struct store *store, const char *cluster_id, const char *hs
 
 	*found = streams.count > 0;
 	if (!rc)
-		rc = cluster_id ? db_query(store->db, err, &s,
-				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
-				      " (SELECT partition FROM audit_stream"
-				      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id)) "
-				      "ORDER BY number",
-				      "tt", cluster_id, hsm_id)
-				: db_query(store->db, err, &s,
-				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
-				      " (SELECT partition FROM audit_stream) ORDER BY number",
-				      "");
+		rc = cluster_id
+			 ? db_query(store->db, err, &s,
+			       "SELECT " COLUMNS " FROM audit WHERE partition IN (SELECT partition "
+						 "FROM audit_stream WHERE cluster_id = ? AND "
+						 "hsm_id = coalesce(?, hsm_id)) ORDER BY number",
+			       "tt", cluster_id, hsm_id)
+			 : db_query(store->db, err, &s,
+			       "SELECT " COLUMNS " FROM audit WHERE partition IN (SELECT partition "
+						 "FROM audit_stream) ORDER BY number",
+			       "");
 	if (!rc)
 		rc = sql_collect(store, s, &reader, &streams, &items, err);
 	free(streams.items);
@@ -369,11 +366,10 @@ int store_audit_last_of_key(struct store *store, int64_t partition, uint64_t opc
 {
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
-	    "SELECT opcode FROM audit WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1"
-	    " AND (secret_handle = ?2 OR public_handle = ?2)"
-	    " AND partition IN (SELECT others.partition FROM audit_stream AS own"
-	    " JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?3)"
-	    " ORDER BY number DESC LIMIT 1",
+	    "SELECT opcode FROM audit WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND "
+	    "(secret_handle = ?2 OR public_handle = ?2) AND partition IN (SELECT others.partition "
+	    "FROM audit_stream AS own JOIN audit_stream AS others USING (cluster_id) WHERE "
+	    "own.partition = ?3) ORDER BY number DESC LIMIT 1",
 	    "iii", (int64_t)opcodes, (int64_t)handle, partition);
 
 	*found = false;

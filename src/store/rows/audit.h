@@ -22,7 +22,9 @@ struct audit_row {
 	char cluster_id[RESOURCE_ID_MAX + 1], hsm_id[RESOURCE_ID_MAX + 1];
 };
 MUST_CHECK int store_audit_add(struct store *store, const struct audit_row *row, struct error *err);
-/* Announces that call: see db_expect. */
+/* Reads the number of the next row, which store_audit_add then knows. In a transaction. */
+MUST_CHECK int store_audit_find_end(struct store *store, int64_t partition, struct error *err);
+/* Announces one of these calls: see db_expect. */
 void store_audit_expect(struct store *store, int64_t partition);
 /*
  * Keeps a row in memory until store_audit_write_kept, for what a transaction that is undone, or

@@ -124,6 +124,8 @@ struct fault_row {
 /* *rows is for the caller to free. */
 MUST_CHECK int store_fault_list(struct store *store, const char *hsm_id, struct fault_row **rows,
     size_t *count, struct error *err);
+/* Announces that call: see db_expect. */
+void store_fault_expect(struct store *store, const char *hsm_id);
 /* Replaces a fault of the same kind. */
 MUST_CHECK int store_fault_put(
     struct store *store, const char *hsm_id, const char *kind, uint32_t amount, struct error *err);

@@ -38,11 +38,12 @@ int store_hsm_put(struct store *store, const struct hsm_row *row, struct error *
 	if (rc)
 		return rc;
 	return db_run(store->db, err,
-	    "INSERT INTO hsm (" HSM_COLUMNS ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, nullif(?, 0), ?)"
-	    " ON CONFLICT (hsm_id) DO UPDATE SET cluster_id = excluded.cluster_id,"
-	    " zone = excluded.zone, subnet_id = excluded.subnet_id, eni_id = excluded.eni_id,"
-	    " ip = excluded.ip, state = excluded.state, state_message = excluded.state_message,"
-	    " created = excluded.created, partition = excluded.partition, mac = excluded.mac",
+	    "INSERT INTO hsm (" HSM_COLUMNS
+	    ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, nullif(?, 0), ?) ON CONFLICT (hsm_id) DO UPDATE "
+	    "SET cluster_id = excluded.cluster_id, zone = excluded.zone, subnet_id = "
+	    "excluded.subnet_id, eni_id = excluded.eni_id, ip = excluded.ip, state = "
+	    "excluded.state, state_message = excluded.state_message, created = excluded.created, "
+	    "partition = excluded.partition, mac = excluded.mac",
 	    "ttttttitiib", row->hsm_id, row->cluster_id, row->zone, row->subnet_id, row->eni_id,
 	    row->ip, (int64_t)row->state, row->state_message, row->created, row->partition, mac,
 	    sizeof(mac));
@@ -189,13 +190,19 @@ static int read_fault(
 	return rc;
 }
 
+static const char list_faults[] = "SELECT kind FROM fault WHERE hsm_id = ? ORDER BY kind";
+
+void store_fault_expect(struct store *store, const char *hsm_id)
+{
+	db_expect(store->db, list_faults, "t", hsm_id);
+}
+
 int store_fault_list(struct store *store, const char *hsm_id, struct fault_row **rows,
     size_t *count, struct error *err)
 {
 	static const struct sql_reader reader = {sizeof(struct fault_row), read_fault, NULL};
 	struct db_rows *s = NULL;
-	int rc = db_query(
-	    store->db, err, &s, "SELECT kind FROM fault WHERE hsm_id = ? ORDER BY kind", "t", hsm_id);
+	int rc = db_query(store->db, err, &s, list_faults, "t", hsm_id);
 
 	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }

@@ -2,6 +2,7 @@
  * How many keys a partition holds. Counting takes as long as there are keys, and each new key asks,
  * so the counts are kept: changes by this process are added to them, and they are dropped when
  * another process has changed more than logins and logs, and when this one takes anything back.
+ * The same holds for the handles that were last found free: a new key asks for its own three times.
  */
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -10,7 +11,9 @@
 
 struct key_tally {
 	int64_t partition;
+	bool is_counted;
 	struct key_counts counts;
+	uint64_t free_handles[2]; /* of a pair; 0: none */
 };
 
 /* As many HSMs as a cluster can have, and a few more. */
@@ -28,7 +31,7 @@ void key_tallies_drop(struct store *store)
 		store->key_tallies->count = 0;
 }
 
-static struct key_tally *tally_of(const struct store *store, int64_t partition)
+static struct key_tally *tally_of(struct store *store, int64_t partition)
 {
 	struct key_tallies *tallies = store->key_tallies;
 
@@ -39,40 +42,71 @@ static struct key_tally *tally_of(const struct store *store, int64_t partition)
 	return NULL;
 }
 
-/* Without memory nothing is kept, and the next call counts again. */
-static void keep(struct store *store, int64_t partition, const struct key_counts *counts)
+/* The tally that is true now, or a new one. NULL without memory: then nothing is kept. */
+static struct key_tally *current_tally(struct store *store, int64_t partition)
 {
+	int64_t others = db_changes(store->db).others_beyond_logs;
 	struct key_tallies *tallies = store->key_tallies;
+	struct key_tally *tally;
 
 	if (!tallies)
 		tallies = store->key_tallies = calloc(1, sizeof(*tallies));
 	if (!tallies)
-		return;
+		return NULL;
+	if (tallies->others != others)
+		tallies->count = 0;
+	tallies->others = others;
+	tally = tally_of(store, partition);
+	if (tally)
+		return tally;
 	if (tallies->count == TALLIES_MAX)
 		tallies->count = 0;
-	tallies->list[tallies->count++] = (struct key_tally){partition, *counts};
+	tally = &tallies->list[tallies->count++];
+	*tally = (struct key_tally){.partition = partition};
+	return tally;
 }
 
-void key_tallies_add(
-    struct store *store, int64_t partition, enum key_class class, enum key_type type, int change)
+bool key_tallies_is_free(struct store *store, int64_t partition, uint64_t handle)
+{
+	const struct key_tally *tally = current_tally(store, partition);
+
+	return tally && handle != 0 &&
+	       (tally->free_handles[0] == handle || tally->free_handles[1] == handle);
+}
+
+void key_tallies_note_free(struct store *store, int64_t partition, uint64_t handle)
+{
+	struct key_tally *tally = tally_of(store, partition);
+
+	if (!tally)
+		return;
+	tally->free_handles[1] = tally->free_handles[0];
+	tally->free_handles[0] = handle;
+}
+
+void key_tallies_add(struct store *store, int64_t partition, const struct key_row *row, int change)
 {
 	struct key_tally *tally = tally_of(store, partition);
 	uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
 
 	if (!tally)
 		return;
+	for (size_t i = 0; i < ARRAY_LENGTH(tally->free_handles); i++) {
+		if (tally->free_handles[i] == row->handle)
+			tally->free_handles[i] = 0;
+	}
 	tally->counts.total += more;
-	if (class == KEY_CLASS_PUBLIC || class == KEY_CLASS_PRIVATE)
+	if (row->class == KEY_CLASS_PUBLIC || row->class == KEY_CLASS_PRIVATE)
 		tally->counts.asymmetric += more;
-	if (class == KEY_CLASS_SECRET && type == KEY_DES3)
+	if (row->class == KEY_CLASS_SECRET && row->type == KEY_DES3)
 		tally->counts.des3 += more;
 }
 
 /* Each count is a range of index key_class. */
 static const char count_keys[] =
-    "SELECT (SELECT count(*) FROM key WHERE partition = ?1),"
-    " (SELECT count(*) FROM key WHERE partition = ?1 AND class IN (?2, ?3)),"
-    " (SELECT count(*) FROM key WHERE partition = ?1 AND class = ?4 AND type = ?5)";
+    "SELECT (SELECT count(*) FROM key WHERE partition = ?1), (SELECT count(*) FROM key WHERE "
+    "partition = ?1 AND class IN (?2, ?3)), (SELECT count(*) FROM key WHERE partition = ?1 AND "
+    "class = ?4 AND type = ?5)";
 #define COUNT_KEYS(partition)                                                                      \
 	count_keys, "iiiii", (partition), (int64_t)KEY_CLASS_PUBLIC, (int64_t)KEY_CLASS_PRIVATE,   \
 	    (int64_t)KEY_CLASS_SECRET, (int64_t)KEY_DES3
@@ -97,32 +131,28 @@ static int count_rows(
 
 void store_key_count_expect(struct store *store, int64_t partition)
 {
-	if (!tally_of(store, partition) ||
-	    store->key_tallies->others != db_changes(store->db).others_beyond_logs)
+	const struct key_tally *tally = current_tally(store, partition);
+
+	if (!tally || !tally->is_counted)
 		db_expect(store->db, COUNT_KEYS(partition));
 }
 
 int store_key_count(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err)
 {
-	const struct key_tally *tally;
-	int64_t others = db_changes(store->db).others_beyond_logs;
+	struct key_tally *tally = current_tally(store, partition);
 	int rc;
 
-	if (store->key_tallies && store->key_tallies->others != others)
-		key_tallies_drop(store);
-	tally = tally_of(store, partition);
-	if (tally) {
+	if (tally && tally->is_counted) {
 		*counts = tally->counts;
 		return 0;
 	}
 	rc = count_rows(store, partition, counts, err);
-	if (rc)
-		return rc;
-	keep(store, partition, counts);
-	if (store->key_tallies)
-		store->key_tallies->others = others;
-	return 0;
+	if (!rc && tally) {
+		tally->counts = *counts;
+		tally->is_counted = true;
+	}
+	return rc;
 }
 
 int store_key_owned_by(

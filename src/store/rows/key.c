@@ -10,8 +10,8 @@
 static int version_release(struct store *store, int64_t version, struct error *err)
 {
 	return db_run(store->db, err,
-	    "DELETE FROM key_version WHERE id = ? AND NOT EXISTS"
-	    " (SELECT 1 FROM key WHERE version = key_version.id)",
+	    "DELETE FROM key_version WHERE id = ? AND NOT EXISTS (SELECT 1 FROM key WHERE version "
+	    "= key_version.id)",
 	    "i", version);
 }
 
@@ -25,16 +25,15 @@ int store_key_put(
 
 	if (!rc)
 		rc = db_run(store->db, err,
-		    "INSERT INTO key (partition, handle, version, type, class, label, key_id,"
-		    " owner, sharees) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
-		    " ON CONFLICT (partition, handle) DO UPDATE SET version = excluded.version,"
-		    " label = excluded.label, key_id = excluded.key_id,"
-		    " sharees = excluded.sharees",
+		    "INSERT INTO key (partition, handle, version, type, class, label, key_id, "
+		    "owner, sharees) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (partition, "
+		    "handle) DO UPDATE SET version = excluded.version, label = excluded.label, "
+		    "key_id = excluded.key_id, sharees = excluded.sharees",
 		    "iiiiitbtt", partition, (int64_t)row->handle, row->version, (int64_t)row->type,
 		    (int64_t)row->class, row->label, row->id, row->id_len, row->owner,
 		    row->sharees ? row->sharees : "");
 	if (!rc && !found)
-		key_tallies_add(store, partition, row->class, row->type, 1);
+		key_tallies_add(store, partition, row, 1);
 	if (!rc && found && before.version != row->version)
 		rc = version_release(store, before.version, err);
 	mark_skip(store, MARK_KEYS, changes);
@@ -61,8 +60,8 @@ static int read_key(struct db_rows *s, struct key_row *row, struct error *err)
 	return rc ? rc : sql_text(s, 6, row->owner, sizeof(row->owner), err);
 }
 
-static const char get_key[] = "SELECT handle, version, type, class, label, key_id, owner FROM key"
-			      " WHERE partition = ? AND handle = ?";
+static const char get_key[] = "SELECT handle, version, type, class, label, key_id, owner FROM key "
+			      "WHERE partition = ? AND handle = ?";
 
 void store_key_get_expect(struct store *store, int64_t partition, uint64_t handle)
 {
@@ -73,11 +72,16 @@ int store_key_get(struct store *store, int64_t partition, uint64_t handle, struc
     bool *found, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s, get_key, "ii", partition, (int64_t)handle);
+	int rc;
 
 	*found = false;
+	if (key_tallies_is_free(store, partition, handle))
+		return 0;
+	rc = db_query(store->db, err, &s, get_key, "ii", partition, (int64_t)handle);
 	if (!rc)
 		rc = db_next(s, found, err);
+	if (!rc && !*found)
+		key_tallies_note_free(store, partition, handle);
 	if (!rc && *found)
 		rc = read_key(s, row, err);
 	db_done(s);
@@ -174,9 +178,8 @@ int store_key_each(struct store *store,
 	bool more = false;
 	int rc = db_query(store->db, err, &s,
 	    "SELECT handle, version, key.type, class, label, key_id, owner, sharees, digest, "
-	    "sealed,"
-	    " lineage FROM key LEFT JOIN key_version ON key_version.id = version"
-	    " JOIN partition ON partition.id = key.partition ORDER BY version",
+	    "sealed, lineage FROM key LEFT JOIN key_version ON key_version.id = version JOIN "
+	    "partition ON partition.id = key.partition ORDER BY version",
 	    "");
 
 	while (!rc && !(rc = db_next(s, &more, err)) && more) {
@@ -201,7 +204,7 @@ int store_key_remove(struct store *store, int64_t partition, uint64_t handle, st
 	rc = db_run(store->db, err, "DELETE FROM key WHERE partition = ? AND handle = ?", "ii",
 	    partition, (int64_t)handle);
 	if (!rc)
-		key_tallies_add(store, partition, row.class, row.type, -1);
+		key_tallies_add(store, partition, &row, -1);
 	if (!rc)
 		rc = version_release(store, row.version, err);
 	mark_skip(store, MARK_KEYS, changes);

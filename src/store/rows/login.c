@@ -110,21 +110,26 @@ int store_login_remove_all(
 
 static const char find_login[] =
     "SELECT slot FROM login WHERE id = ? AND partition = ? AND username = ? AND role = ?";
-static const char others_keys[] = "SELECT slot, keys, asymmetric_keys FROM login"
-				  " WHERE partition = ? AND keys <> 0 AND id <> ?";
+static const char others_keys[] =
+    "SELECT slot, keys, asymmetric_keys FROM login WHERE partition = ? AND keys <> 0 AND id <> ?";
 
 void store_login_expect(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role)
 {
 	db_expect(store->db, find_login, "iiti", login, partition, username, (int64_t)role);
-	db_expect(store->db, others_keys, "ii", partition, login);
+}
+
+void store_login_count_keys_expect(struct store *store, int64_t partition, int64_t except)
+{
+	db_expect(store->db, others_keys, "ii", partition, except);
 }
 
 int store_login_exists(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role, bool *exists, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s, find_login, "iiti", login, partition, username, (int64_t)role);
+	int rc = db_query(
+	    store->db, err, &s, find_login, "iiti", login, partition, username, (int64_t)role);
 
 	*exists = false;
 	if (!rc)

@@ -229,7 +229,9 @@ MUST_CHECK int store_login_alive(
 /* These announce calls of the same transaction, which then take no round trip: see db_expect. */
 void store_key_get_expect(struct store *store, int64_t partition, uint64_t handle);
 void store_key_count_expect(struct store *store, int64_t partition);
-/* store_login_exists, and store_login_count_keys for all other logins. */
+void store_partition_expect(struct store *store, int64_t id);
+void store_user_expect(struct store *store, int64_t partition, const char *name);
+void store_login_count_keys_expect(struct store *store, int64_t partition, int64_t except);
 void store_login_expect(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role);
 

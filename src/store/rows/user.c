@@ -85,13 +85,20 @@ int store_user_list(struct store *store, int64_t partition, struct user_row **ro
 	return rc ? rc : sql_list(store, s, &user_reader, &partition, rows, count, err);
 }
 
+static const char get_user[] =
+    "SELECT " USER_COLUMNS " FROM \"user\" WHERE partition = ? AND name = ?";
+
+void store_user_expect(struct store *store, int64_t partition, const char *name)
+{
+	db_expect(store->db, get_user, "it", partition, name);
+}
+
 int store_user_get(struct store *store, int64_t partition, const char *name, struct user_row *row,
     bool *found, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query_cached(store->db, err, &s, mark_version(store, MARK_SETUP),
-	    "SELECT " USER_COLUMNS " FROM \"user\" WHERE partition = ? AND name = ?", "it",
-	    partition, name);
+	int rc = db_query_cached(
+	    store->db, err, &s, mark_version(store, MARK_SETUP), get_user, "it", partition, name);
 
 	*found = false;
 	if (!rc)
@@ -123,12 +130,11 @@ static int choose_id(struct store *store, int64_t partition, const struct user_r
 	struct db_rows *s = NULL;
 	bool found = false;
 	int rc = db_query(store->db, err, &s,
-	    "WITH here AS NOT MATERIALIZED (SELECT id, name FROM \"user\" WHERE partition = ?)"
-	    " SELECT coalesce((SELECT id FROM here WHERE name = ?),"
-	    " (SELECT n FROM (SELECT ? AS n) AS wanted"
-	    " WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)),"
-	    " (SELECT min(n) FROM (SELECT 1 AS n UNION ALL SELECT id + 1 FROM here) AS free"
-	    " WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)))",
+	    "WITH here AS NOT MATERIALIZED (SELECT id, name FROM \"user\" WHERE partition = ?) "
+	    "SELECT coalesce((SELECT id FROM here WHERE name = ?), (SELECT n FROM (SELECT ? AS n) "
+	    "AS wanted WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)), (SELECT min(n) FROM "
+	    "(SELECT 1 AS n UNION ALL SELECT id + 1 FROM here) AS free WHERE NOT EXISTS (SELECT 1 "
+	    "FROM here WHERE id = n)))",
 	    "iti", partition, row->name, (int64_t)(row->id > 0 ? row->id : 1));
 
 	if (rc == 0)
@@ -169,9 +175,9 @@ int store_user_update(
 		rc = user_mac(store, partition, row, id, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"UPDATE \"user\" SET role = ?, cost = ?, salt = ?, hash = ?, failures = ?,"
-			" mac = ?, mfa = ?, quorum = ?, public_key = ?, id_in_mac = 1"
-			" WHERE partition = ? AND name = ?",
+			"UPDATE \"user\" SET role = ?, cost = ?, salt = ?, hash = ?, failures = ?, "
+			"mac = ?, mfa = ?, quorum = ?, public_key = ?, id_in_mac = 1 WHERE "
+			"partition = ? AND name = ?",
 			"iibbibiibit", (int64_t)row->role, (int64_t)row->verifier.cost,
 			row->verifier.salt, sizeof(row->verifier.salt), row->verifier.hash,
 			sizeof(row->verifier.hash), (int64_t)row->failures, mac, sizeof(mac),

@@ -148,7 +148,7 @@ struct db_changes sqlite_changes(struct db *handle)
 	struct sqlite_db *db = sqlite_of(handle);
 
 	observe_if_idle(db);
-	db->changes.own = db_own_changes(&db->base);
+	db->changes.own = sqlite_own_changes(handle);
 	return db->changes;
 }
 

@@ -74,6 +74,7 @@ struct sqlite_db {
 	size_t n_cached, next_evicted;
 	struct result results[RESULT_CACHE];
 	uint64_t result_uses;
+	struct bytes parameters;  /* of the query that is looked up in results */
 	struct db_rows *snapshot; /* the running statement that holds a read transaction open */
 	/* See changes.c. */
 	struct wal_header header; /* the last one that was seen */

@@ -23,6 +23,7 @@ void results_free(struct sqlite_db *db)
 {
 	for (size_t i = 0; i < RESULT_CACHE; i++)
 		clear(&db->results[i]);
+	bytes_done(&db->parameters);
 }
 
 static bool answers(const struct result *result, const char *text, const struct bytes *parameters)

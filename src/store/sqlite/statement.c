@@ -24,8 +24,8 @@ static int bind_one(sqlite3_stmt *statement, int index, const struct db_value *v
 	return sqlite3_bind_blob64(statement, index, value->data, value->len, SQLITE_STATIC);
 }
 
-static int bind_all(struct sqlite_db *db, sqlite3_stmt *statement, const struct db_query *query,
-    struct error *err)
+static int bind_all(
+    struct sqlite_db *db, sqlite3_stmt *statement, const struct db_query *query, struct error *err)
 {
 	int result = SQLITE_OK;
 
@@ -52,7 +52,8 @@ static struct sqlite_rows *cache_place(struct sqlite_db *db)
 	return NULL;
 }
 
-static int prepare(struct sqlite_db *db, const char *text, struct sqlite_rows **rows, struct error *err)
+static int prepare(
+    struct sqlite_db *db, const char *text, struct sqlite_rows **rows, struct error *err)
 {
 	sqlite3_stmt *statement = NULL;
 	struct sqlite_rows *place;
@@ -73,7 +74,8 @@ static int prepare(struct sqlite_db *db, const char *text, struct sqlite_rows **
 		sqlite3_finalize(statement);
 		return error_raise(err, ERR_INTERNAL, "too many SQL statements at once");
 	}
-	*place = (struct sqlite_rows){.base = {&sqlite_driver}, .db = db, .text = text, .statement = statement};
+	*place = (struct sqlite_rows){
+	    .base = {&sqlite_driver}, .db = db, .text = text, .statement = statement};
 	*rows = place;
 	return 0;
 }
@@ -98,8 +100,8 @@ void statements_free(struct sqlite_db *db)
 	db->n_cached = 0;
 }
 
-static int open_bound(struct sqlite_db *db, const struct db_query *query,
-    struct sqlite_rows **rows, struct error *err)
+static int open_bound(struct sqlite_db *db, const struct db_query *query, struct sqlite_rows **rows,
+    struct error *err)
 {
 	int rc = sqlite_check_transaction(&db->base, err);
 
@@ -111,21 +113,21 @@ static int open_bound(struct sqlite_db *db, const struct db_query *query,
 static int open_cached(struct sqlite_db *db, const struct db_query *query,
     struct sqlite_rows **rows, struct error *err)
 {
-	struct bytes parameters = BYTES_INIT;
+	struct bytes *parameters = &db->parameters;
 	struct result *result = NULL;
 	int rc = sqlite_check_transaction(&db->base, err);
 
-	db_encode_values(query, &parameters);
-	if (!bytes_failed(&parameters))
-		result = result_find(db, query->version, query->text, &parameters);
+	bytes_clear(parameters);
+	db_encode_values(query, parameters);
+	if (!bytes_failed(parameters))
+		result = result_find(db, query->version, query->text, parameters);
 	if (!rc && (!result || !result->rows.text)) {
 		rc = open_bound(db, query, rows, err);
 		if (!rc && result)
-			rc = result_fill(result, *rows, query->version, &parameters, err);
+			rc = result_fill(result, *rows, query->version, parameters, err);
 	}
 	if (!rc && result)
 		*rows = result_open(result);
-	bytes_done(&parameters);
 	return rc;
 }
 
@@ -205,7 +207,8 @@ int64_t sqlite_integer(struct db_rows *handle, int column)
 }
 
 /* SQLite gives a NULL for a value that it has no memory for, and for an empty blob. */
-int sqlite_text(struct db_rows *handle, int column, const char **text, size_t *len, struct error *err)
+int sqlite_text(
+    struct db_rows *handle, int column, const char **text, size_t *len, struct error *err)
 {
 	struct sqlite_rows *rows = rows_of(handle);
 	sqlite3_value *value = value_of(rows, column);
@@ -218,7 +221,8 @@ int sqlite_text(struct db_rows *handle, int column, const char **text, size_t *l
 	return 0;
 }
 
-int sqlite_blob(struct db_rows *handle, int column, const void **data, size_t *len, struct error *err)
+int sqlite_blob(
+    struct db_rows *handle, int column, const void **data, size_t *len, struct error *err)
 {
 	struct sqlite_rows *rows = rows_of(handle);
 	sqlite3_value *value = value_of(rows, column);
@@ -232,7 +236,8 @@ size_t sqlite_n_columns(struct db_rows *handle)
 {
 	const struct sqlite_rows *rows = rows_of(handle);
 
-	return rows->result ? rows->result->n_columns : (size_t)sqlite3_column_count(rows->statement);
+	return rows->result ? rows->result->n_columns
+			    : (size_t)sqlite3_column_count(rows->statement);
 }
 
 enum db_type sqlite_type(struct db_rows *handle, int column)
@@ -252,8 +257,8 @@ enum db_type sqlite_type(struct db_rows *handle, int column)
 /* Statements that are run once, and not kept */
 
 /* Steps to the first row; the caller finalizes *statement, which may be NULL. */
-static int step_once(
-    struct sqlite_db *db, const char *text, sqlite3_stmt **statement, bool *found, struct error *err)
+static int step_once(struct sqlite_db *db, const char *text, sqlite3_stmt **statement, bool *found,
+    struct error *err)
 {
 	int result = sqlite3_prepare_v2(db->sqlite, text, -1, statement, NULL);
 

@@ -111,6 +111,34 @@ START_TEST(counts_follow_own_changes)
 }
 END_TEST
 
+static bool holds(uint64_t handle)
+{
+	struct key_row row;
+	bool found = false;
+
+	succeed(store_key_get(store, hsm, handle, &row, &found, &err));
+	return found;
+}
+
+START_TEST(a_free_handle_is_forgotten_when_it_is_taken)
+{
+	begin(store);
+	ck_assert(!holds(1) && !holds(2));
+	put(store, 1, KEY_CLASS_SECRET, KEY_AES);
+	ck_assert(!holds(2) && holds(1));
+	commit(store);
+	begin(other);
+	put(other, 2, KEY_CLASS_SECRET, KEY_AES);
+	commit(other);
+	begin(store);
+	ck_assert(holds(2));
+	succeed(store_key_remove(store, hsm, 2, &err));
+	ck_assert(!holds(2));
+	store_rollback(store);
+	ck_assert(holds(2));
+}
+END_TEST
+
 START_TEST(counts_forget_what_was_taken_back)
 {
 	begin(store);
@@ -208,6 +236,7 @@ int main(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, counts_follow_own_changes);
+	tcase_add_test(tcase, a_free_handle_is_forgotten_when_it_is_taken);
 	tcase_add_test(tcase, counts_forget_what_was_taken_back);
 	tcase_add_test(tcase, counts_follow_others);
 	tcase_add_test(tcase, a_read_counts_what_was_there_when_it_began);
