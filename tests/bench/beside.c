@@ -4,14 +4,19 @@
  *
  * usage: beside evp OPERATION COUNT
  *        [BESIDE_PIN=PIN] beside MODULE.so OPERATION COUNT KEYS
+ *        [BESIDE_PIN=PIN] beside rate MODULE.so OPERATION MILLISECONDS
  *
  * OPERATION is ecdsa (P-256, SHA-256), rsa (PKCS #1 v1.5, 2048 bits, SHA-256), wrap (an AES-256 key
  * under another, RFC 5649), cbc, gcm (AES-256, 1 KiB) or hmac (SHA-256, 1 KiB). For a module also
  * generate (an AES-256 key that stays), find (a key by its label) and attribute (one of a key),
  * while its token holds at least KEYS keys; threads (100 signatures of ecdsa by each of eight
- * threads); start (to load, log in and end); and session-generate, session-unwrap and
- * session-derive, which make an AES-256 session key and destroy it. The first token is taken; its
- * PIN is 123456 unless another is given. NSS's softokn runs without a database, and needs no PIN.
+ * threads); start (to load, log in and end); login (to log out and in); and session-generate,
+ * session-unwrap and session-derive, which make an AES-256 session key and destroy it. The first
+ * token is taken; its PIN is 123456 unless another is given. NSS's softokn runs without a database,
+ * and needs no PIN.
+ *
+ * rate lets several processes start together. It prints a line when it is ready, waits for the end
+ * of its standard input, repeats the operation for so long, and prints the operations per second.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -387,15 +392,25 @@ static bool token_find(void)
 	       p11->C_FindObjectsFinal(session) == CKR_OK && count == 1;
 }
 
-static bool log_in(void)
+static bool give_pin(void)
 {
 	const char *given = getenv("BESIDE_PIN");
 	char pin[64];
 
 	(void)snprintf(pin, sizeof(pin), "%s", given ? given : "123456");
+	return p11->C_Login(session, CKU_USER, (CK_UTF8CHAR *)pin, strlen(pin)) == CKR_OK;
+}
+
+static bool log_in(void)
+{
 	return p11->C_OpenSession(
 		   slot, CKF_SERIAL_SESSION | CKF_RW_SESSION, NULL, NULL, &session) == CKR_OK &&
-	       p11->C_Login(session, CKU_USER, (CK_UTF8CHAR *)pin, strlen(pin)) == CKR_OK;
+	       give_pin();
+}
+
+static bool token_login(void)
+{
+	return p11->C_Logout(session) == CKR_OK && give_pin();
 }
 
 static bool token_start(void)
@@ -481,6 +496,7 @@ static const struct {
     {"attribute", true, token_find, token_attribute},
     {"threads", true, token_ecdsa_begin, token_threads},
     {"start", true, NULL, token_start},
+    {"login", true, NULL, token_login},
     {"session-generate", true, NULL, session_generate},
     {"session-unwrap", true, session_unwrap_begin, session_unwrap},
     {"session-derive", true, session_derive_begin, session_derive},
@@ -494,17 +510,38 @@ static double microseconds(void)
 	return (double)now.tv_sec * 1e6 + (double)now.tv_nsec / 1e3;
 }
 
-static bool measure(bool (*run)(void), long count, double *each)
+typedef bool measure_fn(bool (*run)(void), long amount, double *result);
+
+static bool measure_time(bool (*run)(void), long count, double *each)
 {
-	double begin;
+	double begin = microseconds();
 	bool ok = count > 0;
 
-	for (int i = 0; ok && i < WARM_UP; i++)
-		ok = run();
-	begin = microseconds();
 	for (long i = 0; ok && i < count; i++)
 		ok = run();
 	*each = (microseconds() - begin) / (double)count;
+	return ok;
+}
+
+/* An operation that ends too late does not count: the others may have made way for it. */
+static bool measure_rate(bool (*run)(void), long milliseconds, double *rate)
+{
+	bool ok = milliseconds > 0 && puts("ready") >= 0 && fflush(stdout) == 0 && getchar() == EOF;
+	double end = microseconds() + (double)milliseconds * 1e3;
+	long count = -1;
+
+	for (; ok && microseconds() < end; count++)
+		ok = run();
+	*rate = (double)count * 1e3 / (double)milliseconds;
+	return ok;
+}
+
+static bool warm_up(bool (*run)(void))
+{
+	bool ok = true;
+
+	for (int i = 0; ok && i < WARM_UP; i++)
+		ok = run();
 	return ok;
 }
 
@@ -533,10 +570,10 @@ static int run_command(const char *output, char **words)
 	return 0;
 }
 
-static int run_operation(bool of_module, char **words)
+static int run_operation(bool of_module, char **words, measure_fn *measure)
 {
-	CK_ULONG keys = of_module ? strtoul(words[3], NULL, 10) : 0;
-	double each;
+	CK_ULONG keys = of_module && words[3] ? strtoul(words[3], NULL, 10) : 0;
+	double result;
 
 	if (of_module && !(open_token(words[0]) && (keys == 0 || fill_token(keys)))) {
 		(void)fputs("beside: the module has no token that can be used\n", stderr);
@@ -546,9 +583,9 @@ static int run_operation(bool of_module, char **words)
 		if (operations[i].of_module != of_module ||
 		    strcmp(operations[i].name, words[1]) != 0)
 			continue;
-		if ((!operations[i].begin || operations[i].begin()) &&
-		    measure(operations[i].run, strtol(words[2], NULL, 10), &each)) {
-			return printf("%.3f\n", each) < 0;
+		if ((!operations[i].begin || operations[i].begin()) && warm_up(operations[i].run) &&
+		    measure(operations[i].run, strtol(words[2], NULL, 10), &result)) {
+			return printf("%.3f\n", result) < 0;
 		}
 	}
 	(void)fprintf(stderr, "beside: %s %s failed\n", words[0], words[1]);
@@ -559,8 +596,10 @@ int main(int argc, char **argv)
 {
 	if (argc > 3 && strcmp(argv[1], "run") == 0)
 		return run_command(argv[2], argv + 3);
+	if (argc == 5 && strcmp(argv[1], "rate") == 0)
+		return run_operation(true, argv + 2, measure_rate);
 	if (argc == 4 || argc == 5)
-		return run_operation(argc == 5, argv + 1);
+		return run_operation(argc == 5, argv + 1, measure_time);
 	(void)fputs("usage: see the head of beside.c\n", stderr);
 	return 2;
 }

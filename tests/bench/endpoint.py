@@ -3,7 +3,6 @@
 
 import base64
 import concurrent.futures
-import http.client
 import json
 import os
 import statistics
@@ -12,23 +11,10 @@ import threading
 import time
 
 from lab import Lab
+from serving import call, connect, kms, serve
 
 REQUESTS, BESIDE = os.environ["LOCALHSM_TEST_REQUESTS"], os.environ["LOCALHSM_TEST_BESIDE"]
 COUNT, MANY, CLIENTS, CONNECTIONS = 2000, 100000, 32, 800
-HEADERS = {"Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/kms/aws4_request"}
-
-
-def connect(port):
-    return http.client.HTTPConnection("127.0.0.1", port)
-
-
-def call(end, operation, **members):
-    end.request("POST", "/", json.dumps(members), {**HEADERS, "X-Amz-Target": f"TrentService.{operation}"})
-    return json.loads(end.getresponse().read())
-
-
-def kms(port, operation, **members):
-    return call(connect(port), operation, **members)
 
 
 def request(port, operation, count, **members):
@@ -87,11 +73,8 @@ def beside_slow_requests(port, encrypt):
 
 
 def main():
-    with Lab() as lab:
-        estate = lab.estate("none")
-        server = subprocess.Popen([os.path.join(lab.bin, "localhsm"), "serve", "--port", "0"],
-                                  env=estate.environment(), stdout=subprocess.PIPE, encoding="utf-8")
-        port = int(server.stdout.readline().rpartition(":")[2])
+    with Lab() as lab, serve(lab.estate("none")) as server:
+        port = server.port
         signing = kms(port, "CreateKey", KeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY")["KeyMetadata"]["KeyId"]
         key = kms(port, "CreateKey")["KeyMetadata"]["KeyId"]
         sign = {"KeyId": signing, "Message": "bQ==", "SigningAlgorithm": "ECDSA_SHA_256"}
@@ -114,8 +97,6 @@ def main():
         for end in ends:
             call(end, "Encrypt", **encrypt)
         print(f"Peak of memory, with {CONNECTIONS} connections: {memory(server, 'VmHWM')} KiB")
-        server.terminate()
-        server.wait()
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ beside = executable('beside', 'beside.c',
   override_options: ['b_sanitize=none'])
 
 requests = executable('requests', 'requests.c', override_options: ['b_sanitize=none'])
+delay = executable('delay', 'delay.c', override_options: ['b_sanitize=none'])
 
 bench_env = base_env + {
   'LOCALHSM_TEST_BESIDE': beside.full_path(),
@@ -18,6 +19,8 @@ benchmark('figures', python, args: files('bench.py'), depends: [programs, beside
 if not is_sanitized
   benchmark('goals', python, args: files('goals.py'), depends: [programs, beside, requests, pkcs11_module, tracer],
     env: bench_env + {'LOCALHSM_TEST_TRACER': tracer.full_path()}, timeout: 300)
+  benchmark('shared', python, args: files('shared.py'), depends: [programs, beside, requests, delay, pkcs11_module],
+    env: bench_env + {'LOCALHSM_TEST_DELAY': delay.full_path()}, timeout: 900)
 endif
 benchmark('endpoint', python, args: files('endpoint.py'), depends: [programs, beside, requests, pkcs11_module],
   env: bench_env, timeout: 900)

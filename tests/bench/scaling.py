@@ -2,10 +2,9 @@
 """Prints the processor time for a task, and for four times as much: see docs/performance.md."""
 
 import resource
-import subprocess
 
-from endpoint import kms
 from lab import Lab
+from serving import kms, serve
 
 CALL = "key_mgmt_util singlecmd deleteKey -k 6"
 SCRIPTS = (
@@ -17,41 +16,34 @@ SCRIPTS = (
 )
 
 
-def call(port, operation, **members):
-    answer = kms(port, operation, **members)
-    if "__type" in answer:
-        raise SystemExit(f"{operation}: {answer}")
-    return answer
-
-
 def new_key(port):
-    return call(port, "CreateKey", Tags=[{"TagKey": "a", "TagValue": "b"}])["KeyMetadata"]["KeyId"]
+    return kms(port, "CreateKey", Tags=[{"TagKey": "a", "TagValue": "b"}])["KeyMetadata"]["KeyId"]
 
 
 def read_pages(port, operation):
-    page = call(port, operation, Limit=2)
+    page = kms(port, operation, Limit=2)
     while page["Truncated"]:
-        page = call(port, operation, Limit=2, Marker=page["NextMarker"])
+        page = kms(port, operation, Limit=2, Marker=page["NextMarker"])
 
 
 def grants(port, count):
     key = new_key(port)
     for number in range(count):
-        made = call(port, "CreateGrant", KeyId=key, Name=f"n{number}", GranteePrincipal="p", Operations=["Encrypt"])
-        call(port, "ListGrants", KeyId=key, GrantId=made["GrantId"])
+        made = kms(port, "CreateGrant", KeyId=key, Name=f"n{number}", GranteePrincipal="p", Operations=["Encrypt"])
+        kms(port, "ListGrants", KeyId=key, GrantId=made["GrantId"])
 
 
 def keys(port, count):
     for number in range(count):
         key = new_key(port)
-        call(port, "CreateAlias", AliasName=f"alias/n{number}", TargetKeyId=key)
-        call(port, "EnableKeyRotation", KeyId=key)
+        kms(port, "CreateAlias", AliasName=f"alias/n{number}", TargetKeyId=key)
+        kms(port, "EnableKeyRotation", KeyId=key)
     read_pages(port, "ListKeys")
     read_pages(port, "ListAliases")
 
 
 def context(port, count):
-    call(port, "Encrypt", KeyId=new_key(port), Plaintext="bQ==", EncryptionContext=dict.fromkeys(range(count), ""))
+    kms(port, "Encrypt", KeyId=new_key(port), Plaintext="bQ==", EncryptionContext=dict.fromkeys(range(count), ""))
 
 
 REQUESTS = (
@@ -76,12 +68,8 @@ def translated(lab, script):
 def served(lab, task, count):
     estate = lab.estate("none")
     before = children_seconds()
-    with subprocess.Popen([lab.program("localhsm"), "serve", "--port", "0"], env=estate.environment(),
-                          stdout=subprocess.PIPE, encoding="utf-8") as server:
-        try:
-            task(int(server.stdout.readline().rpartition(":")[2]), count)
-        finally:
-            server.terminate()
+    with serve(estate) as server:
+        task(server.port, count)
     return children_seconds() - before
 
 

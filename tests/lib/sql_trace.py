@@ -6,7 +6,7 @@ import sys
 import cryptoki as ck
 import lab
 
-TRACER = os.environ["LOCALHSM_TEST_TRACER"]
+TRACER = os.environ.get("LOCALHSM_TEST_TRACER")  # Application also signs without it
 EC_KEY_PAIR_GEN, ECDSA = 0x1040, 0x1041
 P256 = bytes.fromhex("06082a8648ce3d030107")
 # One write in a minute also stores the time, which is a change for everybody. The best of these tries has none.

@@ -5,3 +5,8 @@ test('postgres-server', python, args: files('server.py'), env: base_env, depends
 test('postgres-commands', python, args: files('commands.py'), env: test_env, depends: tested, suite: 'postgres', timeout: 240)
 test('postgres-page', python, args: [files('page.py'), 'docs/sharing' + '.md', '2'], env: base_env, depends: programs,
   suite: 'postgres', timeout: 120)
+# Python loads the library.
+if not is_sanitized
+  test('postgres-round-trips', python, args: files('round_trips.py'), depends: [programs, pkcs11_module],
+    env: base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'postgres', timeout: 120)
+endif

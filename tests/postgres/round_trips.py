@@ -1,0 +1,49 @@
+#!/usr/bin/env python3
+"""How many round trips to the database the common operations take. On a network, they decide the speed."""
+
+import lab
+import pg_trace
+import postgres
+
+
+class RoundTripsTest(lab.LabTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        server = cls.keep(postgres.Server())
+        proxy = cls.keep(pg_trace.Proxy(server))
+        first = cls.lab.estate("hsm2m")
+        first.lab_command("share", "--database", server.url, "--invitation", "team.json")
+        host = pg_trace.join(first.path("team.json"), cls.lab, "counted", proxy.url)
+        cls.counter = pg_trace.Counter(proxy, host, first)
+
+    @classmethod
+    def keep(cls, manager):
+        kept = manager.__enter__()
+        cls.addClassCleanup(manager.__exit__)
+        return kept
+
+    def assertAtMost(self, trips, most):
+        listed = "".join(f"\n{number}: " + "\n    ".join(trip) for number, trip in enumerate(trips, 1))
+        self.assertIn(len(trips), range(1, most + 1), listed)
+
+    def test_crypto_sign(self):
+        self.assertAtMost(self.counter.command(pg_trace.SIGN), 25)
+
+    def test_signing_with_an_open_key(self):
+        self.assertAtMost(self.counter.signing(), 1)
+
+    def test_signing_while_others_log_in(self):
+        self.assertAtMost(self.counter.signing(self.counter.log_in_elsewhere), 1)
+
+    def test_kms_encrypt(self):
+        self.assertAtMost(self.counter.encrypting(), 3)
+
+    def test_the_lock_while_others_make_keys(self):
+        trips = self.counter.making_key()
+        self.assertTrue(any("INSERT INTO key " in statement for trip in trips for statement in trip), trips)
+        self.assertAtMost(trips, 6)
+
+
+if __name__ == "__main__":
+    lab.main()
