@@ -72,7 +72,7 @@ static bool is_valid(const struct descriptor *descriptor)
 
 struct descriptor_fillers descriptor_fill_standard(void)
 {
-	struct descriptor_fillers fillers;
+	struct descriptor_fillers fillers = {{0}};
 
 	for (int i = 0; i <= STDERR_FILENO; i++)
 		fillers.fds[i] = fcntl(i, F_GETFD) < 0 ? open("/", O_PATH | O_CLOEXEC) : -1;
