@@ -10,7 +10,7 @@ class RoundTripsTest(lab.LabTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        server = cls.keep(postgres.Server())
+        cls.server = server = cls.keep(postgres.Server({"autovacuum": "off"}))
         proxy = cls.keep(pg_trace.Proxy(server))
         first = cls.lab.estate("hsm2m")
         first.lab_command("share", "--database", server.url, "--invitation", "team.json")
@@ -43,6 +43,14 @@ class RoundTripsTest(lab.LabTest):
         trips = self.counter.making_key()
         self.assertTrue(any("INSERT INTO key " in statement for trip in trips for statement in trip), trips)
         self.assertAtMost(trips, 6)
+
+    def test_a_large_estate_has_statistics_at_once(self):
+        """Without them, each round trip of `key list` reads all keys."""
+        estate = self.lab.estate("nonfips")
+        estate.session(lab.LOGIN_ALICE, *[" ".join(pg_trace.GENERATE)] * 500, check=True)
+        estate.lab_command("share", "--database", self.server.url, "--invitation", "team.json", "--name", "large")
+        self.assertEqual(self.server.sql("SELECT n_distinct FROM pg_stats WHERE schemaname = 'localhsm_large'"
+                                         " AND tablename = 'key' AND attname = 'partition'"), "2")
 
 
 if __name__ == "__main__":

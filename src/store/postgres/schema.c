@@ -193,7 +193,10 @@ int postgres_counter(struct db *handle, const char *table, int64_t *last, struct
 	return pg_report(db, err);
 }
 
-/* After RESTART a rollback undoes setval, too. */
+/* Without statistics, the planner expects a few keys in a partition, and reads all to find 32. */
+#define ANALYZED_ROWS 1000
+
+/* This ends the copy of a table. After RESTART a rollback undoes setval, too. */
 int postgres_set_counter(struct db *handle, const char *table, int64_t last, struct error *err)
 {
 	struct pg_db *db = pg_of(handle);
@@ -202,5 +205,7 @@ int postgres_set_counter(struct db *handle, const char *table, int64_t last, str
 	if (last > 0)
 		pg_queue(db, QUERY("SELECT setval(to_regclass(? || '_counter'), ?)", 2, TEXT(table),
 				 INTEGER(last)));
+	if (last >= ANALYZED_ROWS)
+		queue_format(db, "ANALYZE (SKIP_LOCKED) \"%s\"", table);
 	return pg_report(db, err);
 }
