@@ -60,13 +60,12 @@ static const struct example reset_examples[] = {
 };
 
 /* Every one of them answers how the clock stands. */
-static int show(struct app *app, int rc, struct reply *reply, struct error *err)
+static int show(struct app *app, struct reply *reply, struct error *err)
 {
 	char text[TIME_TEXT_SIZE];
 	int64_t now = 0, offset = 0;
+	int rc = estate_clock(app->host.estate, &now, &offset, err);
 
-	if (rc == 0)
-		rc = estate_clock(app->host.estate, &now, &offset, err);
 	if (rc != 0)
 		return rc;
 	time_format(now, TIME_RFC3339, text);
@@ -77,10 +76,20 @@ static int show(struct app *app, int rc, struct reply *reply, struct error *err)
 	return 0;
 }
 
+/* An error of the reading would say that nothing was changed, and the user would move it again. */
+static int show_moved(struct app *app, int rc, struct reply *reply, struct error *err)
+{
+	if (rc != 0 || show(app, reply, err) == 0)
+		return rc;
+	return error_raise(err, ERR_LAB,
+	    "The clock was moved, but the estate could not be read afterwards. Run 'localhsm clock "
+	    "show'");
+}
+
 static int run_show(struct command_context *context, const struct args *args UNUSED,
     struct reply *reply, struct error *err)
 {
-	return show(context->app, 0, reply, err);
+	return show(context->app, reply, err);
 }
 
 static int check_set(const struct args *args, struct error *err)
@@ -99,7 +108,7 @@ static int run_set(struct command_context *context, const struct args *args, str
 
 	if (rc == 0)
 		rc = estate_clock_set(app->host.estate, time, err);
-	return show(app, rc, reply, err);
+	return show_moved(app, rc, reply, err);
 }
 
 static int check_advance(const struct args *args, struct error *err)
@@ -118,7 +127,7 @@ static int run_advance(struct command_context *context, const struct args *args,
 
 	if (rc == 0)
 		rc = estate_clock_advance(app->host.estate, span, err);
-	return show(app, rc, reply, err);
+	return show_moved(app, rc, reply, err);
 }
 
 static int run_reset(struct command_context *context, const struct args *args UNUSED,
@@ -126,7 +135,7 @@ static int run_reset(struct command_context *context, const struct args *args UN
 {
 	struct app *app = context->app;
 
-	return show(app, estate_clock_reset(app->host.estate, err), reply, err);
+	return show_moved(app, estate_clock_reset(app->host.estate, err), reply, err);
 }
 
 #define WHAT_IT_RULES                                                                              \
@@ -153,10 +162,10 @@ const struct command command_clock_set = {
     .description =
 	"Sets the clock of the estate, which keeps running from that time. The next command runs "
 	"the tasks that are now due. Setting the clock back undoes nothing and extends no "
-	"lifetime: whatever is in progress keeps the time that it has left, and backups keep "
-	"their age. Dates that were shown stay as they are, so a deletion can come before its "
-	"date. The same applies if the machine's clock is set back. Only certificates depend on "
-	"the date alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
+	"lifetime: whatever is in progress keeps the time that it has left, and backups keep their "
+	"age. Dates that were shown stay as they are, so a deletion can come before its date. The "
+	"same applies if the machine's clock is set back. Only certificates depend on the date "
+	"alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -171,9 +180,8 @@ const struct command command_clock_set = {
 const struct command command_clock_advance = {
     .path = "clock advance",
     .summary = "Move the clock of the estate forward",
-    .description =
-	"Moves the clock of the estate forward. The next command runs the tasks that are now "
-	"due.\n\n" WHAT_IT_RULES,
+    .description = "Moves the clock of the estate forward. The next command runs the tasks that "
+		   "are now due.\n\n" WHAT_IT_RULES,
     .options = advance_options,
     .n_options = ARRAY_LENGTH(advance_options),
     .examples = advance_examples,
@@ -189,9 +197,9 @@ const struct command command_clock_reset = {
     .path = "clock reset",
     .summary = "Reset the clock to the machine's time",
     .description =
-	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate "
-	"was ahead, its time goes back. That undoes nothing: whatever is in progress keeps the "
-	"time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
+	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate was "
+	"ahead, its time goes back. That undoes nothing: whatever is in progress keeps the time "
+	"that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,
