@@ -96,6 +96,11 @@ int db_slot_take(struct db *db, struct error *err)
 	return db->driver->slot_take(db, err);
 }
 
+int db_slot_check(struct db *db, struct error *err)
+{
+	return db->driver->slot_check ? db->driver->slot_check(db, err) : 0;
+}
+
 int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err)
 {
 	return db->driver->slot_alive(db, slot, alive, err);

@@ -149,6 +149,8 @@ MUST_CHECK int db_blob(
 MUST_CHECK int db_slot_take(struct db *db, struct error *err);
 /* 0 before db_slot_take, and after the connection to a server was lost. */
 int64_t db_slot(const struct db *db);
+/* Before a login is used: ERR_DATABASE_LOST if the slot was lost, and no error has said so. */
+MUST_CHECK int db_slot_check(struct db *db, struct error *err);
 MUST_CHECK int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err);
 
 /* copy.c: adds the rows of a table to the empty one of another database, with their numbers. */

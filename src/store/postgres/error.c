@@ -129,6 +129,8 @@ int pg_report(struct pg_db *db, struct error *err)
 		return 0;
 	if (err)
 		*err = db->failure;
+	if (code == ERR_DATABASE_LOST)
+		db->has_unreported_loss = false;
 	if (db->state == PG_IDLE)
 		error_clear(&db->failure);
 	return (int)code;

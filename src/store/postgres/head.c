@@ -135,7 +135,7 @@ static bool observe(struct pg_db *db, int64_t age)
 {
 	if (db->state != PG_IDLE || (db->head_time != 0 && pg_uptime() - db->head_time < age))
 		return true;
-	if (pg_start(db, pg_head_check) == 0 && !db->has_unreported_loss)
+	if (pg_start(db, pg_head_check) == 0)
 		return true;
 	error_clear(&db->failure);
 	pg_head_forget(db);

@@ -145,6 +145,7 @@ static inline struct pg_db *pg_of(struct db *handle)
 /* The functions of postgres_driver. */
 DB_FUNCTIONS(DB_PROTOTYPE, postgres)
 bool postgres_now(struct db *handle, int64_t *now);
+int postgres_slot_check(struct db *handle, struct error *err);
 void postgres_expect(struct db *handle, const struct db_query *query);
 
 /* connection.c */

@@ -30,19 +30,35 @@ int postgres_run(struct db *handle, const struct db_query *query, struct error *
 	return pg_report(db, err);
 }
 
-int postgres_query(
-    struct db *handle, const struct db_query *query, struct db_rows **out, struct error *err)
+/* Returns the code of db->failure. */
+static int ask(struct pg_db *db, const struct db_query *query, struct db_rows **out)
 {
-	struct pg_db *db = pg_of(handle);
 	struct pg_statement *statement = begin_statement(db, query);
 	struct pg_result *result = statement ? pg_cached(db, statement, query) : NULL;
 
 	if (!result || (!result->pq && pg_wait(db) != 0)) {
 		pg_result_release(result);
-		return pg_report(db, err);
+		return (int)db->failure.code;
 	}
 	pg_cache_trim(db, result);
-	return pg_rows_open(statement, result, out) ? 0 : error_raise(err, ERR_MEMORY);
+	if (!pg_rows_open(statement, result, out))
+		pg_fail_memory(db);
+	return (int)db->failure.code;
+}
+
+/* Outside of transactions, a query may be the first to meet a connection that broke while idle. */
+int postgres_query(
+    struct db *handle, const struct db_query *query, struct db_rows **out, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+	const bool may_repeat = db->state == PG_IDLE && db->connection;
+	int rc = ask(db, query, out);
+
+	if (rc == ERR_DATABASE_LOST && may_repeat) {
+		error_clear(&db->failure);
+		rc = ask(db, query, out);
+	}
+	return rc == 0 ? 0 : pg_report(db, err);
 }
 
 void postgres_expect(struct db *handle, const struct db_query *query)

@@ -16,9 +16,20 @@ static int take(struct pg_db *db)
 			    QUERY("SELECT pg_try_advisory_lock(?)", 1, INTEGER((int64_t)random)),
 			    &is_taken);
 	}
-	if (rc == 0)
-		db->base.slot = (int64_t)random;
-	return rc;
+	if (rc != 0)
+		return rc;
+	db->base.slot = (int64_t)random;
+	db->has_unreported_loss = false;
+	return 0;
+}
+
+int postgres_slot_check(struct db *handle, struct error *err)
+{
+	struct pg_db *db = pg_of(handle);
+
+	if (db->has_unreported_loss && db->failure.code == ERR_OK)
+		error_raise(&db->failure, ERR_DATABASE_LOST, db->server.text);
+	return pg_report(db, err);
 }
 
 int postgres_slot_take(struct db *handle, struct error *err)

@@ -65,22 +65,55 @@ static int64_t lock_number(const struct pg_db *db)
 	return hash >> 1;
 }
 
+/* Advisory locks of two numbers: the writers' lock, and the sign that its holder is a bundle. */
+#define WRITERS_CLASS "1818784621"
+#define BUNDLE_CLASS "1818784622"
+
+/*
+ * The server has no timeout for a client that stops halfway through a request or an answer, so
+ * those who wait end that session. They can only if they have the rights of its role.
+ */
+static void end_stalled_writer(struct pg_db *db)
+{
+	static const char sql[] =
+	    "WITH held AS (SELECT pid, classid FROM pg_locks WHERE locktype = 'advisory'"
+	    " AND granted AND objsubid = 2 AND objid = CAST(? AS oid))"
+	    " SELECT pg_terminate_backend(pid) FROM held JOIN pg_stat_activity USING (pid)"
+	    " WHERE classid = " WRITERS_CLASS " AND datname = current_database()"
+	    " AND wait_event IN ('ClientRead', 'ClientWrite')"
+	    " AND state_change < now() - interval '1 ms' * CASE WHEN pid IN"
+	    " (SELECT pid FROM held WHERE classid = " BUNDLE_CLASS ") THEN ? ELSE ? END";
+	const struct error busy = db->failure;
+
+	error_clear(&db->failure);
+	pg_queue(db, QUERY(sql, 3, INTEGER(lock_number(db)), INTEGER(LONG_IDLE_MS),
+			 INTEGER(WRITER_IDLE_MS)));
+	(void)pg_wait(db);
+	db->failure = busy;
+}
+
 /* READ COMMITTED, so that the statements after the wait see what was committed during it. */
 static int try_lock(struct pg_db *db, int wait_ms, int (*step)(struct pg_db *db))
 {
 	static const char sql[] =
 	    "SELECT set_config('idle_in_transaction_session_timeout', CAST(? AS text), true),"
 	    " set_config('lock_timeout', CAST(? AS text), true),"
-	    " pg_advisory_xact_lock(CAST(x'6c68736d' AS integer), CAST(? AS integer))";
+	    " pg_advisory_xact_lock(" WRITERS_CLASS ", CAST(? AS integer))";
+	static const char bundle[] =
+	    "SELECT pg_advisory_xact_lock(" BUNDLE_CLASS ", CAST(? AS integer))";
 	int idle_ms = db->kind == DB_WRITE_BUNDLE ? LONG_IDLE_MS : WRITER_IDLE_MS;
 
 	pg_queue(db, PLAIN("BEGIN ISOLATION LEVEL READ COMMITTED"));
 	pg_queue(db, QUERY(sql, 3, INTEGER(idle_ms), INTEGER(wait_ms > 0 ? wait_ms : 1),
 			 INTEGER(lock_number(db))));
+	if (db->kind == DB_WRITE_BUNDLE)
+		pg_queue(db, QUERY(bundle, 1, INTEGER(lock_number(db))));
 	if (step(db) == 0)
 		db->state = PG_WRITING;
 	else
 		pg_abort(db);
+	if (db->failure.code == ERR_ESTATE_BUSY && wait_ms == QUEUE_MS)
+		end_stalled_writer(db);
 	return (int)db->failure.code;
 }
 
@@ -144,14 +177,9 @@ static int begin_read(struct pg_db *db)
 	return (int)db->failure.code;
 }
 
-/* The first transaction of a new connection tells a process that its logins have ended. */
 static int begin(struct pg_db *db, int (*step)(struct pg_db *db), struct error *err)
 {
-	if (pg_start(db, step) == 0 && db->has_unreported_loss) {
-		db->has_unreported_loss = false;
-		error_raise(&db->failure, ERR_DATABASE_LOST, db->server.text);
-		pg_abort(db);
-	}
+	(void)pg_start(db, step);
 	return pg_report(db, err);
 }
 

@@ -128,10 +128,12 @@ int store_login_exists(struct store *store, int64_t login, int64_t partition, co
     enum user_role role, bool *exists, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(
-	    store->db, err, &s, find_login, "iiti", login, partition, username, (int64_t)role);
+	int rc = db_slot_check(store->db, err);
 
 	*exists = false;
+	if (!rc)
+		rc = db_query(store->db, err, &s, find_login, "iiti", login, partition, username,
+		    (int64_t)role);
 	if (!rc)
 		rc = db_next(s, exists, err);
 	/* A login ends with the connection to a server, also while its row is still there. */
