@@ -1,0 +1,145 @@
+"""A host that is stopped, is cut off or has a wrong clock does not hold up or mislead the others.
+
+A writer gives up after 30 seconds. Its success shows that the absent programs have not each had a turn of 10 seconds.
+"""
+
+import os
+import signal
+import threading
+import time
+import unittest
+
+import clock
+import lab
+import network
+import postgres
+from cutter import NEW_KEY, Cutter, Link, commit_of
+from hosts import LOST, Running, SharedTest, Team, keys_of, make_key, said, together
+from lab import ADMIN, ALICE, LOGIN_ALICE, LOGIN_BOB, LiveSession
+
+IS_ISOLATED = network.isolate()
+DELETE_BOB = ("user", "delete", "--username", "bob", "--role", "crypto-user")
+QUEUED = 4
+# Keeps a writer of keys in its transaction while another session has the advisory lock (1, 1).
+GATE = """
+CREATE FUNCTION {0}.gate() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
+    AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(1, 1); RETURN NEW; END';
+CREATE TRIGGER gate BEFORE INSERT ON {0}.key_version FOR EACH ROW EXECUTE FUNCTION {0}.gate()"""
+
+
+class AbsentTest(SharedTest):
+    server_options = {"address": network.SERVERS[0]} if IS_ISOLATED else {}
+
+    def session(self, host, login=LOGIN_ALICE):
+        session = self.keep(LiveSession(host))
+        session.must(login)
+        return session
+
+    def wait_for_queue(self, team, count):
+        postgres.wait_until(lambda: int(self.server.sql(
+            "SELECT count(*) FROM pg_locks JOIN pg_stat_activity USING (pid)"
+            f" WHERE NOT granted AND application_name = '{team.name}'")) >= count, "writers queue")
+
+    def write_beside(self, what, host):
+        start = time.monotonic()
+        host.ask(*make_key("beside"), as_user=ALICE)
+        print(f"{what} held the others up for {time.monotonic() - start:.1f} s", flush=True)
+
+    def stop_in_a_change(self, what, sent):
+        """The server gets only sent(data) of the request that would commit."""
+        def hold(link, request):
+            if is_holding.is_set() or not is_commit(request):
+                link.forward(request)
+                return
+            os.kill(holder.process.pid, signal.SIGSTOP)
+            link.server.sendall(sent(request))
+            is_holding.set()
+
+        team, is_holding, is_commit = Team(self.lab), threading.Event(), commit_of(NEW_KEY)
+        other = team.share(self.server.url, self.snapshot)
+        cutter = self.keep(Cutter(self.server))
+        host = team.join(f"{cutter.url}&application_name={team.name}")
+        holder, *queued = [self.session(host) for _ in range(1 + QUEUED)]
+        cutter.decide = hold
+        holder.write(" ".join(make_key("held")))
+        self.assertTrue(is_holding.wait(postgres.PATIENCE))
+        for number, session in enumerate(queued):
+            session.write(" ".join(make_key(f"queued{number}")))
+        self.wait_for_queue(team, QUEUED)
+        for session in queued:
+            os.kill(session.process.pid, signal.SIGSTOP)
+        self.write_beside(what, other)
+        cutter.decide = Link.forward
+        return other, holder, queued
+
+    def stopped(self):
+        other, holder, queued = self.stop_in_a_change("a stopped host", lambda request: b"")
+        made = ["beside"]
+        for session, label in zip([holder, *queued], ["held"] + [f"queued{number}" for number in range(QUEUED)]):
+            os.kill(session.process.pid, signal.SIGCONT)
+            text = "".join(session.watch(""))
+            made += [label] if '"error_code": 0' in text else []
+            self.assertRegex(text, f'"error_code": 0|{LOST}|is busy')
+        self.assertNotIn("held", made)
+        self.assertEqual(keys_of(other), [(label, "full") for label in made])
+
+    def stopped_while_it_sends(self):
+        other, _, _ = self.stop_in_a_change("a host that stopped in a request",
+                                            lambda request: request.data[:len(request.data) // 2])
+        self.assertEqual(keys_of(other), [("beside", "full")])
+
+    def cut_off(self):
+        team, place = Team(self.lab), network.Host(1)
+        other = team.share(self.server.url, self.snapshot)
+        host = place.call(team.join, f"{self.server.tcp_url}?application_name={team.name}")
+        bob, *writers = [place.call(self.session, host, login) for login in [LOGIN_BOB] + [LOGIN_ALICE] * QUEUED]
+        self.assertIn("User is currently logged in", said(other.cli(*DELETE_BOB, as_user=ADMIN)))
+        self.server.sql(GATE.format(team.schema))
+        with Running(other, postgres.program("psql"), "--no-psqlrc", "--tuples-only", self.server.url) as gate:
+            gate.ask("SELECT pg_advisory_lock(1, 1);")
+            for number, session in enumerate(writers):
+                session.write(" ".join(make_key(f"away{number}")))
+            self.wait_for_queue(team, QUEUED)
+            place.cut_off()
+        self.write_beside("a host that is cut off", other)
+        postgres.wait_until(lambda: other.cli(*DELETE_BOB, as_user=ADMIN).status == 0 or time.sleep(1),
+                            "the login ends")
+        place.reconnect()
+        self.assertIn(LOST, "".join(bob.watch("key list")))
+        for number, session in enumerate(writers):
+            text = "".join(session.watch(""))
+            is_there = (f"away{number}", "full") in keys_of(other)
+            self.assertRegex(text, '"error_code": 0|may have been made' if is_there else f"{LOST}|may have been made")
+        self.assertIn("Incorrect authentication credentials", "".join(bob.watch(LOGIN_BOB)))
+        bob.must(LOGIN_ALICE)
+
+    def test_the_others_go_on(self):
+        together(self.stopped, self.stopped_while_it_sends, *([self.cut_off] if IS_ISOLATED else []))
+        if not IS_ISOLATED:
+            self.skipTest(f"no host was cut off: {network.NO_NAMESPACES}")
+
+    @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "faketime cannot be loaded beside a sanitizer")
+    def test_a_fast_clock_moves_nothing(self):
+        def key_date(key):
+            return other.lab_command("kms", "describe-key", "--key-id", key).answer["KeyMetadata"]["CreationDate"]
+
+        def make(env):
+            return host.lab_command("kms", "create-key", env=env).answer["KeyMetadata"]["KeyId"]
+
+        other = self.team.share(self.server.url, self.snapshot)
+        host = self.team.join()
+        clock.set_clock(host.path("clock"), 7200)
+        fast = clock.clock_of(host.path("clock"))
+        before = make({})
+        date = key_date(before)
+        host.ask(*make_key("key"), as_user=ALICE, env=fast)
+        during = make(fast)
+        after = make({})
+        self.assertEqual(key_date(before), date)
+        self.assertEqual(sorted([before, during, after], key=key_date), [before, during, after])
+        self.assertEqual(other.lab_command("cloudhsmv2", "describe-backups").answer,
+                         host.lab_command("cloudhsmv2", "describe-backups", env=fast).answer)
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,0 +1,258 @@
+"""A connection that breaks in a change: the change is whole or absent, and the answer says which, or that it cannot
+know."""
+
+import functools
+import itertools
+import os
+import threading
+
+import lab
+from cutter import NEW_KEY, Cutter, Link, commit_of, statement_with
+from hosts import (DOUBT, LOST, Application, Endpoint, Outcome, SharedTest, Team, keys_of, make_key, outcome_of, said,
+                   together)
+from lab import ALICE, LOGIN_ALICE, PASSWORD, LiveSession
+
+
+class Cut:
+    """Decides for a Cutter: breaks the connection once, at the request with this number among those that count."""
+
+    def __init__(self, cutter, number, how, counts=lambda request: True, for_good=False):
+        self.cutter, self.number, self.how, self.counts, self.for_good = cutter, number, how, counts, for_good
+        self.seen = 0
+        self.is_made = False
+        self.is_over = threading.Event()
+        cutter.decide = self
+
+    def __call__(self, link, request):
+        counts = self.counts(request)
+        self.seen += counts
+        if not counts or self.seen != self.number + 1:
+            link.forward(request)
+            return
+        self.is_made = True
+        self.cutter.is_down = self.for_good
+        self.how(link, request)
+        self.is_over.set()
+
+    def end(self):
+        """Whether there was such a request. The proxy is plain afterwards."""
+        assert not self.is_made or self.is_over.wait(120)
+        self.cutter.decide, self.cutter.is_down = Link.forward, False
+        return self.is_made
+
+
+class KeyTest(SharedTest):
+    def setUp(self):
+        super().setUp()
+        self.witness = self.team.share(self.server.url, self.snapshot)
+        self.cutter = self.keep(Cutter(self.server))
+        self.host = self.team.join(self.cutter.url)
+
+    def assert_keys(self, *labels):
+        self.assertEqual(keys_of(self.witness), [(label, "full") for label in sorted(labels)])
+
+    def test_a_cut_at_each_round_trip(self):
+        made, refusals = [], []
+        for how in (Link.lose_request, Link.lose_answer):
+            for number in itertools.count():
+                label, cut = f"{how.__name__}-{number}", Cut(self.cutter, number, how)
+                result = self.host.cli(*make_key(label), as_user=ALICE)
+                if result.status == 0:
+                    made.append(label)
+                else:
+                    self.assertRegex(said(result), f"{LOST}|Cannot connect to the database", label)
+                    refusals.append(label)
+                if not cut.end():
+                    break
+        self.assertGreater(len(refusals), 4)
+        self.assert_keys(*made)
+
+    def test_a_commit_that_is_lost_has_changed_nothing(self):
+        cut = Cut(self.cutter, 0, Link.lose_request, commit_of(NEW_KEY))
+        self.assertIn(LOST, said(self.host.cli(*make_key("key"), as_user=ALICE)))
+        self.assertTrue(cut.end())
+        self.assert_keys()
+
+    def test_a_commit_without_an_answer_is_found(self):
+        for how in (Link.lose_answer, Link.deliver_late):
+            cut = Cut(self.cutter, 0, how, commit_of(NEW_KEY))
+            result = self.host.cli(*make_key(how.__name__), as_user=ALICE)
+            self.assertTrue(cut.end())
+            is_there = (how.__name__, "full") in keys_of(self.witness)
+            self.assertEqual(result.status == 0, is_there, str(result))
+            self.assertTrue(is_there or (how is Link.deliver_late and LOST in said(result)), str(result))
+
+    def test_a_receipt_outlasts_the_changes_of_others(self):
+        def let_others_write(link, request):
+            link.is_muted = True
+            link.forward(request)
+            self.witness.session(LOGIN_ALICE, *(" ".join(make_key(label)) for label in others), check=True)
+            link.lose_request(request)
+
+        others = [f"other{number}" for number in range(40)]
+        cut = Cut(self.cutter, 0, let_others_write, commit_of(NEW_KEY))
+        self.host.ask(*make_key("key"), as_user=ALICE)
+        self.assertTrue(cut.end())
+        self.assert_keys("key", *others)
+
+    def test_a_session_forgets_what_it_has_not_committed(self):
+        session = self.keep(LiveSession(self.host))
+        for how, total in ((Link.lose_request, 0), (Link.lose_answer, 1)):
+            session.must(LOGIN_ALICE)
+            session.must("key list")
+            cut = Cut(self.cutter, 0, how, commit_of(NEW_KEY))
+            out, err = session.watch(" ".join(make_key("key")))
+            self.assertTrue(cut.end())
+            self.assertEqual(LOST in out + err, total == 0, out + err)
+            session.watch("logout")
+            session.must(LOGIN_ALICE)
+            self.assertEqual(session.must("key list")["total_key_count"], total)
+            session.must("logout")
+
+    def test_a_cut_after_a_change_does_not_deny_it(self):
+        commits = commit_of("INTO receipt")
+        cut = Cut(self.cutter, 1, Link.lose_request, lambda request: commits(request) or cut.seen > 0, for_good=True)
+        self.assertIn("The clock was moved", said(self.host.run("localhsm", "clock", "advance", "--by", "1h")))
+        self.assertTrue(cut.end())
+        self.assertEqual(self.witness.lab_command("clock", "show").data["seconds-ahead"], 3600)
+
+    def test_an_application_makes_a_key_once_or_not_at_all(self):
+        application = self.keep(Application(self.host))
+        for how, is_made in ((Link.lose_request, False), (Link.lose_answer, True)):
+            cut = Cut(self.cutter, 0, how, commit_of(NEW_KEY))
+            self.assertEqual(application.ask("make key") == "made", is_made)
+            self.assertTrue(cut.end())
+        self.assert_keys("key")
+
+    def test_the_endpoint_makes_a_key_once_or_not_at_all(self):
+        endpoint, made = self.keep(Endpoint(self.host)), []
+        for how in (Link.lose_request, Link.lose_answer):
+            for number in itertools.count():
+                endpoint.kms("ListKeys")
+                cut = Cut(self.cutter, number, how)
+                status, answer = endpoint.kms("CreateKey")
+                if status == 200:
+                    made.append(answer["KeyMetadata"]["KeyId"])
+                else:
+                    self.assertEqual(status, 500, "SDKs try again after this status")
+                    self.assertRegex(str(answer), f"{LOST}|Cannot connect to the database")
+                if not cut.end():
+                    break
+        keys = self.witness.lab_command("kms", "list-keys").answer["Keys"]
+        self.assertEqual(sorted(key["KeyId"] for key in keys), sorted(made))
+
+
+class Trial:
+    """One command on an estate of its own, through a proxy. is_whole checks that nothing is half done."""
+
+    middle = last = None
+
+    def __init__(self, test, cutter):
+        self.test, self.cutter, self.team = test, cutter, Team(test.lab)
+
+    def users(self, host):
+        return sorted(user["username"] for user in host.ask("user", "list")["users"] if user["role"] == "crypto-user")
+
+
+class MakingKey(Trial):
+    last = NEW_KEY
+
+    def run(self, cut):
+        self.witness = self.team.share(self.test.server.url, self.test.snapshot)
+        self.host = self.team.join(self.cutter.url)
+        cut()
+        return self.host.cli(*make_key("key"), as_user=ALICE)
+
+    def is_whole(self):
+        keys = keys_of(self.witness)
+        self.test.assertIn(keys, ([], [("key", "full")]))
+        return bool(keys)
+
+
+class Up(Trial):
+    middle = last = "INTO hsm"
+
+    def run(self, cut):
+        self.witness = self.team.share(self.test.server.url)
+        self.witness.lab_command("set", "password-cost", "fast")
+        self.host = self.team.host()
+        self.host.run("localhsm", "join", self.team.invitation, "--database", self.cutter.url)
+        cut()
+        self.result = self.host.run("localhsm", "up", "--admin-password", PASSWORD)
+        return self.result
+
+    def is_whole(self):
+        clusters = self.witness.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
+        self.test.assertIn([(cluster["State"], len(cluster["Hsms"])) for cluster in clusters], ([], [("ACTIVE", 2)]))
+        self.test.assertEqual(os.path.exists(self.host.config_path()), self.result.status == 0)
+        return bool(clusters)
+
+
+class Loading(Trial):
+    """Replaces an estate that has a key and another estate key."""
+
+    middle, last = 'DELETE FROM "hsm"', 'INTO "hsm"'
+
+    def run(self, cut):
+        self.witness = self.team.share(self.test.server.url)
+        self.witness.lab_command("kms", "create-key")
+        self.host = self.team.host()
+        self.host.run("localhsm", "join", self.team.invitation, "--database", self.cutter.url)
+        cut()
+        return self.host.run("localhsm", "snapshot", "load", "--replace", self.test.snapshot)
+
+    def is_whole(self):
+        for host in (self.witness, self.host):
+            counts = (len(host.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]),
+                      len(host.lab_command("kms", "list-keys").answer["Keys"]))
+            self.test.assertIn(counts, ((0, 1), (1, 0)))
+        return counts == (1, 0)
+
+
+class Sharing(Trial):
+    middle, last = 'CREATE TABLE "hsm"', 'INTO "hsm"'
+
+    def run(self, cut):
+        self.host = self.team.host(self.test.snapshot)
+        cut()
+        self.result = self.host.run("localhsm", *self.team.share_words(self.cutter.url))
+        return self.result
+
+    def is_whole(self):
+        """After a failure the estate is local, and the same command shares it."""
+        is_there = self.test.server.sql(f"SELECT to_regnamespace('{self.team.schema}') IS NOT NULL") == "t"
+        self.test.assertEqual(os.path.exists(self.host.database()), self.result.status != 0)
+        self.test.assertEqual(self.users(self.host), ["alice", "bob"])
+        if self.result.status != 0:
+            self.host.lab_command(*self.team.share_words(self.cutter.url))
+        self.test.assertEqual(self.users(self.team.join(self.test.server.url)), ["alice", "bob"])
+        return is_there
+
+
+class WholeTest(SharedTest):
+    def attempt(self, kind, how, counts, for_good, expected, is_whole):
+        cuts = []
+        with Cutter(self.server) as cutter:
+            trial = kind(self, cutter)
+            result = trial.run(lambda: cuts.append(Cut(cutter, 0, how, counts, for_good)))
+            where = f"{kind.__name__}, {how.__name__}: {result}"
+            self.assertTrue(cuts[0].end(), where)
+            self.assertEqual(outcome_of(result.status == 0, said(result)), expected, where)
+            self.assertIn({Outcome.DONE: "", Outcome.NOT_DONE: LOST, Outcome.UNKNOWN: DOUBT}[expected], said(result))
+            self.assertEqual(trial.is_whole(), is_whole, where)
+
+    def test_large_changes_and_no_way_back(self):
+        """All at once, because a program that finds no way back tries for 10 seconds."""
+        attempts = []
+        for kind in (MakingKey, Up, Loading, Sharing):
+            attempts += [(kind, Link.lose_request, commit_of(kind.last), True, Outcome.UNKNOWN, False),
+                         (kind, Link.lose_answer, commit_of(kind.last), True, Outcome.UNKNOWN, True)]
+        for kind in (Up, Loading, Sharing):
+            attempts += [(kind, Link.lose_answer, statement_with(kind.middle), False, Outcome.NOT_DONE, False),
+                         (kind, Link.lose_request, commit_of(kind.last), False, Outcome.NOT_DONE, False),
+                         (kind, Link.lose_answer, commit_of(kind.last), False, Outcome.DONE, True)]
+        together(*(functools.partial(self.attempt, *attempt) for attempt in attempts))
+
+
+if __name__ == "__main__":
+    lab.main()

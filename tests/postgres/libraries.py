@@ -1,0 +1,296 @@
+"""Programs that keep running: after a restart of the server, in applications that fork or close descriptors, and with
+TLS."""
+
+import contextlib
+import ctypes
+import os
+import shutil
+import signal
+import socket
+import ssl
+import unittest
+
+import cryptoki as ck
+import lab
+import network
+import postgres
+from host_process import MODULE, application, finalize, in_child, log_in, make_key, repeating, start
+from hosts import HERE, LOST, Application, Endpoint, Running, SharedTest, keys_of, said
+from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LiveSession
+
+IS_ISOLATED = network.isolate()
+OPENSSL_KINDS = [kind for kind in ("PROVIDER", "ENGINE") if "LOCALHSM_TEST_" + kind in os.environ]
+SECTIONS = {
+    "ENGINE": "engines=all\n[all]\ncloudhsm=hsm\n[hsm]\ndynamic_path={}\ndefault_algorithms=ALL\n",
+    "PROVIDER": "providers=all\n[all]\ndefault=on\ncloudhsm=hsm\n[on]\nactivate=1\n[hsm]\nmodule={}\nactivate=1\n",
+}
+DELETE_ALICE = ("user", "delete", "--username", "alice", "--role", "crypto-user")
+
+
+def make_signer(host):
+    host.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",
+             "--private-label", "signer", "--private-attributes", "sign=true", as_user=ALICE)
+    host.ask("key", "generate-file", "--encoding", "reference-pem", "--path", "signer.key", "--filter",
+             "attr.label=signer", as_user=ALICE)
+
+
+class TlsServer(Running):
+    """openssl s_server with the key of make_signer."""
+
+    def __init__(self, host, kind, env=None):
+        config = host.write(f"{kind}.cnf", "openssl_conf=init\n[req]\ndistinguished_name=dn\n[dn]\n[init]\n" +
+                            SECTIONS[kind].format(os.environ["LOCALHSM_TEST_" + kind]))
+        env = {**ALICE, "OPENSSL_CONF": config, **(env or {})}
+        self.certificate, self.path = host.path(f"{kind}.crt"), host.path(f"{kind}.sock")
+        host.run("openssl", "req", "-new", "-x509", "-key", "signer.key", "-subj", "/CN=localhost",
+                 "-out", self.certificate, env=env, check=True)
+        super().__init__(host, "openssl", "s_server", "-unix", f"{kind}.sock", "-key", "signer.key",
+                         "-cert", self.certificate, "-www", env=env)
+        postgres.wait_until(self.is_listening, "the server listens")
+
+    def is_listening(self):
+        with socket.socket(socket.AF_UNIX) as plain:
+            return plain.connect_ex(self.path) == 0
+
+    def shake_hands(self):
+        context = ssl.create_default_context(cafile=self.certificate)
+        with socket.socket(socket.AF_UNIX) as plain:
+            plain.connect(self.path)
+            plain.settimeout(postgres.PATIENCE)
+            with context.wrap_socket(plain, server_hostname="localhost") as secure:
+                secure.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                assert secure.recv(12) == b"HTTP/1.0 200"
+
+
+class RestartTest(SharedTest):
+    def setUp(self):
+        super().setUp()
+        self.host = self.team.share(self.server.url, self.snapshot)
+
+    def restarts(self):
+        """Yields while the server is down, and again when it is back: once in good order, and once after a crash."""
+        for stop in (self.server.stop, self.server.kill):
+            stop()
+            try:
+                yield False
+            finally:
+                self.server.start()
+            yield True
+
+    def restart(self):
+        self.server.stop()
+        self.server.start()
+
+    def test_pkcs11(self):
+        program = self.keep(Application(self.host))
+        self.assertEqual(program.ask("make key"), "made")
+        for is_up in self.restarts():
+            self.assertRegex(program.ask("count key"), "^1$" if is_up else f"^refused .* {ck.DEVICE_ERROR:#x}$")
+        self.restart()
+        self.assertRegex(program.ask("make key"), "^refused")
+        self.assertEqual(program.ask("make key"), "made")
+        self.assertEqual(program.ask("count key"), "2")
+
+    def test_a_session(self):
+        session = self.keep(LiveSession(self.host))
+        session.must(LOGIN_ALICE)
+        session.must("key generate-symmetric aes --label passing --key-length-bytes 16 --session")
+        self.restart()
+        self.assertIn(LOST, "".join(session.watch("key list")))
+        self.assertIn("must be logged in", session.ask("key list")["data"])
+        session.must(LOGIN_ALICE)
+        self.assertEqual(session.must("key list")["total_key_count"], 0)
+        self.assertIn("User is currently logged in", said(self.host.cli(*DELETE_ALICE, as_user=ADMIN)))
+        session.must("logout")
+        for is_up in self.restarts():
+            self.assertIn("alice" if is_up else "the database", "".join(session.watch("user list")))
+
+    def test_the_endpoint(self):
+        endpoint = self.keep(Endpoint(self.host))
+        key = endpoint.kms("CreateKey")[1]["KeyMetadata"]["KeyId"]
+        for is_up in self.restarts():
+            self.assertEqual(endpoint.kms("Encrypt", KeyId=key, Plaintext="AAAA")[0], 200 if is_up else 500)
+            self.assertEqual(endpoint.request("GET", "/health")[0] == 200, is_up)
+        self.restart()
+        self.assertIn("KeyMetadata", endpoint.kms("CreateKey")[1])
+
+    def test_provider_and_engine(self):
+        make_signer(self.host)
+        servers = [self.keep(TlsServer(self.host, kind)) for kind in OPENSSL_KINDS]
+        for is_up in self.restarts():
+            for server in servers:
+                with contextlib.nullcontext() if is_up else self.assertRaises(ssl.SSLError):
+                    server.shake_hands()
+        self.restart()
+        for server in servers:
+            server.shake_hands()
+
+    @unittest.skipUnless("LOCALHSM_TEST_JAR" in os.environ, "the JCE provider is not built")
+    def test_java(self):
+        self.host.ask("key", "generate-symmetric", "aes", "--label", "key", "--key-length-bytes", "16", as_user=ALICE)
+        program = self.keep(Running(
+            self.host, os.environ["LOCALHSM_TEST_JDK"] + "/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData", f"-Djava.io.tmpdir={self.host.work}", "-cp", os.environ["LOCALHSM_TEST_JAR"],
+            os.path.join(HERE, "Counter.java"), env={"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD}))
+        self.assertEqual(program.ask(""), "1")
+        for is_up in self.restarts():
+            self.assertRegex(program.ask(""), "^1$" if is_up else "^refused .*connection was lost")
+        self.restart()
+        self.assertRegex(program.ask(""), "^1$|^refused .*connection was lost")
+        self.assertEqual(program.ask(""), "1")
+
+
+class ForkTest(SharedTest):
+    def setUp(self):
+        super().setUp()
+        self.host = self.team.share(self.server.url, self.snapshot)
+        os.environ.update(LOCALHSM_HOME=self.host.home, LOCALHSM_CLIENT=self.host.client)
+
+    def assert_keys(self, count):
+        self.assertEqual(keys_of(self.host), [("made", "full")] * count)
+
+    @contextlib.contextmanager
+    def own_sockets(self):
+        """Gives the library's descriptor numbers to other sockets. It must not read, write or close them."""
+        os.closerange(3, 64)
+        pairs = [socket.socketpair() for _ in range(8)]
+        for left, right in pairs:
+            left.send(b"left")
+            right.send(b"right")
+        yield
+        for left, right in pairs:
+            with left, right:
+                unread = [end.recv(99, socket.MSG_DONTWAIT | socket.MSG_PEEK) for end in (left, right)]
+                self.assertEqual(unread, [b"right", b"left"])
+
+    @application
+    def test_children_make_keys_while_a_thread_of_the_parent_does(self):
+        def child():
+            own = log_in()
+            make_key(own)
+            finalize(own)
+
+        session, made = log_in(), []
+        with repeating(lambda: made.append(make_key(session))):
+            children = [start(child) for _ in range(5)]
+        self.assertEqual([os.waitpid(pid, 0)[1] for pid in children], [0] * 5)
+        make_key(session)
+        self.assert_keys(6 + len(made))
+
+    @application
+    def test_a_daemon_closes_everything_after_it_forks(self):
+        def daemon():
+            with self.own_sockets():
+                own = log_in()
+                make_key(own)
+                finalize(own)
+
+        session = log_in()
+        in_child(daemon)
+        make_key(session)
+        self.assert_keys(2)
+
+    @application
+    def test_a_daemon_closes_everything_before_it_forks(self):
+        def daemon():
+            make_key(log_in())
+            sockets.close()
+
+        log_in()
+        with contextlib.ExitStack() as sockets:
+            sockets.enter_context(self.own_sockets())
+            in_child(daemon)
+        self.assert_keys(1)
+
+    @application
+    def test_closing_everything_without_a_fork_ends_the_login(self):
+        session = log_in()
+        with self.own_sockets():
+            self.assertRaises(ck.Refused, make_key, session)
+            finalize(session)
+            make_key(log_in())
+        self.assert_keys(1)
+
+    @application
+    def test_a_child_without_fork_handlers_leaves_the_connection_of_its_parent(self):
+        def child():
+            self.assertRaises(ck.Refused, make_key, session)
+            finalize(session)
+
+        session = log_in()
+        in_child(child, ctypes.PyDLL(None)._Fork)
+        make_key(session)
+        self.assert_keys(1)
+
+    @application
+    def test_the_connection_does_not_become_standard_output(self):
+        errors = os.dup(2)
+        os.closerange(0, 3)
+        session = log_in()
+        taken = [number for number in range(3) if "socket:" in os.path.realpath(f"/proc/self/fd/{number}")]
+        os.dup2(errors, 2)
+        self.assertEqual(taken, [])
+        make_key(session)
+
+    def test_an_idle_child_keeps_no_login_of_its_dead_parent(self):
+        def idle():
+            os.write(ready, b"%d" % os.getpid())
+            signal.pause()
+
+        def parent():
+            log_in(MODULE)
+            start(idle)
+            signal.pause()
+
+        waiting, ready = os.pipe()
+        killed = start(parent)
+        os.close(ready)
+        self.addCleanup(os.kill, int(os.read(waiting, 32)), signal.SIGKILL)
+        self.assertIn("User is currently logged in", said(self.host.cli(*DELETE_ALICE, as_user=ADMIN)))
+        os.kill(killed, signal.SIGKILL)
+        os.waitpid(killed, 0)
+        postgres.wait_until(lambda: self.host.cli(*DELETE_ALICE, as_user=ADMIN).status == 0, "the login ends")
+
+
+@unittest.skipUnless(IS_ISOLATED, network.NO_NAMESPACES)
+class TlsTest(SharedTest):
+    """The server admits the role only with TLS and SCRAM, and the password is only in .pgpass."""
+
+    server_options = {"address": network.SERVERS[0]}
+
+    def require_tls(self, host):
+        host.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                 "-subj", "/CN=database", "-addext", f"subjectAltName=IP:{self.server.address}",
+                 "-keyout", "server.key", "-out", "server.crt", check=True)
+        owner = os.stat(self.server.data)
+        for name in ("server.key", "server.crt"):
+            os.chown(shutil.copy(host.path(name), self.server.data), owner.st_uid, owner.st_gid)
+        self.server.sql(f"CREATE ROLE team LOGIN PASSWORD 'pass word';"
+                        f"GRANT CREATE ON DATABASE {postgres.DATABASE} TO team")
+        self.server.set_access(f"local all {postgres.USER} trust", "hostssl all team all scram-sha-256")
+        self.server.settings["ssl"] = "on"
+        self.server.stop()
+        self.server.start()
+
+    def test_commands_and_libraries(self):
+        host = self.team.host(self.snapshot)
+        self.require_tls(host)
+        os.chmod(host.write(".pgpass", "*:*:*:team:pass word\n"), 0o600)
+        home = {"HOME": host.work}
+        words = self.team.share_words(f"postgresql://team@{self.server.address}/{postgres.DATABASE}?sslmode=verify-full"
+                                      f"&sslrootcert={host.path('server.crt')}&channel_binding=require")
+        self.assertIn("no password supplied", said(host.run("localhsm", *words, env={"HOME": host.dir})))
+        make_signer(host)
+        host.lab_command(*words, env=home)
+        self.assertEqual(self.keep(Application(host, home)).ask("make key"), "made")
+        servers = [self.keep(TlsServer(host, kind, home)) for kind in OPENSSL_KINDS]
+        for _ in range(2):
+            for server in servers:
+                server.shake_hands()
+            # The libraries will connect again in the middle of the application's own handshake.
+            self.server.stop()
+            self.server.start()
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,0 +1,227 @@
+"""What keeps a host from its shared estate gets a quick error that names the next step."""
+
+import contextlib
+import os
+import shutil
+import socket
+import subprocess
+import tempfile
+import unittest
+
+import lab
+import network
+import postgres
+from hosts import Application, Endpoint, SharedTest, keys_of, make_key, said, together
+from lab import ALICE, LOGIN_ALICE, LiveSession
+
+IS_ISOLATED = network.isolate()
+SECRET = "s3cr3t-of-the-role"
+CONNECT = "Cannot connect to the database .*{}.*Check that the server runs"
+REPLACED = "was removed or replaced while it was open"
+NO_ESTATE = "has no estate '{}' that this role may use. .*destroyed"
+
+
+class RefusalTest(SharedTest):
+    def refuses(self, pattern, result):
+        self.assertEqual(result.status, 1, str(result))
+        self.assertRegex(said(result), pattern)
+        self.assertNotIn(SECRET, said(result))
+
+    def refuses_address(self, pattern, url):
+        """In share and in join, and neither leaves anything."""
+        local, new = self.team.host(self.snapshot), self.team.host()
+        words = ["share", "--database", url, "--invitation", "team.json"]
+        for result in together(lambda: local.run("localhsm", *words),
+                               lambda: new.run("localhsm", "join", self.team.invitation, "--database", url)):
+            self.refuses(pattern, result)
+        self.assertEqual(keys_of(local), [])
+        self.assertTrue(os.path.exists(local.database()))
+        self.assertEqual(os.listdir(local.work), [])
+        self.assertEqual(os.listdir(new.home) if os.path.exists(new.home) else [], [])
+
+    def url_of(self, role, database=postgres.DATABASE):
+        return f"postgresql://{role}@/{database}?host={self.server.dir}"
+
+    def setUp(self):
+        super().setUp()
+        self.host = self.team.share(self.server.url, self.snapshot)
+
+
+class AddressTest(RefusalTest):
+    def test_malformed(self):
+        for url in (f"postgresql://team:{SECRET}@[::1/lab", f"postgresql://team:{SECRET}%zz@/lab",
+                    f"postgresql://team:{SECRET}@/lab?colour=red", f"mysql://team:{SECRET}@/lab",
+                    f"host=/nonexistent password={SECRET} lab"):
+            with self.subTest(url):
+                self.refuses_address("The address of the database .* Write it as postgresql://", url)
+
+    def test_no_server(self):
+        self.refuses_address(CONNECT.format("No such file"), f"postgresql://team:{SECRET}@/lab?host=/nonexistent")
+
+    @unittest.skipUnless(IS_ISOLATED, network.NO_NAMESPACES)
+    def test_refused(self):
+        self.refuses_address(CONNECT.format("Connection refused"), f"postgresql://team:{SECRET}@127.0.0.1:5499/lab")
+
+    def test_silent(self):
+        folder = self.keep(tempfile.TemporaryDirectory())
+        self.keep(socket.create_server(os.path.join(folder, ".s.PGSQL.5432"), family=socket.AF_UNIX))
+        self.refuses_address(CONNECT.format("timeout"), f"postgresql://team:{SECRET}@/lab?host={folder}")
+
+    def test_wrong_password(self):
+        self.server.sql("CREATE ROLE guarded LOGIN PASSWORD 'another'")
+        self.server.set_access("local all guarded scram-sha-256", "local all all trust")
+        self.server.stop()
+        self.server.start()
+        self.refuses_address(CONNECT.format("password authentication failed"), self.url_of(f"guarded:{SECRET}"))
+
+    def test_no_such_database(self):
+        self.refuses_address(CONNECT.format("absent.* does not exist"), self.url_of(postgres.USER, "absent"))
+
+    def test_too_many_connections(self):
+        full = "has too many connections. Each running program needs one"
+        self.server.sql(f"CREATE ROLE limited LOGIN CONNECTION LIMIT 0 IN ROLE {postgres.USER}")
+        self.refuses_address(full, self.url_of("limited"))
+        with postgres.Server({"max_connections": 2, "superuser_reserved_connections": 0}) as small:
+            host = self.team.host(self.snapshot)
+            host.lab_command("share", "--database", small.url, "--invitation", "team.json")
+            with LiveSession(host) as first, LiveSession(host) as second:
+                for session in (first, second):
+                    session.must(LOGIN_ALICE)
+                self.refuses(full, host.cli("user", "list"))
+
+    def test_a_role_without_rights(self):
+        self.server.sql("CREATE ROLE guest LOGIN")
+        url, local = self.url_of("guest"), self.team.host(self.snapshot)
+        self.refuses("refused a request: permission denied for database.* Check the rights of the role",
+                     local.run("localhsm", "share", "--database", url, "--invitation", "team.json"))
+        self.assertTrue(os.path.exists(local.database()))
+        self.refuses(NO_ESTATE.format(self.team.name),
+                     self.team.host().run("localhsm", "join", self.team.invitation, "--database", url))
+        self.server.sql(f"GRANT USAGE ON SCHEMA {self.team.schema} TO guest;"
+                        f"GRANT SELECT ON ALL TABLES IN SCHEMA {self.team.schema} TO guest")
+        reader = self.team.join(url)
+        self.refuses("refused a request: permission denied.* Nothing was changed",
+                     reader.cli(*make_key("key"), as_user=ALICE))
+        self.assertEqual(keys_of(self.host), [])
+
+    def test_libpq_is_loaded_only_for_a_shared_estate(self):
+        for host, is_loaded in ((self.team.host(self.snapshot), False), (self.host, True)):
+            with LiveSession(host) as session, Application(host) as application:
+                session.must(LOGIN_ALICE)
+                self.assertEqual(application.ask("make key"), "made")
+                for process in (session.process, application.process):
+                    with open(f"/proc/{process.pid}/maps", encoding="utf-8") as maps:
+                        self.assertEqual("/libpq." in maps.read(), is_loaded)
+
+    def test_no_libpq(self):
+        """A file that is no library, and a library that lacks the functions, as an old libpq does."""
+        needs = "needs PostgreSQL's client library, version 14 or newer: .* Install it"
+        env, local = {"LD_LIBRARY_PATH": self.host.work}, self.team.host(self.snapshot)
+        self.host.write("libpq.so.5", "")
+        self.refuses(needs, self.host.cli("user", "list", env=env))
+        self.refuses(needs, local.run("localhsm", *self.team.share_words(self.server.url), env=env))
+        local.ask("user", "list", env=env)
+        shutil.copy(os.environ["LOCALHSM_TEST_PKCS11"], self.host.path("libpq.so.5"))
+        self.refuses(needs, self.host.cli("user", "list", env=env))
+
+    @contextlib.contextmanager
+    def pooler(self, mode):
+        """The address of a PgBouncer."""
+        with tempfile.TemporaryDirectory(prefix="pool") as folder:
+            with open(os.path.join(folder, "pgbouncer.ini"), "w", encoding="utf-8") as file:
+                file.write(f"[databases]\n{postgres.DATABASE} = host={self.server.dir} user={postgres.USER}\n"
+                           f"[pgbouncer]\nunix_socket_dir = {folder}\nlisten_port = 5432\nauth_type = any\n"
+                           f"pool_mode = {mode}\n")
+            program = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"
+            with subprocess.Popen([*postgres.give_away(folder), program, "--quiet", file.name]) as process:
+                try:
+                    postgres.wait_until(lambda: os.path.exists(os.path.join(folder, ".s.PGSQL.5432")), "it listens")
+                    yield f"postgresql://{postgres.USER}@/{postgres.DATABASE}?host={folder}"
+                finally:
+                    process.kill()
+
+    def test_a_pooler_in_transaction_mode(self):
+        with self.pooler("transaction") as url:
+            for _ in range(2):
+                self.refuses_address("through a pooler in transaction mode.* set pool_mode = session", url)
+            self.assertEqual(self.server.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), "0")
+
+    def test_a_pooler_in_session_mode(self):
+        with self.pooler("session") as url:
+            host = self.team.join(url)
+            with LiveSession(host) as session:
+                session.must(LOGIN_ALICE)
+                for label in "ab":
+                    host.ask(*make_key(label), as_user=ALICE)
+                self.assertEqual(session.must("key list")["total_key_count"], 2)
+
+
+class EstateTest(RefusalTest):
+    """The estate changes under programs that run."""
+
+    def setUp(self):
+        super().setUp()
+        self.other = self.team.join()
+        self.session = self.keep(LiveSession(self.other))
+        self.application = self.keep(Application(self.other))
+        self.endpoint = self.keep(Endpoint(self.other))
+        self.session.must(LOGIN_ALICE)
+        self.assertEqual(self.application.ask("make before"), "made")
+        self.assertEqual(self.endpoint.kms("CreateKey")[0], 200)
+
+    def all_refuse(self, pattern, running=None):
+        self.refuses(pattern, self.other.cli("user", "list"))
+        self.assertRegex("".join(self.session.watch(" ".join(make_key("refused")))), running or pattern)
+        self.assertRegex(self.application.ask("count before"), "^refused")
+        status, answer = self.endpoint.kms("ListKeys")
+        self.assertEqual(status, 500)
+        self.assertRegex(str(answer), running or pattern)
+
+    def all_work(self, keys):
+        """The application may need one refusal to learn that its login is gone."""
+        self.application.ask("count before")
+        self.assertEqual(self.application.ask("count before"), str(keys))
+        self.assertEqual(len(self.endpoint.kms("ListKeys")[1]["Keys"]), keys)
+        self.assertEqual(len(keys_of(self.other)), keys)
+
+    def add_to_version(self, step):
+        return int(self.server.sql(f"UPDATE {self.team.schema}.head SET version = version + {step} RETURNING version"))
+
+    def test_a_newer_schema(self):
+        version = self.add_to_version(1)
+        newer = f"has schema version {version}, and this localhsm has {version - 1}. .*newer"
+        self.all_refuse(newer)
+        self.refuses(newer, self.host.run("localhsm", "upgrade"))
+        self.add_to_version(-1)
+        self.all_work(1)
+
+    def test_an_older_schema(self):
+        """Only upgrade changes it."""
+        self.server.sql(f"UPDATE {self.team.schema}.head SET version = 9")
+        self.all_refuse("has schema version 9, and this localhsm has .* 'localhsm upgrade'")
+        self.assertEqual(self.add_to_version(0), 9)
+        self.host.lab_command("upgrade")
+        self.assertGreater(self.add_to_version(0), 9)
+        self.all_work(1)
+
+    def test_destroyed(self):
+        self.host.lab_command("destroy", "--yes", "--name", self.team.name)
+        gone = NO_ESTATE.format(self.team.name)
+        self.all_refuse(gone, f"{gone}|{REPLACED}")
+        self.other.lab_command("leave", "--yes")
+
+    def test_destroyed_and_shared_again_with_another_key(self):
+        self.host.lab_command("destroy", "--yes", "--name", self.team.name)
+        os.remove(self.team.invitation)
+        new = self.team.share(self.server.url)
+        self.all_refuse("key", f"key|{REPLACED}")
+        self.assertEqual(new.lab_command("kms", "list-keys").answer["Keys"], [])
+
+    def test_replaced(self):
+        self.host.lab_command("snapshot", "load", "--replace", self.snapshot)
+        self.assertIn(REPLACED, "".join(self.session.watch(" ".join(make_key("refused")))))
+        self.all_work(0)
+
+
+if __name__ == "__main__":
+    lab.main()
