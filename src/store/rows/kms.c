@@ -146,7 +146,7 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
     size_t *count, struct error *err)
 {
 	static const struct sql_reader reader = {sizeof(struct kms_row), read_row, done};
-	int64_t most = query->most ? (int64_t)query->most : -1;
+	int64_t most = query->most ? (int64_t)query->most : INT64_MAX;
 	struct db_rows *s = NULL;
 	int rc;
 
