@@ -37,16 +37,16 @@ int store_api_call_add(
 
 int store_api_call_purge(struct store *store, int64_t before, struct error *err)
 {
-	int64_t changes = db_own_changes(store->db), turn = store_now(store);
-	/* Where the number would cost a round trip, the microsecond does as well. */
-	int rc = db_appends_unlocked(store->db) ? 0 : db_last_id(store->db, &turn, err);
+	int64_t changes = db_own_changes(store->db), number = 0;
+	/* Where the number would cost a round trip, only the statement looks at it. */
+	int rc = db_appends_unlocked(store->db) ? 0 : db_last_id(store->db, &number, err);
 
-	if (rc || turn % LOOK_PERIOD != 0)
+	if (rc || number % LOOK_PERIOD != 0)
 		return rc;
 	rc = db_run(store->db, err,
-	    "DELETE FROM api_call WHERE number IN"
-	    " (SELECT number FROM api_call ORDER BY number LIMIT ?) AND at < ?",
-	    "ii", (int64_t)PURGED_AT_ONCE, before);
+	    "DELETE FROM api_call WHERE (SELECT max(number) FROM api_call) % ? = 0"
+	    " AND number IN (SELECT number FROM api_call ORDER BY number LIMIT ?) AND at < ?",
+	    "iii", (int64_t)LOOK_PERIOD, (int64_t)PURGED_AT_ONCE, before);
 	mark_skip(store, MARK_LOGS, changes);
 	return rc;
 }
