@@ -18,6 +18,7 @@ import traceback
 
 import cryptoki as ck
 import lab
+from sharing import local_only
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 AES_KEY_GEN = 0x1080
@@ -97,7 +98,8 @@ class HostProcessTest(lab.LabTest):
 
     def read_with_sqlite3(self):
         """It deletes the log when it ends, unless it sees the locks of another connection."""
-        self.assertEqual(self.estate.run("sqlite3", self.database, "PRAGMA integrity_check").stdout, "ok\n")
+        if not self.estate.schema:
+            self.assertEqual(self.estate.run("sqlite3", self.database, "PRAGMA integrity_check").stdout, "ok\n")
 
     def make_key_by_command(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "made", "--key-length-bytes", "16",
@@ -162,7 +164,8 @@ class HostProcessTest(lab.LabTest):
             finalize(session)
             self.assert_still_works(log_in())
         logs = pathlib.Path(self.estate.client, "run").glob("*pkcs11*")
-        self.assertIn("has closed the files of the estate", "".join(log.read_text() for log in logs))
+        cause = "was lost" if self.estate.schema else "has closed the files of the estate"
+        self.assertIn(cause, "".join(log.read_text() for log in logs))
 
     @application
     def test_a_login_after_everything_was_closed_locks_no_other_file(self):
@@ -170,7 +173,11 @@ class HostProcessTest(lab.LabTest):
         module.call("C_Initialize", None)
         session = module.open()
         with self.own_files():
-            self.assertRaises(ck.Refused, session.login, lab.ALICE["CLOUDHSM_PIN"])
+            if self.estate.schema:
+                # Without a login, nothing is lost with the connection.
+                session.login(lab.ALICE["CLOUDHSM_PIN"])
+            else:
+                self.assertRaises(ck.Refused, session.login, lab.ALICE["CLOUDHSM_PIN"])
 
     @application
     def test_a_child_without_fork_handlers_leaves_the_locks_of_its_parent(self):
@@ -192,6 +199,7 @@ class HostProcessTest(lab.LabTest):
         self.assertEqual(taken, [])
         make_key(session)
 
+    @local_only("it is about SQLite's files")
     def test_an_idle_child_keeps_no_lock_of_its_dead_parent(self):
         def idle():
             os.write(ready, b"%d" % os.getpid())
@@ -225,6 +233,7 @@ class HostProcessTest(lab.LabTest):
         in_child(lambda: self.assertRaises(sqlite3.Error, sqlite3.connect, "file:none?vfs=none", uri=True))
         self.assert_still_works(session)
 
+    @local_only("it is about SQLite's files")
     @application
     def test_the_sqlite_of_the_application_keeps_its_locks(self):
         own = sqlite3.connect(self.database)
@@ -239,6 +248,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session)
         self.assertEqual(self.open_files(), [])
 
+    @local_only("it is about SQLite's files")
     @application
     def test_a_thread_opens_and_closes_the_files_during_checkpoints(self):
         def reopen():
@@ -274,6 +284,7 @@ class HostProcessTest(lab.LabTest):
                 in_child(lambda: self.assertEqual(self.open_files(), []))
         self.assert_still_works(session)
 
+    @local_only("it is about SQLite's files")
     def test_a_read_only_database_is_refused_with_the_cause(self):
         os.chmod(self.database, 0o400)
         unprivileged = ("setpriv", "--bounding-set", "-dac_override") if os.geteuid() == 0 else ()

@@ -13,6 +13,7 @@ import unittest
 import cryptoki as ck
 from cryptoki import Mechanism
 from lab import ALICE, PASSWORD, Lab
+from sharing import local_only
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 ALICE_PIN, BOB_PIN = f"alice:{PASSWORD}", f"bob:{PASSWORD}"
@@ -453,6 +454,7 @@ class SessionTest(unittest.TestCase):
         self.estate.lab_command("snapshot", "load", "saved", "--replace")
         self.assertEqual(ck.OK, self.user().verify(ECDSA, public, bytes(32), signature))
 
+    @local_only("after destroy, snapshot load makes a local estate")
     def test_a_destroyed_estate_is_a_device_error_until_it_is_back(self):
         self.start()
         session = self.user()

@@ -3,13 +3,11 @@
 
 import concurrent.futures
 import contextlib
-import fcntl
 import json
 import os
 import select
 import signal
 import socket
-import sqlite3
 import subprocess
 import time
 import unittest
@@ -134,8 +132,7 @@ class ServerTest(EndpointTest):
     @contextlib.contextmanager
     def blocked(self, count):
         """Connections whose CreateKey waits for the writers' lock, which this test holds until the block ends."""
-        with open(os.path.join(os.path.dirname(self.estate.database()), "estate.lock"), "rb") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+        with self.estate.writers_lock():
             ends = [self.connect() for _ in range(count)]
             for end in ends:
                 end.sendall(f"POST / HTTP/1.1\r\nHost: x\r\nX-Amz-Target: TrentService.CreateKey\r\n{SIGNED}\r\n"
@@ -239,8 +236,7 @@ class RetentionTest(EndpointTest):
         # Later calls delete the row, too.
         for _ in range(100):
             self.kms.list_keys()
-        with contextlib.closing(sqlite3.connect(self.estate.database())) as database:
-            names = [json.loads(record)["eventName"] for record, in database.execute("SELECT record FROM api_call")]
+        names = [json.loads(record)["eventName"] for record, in self.estate.sql("SELECT record FROM api_call")]
         self.assertEqual(["ListKeys"] * 100, names)
 
 

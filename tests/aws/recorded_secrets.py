@@ -4,7 +4,6 @@
 import contextlib
 import http.client
 import json
-import pathlib
 import unittest
 
 from endpoint_case import EndpointTest
@@ -41,8 +40,7 @@ class RecordTest(EndpointTest):
     def records(self):
         records = self.estate.lab_command("api-log").data["Records"]
         self.assertEqual([record for record in records if SECRET[1:] in str(record)], [])
-        for path in pathlib.Path(self.estate.home).glob("estate.*"):
-            self.assertFalse(SECRET[1:].encode() in path.read_bytes(), path)
+        self.assertFalse(SECRET[1:].encode() in self.estate.stored())
         return records
 
     def test_every_operation(self):

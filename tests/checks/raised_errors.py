@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks that the tests raise every error of errors.def. It reads what tests/runner/record-errors.c wrote during the
-last whole run of scripts/test.
+last whole run of scripts/test, and of scripts/test postgres after it.
 
 usage: raised_errors.py BUILD_DIRECTORY
 """
@@ -14,6 +14,7 @@ import tree
 
 # Their tests need root, or an OpenSSL without ML-DSA.
 OPTIONAL = {"ACCESS", "LIBRARY", "SUDO_DROPPED"}
+OF_SHARING = re.compile(r"DATABASE(_\w+)?|SHARE")
 
 
 def main(build):
@@ -23,6 +24,9 @@ def main(build):
         return lint.SKIPPED
     names = set(re.findall(r"^(?:ERROR|GUESS)\(\d+, (\w+),", tree.read("include/base/errors.def"), re.M))
     assert OPTIONAL <= names
+    if not os.path.exists(os.path.join(record, "complete-postgres")):
+        print("skipped: the errors of shared estates need `sh scripts/test postgres` first")
+        names = {name for name in names if not OF_SHARING.fullmatch(name)}
     return tree.report([f"no test raises ERR_{name}" for name in sorted(names - OPTIONAL - set(os.listdir(record)))])
 
 

@@ -14,6 +14,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from lab import ALICE, PASSWORD, Lab
+from sharing import local_only
 
 JDK, JAR, CLASSES = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "JAR", "CLASSES"))
 USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD}
@@ -37,12 +38,13 @@ class JavaTest(unittest.TestCase):
         os.mkdir(self.home)
         self.unconfigured = {"LOCALHSM_HOME": None, "LOCALHSM_CLIENT": None, "HOME": self.home}
         self.place = {} if recipe else self.unconfigured
+        self.options = []
 
     def words(self, *words):
         """Options for the JVM, and names of programs, in any order."""
         options = [word for word in words if word.startswith("-")]
-        return [f"{JDK}/bin/java", *JVM, f"-Djava.io.tmpdir={self.temporary}", "-cp", CLASSES, *options, "Program",
-                *(word for word in words if word not in options)]
+        return [f"{JDK}/bin/java", *JVM, f"-Djava.io.tmpdir={self.temporary}", "-cp", CLASSES, *self.options, *options,
+                "Program", *(word for word in words if word not in options)]
 
     def java(self, *words, env=USER, check=True):
         return self.estate.run(*self.words(*words), env={**self.place, **env}, check=check, timeout=500)
@@ -51,18 +53,24 @@ class JavaTest(unittest.TestCase):
 class Services(JavaTest):
     def setUp(self):
         self.start()
+        if self.estate.schema:
+            # A throw-away estate is always local. The provider makes its cluster in this empty, shared one.
+            self.options = [f"-Dlocalhsm.jce.estate={self.estate.home}"]
 
     def test_in_both_modes(self):
         major, minor = re.search(r"(\d+)\.(\d+)", self.estate.run("openssl", "version").stdout).groups()
         for mode in ("FIPS", "NON_FIPS"):
             with self.subTest(mode):
+                self.setUp()
                 done = self.java(f"-Dlocalhsm.jce.mode={mode}", f"-Dopenssl={major}.{minor}.1", "-Xcheck:jni",
                                  *SERVICES)
                 self.assertEqual("", done.stdout)
 
+    @local_only("the provider makes a local estate")
     def test_logins_and_faults(self):
         self.java("Controlled", "Logins", env={})
 
+    @local_only("the provider makes a local estate")
     def test_extraction(self):
         self.java("-Dlocalhsm.jce.clear-key-extraction=true", "-Dlocalhsm.jce.ecdh-without-kdf=true",
                   "-Dlocalhsm.jce.mode=NON_FIPS", "Extraction")
@@ -79,6 +87,7 @@ class Estates(JavaTest):
     def keys_after(self, *words, **more):
         return int(self.java("Life", *words, **more).stdout)
 
+    @local_only("the provider makes a local estate")
     def test_nothing_is_left(self):
         self.start()
         for end, printed in (("return", "1\n"), ("hook", "1\nhook\n"), ("halt", "1\n")):
@@ -95,6 +104,7 @@ class Estates(JavaTest):
         self.assertEqual(b"1\n", process.stdout.readline())
         return process
 
+    @local_only("the provider makes a local estate")
     def test_the_next_removes_what_a_killed_one_left(self):
         self.start()
         living = self.waiting()
@@ -132,11 +142,13 @@ class Estates(JavaTest):
         self.assertEqual(3, self.keys_after("-Dlocalhsm.jce.estate=kept", "-DHSM_USER=alice",
                                             f"-DHSM_PASSWORD={PASSWORD}", env={**USER, "HSM_USER": "nobody"}))
 
+    @local_only("the provider makes a local estate")
     def test_several_make_one_directory(self):
         self.start()
         with ThreadPoolExecutor() as pool:
             self.assertEqual(3, max(pool.map(self.keys_after, ["-Dlocalhsm.jce.estate=kept"] * 3)))
 
+    @local_only("the provider makes a local estate")
     def test_the_first_login_comes_in_a_later_jvm(self):
         self.start()
         kept = "-Dlocalhsm.jce.estate=kept"
@@ -146,6 +158,7 @@ class Estates(JavaTest):
         self.assertIn("Incorrect credentials",
                       self.java(kept, "Life", env={**USER, "HSM_USER": "bob"}, check=False).stderr)
 
+    @local_only("the provider makes a local estate")
     def test_what_cannot_start(self):
         self.start()
         self.estate.write("no-snapshot", "text")

@@ -3,13 +3,15 @@ back between cases, and ways to run commands.
 
 The programs come from LOCALHSM_TEST_PROGRAMS (paths divided by ":"), which meson sets, or from the build
 directory build/ of the tree, and are copied to the bin directory of a prefix of their own. Nothing of the
-caller's environment reaches them, except PATH.
+caller's environment reaches them, except PATH. sharing.py says how the estates get into PostgreSQL.
 """
 
 import contextlib
+import fcntl
 import functools
 import json
 import os
+import pathlib
 import re
 import select
 import shutil
@@ -17,6 +19,8 @@ import sqlite3
 import subprocess
 import tempfile
 import unittest
+
+import sharing
 
 BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                       os.pardir, os.pardir, "build"))
@@ -239,6 +243,11 @@ class Estate:
         # The IV that wrapped-gcm.bin was made with.
         self.iv = None
         os.makedirs(self.work)
+        # Where its rows are, unless they are in SQLite.
+        self.schema = None
+        if sharing.DATABASE:
+            self.schema = sharing.Schema(sharing.DATABASE)
+            self.schema.share(self)
 
     def environment(self, *more):
         """No HOME, no locale but C.UTF-8, no terminal, no settings of AWS CLI; more are dictionaries."""
@@ -268,6 +277,8 @@ class Estate:
         result = Result(command, done.returncode, done.stdout, done.stderr)
         if done.returncode == SANITIZER_STATUS or done.returncode < 0:
             raise CommandFailed(f"crashed: {result}")
+        if self.schema:
+            self.schema.check(self)
         if check and done.returncode != 0:
             raise CommandFailed(str(result))
         return result
@@ -324,10 +335,15 @@ class Estate:
 
     def freeze(self):
         shutil.copytree(self.dir, self.frozen, symlinks=True)
+        if self.schema:
+            self.lab_command("snapshot", "save", self.frozen + ".snapshot", "--replace")
 
     def restore(self):
+        kept = self.schema.load(self, self.frozen + ".snapshot") if self.schema else {}
         shutil.rmtree(self.dir)
         shutil.copytree(self.frozen, self.dir, symlinks=True)
+        for path, data in kept.items():
+            path.write_bytes(data)
 
     # What recipes are made of.
 
@@ -356,13 +372,39 @@ class Estate:
         clusters = self.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         return sorted(clusters[0]["SubnetMapping"])[0]
 
+    def destroy(self):
+        self.lab_command("destroy", "--yes", *(["--name", self.schema.name] if self.schema else []))
+
     def database(self):
         return os.path.join(self.home, "estate.db")
 
     def sql(self, statement, *values):
-        """Reads or edits rows from outside of the programs. Returns the rows."""
+        """Reads or edits rows from outside of the programs. Returns the rows. Write SQL that both databases take."""
+        if self.schema:
+            return self.schema.sql(statement, *values)
         with contextlib.closing(sqlite3.connect(self.database(), timeout=30)) as database, database:
             return database.execute(statement, values).fetchall()
+
+    @contextlib.contextmanager
+    def writers_lock(self):
+        """No program can change the estate until the block ends."""
+        if self.schema:
+            with self.schema.writers_lock():
+                yield
+        else:
+            with open(os.path.join(self.home, "estate.lock"), "rb") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                yield
+
+    def tables(self):
+        query = ("SELECT tablename FROM pg_tables WHERE schemaname = current_schema" if self.schema else
+                 "SELECT name FROM sqlite_master WHERE type = 'table'")
+        return [name for name, in self.sql(query)]
+
+    def stored(self):
+        """All bytes of the files in the home, and of the rows that are elsewhere."""
+        files = b"".join(path.read_bytes() for path in pathlib.Path(self.home).rglob("*") if path.is_file())
+        return files + (self.schema.dump() if self.schema else b"")
 
 
 class LabTest(unittest.TestCase):

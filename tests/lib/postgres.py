@@ -45,10 +45,14 @@ def run(command, stdin=""):
     return done.stdout
 
 
+def psql_command(url):
+    return [program("psql"), "--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--no-password",
+            "--set=ON_ERROR_STOP=1", url]
+
+
 def psql(url, text):
     """Runs statements, and returns their rows: a line for each, with "|" between the columns."""
-    return run([program("psql"), "--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--no-password",
-                "--set=ON_ERROR_STOP=1", url], text).removesuffix("\n")
+    return run(psql_command(url), text).removesuffix("\n")
 
 
 def give_away(directory):
@@ -91,6 +95,8 @@ class Server:
         self.settings, self.address, self.port, self.prefix = dict(settings or {}), address, port, list(prefix)
         self.primary = primary
         self.process = None
+        # More environment for the next start, such as that of faketime.
+        self.variables = {}
         self.dir = os.path.realpath(tempfile.mkdtemp(prefix="pg"))
         os.chmod(self.dir, 0o755)
         self.as_owner = give_away(self.dir)
@@ -135,9 +141,10 @@ class Server:
                     "port": self.port, **self.settings}
         with open(os.path.join(self.data, "postgresql.conf"), "w", encoding="utf-8") as file:
             file.writelines(f"{name} = '{value}'\n" for name, value in settings.items())
+        command = [*self.prefix, *self.as_owner, "env", *map("=".join, self.variables.items()),
+                   program("postgres"), "-D", self.data]
         with open(os.path.join(self.dir, "log"), "ab") as log:
-            self.process = subprocess.Popen([*self.prefix, *self.as_owner, program("postgres"), "-D", self.data],
-                                            env=environment(), cwd="/", start_new_session=True,
+            self.process = subprocess.Popen(command, env=environment(), cwd="/", start_new_session=True,
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_until(self.is_ready, "the server starts")
 

@@ -8,6 +8,7 @@ A case is two files. <case>.in opens with a header and goes on with commands as 
     # stdin: text             what single commands find on their standard input
     # interactive: words      what stands behind `cloudhsm-cli interactive`
     # openssl: below 3.5      where it is run: with an OpenSSL below 3.5, or (3.5) from 3.5 up
+    # local: reason           why it is not run on PostgreSQL
     $ openssl rand -out key.bin 24
     login --username alice --role crypto-user --password Passw0rd!
     key list --filter attr.label="my key"
@@ -90,6 +91,7 @@ class Case:
         self.stdin = ""
         self.interactive = []
         self.openssl = ""
+        self.local = ""
         with open(path, encoding="utf-8", newline="") as file:
             lines = file.read().split("\n")
         if lines[-1] == "":
@@ -113,6 +115,8 @@ class Case:
             self.interactive = value.split()
         elif name == "openssl":
             self.openssl = value
+        elif name == "local":
+            self.local = value
         elif name != "about":
             raise ValueError(f"{self.path}: unknown header {name}")
 

@@ -2,7 +2,6 @@
 """Luna appliances through lunash: its table, limits, overlapping sessions, and what is stored."""
 
 import concurrent.futures
-import pathlib
 import shlex
 
 import tables
@@ -91,7 +90,7 @@ class ApplianceTest(lab.LabTest):
     def test_no_file_has_a_password_or_a_domain(self):
         self.estate.lab_command("set", "journal", "on")
         self.lunash(f"{LOGIN} par create -pas web-password -dom web-domain -f -par web-name")
-        stored = b"".join(path.read_bytes() for path in pathlib.Path(self.estate.home).rglob("*") if path.is_file())
+        stored = self.estate.stored()
         for text, is_there in (b"web-name", True), (b"so-password", False), (b"web-pass", False), (b"web-dom", False):
             self.assertEqual(text in stored, is_there, text)
 

@@ -23,3 +23,5 @@ foreach name : ['absent_hosts'] + loading
     depends: [openssl_tested, has_java ? jce : []], suite: 'postgres', priority: name == 'four_hosts' ? 10 : 5,
     timeout: 600)
 endforeach
+test('postgres-statements', python, args: files('statements.py'), env: base_env, depends: programs, suite: 'postgres',
+  timeout: 120)

@@ -14,3 +14,6 @@ endif
 test('released', python, args: files('released.py'),
   depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
   env: released_env, suite: 'robust', timeout: 180)
+test('postgres-released', python, args: files('shared.py'),
+  depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
+  env: released_env, suite: 'postgres', timeout: 240, priority: 5)

@@ -49,7 +49,11 @@ class ReleasedEstate(Estate):
             released = json.load(file)
         self.clusters, self.answers = released["clusters"], released["answers"]
         offset = os.path.join(self.dir, "clock")
-        set_clock(offset, released.get("time", THEN) - int(time.time()))
+        seconds = released.get("time", THEN) - int(time.time())
+        set_clock(offset, seconds)
+        # The same time for a program of another user, who cannot read that file.
+        self.clock = {"LD_PRELOAD": clock_of(offset)["LD_PRELOAD"], "FAKETIME": f"{seconds:+d}",
+                      "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         # A JVM spins unless its timers are left alone.
         self.variables = {**clock_of(offset), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
                           "FAKETIME_NO_CACHE": None, "FAKETIME_CACHE_DURATION": "3600", "TZ": "UTC",
@@ -105,18 +109,19 @@ class Archive:
             archive.extractall(cls.stored)
         cls.names = sorted(os.listdir(cls.stored))
 
+    def without_estate(self, name, label):
+        return ReleasedEstate(self.lab, os.path.join(self.stored, name), f"{self.id()}-{label}-{name}")
+
     def of_files(self, name, label="files"):
-        stored = os.path.join(self.stored, name)
-        estate = ReleasedEstate(self.lab, stored, f"{self.id()}-{label}-{name}")
+        estate = self.without_estate(name, label)
         os.makedirs(estate.home, mode=0o700)
         for file in FILES:
-            shutil.copy2(os.path.join(stored, file), estate.home)
+            shutil.copy2(os.path.join(self.stored, name, file), estate.home)
         return estate
 
     def of_snapshot(self, name):
-        stored = os.path.join(self.stored, name)
-        estate = ReleasedEstate(self.lab, stored, f"{self.id()}-snapshot-{name}")
-        estate.lab_command("snapshot", "load", os.path.join(stored, "estate.snapshot"))
+        estate = self.without_estate(name, "snapshot")
+        estate.lab_command("snapshot", "load", os.path.join(self.stored, name, "estate.snapshot"))
         return estate
 
     def compare(self, estate, asked):
@@ -124,6 +129,8 @@ class Archive:
             self.skipTest("the library was not built")
         result = estate.run(asked["program"], *asked["words"], env=asked["env"], stdin=asked.get("stdin", ""))
         text = result.stdout.replace(estate.client + "/", "CLIENT/").replace(estate.dir + "/", "ESTATE/")
+        if estate.schema:
+            text = estate.schema.as_if_local(text)
         self.assertEqual(text, corrected(asked["words"], asked["stdout"]), result.stderr)
         self.assertEqual(result.status, asked["status"], result.stderr)
 

@@ -21,10 +21,11 @@ import uuid
 
 import lab
 from lab import ADMIN, LOGIN_ADMIN, PASSWORD, LabTest
+from sharing import local_only
 
 BREAKER = ""
 FILE = "lab.snapshot"
-OWN = {"estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"}
+OWN = {"estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock", "estate.shared"}
 REPLACED = "was removed or replaced while it was open"
 
 
@@ -62,10 +63,11 @@ class CompareTest(LabTest):
     def test_destroy_removes_an_abandoned_copy(self):
         copy = os.path.join(self.home, f"snapshot-copy-{uuid.uuid4()}")
         shutil.copytree(self.home, copy)
-        self.estate.lab_command("destroy", "--yes")
+        self.estate.destroy()
         self.assertFalse(os.path.exists(copy))
 
 
+@local_only("it loads into a new home, which is local")
 class ClientHostTest(LabTest):
     """A snapshot is loaded in a home of its own, and used there."""
 
@@ -216,7 +218,7 @@ class SnapshotTest(LabTest):
         self.assertEqual(self.names(), {"alice", "bob"})
         with lab.LiveSession(self.estate) as session:
             self.assertEqual(session.ask(LOGIN_ADMIN)["error_code"], 0)
-            self.estate.lab_command("destroy", "--yes")
+            self.estate.destroy()
             out, err = session.watch("user list")
             self.assertIn(REPLACED, out + err)
 
@@ -302,9 +304,11 @@ class SnapshotTest(LabTest):
                     file.write(data)
                 os.chmod(path, 0o600)
 
+    @local_only("it breaks writes to SQLite's files")
     def test_loading_killed(self):
         self.check_load("kill")
 
+    @local_only("it breaks writes to SQLite's files")
     def test_loading_with_a_full_disk(self):
         self.check_load("full")
 
@@ -346,6 +350,7 @@ class SnapshotTest(LabTest):
                               cwd=self.estate.work, preexec_fn=limit, stdin=subprocess.DEVNULL, check=False,
                               capture_output=True, encoding="utf-8", timeout=60, restore_signals=False)
 
+    @local_only("it breaks writes to SQLite's files")
     def test_files_that_may_not_grow(self):
         for words in (["save", "new"], ["save", FILE, "--replace"], ["load", FILE, "--replace"]):
             with self.subTest(words=words):

@@ -2,11 +2,12 @@
 # Runs a runbook of scripts/runbooks as it stands, with the programs of the build on the PATH.
 # usage: published.sh NAME
 set -euo pipefail
+# shellcheck source=tests/lib/programs.sh
+. "$(dirname -- "${BASH_SOURCE[0]}")/../lib/programs.sh"
 
 bin=$(mktemp -d)
 trap 'rm -rf "$bin"' EXIT
-IFS=: read -ra programs <<<"$LOCALHSM_TEST_PROGRAMS"
-cp "${programs[@]}" "$bin"
+install_programs "$bin"
 export PATH="$bin:$PATH" LC_ALL=C.UTF-8
 if [ -n "${LOCALHSM_TEST_ENGINE:-}" ]; then
 	cp "$LOCALHSM_TEST_ENGINE" "$bin/cloudhsm.so"

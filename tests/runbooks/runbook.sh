@@ -3,12 +3,13 @@
 # shellcheck shell=bash
 
 set -euo pipefail
+# shellcheck source=tests/lib/programs.sh
+. "$(dirname -- "${BASH_SOURCE[0]}")/../lib/programs.sh"
 
 lab=$(mktemp -d)
 trap 'rm -rf "$lab"' EXIT
 mkdir "$lab/bin" "$lab/work"
-IFS=: read -ra programs <<<"$LOCALHSM_TEST_PROGRAMS"
-cp "${programs[@]}" "$lab/bin"
+install_programs "$lab/bin"
 export PATH="$lab/bin:$PATH" LOCALHSM_HOME="$lab/home" LC_ALL=C.UTF-8
 unset HOME LOCALHSM_CLIENT LOCALHSM_ADMIN_PASSWORD LOCALHSM_ERROR_DETAIL
 unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN

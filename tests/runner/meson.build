@@ -1,6 +1,9 @@
 # What runs the tests. Meson's --gdb and --wrapper need `--setup unsupervised`.
 
-add_test_setup('supervised', exe_wrapper: [python, '-IS', meson.current_source_dir() / 'supervise.py'], is_default: true)
+supervise = [python, '-IS', meson.current_source_dir() / 'supervise.py']
+add_test_setup('supervised', exe_wrapper: supervise, is_default: true)
+add_test_setup('postgres', timeout_multiplier: 2,
+  exe_wrapper: supervise + [python.full_path(), '-IS', meson.current_source_dir() / '../postgres/over.py', 'test'])
 add_test_setup('unsupervised')
 
 foreach name, script : {'runner': 'runner_test.py', 'undeclared-packages': 'undeclared.py'}

@@ -16,6 +16,7 @@ import sys
 import unittest
 
 import lab
+import sharing
 import transcript
 from transcript import Bindings, Block, Case, divided, is_for_cli, words_of
 
@@ -151,6 +152,8 @@ class TranscriptTest(lab.LabTest):
     def start(self, case):
         if not case.runs_with(lab.openssl_version()):
             self.skipTest(f"it is for an OpenSSL {case.openssl}")
+        if case.local and sharing.DATABASE:
+            self.skipTest(f"not on PostgreSQL: {case.local}")
         estate = self.lab.estate(case.estate)
         return Runner(case, estate, Bindings(known_values(estate)))
 
@@ -163,7 +166,8 @@ class TranscriptTest(lab.LabTest):
         self.fail(f"{what}:\n" + "\n".join(difference))
 
     def compare_block(self, runner, block, result):
-        self.compare(runner.bindings, block.stdout, lines_of(by_label(result.stdout)),
+        stdout = runner.estate.schema.as_if_local(result.stdout) if runner.estate.schema else result.stdout
+        self.compare(runner.bindings, block.stdout, lines_of(by_label(stdout)),
                      f"stdout of {block.command}\n{result.stderr}")
         stderr = [line.rstrip() for line in lines_of(result.stderr)]
         self.compare(runner.bindings, block.stderr, stderr, f"stderr of {block.command}")
@@ -337,8 +341,10 @@ def main(paths):
         return
     for path in find_cases(paths):
         case = Case(path)
-        # Both modes run the same commands: for a sanitizer one of them tells all.
-        modes = case.modes[:1] if "LOCALHSM_TEST_SLOWNESS" in os.environ else case.modes
+        # Both modes run the same commands: for a sanitizer or a database one of them tells nearly all.
+        is_short = "LOCALHSM_TEST_SLOWNESS" in os.environ or (
+            sharing.DATABASE and not os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
+        modes = case.modes[:1] if is_short else case.modes
         for mode in modes:
             # With its folder: cases of the same name would replace each other.
             name = re.sub(r"\W", "_", "/".join(os.path.abspath(path).split("/")[-2:])[:-len(".in")])

@@ -6,7 +6,6 @@ import base64
 import os
 import random
 import signal
-import sqlite3
 import subprocess
 import threading
 import time
@@ -137,11 +136,8 @@ class CrowdTest(AuditLab):
         jobs = [(None, "login", "--username", "alice", "--role", "crypto-user", "--password", GUESS)] * 10
         for _ in range(3):
             self.start_and_kill(jobs, every=2)
-            database = sqlite3.connect(self.estate.database())
-            counts = dict(database.execute(
-                "SELECT hsm_id, failures FROM user JOIN hsm ON hsm.partition = user.partition"
-                " WHERE name = 'alice'").fetchall())
-            database.close()
+            counts = dict(self.estate.sql(
+                'SELECT hsm_id, failures FROM "user" JOIN hsm USING (partition) WHERE name = ?', "alice"))
             for hsm, events in self.events().items():
                 refused = sum(event.user == "alice" and event.response == LOGIN_FAILURE for event in events)
                 # A user who is locked is refused without being counted.

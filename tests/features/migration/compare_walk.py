@@ -5,12 +5,10 @@ works, it ends, what is left has a reason, and no key is lost.
 LOCALHSM_TEST_SEED repeats a walk; LOCALHSM_TEST_STEPS makes it longer.
 """
 
-import contextlib
 import itertools
 import json
 import os
 import random
-import sqlite3
 
 import lab
 from lab import PASSWORD, LabTest
@@ -52,10 +50,8 @@ class Clones:
 
     def keys(self, cluster):
         """Who owns each key, on any HSM."""
-        with contextlib.closing(sqlite3.connect(self.estate.database())) as database:
-            rows = database.execute("SELECT handle, owner FROM key JOIN hsm USING (partition) WHERE cluster_id = ?",
-                                    (cluster,))
-            return {f"0x{handle:016x}": owner for handle, owner in rows}
+        rows = self.estate.sql("SELECT handle, owner FROM key JOIN hsm USING (partition) WHERE cluster_id = ?", cluster)
+        return {f"0x{handle:016x}": owner for handle, owner in rows}
 
     def names(self, cluster):
         users = self.estate.ask("user", "list", "--cluster-id", cluster)["users"]

@@ -352,8 +352,7 @@ class Output(PlanCase):
 
     def test_plan_changes_nothing(self):
         def contents():
-            tables = self.estate.sql("SELECT name FROM sqlite_master WHERE type = 'table'")
-            return {name: self.estate.sql(f"SELECT * FROM {name}") for name, in tables}
+            return {name: self.estate.sql(f'SELECT * FROM "{name}"') for name in self.estate.tables()}
 
         before = contents()
         self.plan(self.estate, "--to", "cluster", "--region", "ap-south-1", "--runbook", "book")

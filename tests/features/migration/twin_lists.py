@@ -3,10 +3,8 @@
 
 One run reads many ways, each as a cluster of its own. Those clusters are clones, which are quick to make."""
 
-import contextlib
 import json
 import re
-import sqlite3
 
 import lab
 import lists
@@ -125,8 +123,7 @@ class Lists(LabTest):
             "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
             "collect-gap": (log(merged(), json.dumps({"collect-gaps": [gap]})), "The list moved"),
         })
-        with contextlib.closing(sqlite3.connect(estate.database())) as database:
-            settings = dict(database.execute("SELECT name, value FROM setting"))
+        settings = dict(estate.sql("SELECT name, value FROM setting"))
         self.assertEqual([settings["twin-gaps:" + id_of(way)] for way in ("pages", "one-user")], ["0", "1"])
 
     def sdk3_session(self, tool, *lines):

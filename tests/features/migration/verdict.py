@@ -443,7 +443,7 @@ class Pages(Rehearsal):
 
     def test_journal_of_an_earlier_release(self):
         self.use("rehearsed")
-        self.estate.sql("DELETE FROM setting WHERE name GLOB 'trace*'")
+        self.estate.sql("DELETE FROM setting WHERE name LIKE 'trace%'")
         self.assertEqual([self.report()[name] for name in ("verdict", "complete")], ["unknown", False])
         self.assertSays("No verdict")
 

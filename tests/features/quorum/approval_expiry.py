@@ -10,6 +10,7 @@ import unittest
 import lab
 import signing
 from clock import clock_of, set_clock
+from sharing import local_only
 from signing import USER_ROLE, Member, SharedLab, approve, members
 
 WRAP = ("key", "wrap", "aes-zero-pad", "--payload-filter", "attr.label=payload", "--wrapping-filter",
@@ -96,6 +97,7 @@ class ClockTest(SharedLab):
         self.assertExpires(admin)
 
     @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "a sanitizer must be loaded first")
+    @local_only("faketime does not move the server's clock")
     def test_the_clock_of_the_machine(self):
         off = self.estate.path("off")
         set_clock(off, 0)

@@ -60,8 +60,7 @@ class GuessingLab(SharedLab):
     def counts(self, name="alice"):
         """What the HSMs have counted, in the order of their ids."""
         return [count for count, in self.estate.sql(
-            "SELECT failures FROM user JOIN hsm ON hsm.partition = user.partition WHERE name = ?"
-            " ORDER BY hsm_id", name)]
+            'SELECT failures FROM "user" JOIN hsm USING (partition) WHERE name = ? ORDER BY hsm_id', name)]
 
     def login(self, password, name="alice", role="crypto-user"):
         return self.estate.cli("login", "--username", name, "--role", role, "--password", password)

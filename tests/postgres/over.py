@@ -1,0 +1,82 @@
+"""Runs tests that were written for local estates over PostgreSQL.
+
+usage: over.py server COMMAND...     runs the command beside a server that its tests have in common
+       over.py test COMMAND...       runs one test with a database of its own; `meson test --setup postgres` does this
+       over.py names BUILD           prints the names of the tests that existing.txt selects
+       over.py left-out BUILD        prints a result as in Meson's testlog.json for each test that cannot run
+"""
+
+import contextlib
+import fnmatch
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "lib"))
+sys.dont_write_bytecode = True
+
+import postgres  # noqa: E402
+
+SERVER = "LOCALHSM_TEST_SERVER"
+SKIPPED = 77
+# No test kills this server. Some start a hundred processes.
+SETTINGS = {"fsync": "off", "full_page_writes": "off", "autovacuum": "off", "max_connections": 300,
+            "shared_buffers": "128MB"}
+
+
+@contextlib.contextmanager
+def server_url():
+    if SERVER in os.environ:
+        yield os.environ[SERVER]
+    else:
+        with postgres.Server(SETTINGS) as server:
+            yield server.url
+
+
+def run_beside_server(*command):
+    with server_url() as url:
+        return subprocess.call(command, env={**os.environ, SERVER: url})
+
+
+def run_test(*command):
+    with server_url() as server:
+        name = f"test_{os.getpid()}"
+        url = server.replace(f"/{postgres.DATABASE}?", f"/{name}?")
+        postgres.psql(server, f"CREATE DATABASE {name}")
+        status = subprocess.call(command, env={**os.environ, "LOCALHSM_TEST_DATABASE": url})
+        estates = postgres.psql(url, r"SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'localhsm\_%'")
+        postgres.psql(server, f"DROP DATABASE {name} WITH (FORCE)")
+    if status != SKIPPED and estates == "0":
+        return "FAILED: the test has put no estate into PostgreSQL"
+    return status
+
+
+def table(build):
+    """(name of a test, first word of its row, reason). A build can lack tests, such as those of Java."""
+    tests = json.loads(pathlib.Path(build, "meson-info", "intro-tests.json").read_text())
+    names = sorted(test["name"] for test in tests)
+    for line in (HERE / "existing.txt").read_text().splitlines():
+        if line and not line.startswith("#"):
+            words, _, reason = line.partition(": ")
+            when, *patterns = words.split()
+            for pattern in patterns:
+                yield from ((name, when, reason) for name in fnmatch.filter(names, pattern))
+
+
+def print_names(build):
+    wanted = {"always", "full"} if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else {"always"}
+    print(*sorted({name for name, when, _ in table(build) if when in wanted}))
+
+
+def print_left_out(build):
+    for name, when, reason in table(build):
+        if when == "never":
+            print(json.dumps({"name": name, "result": "SKIP", "stdout": f"not on PostgreSQL: {reason}"}))
+
+
+if __name__ == "__main__":
+    ACTIONS = {"server": run_beside_server, "test": run_test, "names": print_names, "left-out": print_left_out}
+    sys.exit(ACTIONS[sys.argv[1]](*sys.argv[2:]) if len(sys.argv) > 2 and sys.argv[1] in ACTIONS else __doc__)

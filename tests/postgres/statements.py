@@ -1,0 +1,67 @@
+"""PostgreSQL prepares every SQL statement of the store, also those that no other test reaches.
+
+The statements are the string literals of src/store, except its drivers, as the preprocessor gives them.
+"""
+
+import ast
+import itertools
+import json
+import os
+import re
+import shlex
+import subprocess
+
+import lab
+import postgres
+import sharing
+
+BUILD = os.environ["LOCALHSM_TEST_BUILD"]
+SOURCE = re.compile(r"src/store/(rows/)?[\w-]+\.c$")
+LITERAL = r'"(?:[^"\\\n]|\\.)*"'
+# Literals that follow each other, and then the format of the values, if there is one.
+TEXT = re.compile(rf"""'(?:[^'\\]|\\.)'|((?:{LITERAL}\s*)+)(?:,\s*"([itb]+)")?""")
+STATEMENT = re.compile(r"(SELECT|INSERT|UPDATE|DELETE|WITH) ")
+TYPES = {"i": "bigint", "t": "text", "b": "bytea"}
+
+
+def preprocessed():
+    with open(os.path.join(BUILD, "compile_commands.json"), encoding="utf-8") as file:
+        entries = {entry["file"]: entry for entry in json.load(file) if SOURCE.search(entry["file"])}
+    for path, entry in entries.items():
+        words = shlex.split(entry["command"])
+        options = [word for word in words if word.startswith(("-I", "-iquote", "-D", "-std"))]
+        yield subprocess.check_output(["cc", "-E", "-P", *options, path], cwd=BUILD, encoding="utf-8")
+
+
+def statements():
+    for source in preprocessed():
+        for literals, form in TEXT.findall(source):
+            text = "".join(map(ast.literal_eval, re.findall(LITERAL, literals)))
+            # copy.c makes its statements from the names of the tables.
+            if STATEMENT.match(text) and "%s" not in text:
+                yield text, form
+
+
+def preparation(text, form):
+    numbers = itertools.count(1)
+    text = re.sub(r"\?(\d*)", lambda mark: f"${mark[1] or next(numbers)}", text)
+    types = f"({', '.join(TYPES[letter] for letter in form)})" if form else ""
+    return f"PREPARE statement {types} AS {text}; DEALLOCATE statement;"
+
+
+class StatementsTest(lab.LabTest):
+    def test_each_one_is_prepared(self):
+        found = sorted(set(statements()))
+        self.assertGreater(len(found), 120)
+        with postgres.Server({"fsync": "off"}) as server:
+            schema = sharing.Schema(server.url)
+            schema.share(lab.Estate(self.lab, "empty"))
+            script = [f"SET search_path = localhsm_{schema.name};", r"\set ON_ERROR_STOP 0"]
+            for text, form in found:
+                script += [preparation(text, form)]
+            server.sql("\n".join(script))
+            self.assertEqual(re.findall(r"ERROR: .*\n(?:.*\n)*?.*STATEMENT: .*", server.log()), [])
+
+
+if __name__ == "__main__":
+    lab.main()
