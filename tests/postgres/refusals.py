@@ -15,6 +15,8 @@ from hosts import Application, Endpoint, SharedTest, keys_of, make_key, said, to
 from lab import ALICE, LOGIN_ALICE, LiveSession
 
 IS_ISOLATED = network.isolate()
+# Debian has servers where only the PATH of root leads.
+SERVER_PROGRAMS = "/usr/sbin"
 SECRET = "s3cr3t-of-the-role"
 CONNECT = "Cannot connect to the database .*{}.*Check that the server runs"
 REPLACED = "was removed or replaced while it was open"
@@ -132,7 +134,7 @@ class AddressTest(RefusalTest):
                 file.write(f"[databases]\n{postgres.DATABASE} = host={self.server.dir} user={postgres.USER}\n"
                            f"[pgbouncer]\nunix_socket_dir = {folder}\nlisten_port = 5432\nauth_type = any\n"
                            f"pool_mode = {mode}\n")
-            program = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"
+            program = shutil.which("pgbouncer", path=os.pathsep.join([*os.get_exec_path(), SERVER_PROGRAMS]))
             with subprocess.Popen([*postgres.give_away(folder), program, "--quiet", file.name]) as process:
                 try:
                     postgres.wait_until(lambda: os.path.exists(os.path.join(folder, ".s.PGSQL.5432")), "it listens")
