@@ -7,6 +7,7 @@ import os
 import threading
 
 import lab
+import postgres
 from cutter import NEW_KEY, Cutter, Link, commit_of, statement_with
 from hosts import (DOUBT, LOST, Application, Endpoint, Outcome, SharedTest, Team, keys_of, make_key, outcome_of, said,
                    together)
@@ -94,6 +95,20 @@ class KeyTest(SharedTest):
         self.host.ask(*make_key("key"), as_user=ALICE)
         self.assertTrue(cut.end())
         self.assert_keys("key", *others)
+
+    def test_a_receipt_outlasts_an_upgrade(self):
+        def upgrade_meanwhile(link, request):
+            link.is_muted = True
+            link.forward(request)
+            postgres.wait_until(lambda: keys_of(self.witness), "the key is there")
+            self.server.sql(f"UPDATE {self.team.schema}.head SET version = 9")
+            self.witness.lab_command("upgrade")
+            link.lose_request(request)
+
+        cut = Cut(self.cutter, 0, upgrade_meanwhile, commit_of(NEW_KEY))
+        self.host.ask(*make_key("key"), as_user=ALICE)
+        self.assertTrue(cut.end())
+        self.assert_keys("key")
 
     def test_a_session_forgets_what_it_has_not_committed(self):
         session = self.keep(LiveSession(self.host))

@@ -101,6 +101,9 @@ class RestartTest(SharedTest):
         session.must(LOGIN_ALICE)
         self.assertEqual(session.must("key list")["total_key_count"], 0)
         self.assertIn("User is currently logged in", said(self.host.cli(*DELETE_ALICE, as_user=ADMIN)))
+        self.restart()
+        self.assertIn(LOST, "".join(session.watch(LOGIN_ALICE)))
+        session.must(LOGIN_ALICE)
         session.must("logout")
         for is_up in self.restarts():
             self.assertIn("alice" if is_up else "the database", "".join(session.watch("user list")))

@@ -23,10 +23,11 @@ static void queue_format(struct pg_db *db, const char *format, ...)
 /* head and receipt keep their form in all versions: every version must be able to read them. */
 static void create_tables(struct pg_db *db, int64_t generation)
 {
-	queue_format(db, "CREATE TABLE head (version bigint NOT NULL, generation bigint NOT NULL,"
-			 " commit_mark bigint NOT NULL, data_mark bigint NOT NULL,"
-			 " table_marks bytea NOT NULL, envelope bytea NOT NULL)");
-	queue_format(db, "CREATE TABLE receipt (mark bigint NOT NULL, at timestamptz NOT NULL)");
+	queue_format(db, "CREATE TABLE head (version bigint NOT NULL, generation bigint NOT NULL, "
+			 "commit_mark bigint NOT NULL, data_mark bigint NOT NULL, table_marks "
+			 "bytea NOT NULL, envelope bytea NOT NULL)");
+	queue_format(db,
+	    "CREATE TABLE IF NOT EXISTS receipt (mark bigint NOT NULL, at timestamptz NOT NULL)");
 	pg_queue(
 	    db, QUERY("INSERT INTO head VALUES (?, ?, 0, 0, '', ?)", 3, INTEGER(SCHEMA_VERSION),
 		    INTEGER(generation), BLOB(db->envelope.data, db->envelope.len)));
@@ -53,13 +54,16 @@ static void lock_tables(struct pg_db *db, bool with_readers)
 		queue_format(db, "LOCK TABLE head");
 }
 
-/* The schema stays, with the rights that were granted on it. */
+/*
+ * The schema stays, with the rights that were granted on it. Receipts stay as long as the estate:
+ * a host may be about to look for one.
+ */
 static void drop_tables(struct pg_db *db)
 {
 	lock_tables(db, true);
-	queue_format(db,
-	    "DO $$ BEGIN EXECUTE (SELECT 'DROP TABLE ' || string_agg(quote_ident(tablename), ', ')"
-	    " FROM pg_tables WHERE schemaname = current_schema()); END $$");
+	queue_format(db, "DO $$ BEGIN EXECUTE (SELECT 'DROP TABLE ' || "
+			 "string_agg(quote_ident(tablename), ', ') FROM pg_tables WHERE schemaname "
+			 "= current_schema() AND tablename <> 'receipt'); END $$");
 }
 
 /* The schema may have been made for a role that cannot make one. */
@@ -173,10 +177,11 @@ int db_server_drop(struct db *handle, struct error *err)
 
 	db->is_dropping = true;
 	drop_tables(db);
+	queue_format(db, "DROP TABLE IF EXISTS receipt");
 	/* It stays if it is another role's, or holds something else. */
 	queue_format(db,
-	    "DO $$ BEGIN DROP SCHEMA %s; EXCEPTION WHEN insufficient_privilege"
-	    " OR dependent_objects_still_exist THEN NULL; END $$",
+	    "DO $$ BEGIN DROP SCHEMA %s; EXCEPTION WHEN insufficient_privilege OR "
+	    "dependent_objects_still_exist THEN NULL; END $$",
 	    db->schema);
 	return finish(db, err);
 }
