@@ -244,7 +244,7 @@ class KeyStoreTest(DeclaredCase):
         self.estate.lab_command("snapshot", "save", snapshot)
         self.stop()
         type(self).estate = Estate(self.lab, "elsewhere")
-        self.estate.lab_command("snapshot", "load", snapshot)
+        self.estate.lab_command("snapshot", "load", snapshot, "--replace")
         self.start(self.port)
         store, = self.kms.describe_custom_key_stores()["CustomKeyStores"]
         self.assertEqual(store["ConnectionState"], "CONNECTED")

@@ -179,7 +179,10 @@ class Forms(LabTest):
         self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("There is no password for"))
         os.remove(self.estate.path("lists", "clusters.json"))
         self.assertRefused(self.twin(), re.compile("lists has no list of clusters"))
-        self.assertFalse(os.path.exists(self.estate.home))
+        if self.estate.schema:
+            self.assertEqual(self.estate.lab_command("status").data["clusters"], [])
+        else:
+            self.assertFalse(os.path.exists(self.estate.home))
 
 
 if __name__ == "__main__":
