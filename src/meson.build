@@ -17,6 +17,7 @@ foreach name : [
   'api',
   'lab',
   'compare',
+  'overview',
   'twin',
   'migration',
   'report',

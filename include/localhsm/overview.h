@@ -38,7 +38,7 @@ enum overview_health {
 	HEALTH_NO_HSM,      /* it has no ACTIVE HSM */
 	HEALTH_UNREACHABLE, /* none of its HSMs answers */
 	HEALTH_IMPAIRED,    /* some HSM has a fault */
-	HEALTH_INCONSISTENT /* its HSMs disagree on users or keys */
+	HEALTH_INCONSISTENT /* its HSMs disagree on users, keys or policies */
 };
 const char *overview_health_name(enum overview_health health); /* "ok", "no-hsm" */
 /* What that means for clients, as a sentence without a full stop. "" for HEALTH_OK. */
@@ -58,6 +58,7 @@ struct overview_cluster {
 	size_t n_hsms;
 	uint64_t users, keys; /* that its ACTIVE HSMs hold together */
 	uint64_t inconsistent_users, inconsistent_keys, locked_users;
+	bool policies_differ; /* its HSMs disagree on quorum values, or on enforcing mutual TLS */
 	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs; QUORUM_OFF without one */
 };
 
@@ -111,11 +112,11 @@ struct overview_token {
 	unsigned approvals; /* Client SDK 3 only: other tokens collect theirs in a file */
 };
 
-/* A line of an HSM's audit log, or a call that changed the control plane. */
+/* A change or a refusal in an HSM's audit log, or an API call that is not read-only. */
 struct overview_event {
 	int64_t at;
 	char source[RESOURCE_ID_MAX + 1]; /* the HSM's id, or the region of a call */
-	char what[64];                    /* "CN_CREATE_USER", "CreateHsm" */
+	char what[64];                    /* "user created", "CreateHsm" */
 	char subject[64];                 /* a username, a key's reference, a resource's id */
 	char failure[96];                 /* "" if it succeeded */
 };
@@ -132,6 +133,8 @@ struct overview_key_store {
 	const char *state; /* "CONNECTED" */
 	char error[48];    /* "INVALID_CREDENTIALS" */
 };
+
+const char *overview_appliance_state(const struct luna_appliance *appliance);
 
 struct overview_appliance {
 	struct luna_appliance luna;
@@ -183,7 +186,8 @@ struct overview_query {
 	 */
 	const char *search;
 	struct overview_range inconsistent, keys;
-	size_t events; /* how many at most */
+	size_t events;      /* how many at most */
+	const char *region; /* both pages have only items of this region; NULL: of all */
 };
 
 /*

@@ -1,7 +1,7 @@
 /* A key as the whole cluster has it: which HSMs hold it, and what they disagree on. */
 #include "client/private.h"
 
-#include <string.h>
+#include "localhsm/key-difference.h"
 
 void set_coverage(struct key_view *view, bool is_everywhere)
 {
@@ -12,16 +12,6 @@ void set_coverage(struct key_view *view, bool is_everywhere)
 	view->owner_coverage = users;
 	for (size_t i = 0; i < view->n_sharees; i++)
 		view->sharees[i].coverage = users;
-}
-
-/* Only the flags, the label and the id can change after a key was made. */
-static void merge_attributes(struct key_view *view, const struct key_view *other)
-{
-	view->inconsistent |= view->flags ^ other->flags;
-	if (strcmp(view->label, other->label) != 0)
-		view->inconsistent |= UINT64_C(1) << ATTR_LABEL;
-	if (view->id_len != other->id_len || memcmp(view->id, other->id, view->id_len) != 0)
-		view->inconsistent |= UINT64_C(1) << ATTR_ID;
 }
 
 static int merge_sharees(struct key_object *key, const struct key_object *other, struct error *err)
@@ -54,7 +44,7 @@ static int merge_holder(struct key_object *key, const struct hsm_link *link, str
 
 	if (rc != 0)
 		return rc;
-	merge_attributes(&key->view, &other.view);
+	key->view.inconsistent |= key_view_differences(&key->view, &other.view);
 	rc = merge_sharees(key, &other, err);
 	key_object_done(&other);
 	return rc;

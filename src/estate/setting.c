@@ -1,9 +1,13 @@
 /* The lab's settings: what they are called, and what they may be set to. */
-#include "estate/private.h"
+#include "estate/setting.h"
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "estate/private.h"
 #include "localhsm/estate-sdk3.h"
+#include "localhsm/overview.h"
+#include "localhsm/resource.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -138,4 +142,62 @@ int estate_setting_number(
 		*value = text ? number_of(text) : setting->otherwise;
 	free(text);
 	return rc;
+}
+
+struct setting_list {
+	struct overview_setting **items;
+	size_t *count;
+};
+
+static int add_if_changed(const struct setting_list *list, const char *name, const char *value,
+    const char *otherwise, struct error *err)
+{
+	struct overview_setting *added;
+
+	if (!value || strcmp(value, otherwise) == 0)
+		return 0;
+	added = array_add(*list->items, list->count, sizeof(*added));
+	if (!added)
+		return error_raise(err, ERR_MEMORY);
+	*list->items = added;
+	added += *list->count - 1;
+	added->name = name;
+	(void)snprintf(added->value, sizeof(added->value), "%s", value);
+	(void)snprintf(added->default_value, sizeof(added->default_value), "%s", otherwise);
+	return 0;
+}
+
+static int add_setting(struct estate *estate, const struct setting_list *list,
+    const struct setting *setting, struct error *err)
+{
+	char number[24], *text = NULL;
+	int rc = store_setting_get(estate->store, setting->name, &text, err);
+
+	(void)snprintf(number, sizeof(number), "%" PRIu64, setting->otherwise);
+	if (rc == 0)
+		rc = add_if_changed(
+		    list, setting->name, text, setting->words[0] ? setting->words[0] : number, err);
+	free(text);
+	return rc;
+}
+
+int estate_changed_settings(
+    struct estate *estate, struct overview_setting **list, size_t *count, struct error *err)
+{
+	const struct setting_list changed = {list, count};
+	char account[ACCOUNT_SIZE];
+	bool has_journal = false;
+	int rc = 0;
+
+	*list = NULL;
+	*count = 0;
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(settings); i++)
+		rc = add_setting(estate, &changed, &settings[i], err);
+	if (rc == 0)
+		rc = estate_setting_flag(estate, journal_setting, false, &has_journal, err);
+	if (rc == 0)
+		rc = add_if_changed(&changed, "journal", has_journal ? "on" : "off", "off", err);
+	if (rc == 0)
+		rc = estate_account(estate, account, err);
+	return rc == 0 ? add_if_changed(&changed, "account-id", account, ESTATE_ACCOUNT, err) : rc;
 }

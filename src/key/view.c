@@ -1,5 +1,6 @@
 /* Life cycle of what callers are handed of keys. */
 #include "base/error.h"
+#include "localhsm/key-difference.h"
 #include "localhsm/key.h"
 
 #include <stdlib.h>
@@ -78,4 +79,15 @@ struct key_spec key_view_spec(const struct key_view *key)
 	    .curve = key->curve,
 	    .mldsa_algorithm = key->mldsa_algorithm,
 	};
+}
+
+uint64_t key_view_differences(const struct key_view *a, const struct key_view *b)
+{
+	uint64_t differences = a->flags ^ b->flags;
+
+	if (strcmp(a->label, b->label) != 0)
+		differences |= UINT64_C(1) << ATTR_LABEL;
+	if (a->id_len != b->id_len || memcmp(a->id, b->id, a->id_len) != 0)
+		differences |= UINT64_C(1) << ATTR_ID;
+	return differences;
 }

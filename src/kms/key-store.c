@@ -149,3 +149,10 @@ int key_store_unseal(
 	purpose_of(row, purpose);
 	return store_unseal(store, purpose, row->password.data, row->password.len, password, err);
 }
+
+const char *key_store_state_name(enum key_store_state state)
+{
+	static const char *const names[KEY_STORE_STATES] = {"DISCONNECTED", "CONNECTED", "FAILED"};
+
+	return names[state];
+}

@@ -370,6 +370,7 @@ enum key_store_state {
 	KEY_STORE_FAILED,
 	KEY_STORE_STATES
 };
+const char *key_store_state_name(enum key_store_state state); /* "CONNECTED" */
 
 struct key_store {
 	int64_t number; /* of its row; 0: it is not stored yet */

@@ -41,6 +41,7 @@ sources = files(
   'rows/policy.c',
   'rows/quorum.c',
   'rows/rows.c',
+  'rows/summary.c',
   'rows/task.c',
   'rows/trace.c',
   'rows/user.c',

@@ -33,6 +33,7 @@ LAYERS = {
     "src/api/kms": ["src/crypto", "src/kms"],
     "src/lab": WITH_JSON,
     "src/compare": WITH_JSON + ["src/store", "src/partition", "src/topology"],
+    "src/overview": WITH_JSON + STORAGE + ["src/partition", "src/topology", "src/kms", "src/estate"],
     "src/twin": WITH_JSON,
     "src/twin/write": STORAGE + ["src/partition", "src/estate"],
     "src/migration": WITH_JSON + STORAGE + ["src/partition", "src/topology", "src/compare"],

@@ -216,12 +216,10 @@ static int write_store(struct estate *estate, struct key_store *row, struct erro
 	return kms_end(estate, key_store_put(estate_store(estate), row, err), NULL, err);
 }
 
-static const char *const states[] = {"DISCONNECTED", "CONNECTED", "FAILED"};
-
 static int refuse_state(const struct key_store *row, struct error *err)
 {
 	return error_raisef(err, ERR_KMS_STORE_STATE, "The custom key store %s is %s.", row->id,
-	    states[row->state]);
+	    key_store_state_name(row->state));
 }
 
 /* context: a bool, which is set if a login is tried. */
@@ -403,7 +401,7 @@ static int put_store(struct estate *estate, const struct key_store *row, struct 
 	json_write_text(answer, "CloudHsmClusterId", row->cluster_id);
 	if (found && cluster.trust_anchor)
 		json_write_text(answer, "TrustAnchorCertificate", cluster.trust_anchor);
-	json_write_text(answer, "ConnectionState", states[row->state]);
+	json_write_text(answer, "ConnectionState", key_store_state_name(row->state));
 	if (row->state == KEY_STORE_FAILED)
 		json_write_text(answer, "ConnectionErrorCode", row->error);
 	kms_put_time(answer, "CreationDate", estate_store(estate), row->created);

@@ -2,6 +2,7 @@
 #include "base/bytes.h"
 #include "store/private.h"
 #include "store/rows/estate.h"
+#include "store/rows/summary.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,19 @@ int store_api_call_list(struct store *store, int64_t behind, size_t most,
 	    "SELECT number, at, region, record, mac FROM api_call WHERE number > ?"
 	    " ORDER BY number LIMIT ?",
 	    "ii", behind, (int64_t)most);
+
+	return rc ? rc : sql_list(store, s, &call_reader, NULL, rows, count, err);
+}
+
+int store_api_call_latest(struct store *store, size_t most, struct api_call_row **rows,
+    size_t *count, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT number, at, region, record, mac FROM api_call"
+	    " WHERE number > (SELECT max(number) FROM api_call) - 10000 AND instr(record, ?) > 0"
+	    " ORDER BY number DESC LIMIT ?",
+	    "ti", "\"readOnly\":false", (int64_t)most);
 
 	return rc ? rc : sql_list(store, s, &call_reader, NULL, rows, count, err);
 }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "store/private.h"
 #include "store/rows/estate.h"
+#include "store/rows/summary.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -268,7 +269,8 @@ static struct stream *stream_of(const struct sql_items *streams, int64_t partiti
 
 /* Listing */
 
-static int read_audit(
+/* Reads a row, without a look at its place in its log. */
+static int read_row(
     struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
 {
 	struct audit_row *row = item;
@@ -297,12 +299,44 @@ static int read_audit(
 	audit_fields(&data, row);
 	rc = row_mac_check(store, "audit", &data, s, 10, err);
 	stream = stream_of(context, row->partition);
+	if (!rc && stream) {
+		memcpy(row->hsm_id, stream->hsm_id, sizeof(row->hsm_id));
+		memcpy(row->cluster_id, stream->cluster_id, sizeof(row->cluster_id));
+	}
+	return rc;
+}
+
+static int read_audit(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	const struct audit_row *row = item;
+	int rc = read_row(store, s, context, item, err);
+	struct stream *stream = stream_of(context, row->partition);
+
 	if (!rc && (!stream || row->sequence != stream->next++))
 		rc = error_raise(err, ERR_ESTATE_ALTERED, "the audit log of an HSM has a gap");
+	return rc;
+}
+
+int store_audit_latest(struct store *store, uint64_t opcodes, size_t most, struct audit_row **rows,
+    size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
+	struct sql_items streams = {NULL, 0};
+	struct db_rows *s = NULL;
+	int rc = list_streams(store, NULL, NULL, &streams, err);
+
+	/* The addition keeps the database from the index of partitions, and from sorting. */
 	if (!rc)
-		memcpy(row->hsm_id, stream->hsm_id, sizeof(row->hsm_id));
+		rc = db_query(store->db, err, &s,
+		    "SELECT " COLUMNS " FROM audit"
+		    " WHERE ((?1 >> CAST(opcode AS INTEGER)) & 1 = 1 OR response != 0)"
+		    " AND partition + 0 IN (SELECT partition FROM audit_stream)"
+		    " ORDER BY number DESC LIMIT ?2",
+		    "ii", (int64_t)opcodes, (int64_t)most);
 	if (!rc)
-		memcpy(row->cluster_id, stream->cluster_id, sizeof(row->cluster_id));
+		rc = sql_list(store, s, &reader, &streams, rows, count, err);
+	free(streams.items);
 	return rc;
 }
 

@@ -1,6 +1,7 @@
 /* Rows of tasks: what falls due when, by the estate's clock. */
 #include "store/private.h"
 #include "store/rows/estate.h"
+#include "store/rows/summary.h"
 
 #define TASK_COLUMNS "id, due, kind, resource_id"
 
@@ -13,22 +14,39 @@ int store_task_put(struct store *store, enum task_kind kind, const char *resourc
 	    "iit", due, (int64_t)kind, resource_id);
 }
 
+static int read_row(
+    struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
+{
+	struct task_row *task = item;
+	int64_t kind = db_int64(s, 2);
+
+	(void)store;
+	(void)context;
+	task->id = db_int64(s, 0);
+	task->due = db_int64(s, 1);
+	/* TASK_KINDS: one that nobody here has put. */
+	task->kind = kind > 0 && kind < TASK_KINDS ? (enum task_kind)kind : TASK_KINDS;
+	return sql_text(s, 3, task->resource_id, sizeof(task->resource_id), err);
+}
+
 static int read_task(struct db_rows *s, struct task_row *task, bool *found, struct error *err)
 {
-	int64_t kind = 0;
 	int rc = db_next(s, found, err);
 
-	if (!rc && *found) {
-		task->id = db_int64(s, 0);
-		task->due = db_int64(s, 1);
-		/* TASK_KINDS: one that nobody here has put. */
-		kind = db_int64(s, 2);
-		task->kind = kind > 0 && kind < TASK_KINDS ? (enum task_kind)kind : TASK_KINDS;
-	}
 	if (!rc && *found)
-		rc = sql_text(s, 3, task->resource_id, sizeof(task->resource_id), err);
+		rc = read_row(NULL, s, NULL, task, err);
 	db_done(s);
 	return rc;
+}
+
+int store_task_list(struct store *store, struct task_row **rows, size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct task_row), read_row, NULL};
+	struct db_rows *s = NULL;
+	int rc =
+	    db_query(store->db, err, &s, "SELECT " TASK_COLUMNS " FROM task ORDER BY due, id", "");
+
+	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }
 
 int store_task_next(

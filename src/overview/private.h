@@ -1,0 +1,79 @@
+/* What the files that collect an overview share. All of them run in its transaction. */
+#ifndef LOCALHSM_OVERVIEW_PRIVATE_H
+#define LOCALHSM_OVERVIEW_PRIVATE_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "localhsm/overview.h"
+#include "partition/merged/merged.h"
+#include "store/rows/audit.h"
+
+#include <stdio.h>
+
+/* Copies text into an array of char, and cuts what does not fit. */
+#define SET_TEXT(array, text)                                                                      \
+	((void)snprintf((array), sizeof(array), "%.*s", (int)sizeof(array) - 1, (text)))
+
+struct collector {
+	struct store *store;
+	const struct overview_query *query;
+	struct overview *overview;
+};
+
+/* Events of a cluster's audit logs, which are read when they are first needed. */
+struct history {
+	struct audit_words words;
+	bool is_read;
+};
+
+/* What the ACTIVE HSMs of one cluster hold. */
+struct contents {
+	struct store *store;
+	struct overview_cluster *cluster;
+	struct partition *hsms;
+	size_t *places; /* of each of them in cluster->hsms */
+	size_t n_hsms;
+	struct merged_users users;
+	struct merged_keys keys;
+	struct history user_lives, key_lives, key_changes;
+};
+
+/* Each of these fills in its part of the overview. */
+MUST_CHECK int overview_add_clusters(struct collector *collector, struct error *err);
+MUST_CHECK int overview_add_backups(struct collector *collector, struct error *err);
+MUST_CHECK int overview_add_tasks(struct collector *collector, struct error *err);
+MUST_CHECK int overview_add_events(struct collector *collector, struct error *err);
+MUST_CHECK int overview_add_kms(struct collector *collector, struct error *err);
+MUST_CHECK int overview_add_appliances(struct collector *collector, struct error *err);
+/* These add those of one cluster. */
+MUST_CHECK int overview_add_items(
+    struct collector *collector, struct contents *contents, struct error *err);
+MUST_CHECK int overview_add_tokens(
+    struct collector *collector, const struct contents *contents, struct error *err);
+
+/* repair.c, repair-key.c: these set the command and the advice of an inconsistent item. */
+
+MUST_CHECK int overview_repair_user(struct contents *contents, const struct merged_user *user,
+    struct overview_item *item, struct error *err);
+/* key is as the first HSM that has it holds it. */
+MUST_CHECK int overview_repair_key(struct contents *contents, const struct key_object *key,
+    struct overview_item *item, struct error *err);
+
+struct difference;
+struct repair {
+	const struct overview_cluster *cluster;
+	struct bytes command, advice;
+	bool has_fix;
+};
+/* Begins the next command of the line. */
+struct bytes *repair_next(struct repair *repair);
+/* Adds a command of cloudhsm-cli. Before the first one, it clears faults that would defeat it. */
+void repair_add_fix(struct repair *repair, const struct difference *fix);
+/* Moves the texts to the item if rc is 0, and frees them otherwise. Returns rc, or ERR_MEMORY. */
+MUST_CHECK int repair_finish(
+    struct repair *repair, int rc, struct overview_item *item, struct error *err);
+/* The latest event about a user, or with username "" about a key. NULL if there is none. */
+const struct audit_word *history_last(
+    const struct history *history, const char *username, uint64_t handle);
+
+#endif
