@@ -1,4 +1,4 @@
-/* Declares clusters and Luna appliances for the answers of up and status. */
+/* Declares clusters for the answer of up, and Luna appliances for that of status, too. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
 #define LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_REPLY_H
 

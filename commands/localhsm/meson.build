@@ -27,6 +27,7 @@ sources = files(
   'sharing.c',
   'snapshot.c',
   'status.c',
+  'status-screen.c',
   'table.c',
   'twin.c',
   'up.c',

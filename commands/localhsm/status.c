@@ -1,9 +1,11 @@
 /* status: what there is in the estate, at a glance. */
 #include "commands/localhsm/commands.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "cli/rows.h"
 #include "commands/common/aws-settings.h"
 #include "commands/common/complete-place.h"
 #include "commands/common/reply-nodes.h"
@@ -12,12 +14,16 @@
 #include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
 #include "commands/localhsm/sharing.h"
+#include "commands/localhsm/status-screen.h"
 #include "localhsm/estate.h"
-#include "localhsm/report.h"
+#include "localhsm/status.h"
 
 #include <stdlib.h>
 
-enum option { OPT_REGION };
+/* How many inconsistent users and keys the JSON lists without --all. Each key has to be opened. */
+#define JSON_ITEMS_MAX 100
+
+enum option { OPT_REGION, OPT_ALL };
 
 static const struct option_spec options[] = {
     [OPT_REGION] = {.name = "region",
@@ -26,74 +32,211 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "as in AWS CLI",
 	.help = "Region whose clusters and subnets are shown"},
+    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Do not cut long lists"},
 };
 
 static const struct example examples[] = {
     {"Show the clusters of the estate", "status"},
     {"Show the subnets of another region", "status --region eu-west-1"},
+    {"List every backup, and every inconsistent user and key", "status --all"},
     {"Print the same for a script", "status --output json"},
 };
 
-static const struct reply_node address[] = {{.name = "", .type = REPLY_STRING}};
+static const struct reply_node word[] = {{.name = "", .type = REPLY_STRING}};
+
+static const struct reply_node hsm_fields[] = {
+    {.name = "hsm-id", .type = REPLY_STRING},
+    {.name = "eni-ip", .type = REPLY_STRING},
+    {.name = "availability-zone", .type = REPLY_STRING},
+    {.name = "state", .type = REPLY_STRING},
+    LIST_NODE("faults", word),
+    {.name = "users", .type = REPLY_NUMBER},
+    {.name = "keys", .type = REPLY_NUMBER},
+    {.name = "missing-users", .type = REPLY_NUMBER},
+    {.name = "missing-keys", .type = REPLY_NUMBER},
+};
+static const struct reply_node hsm[] = {OBJECT_NODE("", hsm_fields)};
 
 static const struct reply_node cluster_fields[] = {
-    CLUSTER_REPLY_FIELDS,
-    LIST_NODE("addresses", address),
-    /* Last, for a name may have blanks, and a script may count the columns before. */
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "hsm-type", .type = REPLY_STRING},
+    {.name = "mode", .type = REPLY_STRING},
+    {.name = "state", .type = REPLY_STRING},
+    LIST_NODE("hsms", hsm),
+    LIST_NODE("addresses", word),
     {.name = "name", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "health", .type = REPLY_STRING},
+    {.name = "source-cluster-id", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "source-backup-id", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "users", .type = REPLY_NUMBER},
+    {.name = "keys", .type = REPLY_NUMBER},
+    {.name = "locked-users", .type = REPLY_NUMBER},
+    {.name = "inconsistent-users", .type = REPLY_NUMBER},
+    {.name = "inconsistent-keys", .type = REPLY_NUMBER},
+    {.name = "inconsistent-policies", .type = REPLY_BOOL},
 };
-
-static const struct reply_node cluster[] = {
-    OBJECT_NODE("", cluster_fields),
-};
+static const struct reply_node cluster[] = {OBJECT_NODE("", cluster_fields)};
 
 static const struct reply_node subnet_fields[] = {
     {.name = "subnet-id", .type = REPLY_STRING},
     {.name = "availability-zone", .type = REPLY_STRING},
 };
+static const struct reply_node subnet[] = {OBJECT_NODE("", subnet_fields)};
 
-static const struct reply_node subnet[] = {
-    OBJECT_NODE("", subnet_fields),
+static const struct reply_node item_fields[] = {
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "username", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "key-reference", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "label", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "owner", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    LIST_NODE("missing-on", word),
+    {.name = "differs", .type = REPLY_BOOL},
+    {.name = "command", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "advice", .type = REPLY_STRING},
+};
+static const struct reply_node item[] = {OBJECT_NODE("", item_fields)};
+
+static const struct reply_node backup_fields[] = {
+    {.name = "backup-id", .type = REPLY_STRING},
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "state", .type = REPLY_STRING},
+    {.name = "created", .type = REPLY_STRING},
+};
+static const struct reply_node backup[] = {OBJECT_NODE("", backup_fields)};
+
+static const struct reply_node task_fields[] = {
+    {.name = "due", .type = REPLY_STRING},
+    {.name = "resource-id", .type = REPLY_STRING},
+    {.name = "work", .type = REPLY_STRING},
+};
+static const struct reply_node task[] = {OBJECT_NODE("", task_fields)};
+
+static const struct reply_node token_fields[] = {
+    {.name = "username", .type = REPLY_STRING},
+    {.name = "service", .type = REPLY_STRING},
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "key-reference", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "expires", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+};
+static const struct reply_node token[] = {OBJECT_NODE("", token_fields)};
+
+static const struct reply_node key_store_fields[] = {
+    {.name = "key-store-id", .type = REPLY_STRING},
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "state", .type = REPLY_STRING},
+    {.name = "error", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "name", .type = REPLY_STRING},
+};
+static const struct reply_node key_store[] = {OBJECT_NODE("", key_store_fields)};
+
+static const struct reply_node other_region_fields[] = {
+    {.name = "region", .type = REPLY_STRING},
+    {.name = "clusters", .type = REPLY_NUMBER},
+    {.name = "clusters-not-ok", .type = REPLY_NUMBER},
+    {.name = "backups", .type = REPLY_NUMBER},
+    {.name = "kms-keys", .type = REPLY_NUMBER},
+};
+static const struct reply_node other_region[] = {OBJECT_NODE("", other_region_fields)};
+
+static const struct reply_node inconsistent_fields[] = {
+    {.name = "total", .type = REPLY_NUMBER},
+    LIST_NODE("items", item),
 };
 
-static const struct reply_node members[] = {
+static const struct reply_node kms_fields[] = {
+    {.name = "keys", .type = REPLY_NUMBER},
+    {.name = "enabled-keys", .type = REPLY_NUMBER},
+    {.name = "aliases", .type = REPLY_NUMBER},
+    LIST_NODE("key-stores", key_store),
+};
+
+static const struct reply_node clock_fields[] = {
+    {.name = "time", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {.name = "seconds-ahead", .type = REPLY_NUMBER},
+};
+
+static const struct reply_node answer_fields[] = {
     {.name = "estate", .type = REPLY_STRING},
     {.name = "strict", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
     LIST_NODE("clusters", cluster),
     LUNA_REPLY_FIELD,
     LIST_NODE("subnets", subnet),
+    {.name = "region", .type = REPLY_STRING},
+    OBJECT_NODE("inconsistent", inconsistent_fields),
+    LIST_NODE("backups", backup),
+    LIST_NODE("in-progress", task),
+    LIST_NODE("quorum-tokens", token),
+    OBJECT_NODE("kms", kms_fields),
+    LIST_NODE("other-regions", other_region),
+    OBJECT_NODE("clock", clock_fields),
+    {.name = "settings", .type = REPLY_MAP, .children = word, .n_children = 1},
     SHARING_REPLY_FIELDS,
 };
 
-static const struct reply_node answer = OBJECT_NODE("", members);
+static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+
+static int read_status(
+    struct estate *estate, const struct args *args, struct status *status, struct error *err)
+{
+	struct overview_query query = {.region = status->region};
+	int rc = estate_subnets(estate, &status->subnets, &status->n_subnets, err);
+
+	query.inconsistent.limit = rows_are_wanted(args) ? SCREEN_LIST_MAX : JSON_ITEMS_MAX;
+	if (args_has(args, OPT_ALL))
+		query.inconsistent.limit = UINT64_MAX;
+	return rc == 0 ? overview_read(estate, &query, &status->overview, err) : rc;
+}
+
+static int show(
+    const struct status *status, const struct args *args, struct reply *reply, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	struct share_view share;
+	int rc = share_describe(status->location, &share, err);
+
+	if (rc != 0)
+		return rc;
+	if (!rows_are_wanted(args)) {
+		reply_object(reply, NULL);
+		report_status(reply_members(reply), status);
+		sharing_reply_fill(reply, &share);
+		reply_end(reply);
+		return 0;
+	}
+	status_screen(&text, status, &share, args_has(args, OPT_ALL));
+	if (bytes_failed(&text))
+		rc = error_raise(err, ERR_MEMORY);
+	else
+		reply_document(reply, bytes_text(&text));
+	bytes_done(&text);
+	return rc;
+}
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
+	struct status status = {.location = app->host.home.estate};
 	struct estate *estate = NULL;
-	struct share_view view;
-	size_t n_clusters = 0;
 	char *region;
 	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
 
 	if (rc == 0)
 		rc = estate_in_region(app->host.estate, region, &estate, err);
 	free(region);
-	if (rc == 0)
-		rc = share_describe(app->host.home.estate, &view, err);
 	if (rc != 0)
 		return rc;
-	reply_object(reply, NULL);
-	rc = report_status(reply_members(reply), estate, app->host.home.estate, &n_clusters, err);
+	status.region = estate_chosen_region(estate);
+	rc = read_status(estate, args, &status, err);
 	if (rc == 0)
-		sharing_reply_fill(reply, &view);
-	reply_end(reply);
-	if (rc == 0 && n_clusters == 0)
+		rc = show(&status, args, reply, err);
+	if (rc == 0 && status_sum_up(&status.overview, status.region).clusters == 0)
 		context_hint_after(context,
 		    "'localhsm up' makes a cluster, and --region shows those of another region");
 	if (rc == 0)
 		leftover_report(context, app, estate);
+	overview_done(&status.overview);
+	free(status.subnets);
 	return rc;
 }
 
@@ -101,11 +244,17 @@ const struct command command_status = {
     .path = "status",
     .summary = "Show the clusters and HSMs of the estate",
     .description =
-	"Shows the clusters of one region with their HSMs, and the subnets in which clusters "
-	"can be created: as a table on a terminal, otherwise as JSON. A cluster has a name if "
-	"it has the tag Name, which apply sets. cloudhsmv2 describe-clusters shows more about "
-	"a cluster. The Luna appliances of all regions are also listed, and strict if it is on. A "
-	"shared estate has its name and its database, without the password.",
+	"Shows one region: as one screen on a terminal, otherwise as JSON. It has the clusters and "
+	"their lineage, each HSM with its faults and its numbers of users and keys, the backups, "
+	"work in progress, quorum tokens, KMS and the subnets. Other regions are summed up. It "
+	"also has the Luna appliances, the clock, and the settings that you have changed. A shared "
+	"estate has its name and its database, without the password.\n\n"
+	"The state of a cluster is what AWS would report. Its health says whether clients can use "
+	"it: ok, inconsistent, impaired, unreachable, no-hsm or not-ready. A cluster has a name if "
+	"it has the tag Name, which apply sets.\n\n"
+	"Each user or key on which the HSMs of a cluster disagree comes with advice, and with a "
+	"command if one repairs it. Without --all, the screen shows 3 entries of a list, and the "
+	"JSON has 100 inconsistent users and keys and their total.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

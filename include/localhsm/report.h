@@ -26,9 +26,6 @@ struct json_writer;
 struct plan;
 struct store;
 
-/* The clusters and subnets of the estate's region, and all Luna appliances. */
-MUST_CHECK int report_status(struct json_writer *out, struct estate *estate, const char *location,
-    size_t *n_clusters, struct error *err);
 void report_cluster(struct json_writer *out, const struct cluster_view *cluster);
 /* Writes a whole object, into an open array. */
 MUST_CHECK int report_appliance(

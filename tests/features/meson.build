@@ -9,6 +9,7 @@ feature_tests = {
   'cluster/missed_changes': [],
   'cluster/mutual_tls': ['long'],
   'cluster/repairs': [],
+  'cluster/status': [],
   'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
   'config/join': [],

@@ -243,6 +243,7 @@ class Namer:
         ("seconds", r'(?<="value": )(?:600|5[0-9]{2})\b'),
         ("utc", r'(?<="time": ")[0-9-]{10}T[0-9:]{8}Z'),
         ("utc", r'(?<="eventTime": ")[0-9-]{10}T[0-9:]{8}Z'),
+        ("utc", r'(?:(?<="created": ")|(?<=READY  )|(?<=^clock: ))[0-9-]{10}T[0-9:]{8}Z'),
         ("utc", r'(?:(?<=Date": ")|(?<=Updated": "))[0-9-]{10}T[0-9:]{8}Z'),
         ("epoch", r'(?<="LastModifiedTimestamp": ")[0-9]{10}'),
         ("md5", transcript.KINDS["md5"]),

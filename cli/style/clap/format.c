@@ -4,7 +4,7 @@
 #include "base/visible.h"
 #include "cli/answer.h"
 #include "cli/parse.h"
-#include "cli/style/clap/rows.h"
+#include "cli/rows.h"
 #include "json/json.h"
 
 #include <stdio.h>
@@ -86,10 +86,13 @@ static int begin_rows(const struct args *args UNUSED, struct reply *reply, struc
 }
 
 static int render_rows(
-    const struct args *args UNUSED, struct reply *reply, struct bytes *out, struct error *err)
+    const struct args *args, struct reply *reply, struct bytes *out, struct error *err)
 {
-	struct json *json = answer_take_tree(reply, err);
+	struct json *json;
 
+	if (reply->is_document)
+		return render_body(args, reply, out, err);
+	json = answer_take_tree(reply, err);
 	if (!json)
 		return (int)err->code;
 	rows_print(json, out);
@@ -100,12 +103,16 @@ static int render_rows(
 const struct answer_format format_rows = {
     .begin = begin_rows, .render = render_rows, .error = append_start_error};
 
-static const struct answer_format *choose_table(const struct args *args)
+bool rows_are_wanted(const struct args *args)
 {
 	int output = args_choice(args, (unsigned)args->command->n_options + TABLE_OUTPUT);
-	bool wants_rows = output >= 0 ? output == TABLE_OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1;
 
-	return wants_rows ? &format_rows : &format_envelope;
+	return output >= 0 ? output == TABLE_OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1;
+}
+
+static const struct answer_format *choose_table(const struct args *args)
+{
+	return rows_are_wanted(args) ? &format_rows : &format_envelope;
 }
 
 const struct answer_format format_table = {

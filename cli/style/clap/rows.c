@@ -1,5 +1,5 @@
 /* Aligned rows. */
-#include "cli/style/clap/rows.h"
+#include "cli/rows.h"
 
 #include "base/array.h"
 #include "base/bytes.h"

@@ -1,7 +1,7 @@
 /* Answers: rendered as they are filled, held against what was declared, shown in each form. */
 #include "cli/answer.h"
 #include "cli/render.h"
-#include "cli/style/clap/rows.h"
+#include "cli/rows.h"
 
 #include "json/json.h"
 #include "toy.h"

@@ -1,0 +1,376 @@
+/*
+ * The status as one screen. Most tables are lists of the JSON answer.
+ *
+ * Scripts read the first lines, and the tables of clusters, appliances and subnets. So these keep
+ * their columns and all their rows, and no other line begins with the id of a cluster or a subnet.
+ */
+#include "commands/localhsm/status-screen.h"
+
+#include "base/bytes.h"
+#include "base/time.h"
+#include "base/visible.h"
+#include "cli/rows.h"
+#include "json/json.h"
+#include "localhsm/share.h"
+#include "localhsm/status.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SCREEN_COLUMNS 100
+
+struct screen {
+	struct bytes *out;
+	const struct status *status;
+	const struct json *answer;
+	size_t list_max;
+};
+
+static const char *plural(uint64_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static void put_fact(struct bytes *out, const char *name, const char *text)
+{
+	bytes_append_format(out, "\n%s: ", name);
+	visible_append_line(out, text);
+}
+
+/* Appends a word or a phrase to a line, or begins the next line with it. */
+static void put_wrapped(struct bytes *out, const char *text, size_t len, const char *indent)
+{
+	const char *line = strrchr(bytes_text(out), '\n');
+
+	if (line && strlen(line) + len > SCREEN_COLUMNS)
+		bytes_append_format(out, "\n%s", indent);
+	else
+		bytes_append_char(out, ' ');
+	visible_append(out, VISIBLE_LINE, text, len);
+}
+
+static void put_paragraph(struct bytes *out, const char *text)
+{
+	bytes_append_text(out, "\n ");
+	while (*text) {
+		size_t len = strcspn(text, " ");
+
+		put_wrapped(out, text, len, "  ");
+		text += len + (text[len] == ' ');
+	}
+}
+
+static void put_rest(const struct screen *screen, uint64_t shown, uint64_t total)
+{
+	if (shown < total)
+		bytes_append_format(screen->out,
+		    "\n... and %" PRIu64 " more: localhsm status --region %s --all", total - shown,
+		    screen->status->region);
+}
+
+/* Tables */
+
+static void set_cell(struct bytes *out, struct json *row, const char *name, struct json *value)
+{
+	if (!row)
+		json_free(value);
+	if (!row || !json_set(row, name, value))
+		out->failed = true;
+}
+
+static void add_row(struct bytes *out, struct json *rows, struct json *row)
+{
+	if (!rows)
+		json_free(row);
+	if (!rows || !json_append(rows, row))
+		out->failed = true;
+}
+
+static void finish_table(struct bytes *out, struct json *rows)
+{
+	if (rows)
+		rows_print(rows, out);
+	out->failed = out->failed || !rows;
+	json_free(rows);
+}
+
+/* Shows the first rows of a list that is not empty. */
+static void put_list(
+    const struct screen *screen, const char *title, const struct json *list, size_t most)
+{
+	struct json *rows;
+	size_t count = json_count(list);
+
+	if (count == 0)
+		return;
+	bytes_append_format(screen->out, "\n\n%s", title);
+	rows = json_new_array();
+	for (size_t i = 0; i < count && i < most; i++)
+		add_row(screen->out, rows, json_copy(json_at(list, i)));
+	finish_table(screen->out, rows);
+	put_rest(screen, most, count);
+}
+
+/* Clusters */
+
+static void put_cluster_table(const struct screen *screen)
+{
+	/* The name is last, because it may have blanks. */
+	static const char *const columns[] = {
+	    "cluster-id", "hsm-type", "mode", "state", "hsms", "addresses", "name"};
+	const struct json *clusters = json_member(screen->answer, "clusters");
+	struct json *rows;
+
+	bytes_append_text(screen->out, json_count(clusters) > 0 ? "\n\n" : "\n\nno clusters");
+	if (json_count(clusters) == 0)
+		return;
+	rows = json_new_array();
+	for (const struct json *cluster = json_first(clusters); cluster;
+	     cluster = json_next(cluster)) {
+		struct json *row = json_new_object();
+
+		for (size_t i = 0; i < ARRAY_LENGTH(columns); i++) {
+			const struct json *cell = json_member(cluster, columns[i]);
+
+			if (cell)
+				set_cell(screen->out, row, columns[i], json_copy(cell));
+		}
+		add_row(screen->out, rows, row);
+	}
+	finish_table(screen->out, rows);
+}
+
+static void set_text(struct bytes *out, struct json *row, const char *name, struct bytes *text)
+{
+	set_cell(out, row, name, bytes_failed(text) ? NULL : json_new_string(bytes_text(text)));
+	bytes_done(text);
+}
+
+static void set_count(struct bytes *out, struct json *row, const char *name, bool is_known,
+    uint64_t count, uint64_t missing)
+{
+	struct bytes text = BYTES_INIT;
+
+	if (is_known)
+		bytes_append_format(&text, "%" PRIu64, count);
+	if (missing > 0)
+		bytes_append_format(&text, "/%" PRIu64, count + missing);
+	set_text(out, row, name, &text);
+}
+
+static void set_faults(struct bytes *out, struct json *row, const struct overview_hsm *hsm)
+{
+	struct bytes text = BYTES_INIT;
+
+	for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
+		if (!hsm->has_fault[kind])
+			continue;
+		bytes_append_format(&text, "%s%s", text.len > 0 ? ", " : "", fault_kind_name(kind));
+		if (hsm->fault_amount[kind] > 0)
+			bytes_append_format(&text, " (%" PRIu32 " %s)", hsm->fault_amount[kind],
+			    kind == FAULT_SLOW ? "ms" : "left");
+	}
+	if (text.len > 0 || bytes_failed(&text))
+		set_text(out, row, "faults", &text);
+}
+
+static void put_hsms(struct bytes *out, const struct overview_cluster *cluster)
+{
+	struct json *rows = json_new_array();
+
+	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		const struct overview_hsm *hsm = &cluster->hsms[i];
+		struct json *row = json_new_object();
+
+		set_cell(out, row, "hsm-id", json_new_string(hsm->hsm_id));
+		set_cell(out, row, "zone", json_new_string(hsm->zone));
+		set_cell(out, row, "address", json_new_string(hsm->address));
+		set_cell(out, row, "state", json_new_string(hsm_state_name(hsm->state)));
+		set_count(out, row, "users", hsm->has_contents, hsm->users, hsm->missing_users);
+		set_count(out, row, "keys", hsm->has_contents, hsm->keys, hsm->missing_keys);
+		set_faults(out, row, hsm);
+		add_row(out, rows, row);
+	}
+	bytes_append_char(out, '\n');
+	finish_table(out, rows);
+}
+
+static void put_headline(struct bytes *out, const struct overview_cluster *cluster)
+{
+	const char *separator = "; quorum:";
+
+	bytes_append_format(out, "\n\nCluster %s: %" PRIu64 " user%s", cluster->cluster_id,
+	    cluster->users, plural(cluster->users));
+	if (cluster->locked_users > 0)
+		bytes_append_format(out, " (%" PRIu64 " locked)", cluster->locked_users);
+	bytes_append_format(out, ", %" PRIu64 " key%s", cluster->keys, plural(cluster->keys));
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		if (cluster->quorum[service] < QUORUM_MIN)
+			continue;
+		bytes_append_format(out, "%s %s %u", separator, quorum_service_name(service),
+		    cluster->quorum[service]);
+		separator = ",";
+	}
+}
+
+static void put_cluster(struct bytes *out, const struct overview_cluster *cluster)
+{
+	put_headline(out, cluster);
+	if (*cluster->source_backup_id)
+		bytes_append_format(out, "\n  Clone of %s, from %s",
+		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
+		    cluster->source_backup_id);
+	if (cluster->health != HEALTH_OK)
+		bytes_append_format(out, "\n! %s.", overview_health_text(cluster->health));
+	if (cluster->health == HEALTH_UNREACHABLE)
+		bytes_append_text(out, "\n  To end this: localhsm fault clear --kind unreachable");
+	if (cluster->policies_differ)
+		put_paragraph(out,
+		    "Its HSMs have different quorum values or mTLS enforcement. Set these again.");
+	if (*cluster->state_message && cluster->state != CLUSTER_ACTIVE)
+		put_paragraph(out, cluster->state_message);
+	if (cluster->n_hsms > 0)
+		put_hsms(out, cluster);
+}
+
+/* Inconsistent users and keys */
+
+static void put_item(struct bytes *out, const struct overview_item *item)
+{
+	const struct overview_cluster *cluster = item->cluster;
+	const char *verb = " is missing on";
+
+	bytes_append_format(out, "\n%s %s", item->is_key ? "Key" : "User", item->name);
+	if (item->is_key) {
+		bytes_append_text(out, " \"");
+		visible_append_line(out, item->label);
+		bytes_append_char(out, '"');
+	}
+	if (item->differs)
+		bytes_append_format(out, " differs among the HSMs of %s%s", cluster->cluster_id,
+		    item->missing_on != 0 ? ", and" : "");
+	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		if (((item->missing_on >> i) & 1U) == 0)
+			continue;
+		bytes_append_text(out, verb);
+		put_wrapped(out, cluster->hsms[i].hsm_id, strlen(cluster->hsms[i].hsm_id), "  ");
+		verb = ",";
+	}
+	put_paragraph(out, item->advice);
+	if (item->command)
+		bytes_append_format(out, "\n    %s", item->command);
+}
+
+static void put_inconsistent(const struct screen *screen)
+{
+	const struct overview_page *page = &screen->status->overview.inconsistent;
+
+	if (page->total == 0)
+		return;
+	bytes_append_format(screen->out, "\n\nInconsistent users and keys: %" PRIu64, page->total);
+	for (size_t i = 0; i < page->count; i++)
+		put_item(screen->out, &page->items[i]);
+	put_rest(screen, page->count, page->total);
+}
+
+/* The rest */
+
+static void put_kms(const struct screen *screen)
+{
+	const struct status *status = screen->status;
+	struct overview_kms kms = status_sum_up(&status->overview, status->region).kms;
+	const struct json *stores = json_member(json_member(screen->answer, "kms"), "key-stores");
+	char title[128];
+
+	if (!*kms.region)
+		return;
+	(void)snprintf(title, sizeof(title),
+	    "KMS: %" PRIu64 " key%s (%" PRIu64 " enabled), %" PRIu64 " alias%s%s", kms.keys,
+	    plural(kms.keys), kms.enabled_keys, kms.aliases, kms.aliases == 1 ? "" : "es",
+	    json_count(stores) > 0 ? "\n" : "");
+	if (json_count(stores) > 0)
+		put_list(screen, title, stores, screen->list_max);
+	else
+		bytes_append_format(screen->out, "\n\n%s", title);
+}
+
+static void put_offset(struct bytes *out, int64_t offset)
+{
+	static const struct {
+		int64_t seconds;
+		char letter;
+	} units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+	int64_t left = ((offset < 0 ? -offset : offset) + USEC_PER_SEC - 1) / USEC_PER_SEC;
+
+	bytes_append_text(out, ", ");
+	for (size_t i = 0; i < ARRAY_LENGTH(units); left %= units[i++].seconds) {
+		if (left >= units[i].seconds)
+			bytes_append_format(
+			    out, "%" PRId64 "%c", left / units[i].seconds, units[i].letter);
+	}
+	bytes_append_text(out, offset < 0 ? " behind the machine's" : " ahead of the machine's");
+}
+
+static void put_lab(struct bytes *out, const struct status *status)
+{
+	const struct overview *overview = &status->overview;
+	char text[TIME_TEXT_SIZE + 64];
+
+	bytes_append_char(out, '\n');
+	put_fact(out, "region", status->region);
+	put_fact(out, "clock", time_format(overview->now, TIME_RFC3339, text));
+	if (overview->clock_offset != 0)
+		put_offset(out, overview->clock_offset);
+	if (overview->n_settings > 0)
+		bytes_append_text(out, "\nsettings:");
+	for (size_t i = 0; i < overview->n_settings; i++) {
+		(void)snprintf(text, sizeof(text), "%s %s%s", overview->settings[i].name,
+		    overview->settings[i].value, i + 1 < overview->n_settings ? "," : "");
+		put_wrapped(out, text, strlen(text), "          ");
+	}
+}
+
+static void put_head(const struct screen *screen, const struct share_view *share)
+{
+	bytes_append_text(screen->out, "estate: ");
+	visible_append_line(screen->out, screen->status->location);
+	if (json_member(screen->answer, "strict"))
+		put_fact(screen->out, "strict", "on");
+	if (!share->is_shared)
+		return;
+	put_fact(screen->out, "shared", "true");
+	put_fact(screen->out, "name", share->name);
+	put_fact(screen->out, "database", share->server);
+}
+
+void status_screen(
+    struct bytes *out, const struct status *status, const struct share_view *share, bool shows_all)
+{
+	struct json *answer = report_status_tree(status);
+	const size_t most = shows_all ? SIZE_MAX : SCREEN_LIST_MAX;
+	const struct screen screen = {out, status, answer, most};
+
+	if (!answer) {
+		out->failed = true;
+		return;
+	}
+	put_head(&screen, share);
+	put_cluster_table(&screen);
+	for (size_t i = 0; i < status->overview.n_clusters; i++) {
+		if (status_shows(status, status->overview.clusters[i].region))
+			put_cluster(out, &status->overview.clusters[i]);
+	}
+	put_inconsistent(&screen);
+	put_list(&screen, "In progress\n", json_member(answer, "in-progress"), most);
+	put_list(&screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), most);
+	put_list(&screen, "", json_member(answer, "backups"), most);
+	put_kms(&screen);
+	put_list(&screen, "Other regions, which --region shows\n",
+	    json_member(answer, "other-regions"), SIZE_MAX);
+	put_lab(out, status);
+	if (json_member(answer, "appliances"))
+		put_list(&screen, "", json_member(answer, "appliances"), SIZE_MAX);
+	put_list(&screen, "", json_member(answer, "subnets"), SIZE_MAX);
+	json_free(answer);
+}

@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""localhsm status shows what keeps clients out and what HSMs disagree on, and its commands repair that."""
+
+import contextlib
+import json
+import os
+
+import lab
+from lab import ADMIN, ALICE, PASSWORD, LabTest
+
+ODD_LABEL = "--x '$(touch pwned)' \"\\\n\x1b[2J\u202e\u6f22"
+
+
+class StatusTest(LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.cluster = self.estate.clusters["source"]
+        self.hsms = [hsm["hsm-id"] for hsm in self.status()["clusters"][0]["hsms"]]
+
+    def status(self, *words):
+        return self.estate.lab_command("status", *words).data
+
+    def screen(self, *words):
+        text = self.estate.lab_command("status", "--output", "table", *words).stdout
+        self.assertTrue(text.replace("\n", "").isprintable(), repr(text))
+        return text
+
+    def fault(self, hsm, kind):
+        self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", kind)
+
+    @contextlib.contextmanager
+    def missed_by(self, hsm):
+        self.fault(hsm, "lost-write")
+        yield
+        self.estate.lab_command("fault", "clear")
+
+    def create_user(self, name):
+        self.estate.ask("user", "create", "--username", name, "--role", "crypto-user", "--password", PASSWORD,
+                        as_user=ADMIN)
+
+    def create_key(self, label, as_user=ALICE):
+        key = self.estate.ask("key", "generate-symmetric", "aes", f"--label={label}", "--key-length-bytes", "16",
+                              as_user=as_user)
+        return ("--filter", f"key-reference={key['key']['key-reference']}")
+
+    def repair(self, as_user):
+        """Runs the first command that is offered, and returns its item."""
+        item = self.status()["inconsistent"]["items"][0]
+        self.assertIn(item["command"], self.screen())
+        password = f" --password '{PASSWORD}'" if "username" in item and " delete " not in item["command"] else ""
+        self.estate.run("bash", "-c", item["command"] + password, env=as_user, check=True)
+        self.assertFalse(os.path.exists(self.estate.path("pwned")))
+        return item
+
+    def assert_healthy(self):
+        status = self.status()
+        self.assertEqual((status["clusters"][0]["health"], status["inconsistent"]), ("ok", {"total": 0, "items": []}))
+
+    def test_a_healthy_estate_shows_no_trouble_and_is_not_changed(self):
+        stored = self.estate.tables()
+        self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress")
+        self.assertEqual(self.estate.tables(), stored)
+
+    def test_a_cluster_that_no_client_can_reach(self):
+        self.fault(self.hsms[0], "unreachable")
+        self.assertEqual(self.status()["clusters"][0]["health"], "impaired")
+        self.fault(self.hsms[1], "unreachable")
+        cluster = self.status()["clusters"][0]
+        self.assertEqual((cluster["state"], cluster["health"]), ("ACTIVE", "unreachable"))
+        self.assertEqual([hsm["faults"] for hsm in cluster["hsms"]], [["unreachable"]] * 2)
+        screen = self.screen()
+        self.assertIn("Clients cannot connect", screen)
+        self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
+                         [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
+        self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
+        self.estate.shell(screen.split("To end this: ")[1].splitlines()[0])
+        self.assert_healthy()
+
+    def test_a_user_is_repaired_although_the_fault_is_still_there(self):
+        self.fault(self.hsms[1], "unreachable")
+        self.create_user("carol")
+        self.assertEqual([(hsm["users"], hsm["missing-users"]) for hsm in self.status()["clusters"][0]["hsms"]],
+                         [(4, 0), (3, 1)])
+        item = self.repair(ADMIN)
+        self.assertEqual((item["username"], item["missing-on"]), ("carol", [self.hsms[1]]))
+        self.assert_healthy()
+
+    def test_missed_changes_of_users_are_repeated(self):
+        for change in ("change-password", "--password", "Other-passw0rd"), ("delete",):
+            with self.missed_by(self.hsms[0]):
+                self.estate.ask("user", *change, "--username", "bob", "--role", "crypto-user", as_user=ADMIN)
+            self.assertIn(f"user {change[0]} ", self.repair(ADMIN)["command"])
+            self.assert_healthy()
+        self.assertEqual(self.status()["clusters"][0]["users"], 2)
+
+    def test_missed_changes_of_a_key_are_repeated(self):
+        with self.missed_by(self.hsms[1]):
+            key = self.create_key("plain")
+        self.assertEqual(self.repair(ALICE)["missing-on"], [self.hsms[1]])
+        self.assert_healthy()
+        bob = ("--username", "bob", "--role", "crypto-user")
+        label = ("set-attribute", "--name", "label", f"--value={ODD_LABEL}")
+        for hsm, changes in (0, [label, ("share", *bob), ("set-attribute", "--name", "id", "--value", "0x01ff")]), \
+                (1, [("unshare", *bob), ("set-attribute", "--name", "extractable", "--value", "false")]):
+            with self.missed_by(self.hsms[hsm]):
+                for change in changes:
+                    self.estate.ask("key", *change, *key, as_user=ALICE)
+            self.assertTrue(self.repair(ALICE)["differs"])
+            self.assert_healthy()
+        with self.missed_by(self.hsms[0]):
+            self.estate.ask("key", "delete", *key, as_user=ALICE)
+        self.assertEqual(self.repair(ALICE)["label"], ODD_LABEL)
+        self.assert_healthy()
+        self.assertEqual(self.status()["clusters"][0]["keys"], 0)
+
+    def test_long_lists_are_cut_with_a_count(self):
+        with self.missed_by(self.hsms[1]):
+            for number in range(5):
+                self.create_key(f"key-{number}")
+        self.assertIn("... and 2 more: localhsm status --region us-east-1 --all", self.screen())
+        self.assertEqual([self.screen(*words).count("is missing on") for words in ([], ["--all"])], [3, 5])
+
+    def test_lineage_work_kms_clock_and_settings(self):
+        self.estate.lab_command("clock", "advance", "--by", "25h")
+        backup = self.estate.newest_backup()
+        self.estate.up("clone", "--source-backup-id", backup)
+        self.estate.write("kms.json", json.dumps({"kms": {"keys": [
+            {"aliases": ["alias/a", "alias/b"]}, {"aliases": ["alias/c"], "enabled": False},
+            {"aliases": ["alias/d"], "region": "eu-west-1"}]}}).encode())
+        self.estate.lab_command("apply", "kms.json")
+        self.estate.lab_command("set", "lag", "realistic")
+        hsm = self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.cluster, "--availability-zone",
+                                      "us-east-1a").answer["Hsm"]["HsmId"]
+        status, screen = self.status(), self.screen()
+        self.assertEqual([status["clusters"][1][name] for name in ("source-cluster-id", "source-backup-id")],
+                         [self.cluster, backup])
+        self.assertIn(hsm, [task["resource-id"] for task in status["in-progress"]])
+        self.assertEqual(status["kms"], {"keys": 2, "enabled-keys": 1, "aliases": 3, "key-stores": []})
+        self.assertEqual([(other["region"], other["kms-keys"]) for other in status["other-regions"]], [("eu-west-1", 1)])
+        self.assertEqual(status["settings"], {"password-cost": "fast", "lag": "realistic"})
+        self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
+        for text in f"Clone of {self.cluster}, from {backup}", "HSM is being created", "1d1h ahead", "eu-west-1":
+            self.assertIn(text, screen)
+        self.assertLessEqual(max(len(line) for line in screen.splitlines()[1:]), 100)
+
+
+if __name__ == "__main__":
+    lab.main()
