@@ -62,6 +62,15 @@ const struct secret *args_secret(const struct args *args, unsigned option)
 	return value ? &value->secret : NULL;
 }
 
+const struct secret *args_secret_at(const struct args *args, unsigned option, size_t index)
+{
+	const struct value *value = given_value(args, option);
+
+	if (!value || index > value->n_earlier)
+		return NULL;
+	return index < value->n_earlier ? &value->earlier[index] : &value->secret;
+}
+
 unsigned args_option(const struct args *args, const char *name)
 {
 	int index = table_option_by_name(args->command, name, strlen(name));

@@ -1,4 +1,5 @@
 /* Names the pasted character that may have made a command fail. */
+#include "cli/args.h"
 #include "cli/confusable.h"
 
 #include "base/bytes.h"
@@ -120,9 +121,12 @@ void confusable_report_words(const struct words *words, const struct parsed *par
 			return;
 	}
 	/* These are wiped from the arguments of a single command. */
-	for (size_t i = 0; i < parsed->args.n_values; i++) {
-		if (confusable_report(
-			"a secret value", secret_text(&parsed->args.values[i].secret)))
-			return;
+	for (unsigned i = 0; i < parsed->args.n_values; i++) {
+		const struct secret *secret;
+
+		for (size_t j = 0; (secret = args_secret_at(&parsed->args, i, j)) != NULL; j++) {
+			if (confusable_report("a secret value", secret_text(secret)))
+				return;
+		}
 	}
 }

@@ -131,6 +131,24 @@ bool parser_may_be_empty(const struct option_spec *option)
 	return option->type == OPTION_SECRET || option->type == OPTION_LIST;
 }
 
+static int set_secret(struct value *value, char *word, struct error *err)
+{
+	if (value->secret_word) {
+		struct secret *earlier =
+		    array_grow(value->earlier, value->n_earlier, sizeof(*earlier));
+
+		if (!earlier)
+			return error_raise(err, ERR_MEMORY);
+		value->earlier = earlier;
+		earlier[value->n_earlier] = (struct secret)SECRET_INIT;
+		secret_move(&earlier[value->n_earlier++], &value->secret);
+		secret_wipe(value->secret_word, strlen(value->secret_word));
+	}
+	value->text = NULL;
+	value->secret_word = word;
+	return secret_set_text(&value->secret, word) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+}
+
 static int set_value(struct parser *parser, const struct option_spec *option, struct value *value,
     char *word, size_t at)
 {
@@ -154,12 +172,8 @@ static int set_value(struct parser *parser, const struct option_spec *option, st
 			    parser, option, word, at, "it must be 0x and hexadecimal digits");
 		return 0;
 	case OPTION_SECRET:
-		value->text = NULL;
-		value->secret_word = word;
 		parser->after_secret = option;
-		if (secret_set_text(&value->secret, word) != 0)
-			return error_raise(parser->err, ERR_MEMORY);
-		return 0;
+		return set_secret(value, word, parser->err);
 	case OPTION_STRING:
 	case OPTION_PATH:
 		if (*word == '\0' && !parser_may_be_empty(option))

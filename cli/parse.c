@@ -73,12 +73,20 @@ static int skip_values(struct parser *parser)
 	return 0;
 }
 
+static void value_done(struct value *value)
+{
+	for (size_t i = 0; i < value->n_earlier; i++)
+		secret_done(&value->earlier[i]);
+	free(value->earlier);
+	secret_done(&value->secret);
+	free(value->list);
+}
+
 void parser_clear_value(struct value *value)
 {
 	if (value->secret_word)
 		secret_wipe(value->secret_word, strlen(value->secret_word));
-	secret_done(&value->secret);
-	free(value->list);
+	value_done(value);
 	*value = (struct value){.choice = -1};
 }
 
@@ -91,7 +99,7 @@ int parser_take_option(struct parser *parser, size_t index, char *attached, size
 	parser->parsed->uses[at].kind = VALUE_UNKNOWN;
 	if (!attached)
 		parser_note_name(parser, option, at);
-	if (value->given && !adds_up)
+	if (value->given && !adds_up && (option->flags & OPTION_REPEATS) == 0)
 		return parser_refuse(parser, USAGE_REPEATED, option, NULL, at);
 	value->given = true;
 	value->at = at;
@@ -287,10 +295,8 @@ void parsed_wipe_words(struct parsed *parsed)
 
 void parsed_done(struct parsed *parsed)
 {
-	for (size_t i = 0; i < parsed->args.n_values; i++) {
-		secret_done(&parsed->args.values[i].secret);
-		free(parsed->args.values[i].list);
-	}
+	for (size_t i = 0; i < parsed->args.n_values; i++)
+		value_done(&parsed->args.values[i]);
 	free(parsed->args.values);
 	free(parsed->uses);
 	bytes_done(&parsed->text);

@@ -29,6 +29,8 @@ struct value {
 	const char **list;
 	size_t n_list;
 	struct secret secret;
+	struct secret *earlier; /* of an OPTION_REPEATS: the values before the last */
+	size_t n_earlier;
 	size_t at;         /* the word of the option */
 	char *secret_word; /* where the secret stands in the words, to be wiped */
 };

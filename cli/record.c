@@ -114,8 +114,12 @@ static bool may_quote_file(const struct args *args, enum error_class class)
 
 static void append_refusal(struct redaction *redaction, const struct args *args, struct bytes *out)
 {
-	for (size_t i = 0; i < args->n_values; i++)
-		redaction_withhold(redaction, secret_text(&args->values[i].secret));
+	const struct secret *secret;
+
+	for (unsigned i = 0; i < args->n_values; i++) {
+		for (size_t j = 0; (secret = args_secret_at(args, i, j)) != NULL; j++)
+			redaction_withhold(redaction, secret_text(secret));
+	}
 	if (may_quote_file(args, error_class_of(redaction->refusal->code)))
 		bytes_append_text(out, REDACTED_MESSAGE);
 	else

@@ -24,7 +24,7 @@ static const struct option_spec options[] = {
 	{
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
-	    .help = "JSON file that declares the estate",
+	    .help = "JSON file that declares the estate, or - for standard input",
 	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
 };
@@ -224,7 +224,7 @@ int apply_file(
 		rc = host_open_estate(&app->host, true, err);
 	}
 	if (rc == 0)
-		rc = carry_out(app, path, plan, reply, err);
+		rc = carry_out(app, lab_plan_name(path), plan, reply, err);
 	if (rc == 0 && reply)
 		advise_several(context, app->host.estate, app->host.config, before);
 	lab_plan_free(plan);
@@ -280,7 +280,9 @@ const struct command command_apply = {
 	"a JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. Members "
 	"have the names that cloudhsm-cli prints. Instead of a password, the file can name the "
 	"environment variable that holds it, with password-env or admin-password-env. The file can "
-	"be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe.",
+	"be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe. With - as FILE it is read from "
+	"standard input, which must not be a terminal. Paths in it are always relative to the "
+	"working directory.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

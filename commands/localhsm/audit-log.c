@@ -11,6 +11,7 @@
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "localhsm/audit.h"
 #include "localhsm/quorum.h"
 
@@ -26,7 +27,8 @@ static const struct option_spec options[] = {
 	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster whose audit logs to print",
-	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
+	    .flags = OPTION_NOT_EMPTY,
+	    .default_text = ONLY_CLUSTER,
 	},
     [OPT_HSM_ID] =
 	{
@@ -40,7 +42,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Print the logs of all HSMs of a cluster", "audit-log --cluster-id <CLUSTER_ID>"},
+    {"Print the logs of all HSMs of the only cluster", "audit-log"},
     {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
 };
 
@@ -130,9 +132,13 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct app *app = context->app;
 	struct audit_event *events = NULL;
 	size_t count = 0;
-	int rc = estate_audit_log(app->host.estate, args_text(args, OPT_CLUSTER_ID),
-	    args_text(args, OPT_HSM_ID), &events, &count, err);
+	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
+	struct cluster_choice choice;
+	int rc = cluster_choose(app->host.estate, "--cluster-id", &choice, &cluster_id, err);
 
+	if (rc == 0)
+		rc = estate_audit_log(app->host.estate, cluster_id, args_text(args, OPT_HSM_ID),
+		    &events, &count, err);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);

@@ -11,6 +11,7 @@
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "localhsm/config.h"
 #include "localhsm/report.h"
 #include "localhsm/snapshot.h"
@@ -26,7 +27,8 @@ static const struct option_spec options[] = {
 	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster to use as the reference",
-	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
+	    .flags = OPTION_NOT_EMPTY,
+	    .default_text = ONLY_CLUSTER,
 	},
     [OPT_DESTINATION_CLUSTER_ID] =
 	{
@@ -34,7 +36,8 @@ static const struct option_spec options[] = {
 	    .complete = complete_clusters,
 	    .type = OPTION_STRING,
 	    .help = "Cluster that should match the source",
-	    .flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
+	    .flags = OPTION_NOT_EMPTY,
+	    .default_text = ONLY_CLUSTER,
 	},
     [OPT_SOURCE_SNAPSHOT] =
 	{
@@ -56,8 +59,7 @@ static const struct example examples[] = {
 	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
-	"compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
-	"--destination-cluster-id <CLUSTER_ID>"},
+	"compare --source-snapshot lab.snapshot"},
 };
 
 static const struct reply_node difference_fields[] = {
@@ -89,17 +91,43 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int check(const struct args *args, struct error *err)
 {
-	return !args_has(args, OPT_SOURCE_SNAPSHOT) &&
-		       strcmp(args_text(args, OPT_SOURCE_CLUSTER_ID),
-			   args_text(args, OPT_DESTINATION_CLUSTER_ID)) == 0
-		   ? error_raise(err, ERR_USAGE,
-			 "--source-cluster-id and --destination-cluster-id name the same cluster")
-		   : 0;
+	const char *source = args_text(args, OPT_SOURCE_CLUSTER_ID);
+	const char *destination = args_text(args, OPT_DESTINATION_CLUSTER_ID);
+
+	if (!args_has(args, OPT_SOURCE_SNAPSHOT) && source && destination &&
+	    strcmp(source, destination) == 0)
+		return error_raise(err, ERR_USAGE,
+		    "--source-cluster-id and --destination-cluster-id name the same cluster");
+	return 0;
+}
+
+/* choices has room for the source and the destination, and must live as long as request. */
+static int compare(struct host *host, struct compare_request *request,
+    struct cluster_choice choices[2], struct comparison *comparison, struct error *err)
+{
+	struct estate *source = request->source_estate ? request->source_estate : host->estate;
+	int rc =
+	    cluster_choose(source, "--source-cluster-id", &choices[0], &request->source_id, err);
+
+	if (rc != 0 && request->source_estate)
+		error_prefix(err, "--source-snapshot");
+	if (rc == 0)
+		rc = cluster_choose(host->estate, "--destination-cluster-id", &choices[1],
+		    &request->destination_id, err);
+	if (rc != 0)
+		return rc;
+	if (!request->source_estate && strcmp(request->source_id, request->destination_id) == 0)
+		return error_raisef(err, ERR_USAGE,
+		    "%s is the only cluster. To compare it with an earlier state, add "
+		    "--source-snapshot <FILE>",
+		    request->source_id);
+	compare_request_configure(request, host->config);
+	return compare_clusters(host->estate, request, comparison, err);
 }
 
 /* The snapshot has every secret of an estate: an interrupt must not leave it lying there. */
 static int compare_snapshot(struct host *host, const char *path, struct compare_request *request,
-    struct comparison *comparison, struct error *err)
+    struct cluster_choice choices[2], struct comparison *comparison, struct error *err)
 {
 	struct snapshot_copy copy;
 	int rc;
@@ -108,7 +136,7 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	rc = snapshot_copy_open(host->home.estate, path, home_owner(&host->home), &host->ports, &copy, err);
 	request->source_estate = copy.estate;
 	if (rc == 0)
-		rc = compare_clusters(host->estate, request, comparison, err);
+		rc = compare(host, request, choices, comparison, err);
 	snapshot_copy_close(&copy);
 	return rc;
 }
@@ -122,17 +150,17 @@ static int run(struct command_context *context, const struct args *args, struct 
 	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
 	    .deletes_last_copies = args_has(args, OPT_DELETE),
 	};
+	struct cluster_choice choices[2];
 	struct comparison comparison;
 	struct error ignored = ERROR_INIT;
 	int rc;
 
 	if (config_load(app->host.home.client, &app->host.config, &ignored) != 0)
 		app->host.config = NULL;
-	compare_request_configure(&request, app->host.config);
 	rc = args_has(args, OPT_SOURCE_SNAPSHOT)
-		 ? compare_snapshot(
-		       &app->host, args_text(args, OPT_SOURCE_SNAPSHOT), &request, &comparison, err)
-		 : compare_clusters(app->host.estate, &request, &comparison, err);
+		 ? compare_snapshot(&app->host, args_text(args, OPT_SOURCE_SNAPSHOT), &request,
+		       choices, &comparison, err)
+		 : compare(&app->host, &request, choices, &comparison, err);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);

@@ -10,6 +10,7 @@
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "localhsm/estate.h"
 #include "localhsm/lab-luna.h"
 
@@ -38,7 +39,7 @@ static const struct option_spec set_options[] = {
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
 	    .help = "HSM that gets the fault. For slow, throttled and lost-answer, the default is "
-		    "all HSMs",
+		    "all HSMs. For unreachable and lost-write, it is those of the only cluster",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
@@ -93,6 +94,14 @@ static const struct option_spec clear_options[] = {
 	    .help = "Kind of fault to clear. The default is all kinds",
 	    .choices = kinds,
 	    .n_choices = ARRAY_LENGTH(kinds),
+	},
+    [OPT_CLUSTER_ID] =
+	{
+	    .name = "cluster-id",
+	    .complete = complete_clusters,
+	    .type = OPTION_STRING,
+	    .help = "Clear only the faults of this cluster's HSMs",
+	    .flags = OPTION_NOT_EMPTY,
 	},
 };
 
@@ -166,22 +175,25 @@ static int read_delay(const char *text, uint32_t *milliseconds, struct error *er
 	    text);
 }
 
+static int check_target(const struct args *args, struct error *err)
+{
+	if (args_has(args, OPT_HSM_ID) && args_has(args, OPT_CLUSTER_ID))
+		return error_raise(
+		    err, ERR_USAGE, "the argument '--hsm-id' cannot be used with '--cluster-id'");
+	return 0;
+}
+
 static int read_request(const struct args *args, struct fault_request *request, struct error *err)
 {
 	enum fault_kind kind = (enum fault_kind)args_choice(args, OPT_KIND);
-	bool has_hsm = args_has(args, OPT_HSM_ID), has_cluster = args_has(args, OPT_CLUSTER_ID);
+	int rc = check_target(args, err);
 
 	*request = (struct fault_request){
 	    args_text(args, OPT_HSM_ID), args_text(args, OPT_CLUSTER_ID), kind};
-	if (has_hsm && has_cluster)
-		return error_raise(
-		    err, ERR_USAGE, "the argument '--hsm-id' cannot be used with '--cluster-id'");
-	if (!has_hsm && kind == FAULT_TAMPER)
+	if (rc != 0)
+		return rc;
+	if (!request->hsm_id && kind == FAULT_TAMPER)
 		return error_raise(err, ERR_USAGE, "'--kind tamper' requires '--hsm-id <HSM_ID>'");
-	if (!has_hsm && !has_cluster && kind != FAULT_SLOW && !fault_kind_is_counted(kind))
-		return error_raisef(err, ERR_USAGE,
-		    "'--kind %s' requires '--hsm-id <HSM_ID>' or '--cluster-id <CLUSTER_ID>'",
-		    fault_kind_name(kind));
 	if (args_has(args, OPT_REQUESTS) && !fault_kind_is_counted(kind))
 		return error_raise(err, ERR_USAGE,
 		    "the argument '--requests' can only be used with the kinds throttled and "
@@ -222,8 +234,14 @@ static int run_set(struct command_context *context, const struct args *args, str
 {
 	struct app *app = context->app;
 	struct fault_request request;
+	struct cluster_choice choice;
 	int rc = read_request(args, &request, err);
 
+	/* The other kinds go to all clusters by default. */
+	if (rc == 0 && !request.hsm_id && request.kind != FAULT_SLOW &&
+	    !fault_kind_is_counted(request.kind))
+		rc = cluster_choose(
+		    app->host.estate, "--cluster-id", &choice, &request.cluster_id, err);
 	if (rc == 0)
 		rc = lab_fault_set(app->host.estate, &request, err);
 	if (rc == 0)
@@ -279,8 +297,11 @@ static int run_clear(struct command_context *context, const struct args *args, s
 	enum fault_kind kind =
 	    args_has(args, OPT_KIND) ? (enum fault_kind)args_choice(args, OPT_KIND) : FAULT_KINDS;
 	size_t cleared = 0;
-	int rc =
-	    lab_fault_clear(app->host.estate, args_text(args, OPT_HSM_ID), kind, &cleared, err);
+	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
+	int rc = cluster_id
+		     ? estate_fault_clear_cluster(app->host.estate, cluster_id, kind, &cleared, err)
+		     : lab_fault_clear(
+			   app->host.estate, args_text(args, OPT_HSM_ID), kind, &cleared, err);
 
 	if (rc != 0)
 		return rc;
@@ -347,8 +368,9 @@ const struct command command_fault_clear = {
     .path = "fault clear",
     .summary = "Clear the faults of an HSM",
     .description =
-	"Clears the faults of one HSM or of all, of one kind or of all, and prints how many "
-	"there were. Changes that an HSM missed are not restored. An HSM that was tampered with "
+	"Clears the faults of one HSM, of one cluster or of all, of one kind or of all, and "
+	"prints how many there were. "
+	"Changes that an HSM missed are not restored. An HSM that was tampered with "
 	"cannot be repaired: that fault stays, and --kind tamper is refused.",
     .options = clear_options,
     .n_options = ARRAY_LENGTH(clear_options),
@@ -357,5 +379,6 @@ const struct command command_fault_clear = {
     .reply = &clear_answer,
     .style = ANSWER_CLOUDHSM,
     .needs = NEEDS_ESTATE,
+    .check = check_target,
     .run = run_clear,
 };

@@ -12,6 +12,7 @@
 #include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/plan-runbook.h"
 #include "localhsm/config.h"
 #include "localhsm/report.h"
@@ -71,7 +72,8 @@ static const struct option_spec options[] = {
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.type = OPTION_STRING,
 	.help = "Cluster that has the keys",
-	.flags = OPTION_REQUIRED | OPTION_NOT_EMPTY,
+	.flags = OPTION_NOT_EMPTY,
+	.default_text = ONLY_CLUSTER,
 	.complete = complete_clusters},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
@@ -241,18 +243,24 @@ static int check_target(const struct args *args, struct error *err)
 	return 0;
 }
 
+static int check_clusters(const char *source, const char *destination, struct error *err)
+{
+	if (source && destination && strcmp(source, destination) == 0)
+		return error_raisef(err, ERR_USAGE,
+		    "--source-cluster-id and --destination-cluster-id name the same cluster. To "
+		    "change its HSM type in place, use --to cluster");
+	return 0;
+}
+
 static int check(const struct args *args, struct error *err)
 {
-	const char *destination = args_text(args, OPT_DESTINATION_CLUSTER_ID);
 	struct key_filter filter = KEY_FILTER_INIT;
 	int rc = read_filter(args, &filter, err);
 
 	key_filter_done(&filter);
-	if (rc == 0 && destination &&
-	    strcmp(destination, args_text(args, OPT_SOURCE_CLUSTER_ID)) == 0)
-		return error_raisef(err, ERR_USAGE,
-		    "--source-cluster-id and --destination-cluster-id name the same cluster. To "
-		    "change its HSM type in place, use --to cluster");
+	if (rc == 0)
+		rc = check_clusters(args_text(args, OPT_SOURCE_CLUSTER_ID),
+		    args_text(args, OPT_DESTINATION_CLUSTER_ID), err);
 	return rc != 0 ? rc : check_target(args, err);
 }
 
@@ -344,8 +352,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct error ignored = ERROR_INIT;
 	struct plan plan;
 	int output = args_choice(args, OPT_OUTPUT);
-	int rc = read_filter(args, &filter, err);
+	struct cluster_choice choice;
+	int rc = cluster_choose(
+	    app->host.estate, "--source-cluster-id", &choice, &request.source_id, err);
 
+	if (rc == 0)
+		rc = check_clusters(request.source_id, request.destination_id, err);
+	if (rc == 0)
+		rc = read_filter(args, &filter, err);
 	if (rc != 0)
 		return rc;
 	if (output < 0)

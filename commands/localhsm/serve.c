@@ -61,7 +61,7 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Create what this JSON file declares before listening"},
+	.help = "Create what this JSON file declares before listening; - is standard input"},
     [OPT_PRINT_ENV] = {.name = "print-env",
 	.type = OPTION_FLAG,
 	.help = "Print the client settings for the endpoint, and exit"},
@@ -238,10 +238,10 @@ static void print_environment(struct command_context *context, const struct args
 	char url[SERVER_URL_SIZE];
 
 	fill_environment(reply, args, server_address_url(&address, url));
-	context_warn_after(context,
-	    "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
-	    "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
-	    "address, or use 'localhsm run'");
+	context_warn_after(
+	    context, "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
+		     "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
+		     "address, or use 'localhsm run'");
 }
 
 /* Serving */

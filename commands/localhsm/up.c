@@ -14,6 +14,7 @@
 #include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
 #include "commands/localhsm/up-luna.h"
+#include "commands/localhsm/up-users.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
@@ -31,6 +32,7 @@ enum option {
 	OPT_SOURCE_BACKUP_ID,
 	OPT_REGION,
 	OPT_ADMIN_PASSWORD,
+	OPT_CRYPTO_USER,
 	OPT_PARTITIONS,
 	OPT_PARTITION_PASSWORD,
 	OPT_DOMAIN
@@ -81,6 +83,11 @@ static const struct option_spec options[] = {
 	.metavar = "PASSWORD",
 	.help = "Password of the first admin. The default is LOCALHSM_ADMIN_PASSWORD, or a "
 		"prompt. Not needed with a backup"},
+    [OPT_CRYPTO_USER] = {.name = "crypto-user",
+	.type = OPTION_SECRET,
+	.flags = OPTION_REPEATS,
+	.metavar = "NAME:PASSWORD",
+	.help = "Create this crypto user, too. Repeat the option for more users"},
     [OPT_PARTITIONS] = {.name = "partitions",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
@@ -100,6 +107,8 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Make an hsm2m.medium cluster of two HSMs in FIPS mode", "up --admin-password Passw0rd!"},
+    {"Make a cluster with a crypto user",
+	"up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
     {"Make an hsm1.medium cluster, to rehearse migrating from it",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
     {"Make a clone of a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
@@ -196,10 +205,24 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 	return 0;
 }
 
+static int check(const struct args *args, struct error *err)
+{
+	if (args_has(args, OPT_CRYPTO_USER) && up_is_luna(args))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--crypto-user' cannot be used with '--hsm-type luna': an "
+		    "appliance has partitions instead of users");
+	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_SOURCE_BACKUP_ID))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--crypto-user' cannot be used with '--source-backup-id': the "
+		    "cluster has the users of the backup, and one of its admins can create more");
+	return up_luna_check(args, err);
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct secret password = SECRET_INIT;
+	struct up_users users = {NULL, 0};
 	char *region;
 	int type = args_choice(args, OPT_HSM_TYPE), mode = args_choice(args, OPT_MODE);
 	struct lab_cluster_request request = {
@@ -211,6 +234,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 	};
 	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
 
+	if (rc == 0)
+		rc = up_users_read(args, OPT_CRYPTO_USER, &users, err);
+	request.crypto_users = users.at;
+	request.n_crypto_users = users.count;
 	if (rc == 0 && !request.source_backup_id)
 		rc = take_password(context, args, &password, err);
 	/* Until here Ctrl-C ends the command at once. */
@@ -220,6 +247,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	else if (rc == 0)
 		rc = make(context, &request, region, reply, err);
 	free(region);
+	up_users_done(&users);
 	secret_done(&password);
 	return rc;
 }
@@ -233,6 +261,8 @@ const struct command command_up = {
 	"admin, and adds it to the configuration of the client host. After that, cloudhsm-cli can "
 	"use the cluster. The estate is created if it does not exist. If a step fails, or the "
 	"command is interrupted, there is no cluster, and the configuration stays as it is.\n\n"
+	"--crypto-user has the form of CLOUDHSM_PIN. The admin creates these users in the same "
+	"step. It cannot be used with a backup or with Luna appliances.\n\n"
 	"If the configuration has several clusters, cloudhsm-cli commands need the option "
 	"--cluster-id: a warning on standard error lists the ids.\n\n"
 	"A cluster that is made from a backup is not initialized or activated: it has the users, "
@@ -249,7 +279,7 @@ const struct command command_up = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .check = up_luna_check,
+    .check = check,
     .progress = "Making the cluster",
     /* Needs nothing beforehand: the configuration is kept from others, and the estate made, when
      * nobody is waited for any more and the password is known to be good. */

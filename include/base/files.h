@@ -34,6 +34,9 @@ struct file_owner {
 MUST_CHECK int file_read(const char *path, size_t max, struct bytes *out, struct error *err);
 MUST_CHECK int file_read_secret_any(
     const char *path, size_t max, struct secret *out, struct error *err);
+/* The same of the rest of standard input. After an error, out may hold a part. */
+#define STANDARD_INPUT "standard input"
+MUST_CHECK int file_read_secret_stdin(size_t max, struct secret *out, struct error *err);
 /*
  * The same of a regular file, and of nothing else. For files that are named in a configuration or
  * that are ours: they are read again and again. ERR_FILE_READ ("It is not a regular file: …").

@@ -25,6 +25,8 @@ int args_choice(const struct args *args, unsigned option);
 const char *const *args_list(const struct args *args, unsigned option, size_t *count);
 /* NULL when not given. */
 const struct secret *args_secret(const struct args *args, unsigned option);
+/* Each value of an OPTION_REPEATS, in the order given; NULL after the last. */
+const struct secret *args_secret_at(const struct args *args, unsigned option, size_t index);
 /* The option of that name ("cluster-id"); one that is never given if the command has none. */
 unsigned args_option(const struct args *args, const char *name);
 /* The option's value by its name, for hooks that serve many commands: "cluster-id". NULL if none. */

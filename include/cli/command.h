@@ -51,7 +51,8 @@ enum option_flag {
 	OPTION_POSITIONAL = 1U << 10,
 	OPTION_SUFFICES =
 	    1U << 11, /* with it no other option is required; of an ENUM, with its first choice */
-	OPTION_REST = 1U << 12, /* positional LIST that takes all remaining words, or none */
+	OPTION_REST = 1U << 12,    /* positional LIST that takes all remaining words, or none */
+	OPTION_REPEATS = 1U << 13, /* SECRET that may be given again: see args_secret_at */
 };
 
 /* One accepted value of an OPTION_ENUM. args_choice answers its index. */

@@ -19,6 +19,9 @@
 MUST_CHECK int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err);
 
+/* Whether that file of the client host has only CONFIG_PLACEHOLDER, which loading refuses. */
+bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_client);
+
 /* What is NULL stays as it is. */
 struct sdk3_settings {
 	const char *address;        /* for key_mgmt_util */
@@ -33,5 +36,15 @@ MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_setti
 /* The same for a caller that holds the lock of config_edit. */
 MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
     const struct sdk3_settings *settings, const struct file_owner *owner, struct error *err);
+
+/* Whether a server is to be removed. */
+typedef bool sdk3_server_fn(const void *context, const char *hostname);
+/*
+ * As config_draft, for the file at path without some servers. The last one becomes
+ * CONFIG_PLACEHOLDER. *draft stays NULL if the file has none of them.
+ */
+MUST_CHECK int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *is_gone,
+    const void *context, const struct file_owner *owner, struct bytes *text,
+    struct file_draft **draft, struct error *err);
 
 #endif

@@ -64,5 +64,8 @@ MUST_CHECK int estate_fault_list(
  */
 MUST_CHECK int estate_fault_clear(struct estate *estate, const char *hsm_id, enum fault_kind kind,
     size_t *cleared, struct error *err);
+/* The same for the HSMs of a cluster. ERR_LAB if there is no such cluster. */
+MUST_CHECK int estate_fault_clear_cluster(struct estate *estate, const char *cluster_id,
+    enum fault_kind kind, size_t *cleared, struct error *err);
 
 #endif

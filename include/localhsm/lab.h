@@ -6,7 +6,9 @@
 #define LOCALHSM_LAB_H
 
 #include "base/attributes.h"
+#include "base/secret.h"
 #include "localhsm/estate.h"
+#include "localhsm/user.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +18,6 @@ struct error;
 struct file_owner;
 struct json;
 struct ports;
-struct secret;
 
 /* What the lab works on. All borrowed; clusters are those of the estate's region.
  */
@@ -30,14 +31,21 @@ struct lab {
 /* HSMs of a cluster if nobody asks for another number: token keys need two. */
 #define LAB_HSMS_DEFAULT 2
 
+struct lab_user {
+	char name[USERNAME_MAX + 1];
+	struct secret password;
+};
+
 /* A cluster to make. All borrowed. */
 struct lab_cluster_request {
 	const char *hsm_type;
-	const char *mode;              /* NULL: FIPS, or that of the backup */
-	const char *source_backup_id;  /* id or ARN; NULL: none */
-	uint64_t hsms;                 /* 1 or more */
-	const struct secret *password; /* of the first admin; not used with a backup */
-	const char *name;              /* the tag Name; NULL: none */
+	const char *mode;                    /* NULL: FIPS, or that of the backup */
+	const char *source_backup_id;        /* id or ARN; NULL: none */
+	uint64_t hsms;                       /* 1 or more */
+	const struct secret *password;       /* of the first admin; not used with a backup */
+	const char *name;                    /* the tag Name; NULL: none */
+	const struct lab_user *crypto_users; /* not used with a backup */
+	size_t n_crypto_users;
 };
 
 /*
@@ -100,13 +108,16 @@ typedef char *lab_variable_fn(const char *name);
 /*
  * Reads a document and checks everything that can be checked without the estate. variable is for
  * members such as password-env; NULL: there are no variables. Errors are ERR_LAB, with the path,
- * the line and the member, and ERR_FILE_READ. The caller frees *plan.
+ * the line and the member, and ERR_FILE_READ. The path "-" is standard input. The caller
+ * frees *plan.
  */
 MUST_CHECK int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
+/* What errors call the document at that path. */
+const char *lab_plan_name(const char *path);
 /*
- * The same for a document that the caller has made: errors have the member, but no path and line.
- * Takes the document over, and frees it on failure.
+ * As lab_plan_read, for a document that the caller has made: errors have the member, but no path
+ * and line. Takes the document over, and frees it on failure.
  */
 MUST_CHECK int lab_plan_take(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);

@@ -13,11 +13,11 @@
 #define INDENT 4
 
 static const char new_client[] =
-    "{\"ssl\": {}, \"client\": {\"daemon_id\": 1, \"create_object_minimum_nodes\": 1},"
-    " \"server\": {\"hostname\": \"" CONFIG_PLACEHOLDER "\", \"port\": 2223}}";
-static const char new_server[] =
-    "{\"name\": \"\", \"hostname\": \"" CONFIG_PLACEHOLDER "\", \"port\": 2225,"
-    " \"server_ssl\": \"yes\", \"enable\": \"yes\", \"e2e_encryption\": {\"enable\": \"yes\"}}";
+    "{\"ssl\": {}, \"client\": {\"daemon_id\": 1, \"create_object_minimum_nodes\": 1}, \"server\": "
+    "{\"hostname\": \"" CONFIG_PLACEHOLDER "\", \"port\": 2223}}";
+static const char new_server[] = "{\"name\": \"\", \"hostname\": \"" CONFIG_PLACEHOLDER
+				 "\", \"port\": 2225, \"server_ssl\": \"yes\", \"enable\": "
+				 "\"yes\", \"e2e_encryption\": {\"enable\": \"yes\"}}";
 
 struct change {
 	char *path;
@@ -100,6 +100,24 @@ static bool edit_servers(struct json *root, const struct sdk3_settings *settings
 	return ok;
 }
 
+static void print_tree(const struct json *root, struct bytes *text)
+{
+	json_print(root, INDENT, text);
+	bytes_append_char(text, '\n');
+}
+
+static int make_draft(const char *path, const struct bytes *text, const struct file_owner *owner,
+    struct file_draft **draft, struct error *err)
+{
+	struct error cause = ERROR_INIT;
+
+	if (text->len == 0 || bytes_failed(text))
+		return error_raise(err, ERR_MEMORY);
+	if (file_draft_make(path, text->data, text->len, 0600, owner, draft, &cause) != 0)
+		return error_raise(err, ERR_CONFIG_WRITE, path, error_reason(&cause, path));
+	return 0;
+}
+
 static int compose(
     struct change *change, bool is_client, const struct sdk3_settings *settings, struct error *err)
 {
@@ -110,28 +128,19 @@ static int compose(
 		rc = config_read_sdk3(change->path, is_client, NULL, &root, err);
 	else
 		root = tree_of(is_client ? new_client : "{\"servers\": []}");
-	if (rc == 0 && root && (is_client ? edit_client : edit_servers)(root, settings)) {
-		json_print(root, INDENT, &change->text);
-		bytes_append_char(&change->text, '\n');
-	}
+	if (rc == 0 && root && (is_client ? edit_client : edit_servers)(root, settings))
+		print_tree(root, &change->text);
 	json_free(root);
-	if (rc == 0 && (change->text.len == 0 || bytes_failed(&change->text)))
-		rc = error_raise(err, ERR_MEMORY);
 	return rc;
 }
 
 static int prepare(struct change *change, bool is_client, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err)
 {
-	struct error cause = ERROR_INIT;
 	int rc =
 	    change->path ? compose(change, is_client, settings, err) : error_raise(err, ERR_MEMORY);
 
-	if (rc == 0 && file_draft_make(change->path, change->text.data, change->text.len, 0600,
-			   owner, &change->draft, &cause) != 0)
-		rc = error_raise(
-		    err, ERR_CONFIG_WRITE, change->path, error_reason(&cause, change->path));
-	return rc;
+	return rc == 0 ? make_draft(change->path, &change->text, owner, &change->draft, err) : rc;
 }
 
 int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings *settings,
@@ -166,4 +175,34 @@ int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settin
 		rc = config_write_sdk3_locked(client_dir, settings, owner, err);
 	config_free(lock);
 	return rc;
+}
+
+int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *is_gone,
+    const void *context, const struct file_owner *owner, struct bytes *text,
+    struct file_draft **draft, struct error *err)
+{
+	struct json *root = NULL, *servers;
+	bool is_changed = false, ok = true;
+	int rc = config_read_sdk3(path, is_client, NULL, &root, err);
+
+	if (rc != 0)
+		return rc;
+	servers = json_member_mutable(root, is_client ? "server" : "servers");
+	for (size_t i = is_client ? 1 : json_count(servers); i-- > 0;) {
+		struct json *server = is_client ? servers : json_at_mutable(servers, i);
+		const char *hostname = config_text(server, "hostname");
+
+		if (!hostname || !is_gone(context, hostname))
+			continue;
+		is_changed = true;
+		if (!is_client && json_count(servers) > 1)
+			json_remove_at(servers, i);
+		else
+			ok = set_text(server, "hostname", CONFIG_PLACEHOLDER) &&
+			     (is_client || set_text(server, "name", CONFIG_PLACEHOLDER));
+	}
+	if (is_changed && ok)
+		print_tree(root, text);
+	json_free(root);
+	return is_changed ? make_draft(path, text, owner, draft, err) : 0;
 }

@@ -175,7 +175,7 @@ static bool borrow(struct config **config)
 	return fits;
 }
 
-static int fill(struct config *config, bool is_client, struct error *err)
+static int read_servers(struct config *config, bool is_client, struct error *err)
 {
 	struct json *root = NULL;
 	int rc;
@@ -185,6 +185,29 @@ static int fill(struct config *config, bool is_client, struct error *err)
 	config->is_sdk3 = true;
 	rc = config_read_sdk3(config->path, is_client, config, &root, err);
 	json_free(root);
+	return rc;
+}
+
+bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_client)
+{
+	struct error ignored = ERROR_INIT;
+	struct config *config = NULL;
+	bool is_template;
+
+	if (config_new_for(PROGRAM, client_dir, &config, &ignored) != 0)
+		return false;
+	free(config->path);
+	config->path = path_join(client_dir, file);
+	is_template = config->path && read_servers(config, is_client, &ignored) == 0 &&
+		      config_is_template(config);
+	config_free(config);
+	return is_template;
+}
+
+static int fill(struct config *config, bool is_client, struct error *err)
+{
+	int rc = read_servers(config, is_client, err);
+
 	if (rc == 0 && (config_cluster_count(config) == 0 || config_is_template(config)))
 		rc = refuse_file(config->path, is_client, "It names no enabled server", err);
 	return rc;

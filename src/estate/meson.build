@@ -26,6 +26,7 @@ sources = files(
   'backup/retention.c',
   'cluster/ca.c',
   'cluster/cluster.c',
+  'cluster/key-store.c',
   'cluster/create.c',
   'cluster/each.c',
   'cluster/initialize.c',

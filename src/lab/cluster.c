@@ -144,6 +144,23 @@ static int claim(struct job *job, struct error *err)
 	return rc;
 }
 
+static int create_users(const struct job *job, struct connection *connection, struct error *err)
+{
+	const struct lab_cluster_request *request = job->request;
+	int rc = client_login(connection, "admin", ROLE_ADMIN, request->password, err);
+
+	for (size_t i = 0; rc == 0 && i < request->n_crypto_users; i++) {
+		const struct lab_user *user = &request->crypto_users[i];
+
+		ports_progress(job->lab->ports, "Making users", i, request->n_crypto_users);
+		rc = ports_check_interrupt(job->lab->ports, err);
+		if (rc == 0)
+			rc = user_create(
+			    connection, user->name, ROLE_CRYPTO_USER, &user->password, NULL, err);
+	}
+	return rc == 0 ? client_logout(connection, err) : rc;
+}
+
 /* With a configuration of its own: that of the client host is written when everything is done. */
 static int activate(struct job *job, struct error *err)
 {
@@ -161,6 +178,8 @@ static int activate(struct job *job, struct error *err)
 		rc = client_connect(client, NULL, &connection, err);
 	if (rc == 0)
 		rc = client_activate(connection, job->request->password, err);
+	if (rc == 0 && job->request->n_crypto_users > 0)
+		rc = create_users(job, connection, err);
 	client_free(client);
 	config_free(config);
 	return rc;

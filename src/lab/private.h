@@ -38,6 +38,10 @@ void job_append_configure_command(const struct job *job, struct bytes *command);
 /* Removes a cluster from the configuration and saves that, if it is there. */
 MUST_CHECK int lab_forget_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
+/* remove.c */
+/* Deletes the HSMs and then the cluster, in a bundle that skips the lag. */
+MUST_CHECK int job_delete_cluster(const struct job *job, struct error *err);
+
 /* quota.c */
 /*
  * Whether the quotas allow one more cluster of so many HSMs: the control plane would refuse only

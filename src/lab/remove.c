@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-static int remove_with_hsms(const struct job *job, struct error *err)
+int job_delete_cluster(const struct job *job, struct error *err)
 {
 	struct estate *estate = job->lab->estate;
 	char deleted[RESOURCE_ID_MAX + 1];
@@ -34,6 +34,6 @@ int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct err
 		return rc;
 	estate_skip_lag(lab->estate);
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
-	rc = estate_bundle_end(lab->estate, remove_with_hsms(&job, err), err);
+	rc = estate_bundle_end(lab->estate, job_delete_cluster(&job, err), err);
 	return rc == 0 ? lab_forget_cluster(lab, cluster_id, err) : rc;
 }

@@ -1,9 +1,9 @@
 /* Passes a client host from clusters that are gone to new ones. */
 #include "localhsm/renewal.h"
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "lab/tools.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/lab.h"
 #include "localhsm/snapshot.h"
@@ -12,71 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-
-/* The configurations beside that of cloudhsm-cli: a library's, or a file of Client SDK 3. */
-static const struct tool {
-	const char *library, *sdk3_file;
-	bool has_all_servers;
-} tools[] = {
-    {.library = CONFIG_PKCS11},
-    {.library = CONFIG_JCE},
-    {.library = CONFIG_DYN},
-    {.library = CONFIG_OPENSSL_PROVIDER},
-    {.sdk3_file = CONFIG_SDK3_CLIENT},
-    {.sdk3_file = CONFIG_SDK3_SERVERS, .has_all_servers = true},
-};
-
-/* NULL unless the tool has a valid file of its own. */
-static struct config *load(const struct lab *lab, const struct tool *tool)
-{
-	const char *dir = config_client_dir(lab->config);
-	char *path = tool->sdk3_file ? path_join(dir, tool->sdk3_file) : NULL;
-	struct error ignored = ERROR_INIT;
-	struct config *config = NULL;
-	int rc = 0;
-
-	if (tool->library && config_exists_for(tool->library, dir))
-		rc = config_load_for(tool->library, dir, &config, &ignored);
-	else if (path && file_exists(path))
-		rc = config_load_sdk3(dir, tool->has_all_servers ? path : NULL, &config, &ignored);
-	free(path);
-	return rc == 0 ? config : NULL;
-}
-
-/* The id of a configured cluster, looked up by its addresses if need be; "" if that finds none. */
-static int identify(const struct lab *lab, const struct config *config, size_t cluster,
-    char id[RESOURCE_ID_MAX + 1], struct error *err)
-{
-	int rc = 0;
-
-	(void)snprintf(id, RESOURCE_ID_MAX + 1, "%s", config_cluster_id(config, cluster));
-	for (size_t i = 0; rc == 0 && !id[0] && i < config_server_count(config, cluster); i++)
-		rc = estate_cluster_at(lab->estate, config_server(config, cluster, i), id, err);
-	return rc;
-}
 
 /* What is stale. If that cannot be told, it is not. */
-
-/* Whether the file is missing, or holds a CA that the lab made and the estate (if any) does not
- * use. */
-static bool is_ca_stale(struct estate *estate, const char *path)
-{
-	struct error ignored = ERROR_INIT;
-	struct bytes pem = BYTES_INIT;
-	struct stat status;
-	bool is_stale, is_used = false;
-
-	if (lstat(path, &status) != 0)
-		return errno == ENOENT;
-	is_stale = S_ISREG(status.st_mode) &&
-		   file_read_regular(path, CONFIG_CA_FILE_MAX, &pem, &ignored) == 0 &&
-		   estate_is_lab_ca(bytes_text(&pem));
-	if (is_stale && estate)
-		is_stale = estate_uses_ca(estate, bytes_text(&pem), &is_used, &ignored) == 0;
-	bytes_done(&pem);
-	return is_stale && !is_used;
-}
 
 static bool is_gone(const struct lab *lab, const struct config *config, size_t cluster)
 {
@@ -85,7 +22,7 @@ static bool is_gone(const struct lab *lab, const struct config *config, size_t c
 	bool exists = false;
 
 	return !lab->estate ||
-	       (identify(lab, config, cluster, id, &ignored) == 0 &&
+	       (lab_identify(lab, config, cluster, id, &ignored) == 0 &&
 		   estate_has_cluster(lab->estate, id, &exists, &ignored) == 0 && !exists);
 }
 
@@ -99,9 +36,9 @@ static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewa
 		return false;
 	/* Without an id, a CA that is in use shows that only the HSM is gone. */
 	if (is_gone(lab, config, cluster))
-		return is_ca_stale(has_id ? NULL : lab->estate, ca_file);
+		return lab_is_ca_stale(has_id ? NULL : lab->estate, ca_file);
 	return renewal->is_loaded && (!has_id || file_exists(ca_file)) &&
-	       is_ca_stale(lab->estate, ca_file);
+	       lab_is_ca_stale(lab->estate, ca_file);
 }
 
 static bool is_config_stale(
@@ -112,6 +49,13 @@ static bool is_config_stale(
 			return false;
 	}
 	return true;
+}
+
+/* As a file of Client SDK 3 is after its cluster was removed. */
+static bool is_sdk3_template(const struct lab *lab, const struct tool *tool)
+{
+	return tool->sdk3_file && config_sdk3_is_template(config_client_dir(lab->config),
+				      tool->sdk3_file, !tool->has_all_servers);
 }
 
 static bool has_unknown_cluster(const struct lab *lab)
@@ -137,8 +81,8 @@ static int retire_ca_file(const struct lab *lab, struct error *err)
 
 	if (!path || !previous)
 		rc = error_raise(err, ERR_MEMORY);
-	else if (file_exists(path) && is_ca_stale(lab->estate, path) &&
-		 is_ca_stale(NULL, previous) && rename(path, previous) != 0)
+	else if (file_exists(path) && lab_is_ca_stale(lab->estate, path) &&
+		 lab_is_ca_stale(NULL, previous) && rename(path, previous) != 0)
 		rc = error_raise(err, ERR_CONFIG_WRITE, path, strerror(errno));
 	free(path);
 	free(previous);
@@ -159,10 +103,11 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	}
 	if (rc != 0 || !config_is_template(lab->config))
 		return rc;
-	for (size_t i = 0; i < ARRAY_LENGTH(tools); i++) {
-		struct config *config = load(lab, &tools[i]);
+	for (size_t i = 0; i < LAB_TOOLS; i++) {
+		struct config *config = tool_load(lab, &lab_tools[i]);
 
-		if (config && is_config_stale(lab, renewal, config))
+		if (config ? is_config_stale(lab, renewal, config)
+			   : is_sdk3_template(lab, &lab_tools[i]))
 			renewal->stale |= 1U << i;
 		config_free(config);
 	}
@@ -178,7 +123,7 @@ static bool find_successor(const struct lab *lab, const struct config *config, s
 	struct error ignored = ERROR_INIT;
 	char id[RESOURCE_ID_MAX + 1];
 
-	if (identify(lab, config, cluster, id, &ignored) == 0) {
+	if (lab_identify(lab, config, cluster, id, &ignored) == 0) {
 		*index = config_find_cluster(cli, id);
 		if (*index < config_cluster_count(cli))
 			return true;
@@ -209,10 +154,11 @@ static int renew_sdk3(const struct lab *lab, const struct tool *tool, const stru
 {
 	struct sdk3_settings settings = {NULL};
 	const char **servers;
-	size_t successor;
+	size_t successor = 0;
 	int rc;
 
-	(void)find_successor(lab, config, 0, cli, &successor);
+	if (config)
+		(void)find_successor(lab, config, 0, cli, &successor);
 	settings.ca_file = config_ca_file(cli, successor);
 	settings.n_servers = config_server_count(cli, successor);
 	servers = calloc(settings.n_servers + 1, sizeof(*servers));
@@ -232,12 +178,13 @@ static int renew_sdk3(const struct lab *lab, const struct tool *tool, const stru
 static int renew(
     const struct lab *lab, const struct tool *tool, const struct config *cli, struct error *err)
 {
-	struct config *config = load(lab, tool);
+	struct config *config = tool_load(lab, tool);
 	int rc = 0;
 
-	if (config)
-		rc = tool->library ? renew_library(lab, config, cli, err)
-				   : renew_sdk3(lab, tool, config, cli, err);
+	if (config && tool->library)
+		rc = renew_library(lab, config, cli, err);
+	else if (config || is_sdk3_template(lab, tool))
+		rc = renew_sdk3(lab, tool, config, cli, err);
 	config_free(config);
 	return rc;
 }
@@ -251,8 +198,8 @@ int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct 
 	/* After a failure, lab->config may have clusters that were not made. */
 	if (renewal->stale == 0 || config_load(config_client_dir(lab->config), &cli, &ignored) != 0)
 		return 0;
-	for (size_t i = 0; i < ARRAY_LENGTH(tools) && !is_gone(lab, cli, 0); i++) {
-		if ((renewal->stale & 1U << i) && renew(lab, &tools[i], cli, err) != 0)
+	for (size_t i = 0; i < LAB_TOOLS && !is_gone(lab, cli, 0); i++) {
+		if ((renewal->stale & 1U << i) && renew(lab, &lab_tools[i], cli, err) != 0)
 			rc = (int)err->code;
 	}
 	config_free(cli);

@@ -20,7 +20,7 @@ SECRET = "Xyzzy-77!"
 SAMPLE = 40
 CMU = ("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
 # These end the session or the estate, or accept any further word as a tag or a host.
-SKIPPED = {"exit", "quit", "destroy", "cloudhsmv2 untag-resource", "remove-tags-from-resource"}
+SKIPPED = {"exit", "quit", "destroy", "down", "cloudhsmv2 untag-resource", "remove-tags-from-resource"}
 
 
 def slips(command):

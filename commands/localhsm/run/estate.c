@@ -79,7 +79,7 @@ static int apply(struct app *app, const struct fresh_contents *contents, struct 
 	lab = app_lab(app);
 	rc = lab_apply(&lab, contents->plan, &report, err);
 	if (rc != 0)
-		error_prefix(err, contents->plan_path);
+		error_prefix(err, lab_plan_name(contents->plan_path));
 	lab_report_done(&report);
 	return rc;
 }

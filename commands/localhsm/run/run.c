@@ -33,7 +33,8 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Create what this JSON file declares first. Implies --fresh"},
+	.help = "Create what this JSON file declares first; - reads all of standard input. Implies "
+		"--fresh"},
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",

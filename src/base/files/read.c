@@ -260,6 +260,15 @@ int file_read_secret_any(const char *path, size_t max, struct secret *out, struc
 	return read_secret(path, max, READABLE_ANY, out, err);
 }
 
+int file_read_secret_stdin(size_t max, struct secret *out, struct error *err)
+{
+	struct input input = {
+	    .path = STANDARD_INPUT, .max = max, .fd = STDIN_FILENO, .can_wait = true};
+	const struct sink sink = {.secret = out};
+
+	return read_all(&input, &sink, err);
+}
+
 /* Files that are read in pieces */
 
 struct long_file {

@@ -131,17 +131,23 @@ int estate_fault_list(
 	return rc;
 }
 
-static int clear(struct estate *estate, const char *hsm_id, enum fault_kind kind, size_t *cleared,
-    struct error *err)
+static bool is_meant(const struct fault_view *fault, const struct fault_request *request)
+{
+	return fault->kind != FAULT_TAMPER &&
+	       (request->kind == FAULT_KINDS || fault->kind == request->kind) &&
+	       (!request->hsm_id || strcmp(fault->hsm_id, request->hsm_id) == 0) &&
+	       (!request->cluster_id || strcmp(fault->cluster_id, request->cluster_id) == 0);
+}
+
+static int clear(
+    struct estate *estate, const struct fault_request *request, size_t *cleared, struct error *err)
 {
 	struct fault_view *faults = NULL;
 	size_t count = 0;
 	int rc = list_faults(estate, &faults, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if ((hsm_id && strcmp(faults[i].hsm_id, hsm_id) != 0) ||
-		    (kind != FAULT_KINDS && faults[i].kind != kind) ||
-		    faults[i].kind == FAULT_TAMPER)
+		if (!is_meant(&faults[i], request))
 			continue;
 		rc = store_fault_remove(
 		    estate->store, faults[i].hsm_id, fault_kind_name(faults[i].kind), err);
@@ -151,22 +157,45 @@ static int clear(struct estate *estate, const char *hsm_id, enum fault_kind kind
 	return rc;
 }
 
-int estate_fault_clear(struct estate *estate, const char *hsm_id, enum fault_kind kind,
-    size_t *cleared, struct error *err)
+static int check_and_clear(
+    struct estate *estate, const struct fault_request *request, size_t *cleared, struct error *err)
 {
 	struct hsm_row row;
 	int rc;
 
 	*cleared = 0;
-	if (kind == FAULT_TAMPER)
+	if (request->kind == FAULT_TAMPER)
 		return error_raisef(err, ERR_LAB,
 		    "What an HSM has wiped does not come back: one that was tampered with is "
 		    "replaced");
 	rc = store_begin(estate->store, STORE_FLUSH, err);
 	if (rc != 0)
 		return rc;
-	rc = hsm_id ? find_hsm(estate, hsm_id, &row, err) : 0;
+	rc = request->hsm_id ? find_hsm(estate, request->hsm_id, &row, err) : 0;
 	if (rc == 0)
-		rc = clear(estate, hsm_id, kind, cleared, err);
+		rc = clear(estate, request, cleared, err);
 	return estate_finish(estate, rc, err);
+}
+
+int estate_fault_clear(struct estate *estate, const char *hsm_id, enum fault_kind kind,
+    size_t *cleared, struct error *err)
+{
+	return check_and_clear(
+	    estate, &(struct fault_request){.hsm_id = hsm_id, .kind = kind}, cleared, err);
+}
+
+int estate_fault_clear_cluster(struct estate *estate, const char *cluster_id, enum fault_kind kind,
+    size_t *cleared, struct error *err)
+{
+	char region[REGION_MAX + 1];
+	int rc = estate_region_of(estate, cluster_id, region, err);
+
+	if (rc != 0)
+		return rc;
+	if (region[0] == '\0')
+		return error_raisef(err, ERR_LAB,
+		    "There is no cluster %s in this estate: localhsm status shows the clusters",
+		    cluster_id);
+	return check_and_clear(
+	    estate, &(struct fault_request){.cluster_id = cluster_id, .kind = kind}, cleared, err);
 }

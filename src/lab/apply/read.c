@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define FILE_MAX ((size_t)1024 * 1024)
 #define REASON_MAX 200
@@ -394,21 +395,46 @@ int lab_plan_take(
 	return read_document(document, false, variable, plan, err);
 }
 
+static bool is_stdin(const char *path)
+{
+	return strcmp(path, "-") == 0;
+}
+
+const char *lab_plan_name(const char *path)
+{
+	return is_stdin(path) ? STANDARD_INPUT : path;
+}
+
+static int read_stdin(struct secret *text, struct error *err)
+{
+	const bool is_terminal = isatty(STDIN_FILENO);
+	int rc = is_terminal ? 0 : file_read_secret_stdin(FILE_MAX, text, err);
+
+	if (rc != 0 || text->len > 0)
+		return rc;
+	return error_raisef(err, ERR_LAB,
+	    "Standard input is %s. Pipe a JSON document into it, or name a file in place of '-'",
+	    is_terminal ? "a terminal" : "empty");
+}
+
 int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
 {
 	struct secret text = SECRET_INIT;
 	struct json *document;
 	char reason[REASON_MAX];
-	int rc = file_read_secret_any(path, FILE_MAX, &text, err);
+	int rc = is_stdin(path) ? read_stdin(&text, err)
+				: file_read_secret_any(path, FILE_MAX, &text, err);
 
-	if (rc != 0)
+	if (rc != 0) {
+		secret_done(&text);
 		return rc;
+	}
 	document = json_parse(text.data, text.len, reason, sizeof(reason));
 	secret_done(&text);
 	rc = document ? read_document(document, true, variable, plan, err)
 		      : error_raise(err, ERR_LAB, reason);
 	if (rc != 0)
-		error_prefix(err, path);
+		error_prefix(err, lab_plan_name(path));
 	return rc;
 }

@@ -1,0 +1,192 @@
+/* down: removes one cluster, with its HSMs and its configuration. */
+#include "commands/localhsm/commands.h"
+
+#include "base/error.h"
+#include "cli/args.h"
+#include "cli/interrupt.h"
+#include "cli/reply.h"
+#include "commands/common/complete.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
+#include "localhsm/lab-down.h"
+#include "localhsm/share.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+enum option { OPT_CLUSTER_ID, OPT_YES };
+
+static const struct option_spec options[] = {
+    [OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.complete = complete_clusters,
+	.default_text = ONLY_CLUSTER,
+	.help = "Cluster to remove, in any region"},
+    [OPT_YES] = {.name = "yes",
+	.type = OPTION_FLAG,
+	.help = "Do not ask. Needed when there is no terminal"},
+};
+
+static const struct example examples[] = {
+    {"Remove a cluster without a question", "down --cluster-id <CLUSTER_ID> --yes"},
+};
+
+static const struct reply_node text_node = {.name = "", .type = REPLY_STRING};
+
+static const struct reply_node members[] = {
+    {.name = "cluster-id", .type = REPLY_STRING},
+    OPTIONAL_STRING("region"),
+    LIST_NODE("deleted-hsms", &text_node),
+    LIST_NODE("changed-configs", &text_node),
+    LIST_NODE("removed-ca-files", &text_node),
+    LIST_NODE("kept-backups", &text_node),
+};
+
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static int confirm(
+    struct command_context *context, const char *cluster_id, bool is_shared, struct error *err)
+{
+	char effect[192], question[256], *line = NULL;
+	int rc = ERR_PATH_NO_TERMINAL;
+
+	(void)snprintf(effect, sizeof(effect),
+	    "down removes the cluster %s with its HSMs, users and keys%s. Its backups stay",
+	    cluster_id, is_shared ? ", for all hosts of the shared estate" : "");
+	(void)snprintf(question, sizeof(question), "%s.\nRemove it? [y/N] ", effect);
+	if (isatty(STDIN_FILENO))
+		rc = context_ask_line(context, question, &line, err);
+	if (rc == ERR_PATH_NO_TERMINAL)
+		return error_raisef(err, ERR_USAGE, "%s. If that is meant, add --yes", effect);
+	if (rc == 0 && strcasecmp(line, "y") != 0 && strcasecmp(line, "yes") != 0)
+		rc = error_raise(err, ERR_LAB, "Nothing was removed");
+	free(line);
+	return rc;
+}
+
+static void show_list(struct reply *reply, const char *name, const struct bytes *list)
+{
+	const char *texts = bytes_text(list);
+
+	reply_array(reply, name);
+	for (size_t at = 0; at < list->len; at += strlen(texts + at) + 1)
+		reply_string(reply, NULL, texts + at);
+	reply_end(reply);
+}
+
+static void show(struct reply *reply, const char *cluster_id, const struct down_report *report)
+{
+	reply_object(reply, NULL);
+	reply_string(reply, "cluster-id", cluster_id);
+	if (report->region[0] != '\0')
+		reply_string(reply, "region", report->region);
+	show_list(reply, "deleted-hsms", &report->hsms);
+	show_list(reply, "changed-configs", &report->configs);
+	show_list(reply, "removed-ca-files", &report->ca_files);
+	show_list(reply, "kept-backups", &report->backups);
+	reply_end(reply);
+}
+
+static void tell_what_stays(struct command_context *context, const char *cluster_id,
+    const struct down_report *report, bool is_shared)
+{
+	char text[256];
+
+	if (is_shared && report->region[0] != '\0') {
+		(void)snprintf(text, sizeof(text),
+		    "All hosts of the shared estate have lost the cluster. To remove it from the "
+		    "configuration of another host, run 'localhsm down --cluster-id %s --yes' "
+		    "there",
+		    cluster_id);
+		context_warn_after(context, text);
+	}
+	if (report->key_store.id[0] != '\0') {
+		(void)snprintf(text, sizeof(text),
+		    "The key store %s stays, and has no cluster now: KMS cannot use its keys",
+		    report->key_store.id);
+		context_warn_after(context, text);
+	}
+	if (report->backups.len > 0) {
+		(void)snprintf(text, sizeof(text),
+		    "The backups stay until they expire, as on AWS. To make a cluster from the "
+		    "newest, run 'localhsm up --source-backup-id %s --region %s'",
+		    bytes_text(&report->backups), report->region);
+		context_hint_after(context, text);
+	}
+}
+
+static int remove_cluster(struct command_context *context, const char *cluster_id, bool is_shared,
+    struct reply *reply, struct error *err)
+{
+	struct app *app = context->app;
+	struct down_report report = {.hsms = BYTES_INIT};
+	struct lab lab;
+	int rc = host_edit_config(&app->host, err);
+
+	if (rc != 0)
+		return rc;
+	interrupt_hold(&app->host.ports);
+	lab = app_lab(app);
+	rc = lab_down(&lab, cluster_id, &report, err);
+	if (rc == ERR_INTERRUPTED)
+		rc = error_raise(err, ERR_LAB, "Interrupted. Nothing was removed");
+	if (rc == 0) {
+		show(reply, cluster_id, &report);
+		tell_what_stays(context, cluster_id, &report, is_shared);
+	}
+	down_report_done(&report);
+	return rc;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct app *app = context->app;
+	const struct lab lab = app_lab(app);
+	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
+	struct cluster_choice choice;
+	struct share_view share;
+	int rc = share_describe(app->host.home.estate, &share, err);
+
+	if (rc == 0)
+		rc = cluster_choose(lab.estate, "--cluster-id", &choice, &cluster_id, err);
+	if (rc == 0)
+		rc = lab_down_check(&lab, cluster_id, err);
+	/* No lock is held while the question is open. */
+	if (rc == 0 && !args_has(args, OPT_YES))
+		rc = confirm(context, cluster_id, share.is_shared, err);
+	return rc == 0 ? remove_cluster(context, cluster_id, share.is_shared, reply, err) : rc;
+}
+
+const struct command command_down = {
+    .path = "down",
+    .summary = "Remove one cluster and its configuration",
+    .description =
+	"Deletes a cluster and its HSMs, and removes it from the configurations of cloudhsm-cli, "
+	"the libraries and Client SDK 3 on this client host. It asks first. If a step fails, "
+	"nothing is removed. To remove the whole estate, use destroy.\n\n"
+	"The cluster's CA file is removed, too, unless it is your own or another cluster needs it. "
+	"A library that has a configuration of its own, with only this cluster, then has none: run "
+	"its configure program to give it another.\n\n"
+	"As on AWS, an active HSM is backed up when it is deleted, and the backups stay until they "
+	"expire. up --source-backup-id makes a new cluster from one. Audit logs stay, too.\n\n"
+	"A cluster cannot be removed while a key store of KMS is connected to it, or while it is "
+	"changing its HSM type.\n\n"
+	"In a shared estate, all hosts lose the cluster. For a cluster that is already deleted, "
+	"down removes only what this client host still has of it.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .needs = NEEDS_ESTATE,
+    .progress = "Removing the cluster",
+    .run = run,
+};

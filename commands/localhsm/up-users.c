@@ -1,0 +1,80 @@
+/* up --crypto-user: reads the names and passwords. */
+#include "commands/localhsm/up-users.h"
+
+#include "base/array.h"
+#include "base/error.h"
+#include "cli/args.h"
+#include "localhsm/lab.h"
+#include "localhsm/user.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int read_user(const struct secret *value, struct lab_user *user, struct error *err)
+{
+	char *name = NULL;
+	int rc = user_pin_split(secret_text(value), &name, &user->password, err);
+
+	if (rc == ERR_CREDENTIALS)
+		return error_raise(
+		    err, ERR_LAB, "Give a username, a colon and a password: NAME:PASSWORD");
+	if (rc == 0)
+		rc = user_name_normalise(name, user->name, err);
+	free(name);
+	return rc == 0 ? user_password_check(&user->password, err) : rc;
+}
+
+static int check_name_is_free(const struct up_users *users, size_t index, struct error *err)
+{
+	const char *name = users->at[index].name;
+
+	if (strcmp(name, "admin") == 0 || strcmp(name, "app_user") == 0)
+		return error_raisef(
+		    err, ERR_LAB, "Every cluster has a user %s. Choose another name", name);
+	for (size_t i = 0; i < index; i++) {
+		if (strcmp(users->at[i].name, name) == 0)
+			return error_raisef(err, ERR_LAB,
+			    "Number %zu has the same username. Choose another name", i + 1);
+	}
+	return 0;
+}
+
+static int add_user(struct up_users *users, const struct secret *value, struct error *err)
+{
+	struct lab_user *grown = array_grow(users->at, users->count, sizeof(*grown));
+	const size_t index = users->count;
+	int rc;
+
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	users->at = grown;
+	users->at[users->count++] = (struct lab_user){.password = SECRET_INIT};
+	rc = read_user(value, &users->at[index], err);
+	return rc == 0 ? check_name_is_free(users, index, err) : rc;
+}
+
+int up_users_read(
+    const struct args *args, unsigned option, struct up_users *users, struct error *err)
+{
+	const struct secret *value;
+	char place[48] = "--crypto-user";
+	int rc = 0;
+
+	while (rc == 0 && (value = args_secret_at(args, option, users->count)) != NULL)
+		rc = add_user(users, value, err);
+	if (rc == 0 || rc == ERR_MEMORY)
+		return rc;
+	if (args_secret_at(args, option, 1))
+		(void)snprintf(place, sizeof(place), "--crypto-user number %zu", users->count);
+	error_prefix(err, place);
+	return rc;
+}
+
+void up_users_done(struct up_users *users)
+{
+	while (users->count > 0)
+		secret_done(&users->at[--users->count].password);
+	free(users->at);
+	users->at = NULL;
+}

@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""up --crypto-user, down, apply -, and lab commands without --cluster-id."""
+
+import json
+import pathlib
+
+import lab
+from lab import PASSWORD, LabTest
+from terminal import Terminal
+
+DOCUMENT = json.dumps({"clusters": [{"name": "piped", "admin-password": PASSWORD}]})
+
+
+class EverydayTest(LabTest):
+    """Each test begins with one cluster, for which a library and Client SDK 3 are configured, too."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.estate = estate = lab.Estate(cls.lab, "everyday")
+        cls.etc = pathlib.Path(estate.client, "etc")
+        estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("set", "journal", "on")
+        cls.first = estate.up("source", "--hsm-type", "hsm1.medium", "--crypto-user", "Alice:first-secret",
+                              "--crypto-user=kmsuser:second-secret")["cluster-id"]
+        estate.shell("configure-pkcs11 -a 10.0.1.4 && configure -a 10.0.1.4 && configure -m")
+        estate.freeze()
+
+    def setUp(self):
+        self.estate.restore()
+
+    def localhsm(self, *words, **more):
+        return self.estate.run("localhsm", *words, **more)
+
+    def terminal(self, *words):
+        return Terminal([self.lab.program("localhsm"), *words], self.estate.environment(), self.estate.work)
+
+    def files(self):
+        return {path.name: path.read_text() for path in self.etc.iterdir()}
+
+    def assertDownRefused(self, text):
+        files, clusters = self.files(), self.localhsm("cloudhsmv2", "describe-clusters").stdout
+        result = self.localhsm("down", "--yes")
+        self.assertEqual(result.status, 1, str(result))
+        self.assertIn(text, result.stdout + result.stderr)
+        self.assertEqual(self.files(), files)
+        self.assertEqual(self.localhsm("cloudhsmv2", "describe-clusters").stdout, clusters)
+
+    def test_users_are_on_all_hsms_and_their_passwords_are_not_kept(self):
+        users = self.estate.cli("user", "list").data["users"]
+        self.assertEqual([(user["username"], user["cluster-coverage"]) for user in users
+                          if user["role"] == "crypto-user"], [("alice", "full"), ("kmsuser", "full")])
+        self.estate.run("cloudhsm-cli", "key", "list", check=True,
+                        env={"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": "alice:first-secret"})
+        for words in (["lost-secret"], ["a:one-secret", "stray-secret"], ["swapped-secret:bob"],
+                      ["a:one-secret", "--crypto-user", "A:two-secret"]):
+            result = self.localhsm("up", "--admin-password", PASSWORD, "--crypto-user", *words)
+            self.assertNotEqual(result.status, 0)
+            self.assertNotIn("-secret", result.stdout + result.stderr)
+        journal = self.estate.lab_command("report").stdout
+        self.assertIn("--crypto-user number 2", journal)
+        self.assertNotIn("-secret", journal)
+        self.assertEqual(len(self.estate.config()["clusters"]), 1)
+
+    def test_down_then_up_from_the_backup(self):
+        removed = self.estate.lab_command("down", "--yes").data
+        self.assertEqual(len(removed["changed-configs"]), 4)
+        self.assertEqual(removed["removed-ca-files"], [str(self.etc / "customerCA.crt")])
+        self.assertNotRegex("".join(self.files().values()), self.first + r"|10\.0\.")
+        self.estate.lab_command("up", "--source-backup-id", removed["kept-backups"][0])
+        self.assertIn("alice", self.estate.cli("user", "list").stdout)
+        self.assertNotIn("%%", "".join(self.files().values()))
+
+    def test_down_leaves_other_clusters_working(self):
+        clone = self.estate.lab_command("up", "--source-backup-id", self.estate.newest_backup()).data["cluster-id"]
+        far = self.estate.up("far", "--region", "eu-west-1")["cluster-id"]
+        for words in (["down", "--yes"], ["audit-log"], ["plan", "--to", "kms"], ["compare"],
+                      ["fault", "set", "--kind", "unreachable"]):
+            self.assertUsage(self.localhsm(*words), self.first, clone, far)
+        self.estate.lab_command("fault", "set", "--kind", "slow")
+        self.assertEqual(self.estate.lab_command("fault", "clear", "--cluster-id", far).data["cleared"], 2)
+        self.assertEqual(self.estate.lab_command("fault", "clear").data["cleared"], 4)
+        removed = self.estate.lab_command("down", "--cluster-id", far, "--yes").data
+        self.assertEqual(removed["removed-ca-files"], [str(self.etc / f"customerCA-{far}.crt")])
+        # The clone has the same CA.
+        removed = self.estate.lab_command("down", "--cluster-id", self.first, "--yes").data
+        self.assertEqual(removed["removed-ca-files"], [])
+        self.estate.ask("user", "list")
+
+    def test_down_cleans_another_host(self):
+        other = {"LOCALHSM_CLIENT": self.estate.path("other")}
+        self.estate.lab_command("down", "--yes", env=other)
+        self.estate.lab_command("down", "--cluster-id", self.first, "--yes")
+        self.assertNotIn(self.first, self.files()["cloudhsm-cli.cfg"])
+
+    def test_down_asks(self):
+        for answer, status in (("", 1), ("no", 1), ("y", 0)):
+            with self.terminal("down") as terminal:
+                terminal.expect(self.first + r"(?s:.*)\[y/N\]")
+                terminal.line(answer)
+                self.assertEqual(terminal.wait(), status)
+
+    def test_down_refuses_a_connected_key_store(self):
+        store = json.loads(self.estate.lab_command(
+            "kms", "create-custom-key-store", "--custom-key-store-name", "store", "--cloud-hsm-cluster-id", self.first,
+            "--key-store-password", "second-secret", "--trust-anchor-certificate", f"file://{self.etc}/customerCA.crt",
+        ).stdout)["CustomKeyStoreId"]
+        self.estate.lab_command("kms", "connect-custom-key-store", "--custom-key-store-id", store)
+        self.assertDownRefused(f"disconnect-custom-key-store --custom-key-store-id {store}")
+        self.estate.lab_command("kms", "disconnect-custom-key-store", "--custom-key-store-id", store)
+        self.assertIn(store, self.estate.lab_command("down", "--yes").stderr)
+
+    def test_down_refuses_a_migration(self):
+        self.estate.lab_command("set", "lag", "realistic")
+        self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.first, "--hsm-type", "hsm2m.medium")
+        self.assertDownRefused("is changing its HSM type")
+        self.estate.lab_command("clock", "advance", "--by", "1d")
+        self.assertNotEqual(self.estate.lab_command("down", "--yes").data["kept-backups"], [])
+
+    def test_down_is_whole_or_nothing(self):
+        (self.etc / "cloudhsm-jce.cfg").write_text("{")
+        self.assertDownRefused("cloudhsm-jce.cfg")
+
+    def test_the_only_cluster_is_the_default(self):
+        self.assertIn(self.first, self.estate.lab_command("plan", "--to", "kms").stdout)
+        self.assertNotEqual(self.estate.lab_command("audit-log").data["events"], [])
+        self.estate.lab_command("snapshot", "save", "before")
+        self.assertTrue(self.estate.lab_command("compare", "--source-snapshot", "before").data["equal"])
+        self.assertUsage(self.localhsm("compare"), "--source-snapshot")
+        self.assertEqual(self.estate.lab_command("fault", "set", "--kind", "unreachable").data["cluster-id"], self.first)
+
+    def test_standard_input(self):
+        self.assertEqual(self.estate.lab_command("apply", "-", stdin=DOCUMENT).data["created"], 1)
+        self.assertIn("piped", self.estate.lab_command("run", "--network", "--apply", "-", "--", "localhsm", "status",
+                                                       stdin=DOCUMENT).stdout)
+        self.assertIn("standard input: line 2", self.localhsm("apply", "-", stdin='{\n"clusters": 1}').stdout)
+        for words in (["apply", "-"], ["serve", "--port", "0", "--apply", "-"]):
+            result = self.localhsm(*words)
+            self.assertIn("Standard input is empty", result.stdout + result.stderr)
+        with self.terminal("apply", "-") as terminal:
+            terminal.expect("Standard input is a terminal")
+
+
+if __name__ == "__main__":
+    lab.main()
