@@ -1,9 +1,9 @@
 /* Names the pasted character that may have made a command fail. */
-#include "cli/args.h"
 #include "cli/confusable.h"
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "cli/args.h"
 #include "cli/output.h"
 #include "cli/parse.h"
 #include "cli/tokenise.h"

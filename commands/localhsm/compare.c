@@ -59,7 +59,8 @@ static const struct example examples[] = {
 	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
-	"compare --source-snapshot lab.snapshot"},
+	"compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
+	"--destination-cluster-id <CLUSTER_ID>"},
 };
 
 static const struct reply_node difference_fields[] = {

@@ -112,7 +112,8 @@ class EverydayTest(LabTest):
 
     def test_down_refuses_a_migration(self):
         self.estate.lab_command("set", "lag", "realistic")
-        self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.first, "--hsm-type", "hsm2m.medium")
+        self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.first,
+                                "--hsm-type", "hsm2m.medium")
         self.assertDownRefused("is changing its HSM type")
         self.estate.lab_command("clock", "advance", "--by", "1d")
         self.assertNotEqual(self.estate.lab_command("down", "--yes").data["kept-backups"], [])
@@ -127,7 +128,8 @@ class EverydayTest(LabTest):
         self.estate.lab_command("snapshot", "save", "before")
         self.assertTrue(self.estate.lab_command("compare", "--source-snapshot", "before").data["equal"])
         self.assertUsage(self.localhsm("compare"), "--source-snapshot")
-        self.assertEqual(self.estate.lab_command("fault", "set", "--kind", "unreachable").data["cluster-id"], self.first)
+        fault = self.estate.lab_command("fault", "set", "--kind", "unreachable").data
+        self.assertEqual(fault["cluster-id"], self.first)
 
     def test_standard_input(self):
         self.assertEqual(self.estate.lab_command("apply", "-", stdin=DOCUMENT).data["created"], 1)
