@@ -118,7 +118,8 @@ MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_requ
 
 /*
  * Appends the line for cloudhsm-cli, without the program's name; nothing where no one command fixes
- * it. Passwords are left out, and asked for.
+ * it. Passwords are left out, and asked for. With ids of NULL, a command for one cluster has no
+ * --cluster-id.
  */
 void compare_fix_line(const struct difference *difference, const char *source_id,
     const char *destination_id, struct bytes *line);

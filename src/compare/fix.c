@@ -107,6 +107,6 @@ void compare_fix_line(const struct difference *difference, const char *source_id
 	if (difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE)
 		quoted_append_words(
 		    line, "--source-cluster-id", other, "--destination-cluster-id", changed);
-	else
+	else if (changed)
 		quoted_append_words(line, "--cluster-id", changed);
 }

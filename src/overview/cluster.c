@@ -187,6 +187,8 @@ static int add_contents(
 	size_t count = 0;
 	int rc = store_hsm_list(collector->store, cluster->cluster_id, &rows, &count, err);
 
+	/* A client that was configured by an HSM's address refuses --cluster-id. */
+	contents.option_id = collector->has_one_cluster ? NULL : cluster->cluster_id;
 	if (rc == 0)
 		rc = open_contents(&contents, rows, count, err);
 	if (rc == 0) {
@@ -231,6 +233,7 @@ int overview_add_clusters(struct collector *collector, struct error *err)
 
 	if (rc != 0)
 		return rc;
+	collector->has_one_cluster = count == 1;
 	/* Items and tokens point into the array, so it must not move. */
 	overview->clusters = calloc(count + 1, sizeof(*overview->clusters));
 	if (!overview->clusters) {

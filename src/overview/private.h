@@ -18,6 +18,7 @@ struct collector {
 	struct store *store;
 	const struct overview_query *query;
 	struct overview *overview;
+	bool has_one_cluster; /* the estate never had another */
 };
 
 /* Events of a cluster's audit logs, which are read when they are first needed. */
@@ -30,6 +31,7 @@ struct history {
 struct contents {
 	struct store *store;
 	struct overview_cluster *cluster;
+	const char *option_id; /* for --cluster-id; NULL: commands need none */
 	struct partition *hsms;
 	size_t *places; /* of each of them in cluster->hsms */
 	size_t n_hsms;
@@ -61,7 +63,7 @@ MUST_CHECK int overview_repair_key(struct contents *contents, const struct key_o
 
 struct difference;
 struct repair {
-	const struct overview_cluster *cluster;
+	const struct contents *contents;
 	struct bytes command, advice;
 	bool has_fix;
 };

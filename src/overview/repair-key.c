@@ -35,12 +35,19 @@ static void finish_deletion(struct key_repair *key)
 	const struct difference fix = {.name = key->item->name, .fix = FIX_KEY_DELETE};
 	bool is_on_one_hsm = (key->item->held_by & (key->item->held_by - 1)) == 0;
 
+	/* configure-cli cannot change a configuration that has several clusters. */
+	if (is_on_one_hsm && key->contents->option_id) {
+		bytes_append_format(&key->repair.advice,
+		    "One HSM missed the deletion. Replace that HSM, or delete the key as %s from a "
+		    "client that has only this cluster and --disable-key-availability-check.",
+		    key->item->owner);
+		return;
+	}
 	bytes_append_format(&key->repair.advice, "Some HSMs missed the deletion. Run this as %s.",
 	    key->item->owner);
 	if (is_on_one_hsm) {
-		quoted_append_words(repair_next(&key->repair), "configure-cli",
-		    "--disable-key-availability-check", "--cluster-id",
-		    key->contents->cluster->cluster_id);
+		quoted_append_words(
+		    repair_next(&key->repair), "configure-cli", "--disable-key-availability-check");
 		bytes_append_text(&key->repair.advice,
 		    " Then turn the check on again with --enable-key-availability-check.");
 	}
@@ -219,8 +226,8 @@ static int even_out(struct key_repair *key, struct error *err)
 int overview_repair_key(struct contents *contents, const struct key_object *key,
     struct overview_item *item, struct error *err)
 {
-	struct key_repair repair = {{contents->cluster, BYTES_INIT, BYTES_INIT, false}, contents,
-	    item, key->view.reference};
+	struct key_repair repair = {
+	    {contents, BYTES_INIT, BYTES_INIT, false}, contents, item, key->view.reference};
 	const struct audit_word *last = NULL;
 	int rc;
 

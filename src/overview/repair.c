@@ -23,7 +23,8 @@ static bool defeats_changes(const struct overview_hsm *hsm)
 
 void repair_add_fix(struct repair *repair, const struct difference *fix)
 {
-	const struct overview_cluster *cluster = repair->cluster;
+	const struct overview_cluster *cluster = repair->contents->cluster;
+	const char *id = repair->contents->option_id;
 
 	for (size_t i = 0; !repair->has_fix && i < cluster->n_hsms; i++) {
 		if (defeats_changes(&cluster->hsms[i]))
@@ -32,7 +33,7 @@ void repair_add_fix(struct repair *repair, const struct difference *fix)
 	}
 	repair->has_fix = true;
 	quoted_append_words(repair_next(repair), "cloudhsm-cli");
-	compare_fix_line(fix, cluster->cluster_id, cluster->cluster_id, &repair->command);
+	compare_fix_line(fix, id, id, &repair->command);
 }
 
 int repair_finish(struct repair *repair, int rc, struct overview_item *item, struct error *err)
@@ -120,7 +121,7 @@ static const char *choose_user_fix(
 int overview_repair_user(struct contents *contents, const struct merged_user *user,
     struct overview_item *item, struct error *err)
 {
-	struct repair repair = {contents->cluster, BYTES_INIT, BYTES_INIT, false};
+	struct repair repair = {contents, BYTES_INIT, BYTES_INIT, false};
 	struct difference fix = {.name = item->name, .role = user->row.role};
 	bool is_missing = item->missing_on != 0, is_deleted = false;
 	int rc = is_missing ? is_half_deleted(contents, item->name, &is_deleted, err) : 0;

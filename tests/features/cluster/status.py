@@ -85,7 +85,9 @@ class StatusTest(LabTest):
         self.assertEqual((item["username"], item["missing-on"]), ("carol", [self.hsms[1]]))
         self.assert_healthy()
 
-    def test_missed_changes_of_users_are_repeated(self):
+    def test_missed_changes_of_users_are_repeated_by_a_client_that_knows_only_an_address(self):
+        os.remove(self.estate.config_path())
+        self.estate.run("configure-cli", "-a", self.status()["clusters"][0]["addresses"][0], check=True)
         for change in ("change-password", "--password", "Other-passw0rd"), ("delete",):
             with self.missed_by(self.hsms[0]):
                 self.estate.ask("user", *change, "--username", "bob", "--role", "crypto-user", as_user=ADMIN)
@@ -113,6 +115,26 @@ class StatusTest(LabTest):
         self.assert_healthy()
         self.assertEqual(self.status()["clusters"][0]["keys"], 0)
 
+    def test_a_repair_names_its_cluster_among_several(self):
+        with self.missed_by(self.hsms[0]):
+            self.create_user("carol")
+        key = self.create_key("doomed")
+        with self.missed_by(self.hsms[0]):
+            self.estate.ask("key", "delete", *key, as_user=ALICE)
+        self.estate.up("other")
+        self.repair(ADMIN)
+        # The last copy of a key cannot be deleted by a client that has several clusters.
+        self.assertEqual([(item["label"], "command" in item) for item in self.status()["inconsistent"]["items"]],
+                         [("doomed", False)])
+
+    def test_a_quorum_token_is_shown_while_its_login_lasts(self):
+        with lab.LiveSession(self.estate) as session:
+            session.must(lab.LOGIN_ADMIN)
+            session.must("quorum token-sign generate --service user --token user.token")
+            self.assertEqual([(token["username"], token["service"]) for token in self.status()["quorum-tokens"]],
+                             [("admin", "user")])
+        self.assertEqual(self.status()["quorum-tokens"], [])
+
     def test_long_lists_are_cut_with_a_count(self):
         with self.missed_by(self.hsms[1]):
             for number in range(5):
@@ -136,7 +158,8 @@ class StatusTest(LabTest):
                          [self.cluster, backup])
         self.assertIn(hsm, [task["resource-id"] for task in status["in-progress"]])
         self.assertEqual(status["kms"], {"keys": 2, "enabled-keys": 1, "aliases": 3, "key-stores": []})
-        self.assertEqual([(other["region"], other["kms-keys"]) for other in status["other-regions"]], [("eu-west-1", 1)])
+        self.assertEqual([(other["region"], other["kms-keys"]) for other in status["other-regions"]],
+                         [("eu-west-1", 1)])
         self.assertEqual(status["settings"], {"password-cost": "fast", "lag": "realistic"})
         self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
         for text in f"Clone of {self.cluster}, from {backup}", "HSM is being created", "1d1h ahead", "eu-west-1":
