@@ -12,7 +12,7 @@
 #include "cli/args.h"
 #include "cli/command.h"
 #include "cli/interrupt.h"
-#include "commands/cloudhsm-cli/credentials.h"
+#include "commands/common/credentials.h"
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"

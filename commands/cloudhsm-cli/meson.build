@@ -3,7 +3,6 @@
 sources = files(
   'app.c',
   'complete.c',
-  'credentials.c',
   'interactive.c',
   'login.c',
   'logout.c',

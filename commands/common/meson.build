@@ -5,6 +5,7 @@ sources = files(
   'aws-settings.c',
   'complete.c',
   'complete-place.c',
+  'credentials.c',
   'ini.c',
   'journal-entry.c',
   'naming.c',

@@ -1,5 +1,5 @@
 /* Reads the credentials that a script has put into the environment. */
-#include "commands/cloudhsm-cli/credentials.h"
+#include "commands/common/credentials.h"
 
 #include "base/error.h"
 #include "base/guess.h"

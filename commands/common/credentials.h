@@ -1,6 +1,6 @@
 /* The credentials that the environment presets for a single command. */
-#ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CREDENTIALS_H
-#define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CREDENTIALS_H
+#ifndef LOCALHSM_COMMANDS_COMMON_CREDENTIALS_H
+#define LOCALHSM_COMMANDS_COMMON_CREDENTIALS_H
 
 #include "base/attributes.h"
 #include "base/secret.h"
