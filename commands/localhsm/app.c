@@ -157,8 +157,11 @@ int app_prepare(struct command_context *context, const struct command *command,
 	const bool removes_estate = command == &command_destroy || command == &command_leave;
 	int rc;
 
-	/* It may use another estate, and the programs that it starts write their own entries. */
-	if (command == &command_run) {
+	/*
+	 * run may use another estate, and the programs that it starts write their own entries.
+	 * doctor reports what cannot be found or opened, and writes nothing.
+	 */
+	if (command == &command_run || command == &command_doctor) {
 		app->is_unrecorded = true;
 		return 0;
 	}

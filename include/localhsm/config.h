@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct bytes;
 struct error;
@@ -220,6 +221,11 @@ struct client_log;
 struct client_log *client_log_open(const struct config *config, const struct ports *clock,
     const struct file_owner *owner, const char **warning);
 void client_log_close(struct client_log *log); /* takes NULL */
+/*
+ * The file that the log would write at a time, for the caller to free. is_fallback: the one that it
+ * tries next. NULL if there is none, or without memory.
+ */
+char *client_log_file(const struct config *config, int64_t now, bool is_fallback);
 void client_log_write(void *client_log, enum log_level level, const char *module,
     const char *message);
 

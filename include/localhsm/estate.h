@@ -134,6 +134,8 @@ MUST_CHECK int estate_clock_reset(struct estate *estate, struct error *err); /* 
 
 /* Carries out what fell due. Cheap when nothing did. */
 MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
+/* Begins a change, and makes none. ERR_ESTATE_BUSY after wait_ms; ERR_ESTATE_WRITE. */
+MUST_CHECK int estate_check_writable(struct estate *estate, int wait_ms, struct error *err);
 
 struct tag {
 	char key[129];

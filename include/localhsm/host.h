@@ -69,6 +69,11 @@ bool home_is_own(const struct home *home);
 bool home_has_real_sdk(const struct home *home);
 /* Who owns files that are created on the client host, except its logs, which home_owner owns. */
 const struct file_owner *home_client_owner(const struct home *home);
+/*
+ * Lets a configuration of the user's own client host use the CA file of the shared one, and that of
+ * the shared one log into the user's own. ERR_MEMORY.
+ */
+MUST_CHECK int home_complete(const struct home *home, struct config *config, struct error *err);
 
 /*
  * Returns the prefix that a front end is installed to, in fresh memory, or NULL. If <prefix>/etc is

@@ -132,6 +132,19 @@ char *config_log_path(const struct config *config)
 	return file[0] == '/' ? strdup(file) : path_join(config_client_dir(config), file);
 }
 
+char *client_log_file(const struct config *config, int64_t now, bool is_fallback)
+{
+	char *own = config_log_path(config), suffix[TIME_TEXT_SIZE];
+	const char *path = is_fallback ? config_other_log(config) : own;
+	struct bytes file = BYTES_INIT;
+
+	suffix_at(config_log_rotation(config), now, suffix);
+	if (path && config_log_type(config) == CONFIG_LOG_FILE)
+		bytes_append_format(&file, "%s%s", path, suffix);
+	free(own);
+	return file.data ? bytes_detach(&file, NULL) : NULL;
+}
+
 struct client_log *client_log_open(const struct config *config, const struct ports *clock,
     const struct file_owner *owner, const char **warning)
 {

@@ -15,6 +15,7 @@ sources = files(
   'many.c',
   'numbers.c',
   'open.c',
+  'openssl-config.c',
   'public.c',
   'use.c',
   'keyfile/advice.c',

@@ -159,3 +159,11 @@ int estate_settle(struct estate *estate, struct error *err)
 		store_end_read(estate->store);
 	return rc;
 }
+
+int estate_check_writable(struct estate *estate, int wait_ms, struct error *err)
+{
+	int rc = store_begin_within(estate->store, STORE_NO_FLUSH, wait_ms, err);
+
+	store_rollback(estate->store);
+	return rc;
+}

@@ -5,7 +5,6 @@
 #include "base/attributes.h"
 #include "localhsm/host.h"
 
-struct config;
 struct error;
 
 /*
@@ -15,11 +14,6 @@ struct error;
 MUST_CHECK int home_find(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
 void home_done(struct home *home);
-/*
- * Lets a configuration of the user's own client host use the CA file of the shared one, and that of
- * the shared one log into the user's own. ERR_MEMORY.
- */
-MUST_CHECK int home_complete(const struct home *home, struct config *config, struct error *err);
 /* Adds advice to an ERR_ESTATE_MISSING under sudo. Leaves other errors alone. */
 void home_explain(const struct home *home, struct error *err);
 

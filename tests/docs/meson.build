@@ -12,6 +12,7 @@ foreach page, not_run : {
   'docs/migrating': 1,
   'docs/plan': 0,
   'docs/report': 0,
+  'docs/troubleshooting': 0,
   'docs/twin': 0,
   'docs/performance': 1,
   'docs/run': 1,

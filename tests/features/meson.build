@@ -13,6 +13,7 @@ feature_tests = {
   'cluster/status': [],
   'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
+  'config/doctor': [],
   'config/join': [],
   'config/options': [],
   'config/renewal': [],

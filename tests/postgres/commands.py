@@ -340,6 +340,34 @@ class SharingTest(lab.LabTest):
                    if path.is_file() and b"Xyzzy" in path.read_bytes()}
         self.assertEqual(holders, {"team.json", "estate.shared"})
 
+    def test_doctor_checks_the_database_and_shows_no_password(self):
+        def first_finding(host):
+            result = host.run("localhsm", "doctor")
+            self.assertNotIn(SECRET, result.stdout + result.stderr)
+            return next((check for check in result.data["checks"] if check["result"] == "broken"), None)
+
+        def repair(host, cause):
+            finding = first_finding(host)
+            self.assertEqual(finding["check"], "database")
+            self.assertIn(cause, finding["message"])
+            command = finding["command"].replace("<INVITATION>", self.invitation)
+            host.shell(command.replace("<URL>", shlex.quote(self.url)))
+
+        self.make_shared()
+        second = self.joined()
+        self.assertIsNone(first_finding(second))
+        address = pathlib.Path(second.home, "estate.shared")
+        address.write_text(address.read_text().replace(SECRET, SECRET + "x"))
+        repair(second, "Cannot connect")
+        self.assertIsNone(first_finding(second))
+        os.remove(os.path.join(second.home, "estate.key"))
+        repair(second, "is missing")
+        self.assertIsNone(first_finding(second))
+        self.assertUsers(second)
+        self.first.lab_command("destroy", "--yes", "--name", self.name)
+        repair(second, "has no estate")
+        self.assertEqual(first_finding(second)["check"], "estate")
+
     def test_a_dump_has_neither_key_nor_password(self):
         self.first.lab_command("set", "journal", "on")
         self.make_shared()

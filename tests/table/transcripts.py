@@ -60,6 +60,9 @@ ELSEWHERE["localhsm share"] = {"database", "invitation", "name", "replace"}
 ELSEWHERE["localhsm leave"] = {"yes"}
 ELSEWHERE["localhsm join"] = {"database"}
 ELSEWHERE["localhsm destroy"] = {"name"}
+# Its answer depends on the machine: tests/features/config/doctor.py has it.
+ELSEWHERE["localhsm doctor"] = {"output"}
+NEVER_REFUSED.add("localhsm doctor")
 
 
 class CoverageTest(unittest.TestCase):
@@ -84,7 +87,7 @@ class CoverageTest(unittest.TestCase):
     def test_every_command_has_its_three(self):
         for name, seen in self.seen.items():
             with self.subTest(command=name):
-                self.assertTrue(seen["0"] or name in NEED_DATABASE, "no transcript in which it succeeds")
+                self.assertTrue(seen["0"] or name in NEED_DATABASE | {"localhsm doctor"}, "no transcript in which it succeeds")
                 self.assertTrue(seen["2"], "no transcript of a usage error")
                 if name not in NEVER_REFUSED:
                     self.assertTrue(seen["1"], "no transcript in which it is refused")

@@ -1,0 +1,174 @@
+/* doctor: checks this host as a client would, and says what repairs it. */
+#include "base/leniency.h"
+#include "base/visible.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/commands.h"
+#include "commands/localhsm/doctor/checks.h"
+
+#include <unistd.h>
+
+enum option { OPT_OUTPUT };
+enum output { OUTPUT_TABLE, OUTPUT_JSON };
+
+static const struct option_choice outputs[] = {
+    [OUTPUT_TABLE] = {.value = "table", .aliases = (const char *const[]){"text", NULL}},
+    [OUTPUT_JSON] = {.value = "json"},
+};
+
+static const struct option_spec options[] = {
+    [OPT_OUTPUT] = {.name = "output",
+	.type = OPTION_ENUM,
+	.choices = outputs,
+	.n_choices = ARRAY_LENGTH(outputs),
+	.default_text = "table on a terminal, json otherwise",
+	.help = "Output format"},
+};
+
+static const struct example examples[] = {
+    {"Check this host", "doctor"},
+    {"Print a line for each check into the log of a CI job", "doctor --output table"},
+};
+
+static const struct reply_node check_fields[] = {
+    {.name = "check", .type = REPLY_STRING},
+    {.name = "result", .type = REPLY_STRING},
+    {.name = "message", .type = REPLY_STRING},
+    OPTIONAL_STRING("command"),
+};
+
+static const struct reply_node check_node[] = {OBJECT_NODE("", check_fields)};
+
+static const struct reply_node members[] = {
+    {.name = "healthy", .type = REPLY_BOOL},
+    LIST_NODE("checks", check_node),
+};
+
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static const char *const result_names[] = {[RESULT_OK] = "ok",
+    [RESULT_SKIPPED] = "skipped",
+    [RESULT_WARNING] = "warning",
+    [RESULT_BROKEN] = "broken"};
+
+/* As a client's judge, except that it writes no log. */
+static bool allows(void *context, enum leniency_id id UNUSED)
+{
+	const struct host *host = context;
+
+	return !host->estate || !estate_is_strict(host->estate);
+}
+
+static void run_checks(struct doctor *doctor)
+{
+	const struct leniency_judge before =
+	    leniency_set_judge((struct leniency_judge){allows, doctor->host});
+
+	doctor_check_estate(doctor);
+	doctor_check_components(doctor);
+	doctor_check_sdk3(doctor);
+	doctor_check_credentials(doctor);
+	doctor_check_openssl(doctor);
+	doctor_check_aws(doctor);
+	leniency_set_judge(before);
+}
+
+static void show_json(const struct doctor *doctor, bool is_healthy, struct reply *reply)
+{
+	reply_object(reply, NULL);
+	reply_bool(reply, "healthy", is_healthy);
+	reply_array(reply, "checks");
+	for (size_t i = 0; i < doctor->n_findings; i++) {
+		const struct finding *finding = &doctor->findings[i];
+
+		reply_object(reply, NULL);
+		reply_string(reply, "check", finding->check);
+		reply_string(reply, "result", result_names[finding->result]);
+		reply_string(reply, "message", bytes_text(&finding->message));
+		if (finding->command.len > 0)
+			reply_string(reply, "command", bytes_text(&finding->command));
+		reply_end(reply);
+	}
+	reply_end(reply);
+	reply_end(reply);
+}
+
+static int show_lines(const struct doctor *doctor, struct reply *reply, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	int rc;
+
+	for (size_t i = 0; i < doctor->n_findings; i++) {
+		const struct finding *finding = &doctor->findings[i];
+
+		bytes_append_format(
+		    &text, "%-8s %-17s ", result_names[finding->result], finding->check);
+		visible_append_line(&text, bytes_text(&finding->message));
+		bytes_append_char(&text, '\n');
+		if (finding->command.len > 0)
+			bytes_append_format(&text, "%9s%s\n", "", bytes_text(&finding->command));
+	}
+	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY) : 0;
+	if (rc == 0)
+		reply_document(reply, bytes_text(&text));
+	bytes_done(&text);
+	return rc;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct app *app = context->app;
+	struct doctor doctor = {.host = &app->host};
+	const int output = args_choice(args, OPT_OUTPUT);
+	bool is_healthy = true;
+	int rc = 0;
+
+	if (!host_program_directory(doctor.programs))
+		doctor.programs[0] = '\0';
+	run_checks(&doctor);
+	for (size_t i = 0; i < doctor.n_findings; i++) {
+		const struct finding *finding = &doctor.findings[i];
+
+		is_healthy &= finding->result != RESULT_BROKEN;
+		doctor.is_out_of_memory |=
+		    bytes_failed(&finding->message) || bytes_failed(&finding->command);
+	}
+	if (doctor.is_out_of_memory)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (output >= 0 ? output == OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1)
+		rc = show_lines(&doctor, reply, err);
+	else
+		show_json(&doctor, is_healthy, reply);
+	context_set_status(context, is_healthy ? 0 : 1);
+	doctor_done(&doctor);
+	return rc;
+}
+
+const struct command command_doctor = {
+    .path = "doctor",
+    .summary = "Check this host as a client would, and say what repairs it",
+    .description =
+	"Checks the estate or its database, this user's rights, the configuration, CA and log of "
+	"each component, the connection to each configured cluster, its faults and locked users, "
+	"the variables for credentials, and OpenSSL's configuration. It warns of AWS's Client SDK "
+	"and of AWS credentials on this host. Run it as the user who has the problem, and with the "
+	"same environment.\n\n"
+	"Each check is ok, skipped, a warning or broken. A warning and a broken check have a "
+	"command for bash or zsh. Read it before you run it, and replace words such as <FILE>. "
+	"Repair the first finding first, and run doctor again: later ones may have the same cause. "
+	"The exit status is 1 if a check is broken, and otherwise 0.\n\n"
+	"doctor makes no estate, writes no log, tries no login and shows no secret. It connects to "
+	"nothing except the database of a shared estate. Like every command, it finishes work that "
+	"has become due, and converts a local estate of an older version.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .progress = "Checking this host",
+    .run = run,
+};

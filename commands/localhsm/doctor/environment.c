@@ -1,0 +1,147 @@
+/* Preset credentials, and what on this host leads to the real service. No secret is reported. */
+#include "commands/common/aws-settings.h"
+#include "commands/common/credentials.h"
+#include "commands/localhsm/doctor/checks.h"
+#include "commands/localhsm/run/aws-profiles.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define SDK_DIRECTORY "/opt/cloudhsm"
+#define PROFILE_SIZE 128
+
+static void check_pair(struct doctor *doctor, const char *role_variable, const char *pin_variable)
+{
+	const char *pin = doctor_variable(pin_variable);
+	const bool has_pin = pin != NULL, is_admin = pin && strncmp(pin, "admin:", 6) == 0;
+	struct credentials credentials = CREDENTIALS_INIT;
+	struct error error = ERROR_INIT;
+	const int rc = credentials_take(role_variable, pin_variable, &credentials, &error);
+
+	credentials_done(&credentials);
+	if (rc == 0)
+		return;
+	/* The error quotes the value, which may be a password in the wrong variable. */
+	if (rc == ERR_CREDENTIALS_ROLE)
+		doctor_report(doctor, "credentials", RESULT_BROKEN,
+		    "%s must be admin or crypto-user", role_variable);
+	else
+		doctor_report(doctor, "credentials", RESULT_BROKEN, "%s", error.text);
+	if (has_pin && rc != ERR_CREDENTIALS_FORM)
+		doctor_export(doctor, role_variable, is_admin ? "admin" : "crypto-user");
+	else
+		doctor_step(doctor, "unset", role_variable, pin_variable);
+}
+
+void doctor_check_credentials(struct doctor *doctor)
+{
+	const size_t before = doctor->n_findings;
+
+	check_pair(doctor, "CLOUDHSM_ROLE", "CLOUDHSM_PIN");
+	check_pair(doctor, "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN");
+	if (!doctor_variable("HSM_USER") != !doctor_variable("HSM_PASSWORD")) {
+		doctor_report(doctor, "credentials", RESULT_WARNING,
+		    "Only one of HSM_USER and HSM_PASSWORD is set. The JCE provider needs both");
+		doctor_step(doctor, "unset", "HSM_USER", "HSM_PASSWORD");
+	}
+	if (doctor->n_findings == before)
+		doctor_report(doctor, "credentials", RESULT_OK,
+		    "The variables are complete or unset. No login was tried");
+}
+
+static void repair_path(struct doctor *doctor)
+{
+	doctor_export(doctor, "PATH", doctor->programs);
+	doctor_append(doctor, ":\"$PATH\"");
+}
+
+static void check_sdk(struct doctor *doctor)
+{
+	const struct home *home = &doctor->host->home;
+	char found[PATH_MAX], sdk[] = SDK_DIRECTORY;
+
+	if (home->client && home_has_real_sdk(home)) {
+		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
+		    "The client host %s belongs to AWS's Client SDK", home->client);
+		doctor_export(doctor, "LOCALHSM_CLIENT", home->own);
+	} else if (doctor_find_program("cloudhsm-cli", found) &&
+		   !doctor_is_sibling(doctor, found)) {
+		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
+		    "The cloudhsm-cli on the PATH is %s. It is not of this installation, and may "
+		    "be AWS's",
+		    found);
+		repair_path(doctor);
+	} else if (home_has_real_sdk(&(struct home){.client = sdk})) {
+		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
+		    "AWS's Client SDK is in " SDK_DIRECTORY
+		    ". Scripts and applications that name that directory reach real clusters");
+		repair_path(doctor);
+	} else {
+		doctor_report(doctor, "aws-sdk", RESULT_OK,
+		    "AWS's Client SDK is not in " SDK_DIRECTORY " or on the PATH");
+	}
+}
+
+struct profiles {
+	char name[PROFILE_SIZE]; /* of one with credentials; the selected one comes first */
+};
+
+static bool is_credential(const char *name, const char *value)
+{
+	static const char *const sources[] = {
+	    "credential_process", "role_arn", "sso_session", "sso_start_url"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(sources); i++) {
+		if (strcasecmp(name, sources[i]) == 0)
+			return true;
+	}
+	return strcasecmp(name, "aws_access_key_id") == 0 && value &&
+	       strcmp(value, AWS_DUMMY_KEY) != 0;
+}
+
+static void note_profile(void *context, const struct aws_profile_line *line)
+{
+	struct profiles *profiles = context;
+
+	if (line->name && is_credential(line->name, line->value) &&
+	    (profiles->name[0] == '\0' || line->is_selected))
+		(void)snprintf(profiles->name, sizeof(profiles->name), "%s", line->profile);
+}
+
+static void check_profiles(struct doctor *doctor)
+{
+	const char *key = doctor_variable("AWS_ACCESS_KEY_ID");
+	struct aws_settings settings = {.region = NULL};
+	struct profiles profiles = {""};
+	struct error error = ERROR_INIT;
+
+	if (aws_settings_read(NULL, &settings, &error) != 0 ||
+	    aws_settings_each_line(note_profile, &profiles, &error) != 0)
+		doctor_report(doctor, "aws-profile", RESULT_WARNING, "%s", error.text);
+	else if (key && is_credential("aws_access_key_id", key))
+		doctor_report(doctor, "aws-profile", RESULT_WARNING,
+		    "AWS_ACCESS_KEY_ID is set. Without an endpoint, AWS's tools call the real "
+		    "service");
+	else if (profiles.name[0] != '\0')
+		doctor_report(doctor, "aws-profile", RESULT_WARNING,
+		    "The AWS profile %s has credentials. Without an endpoint, AWS's tools call the "
+		    "real service",
+		    profiles.name);
+	else
+		doctor_report(doctor, "aws-profile", RESULT_OK,
+		    "The AWS profiles and variables have no credentials");
+	if (error.code != ERR_OK || profiles.name[0] != '\0' ||
+	    (key && is_credential("aws_access_key_id", key)))
+		doctor_append(doctor,
+		    "unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY "
+		    "AWS_SESSION_TOKEN && export AWS_CONFIG_FILE=/dev/null "
+		    "AWS_SHARED_CREDENTIALS_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true");
+	aws_settings_done(&settings);
+}
+
+void doctor_check_aws(struct doctor *doctor)
+{
+	check_sdk(doctor);
+	check_profiles(doctor);
+}

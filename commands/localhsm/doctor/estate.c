@@ -1,0 +1,216 @@
+/* Whether this user can find, open and change the estate. */
+#include "commands/localhsm/doctor/checks.h"
+#include "localhsm/config.h"
+#include "localhsm/fault.h"
+#include "localhsm/share.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LOCAL_WAIT_MS 5000
+/* After a longer wait, a client ends the connection of a writer that has stalled. */
+#define SHARED_WAIT_MS 1500
+
+static void repair_by_copy(struct doctor *doctor)
+{
+	doctor_append(doctor, "copy=$(mktemp -d \"$HOME/estate.XXXXXX\")");
+	doctor_step(doctor, "cp", "-R", "-T", doctor->host->home.estate);
+	doctor_append(
+	    doctor, " \"$copy\" && chmod -R u+w \"$copy\" && export LOCALHSM_HOME=\"$copy\"");
+}
+
+static void repair_by_group(struct doctor *doctor)
+{
+	doctor_localhsm_with(doctor, "sudo", "LOCALHSM_HOME", doctor->host->home.estate);
+	doctor_append(doctor, " set access --group \"$(id -gn)\"");
+}
+
+/* Returns whether all files that exist can be used. */
+static bool check_rights(struct doctor *doctor, bool is_shared)
+{
+	static const struct {
+		const char *name;
+		int mode;
+	} files[] = {{"", R_OK | W_OK | X_OK}, {"estate.key", R_OK}, {"estate.shared", R_OK},
+	    {"estate.db", R_OK | W_OK}, {"estate.db-wal", R_OK | W_OK},
+	    {"estate.db-shm", R_OK | W_OK}, {"estate.lock", R_OK | W_OK}};
+	const char *home = doctor->host->home.estate;
+	struct obstacle obstacle = {.number = 0};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
+		(void)snprintf(path, sizeof(path), "%s%s%s", home, i > 0 ? "/" : "", files[i].name);
+		if (!obstacle_find(path, files[i].mode & (is_shared ? ~W_OK : ~0), &obstacle))
+			continue;
+		if (obstacle_report(doctor, "rights", RESULT_BROKEN, &obstacle))
+			return false;
+		if (obstacle.number == EROFS && file_exists(home))
+			repair_by_copy(doctor);
+		else if (obstacle.number == EACCES && file_exists(home))
+			repair_by_group(doctor);
+		else
+			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
+		return false;
+	}
+	doctor_report(doctor, "rights", RESULT_OK, "This user may use %s", home);
+	return true;
+}
+
+/* up leaves the clusters of a lost estate in a client host that is not the estate's own. */
+static void repair_by_new_estate(struct doctor *doctor)
+{
+	const struct home *home = &doctor->host->home;
+	struct config *config = NULL;
+	struct error ignored = ERROR_INIT;
+
+	if (!home_is_own(home) && !home_has_real_sdk(home) &&
+	    config_load(home->client, &config, &ignored) == 0) {
+		for (size_t i = 0; i < config_cluster_count(config); i++) {
+			if (config_cluster_id(config, i)[0] == '\0')
+				continue;
+			doctor_program(doctor, "configure-cli");
+			doctor_words(doctor, "remove-cluster");
+			quoted_append_option(
+			    doctor_command(doctor), "--cluster-id", config_cluster_id(config, i));
+		}
+	}
+	config_free(config);
+	doctor_localhsm(doctor, "up");
+}
+
+static void repair_key_mode(struct doctor *doctor)
+{
+	const char *home = doctor->host->home.estate;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/estate.key", home);
+	doctor_step(doctor, "chmod", directory_is_shared(home) ? "660" : "600", path);
+}
+
+/* The text has "process 17 (name)" or "process 17 (name, stopped)" if the holder is known. */
+static void repair_busy(struct doctor *doctor, const struct error *error)
+{
+	const char *holder = strstr(error->text, ": process ");
+	const long process = holder ? strtol(holder + strlen(": process "), NULL, 10) : 0;
+
+	if (process > 0)
+		bytes_append_format(doctor_command(doctor), "kill %s%ld",
+		    strstr(holder, ", stopped)") ? "-CONT " : "", process);
+	else
+		doctor_localhsm(doctor, "doctor");
+}
+
+static void repair_database(struct doctor *doctor, const struct error *error)
+{
+	if (error->code == ERR_DATABASE_LIBRARY) {
+		doctor_append(doctor, file_exists("/etc/debian_version")
+					  ? "sudo apt-get install libpq5"
+					  : "sudo dnf install libpq");
+	} else if (error->code == ERR_DATABASE_NO_ESTATE) {
+		doctor_localhsm(doctor, "leave", "--yes");
+	} else if (error->code == ERR_DATABASE_SCHEMA && strstr(error->text, "localhsm upgrade")) {
+		doctor_localhsm(doctor, "upgrade");
+	} else if (error->code == ERR_DATABASE_CONNECT || error->code == ERR_DATABASE_POOLER ||
+		   error->code == ERR_DATABASE_ADDRESS) {
+		doctor_localhsm(doctor, "join");
+		doctor_append(doctor, " <INVITATION> --database <URL>");
+	} else {
+		/* The repair is on another machine, or is another version. The text says which. */
+		doctor_localhsm(doctor, "doctor");
+	}
+}
+
+static void report_lost(
+    struct doctor *doctor, const char *check, const struct error *error, bool is_shared)
+{
+	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
+
+	doctor_report(doctor, check, RESULT_BROKEN, "%.*s%s", doctor_cause_length(error),
+	    error->text,
+	    is_shared ? ""
+		      : ". Restore a copy or a snapshot if you have one. The command keeps the old "
+			"files, and starts an empty estate");
+	if (needs_snapshot) {
+		doctor_localhsm(doctor, "snapshot", "load", "--replace");
+		doctor_append(doctor, " <FILE>");
+		return;
+	}
+	doctor_move_away(doctor, doctor->host->home.estate);
+	if (is_shared) {
+		doctor_localhsm(doctor, "join");
+		doctor_append(doctor, " <INVITATION>");
+	} else {
+		repair_by_new_estate(doctor);
+	}
+}
+
+void doctor_report_unreadable(struct doctor *doctor, const char *check, const struct error *error)
+{
+	const bool is_shared = doctor->is_shared;
+	const enum error_code code = error->code;
+
+	if (code == ERR_ESTATE_KEY || code == ERR_ESTATE_DAMAGED || code == ERR_ESTATE_ALTERED) {
+		report_lost(doctor, check, error, is_shared);
+		return;
+	}
+	doctor_report(doctor, check,
+	    is_shared && code == ERR_ESTATE_BUSY ? RESULT_WARNING : RESULT_BROKEN, "%.*s",
+	    doctor_cause_length(error), error->text);
+	if (code == ERR_ESTATE_MISSING)
+		repair_by_new_estate(doctor);
+	else if (code == ERR_ESTATE_KEY_OPEN)
+		repair_key_mode(doctor);
+	else if (code == ERR_ESTATE_BUSY)
+		repair_busy(doctor, error);
+	else if (code == ERR_ESTATE_UNSHARED || (code == ERR_ESTATE_WRITE && !is_shared))
+		repair_by_copy(doctor);
+	else
+		repair_database(doctor, error);
+}
+
+static void open_estate(struct doctor *doctor, const struct share_view *view, struct error *error)
+{
+	struct host *host = doctor->host;
+	int rc = error->code != ERR_OK ? (int)error->code : host_open_estate(host, false, error);
+
+	if (rc == 0)
+		rc = estate_check_writable(
+		    host->estate, view->is_shared ? SHARED_WAIT_MS : LOCAL_WAIT_MS, error);
+	if (rc == 0)
+		rc = estate_fault_list(host->estate, &doctor->faults, &doctor->n_faults, error);
+	if (rc != 0) {
+		doctor_report_unreadable(doctor, view->is_shared ? "database" : "estate", error);
+		host_reset(host);
+	} else if (view->is_shared) {
+		doctor_report(doctor, "database", RESULT_OK,
+		    "The estate '%s' in %s can be read and written, and has this version's schema",
+		    view->name, view->server);
+	} else {
+		doctor_report(
+		    doctor, "estate", RESULT_OK, "%s can be read and written", host->home.estate);
+	}
+}
+
+void doctor_check_estate(struct doctor *doctor)
+{
+	struct share_view view = {.is_shared = false};
+	struct error error = ERROR_INIT;
+
+	if (host_find(doctor->host, HOME_READ, &error) != 0) {
+		doctor_report(doctor, "estate", RESULT_BROKEN, "%s", error.text);
+		doctor_append(doctor, error.code == ERR_SUDO_DROPPED
+					  ? "sudo -E localhsm doctor"
+					  : "export LOCALHSM_HOME=\"$PWD/estate\"");
+		return;
+	}
+	if (share_describe(doctor->host->home.estate, &view, &error) != 0)
+		view.is_shared = error.code != ERR_MEMORY && error.code != ERR_HOME_UNUSABLE;
+	doctor->is_shared = view.is_shared;
+	if (check_rights(doctor, view.is_shared))
+		open_estate(doctor, &view, &error);
+	else
+		doctor_report(doctor, "estate", RESULT_SKIPPED, "This user lacks the rights");
+}

@@ -1,0 +1,164 @@
+/* Collects findings, and writes their commands so that they can be pasted into a shell. */
+#include "commands/localhsm/doctor/findings.h"
+
+#include "base/array.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MOVED_MAX 1000
+
+void doctor_done(struct doctor *doctor)
+{
+	for (size_t i = 0; i < doctor->n_findings; i++) {
+		bytes_done(&doctor->findings[i].message);
+		bytes_done(&doctor->findings[i].command);
+	}
+	free(doctor->findings);
+	free(doctor->faults);
+	bytes_done(&doctor->spare.command);
+	bytes_done(&doctor->checked);
+}
+
+void doctor_report(
+    struct doctor *doctor, const char *check, enum result result, const char *format, ...)
+{
+	struct finding *findings =
+	    array_add(doctor->findings, &doctor->n_findings, sizeof(*findings));
+	char *message = NULL;
+	va_list list;
+	int len;
+
+	va_start(list, format);
+	len = vasprintf(&message, format, list);
+	va_end(list);
+	doctor->is_out_of_memory |= !findings || len < 0;
+	if (findings) {
+		doctor->findings = findings;
+		findings[doctor->n_findings - 1] = (struct finding){check, result};
+		bytes_append_text(
+		    &findings[doctor->n_findings - 1].message, len < 0 ? "" : message);
+	}
+	if (len >= 0)
+		free(message);
+}
+
+struct bytes *doctor_command(struct doctor *doctor)
+{
+	return doctor->is_out_of_memory ? &doctor->spare.command
+					: &doctor->findings[doctor->n_findings - 1].command;
+}
+
+void doctor_append(struct doctor *doctor, const char *text)
+{
+	bytes_append_text(doctor_command(doctor), text);
+}
+
+struct bytes *doctor_next_step(struct doctor *doctor)
+{
+	if (doctor_command(doctor)->len > 0)
+		doctor_append(doctor, " &&");
+	return doctor_command(doctor);
+}
+
+const char *doctor_variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] != '\0' ? value : NULL;
+}
+
+bool doctor_find_program(const char *name, char path[PATH_MAX])
+{
+	for (const char *at = getenv("PATH"); at && *at != '\0';) {
+		const int len = (int)strcspn(at, ":");
+		char file[PATH_MAX];
+
+		if (snprintf(file, sizeof(file), "%.*s/%s", len, at, name) < PATH_MAX &&
+		    access(file, X_OK) == 0 && realpath(file, path))
+			return true;
+		at += len + (at[len] == ':');
+	}
+	return false;
+}
+
+bool doctor_is_sibling(const struct doctor *doctor, const char *path)
+{
+	const size_t len = strlen(doctor->programs);
+
+	return strncmp(path, doctor->programs, len) == 0 && strrchr(path, '/') == path + len;
+}
+
+static void append_program(struct doctor *doctor, const char *name)
+{
+	char found[PATH_MAX], *path = NULL;
+
+	if (doctor->programs[0] != '\0' &&
+	    !(doctor_find_program(name, found) && doctor_is_sibling(doctor, found)))
+		path = path_join(doctor->programs, name);
+	doctor_words(doctor, path ? path : name);
+	free(path);
+}
+
+void doctor_program(struct doctor *doctor, const char *name)
+{
+	doctor_next_step(doctor);
+	append_program(doctor, name);
+}
+
+static void assign(struct doctor *doctor, const char *first, const char *name, const char *value)
+{
+	doctor_step(doctor, first);
+	bytes_append_format(doctor_command(doctor), " %s=", name);
+	quoted_append_word(doctor_command(doctor), value);
+}
+
+void doctor_localhsm_with(
+    struct doctor *doctor, const char *runner, const char *name, const char *value)
+{
+	assign(doctor, runner, name, value);
+	append_program(doctor, "localhsm");
+}
+
+void doctor_export(struct doctor *doctor, const char *name, const char *value)
+{
+	assign(doctor, "export", name, value);
+}
+
+void doctor_move_away(struct doctor *doctor, const char *path)
+{
+	struct bytes target = BYTES_INIT;
+	int len = (int)strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	bytes_append_format(&target, "%.*s.broken", len, path);
+	for (int i = 2; i < MOVED_MAX && file_exists(bytes_text(&target)); i++) {
+		bytes_clear(&target);
+		bytes_append_format(&target, "%.*s.broken-%d", len, path, i);
+	}
+	doctor->is_out_of_memory |= bytes_failed(&target);
+	doctor_step(doctor, "mv", "-n", path, bytes_text(&target));
+	bytes_done(&target);
+}
+
+int doctor_cause_length(const struct error *error)
+{
+	static const char *const advice[] = {". Run '", ". Fix it", ". Name another",
+	    ". Restore it", ". Without it", ". Nothing was changed"};
+	size_t len = strlen(error->text);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(advice); i++) {
+		const char *found = strstr(error->text, advice[i]);
+
+		if (found && (size_t)(found - error->text) < len)
+			len = (size_t)(found - error->text);
+	}
+	return (int)len;
+}

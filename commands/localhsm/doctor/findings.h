@@ -1,0 +1,72 @@
+/* What doctor has found so far, and the commands that repair it. */
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_DOCTOR_FINDINGS_H
+#define LOCALHSM_COMMANDS_LOCALHSM_DOCTOR_FINDINGS_H
+
+#include "base/attributes.h"
+#include "base/bytes.h"
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+struct error;
+struct fault_view;
+struct host;
+
+enum result { RESULT_OK, RESULT_SKIPPED, RESULT_WARNING, RESULT_BROKEN };
+
+struct finding {
+	const char *check; /* static */
+	enum result result;
+	struct bytes message;
+	struct bytes command; /* for a shell; empty if there is nothing to repair */
+};
+
+struct doctor {
+	struct host *host; /* its estate is NULL if it cannot be opened */
+	bool is_shared;    /* the estate is in a database */
+	struct finding *findings;
+	size_t n_findings;
+	struct finding spare; /* takes what there was no memory for */
+	bool is_out_of_memory;
+	char programs[PATH_MAX]; /* the directory of this program; "" if it is not known */
+	struct fault_view *faults;
+	size_t n_faults;
+	struct bytes checked; /* ids of the clusters whose faults and users were reported */
+};
+
+void doctor_done(struct doctor *doctor);
+
+/* Adds a finding. The functions below append to the command of the latest one. */
+void doctor_report(struct doctor *doctor, const char *check, enum result result, const char *format,
+    ...) PRINTF_LIKE(4, 5);
+/* Text of ours that a shell is to interpret. */
+void doctor_append(struct doctor *doctor, const char *text);
+/* Words, in quotes where they need them. */
+#define doctor_words(doctor, ...) quoted_append_words(doctor_command(doctor), __VA_ARGS__)
+struct bytes *doctor_command(struct doctor *doctor);
+/* Begins a step, which runs if those before it have succeeded, with words. */
+#define doctor_step(doctor, ...) quoted_append_words(doctor_next_step(doctor), __VA_ARGS__)
+struct bytes *doctor_next_step(struct doctor *doctor);
+/* Begins a step with one of our programs. It has a path if PATH would lead to another one. */
+void doctor_program(struct doctor *doctor, const char *name);
+#define doctor_localhsm(doctor, ...)                                                               \
+	(doctor_program(doctor, "localhsm"), doctor_words(doctor, __VA_ARGS__))
+/* Begins a step that runs localhsm after a word such as env or sudo, with one more variable. */
+void doctor_localhsm_with(
+    struct doctor *doctor, const char *runner, const char *name, const char *value);
+/* A step that sets a variable. */
+void doctor_export(struct doctor *doctor, const char *name, const char *value);
+/* A step that renames a file or directory, and overwrites nothing. */
+void doctor_move_away(struct doctor *doctor, const char *path);
+
+/* The value of a variable; NULL if it is not set or empty. */
+const char *doctor_variable(const char *name);
+/* The file that PATH has for a program, after following links. */
+bool doctor_find_program(const char *name, char path[PATH_MAX]);
+/* Whether such a path is in the directory of this program. */
+bool doctor_is_sibling(const struct doctor *doctor, const char *path);
+/* The length of an error's text without the advice at its end. */
+int doctor_cause_length(const struct error *error);
+
+#endif

@@ -1,0 +1,271 @@
+#!/usr/bin/env python3
+"""Breaks a set-up in many ways. doctor must name the cause, and its command must repair it. Also compares the messages
+of docs/troubleshooting.md with those of the programs."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+import lab
+from lab import PASSWORD, LabTest
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+NOBODY = 65534
+
+# $ID is the cluster, $CFG the file of cloudhsm-cli, $CA its CA file, and $HSM1 and $HSM2 are HSMs.
+PRELUDE = f"""set -e
+export LOCALHSM_ADMIN_PASSWORD='{PASSWORD}'
+CFG=$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg CA=$LOCALHSM_CLIENT/etc/customerCA.crt
+stranger() {{ openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out "$1"; }}
+lock() {{ for _ in $(seq 12); do CLOUDHSM_ROLE=$1 CLOUDHSM_PIN=$2:wrong-one cloudhsm-cli user list || :; done; }}
+as_admin() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$LOCALHSM_ADMIN_PASSWORD cloudhsm-cli "$@"; }}
+delete_hsm() {{ localhsm cloudhsmv2 delete-hsm --cluster-id "$ID" --hsm-id "$1"; }}
+"""
+LIST = "cloudhsm-cli user list"
+LOGIN = "as_admin user list"
+KEY = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:{PASSWORD}' "
+       "cloudhsm-cli key generate-symmetric aes --label new --key-length-bytes 16")
+# Reads the file as the library does.
+LIBRARY = 'CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-{}.cfg cloudhsm-cli user list'
+KMU = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' findKey"
+PROVIDER = "printf '%s\\n' 'openssl_conf = i' '[i]' 'providers = p' '[p]' 'cloudhsm = c' '[c]' 'activate = 1'"
+STALE = """sed -i 's/"10\\.[0-9.]*"/"10.9.9.9"/'"""
+ENFORCE = "as_admin cluster mtls set-enforcement --level cluster"
+
+# name: recipe, what breaks it, the check, a part of its message, and a client that fails until the repair.
+BROKEN = {
+    "no_estate": ("hsm2m", 'rm -r "$LOCALHSM_HOME"', "estate", "There is no estate", LOGIN),
+    "no_key": ("hsm2m", 'rm "$LOCALHSM_HOME/estate.key"', "estate", "is missing", LOGIN),
+    "open_key": ("hsm2m", 'chmod 644 "$LOCALHSM_HOME/estate.key"', "estate", "read by other users", KEY),
+    "damaged": ("hsm2m", 'seq 9999 >"$LOCALHSM_HOME/estate.db"', "estate", "cannot be read", LOGIN),
+    "no_home": ("hsm2m", 'mv "$LOCALHSM_HOME" estate; unset LOCALHSM_HOME', "estate", "Cannot tell where", KEY),
+    "no_config": ("hsm2m", 'rm "$CFG"', "cli", "does not exist", KEY),
+    "template": ("hsm2m", 'configure-cli remove-cluster --cluster-id "$ID"', "cli", "is the template", KEY),
+    "invalid_config": ("hsm2m", 'echo { >"$CFG"', "cli", "is not valid", KEY),
+    "odd_path": ("hsm2m", "export LOCALHSM_CLIENT=$PWD/$'a b\\'$(touch ran)\\n\\e[2J';"
+                 "mkdir -p \"$LOCALHSM_CLIENT/etc\";"
+                 'echo { >"$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg"', "cli", "is not valid", KEY + " && [ ! -e ran ]"),
+    "no_ca": ("hsm2m", 'rm "$CA"', "cli", "No such file", KEY),
+    "wrong_ca": ("hsm2m", 'stranger "$CA"', "cli", "does not verify", KEY),
+    "chosen_ca": ("hsm2m", "stranger a.crt; configure-cli --hsm-ca-cert a.crt", "cli", "does not verify", KEY),
+    "only_ca": ("hsm2m", 'stranger a.crt; configure-cli --hsm-ca-cert a.crt; rm "$CA"', "cli", "does not verify", KEY),
+    "stale": ("hsm2m", STALE + ' "$CFG"', "cli", "are stale", KEY),
+    "wrong_address": ("hsm2m", "configure-cli -a 10.9.9.9", "cli", "10.9.9.9, which is not in the estate", KEY),
+    "other_cluster": ("hsm2m", 'sed -i "s/$ID/cluster-aaaaaaaaaaa/" "$CFG"', "cli", "not in the estate", KEY),
+    "outage": ("hsm2m", 'localhsm fault set --kind unreachable --cluster-id "$ID"', "cli", "fault unreachable", KEY),
+    "one_away": ("hsm2m", 'localhsm fault set --kind unreachable --hsm-id "$HSM1"', "cli", "availability check", KEY),
+    "one_hsm": ("hsm2m", 'delete_hsm "$HSM1"', "cli", "availability check", KEY),
+    "no_hsm": ("hsm2m", 'configure-cli --disable-key-availability-check; delete_hsm "$HSM1"; delete_hsm "$HSM2"',
+               "cli", "no active HSM", KEY),
+    "throttled": ("hsm2m", 'localhsm fault set --kind throttled --hsm-id "$HSM1";'
+                  "configure-cli --default-retry-mode off", "faults", "throttled", KEY),
+    "not_activated": ("initialized", "configure-cli --disable-key-availability-check", "users", "not activated", LOGIN),
+    "locked_admin": ("saved", "lock admin admin", "users", "Every admin", LOGIN),
+    "mtls_key": ("mtls", "mv ssl-client.key moved.key", "cli", "Mutual TLS", KEY),
+    "mtls_enforced": ("mtls", ENFORCE + '; rm "$CFG"; localhsm join; cp ssl-client.key moved.key', "cli",
+                      "requires a client certificate", KEY),
+    "pkcs11": ("hsm2m", "configure-pkcs11 -a 10.9.9.9", "pkcs11", "not in the estate", LIBRARY.format("pkcs11")),
+    "jce": ("hsm2m", "stranger a.crt; configure-jce --hsm-ca-cert a.crt", "jce", "does not verify",
+            LIBRARY.format("jce")),
+    "dyn": ("hsm2m", 'echo [] >"${CFG/-cli.cfg/-dyn.cfg}"', "dyn", "is not valid", LIBRARY.format("dyn")),
+    "variable": ("hsm2m", "export CLOUDHSM_CONFIG_FILENAME=/none", "config-variable", "/none", KEY),
+    "sdk3_address": ("hsm1", "configure -a 10.9.9.9", "sdk3", "No HSM has the address", KMU),
+    "no_role": ("hsm2m", f"export CLOUDHSM_PIN='alice:{PASSWORD}'", "credentials", "CLOUDHSM_ROLE is not",
+                "cloudhsm-cli key list"),
+    "no_pin": ("hsm2m", "export CLOUDHSM_ROLE=admin", "credentials", "CLOUDHSM_PIN is not", LIST),
+    "swapped": ("hsm2m", f"export CLOUDHSM_ROLE='{PASSWORD}' CLOUDHSM_PIN='admin:{PASSWORD}'", "credentials",
+                "must be admin or", LIST),
+    "openssl_syntax": ("hsm2m", "echo '[open' >a.cnf; export OPENSSL_CONF=a.cnf", "openssl-config", "line 1",
+                       "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key"),
+    "openssl_missing": ("hsm2m", "export OPENSSL_CONF=/none", "openssl-config", "OPENSSL_CONF names",
+                        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key"),
+    "openssl_path": ("hsm2m", "export OPENSSL_MODULES=/none", "openssl-paths", "does not exist",
+                     "openssl list -provider legacy -providers"),
+}
+# What the user fills in. A password is typed at a terminal.
+BLANKS = {"<FILE>": "lab.snapshot", "<CERTIFICATE>": "ssl-client.pem", "<KEY>": "moved.key",
+          "cluster activate": f"cluster activate --password '{PASSWORD}'"}
+
+
+class DoctorTest(LabTest):
+    def start(self, recipe="hsm2m"):
+        self.estate = self.lab.estate(recipe)
+        cluster = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]
+        self.env = {"ID": cluster["ClusterId"], **{f"HSM{n}": hsm["HsmId"] for n, hsm in enumerate(cluster["Hsms"], 1)}}
+
+    def type(self, line, check=True):
+        """Runs a line as in one shell: the next line has its variables."""
+        result = self.estate.shell(f"{PRELUDE}{line} || exit\nenv -0 >{self.lab.dir}/env", env=self.env, check=check)
+        if result.status == 0:
+            lines = pathlib.Path(self.lab.dir, "env").read_text().split("\0")[:-1]
+            self.env = {**dict.fromkeys(self.estate.environment()), **dict(line.split("=", 1) for line in lines)}
+        return result
+
+    def doctor(self):
+        result = self.estate.run("localhsm", "doctor", env=self.env)
+        self.assertEqual(result.stderr, "")
+        self.assertNotIn(PASSWORD, result.stdout)
+        checks = result.data["checks"]
+        broken = any(check["result"] == "broken" for check in checks)
+        self.assertEqual((result.status, result.data["healthy"]), (int(broken), not broken))
+        for check in checks:
+            self.assertEqual("command" in check, check["result"] in ("warning", "broken"), check)
+        return checks
+
+    def findings(self, result="broken"):
+        return [check for check in self.doctor() if check["result"] == result]
+
+    def repair(self, check, cause, result="broken"):
+        finding = next((each for each in self.findings(result) if result == "broken" or each["check"] == check), None)
+        self.assertIsNotNone(finding)
+        self.assertEqual(finding["check"], check, finding)
+        self.assertIn(cause, finding["message"])
+        command = finding["command"]
+        for blank, value in BLANKS.items():
+            command = command.replace(blank, value)
+        self.type(command)
+        self.assertNotIn(finding, self.doctor())
+
+    def test_each_cause_is_named_and_its_command_repairs_it(self):
+        for name, (recipe, damage, check, cause, client) in BROKEN.items():
+            with self.subTest(name):
+                self.start(recipe)
+                self.type(damage)
+                self.assertNotEqual(self.type(client, check=False).status, 0)
+                self.repair(check, cause)
+                self.assertEqual(self.findings(), [])
+                self.type(client)
+
+    def test_a_bare_cluster_is_led_to_its_first_login(self):
+        self.start("bare")
+        self.type('localhsm cloudhsmv2 create-hsm --cluster-id "$ID" --availability-zone us-east-1a;'
+                  'configure-cli --cluster-id "$ID" --disable-key-availability-check')
+        self.repair("cli", "not initialized")
+        self.repair("users", "not activated")
+        self.assertEqual(self.findings(), [])
+        self.type(LOGIN)
+
+    def test_one_of_two_clusters(self):
+        self.start()
+        self.type('localhsm up; cp "$CFG" "${CFG/-cli.cfg/-pkcs11.cfg}"')
+        self.assertEqual(self.findings(), [])
+        self.type('stranger "$CA"')
+        self.repair("cli", self.env["ID"])
+        self.repair("pkcs11", self.env["ID"])
+        self.assertEqual(self.findings(), [])
+        self.type(LIBRARY.format("pkcs11") + ' --cluster-id "$ID"')
+
+    def test_strict_mode_lends_no_configuration(self):
+        self.start()
+        self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
+        self.repair("pkcs11", "strict mode", "warning")
+
+    def test_warnings_leave_the_status_at_0(self):
+        self.start()
+        self.type("lock crypto-user bob; configure-cli --log-file \"$CFG/log\"; mkdir aws;"
+                  "touch aws/cloudhsm-cli; chmod +x aws/cloudhsm-cli;"
+                  f"printf '[work]\\naws_access_key_id = AKIA{PASSWORD}\\n' >keys;"
+                  'localhsm fault set --kind lost-write --hsm-id "$HSM1";'
+                  "export AWS_SHARED_CREDENTIALS_FILE=$PWD/keys PATH=$PWD/aws:$PATH")
+        self.assertEqual(self.findings(), [])
+        self.assertIn(f"{self.lab.bin}/cloudhsm-cli user change-password --username bob --role crypto-user",
+                      [finding["command"] for finding in self.findings("warning")])
+        for check, cause in (("log", "Not a directory"), ("faults", "lost-write"), ("aws-sdk", "aws/cloudhsm-cli"),
+                             ("aws-profile", "profile work")):
+            self.repair(check, cause, "warning")
+
+    def test_the_provider_of_a_configuration(self):
+        self.start()
+        modules = pathlib.Path(self.lab.prefix, "lib", "ossl-modules")
+        modules.mkdir(parents=True)
+        (modules / "cloudhsm.so").touch()
+        self.addCleanup((modules / "cloudhsm.so").unlink)
+        self.type(PROVIDER + " | sed '/^providers/d; s/\\[p]/[provider_sect]/' >a.cnf;"
+                  "export OPENSSL_CONF=$PWD/a.cnf OPENSSL_MODULES=$PWD")
+        self.repair("openssl-config", "providers = provider_sect")
+        self.repair("openssl-config", "loads the provider cloudhsm")
+        self.assertEqual((self.findings(), self.env["OPENSSL_MODULES"]), ([], str(modules)))
+
+    def test_a_stopped_writer_is_named(self):
+        self.start()
+        script = "import fcntl, os, sys; f = open(sys.argv[1]); fcntl.flock(f, fcntl.LOCK_EX); os.kill(os.getpid(), 19)"
+        with subprocess.Popen([sys.executable, "-c", script, f"{self.estate.home}/estate.lock"]) as holder:
+            self.addCleanup(holder.kill)
+            os.waitid(os.P_PID, holder.pid, os.WSTOPPED)
+            try:
+                self.repair("estate", f"process {holder.pid} ")
+            finally:
+                holder.kill()
+        self.type(KEY)
+
+    def test_rights(self):
+        for name, damage, check, command in (
+                ("read-only", 'chmod -R a-w "$LOCALHSM_HOME"', "rights", "chmod"),
+                ("configuration", 'chmod 0 "$CFG"', "cli", "chmod"),
+                ("CA", 'chmod 0 "$CA"', "cli", "chmod")):
+            with self.subTest(name):
+                self.start()
+                self.type(damage)
+                finding = next(each for each in json.loads(self.unprivileged("localhsm doctor || :"))["data"]["checks"]
+                               if each["result"] == "broken")
+                self.assertEqual((finding["check"], finding["command"].split()[0]), (check, command))
+                self.unprivileged(f"{finding['command']} && localhsm doctor && {KEY}")
+
+    def test_a_file_that_sudo_has_left(self):
+        if os.geteuid() != 0:
+            self.skipTest("only root can give files away")
+        self.start()
+        self.unprivileged("localhsm doctor")
+        os.chown(self.estate.database(), 0, 0)
+        finding = json.loads(self.as_nobody("localhsm doctor || :"))["data"]["checks"][0]
+        self.assertIn("belongs to another user", finding["message"])
+        self.assertEqual(finding["command"], f"sudo chown -h {NOBODY} {self.estate.database()}")
+        self.type(finding["command"].removeprefix("sudo "))
+        self.as_nobody(f"localhsm doctor && {KEY}")
+
+    def unprivileged(self, line):
+        """What a line prints for the owner of the estate, who is not root."""
+        if os.geteuid() != 0:
+            return self.type(line).stdout
+        os.chmod(self.lab.dir, 0o755)
+        self.type(f"chown -R {NOBODY} {self.estate.dir}")
+        return self.as_nobody(line)
+
+    def as_nobody(self, line):
+        return subprocess.run(["bash", "-c", line], env=self.estate.environment(), cwd=self.estate.work, user=NOBODY,
+                              check=True, capture_output=True, encoding="utf-8").stdout
+
+    def test_it_changes_nothing_and_tries_no_login(self):
+        self.start("hsm1")
+        self.type('configure -a "$(jq -r ".clusters[0].cluster.servers[0].hostname" "$CFG")";'
+                  'rm -r "$LOCALHSM_CLIENT/run";'
+                  "localhsm fault set --kind throttled --requests 3;"
+                  "export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:wrong-one")
+
+        def state():
+            return (sorted(pathlib.Path(self.estate.client).rglob("*")),
+                    [self.estate.sql(f"SELECT * FROM {table}") for table in self.estate.tables()])
+        before = state()
+        self.assertEqual(self.findings(), [])
+        self.assertEqual(state(), before)
+
+    def test_it_makes_no_estate(self):
+        estate = self.lab.estate("none")
+        result = estate.run("localhsm", "doctor", "--output", "table")
+        self.assertEqual(result.status, 1)
+        self.assertRegex(result.stdout, r"(?m)^broken +estate +There is no estate at .*\n +localhsm up\nskipped +cli ")
+        self.assertEqual(os.listdir(estate.dir), ["work"])
+
+    def test_each_message_of_the_page_exists(self):
+        texts = [path.read_text() for path in (ROOT / "include/base/errors.def", ROOT / "src/config/client-log.c")]
+        messages = re.findall(r"(?m)^\| `([^`]+)` \|.*\|.*\|$", (ROOT / "docs/troubleshooting.md").read_text())
+        self.assertGreater(len(messages), 20)
+        for message in messages:
+            self.assertTrue(any(message.replace("…", "{}") in text for text in texts), message)
+
+
+if __name__ == "__main__":
+    lab.main()
