@@ -22,7 +22,7 @@ struct collector {
 };
 
 /* Events of a cluster's audit logs, which are read when they are first needed. */
-struct history {
+struct event_history {
 	struct audit_words words;
 	bool is_read;
 };
@@ -37,7 +37,7 @@ struct contents {
 	size_t n_hsms;
 	struct merged_users users;
 	struct merged_keys keys;
-	struct history user_lives, key_lives, key_changes;
+	struct event_history user_lives, key_lives, key_changes;
 };
 
 /* Each of these fills in its part of the overview. */
@@ -75,7 +75,7 @@ void repair_add_fix(struct repair *repair, const struct difference *fix);
 MUST_CHECK int repair_finish(
     struct repair *repair, int rc, struct overview_item *item, struct error *err);
 /* The latest event about a user, or with username "" about a key. NULL if there is none. */
-const struct audit_word *history_last(
-    const struct history *history, const char *username, uint64_t handle);
+const struct audit_word *overview_last_event(
+    const struct event_history *history, const char *username, uint64_t handle);
 
 #endif

@@ -15,7 +15,7 @@ struct key_repair {
 	uint64_t handle;
 };
 
-static int last_event(const struct key_repair *key, struct history *history, uint64_t opcodes,
+static int last_event(const struct key_repair *key, struct event_history *history, uint64_t opcodes,
     const struct audit_word **last, struct error *err)
 {
 	const struct contents *contents = key->contents;
@@ -24,7 +24,7 @@ static int last_event(const struct key_repair *key, struct history *history, uin
 					contents->hsms[0].row.id, opcodes, &history->words, err);
 
 	history->is_read = true;
-	*last = history_last(history, "", key->handle);
+	*last = overview_last_event(history, "", key->handle);
 	return rc;
 }
 

@@ -49,8 +49,8 @@ int repair_finish(struct repair *repair, int rc, struct overview_item *item, str
 	return rc;
 }
 
-const struct audit_word *history_last(
-    const struct history *history, const char *username, uint64_t handle)
+const struct audit_word *overview_last_event(
+    const struct event_history *history, const char *username, uint64_t handle)
 {
 	const struct audit_word *last = NULL;
 
@@ -70,7 +70,7 @@ const struct audit_word *history_last(
 static int is_half_deleted(
     struct contents *contents, const char *username, bool *is_deleted, struct error *err)
 {
-	struct history *lives = &contents->user_lives;
+	struct event_history *lives = &contents->user_lives;
 	const struct audit_word *last;
 	int rc = lives->is_read
 		     ? 0
@@ -80,7 +80,7 @@ static int is_half_deleted(
 			   &lives->words, err);
 
 	lives->is_read = true;
-	last = history_last(lives, username, 0);
+	last = overview_last_event(lives, username, 0);
 	*is_deleted = last && last->opcode == AUDIT_DELETE_USER;
 	for (size_t i = 0; rc == 0 && *is_deleted && i < contents->n_hsms; i++) {
 		uint64_t keys = 0;
