@@ -98,5 +98,6 @@ subdir('docs')
 subdir('checks')
 subdir('library')
 subdir('postgres')
+subdir('browser')
 
 subdir('bench')

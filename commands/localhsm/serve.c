@@ -13,8 +13,10 @@
 #include "commands/common/aws-settings.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/apply.h"
+#include "localhsm/picture.h"
 #include "localhsm/server.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -238,10 +240,10 @@ static void print_environment(struct command_context *context, const struct args
 	char url[SERVER_URL_SIZE];
 
 	fill_environment(reply, args, server_address_url(&address, url));
-	context_warn_after(
-	    context, "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
-		     "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
-		     "address, or use 'localhsm run'");
+	context_warn_after(context,
+	    "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
+	    "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
+	    "address, or use 'localhsm run'");
 }
 
 /* Serving */
@@ -282,6 +284,19 @@ static int print_addresses(
 	return rc;
 }
 
+/* On standard error, because scripts read the endpoint from standard output. */
+static void print_page_address(
+    struct command_context *context, const struct server_address *first, const char *token)
+{
+	const struct server_address address = server_address_for_client(first);
+	char url[SERVER_URL_SIZE],
+	    text[SERVER_URL_SIZE + sizeof("/?" PICTURE_TOKEN "=") + UUID_SIZE];
+
+	(void)snprintf(text, sizeof(text), "%s/?" PICTURE_TOKEN "=%s",
+	    server_address_url(&address, url), token);
+	context_say(context, "Status page", text);
+}
+
 static int serve_until_signal(struct command_context *context, struct server_addresses *addresses,
     const struct server_access *access, struct error *err)
 {
@@ -292,6 +307,8 @@ static int serve_until_signal(struct command_context *context, struct server_add
 
 	if (rc == 0)
 		rc = print_addresses(context, addresses, err);
+	if (rc == 0)
+		print_page_address(context, &addresses->items[0], access->page_token);
 	while (rc == 0 && ports_sleep(&ports, SLEEP_MS))
 		continue;
 	server_stop(server);
@@ -301,7 +318,9 @@ static int serve_until_signal(struct command_context *context, struct server_add
 static int serve(struct command_context *context, const struct args *args,
     struct server_addresses *addresses, struct error *err)
 {
-	struct server_access access = {.secret = NULL};
+	const struct app *app = context->app;
+	char token[UUID_SIZE] = "";
+	struct server_access access = {.page_token = token};
 	struct secret secret = SECRET_INIT;
 	int rc = read_secret(args, &secret, err);
 
@@ -312,6 +331,8 @@ static int serve(struct command_context *context, const struct args *args,
 		rc = require_loopback(addresses, err);
 	if (rc == 0)
 		rc = prepare_estate(context, args_text(args, OPT_APPLY), err);
+	if (rc == 0)
+		rc = ports_uuid(&app->host.ports, token, err);
 	if (rc == 0)
 		rc = serve_until_signal(context, addresses, &access, err);
 	secret_done(&secret);
@@ -349,9 +370,12 @@ const struct command command_serve = {
 	" is set or --secret-file is given, each request must be signed with that secret access "
 	"key (Signature Version 4). An address beyond loopback needs a secret, or --no-auth. There "
 	"is no TLS, and key policies are not enforced. The region is taken from the request.\n\n"
+	"A browser can show the estate, as status --output html does, and keeps it current. The "
+	"address of that page is printed on standard error. It has a random token, which is new at "
+	"each start and takes the place of a signature. The page only reads.\n\n"
 	"GET /health answers 200 while the estate can be read, and 503 otherwise; it needs no "
-	"signature. GET /metrics answers as localhsm metrics does. Requests from web pages are "
-	"refused. So are requests without the header Authorization that name a host other than "
+	"signature. GET /metrics answers as localhsm metrics does. Requests from other web pages "
+	"are refused. So are requests without the header Authorization that name a host other than "
 	"localhost, an IP address or one of --allow-host, except for /health. Without a secret, "
 	"/metrics refuses such a host even with that header.",
     .options = options,

@@ -16,6 +16,7 @@
 #include "commands/localhsm/sharing.h"
 #include "commands/localhsm/status-screen.h"
 #include "localhsm/estate.h"
+#include "localhsm/picture.h"
 #include "localhsm/status.h"
 
 #include <stdlib.h>
@@ -40,6 +41,7 @@ static const struct example examples[] = {
     {"Show the subnets of another region", "status --region eu-west-1"},
     {"List every backup, and every inconsistent user and key", "status --all"},
     {"Print the same for a script", "status --output json"},
+    {"Draw all regions for a browser", "status --output html"},
 };
 
 static const struct reply_node word[] = {{.name = "", .type = REPLY_STRING}};
@@ -212,6 +214,20 @@ static int show(
 	return rc;
 }
 
+static int draw(
+    const struct host *host, const struct args *args, struct reply *reply, struct error *err)
+{
+	const struct picture_options picture = {
+	    .location = host->home.estate, .shows_all = args_has(args, OPT_ALL)};
+	struct bytes text = BYTES_INIT;
+	int rc = report_picture(&text, host->estate, &picture, err);
+
+	if (rc == 0)
+		reply_document(reply, bytes_text(&text));
+	bytes_done(&text);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -226,6 +242,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	free(region);
 	if (rc != 0)
 		return rc;
+	if (html_is_wanted(args))
+		return draw(&app->host, args, reply, err);
 	status.region = estate_chosen_region(estate);
 	rc = read_status(estate, args, &status, err);
 	if (rc == 0)
@@ -254,7 +272,10 @@ const struct command command_status = {
 	"it has the tag Name, which apply sets.\n\n"
 	"Each user or key on which the HSMs of a cluster disagree comes with advice, and with a "
 	"command if one repairs it. Without --all, the screen shows 3 entries of a list, and the "
-	"JSON has 100 inconsistent users and keys and their total.",
+	"JSON has 100 inconsistent users and keys and their total.\n\n"
+	"--output html prints one file for a browser, with a diagram of all regions and the latest "
+	"events. Without --all, it lists 200 keys, and 200 inconsistent users and keys. serve "
+	"shows the same page, and keeps it current.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -97,7 +97,7 @@ struct example {
 
 /*
  * The shell itself adds the options that a style brings: --query, --output, --no-cli-pager and
- * --no-paginate to ANSWER_AWS, --output table|json to ANSWER_TABLE.
+ * --no-paginate to ANSWER_AWS, --output table|json|html to ANSWER_TABLE.
  */
 enum answer_style {
 	ANSWER_CLOUDHSM, /* {"error_code": 0, "data": …}, two-space indent */

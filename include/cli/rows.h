@@ -10,6 +10,8 @@ struct json;
 
 /* Whether a command of ANSWER_TABLE shows a table. It may then give its own to reply_document. */
 bool rows_are_wanted(const struct args *args);
+/* Whether it must give a page of HTML to reply_document. */
+bool html_is_wanted(const struct args *args);
 
 /*
  * Appends data, without a line break at the end: each array of objects as rows under a head of

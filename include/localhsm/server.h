@@ -53,6 +53,7 @@ struct server_access {
 	const struct secret *secret; /* signatures must be made with it; NULL: any is accepted */
 	const char *const *hosts;    /* names for the header Host, besides localhost */
 	size_t n_hosts;
+	const char *page_token; /* GET /?token=… shows the estate; NULL: there is no page */
 };
 
 /*

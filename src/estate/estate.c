@@ -2,6 +2,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "localhsm/estate-revision.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -148,6 +149,15 @@ void estate_skip_lag(struct estate *estate)
 int64_t estate_now(struct estate *estate)
 {
 	return store_now(estate->store);
+}
+
+int estate_revision(struct estate *estate, struct revision *revision, struct error *err)
+{
+	const int rc = estate_settle(estate, err);
+
+	if (rc == 0)
+		store_revision(estate->store, false, revision);
+	return rc;
 }
 
 int estate_settle(struct estate *estate, struct error *err)

@@ -123,12 +123,21 @@ void page_form_wrap(const char *text, size_t column, size_t indent, struct bytes
 /* Around blocks */
 
 /* The policy forbids scripts and everything from elsewhere, should a mistake ever let some in. */
-static const char html_head[] =
-    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
-    "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src "
-    "'unsafe-inline'\">\n"
-    "<meta name=\"viewport\" content=\"width=device-width\">\n"
-    "<style>\n";
+static const char file_policy[] = "<meta http-equiv=\"Content-Security-Policy\" "
+				  "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n";
+
+void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out)
+{
+	bytes_append_format(out,
+	    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n%s<meta "
+	    "name=\"viewport\" content=\"width=device-width\">\n"
+	    "<style>\n%s%s</style>\n<title>",
+	    extras->is_served ? "" : file_policy, page_style, extras->style);
+	append_html(title, out);
+	bytes_append_text(out, "</title>\n</head>\n<body>\n<h1>");
+	append_html(title, out);
+	bytes_append_text(out, "</h1>\n");
+}
 
 void page_form_head(enum page_form form, const char *title, struct bytes *out)
 {
@@ -140,12 +149,7 @@ void page_form_head(enum page_form form, const char *title, struct bytes *out)
 		bytes_append_format(out, "# %s", title);
 		break;
 	case PAGE_HTML:
-		bytes_append_text(out, html_head);
-		bytes_append_format(out, "%s</style>\n<title>", page_style);
-		append_html(title, out);
-		bytes_append_text(out, "</title>\n</head>\n<body>\n<h1>");
-		append_html(title, out);
-		bytes_append_text(out, "</h1>\n");
+		page_form_head_html(title, &(struct page_extras){.style = ""}, out);
 		break;
 	}
 }

@@ -1,6 +1,8 @@
 /* Collects the blocks of a document. */
 #include "report/page.h"
 
+#include "base/visible.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +15,13 @@ void page_begin(struct page *page, enum page_form form, const char *title, struc
 {
 	*page = (struct page){.form = form, .out = out, .last = PAGE_RAW};
 	page_form_head(form, title, out);
+}
+
+void page_begin_html(
+    struct page *page, const char *title, const struct page_extras *extras, struct bytes *out)
+{
+	*page = (struct page){.form = PAGE_HTML, .out = out, .last = PAGE_RAW};
+	page_form_head_html(title, extras, out);
 }
 
 void page_end(struct page *page)
@@ -56,6 +65,16 @@ void page_put(struct page *page, enum page_block block, const char *format, ...)
 void page_quote(struct page *page, const char *text)
 {
 	page_form_quote(page->form, page->n_columns > 0, text, &page->block);
+}
+
+void page_say_visible(struct page *page, const char *text)
+{
+	struct bytes visible = BYTES_INIT;
+
+	visible_append_line(&visible, text);
+	page_form_say(page->form, bytes_text(&visible), &page->block);
+	page->block.failed = page->block.failed || visible.failed;
+	bytes_done(&visible);
 }
 
 static void begin_block(struct page *page, enum page_block block)
@@ -164,6 +183,18 @@ void page_end_fold(struct page *page)
 {
 	if (page->form != PAGE_TEXT)
 		bytes_append_text(page_raw(page), "</details>");
+}
+
+void page_section(struct page *page, const char *id)
+{
+	if (page->form == PAGE_HTML)
+		bytes_append_format(page_raw(page), "<section id=\"%s\">\n", id);
+}
+
+void page_end_section(struct page *page)
+{
+	if (page->form == PAGE_HTML)
+		bytes_append_text(page_raw(page), "</section>\n");
 }
 
 void page_break(struct page *page)

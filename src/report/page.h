@@ -43,11 +43,20 @@ struct page {
 };
 
 void page_begin(struct page *page, enum page_form form, const char *title, struct bytes *out);
+/* What an HTML document has besides the usual. */
+struct page_extras {
+	const char *style;
+	bool is_served; /* its server sends the Content-Security-Policy, and may allow a script */
+};
+void page_begin_html(
+    struct page *page, const char *title, const struct page_extras *extras, struct bytes *out);
 /* If memory runs out, out is marked as failed. */
 void page_end(struct page *page);
 
 void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3); /* our own words */
 void page_quote(struct page *page, const char *text);                        /* anybody's */
+/* Our own words with anybody's in them: not as code, so only for HTML and text. */
+void page_say_visible(struct page *page, const char *text);
 void page_end_block(struct page *page, enum page_block block);
 /* page_say, then page_end_block. */
 void page_put(struct page *page, enum page_block block, const char *format, ...) PRINTF_LIKE(3, 4);
@@ -62,6 +71,10 @@ void page_end_banner(struct page *page);
 /* Ends the block as the title of a section that is closed until the reader opens it. */
 void page_fold(struct page *page);
 void page_end_fold(struct page *page);
+
+/* In HTML, what follows up to page_end_section is one element with this id. */
+void page_section(struct page *page, const char *id);
+void page_end_section(struct page *page);
 
 /* In print, a new page begins here. */
 void page_break(struct page *page);
@@ -97,6 +110,7 @@ void page_form_quote(enum page_form form, bool in_table, const char *text, struc
 /* Appends a block of text to a line that has reached the column, and wraps it with that indent. */
 void page_form_wrap(const char *text, size_t column, size_t indent, struct bytes *out);
 void page_form_head(enum page_form form, const char *title, struct bytes *out);
+void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out);
 /* What stands between two blocks; next PAGE_END: after the last. */
 void page_form_between(
     enum page_form form, enum page_block last, enum page_block next, struct bytes *out);

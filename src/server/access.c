@@ -1,6 +1,7 @@
 /* The access rules of routes. */
 #include "server/private.h"
 
+#include "base/secret.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
 #include "localhsm/host.h"
@@ -10,6 +11,10 @@
 #include <microhttpd.h>
 #include <string.h>
 #include <strings.h>
+
+#define UNKNOWN_HOST                                                                               \
+	"The name in the header Host is not allowed. Give it to 'localhsm serve --allow-host', "   \
+	"or use an IP address."
 
 /* How AWS refuses a signature, in the protocols with JSON and in those with XML. */
 static const struct refusal {
@@ -72,9 +77,7 @@ static bool check_host(
 {
 	const char *host = request->headers[HEADER_HOST];
 
-	return !host || is_known_host(access, host) ||
-	       deny(answer, "The name in the header Host is not allowed. Give it to 'localhsm "
-			    "serve --allow-host', or use an IP address.");
+	return !host || is_known_host(access, host) || deny(answer, UNKNOWN_HOST);
 }
 
 /* NULL: any, since the request is for none of the simulated services. */
@@ -123,4 +126,40 @@ bool access_read(const struct host *host, const struct server_access *access,
 {
 	return access_signed(host, access, request, answer) &&
 	       (access->secret || check_host(access, request, answer));
+}
+
+static bool is_own_origin(const char *origin, const char *host)
+{
+	const char *authority = strstr(origin, "://");
+
+	return host && authority && strcasecmp(authority + strlen("://"), host) == 0;
+}
+
+/* NULL: the request may see the page. */
+static const char *page_refusal(const struct server_access *access, const struct request *request)
+{
+	const char *host = request->headers[HEADER_HOST], *origin = request->headers[HEADER_ORIGIN];
+	const char *token = fields_find(&request->query, PICTURE_TOKEN);
+
+	if (origin && !is_own_origin(origin, host))
+		return "Web pages cannot use this endpoint.";
+	if (host && !is_known_host(access, host))
+		return UNKNOWN_HOST;
+	if (!access->page_token)
+		return "This endpoint has no page. 'localhsm serve' has one.";
+	if (!token || strlen(token) != strlen(access->page_token) ||
+	    !secret_bytes_equal(token, access->page_token, strlen(token)))
+		return "This page needs its token. Open the address that 'localhsm serve' printed "
+		       "on standard error: it is new at each start.";
+	return NULL;
+}
+
+bool access_page(const struct host *host UNUSED, const struct server_access *access,
+    const struct request *request, struct answer *answer)
+{
+	const char *refusal = page_refusal(access, request);
+
+	if (refusal)
+		page_refuse(answer, MHD_HTTP_FORBIDDEN, refusal);
+	return !refusal;
 }

@@ -8,6 +8,7 @@ sources = files(
   'health.c',
   'listen.c',
   'metrics.c',
+  'page.c',
   'routes.c',
   'server.c',
   'signature.c',

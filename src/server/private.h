@@ -4,10 +4,12 @@
 
 #include "base/bytes.h"
 #include "base/ports.h"
+#include "localhsm/picture.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
+struct MHD_Response;
 struct api_service;
 struct host;
 struct server_access;
@@ -48,6 +50,8 @@ struct answer {
 	struct bytes body;
 	char request_id[UUID_SIZE];
 	const char *type;
+	bool is_page;                    /* it is for a browser */
+	char etag[PICTURE_VERSION_SIZE]; /* of a page; empty: none */
 };
 
 /* routes.c */
@@ -68,7 +72,7 @@ void answer_refuse(struct answer *answer, unsigned status, const char *type, con
  * ERR_ESTATE_REPLACED it is called once more, and host_open_estate then opens the new estate.
  */
 typedef int handler_fn(struct host *host, const struct request *request, struct answer *answer);
-handler_fn handle_aws, handle_health, handle_metrics;
+handler_fn handle_aws, handle_health, handle_metrics, handle_page;
 
 /* access.c: a rule says whether a request may use a route. If not, it fills the answer. */
 typedef bool access_fn(const struct host *host, const struct server_access *access,
@@ -79,6 +83,16 @@ access_fn access_open;
 access_fn access_signed;
 /* For GET: also checks Host whenever no signature is verified. */
 access_fn access_read;
+/* Needs the token of the page in place of a signature, a known Host, and no foreign Origin. */
+access_fn access_page;
+
+/* page.c */
+
+/* Whether a GET of / has a token or comes from a browser, and is no call of an AWS client. */
+bool is_for_page(const struct request *request);
+/* Refuses in plain text, which a browser shows. */
+void page_refuse(struct answer *answer, unsigned status, const char *text);
+void page_add_headers(const struct answer *answer, struct MHD_Response *response);
 
 /* aws.c: the service that a value of X-Amz-Target belongs to; NULL: none. */
 const struct api_service *server_find_service(const char *target);

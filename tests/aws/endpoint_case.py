@@ -67,6 +67,8 @@ class EndpointTest(unittest.TestCase):
         cls.url = cls.server.stdout.readline().strip()
         if not cls.url:
             raise AssertionError(cls.server.stderr.read())
+        if not (said := cls.server.stderr.readline()).startswith("Status page: "):
+            raise AssertionError(said)
         cls.port = int(cls.url.rpartition(":")[2])
 
     @classmethod

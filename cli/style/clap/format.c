@@ -13,11 +13,12 @@
 #include <unistd.h>
 
 enum table_option { TABLE_OUTPUT };
-enum table_output { TABLE_OUTPUT_TABLE, TABLE_OUTPUT_JSON };
+enum table_output { TABLE_OUTPUT_TABLE, TABLE_OUTPUT_JSON, TABLE_OUTPUT_HTML };
 
 static const struct option_choice table_outputs[] = {
     [TABLE_OUTPUT_TABLE] = {.value = "table"},
     [TABLE_OUTPUT_JSON] = {.value = "json"},
+    [TABLE_OUTPUT_HTML] = {.value = "html"},
 };
 
 static const struct option_spec table_options[] = {
@@ -103,16 +104,26 @@ static int render_rows(
 const struct answer_format format_rows = {
     .begin = begin_rows, .render = render_rows, .error = append_start_error};
 
+static int chosen_output(const struct args *args)
+{
+	return args_choice(args, (unsigned)args->command->n_options + TABLE_OUTPUT);
+}
+
+bool html_is_wanted(const struct args *args)
+{
+	return chosen_output(args) == TABLE_OUTPUT_HTML;
+}
+
 bool rows_are_wanted(const struct args *args)
 {
-	int output = args_choice(args, (unsigned)args->command->n_options + TABLE_OUTPUT);
+	int output = chosen_output(args);
 
 	return output >= 0 ? output == TABLE_OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1;
 }
 
 static const struct answer_format *choose_table(const struct args *args)
 {
-	return rows_are_wanted(args) ? &format_rows : &format_envelope;
+	return rows_are_wanted(args) || html_is_wanted(args) ? &format_rows : &format_envelope;
 }
 
 const struct answer_format format_table = {

@@ -1,0 +1,98 @@
+/* The picture of the estate for a browser, which asks again and again whether it has changed. */
+#include "server/private.h"
+
+#include "base/error.h"
+#include "localhsm/host.h"
+#include "localhsm/picture.h"
+
+#include <microhttpd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Only the script with the nonce runs, and it reaches only this server. */
+#define POLICY                                                                                     \
+	"default-src 'none'; style-src 'unsafe-inline'; script-src 'nonce-%s'; connect-src "       \
+	"'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+bool is_for_page(const struct request *request)
+{
+	const char *accepted = fields_find(&request->all_headers, MHD_HTTP_HEADER_ACCEPT);
+	const bool is_browser = accepted && strstr(accepted, "text/html");
+
+	return (is_browser || fields_find(&request->query, PICTURE_TOKEN)) &&
+	       !request->headers[HEADER_TARGET] && !is_for_other_service(request);
+}
+
+void page_refuse(struct answer *answer, unsigned status, const char *text)
+{
+	answer->status = status;
+	answer->type = "text/plain; charset=utf-8";
+	answer->is_page = true;
+	answer->etag[0] = '\0';
+	bytes_clear(&answer->body);
+	bytes_append_format(&answer->body, "%s\n", text);
+}
+
+void page_add_headers(const struct answer *answer, struct MHD_Response *response)
+{
+	static const struct field headers[] = {
+	    {"Cache-Control", "no-store"},
+	    {"Referrer-Policy", "no-referrer"},
+	    {"X-Frame-Options", "DENY"},
+	    {"X-Content-Type-Options", "nosniff"},
+	    {"Cross-Origin-Resource-Policy", "same-origin"},
+	};
+	char policy[sizeof(POLICY) + UUID_SIZE];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(headers); i++)
+		MHD_add_response_header(response, headers[i].name, headers[i].value);
+	(void)snprintf(policy, sizeof(policy), POLICY, answer->request_id);
+	MHD_add_response_header(response, "Content-Security-Policy", policy);
+	if (answer->etag[0] != '\0')
+		MHD_add_response_header(response, MHD_HTTP_HEADER_ETAG, answer->etag);
+}
+
+/* Counted from 0. What is no number from 1 on means the first page. */
+static size_t read_page_number(const struct request *request, const char *name)
+{
+	const char *text = fields_find(&request->query, name);
+	const long number = text ? strtol(text, NULL, 10) : 1;
+
+	return number > 1 && number <= INT32_MAX ? (size_t)number - 1 : 0;
+}
+
+static int draw(
+    struct host *host, const struct request *request, struct answer *answer, struct error *err)
+{
+	const struct picture_session session = {
+	    .token = fields_find(&request->query, PICTURE_TOKEN),
+	    .nonce = answer->request_id,
+	    .version = answer->etag,
+	    .search = fields_find(&request->query, PICTURE_SEARCH),
+	    .key_page = read_page_number(request, PICTURE_KEY_PAGE),
+	    .gap_page = read_page_number(request, PICTURE_GAP_PAGE),
+	};
+	const struct picture_options options = {.location = host->home.estate, .session = &session};
+
+	return report_picture(&answer->body, host->estate, &options, err);
+}
+
+int handle_page(struct host *host, const struct request *request, struct answer *answer)
+{
+	const char *known = fields_find(&request->all_headers, MHD_HTTP_HEADER_IF_NONE_MATCH);
+	struct error err = ERROR_INIT;
+	int rc = host_open_estate(host, false, &err);
+
+	answer->is_page = true;
+	answer->type = "text/html; charset=utf-8";
+	if (rc == 0)
+		rc = picture_version(host->estate, answer->etag, &err);
+	if (rc == 0 && known && answer->etag[0] != '\0' && strcmp(known, answer->etag) == 0)
+		answer->status = MHD_HTTP_NOT_MODIFIED;
+	else if (rc == 0)
+		rc = draw(host, request, answer, &err);
+	if (rc != 0)
+		page_refuse(answer, MHD_HTTP_SERVICE_UNAVAILABLE, err.text);
+	return rc;
+}

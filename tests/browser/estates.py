@@ -1,0 +1,52 @@
+"""What the test and the screenshots do to an estate."""
+
+import contextlib
+import json
+import subprocess
+
+from lab import LOGIN_ALICE
+
+
+@contextlib.contextmanager
+def serve(estate, *options, env=None):
+    """Gives the process. Its members endpoint and page are the addresses that it printed."""
+    with subprocess.Popen([estate.lab.program("localhsm"), "serve", "--port", "0", *options],
+                          env=estate.environment(env or {}), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          encoding="utf-8") as server:
+        try:
+            server.endpoint = server.stdout.readline().strip()
+            server.page = server.stderr.readline().strip().removeprefix("Status page: ")
+            assert server.endpoint, server.page
+            yield server
+        finally:
+            server.terminate()
+
+
+def control(estate, *words):
+    return estate.lab_command("cloudhsmv2", *words).answer
+
+
+def hsms_of(estate, cluster):
+    found = control(estate, "describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]["Hsms"]
+    return [hsm["HsmId"] for hsm in found]
+
+
+def name(estate, cluster, text, *options):
+    tags = json.dumps([{"Key": "Name", "Value": text}])
+    estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", cluster, "--tag-list", tags, *options)
+
+
+def set_fault(estate, hsm, kind):
+    estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", kind)
+
+
+def begin_joining(estate, cluster):
+    """The id of an HSM that is being created."""
+    estate.lab_command("set", "lag", "realistic")
+    return control(estate, "create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a")["Hsm"]["HsmId"]
+
+
+def make_keys(estate, labels):
+    lines = [f"key generate-symmetric aes --label {label} --key-length-bytes 16" for label in labels]
+    result = estate.session(LOGIN_ALICE, *lines, timeout=600, check=True)
+    assert result.stdout.count('"error_code": 0') == len(lines) + 1, result.stdout[-2000:]

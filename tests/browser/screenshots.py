@@ -1,0 +1,49 @@
+"""screenshots.py DIRECTORY [KEYS]: takes pictures of the page of an empty, a small and a full estate.
+
+docs/status.png is full-top.png with fewer colours.
+"""
+
+import contextlib
+import os
+import sys
+
+import lab
+from chromium import Chromium
+from estates import begin_joining, hsms_of, make_keys, name, serve, set_fault
+
+
+def grow_small(estate):
+    name(estate, estate.up("source", "--hsm-type", "hsm1.medium", "--hsms", "3")["cluster-id"], "blue")
+    estate.make_users("alice", "bob")
+    make_keys(estate, ["data", "backup", "tokens"])
+
+
+def grow_full(estate, keys):
+    blue = estate.clusters["source"]
+    make_keys(estate, [f"tenant-{number}" for number in range(keys)])
+    green = estate.up("green", "--source-backup-id", estate.newest_backup(), "--hsm-type", "hsm2m.medium")["cluster-id"]
+    name(estate, green, "green")
+    name(estate, estate.up("europe", "--region", "eu-west-1")["cluster-id"], "europe", "--region", "eu-west-1")
+    estate.lab_command("kms", "create-key")
+    set_fault(estate, hsms_of(estate, blue)[1], "lost-write")
+    estate.make_users("carol", cluster=blue)
+    estate.lab_command("fault", "clear")
+    set_fault(estate, hsms_of(estate, green)[1], "unreachable")
+    begin_joining(estate, green)
+
+
+def main(directory, keys="60"):
+    with lab.Lab() as place, contextlib.closing(Chromium()) as browser:
+        estate = lab.Estate(place, "estate")
+        with serve(estate) as server:
+            for size, grow in {"empty": id, "small": grow_small, "full": lambda it: grow_full(it, int(keys))}.items():
+                grow(estate)
+                browser.open(server.page)
+                for look, width, scheme in ("narrow", 360, "light"), ("dark", 940, "dark"), ("light", 940, "light"):
+                    browser.emulate(width, scheme)
+                    browser.screenshot(os.path.join(directory, f"{size}-{look}.png"))
+            browser.screenshot(os.path.join(directory, "full-top.png"), "#map")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,171 @@
+"""The page of `localhsm serve` and the file of `localhsm status --output html`, in Chromium."""
+
+import contextlib
+import http.client
+import urllib.parse
+
+import lab
+from chromium import Chromium
+from estates import begin_joining, hsms_of, make_keys, name, serve, set_fault
+
+ODD = "</code></svg><script>window.ran=1</script><img/src=x/onerror=ran=1>&amp;\"'"
+SECRET = "a-secret-access-key"
+
+
+def get(url, **headers):
+    parts = urllib.parse.urlsplit(url)
+    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=60)) as connection:
+        connection.request("GET", f"/?{parts.query}", headers={k.replace("_", "-"): v for k, v in headers.items()})
+        response = connection.getresponse()
+        response.text = response.read().decode()
+        return response
+
+
+class PageTest(lab.LabTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.browser = Chromium()
+        cls.addClassCleanup(cls.browser.close)
+
+    def setUp(self):
+        self.estate = lab.Estate(self.lab, self.id())
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.cluster = self.estate.up("source")["cluster-id"]
+        self.estate.make_users("alice")
+        self.hsms = hsms_of(self.estate, self.cluster)
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        self.server = stack.enter_context(serve(self.estate))
+        self.browser.emulate(1000)
+
+    def open(self):
+        self.browser.open(self.server.page)
+        self.browser.value("window.isFirstLoad = true")
+
+    def assertUndisturbed(self):
+        """No reload, no error of the script, and nothing that the policy refused."""
+        self.assertTrue(self.browser.value("window.isFirstLoad"))
+        self.assertEqual(self.browser.seen("Runtime.exceptionThrown"), [])
+        self.assertEqual([each for each in self.browser.seen("Log.entryAdded")
+                          if each["entry"]["source"] == "security"], [])
+
+    def tile(self, hsm):
+        return f".wide [data-id={hsm}]"
+
+    def test_a_fault_and_a_joining_hsm_appear(self):
+        self.open()
+        self.assertIn("The cluster is healthy.", self.browser.text("#verdict"))
+        set_fault(self.estate, self.hsms[0], "unreachable")
+        self.browser.wait_for_text(self.tile(self.hsms[0]), "unreachable")
+        self.assertIn("needs attention", self.browser.text("#verdict"))
+        self.estate.shell(self.browser.text("#faults code"))
+        new = begin_joining(self.estate, self.cluster)
+        self.browser.wait_for_text(self.tile(new), "joining")
+        self.assertEqual(self.browser.text("#faults"), "")
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        self.browser.wait_for_text(self.tile(new), "2 users")
+        self.assertNotIn("joining", self.browser.text("#map"))
+        self.assertUndisturbed()
+
+    def test_what_an_hsm_lacks_is_named_with_its_repair(self):
+        set_fault(self.estate, self.hsms[1], "lost-write")
+        self.estate.make_users("carol")
+        self.open()
+        self.assertIn("lacks 1 user", self.browser.text(self.tile(self.hsms[1])))
+        self.assertRegex(self.browser.text("#inconsistent"),
+                         f"(?s)User carol .* is missing on {self.hsms[1]}.*cloudhsm-cli user")
+
+    def test_odd_labels_stay_text(self):
+        self.open()
+        self.estate.ask("key", "generate-symmetric", "aes", "--label", ODD, "--key-length-bytes", "16",
+                        as_user=lab.ALICE)
+        self.browser.wait_for_text("#keys", ODD)
+        written = self.estate.lab_command("status", "--output", "html").stdout
+        searched = f"{self.server.page}&search={urllib.parse.quote(ODD)}"
+        for url in None, "file://" + self.estate.write("estate.html", written), searched:
+            if url:
+                self.browser.open(url)
+            self.assertEqual(self.browser.text("#keys td"), ODD)
+            self.assertEqual(self.browser.value("[window.ran ?? 0, document.querySelectorAll('main :is(img, script)')"
+                                                ".length]"), [0, 0])
+        self.assertEqual(self.browser.value("document.forms.find.search.value"), ODD)
+        self.assertNotIn(lab.PASSWORD, written + get(self.server.page).text)
+
+    def test_the_keyboard_searches_and_turns_pages_while_the_estate_changes(self):
+        make_keys(self.estate, [f"{word}-{number}" for word in ("red", "blue") for number in range(20)])
+        self.open()
+        self.browser.value("document.querySelector('#backups details').open = true")
+        self.browser.press("Tab")
+        self.browser.call("Input.insertText", text="BLUE")
+        self.browser.wait_for_text("#keys", "20 of them match")
+        self.browser.press("Tab")
+        self.browser.press("Enter")
+        self.browser.wait_for_text("#keys", "Page 2 of 2")
+        self.assertEqual(self.browser.value("document.querySelectorAll('#keys tbody tr').length"), 5)
+        place = "document.activeElement.getBoundingClientRect().top"
+        self.browser.value("document.activeElement.scrollIntoView({block: 'start'})")
+        before = self.browser.value(place)
+        set_fault(self.estate, self.hsms[0], "slow")
+        self.browser.wait_for_text("#faults", "slow")
+        self.assertEqual(self.browser.value("[document.activeElement.textContent, document.forms.find.search.value, "
+                                            "document.querySelector('#backups details').open]"), ["Next", "BLUE", True])
+        self.assertAlmostEqual(self.browser.value(place), before, delta=2)
+        self.assertUndisturbed()
+
+    def test_a_file_says_what_it_leaves_out_and_fits_a_narrow_dark_screen(self):
+        make_keys(self.estate, [f"key-{number}" for number in range(201)])
+        name(self.estate, self.cluster, "W" * 250)
+        set_fault(self.estate, self.hsms[0], "throttled")
+        path = self.estate.write("estate.html", self.estate.lab_command("status", "--output", "html").stdout)
+        self.browser.emulate(360, "dark")
+        self.browser.open("file://" + path)
+        self.assertIn("only the first 200 of 201", self.browser.text("#keys"))
+        self.assertEqual(self.estate.lab_command("status", "--output", "html", "--all").stdout.count(">key-"), 201)
+        self.assertLessEqual(self.browser.value("document.documentElement.scrollWidth"), 360)
+        self.assertEqual(self.browser.value("[...document.querySelectorAll('.map')].map(e => e.checkVisibility())"),
+                         [False, True])
+        self.assertEqual(self.browser.value("getComputedStyle(document.body).backgroundColor"), "rgb(20, 24, 29)")
+        self.assertEqual(len(self.browser.seen("Network.requestWillBeSent")), 1)
+
+    def test_asking_leaves_no_trace_and_the_end_of_the_server_is_told(self):
+        def rows():
+            return {table: self.estate.sql(f'SELECT count(*) FROM "{table}"') for table in self.estate.tables()}
+
+        before = rows()
+        self.open()
+        self.browser.wait(lambda: any(each["response"]["status"] == 304
+                                      for each in self.browser.seen("Network.responseReceived")))
+        self.assertEqual(rows(), before)
+        self.assertEqual(self.browser.text("#live"), "Live")
+        self.server.terminate()
+        self.browser.wait_for_text("#live", "The server does not answer.")
+        self.assertIn(self.cluster, self.browser.text("#map"))
+
+    def test_only_the_token_from_its_own_origin_is_served(self):
+        page = self.server.page
+        for url in self.server.endpoint, page[:-1], page + "0", page[:-1] + "x", page.partition("=")[0]:
+            self.assertEqual(get(url, Accept="text/html").status, 403, url)
+        self.assertEqual(get(self.server.endpoint).status, 405)
+        for headers in {"Origin": "http://other.test"}, {"Origin": "null"}, {"Host": "other.test"}:
+            self.assertEqual(get(page, **headers).status, 403, headers)
+        served = get(page, Origin=self.server.endpoint)
+        self.assertEqual(served.status, 200)
+        self.assertEqual([*map(served.getheader, ["Cache-Control", "Referrer-Policy", "X-Frame-Options"])],
+                         ["no-store", "no-referrer", "DENY"])
+        sts = get(f"{self.server.endpoint}/?Action=GetCallerIdentity&X-Amz-Credential=test/20260101/us-east-1/sts/")
+        self.assertIn("<Account>", sts.text)
+        self.browser.open(self.server.endpoint)
+        self.assertIn("needs its token", self.browser.text())
+
+        with serve(self.estate, "--listen", "127.0.0.1", env={"LOCALHSM_SECRET_ACCESS_KEY": SECRET}) as other:
+            self.assertNotEqual(other.page.partition("=")[2], page.partition("=")[2])
+            self.assertIn(self.cluster, get(other.page).text)
+            self.assertNotIn(SECRET, get(other.page).text)
+            # A document of another origin, without a policy that would stop the request.
+            self.browser.open(f"{other.endpoint}/health")
+            self.assertEqual(self.browser.value(f"fetch('{page}').then(() => 'read', () => 'refused')"), "refused")
+
+
+if __name__ == "__main__":
+    lab.main()
