@@ -1,6 +1,7 @@
 /* What a running command may ask of the shell: a password, a line, a word to the user. */
 #include "cli/command.h"
 
+#include "cli/render.h"
 #include "base/bytes.h"
 #include "base/secret.h"
 #include "base/visible.h"
@@ -233,6 +234,22 @@ void context_hint(struct command_context *context, const char *text)
 	(void)context;
 	if (*text != '\0' && isatty(STDERR_FILENO))
 		say("Hint", text);
+}
+
+void context_advise(struct command_context *context, const struct error *err)
+{
+	const char *hint = error_advice(err);
+	char detail[128];
+
+	if (!render_wants_detail()) {
+		context_hint(context, hint);
+		return;
+	}
+	(void)snprintf(
+	    detail, sizeof(detail), "code %d, name %s", (int)err->code, error_name(err->code));
+	say("Detail", detail);
+	if (*hint != '\0')
+		say("Hint", hint);
 }
 
 static void say_after(

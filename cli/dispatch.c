@@ -2,6 +2,7 @@
  * command. */
 #include "cli/shell.h"
 
+#include "base/hints.h"
 #include "base/leniency.h"
 #include "cli/answer.h"
 #include "cli/confusable.h"
@@ -77,7 +78,11 @@ static int show_error(struct shell *shell, const struct answer_format *format, c
 
 	write_message(&message);
 	status = shell_write(shell, &answer, status);
-	context_hint(&shell->context, error_advice(error));
+	/* An answer has the detail in it. */
+	if (answer.len > 0)
+		context_hint(&shell->context, error_advice(error));
+	else
+		context_advise(&shell->context, error);
 	context_hint(&shell->context, shell->context.hint);
 	bytes_done(&message);
 	bytes_done(&answer);
@@ -225,10 +230,22 @@ static int write_with_notes(struct shell *shell, struct bytes *answer, int lost)
 /* The answer has the tool's return code. A person also gets the cause. */
 static int explain_refusal(struct shell *shell, int lost, const struct error *err)
 {
-	context_hint(&shell->context, err->text);
-	context_hint(&shell->context, error_advice(err));
+	if (render_wants_detail())
+		context_say(&shell->context, "Hint", err->text);
+	else
+		context_hint(&shell->context, err->text);
+	context_advise(&shell->context, err);
 	context_hint(&shell->context, shell->context.hint);
 	return finish_write(shell, lost, error_exit_status(err->code));
+}
+
+static void fit_hint(const struct shell *shell, const struct args *args, struct error *err)
+{
+	struct hint_reader reader = {.program = shell->program->name};
+
+	if (shell->program->describe_reader)
+		shell->program->describe_reader(&shell->context, args, &reader);
+	hint_fit(err, &reader);
 }
 
 static int run_command(
@@ -253,6 +270,8 @@ static int run_command(
 	answer_done(&reply);
 	if (rc != 0 && err->code == ERR_OK)
 		error_raise(err, ERR_INTERNAL, "an error without a text");
+	if (rc != 0)
+		fit_hint(shell, args, err);
 	if (rc == 0)
 		status = write_with_notes(shell, &answer, reply.lost);
 	else if (reply.is_refused)

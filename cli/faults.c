@@ -440,6 +440,13 @@ static void inspect_groups(struct inspection *in)
 	}
 }
 
+/* The programs that people take for each other. */
+static bool is_program(const char *word)
+{
+	return strcmp(word, "cloudhsm-cli") == 0 || strcmp(word, "configure-cli") == 0 ||
+	       strcmp(word, "localhsm") == 0;
+}
+
 static void inspect_mistakes(struct inspection *in)
 {
 	const struct program *program = in->program;
@@ -454,9 +461,10 @@ static void inspect_mistakes(struct inspection *in)
 		}
 		if (table_command(program, mistake->words))
 			fault(in, "the mistake '%s' is a command", mistake->words);
-		snprintf(word, sizeof(word), "%.*s", (int)strcspn(mistake->instead, " "),
+		snprintf(word, sizeof(word), "%.*s", (int)strcspn(mistake->instead, " ,;"),
 		    mistake->instead);
-		if (mistake->instead[0] != '-' && !table_descend(program, "", word, joined))
+		if (word[0] != '-' && !is_program(word) &&
+		    !table_descend(program, "", word, joined))
 			fault(in, "what is meant by the mistake '%s' does not exist: '%s'",
 			    mistake->words, mistake->instead);
 	}

@@ -1,6 +1,7 @@
 /* What may have been meant by words that were refused. */
 #include "cli/usage.h"
 
+#include "base/bytes.h"
 #include "base/names.h"
 #include "cli/tokenise.h"
 
@@ -72,12 +73,29 @@ static bool mistake_matches(
 	return words_match(words, 0, path, &next);
 }
 
+/* Whether the command has the option of a word such as "--role" or "--role=admin". */
+static bool takes(const struct command *command, const char *word)
+{
+	return strncmp(word, "--", 2) == 0 &&
+	       table_option_by_name(command, word + 2, strcspn(word + 2, "=,; ")) >= 0;
+}
+
+/* An option is offered only to a command that has it. */
+static bool mistake_helps(const struct mistake *mistake, const struct command *command)
+{
+	return !command || strncmp(mistake->instead, "--", 2) != 0 ||
+	       takes(command, mistake->instead);
+}
+
 static const struct mistake *find_mistake(
-    const struct program *program, const struct words *words, const struct usage *usage)
+    const struct program *program, const struct words *words, const struct parsed *parsed)
 {
 	for (size_t i = 0; i < program->n_mistakes; i++) {
-		if (mistake_matches(&program->mistakes[i], words, usage))
-			return &program->mistakes[i];
+		const struct mistake *mistake = &program->mistakes[i];
+
+		if (mistake_matches(mistake, words, &parsed->usage) &&
+		    mistake_helps(mistake, parsed->args.command))
+			return mistake;
 	}
 	return NULL;
 }
@@ -151,7 +169,7 @@ const char *usage_nearest(const struct program *program, const struct words *wor
     const struct parsed *parsed, bool *is_mistake, char *buffer, size_t size)
 {
 	const struct usage *usage = &parsed->usage;
-	const struct mistake *mistake = find_mistake(program, words, usage);
+	const struct mistake *mistake = find_mistake(program, words, parsed);
 
 	*is_mistake = mistake;
 	if (mistake)
@@ -164,4 +182,38 @@ const char *usage_nearest(const struct program *program, const struct words *wor
 	if (usage->fault == USAGE_VALUE_INVALID && usage->option->type == OPTION_ENUM)
 		return nearest_choice(usage, buffer, size);
 	return NULL;
+}
+
+void usage_append_instead(const char *instead, struct bytes *out)
+{
+	for (;;) {
+		size_t len = strcspn(instead, ",;");
+
+		bytes_append_format(out, "'%.*s'", (int)len, instead);
+		instead += len;
+		if (*instead != ',')
+			break;
+		bytes_append_text(out, " or ");
+		instead += strspn(instead, ", ");
+	}
+	bytes_append_text(out, instead);
+}
+
+const struct command *usage_later_command(
+    const struct program *program, const struct words *words, const struct parsed *parsed)
+{
+	char path[TABLE_PATH_MAX], joined[TABLE_PATH_MAX];
+	const struct command *command;
+
+	if (parsed->usage.fault != USAGE_UNKNOWN_OPTION)
+		return NULL;
+	(void)snprintf(path, sizeof(path), "%s", parsed->path);
+	for (size_t i = parsed->usage.at + 1; i < words->count; i++) {
+		if (table_descend(program, path, words->at[i], joined))
+			memcpy(path, joined, sizeof(path));
+	}
+	command = table_command(program, path);
+	return command && command != parsed->args.command && takes(command, parsed->usage.word)
+		   ? command
+		   : NULL;
 }

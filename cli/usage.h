@@ -49,5 +49,10 @@ void usage_append_fault(const struct usage_wording *wording, const struct progra
  */
 const char *usage_nearest(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool *is_mistake, char *buffer, size_t size);
+/* What a mistake stands for, with only the words to type in quotes: 'a' or 'b'; a remark. */
+void usage_append_instead(const char *instead, struct bytes *out);
+/* The command that follows a refused option and takes it, or NULL. */
+const struct command *usage_later_command(
+    const struct program *program, const struct words *words, const struct parsed *parsed);
 
 #endif

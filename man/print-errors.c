@@ -68,6 +68,7 @@ int main(void)
 	    "Every error has a number and a name that never change.\nScripts see them when\n"
 	    ".Ev LOCALHSM_ERROR_DETAIL\n"
 	    "is 1: the answer then has a third key, error, with code, name and hint.\n"
+	    "An error without such an answer is followed by them on standard error.\n"
 	    "Dots stand for the variable parts of a message.\n"
 	    "A guess is a message whose wording on AWS is unknown.\n");
 	print_class(CLASS_ANSWER, "Answers", &page);

@@ -74,6 +74,7 @@ foreach name : ['quorum', 'mfa']
 endforeach
 
 foreach name, script : {
+  'hints': 'hints',
   'next-steps': 'next_steps',
   'pasting': 'pasting',
   'progress': 'progress',

@@ -4,6 +4,7 @@
  */
 #include "commands/cloudhsm-cli/app.h"
 
+#include "base/hints.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
@@ -201,6 +202,7 @@ int app_prepare(struct command_context *context, const struct command *command,
 	int rc = 0;
 
 	host_begin_entry(&app->host);
+	app->command = command;
 	app->connection = app->source = app->destination = NULL;
 	if (!context->interactive)
 		rc = take_presets(command, &preset, &destination_preset, err);
@@ -213,6 +215,51 @@ int app_prepare(struct command_context *context, const struct command *command,
 	credentials_done(&preset);
 	credentials_done(&destination_preset);
 	return rc;
+}
+
+static unsigned approval_situation(const struct command *command)
+{
+	unsigned situation = HINT_NO_APPROVAL;
+
+	for (size_t i = 0; i < command->n_options; i++) {
+		const char *name = command->options[i].name;
+
+		if (name && strcmp(name, "approval") == 0)
+			situation = 0;
+		else if (name && strcmp(name, "payload-approval") == 0)
+			situation = HINT_TWO_APPROVALS;
+	}
+	return situation;
+}
+
+void app_describe_reader(
+    const struct command_context *context, const struct args *args, struct hint_reader *reader)
+{
+	const struct app *app = context->app;
+	const struct connection *connection = app->connection;
+	const char *option = "cluster-id";
+
+	if (!app->command)
+		return;
+	reader->situation = approval_situation(app->command);
+	if (app->destination && check_role(app->command, app->destination, NULL) != 0) {
+		connection = app->destination;
+		option = "destination-cluster-id";
+		reader->situation |= HINT_DESTINATION;
+	} else if (app->command->needs & NEEDS_TWO_CLUSTERS) {
+		connection = app->source;
+		option = "source-cluster-id";
+	}
+	reader->cluster_id = args_text_by_name(args, option);
+	/* A session that fails to start leaves the user in the shell. */
+	if (app->session)
+		reader->situation |= HINT_SESSION;
+	if (connection && connection_role(connection) != ROLE_NONE)
+		reader->situation |= HINT_LOGGED_IN;
+	if (connection && connection_role(connection) == ROLE_CRYPTO_USER)
+		reader->situation |= HINT_CRYPTO_USER;
+	if (app->host.config && config_cluster_count(app->host.config) > 1)
+		reader->situation |= HINT_SEVERAL_CLUSTERS;
 }
 
 /* A single command that only reads has nothing to say of HSMs that are out of reach for a while. */

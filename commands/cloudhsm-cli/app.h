@@ -14,6 +14,7 @@ struct command;
 struct command_context;
 struct connection;
 struct error;
+struct hint_reader;
 
 /* The prompt of a session whose own cluster nobody is logged in to, or which has only one. */
 #define APP_PROMPT "aws-cloudhsm > "
@@ -30,6 +31,7 @@ struct app {
 	struct connection *session; /* the cluster that commands run against by default */
 	char *history_path;
 
+	const struct command *command; /* the last one that was prepared, or NULL */
 	/* For the command that runs, as its needs say; borrowed from the client. */
 	struct connection *connection;           /* NEEDS_CLUSTER */
 	struct connection *source, *destination; /* NEEDS_TWO_CLUSTERS */
@@ -49,6 +51,8 @@ MUST_CHECK int app_begin_session(struct app *app, const char *cluster_id, struct
 /* The hooks of struct program. */
 MUST_CHECK int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
+void app_describe_reader(
+    const struct command_context *context, const struct args *args, struct hint_reader *reader);
 void app_record(struct command_context *context, const struct command_result *result);
 void app_finish(struct command_context *context, const struct command *command);
 void app_prompt(void *app, char *buffer, size_t size);

@@ -42,7 +42,8 @@ static const char environment[] =
     "directory in the estate), if a cluster is configured there; otherwise the installation "
     "prefix, such as /opt/cloudhsm, if a cluster is configured there.\n"
     "LOCALHSM_ERROR_DETAIL\tIf it is 1, an answer whose error_code is 1 has a third field, "
-    "error, with the number, the name and the hint of the error.";
+    "error, with the number, the name and the hint of the error. After any other error, such as "
+    "one that prevents a connection, they follow on standard error.";
 
 static const char files[] =
     "etc/cloudhsm-cli.cfg\tThe configuration of the client host, in its directory: "

@@ -5,15 +5,15 @@
 #include "commands/cloudhsm-cli/commands.h"
 
 static const char login_form[] = "login --username X --role admin";
-static const char token_keys[] = "--session for a session key; without it a key is a token key";
+static const char token_keys[] = "--session; it makes a session key, and without it a key is a token key";
 static const char by_environment[] =
-    "login in a session, or CLOUDHSM_ROLE and CLOUDHSM_PIN for single commands";
-static const char both_filters[] = "--payload-filter and --wrapping-filter";
+    "interactive; single commands log in with CLOUDHSM_ROLE and CLOUDHSM_PIN";
+static const char both_filters[] = "--payload-filter <FILTER> --wrapping-filter <FILTER>";
 static const char wrap_rsa[] = "key wrap rsa-aes, key wrap rsa-oaep";
 static const char wrap_aes[] = "key wrap aes-zero-pad, key wrap aes-gcm";
 static const char unwrap_rsa[] = "key unwrap rsa-aes, key unwrap rsa-oaep";
 static const char unwrap_aes[] = "key unwrap aes-zero-pad, key unwrap aes-gcm";
-static const char des3_keys[] = "key unwrap --key-type-class des3; 3DES keys come in wrapped";
+static const char des3_keys[] = "key unwrap aes-gcm --key-type-class des3; 3DES keys come in wrapped";
 static const char wrapped_keys[] = "key unwrap; private and secret keys come in wrapped";
 static const char no_encryption[] =
     "crypto sign, crypto verify; encrypting is for the libraries of CloudHSM";
@@ -70,11 +70,11 @@ const struct mistake mistakes[MISTAKES] = {
     {"quorum token-sign get-quorum-values", "quorum token-sign list-quorum-values"},
     {"quorum token-sign list-timeouts", no_timeouts},
     {"quorum token-sign set-timeout", no_timeouts},
-    {"quorum token-sign approve", "--approval of the operation that the token is for"},
+    {"quorum token-sign approve", "--approval; it is an option of the command that the token is for"},
     {"user change-quorum token-sign activate", "user change-quorum token-sign register"},
     {"user change-mfa token-sign --disable", "--deregister"},
     {"user change-mfa token-sign --password", "--change-password"},
-    {"export", "login here; in the shell, with no spaces: export CLOUDHSM_ROLE=admin"},
+    {"export", "login; export works in the shell only, with no spaces: export CLOUDHSM_ROLE=admin"},
 
     /* Options */
     {"key generate-asymmetric-pair rsa --key-size", "--modulus-size-bits 2048"},
@@ -82,8 +82,8 @@ const struct mistake mistakes[MISTAKES] = {
     {"--key-size 128", "--key-length-bytes 16"},
     {"--key-size 192", "--key-length-bytes 24"},
     {"--key-size", "--key-length-bytes 32"},
-    {"key generate-asymmetric-pair --label", "--public-label/--private-label"},
-    {"key generate-asymmetric-pair --attributes", "--public-attributes/--private-attributes"},
+    {"key generate-asymmetric-pair --label", "--public-label <LABEL> --private-label <LABEL>"},
+    {"key generate-asymmetric-pair --attributes", "--public-attributes, --private-attributes"},
     {"key generate-symmetric --extractable", "--attributes extractable=false"},
     {"key unwrap --extractable", "--attributes extractable=false"},
     {"--extractable", "--private-attributes extractable=false"},
@@ -108,6 +108,42 @@ const struct mistake mistakes[MISTAKES] = {
     {"key unwrap --unwrapping-filter", "--filter"},
     {"key unwrap --path", "--data-path"},
 
+    /* Commands of the other programs */
+    {"api-log", "localhsm api-log"},
+    {"apply", "localhsm apply"},
+    {"audit-log", "localhsm audit-log"},
+    {"clock", "localhsm clock --help"},
+    {"cloudhsm", "localhsm cloudhsm --help"},
+    {"cloudhsmv2", "localhsm cloudhsmv2 --help"},
+    {"compare", "localhsm compare"},
+    {"destroy", "localhsm destroy"},
+    {"doctor", "localhsm doctor"},
+    {"down", "localhsm down"},
+    {"fault", "localhsm fault --help"},
+    {"join", "localhsm join"},
+    {"kms", "localhsm kms --help"},
+    {"leave", "localhsm leave"},
+    {"metrics", "localhsm metrics"},
+    {"plan", "localhsm plan"},
+    {"report", "localhsm report"},
+    {"run", "localhsm run"},
+    {"serve", "localhsm serve"},
+    {"set", "localhsm set --help"},
+    {"share", "localhsm share"},
+    {"snapshot", "localhsm snapshot --help"},
+    {"status", "localhsm status"},
+    {"translate", "localhsm translate"},
+    {"twin", "localhsm twin"},
+    {"up", "localhsm up"},
+    {"upgrade", "localhsm upgrade"},
+    {"create-cluster", "localhsm cloudhsmv2 create-cluster"},
+    {"describe-clusters", "localhsm cloudhsmv2 describe-clusters"},
+    {"cluster create", "localhsm up"},
+    {"cluster list", "localhsm status"},
+    {"configure", "configure-cli --help"},
+    {"add-cluster", "configure-cli add-cluster"},
+    {"remove-cluster", "configure-cli remove-cluster"},
+
     /* The verb first */
     {"create user", "user create"},
     {"list users", "user list"},
@@ -120,7 +156,7 @@ const struct mistake mistakes[MISTAKES] = {
 
     /* Client SDK 3: cloudhsm_mgmt_util and key_mgmt_util */
     {"singlecmd", by_environment},
-    {"loginHSM", "login --username X --role admin (or crypto-user)"},
+    {"loginHSM", "login --username X --role admin, login --username X --role crypto-user"},
     {"logoutHSM", "logout"},
     {"listUsers", "user list"},
     {"createUser", "user create"},
@@ -135,7 +171,7 @@ const struct mistake mistakes[MISTAKES] = {
     {"setMValue", "quorum token-sign set-quorum-value"},
     {"getMValue", "quorum token-sign list-quorum-values"},
     {"getToken", "quorum token-sign generate"},
-    {"approveToken", "--approval of the operation that the token is for"},
+    {"approveToken", "--approval; it is an option of the command that the token is for"},
     {"listTokens", "quorum token-sign list"},
     {"delToken", "quorum token-sign delete"},
     {"genSymKey", "key generate-symmetric aes"},

@@ -44,6 +44,7 @@ const struct program cloudhsm_cli = {
     .n_mistakes = MISTAKES,
     .repl_prompt = APP_PROMPT,
     .prepare = app_prepare,
+    .describe_reader = app_describe_reader,
     .finish = app_finish,
     .record = app_record,
     .prompt = app_prompt,

@@ -1,6 +1,7 @@
 /* The five configure-* programs: their commands, in the order of their help. */
 #include "commands/programs.h"
 
+#include "base/hints.h"
 #include "commands/configure/app.h"
 #include "localhsm/config.h"
 
@@ -47,8 +48,16 @@ const struct program configure_cli = {
 	.notice = "This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this "   \
 		  "machine: no real HSM is reached",                                               \
 	.about = "Configure " library " on this client host", .commands = (table),                 \
-	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record,           \
+	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record, .describe_reader = describe_reader,           \
 	.manual = (sections), .n_manual = ARRAY_LENGTH(sections)
+
+static void describe_reader(
+    const struct command_context *context, const struct args *args UNUSED, struct hint_reader *reader)
+{
+	const struct app *app = context->app;
+
+	reader->component = app->host.program;
+}
 
 static const struct command *const dyn_commands[] = {&command_configure_dyn};
 

@@ -29,6 +29,9 @@ static const struct example start[] = {
     {"Show clusters and HSMs", "localhsm status"},
 };
 
+static const char nothing_runs[] = "fault set --kind unreachable; it takes an HSM offline. There "
+				   "is no daemon to stop, and down deletes a cluster";
+
 static const struct mistake mistakes[] = {
     {"audit", "audit-log"},
     {"diff", "compare"},
@@ -37,12 +40,18 @@ static const struct mistake mistakes[] = {
     {"time", "clock show"},
     {"save", "snapshot save"},
     {"restore", "snapshot load"},
-    {"reset", "destroy --yes"},
+    {"reset", "destroy; it deletes the whole estate, with all keys"},
     {"clock forward", "clock advance --by 10m"},
     {"start", "up"},
     {"init", "up"},
     {"create", "up"},
-    {"stop", "down"},
+    {"stop", nothing_runs},
+    {"halt", nothing_runs},
+    {"shutdown", nothing_runs},
+    {"kill", nothing_runs},
+    {"pause", nothing_runs},
+    {"restart", nothing_runs},
+    {"deploy", "apply"},
     {"list", "status"},
     {"ls", "status"},
     {"create-cluster", "cloudhsmv2 create-cluster"},
@@ -55,6 +64,22 @@ static const struct mistake mistakes[] = {
     {"server", "serve"},
     {"endpoint", "serve"},
     {"cloudwatch", "metrics"},
+
+    /* Commands of the other programs */
+    {"user list", "cloudhsm-cli user list"},
+    {"user create", "cloudhsm-cli user create"},
+    {"key list", "cloudhsm-cli key list"},
+    {"cluster", "cloudhsm-cli cluster --help"},
+    {"crypto", "cloudhsm-cli crypto --help"},
+    {"key", "cloudhsm-cli key --help"},
+    {"quorum", "cloudhsm-cli quorum --help"},
+    {"user", "cloudhsm-cli user --help"},
+    {"interactive", "cloudhsm-cli interactive"},
+    {"login", "cloudhsm-cli interactive"},
+    {"logout", "cloudhsm-cli interactive"},
+    {"configure", "configure-cli --help"},
+    {"add-cluster", "configure-cli add-cluster"},
+    {"remove-cluster", "configure-cli remove-cluster"},
 };
 
 const struct program localhsm = {

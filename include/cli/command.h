@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 struct args;
+struct hint_reader;
 struct line_style;
 struct reply;
 struct secret;
@@ -173,7 +174,11 @@ struct command_group {
  */
 struct mistake {
 	const char *words;
-	const char *instead; /* "cluster hsm-info" */
+	/*
+	 * Words to type, of this program or another: "cluster hsm-info". ", " divides alternatives,
+	 * and a remark may follow "; ".
+	 */
+	const char *instead;
 };
 
 /*
@@ -227,6 +232,9 @@ struct program {
 	/* Satisfies command->needs and checks ->roles. Called after the arguments are right. */
 	int (*prepare)(struct command_context *context, const struct command *command,
 	    const struct args *args, struct error *err);
+	/* Says who reads the hint of a command that has failed: see base/hints.h. May be NULL. */
+	void (*describe_reader)(const struct command_context *context, const struct args *args,
+	    struct hint_reader *reader);
 	/* Called after run, whatever came of prepare and run. May be NULL. */
 	void (*finish)(struct command_context *context, const struct command *command);
 	/*
@@ -289,6 +297,11 @@ MUST_CHECK int context_print(struct command_context *context, const char *text, 
 void context_say(struct command_context *context, const char *prefix, const char *text);
 void context_warn(struct command_context *context, const char *text);
 void context_hint(struct command_context *context, const char *text);
+/*
+ * After the text of an error: its hint, on a terminal. With LOCALHSM_ERROR_DETAIL=1 its code, name
+ * and hint, wherever stderr goes.
+ */
+void context_advise(struct command_context *context, const struct error *err);
 /* The exit status of a command that succeeds and answers, as grep's when it finds nothing. */
 void context_set_status(struct command_context *context, int status);
 /* A hint that follows the error with which the command ends. */

@@ -1,6 +1,7 @@
 /* The connection of this process, and the requests that go through it. */
 #include "libraries/openssl/hsm.h"
 
+#include "base/hints.h"
 #include "libraries/openssl/login.h"
 #include "localhsm/application.h"
 #include "localhsm/crypto-context.h"
@@ -288,17 +289,16 @@ static void advise(struct error *err)
 {
 	const char *program = front_end.program;
 
-	if (err->code == ERR_MECHANISM)
-		error_advise(err,
-		    "The hash is weaker than the key. Use a stronger one, or run 'configure-%s "
-		    "--enable-ecdsa-with-weak-hash-function'.",
-		    program);
-	else if (err->code == ERR_KEY_AVAILABILITY)
-		error_advise(err, "Run 'configure-%s --disable-key-availability-check'.", program);
-	else if (err->code == ERR_MANY_CLUSTERS)
+	if (err->code == ERR_MANY_CLUSTERS)
 		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", program);
 	else if (err->code == ERR_KEY_NOT_PERMITTED)
 		error_advise(err, "Set it with 'cloudhsm-cli key set-attribute'.");
+	else if (err->code == ERR_QUORUM_FAILED)
+		error_advise(err, "OpenSSL cannot pass an approval: use a key without a quorum.");
+	else if (err->code == ERR_MFA_REQUIRED)
+		error_advise(
+		    err, "OpenSSL cannot pass a second factor: use a crypto user without one.");
+	hint_fit(err, &(struct hint_reader){.component = program});
 }
 
 int hsm_result(int rc, struct error *err)

@@ -1,6 +1,8 @@
 /* The log's lines for a refusal, and the return code and advice for each error of the engine. */
 #include "libraries/pkcs11/result.h"
 
+#include "localhsm/config.h"
+#include "base/hints.h"
 #include "base/ports.h"
 #include "libraries/pkcs11/module.h"
 #include "libraries/pkcs11/names.h"
@@ -110,15 +112,17 @@ void log_cause(const char *format, ...)
 void log_error(const struct error *err)
 {
 	const char *advice = translate(err).advice;
+	struct error fitted = *err;
 	size_t len = strlen(err->text);
 	bool has_stop = len > 0 && err->text[len - 1] == '.';
 
+	hint_fit(&fitted, &(struct hint_reader){.component = CONFIG_PKCS11});
 	if (!advice)
-		advice = error_advice(err);
+		advice = fitted.hint;
 	if (advice[0] == '\0')
-		log_cause("%s", err->text);
+		log_cause("%s", fitted.text);
 	else
-		log_cause("%s%s %s", err->text, has_stop ? "" : ".", advice);
+		log_cause("%s%s %s", fitted.text, has_stop ? "" : ".", advice);
 }
 
 void log_return(const char *name, struct result result)

@@ -9,6 +9,7 @@ sources = files(
   'encoding.c',
   'error.c',
   'guess.c',
+  'hints.c',
   'leniency.c',
   'locks.c',
   'locks-holder.c',

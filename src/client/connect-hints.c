@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MTLS_OPTIONS "--client-cert-hsm-tls-file and --client-key-hsm-tls-file"
+#define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
 
 /* A cluster of the estate, as far as advice speaks of it. */
 struct known {
@@ -118,6 +118,11 @@ static void advise_absent(const struct connection *connection, struct error *err
 		    *cluster_id ? cluster_id : "The address", bytes_text(&ids),
 		    configure_tool(client), first.cluster_id,
 		    look_up(client, first.cluster_id).region);
+	else if (strcmp(configure_tool(client), "configure-cli") != 0)
+		error_advise(err,
+		    "There is no cluster with an HSM in the estate. Run 'localhsm up', then '%s "
+		    "--cluster-id <CLUSTER ID>'.",
+		    configure_tool(client));
 	else if (*cluster_id)
 		error_advise(err,
 		    "There is no cluster with an HSM in the estate. Run 'configure-cli "
@@ -128,6 +133,23 @@ static void advise_absent(const struct connection *connection, struct error *err
 		    err, "There is no cluster with an HSM in the estate. Run 'localhsm up'.");
 	bytes_done(&ids);
 	bytes_done(&word);
+}
+
+/* The tool sets the certificate of an only cluster; of several, each is added with its own. */
+static void advise_client_certificate(
+    const struct connection *connection, const char *why, struct error *err)
+{
+	struct client *client = connection->client;
+	const char *cluster_id = config_cluster_id(client->config, connection->index);
+	const char *tool = configure_tool(client);
+
+	if (client->n_connections == 1 || !look_up(client, cluster_id).found)
+		error_advise(err, "%sRun '%s " MTLS_OPTIONS "'.", why, tool);
+	else
+		error_advise(err,
+		    "%sRun '%s remove-cluster --cluster-id %s', then '%s add-cluster --cluster-id "
+		    "%s --region %s " MTLS_OPTIONS "'.",
+		    why, tool, cluster_id, tool, cluster_id, look_up(client, cluster_id).region);
 }
 
 static bool any_reachable(const struct topology_cluster *cluster)
@@ -161,8 +183,10 @@ static void advise_disconnected(struct connection *connection, struct error *err
 	else if (!cluster.n_hsms)
 		error_advise(err,
 		    "Cluster %s has no HSM that is ACTIVE. Run 'localhsm status', and 'localhsm "
-		    "cloudhsmv2 create-hsm --cluster-id %s --availability-zone <ZONE>'.",
-		    cluster.cluster_id, cluster.cluster_id);
+		    "cloudhsmv2 create-hsm --cluster-id %s --availability-zone <ZONE> --region "
+		    "%s'.",
+		    cluster.cluster_id, cluster.cluster_id,
+		    look_up(connection->client, cluster.cluster_id).region);
 	else if (!any_reachable(&cluster))
 		error_advise(err,
 		    "No HSM of cluster %s can be reached. 'localhsm fault list' says why, and "
@@ -172,10 +196,8 @@ static void advise_disconnected(struct connection *connection, struct error *err
 		advise_anew(connection, cluster.cluster_id,
 		    "No HSM that can be reached has an address of the configuration file", err);
 	else
-		error_advise(err,
-		    "Cluster %s wants to see a certificate of its clients. Run %s "
-		    "with " MTLS_OPTIONS ".",
-		    cluster.cluster_id, configure_tool(connection->client));
+		advise_client_certificate(
+		    connection, "The cluster requires a client certificate. ", err);
 	topology_cluster_done(&cluster);
 }
 
@@ -265,8 +287,7 @@ void connection_advise(struct connection *connection, struct error *err)
 		 (err->code == ERR_CONFIG_FILE && strstr(err->text, "hsm_ca_file")))
 		advise_ca(connection, err);
 	else if (err->code == ERR_CONFIG_FILE || err->code == ERR_CONFIG_CERTIFICATE)
-		error_advise(
-		    err, "Run %s with " MTLS_OPTIONS ".", configure_tool(connection->client));
+		advise_client_certificate(connection, "", err);
 	store_end_read(store);
 }
 
@@ -344,7 +365,8 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		else
 			error_advise(err,
 			    "Add --cluster-id with one of %s. Not in the estate, and of no use "
-			    "until 'configure-cli remove-cluster' takes them out: %s.",
+			    "until 'configure-cli remove-cluster --cluster-id <CLUSTER ID>' takes "
+			    "them out: %s.",
 			    there.len ? bytes_text(&there) : "those that 'localhsm status' shows",
 			    bytes_text(&gone));
 	} else if (known) {

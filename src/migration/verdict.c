@@ -109,7 +109,8 @@ static void note_first(struct planner *planner)
 	    quotas->hsms_used + plan->destination.n_hsms > quotas->hsms)
 		plan_note(planner, NOTE_FIRST,
 		    "Raise the quotas of %s for one more cluster and %zu more HSMs: here with "
-		    "'localhsm set quota', on AWS with Service Quotas.",
+		    "'localhsm set quota-clusters' and 'localhsm set quota-hsms', on AWS with "
+		    "Service Quotas.",
 		    plan->destination.region, plan->destination.n_hsms);
 	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
 		plan_note(planner, NOTE_FIRST,

@@ -113,14 +113,14 @@ class FaultTest(unittest.TestCase):
             self.assertEqual("", self.initialize(CLOUDHSM_CONFIG_FILENAME=name))
             self.assertIn(name, self.log())
 
-    def test_the_advice_names_the_tool_that_edits_the_file_in_use(self):
+    def test_the_advice_names_the_tool_of_the_library(self):
         def advice():
             self.initialize()
             return self.log().splitlines()[-2]
 
         own = pathlib.Path(self.estate.client, "etc", "cloudhsm-pkcs11.cfg")
         self.estate.run("configure-cli", "-a", "10.9.9.9", check=True)
-        self.assertIn("Run 'configure-cli --cluster-id", advice())
+        self.assertIn("Run 'configure-pkcs11 --cluster-id", advice())
         self.estate.run("configure-pkcs11", "-a", "10.9.9.8", check=True)
         self.assertIn("Run 'configure-pkcs11 --cluster-id", advice())
         own.write_text(own.read_text().replace("10.9.9.8", "%%HSM_IP_ADDRESS%%"))

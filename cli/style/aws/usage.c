@@ -168,9 +168,12 @@ int aws_usage(const struct program *program, const struct words *words,
 		bytes_append_format(out, "%s: error: ", program->name);
 	usage_append_fault(&wording, program, parsed, out);
 	bytes_append_char(out, '\n');
-	if (nearest && is_mistake)
-		bytes_append_format(out, "\nUse '%s'\n", nearest);
-	else if (nearest && fault != USAGE_VALUE_INVALID)
+	if (nearest && is_mistake) {
+		bytes_append_text(out, "\nUse ");
+		usage_append_instead(nearest, out);
+		bytes_append_char(out, '\n');
+	} else if (nearest && fault != USAGE_VALUE_INVALID) {
 		bytes_append_format(out, "\nMaybe you meant:\n\n  * %s\n", nearest);
+	}
 	return USAGE_EXIT_AWS;
 }

@@ -8,7 +8,6 @@
 #include "json/json.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -53,14 +52,13 @@ static int append_start_error(const struct program *program UNUSED, const char *
 static int append_envelope(const struct program *program UNUSED, const char *path UNUSED,
     const struct error *error, struct bytes *answer)
 {
-	const char *detail = getenv("LOCALHSM_ERROR_DETAIL");
 	struct json_writer writer;
 
 	json_writer_init(&writer, answer, 2);
 	json_write_object(&writer, NULL);
 	json_write_raw(&writer, "error_code", "1");
 	json_write_string(&writer, "data", error->text, strlen(error->text));
-	if (detail && strcmp(detail, "1") == 0) {
+	if (render_wants_detail()) {
 		const char *name = error_name(error->code), *hint = error_advice(error);
 		char number[24];
 

@@ -153,17 +153,23 @@ static void append_tip(const struct program *program, const struct words *words,
 	bool is_mistake;
 	const char *nearest =
 	    usage_nearest(program, words, parsed, &is_mistake, buffer, sizeof(buffer));
+	const struct command *later = usage_later_command(program, words, parsed);
 
-	if (!nearest)
-		return;
-	if (is_mistake)
-		bytes_append_format(out, "\n  tip: use '%s'\n", nearest);
-	else
+	if (later) {
+		bytes_append_text(out, "\n  tip: put ");
+		usage_append_word(&parsed->usage, out);
+		bytes_append_format(out, " after '%s'\n", later->path);
+	} else if (is_mistake) {
+		bytes_append_text(out, "\n  tip: use ");
+		usage_append_instead(nearest, out);
+		bytes_append_char(out, '\n');
+	} else if (nearest) {
 		bytes_append_format(out, "\n  tip: a similar %s exists: '%s'\n",
 		    parsed->usage.fault == USAGE_UNKNOWN_COMMAND  ? "subcommand"
 		    : parsed->usage.fault == USAGE_UNKNOWN_OPTION ? "argument"
 								  : "value",
 		    nearest);
+	}
 }
 
 /* The modelled tool leaves the usage out where the option at fault has been named with its value.

@@ -149,7 +149,7 @@ static int serve_command(struct run *run, struct error *err)
 static void show_failure(struct command_context *context, const struct error *failure)
 {
 	context_say(context, "localhsm run", failure->text);
-	context_hint(context, error_advice(failure));
+	context_advise(context, failure);
 }
 
 static int run_command(struct command_context *context, const struct args *args,

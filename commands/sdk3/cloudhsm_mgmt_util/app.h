@@ -89,8 +89,6 @@ int cmu_run(struct command_context *context, const struct args *args, struct rep
     struct error *err);
 /* Prints "<command> success on server …". */
 void cmu_say_success(const struct cmu_call *call);
-/* Replaces a hint that names commands of cloudhsm-cli. */
-void cmu_advise(struct error *err);
 /* Moves text to the answer. */
 MUST_CHECK int cmu_show(struct reply *reply, struct bytes *text, struct error *err);
 

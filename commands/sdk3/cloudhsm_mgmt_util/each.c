@@ -169,7 +169,6 @@ int cmu_each_to(struct cmu_call *call, const char *path, struct error *err)
 	if (rc != 0 || first.code == ERR_OK)
 		return rc;
 	*err = first;
-	cmu_advise(err);
 	reply_refused(call->reply);
 	return (int)first.code;
 }

@@ -1,7 +1,6 @@
 # The commands of cloudhsm_mgmt_util.
 
 sources = files(
-  'advice.c',
   'app.c',
   'attribute.c',
   'dialect.c',

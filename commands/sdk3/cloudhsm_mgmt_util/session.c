@@ -107,13 +107,11 @@ static int run_server(struct command_context *context, const struct args *args, 
 		is_logged_in = is_logged_in || has_login(&app->servers[i]);
 	rc = is_logged_in ? cmu_find_server(app, args_number(args, 0, 0), &app->chosen, err)
 			  : error_raise(err, ERR_USER_REQUIRED);
-	if (rc == 0)
-		reply_print(reply, "\nServer is in 'E2' mode...\n");
-	else
-		cmu_advise(err);
-	if (rc == 0)
-		guess_record(GUESS_CMU_SERVER_MODE);
-	return rc;
+	if (rc != 0)
+		return rc;
+	reply_print(reply, "\nServer is in 'E2' mode...\n");
+	guess_record(GUESS_CMU_SERVER_MODE);
+	return 0;
 }
 
 #define SERVER_ID CMU_NUMBER("server id", "specifies the server, from 0")

@@ -7,13 +7,9 @@
 
 static int check_role(const struct command *command, enum user_role role, struct error *err)
 {
-	int rc;
-
 	if (role != ROLE_NONE && (command->roles & (role == ROLE_CRYPTO_USER ? KMU_CU : KMU_CO)))
 		return 0;
-	rc = error_raise(err, role == ROLE_NONE ? ERR_USER_REQUIRED : ERR_CRYPTO_USER_REQUIRED);
-	error_advise(err, "Log in with loginHSM -u CU -s <username> -hpswd.");
-	return rc;
+	return error_raise(err, role == ROLE_NONE ? ERR_USER_REQUIRED : ERR_CRYPTO_USER_REQUIRED);
 }
 
 int kmu_prepare(struct command_context *context, const struct command *command,

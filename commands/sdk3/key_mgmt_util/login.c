@@ -26,8 +26,6 @@ static int login(struct command_context *context, const struct args *args, struc
 	secret_done(&typed);
 	if (rc == 0)
 		kmu_say_call(app, reply);
-	if (rc == ERR_ALREADY_LOGGED_IN)
-		error_advise(err, "Run logoutHSM first.");
 	return rc;
 }
 

@@ -112,7 +112,7 @@ static int export_public(struct command_context *context, const struct args *arg
 
 	if (rc == ERR_KEY_NOT_SINGLE) {
 		guess_record(GUESS_KMU_EXPORT_PUBLIC_KEY);
-		error_advise(err, "Give the handle of a public key: findKey -c 2 lists them.");
+		error_advise(err, "Give the handle of a public key: 'findKey -c 2' lists them.");
 	}
 	if (rc == 0)
 		rc = kmu_write(args, &pem, err);

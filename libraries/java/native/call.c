@@ -1,6 +1,8 @@
 /* The table of operations, and what goes before and after each. */
 #include "libraries/java/native/call.h"
 
+#include "localhsm/config.h"
+#include "base/hints.h"
 #include "localhsm/crypto-context.h"
 
 #include <pthread.h>
@@ -124,6 +126,7 @@ void call_run(const void *request, size_t len, struct bytes *answer)
 {
 	struct call call = {.answer = answer, .err = ERROR_INIT};
 	const char *name;
+	bool has_hint;
 
 	bytes_reader_init(&call.request, request, len);
 	name = take_text(&call);
@@ -131,10 +134,13 @@ void call_run(const void *request, size_t len, struct bytes *answer)
 	give_text(&call, "");
 	if (run_named(name, &call) == 0)
 		return;
+	/* Refusal.java has its own advice in place of the hints of errors.def. */
+	has_hint = call.err.hint[0] != '\0';
+	hint_fit(&call.err, &(struct hint_reader){.component = CONFIG_JCE});
 	bytes_wipe(answer);
 	give_text(&call, error_name(call.err.code));
 	give_text(&call, call.err.text);
-	give_text(&call, call.err.hint);
+	give_text(&call, has_hint ? call.err.hint : "");
 }
 
 void call_end_all(void)

@@ -19,15 +19,23 @@ bool connection_checks_availability(const struct connection *connection)
 static int refuse_too_few(const struct connection *connection, struct error *err)
 {
 	int rc = error_raise(err, ERR_KEY_AVAILABILITY);
+	/* The configure tools change no setting of a file with several clusters. */
+	const char *other_way =
+	    connection->client->n_connections == 1
+		? " To work with one HSM, run 'configure-cli --disable-key-availability-check'."
+		: "";
 
-	if (connection->n_absent > 0)
+	if (connection->n_absent == 0)
 		error_advise(err,
-		    connection->absent[0].miss == MISS_JOINING
-			? "%s is still joining the cluster: wait until it is ACTIVE, or run "
-			  "configure-cli --disable-key-availability-check."
-			: "%s cannot be reached: see 'localhsm fault list'. To work without it, "
-			  "run configure-cli --disable-key-availability-check.",
-		    connection->absent[0].hsm_id);
+		    "Add an HSM with 'localhsm cloudhsmv2 create-hsm --cluster-id %s "
+		    "--availability-zone <ZONE>'.%s",
+		    connection_cluster_id(connection), other_way);
+	else if (connection->absent[0].miss == MISS_JOINING)
+		error_advise(err, "%s is still joining the cluster: wait until it is ACTIVE.%s",
+		    connection->absent[0].hsm_id, other_way);
+	else
+		error_advise(err, "%s cannot be reached: see 'localhsm fault list'.%s",
+		    connection->absent[0].hsm_id, other_way);
 	return rc;
 }
 
@@ -145,8 +153,8 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 	if (rc != 0 || count_holders(&all) >= AVAILABILITY_MINIMUM)
 		return rc;
 	ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::key",
-	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be"
-	    " available on at least 2 HSMs before being used.",
+	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be "
+				"available on at least 2 HSMs before being used.",
 	    key->handle);
 	return refuse_too_few(connection, err);
 }

@@ -61,10 +61,12 @@ static int check_token(const struct partition *partition, const struct partition
 	if (!found) {
 		guess_record(GUESS_UNKNOWN_TOKEN);
 		rc = error_raise(err, ERR_QUORUM_SIGNATURE);
+		/* Only an admin is limited to one token for a service, and can delete it. */
 		error_advise(err,
 		    "An HSM does not know this token: it was used, it ended with its login, or it "
-		    "was made while that HSM was joining or out of reach. Get a new one, after "
-		    "'quorum token-sign delete --scope user', and have it signed.");
+		    "was made while that HSM was joining or out of reach. Get a new one%s, and "
+		    "have it signed.",
+		    key ? "" : ", after 'quorum token-sign delete --scope user'");
 		return rc;
 	}
 	if (!is_for(&token, service, key))

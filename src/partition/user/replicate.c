@@ -115,7 +115,7 @@ static int refuse_other(
 	if (same_attributes(standing, copy))
 		guess_record(GUESS_REPLICATE_OTHER_PASSWORD);
 	error_advise(err,
-	    "The user has another role, password or public key there. localhsm compare "
+	    "The user has another role, password or public key there. 'localhsm compare' "
 	    "shows what differs.");
 	return rc;
 }

@@ -246,8 +246,8 @@ static const struct {
 	const char *answer, *message;
 	int status;
 } errors[] = {
-    {ERR_USER_EXISTS, &format_envelope, "{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}",
-	"", 1},
+    {ERR_USER_EXISTS, &format_envelope,
+	"{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}", "", 1},
     {ERR_USER_EXISTS, &format_rows, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_silent, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_aws, "", "\na \"text\"\n", 255},
@@ -290,7 +290,8 @@ START_TEST(shows_detail_when_asked)
 					      "  \"error\": {\n"
 					      "    \"code\": 402,\n"
 					      "    \"name\": \"NOT_LOGGED_IN\",\n"
-					      "    \"hint\": \"Run login first, in the same "
+					      "    \"hint\": \"Run 'login --username <USERNAME> "
+					      "--role <ROLE>' first, in the same "
 					      "interactive session: a login by a single "
 					      "command ends with it.\"\n"
 					      "  }\n"

@@ -49,7 +49,7 @@ public final class Refusal extends Exception {
             case "USER_LOCKED" -> "An admin unlocks the user with cloudhsm-cli user change-password.";
             case "CONFIG_HOSTNAME", "MANY_CLUSTERS" ->
                 "Run configure-jce --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig.";
-            case "CERTIFICATE" -> "The configured CA has not signed the certificate of the cluster.";
+            case "CERTIFICATE" -> "The configured CA has not signed the certificate of the cluster. " + hint;
             case "POLICY" -> "See localhsm-policy(7). For a throw-away estate, set -Dlocalhsm.jce.mode=NON_FIPS.";
             case "MECHANISM" -> "In FIPS mode, the hash must be at least as strong as the curve, unless you run"
                     + " configure-jce --enable-ecdsa-with-weak-hash-function.";

@@ -1,0 +1,33 @@
+/*
+ * Fits the hint of an error to its reader: the program, the component, the role and the command.
+ *
+ * The engine does not know who reads a hint. It writes for a session of cloudhsm-cli, with each
+ * command in single quotes ('user list'), and calls the configure tool configure-cli. A front end
+ * calls hint_fit once, before it shows the error.
+ */
+#ifndef LOCALHSM_BASE_HINTS_H
+#define LOCALHSM_BASE_HINTS_H
+
+struct error;
+
+enum hint_situation {
+	HINT_SESSION = 1U << 0, /* an interactive session of cloudhsm-cli */
+	HINT_LOGGED_IN = 1U << 1,
+	HINT_CRYPTO_USER = 1U << 2,
+	HINT_NO_APPROVAL = 1U << 3,      /* the command has no --approval */
+	HINT_TWO_APPROVALS = 1U << 4,    /* it has --payload-approval and --wrapping-approval */
+	HINT_DESTINATION = 1U << 5,      /* the login to its destination cluster is at fault */
+	HINT_SEVERAL_CLUSTERS = 1U << 6, /* in the configuration file */
+};
+
+struct hint_reader {
+	const char *program;    /* NULL in a library */
+	const char *component;  /* "pkcs11" for configure-pkcs11; NULL: that of cloudhsm-cli */
+	const char *cluster_id; /* what commands of cloudhsm-cli need as --cluster-id, or NULL */
+	unsigned situation;
+};
+
+/* Rewrites the hint, and the name of the configure tool in the text. */
+void hint_fit(struct error *err, const struct hint_reader *reader);
+
+#endif

@@ -1,0 +1,92 @@
+"""The hints and tips of the source, and the commands that they quote."""
+
+import functools
+import pathlib
+import re
+
+import lab
+import tables
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+STRING = r'"((?:[^"\\\n]|\\.)*)"'
+QUOTED = re.compile(r"(?<![\w}])'([^']+)'(?!\w)(?: of (\w+_util|lunash))?")
+# The commands of these groups are derived from the API models at run time, and are in no table.
+DERIVED = ("cloudhsm", "kms")
+# Where a command that names no program may belong.
+SESSIONS = ("cloudhsm-cli", "lunash", "cloudhsm_mgmt_util", "key_mgmt_util")
+
+
+@functools.lru_cache(maxsize=None)
+def programs():
+    """{program: {path: the names of the command's options}}"""
+    return {table["program"]: {command["path"]: {name for option in command["options"]
+                                                 for name in (option["name"], option["short"]) if name}
+                               for command in table["commands"]}
+            for table in map(tables.dump, lab.built("LOCALHSM_TEST_TABLES", "tests/table/table-dump-{}"))}
+
+
+def hints():
+    """{key: (program, hint)}. The key is the name of the error; in hints.def also the program and the situation."""
+    text = (ROOT / "include/base/errors.def").read_text()
+    found = {name: (None, hint)
+             for name, _, hint in re.findall(rf"(?m)^(?:ERROR|GUESS)\(\d+, (\w+), \w+, {STRING}, {STRING}", text)}
+    text = (ROOT / "include/base/hints.def").read_text()
+    for program, name, situation, hint in re.findall(rf"(?m)^HINT\({STRING}, (\w+), ([^,]+), {STRING}", text):
+        found[" ".join((name, program, *re.findall(r"HINT_(\w+)", situation)))] = program, hint
+    return found
+
+
+def texts():
+    """(file, text) of all strings in the product's C source."""
+    for folder in "cli", "commands", "include/base", "libraries", "src":
+        for path in sorted((ROOT / folder).rglob("*")):
+            if path.suffix in (".c", ".h", ".def"):
+                source = re.sub(r'"[\s\\]*\n\s*"', "", path.read_text())
+                yield from ((path.name, text) for text in re.findall(STRING, source))
+
+
+def tips(file):
+    """(words, what is offered instead) of a table of mistakes."""
+    source = (ROOT / file).read_text()
+    source = re.sub(r'"\s*\n\s*"', "", source)
+    named = dict(re.findall(rf"char (\w+)\[\] =\s*{STRING}", source))
+    table = source[source.index("struct mistake mistakes["):].split("};")[0]
+    return [(words, named[name] if name else text)
+            for words, text, name in re.findall(rf"\{{{STRING},\s*(?:{STRING}|(\w+))\}}", table)]
+
+
+def begins_path(program, words):
+    return any(path.split()[:len(words)] == words for path in programs()[program])
+
+
+def commands_in(text, reader=None):
+    """(program, words) of each command that a text quotes. Without a reader, the first word tells the program."""
+    for quoted, owner in QUOTED.findall(text):
+        first, _, rest = quoted.partition(" ")
+        if first in programs() or first == "openssl":
+            yield first, rest
+        else:
+            owners = [owner or reader] if owner or reader else [p for p in SESSIONS if begins_path(p, [first])]
+            yield from ((program, quoted) for program in owners[:1])
+
+
+def fault_of(program, line):
+    """Why the tables have no such command, or None."""
+    line = line.split(" -- ")[0]
+    words, path = re.sub(r"<[^>]*>", "VALUE", line).split(), []
+    if program == "localhsm" and words and words[0] in DERIVED:
+        return None
+    for word in words:
+        if begins_path(program, [*path, word]):
+            path.append(word)
+        elif not word.startswith(("-", "%", "{")) and " ".join(path) not in programs()[program] and word == words[0]:
+            return f"{program} has no command {word}"
+    if " ".join(path) not in programs()[program] and re.match(r"[a-z]", "".join(words[len(path):][:1])):
+        return f"{program} {' '.join(path)} has no command {words[len(path)]}"
+    known = tables.SHELL_OPTIONS.union(*(
+        options for name, options in programs()[program].items()
+        if name.split() == path or (" ".join(path) not in programs()[program] and name.split()[:len(path)] == path)))
+    for option in re.findall(r"(?<!\S)--?([a-z][\w-]*)", line):
+        if option not in known:
+            return f"{program} {' '.join(path)} has no option {option}"
+    return None

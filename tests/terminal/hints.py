@@ -1,0 +1,300 @@
+#!/usr/bin/env python3
+"""Hints and tips are true. Each command that the source quotes is in the tables. Each hint of errors.def and hints.def
+that has a command has a case, which raises the error and follows the hint as that user, or is listed in NOT_FOLLOWED.
+For hints that depend on the estate, see next_steps.py."""
+
+import json
+import os
+import re
+import shlex
+
+import advice
+import lab
+import signing
+from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, PASSWORD, LabTest
+
+DETAIL = {"LOCALHSM_ERROR_DETAIL": "1"}
+CLI, CMU, KMU = "cloudhsm-cli", "cloudhsm_mgmt_util", "key_mgmt_util"
+SESSIONS = {CLI: "cloudhsm-cli interactive", CMU: "cloudhsm_mgmt_util {etc}/cloudhsm_mgmt_util.cfg", KMU: KMU,
+            "lunash": "lunash"}
+VALUES = {"<USERNAME>": "alice", "<ROLE>": "crypto-user", "<PASSWORD>": PASSWORD, "<CLUSTER ID>": "{source}",
+          "<ZONE>": "us-east-1a", "<HSM IP>": "10.0.1.4", "<CERTIFICATE>": "ssl-client.pem", "<KEY>": "ssl-client.key",
+          "-hpswd": f"-p {PASSWORD}"}
+# These would ask on the terminal.
+ASKS_PASSWORD = re.compile(r"(cloudhsm-cli )?(login|user create|user change-password|cluster activate)\b")
+
+CREATE = f"user create --username carol --role crypto-user --password {PASSWORD}"
+AES = "key generate-symmetric aes --label k --key-length-bytes 16"
+REPLICATE = "--source-cluster-id {source} --destination-cluster-id {destination}"
+ANCHOR = "cloudhsm-cli cluster mtls register-trust-anchor --path"
+# Each attempt may reach only one of the two HSMs.
+LOCK = "for _ in {{1..12}}; do cloudhsm-cli login --username alice --role crypto-user --password wrong-one; done; :"
+CO, CU = f"loginHSM CO admin {PASSWORD}", f"loginHSM CU alice {PASSWORD}"
+KMU_CU, KMU_AES = f"loginHSM -u CU -s alice -p {PASSWORD}", "genSymKey -t 31 -s 16 -l k"
+CREATE_USER = f"createUser CU carol {PASSWORD}\ny"
+SO = "hsm login -password so-password"
+
+
+class RegisteredKey(signing.KeyPair):
+    """The key pair that a recipe has left in a folder."""
+
+    def __init__(self, folder, name):
+        self.private = os.path.join(folder, f"{name}.key")
+
+
+class Case:
+    """line is refused, after the shell commands of prepare. In a session, before has the lines that precede it.
+    The hint's commands are typed: all, or those at the indexes of only. Then line works, unless they just show
+    something or retry names another line."""
+
+    def __init__(self, recipe, line, **more):
+        self.recipe, self.line = recipe, line
+        self.session, self.before = more.pop("session", None), more.pop("before", ())
+        self.prepare, self.user = more.pop("prepare", ":"), more.pop("user", {})
+        self.values, self.only = more.pop("values", {}), more.pop("only", None)
+        self.retry = None if more.pop("shows", False) else more.pop("retry", line)
+        self.helper = more.pop("helper", self.user)
+        assert not more, more
+
+
+CASES = {
+    "ALREADY_LOGGED_IN": Case("hsm2m", LOGIN_ALICE, session=CLI, before=[LOGIN_ADMIN]),
+    "NOT_LOGGED_IN": Case("hsm2m", "logout", session=CLI),
+    "USER_REQUIRED": Case("hsm2m", "cloudhsm-cli key list", retry="key list"),
+    "ADMIN_REQUIRED": Case("hsm2m", "cloudhsm-cli " + CREATE, retry=CREATE),
+    "CRYPTO_USER_REQUIRED": Case("hsm2m", "cloudhsm-cli " + AES, retry=AES, helper=ADMIN,
+                                 values={"<USERNAME>": "carol"}),
+    "USER_REQUIRED cloudhsm-cli SESSION": Case(
+        "clones", "key replicate --filter attr.label=k " + REPLICATE, session=CLI,
+        before=[f"{line} --cluster-id {{source}}" for line in (LOGIN_ALICE, AES)]),
+    "ADMIN_REQUIRED cloudhsm-cli SESSION": Case("hsm2m", CREATE, session=CLI),
+    "ADMIN_REQUIRED cloudhsm-cli SESSION LOGGED_IN": Case(
+        "clones", CREATE + " --cluster-id {destination}", session=CLI,
+        before=[LOGIN_ALICE + " --cluster-id {destination}"]),
+    "CRYPTO_USER_REQUIRED cloudhsm-cli SESSION": Case("hsm2m", AES, session=CLI),
+    "CRYPTO_USER_REQUIRED cloudhsm-cli SESSION LOGGED_IN": Case("hsm2m", AES, session=CLI, before=[LOGIN_ADMIN]),
+    "USER_UNKNOWN": Case("clones", "cloudhsm-cli user delete --username nobody --role admin --cluster-id {source}",
+                         user=ADMIN, shows=True),
+    "USER_LOCKED": Case("hsm2m", "cloudhsm-cli key list", prepare=LOCK, user=ALICE, helper=ADMIN),
+    "NOT_ACTIVATED": Case("initialized", "cloudhsm-cli " + LOGIN_ADMIN),
+    "KEY_AVAILABILITY": Case("single", "cloudhsm-cli " + AES, user=ALICE, only=[1]),
+    "MECHANISM": Case(
+        "hsm2m", "cloudhsm-cli crypto sign ecdsa --key-filter attr.label=s --hash-function sha1 --data YQ==",
+        user=ALICE, prepare="cloudhsm-cli key generate-asymmetric-pair ec --public-label p --private-label s "
+                            "--curve secp256r1 --private-attributes sign=true"),
+    "QUORUM_TOKEN_EXISTS": Case(
+        "hsm2m", "quorum token-sign generate --service user --token t", session=CLI,
+        before=[LOGIN_ADMIN, "quorum token-sign generate --service user --token t"]),
+    "MTLS_EXISTS": Case("mtls", ANCHOR + " root.crt", user=ADMIN, shows=True),
+    "MTLS_UNKNOWN": Case("mtls", "cloudhsm-cli cluster mtls deregister-trust-anchor --certificate-reference 2",
+                         user=ADMIN, shows=True),
+    "MTLS_LIMIT": Case("mtls", ANCHOR + " third.crt", prepare=ANCHOR + " second.crt", user=ADMIN,
+                       values={"<REFERENCE>": "2"}),
+    "MTLS_CONNECTION": Case("certificates", "cloudhsm-cli cluster mtls set-enforcement --level cluster",
+                            prepare=ANCHOR + " root.crt", user=ADMIN),
+    "CONFIG_CERTIFICATE": Case("mtls", "cloudhsm-cli user list", values={"<KEY>": "kept.key"},
+                               prepare="cp ssl-client.key kept.key; echo none >ssl-client.key"),
+    "CERTIFICATE": Case("mtls", "cloudhsm-cli user list", prepare="configure-cli --hsm-ca-cert root.crt"),
+    "CONFIG_FILE": Case("hsm2m", "cloudhsm-cli user list", prepare="mv {etc}/customerCA.crt ca.crt",
+                        values={"<FILE>": "ca.crt"}),
+    "HSM_DISCONNECTED": Case("hsm2m", "cloudhsm-cli user list", prepare="configure-cli -a 10.9.9.9"),
+    "CONFIG_HOSTNAME": Case("hsm2m", "cloudhsm-cli user list", only=[0],
+                            prepare="configure-cli remove-cluster --cluster-id {source}"),
+    "CONFIG_DUPLICATE": Case("clones", "configure-pkcs11 add-cluster --cluster-id {source}"),
+    "PUBLIC_KEY_KIND": Case(
+        "hsm2m", "cloudhsm-cli user change-quorum token-sign register --public-key user.pub --signed-token t",
+        prepare="openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout -out user.pub\n"
+                "cloudhsm-cli quorum token-sign generate --service registration --token t\n"
+                "sed -i 's/\"signed\": \"\"/\"signed\": \"AAAA\"/' t", user=ADMIN, shows=True),
+    "THROTTLED": Case("single", "cloudhsm-cli user list", shows=True,
+                      prepare="localhsm fault set --kind throttled --hsm-id {hsm}"),
+
+    "SDK3_CONFIG": Case("hsm1", SESSIONS[CMU], shows=True),
+    "SDK3_HSM_TYPE": Case("hsm2m", KMU + " singlecmd " + KMU_CU + " findKey", prepare="configure -a 10.0.1.4",
+                          shows=True, only=[1], user={"LOCALHSM_ADMIN_PASSWORD": PASSWORD}),
+    "USER_REQUIRED cloudhsm_mgmt_util": Case("sdk3", "server 0", session=CMU, values={"<TYPE>": "CU"}),
+    "ADMIN_REQUIRED cloudhsm_mgmt_util": Case("sdk3", CREATE_USER + "\nA", session=CMU, before=[CU],
+                                              values={"<USERNAME>": "admin"}, retry=CREATE_USER),
+    "NOT_ACTIVATED cloudhsm_mgmt_util": Case("sdk3_initialized", CO, session=CMU, retry="listUsers",
+                                             values={"<PASSWORD>": PASSWORD + "\ny"}),
+    "ALREADY_LOGGED_IN cloudhsm_mgmt_util": Case("sdk3", CU, session=CMU, before=[CO]),
+    "LOGIN_UNKNOWN cloudhsm_mgmt_util": Case("sdk3", f"loginHSM CU nobody {PASSWORD}", session=CMU, shows=True),
+    "USER_UNKNOWN cloudhsm_mgmt_util": Case("sdk3", "deleteUser CU nobody\nI\nI", session=CMU, before=[CO],
+                                            shows=True),
+    "SERVER_MODE": Case("sdk3", "syncUser 3 1", session=CMU, before=[CO], values={"<NUMBER>": "0"}, shows=True),
+    "USER_REQUIRED key_mgmt_util": Case("sdk3", KMU_AES, session=KMU),
+    "CRYPTO_USER_REQUIRED key_mgmt_util": Case("sdk3", KMU_AES, session=KMU,
+                                               before=[f"loginHSM -u CO -s admin -p {PASSWORD}"]),
+    "ALREADY_LOGGED_IN key_mgmt_util": Case("sdk3", KMU_CU, session=KMU, before=[KMU_CU]),
+    "LOGIN_UNKNOWN key_mgmt_util": Case("sdk3", KMU_CU.replace("alice", "nobody"), session=KMU, shows=True),
+
+    "LUNA_MISSING": Case("luna", "LOCALHSM_LUNA=nowhere lunash hsm show", shows=True),
+    "LUNA_ZEROIZED": Case("luna", "lunash " + SO, prepare="lunash hsm factoryReset -force", values={
+        "hsm init": "hsm init -label new -domain domain -password so-password -force"}),
+    "LUNA_LOGIN": Case("luna", "partition delete -partition partition1 -force", session="lunash",
+                       values={"hsm login": SO}),
+}
+
+# Their commands are checked against the tables, but no case follows them. Do not add to this list.
+NOT_FOLLOWED = {
+    "CRYPTO_USER_REQUIRED cloudhsm_mgmt_util", "KEY_EXISTS", "KEY_NOT_SYNCHRONIZED", "LOGIN_UNKNOWN", "LUNA_HSM_POLICY",
+    "LUNA_LOCKED", "LUNA_NO_ROLE", "LUNA_STORAGE", "LUNA_UNREACHABLE", "MFA_KEY", "MFA_REQUIRED", "MTLS_INSTALLED",
+    "QUORUM_FAILED cloudhsm_mgmt_util", "QUORUM_FAILED key_mgmt_util", "QUORUM_ORDER",
+    "QUORUM_REQUIRED cloudhsm_mgmt_util", "QUORUM_TOKEN_LIMIT", "QUORUM_TOKEN_LIMIT cloudhsm_mgmt_util",
+    "REGISTRATION_MFA", "STRICT", "TOKEN_UNKNOWN", "USER_ID_TAKEN", "USER_INCONSISTENT",
+    "USER_LOCKED cloudhsm_mgmt_util", "USER_LOCKED key_mgmt_util", "USER_UNKNOWN key_mgmt_util",
+}
+
+
+class HintTest(LabTest):
+    def fill(self, text):
+        return text.format(etc=os.path.join(self.estate.client, "etc"), **self.estate.clusters,
+                           hsm=signing.hsm_ids(self.estate)[0] if "{hsm}" in text else None)
+
+    def type_in(self, session, lines, user):
+        """Lines in a session of a program, or in the shell."""
+        env = {**DETAIL, **user}
+        if not session:
+            return self.estate.shell("set -e\n" + self.fill("\n".join(lines)), check=False, env=env)
+        start = SESSIONS[session] + (" --cluster-id {source}" if "destination" in self.estate.clusters else "")
+        return self.estate.run(*shlex.split(self.fill(start)), stdin=self.fill("\n".join(lines)) + "\n", env=env)
+
+    def error_of(self, result):
+        """(name, hint) of the first error, from standard error or from the answer."""
+        said = re.search(r"^Detail: code \d+, name (\w+)\n(?:Hint: (.*))?", result.stderr, re.M)
+        answered = re.search(r'"error": (\{.*?\n  \})', result.stdout, re.S)
+        if answered:
+            return tuple(json.loads(answered[1])[member] for member in ("name", "hint"))
+        return said.groups("") if said else (None, "")
+
+    def must(self, session, lines, user):
+        result = self.type_in(session, lines, user)
+        self.assertEqual((result.status, self.error_of(result)[0]), (0, None), str(result))
+        self.assertNotRegex(result.stdout + result.stderr, r"(?m)^(error|Error): ", str(result))
+
+    def steps_of(self, hint, session, values):
+        """(is typed in the session, line) for each command of a hint."""
+        for program, words in advice.commands_in(hint):
+            is_inside = f"'{words}'" in hint and f"'{program} {words}'" not in hint
+            line = words if is_inside else f"{program} {words}"
+            for mark, value in (*values.items(), *VALUES.items()):
+                line = line.replace(mark, value)
+            self.assertNotIn("<", line, hint)
+            if is_inside and not session and program == "lunash":
+                is_inside, line = False, f"{program} {line}"
+            self.assertTrue(session or not is_inside or words.startswith("login"), hint)
+            yield is_inside, line + (f" --password {PASSWORD}" if ASKS_PASSWORD.match(line) else "")
+
+    def follow(self, key, case):
+        self.estate = self.lab.estate(case.recipe)
+        self.estate.shell(self.fill(case.prepare), env=case.user)
+        refusal = self.type_in(case.session, [*case.before, case.line], case.user)
+        name, hint = self.error_of(refusal)
+        self.assertEqual(name, key.split()[0], str(refusal))
+        if " " in key:
+            self.assertEqual(re.sub(r" --cluster-id [\w-]+", "", hint), advice.hints()[key][1])
+        if case.before:
+            self.estate = self.lab.estate(case.recipe)
+        steps = list(self.steps_of(hint, case.session, case.values))
+        steps = [steps[index] for index in case.only] if case.only else steps
+        self.assertTrue(steps, hint)
+        inside = [line for is_inside, line in steps if is_inside]
+        self.must(None, [line for is_inside, line in steps if not is_inside], case.helper)
+        self.must(case.session or (CLI if inside else None),
+                  [*case.before, *inside, *filter(None, [case.retry])], case.user)
+
+    def test_an_only_hsm_gets_a_second_one(self):
+        self.follow("KEY_AVAILABILITY", Case("single", "cloudhsm-cli " + AES, user=ALICE, only=[0]))
+
+    def test_hints_can_be_followed(self):
+        for key, case in CASES.items():
+            with self.subTest(key):
+                self.follow(key, case)
+
+    def approve(self, key, line, option, values):
+        """The crypto users alice and bob, or two admins, approve a line as its hint says."""
+        role, *names = ("admin", "admin", "officer1") if key == "QUORUM_REQUIRED" else ("crypto-user", "alice", "bob")
+        with lab.LiveSession(self.estate, env=DETAIL) as session:
+            path = self.estate.path("token")
+            session.must(LOGIN_ADMIN if role == "admin" else LOGIN_ALICE)
+            error = session.ask(line)["error"]
+            self.assertEqual((error["name"], error["hint"]), (key.split()[0], advice.hints()[key][1]))
+            self.assertIn(option, error["hint"])
+            (_, step), = self.steps_of(error["hint"], CLI, {"<FILE>": "token", **values})
+            session.must(step)
+            signing.approve(path, *(signing.entry(path, name, role, RegisteredKey(self.estate.work, name))
+                                    for name in names))
+            session.must(f"{line} {option} token")
+            # A used token is unknown, and its hint names only what this role may run.
+            again = session.ask(f"{line} {option} token")["error"]
+            self.assertEqual(again["name"], "QUORUM_SIGNATURE")
+            for _, more in self.steps_of(again["hint"], CLI, {}):
+                session.must(more)
+
+    def test_hints_about_approvals_can_be_followed(self):
+        self.estate = self.lab.estate("quorum")
+        self.must(CLI, [LOGIN_ALICE, AES + " --share-crypto-users bob --manage-key-quorum-value 2 "
+                        "--use-key-quorum-value 2", AES.replace("label k", "label w") + " --attributes wrap=true",
+                        "logout", LOGIN_ADMIN, "quorum token-sign set-quorum-value --service user --value 2"], {})
+        key = {"<FILTER>": "attr.label=k", "<SERVICE>": "key-management"}
+        self.approve("QUORUM_REQUIRED", CREATE.replace("create", "change-password"), "--approval",
+                     {"<SERVICE>": "user"})
+        self.approve("QUORUM_FAILED", "key set-attribute --filter attr.label=k --name encrypt --value true",
+                     "--approval", key)
+        self.approve("QUORUM_FAILED cloudhsm-cli TWO_APPROVALS",
+                     "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=w",
+                     "--payload-approval", key)
+
+    def test_each_hint_with_a_command_has_a_case(self):
+        needed = {key for key, (program, hint) in advice.hints().items() if any(advice.commands_in(hint, program))}
+        approvals = {"QUORUM_REQUIRED", "QUORUM_FAILED", "QUORUM_FAILED cloudhsm-cli TWO_APPROVALS"}
+        self.assertEqual(sorted(needed - {*CASES, *approvals}), sorted(NOT_FOLLOWED))
+
+    def test_quoted_commands_are_in_the_tables(self):
+        quoted = [(key, *command) for key, (program, hint) in advice.hints().items()
+                  for command in advice.commands_in(hint, program)]
+        quoted += [(file, program, words) for file, text in advice.texts()
+                   for program, words in advice.commands_in(text) if f"'{program} {words}'" in text]
+        self.assertGreater(len(quoted), 150)
+        faults = [(where, advice.fault_of(program, words)) for where, program, words in quoted if program != "openssl"]
+        self.assertEqual([fault for fault in faults if fault[1]], [])
+
+    def test_tips_quote_words_that_can_be_typed(self):
+        for program, file in (CLI, "commands/cloudhsm-cli/mistakes.c"), ("localhsm", "commands/localhsm/table.c"):
+            self.assertGreater(len(advice.tips(file)), 30)
+            for words, instead in advice.tips(file):
+                for offer in instead.split(";")[0].split(", "):
+                    owner, _, rest = offer.partition(" ")
+                    typed = (owner, rest) if owner in advice.programs() else (program, offer)
+                    self.assertIsNone(advice.fault_of(*typed), words)
+                    self.assertNotRegex(offer, r"\b(for|and|or|of|in)\b|[()/]", words)
+
+    def tip(self, line):
+        refusal = self.estate.run(*line.split())
+        self.assertEqual(refusal.status, 2, str(refusal))
+        return "".join(re.findall(r"tip: (.*)", refusal.stderr))
+
+    def test_tips(self):
+        self.estate = self.lab.estate("none")
+        for word in "stop", "halt", "shutdown", "kill", "pause", "restart":
+            self.assertRegex(self.tip(f"localhsm {word}"), r"^use 'fault set [^']*'; ")
+        self.assertEqual(self.tip("cloudhsm-cli --cluster-id c user list"), "put '--cluster-id' after 'user list'")
+        self.assertEqual(self.tip("cloudhsm-cli user --role=admin delete"), "put '--role' after 'user delete'")
+        self.assertEqual(self.tip("cloudhsm-cli --role admin user list"), "")
+        self.assertEqual(self.tip("cloudhsm-cli key list --user alice"), "")
+        self.assertEqual(self.tip("cloudhsm-cli key wrap rsa"), "use 'key wrap rsa-aes' or 'key wrap rsa-oaep'")
+        for program, other in (CLI, "localhsm"), ("localhsm", CLI):
+            for word in {path.split()[0] for path in advice.programs()[other]}:
+                self.assertIn(f"use '{other} ", self.tip(f"{program} {word}"), word)
+
+    def test_detail_follows_the_line_of_aws(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.estate.run("configure-cli", "-a", "10.9.9.9", check=True)
+        plain, detailed = (self.estate.cli("user", "list", env=env) for env in ({}, DETAIL))
+        self.assertEqual(plain.stderr, 'Error: "HSM is disconnected"\n')
+        self.assertEqual((detailed.status, detailed.stdout), (1, ""))
+        self.assertTrue(detailed.stderr.startswith(plain.stderr + "Detail: code 300, name HSM_DISCONNECTED\nHint: "))
+
+
+if __name__ == "__main__":
+    lab.main()
