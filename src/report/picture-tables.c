@@ -209,13 +209,13 @@ static void put_key_stores(struct page *page, const struct overview *overview)
 	end_folded(page);
 }
 
-static void put_appliances(struct page *page, const struct overview *overview)
+void picture_appliances(struct page *page, const struct overview *overview)
 {
 	static const char *const heads[] = {"Serial", "Label", "Address", "State", "Partitions"};
-	char title[PICTURE_WORDS_SIZE];
 
-	begin_folded(page, "luna", picture_count(overview->n_appliances, "Luna appliance", title),
-	    heads, ARRAY_LENGTH(heads));
+	if (overview->n_appliances == 0)
+		return;
+	begin_open(page, "luna", "Luna appliances", heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < overview->n_appliances; i++) {
 		const struct overview_appliance *appliance = &overview->appliances[i];
 
@@ -230,7 +230,7 @@ static void put_appliances(struct page *page, const struct overview *overview)
 		}
 		page_end_block(page, PAGE_CELL);
 	}
-	end_folded(page);
+	end_open(page);
 }
 
 static void put_settings(struct page *page, const struct overview *overview)
@@ -257,8 +257,6 @@ void picture_others(struct page *page, const struct overview *overview)
 		put_kms(page, overview);
 	if (overview->n_key_stores > 0)
 		put_key_stores(page, overview);
-	if (overview->n_appliances > 0)
-		put_appliances(page, overview);
 	if (overview->n_settings > 0)
 		put_settings(page, overview);
 }

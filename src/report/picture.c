@@ -151,6 +151,7 @@ static void put_parts(
 	page_section(page, "map");
 	picture_map(page, overview);
 	page_end_section(page);
+	picture_appliances(page, overview);
 	picture_faults(page, overview);
 	picture_tasks(page, overview);
 	picture_tokens(page, overview);

@@ -32,7 +32,8 @@ void picture_faults(struct page *page, const struct overview *overview);
 void picture_tasks(struct page *page, const struct overview *overview);
 void picture_tokens(struct page *page, const struct overview *overview);
 void picture_events(struct page *page, const struct overview *overview);
-/* Backups, KMS, Luna appliances and settings. */
+void picture_appliances(struct page *page, const struct overview *overview);
+/* Backups, KMS and settings. */
 void picture_others(struct page *page, const struct overview *overview);
 
 /* picture-assets.c */

@@ -1,6 +1,6 @@
 """screenshots.py DIRECTORY [KEYS]: takes pictures of the page of an empty, a small and a full estate.
 
-docs/status.png is full-top.png with fewer colours.
+docs/status.png is full-top.png.
 """
 
 import contextlib

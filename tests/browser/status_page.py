@@ -76,6 +76,15 @@ class PageTest(lab.LabTest):
         self.assertRegex(self.browser.text("#inconsistent"),
                          f"(?s)User carol .* is missing on {self.hsms[1]}.*cloudhsm-cli user")
 
+    def test_quorum_tokens_and_appliances_are_listed(self):
+        self.estate.lab_command("up", "--hsm-type", "luna", "--admin-password", lab.PASSWORD)
+        self.open()
+        with lab.LiveSession(self.estate) as session:
+            session.must(lab.LOGIN_ADMIN)
+            session.must("quorum token-sign generate --service user --token user.token")
+            self.browser.wait_for_text("#tokens", f"adminuser{self.cluster}")
+        self.assertIn("partition1", self.browser.text("#luna"))
+
     def test_odd_labels_stay_text(self):
         self.open()
         self.estate.ask("key", "generate-symmetric", "aes", "--label", ODD, "--key-length-bytes", "16",
