@@ -50,15 +50,20 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-static int confirm(
-    struct command_context *context, const char *cluster_id, bool is_shared, struct error *err)
+static int confirm(struct command_context *context, const char *cluster_id, bool is_shared,
+    bool is_deleted, struct error *err)
 {
 	char effect[192], question[256], *line = NULL;
 	int rc = ERR_PATH_NO_TERMINAL;
 
-	(void)snprintf(effect, sizeof(effect),
-	    "down removes the cluster %s with its HSMs, users and keys%s. Its backups stay",
-	    cluster_id, is_shared ? ", for all hosts of the shared estate" : "");
+	if (is_deleted)
+		(void)snprintf(effect, sizeof(effect),
+		    "down removes the cluster %s from this client host only: it is already deleted",
+		    cluster_id);
+	else
+		(void)snprintf(effect, sizeof(effect),
+		    "down removes the cluster %s with its HSMs, users and keys%s. Its backups stay",
+		    cluster_id, is_shared ? ", for all hosts of the shared estate" : "");
 	(void)snprintf(question, sizeof(question), "%s.\nRemove it? [y/N] ", effect);
 	if (isatty(STDIN_FILENO))
 		rc = context_ask_line(context, question, &line, err);
@@ -152,15 +157,16 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
 	struct cluster_choice choice;
 	struct share_view share;
+	bool is_deleted = false;
 	int rc = share_describe(app->host.home.estate, &share, err);
 
 	if (rc == 0)
 		rc = cluster_choose(lab.estate, "--cluster-id", &choice, &cluster_id, err);
 	if (rc == 0)
-		rc = lab_down_check(&lab, cluster_id, err);
+		rc = lab_down_check(&lab, cluster_id, &is_deleted, err);
 	/* No lock is held while the question is open. */
 	if (rc == 0 && !args_has(args, OPT_YES))
-		rc = confirm(context, cluster_id, share.is_shared, err);
+		rc = confirm(context, cluster_id, share.is_shared, is_deleted, err);
 	return rc == 0 ? remove_cluster(context, cluster_id, share.is_shared, reply, err) : rc;
 }
 

@@ -16,8 +16,12 @@ struct down_report {
 };
 void down_report_done(struct down_report *report);
 
-/* Whether the cluster, of any region, can be removed now. ERR_LAB. Does not use lab->config. */
-MUST_CHECK int lab_down_check(const struct lab *lab, const char *cluster_id, struct error *err);
+/*
+ * Whether the cluster, of any region, can be removed now, and whether it was deleted before.
+ * ERR_LAB. Does not use lab->config.
+ */
+MUST_CHECK int lab_down_check(
+    const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err);
 
 /*
  * Deletes the cluster and its HSMs, removes it from all configurations of the client host, and

@@ -71,7 +71,8 @@ static int examine(const struct job *job, struct down_report *report, struct err
 	    job->cluster_id, report->key_store.id, report->region);
 }
 
-int lab_down_check(const struct lab *lab, const char *cluster_id, struct error *err)
+int lab_down_check(
+    const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err)
 {
 	struct lab regional = *lab;
 	struct job job = {.lab = &regional};
@@ -81,6 +82,8 @@ int lab_down_check(const struct lab *lab, const char *cluster_id, struct error *
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	if (rc == 0 && report.region[0] != '\0')
 		rc = examine(&job, &report, err);
+	if (rc == 0)
+		*is_deleted = report.region[0] == '\0';
 	down_report_done(&report);
 	return rc;
 }
