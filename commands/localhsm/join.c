@@ -27,7 +27,7 @@ static const struct option_spec options[] = {
     [OPT_INVITATION] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE,
-	.help = "Invitation to a shared estate, which localhsm share has written"},
+	.help = "Invitation that localhsm share has written, or - for standard input"},
     [OPT_DATABASE] = DATABASE_OPTION(
 	"Address by which this host reaches the database. Without it, " DATABASE_VARIABLE
 	" or the address in the invitation"),

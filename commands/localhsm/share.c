@@ -10,6 +10,7 @@
 #include "commands/localhsm/sharing.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum option { OPT_DATABASE, OPT_INVITATION, OPT_NAME, OPT_REPLACE };
 
@@ -48,7 +49,13 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int check(const struct args *args, struct error *err)
 {
-	return sharing_check(args, args_text(args, OPT_INVITATION), err);
+	const char *invitation = args_text(args, OPT_INVITATION);
+
+	if (invitation && strcmp(invitation, "-") == 0)
+		return error_raise(err, ERR_USAGE,
+		    "an invitation has the estate's key, and is not written to standard output. "
+		    "Give '--invitation' the name of a file");
+	return sharing_check(args, invitation, err);
 }
 
 /* A shared estate has its address, whatever the environment says. */

@@ -199,6 +199,9 @@ class SharingTest(lab.LabTest):
             os.chmod(host.write("team.json", text.replace("\n", "\r\n").encode(encoding)), 0o644)
             self.assertIn("Other users can read", host.lab_command("join", "team.json").stderr)
         self.assertEqual(self.host().lab_command("join", "/dev/stdin", stdin=text).stderr, "")
+        self.assertEqual(self.host().lab_command("join", "-", stdin=text).stderr, "")
+        self.assertFails(self.host(), "join", "-", saying="standard input: it is empty")
+        self.assertUsage(self.first.run("localhsm", "share", "--invitation", "-"), "standard output")
         pod = self.host()
         pod.shell(f"mkdir ..2026 && install -m 440 {self.invitation} ..2026 && ln -s ..2026 ..data && "
                   "ln -s ..data/team.json . && mkdir -m 2770 $LOCALHSM_HOME")

@@ -117,9 +117,11 @@ static int parse(struct reading *reading, const struct secret *text, struct invi
 
 int invitation_read(const char *path, struct invitation *invitation, struct error *err)
 {
-	struct reading reading = {path, err};
+	const bool is_stdin = strcmp(path, "-") == 0;
+	struct reading reading = {is_stdin ? STANDARD_INPUT : path, err};
 	struct secret text = SECRET_INIT;
-	int rc = file_read_secret_any(path, INVITATION_MAX, &text, err);
+	int rc = is_stdin ? file_read_secret_stdin(INVITATION_MAX, &text, err)
+			  : file_read_secret_any(path, INVITATION_MAX, &text, err);
 
 	if (rc == 0)
 		rc = parse(&reading, &text, invitation);

@@ -58,13 +58,13 @@ static enum share_change change_to(const char *home, const struct store_address 
 }
 
 /* The store's texts are for a host that has joined. */
-static int blame_invitation(const char *path, const struct share_view *view, struct error *err)
+static int blame_invitation(const struct share_view *view, struct error *err)
 {
 	if (err->code == ERR_ESTATE_KEY)
 		return error_raisef(err, ERR_JOIN,
-		    "The key in %s does not open the estate '%s' in the database %s. If the estate "
-		    "was destroyed and shared again, ask for a new invitation",
-		    path, view->name, view->server);
+		    "The invitation's key does not open the estate '%s' in the database %s. If the "
+		    "estate was destroyed and shared again, ask for a new invitation",
+		    view->name, view->server);
 	if (err->code == ERR_DATABASE_NO_ESTATE)
 		return error_raisef(err, ERR_JOIN,
 		    "The database %s has no estate '%s' that this role may use. Check the address "
@@ -89,7 +89,7 @@ int share_join(const struct share_request *request, struct share_view *view,
 		*change = change_to(request->home, address);
 		if (store_join(request->home, address, &invitation.key, request->owner,
 			request->ports, err) != 0)
-			rc = blame_invitation(request->invitation, view, err);
+			rc = blame_invitation(view, err);
 	}
 	invitation_done(&invitation);
 	return rc;

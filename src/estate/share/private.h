@@ -20,7 +20,7 @@ struct invitation {
 };
 void invitation_done(struct invitation *invitation);
 
-/* ERR_FILE_READ; ERR_JOIN with what is wrong, which never quotes the file. */
+/* "-" is standard input. ERR_FILE_READ; ERR_JOIN with the fault, which never quotes the file. */
 MUST_CHECK int invitation_read(const char *path, struct invitation *invitation, struct error *err);
 /* Whether path is a regular file with this invitation. */
 bool invitation_is_at(const struct invitation *invitation, const char *path);
