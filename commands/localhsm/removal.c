@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "cli/reply.h"
 #include "commands/common/reply-nodes.h"
+#include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/sharing.h"
 #include "localhsm/config.h"
@@ -68,12 +69,16 @@ static int list_known(
 	return rc;
 }
 
-/* Without a configuration, or of an estate that does not open, there are none. */
-static void list_configured(struct app *app, struct ids *ids)
+/*
+ * Without a configuration, or of an estate that does not open, there are none. Returns false if the
+ * configuration names a cluster, and the estate could not be asked about it.
+ */
+static bool list_configured(struct app *app, struct ids *ids)
 {
 	struct error ignored = ERROR_INIT;
 	struct config *config = NULL;
 	int rc = config_load(app->host.home.client, &config, &ignored);
+	const bool has_clusters = rc == 0 && advice_count_clusters(config) > 0;
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, &ignored);
@@ -84,6 +89,7 @@ static void list_configured(struct app *app, struct ids *ids)
 	estate_close(app->host.estate);
 	app->host.estate = NULL;
 	config_free(config);
+	return rc == 0 || !has_clusters;
 }
 
 /* They stand in the configuration no more. */
@@ -130,10 +136,13 @@ int removal_run(struct command_context *context,
 {
 	struct app *app = context->app;
 	struct ids ids = {NULL, 0};
-	int rc;
+	const bool is_listed = list_configured(app, &ids);
+	int rc = remove(&app->host, err);
 
-	list_configured(app, &ids);
-	rc = remove(&app->host, err);
+	if (rc == 0 && !is_listed && view->is_shared)
+		context_warn_after(context,
+		    "The shared estate could not be opened, so its clusters stay in this "
+		    "host's configuration. Run 'localhsm doctor' for the next step");
 	if (rc == 0) {
 		clean_config(context, &ids);
 		show(app, view, &ids, reply);

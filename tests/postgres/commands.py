@@ -264,7 +264,7 @@ class SharingTest(lab.LabTest):
         second.lab_command("destroy", "--yes", "--name", self.name)
         self.assertEqual((files_of(second), self.is_in_database()), ([], False))
         self.assertFails(self.first, "status", saying="localhsm leave")
-        self.first.lab_command("leave", "--yes")
+        self.assertIn("its clusters stay", self.first.lab_command("leave", "--yes").stderr)
 
     def test_snapshot_load_replaces_it_for_all(self):
         snapshot = self.make_shared()["snapshot"]
