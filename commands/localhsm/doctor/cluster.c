@@ -257,7 +257,7 @@ static void report_locked(
     struct doctor *doctor, const struct entry *entry, const char *id, const struct user_view *user)
 {
 	doctor_report(doctor, "users", RESULT_WARNING,
-	    "The %s %s of %s is locked. Run the command as an admin who is not",
+	    "The %s %s of %s is locked. Run this as an admin who can log in",
 	    user_role_name(user->role), user->username, id);
 	doctor_program(doctor, "cloudhsm-cli");
 	doctor_words(doctor, "user", "change-password", "--username", user->username, "--role",
