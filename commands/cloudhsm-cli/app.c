@@ -16,6 +16,7 @@
 #include "commands/common/credentials.h"
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 
 #include <stdlib.h>
@@ -232,6 +233,16 @@ static unsigned approval_situation(const struct command *command)
 	return situation;
 }
 
+/* The file that is loaded, or else the one that failed to load. NULL: the default. */
+static const char *file_in_use(const struct app *app, const struct args *args)
+{
+	const char *file = args_text_by_name(args, "config");
+
+	if (app->host.config)
+		return config_path(app->host.config);
+	return file ? file : getenv(config_variable);
+}
+
 void app_describe_reader(
     const struct command_context *context, const struct args *args, struct hint_reader *reader)
 {
@@ -241,6 +252,7 @@ void app_describe_reader(
 
 	if (!app->command)
 		return;
+	config_describe_file(app->host.home.client, file_in_use(app, args), reader);
 	reader->situation = approval_situation(app->command);
 	if (app->destination && check_role(app->command, app->destination, NULL) != 0) {
 		connection = app->destination;
@@ -355,6 +367,6 @@ const char *app_first_step(void *context)
 	if (host_find(&app->host, HOME_READ, &ignored) != 0 ||
 	    config_state_at(app->host.home.client) == CONFIG_CONFIGURED)
 		return NULL;
-	return "No cluster is configured here yet. Run 'localhsm up' to make one; "
-	       "'localhsm --help' says more";
+	return "No cluster is configured here yet. Run 'localhsm up' to make one; 'localhsm "
+	       "--help' says more";
 }

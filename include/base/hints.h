@@ -24,6 +24,7 @@ struct hint_reader {
 	const char *program;    /* NULL in a library */
 	const char *component;  /* "pkcs11" for configure-pkcs11; NULL: that of cloudhsm-cli */
 	const char *cluster_id; /* what commands of cloudhsm-cli need as --cluster-id, or NULL */
+	const char *foreign_config; /* the file in use, if no configure tool edits it; or NULL */
 	unsigned situation;
 };
 

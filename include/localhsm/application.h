@@ -99,6 +99,8 @@ void application_unlock(struct application *application);
 MUST_CHECK int application_request(struct connection *connection, struct error *err);
 /* Opens the log if it is not open, as host_ensure_log does. It needs the gate exclusively. */
 void application_ensure_log(struct application *application);
+/* hint_fit for the library, and for the configuration file that it uses. */
+void application_fit_hint(const struct application *application, struct error *err);
 /* If rc says that the estate is lost, the next request opens it again. Returns whether it does. */
 bool application_note_result(struct application *application, int rc);
 

@@ -1,7 +1,6 @@
 /* The connection of this process, and the requests that go through it. */
 #include "libraries/openssl/hsm.h"
 
-#include "base/hints.h"
 #include "libraries/openssl/login.h"
 #include "localhsm/application.h"
 #include "localhsm/crypto-context.h"
@@ -287,10 +286,8 @@ int hsm_unsupported(struct error *err, const char *what, const char *instead)
 /* The usual hints are for users of cloudhsm-cli. */
 static void advise(struct error *err)
 {
-	const char *program = front_end.program;
-
 	if (err->code == ERR_MANY_CLUSTERS)
-		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", program);
+		error_advise(err, "Run 'configure-cli --cluster-id <CLUSTER ID>'.");
 	else if (err->code == ERR_KEY_NOT_PERMITTED)
 		error_advise(err, "Set it with 'cloudhsm-cli key set-attribute'.");
 	else if (err->code == ERR_QUORUM_FAILED)
@@ -298,7 +295,7 @@ static void advise(struct error *err)
 	else if (err->code == ERR_MFA_REQUIRED)
 		error_advise(
 		    err, "OpenSSL cannot pass a second factor: use a crypto user without one.");
-	hint_fit(err, &(struct hint_reader){.component = program});
+	application_fit_hint(&application, err);
 }
 
 int hsm_result(int rc, struct error *err)
@@ -307,15 +304,15 @@ int hsm_result(int rc, struct error *err)
 
 	if (rc == 0)
 		return 1;
+	application_begin_exclusive(&application);
+	application_ensure_log(&application);
 	advise(err);
 	advice = error_advice(err);
 	if (advice[0] != '\0' && err->text[0] != '\0')
 		joint = err->text[strlen(err->text) - 1] == '.' ? " " : ". ";
-	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, advice);
-	application_begin_exclusive(&application);
-	application_ensure_log(&application);
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    joint, advice);
 	application_end(&application);
+	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, advice);
 	return 0;
 }

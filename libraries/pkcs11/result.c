@@ -2,7 +2,6 @@
 #include "libraries/pkcs11/result.h"
 
 #include "localhsm/config.h"
-#include "base/hints.h"
 #include "base/ports.h"
 #include "libraries/pkcs11/module.h"
 #include "libraries/pkcs11/names.h"
@@ -39,8 +38,7 @@ static const struct translation {
     {ERR_DATABASE_LOST, CKR_DEVICE_ERROR},
     {ERR_QUORUM_REQUIRED, CKR_FUNCTION_FAILED, NO_QUORUM},
     {ERR_QUORUM_FAILED, CKR_FUNCTION_FAILED, NO_QUORUM},
-    {ERR_KEY_AVAILABILITY, CKR_FUNCTION_FAILED,
-	"Run configure-pkcs11 --disable-key-availability-check, or add an HSM"},
+    {ERR_KEY_AVAILABILITY, CKR_FUNCTION_FAILED},
     {ERR_MECHANISM, CKR_FUNCTION_FAILED,
 	"The hash is weaker than the key. Use a stronger one, or run configure-pkcs11 "
 	"--enable-ecdsa-with-weak-hash-function"},
@@ -116,8 +114,10 @@ void log_error(const struct error *err)
 	size_t len = strlen(err->text);
 	bool has_stop = len > 0 && err->text[len - 1] == '.';
 
-	hint_fit(&fitted, &(struct hint_reader){.component = CONFIG_PKCS11});
-	if (!advice)
+	if (advice)
+		error_advise(&fitted, "%s", advice);
+	application_fit_hint(&module.application, &fitted);
+	if (!advice || advice[0] != '\0')
 		advice = fitted.hint;
 	if (advice[0] == '\0')
 		log_cause("%s", fitted.text);

@@ -116,6 +116,23 @@ static void complete_commands(const struct hint_reader *reader, const char *hint
 	bytes_append_text(out, hint);
 }
 
+static bool names_tool(const char *text)
+{
+	return strstr(text, "'configure-") || strstr(text, " configure-");
+}
+
+/* It comes first: a long hint is cut at its end. */
+static void warn_of_foreign_config(const char *file, struct error *err)
+{
+	const struct error before = *err;
+
+	if (names_tool(err->hint) || names_tool(err->text))
+		error_advise(err,
+		    "No configure tool edits %s. Change that file by hand, or use the default file "
+		    "and follow this advice.%s%s",
+		    file, before.hint[0] ? " " : "", before.hint);
+}
+
 void hint_fit(struct error *err, const struct hint_reader *reader)
 {
 	struct bytes hint = BYTES_INIT;
@@ -128,4 +145,6 @@ void hint_fit(struct error *err, const struct hint_reader *reader)
 		name_tool(reader->component, err->hint, sizeof(err->hint));
 		name_tool(reader->component, err->text, sizeof(err->text));
 	}
+	if (reader->foreign_config)
+		warn_of_foreign_config(reader->foreign_config, err);
 }

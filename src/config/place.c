@@ -4,11 +4,14 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/hints.h"
 #include "config/private.h"
+#include "localhsm/config-hints.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 char *config_place(const char *client_dir, enum config_place place, const char *program)
 {
@@ -29,6 +32,34 @@ bool config_exists_for(const char *program, const char *client_dir)
 
 	free(path);
 	return exists;
+}
+
+static bool is_file_of(const char *program, const char *client_dir, const struct stat *file)
+{
+	char *path = config_place(client_dir, CONFIG_FILE, program);
+	struct stat own;
+	bool is_same = path && stat(path, &own) == 0 && own.st_dev == file->st_dev &&
+		       own.st_ino == file->st_ino;
+
+	free(path);
+	return is_same;
+}
+
+void config_describe_file(const char *client_dir, const char *file, struct hint_reader *reader)
+{
+	static const char *const programs[] = {
+	    CONFIG_CLI, CONFIG_PKCS11, CONFIG_JCE, CONFIG_DYN, CONFIG_OPENSSL_PROVIDER};
+	struct stat named;
+
+	if (!client_dir || !file || stat(file, &named) != 0)
+		return;
+	for (size_t i = 0; i < ARRAY_LENGTH(programs); i++) {
+		if (is_file_of(programs[i], client_dir, &named)) {
+			reader->component = programs[i];
+			return;
+		}
+	}
+	reader->foreign_config = file;
 }
 
 enum config_state config_state_at(const char *client_dir)

@@ -2,9 +2,11 @@
 #include "localhsm/application.h"
 
 #include "base/guess.h"
+#include "base/hints.h"
 #include "base/leniency.h"
 #include "base/secret.h"
 #include "host/home-private.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/journal.h"
 
@@ -195,6 +197,14 @@ static int open_clusters(struct application *application, const char **warning, 
 	application->connection = application->clusters[0].connection;
 	application->is_usable = true;
 	return 0;
+}
+
+void application_fit_hint(const struct application *application, struct error *err)
+{
+	struct hint_reader reader = {.component = application->host.program};
+
+	config_describe_file(application->host.home.client, getenv(CONFIG_VARIABLE), &reader);
+	hint_fit(err, &reader);
 }
 
 void application_ensure_log(struct application *application)

@@ -115,7 +115,7 @@ logged 'Failed to prepare E2E response'
 step 'a bad configuration'
 echo '{' >broken.cfg
 ! CLOUDHSM_CONFIG_FILENAME=broken.cfg signs ec 2>/dev/null || fail 'it signs without a configuration'
-logged broken.cfg
+logged 'No configure tool edits broken.cfg'
 
 step 'real keys need no login'
 (

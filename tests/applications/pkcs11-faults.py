@@ -112,6 +112,7 @@ class FaultTest(unittest.TestCase):
         for name in ("broken.cfg", "absent.cfg"):
             self.assertEqual("", self.initialize(CLOUDHSM_CONFIG_FILENAME=name))
             self.assertIn(name, self.log())
+        self.assertIn("No configure tool edits broken.cfg.", self.log())
 
     def test_the_advice_names_the_tool_of_the_library(self):
         def advice():

@@ -1,6 +1,8 @@
 /* Which keys a filter selects over all HSMs of a connection, and whether they may be used. */
 #include "client/private.h"
 
+#include "store/rows/estate.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +17,22 @@ bool connection_checks_availability(const struct connection *connection)
 	       config_key_availability_check(connection->client->config, connection->index);
 }
 
+static void advise_new_hsm(
+    const struct connection *connection, const char *other_way, struct error *err)
+{
+	const char *cluster_id = connection_cluster_id(connection);
+	struct cluster_row row;
+	bool found = false;
+
+	if (store_cluster_get(connection->client->store, cluster_id, &row, &found, NULL) || !found)
+		return;
+	error_advise(err,
+	    "Add an HSM with 'localhsm cloudhsmv2 create-hsm --cluster-id %s --availability-zone "
+	    "<ZONE> --region %s'.%s",
+	    cluster_id, row.region, other_way);
+	cluster_row_done(&row);
+}
+
 /* An HSM that is away is the cause, and no other has to be made for it. */
 static int refuse_too_few(const struct connection *connection, struct error *err)
 {
@@ -26,10 +44,7 @@ static int refuse_too_few(const struct connection *connection, struct error *err
 		: "";
 
 	if (connection->n_absent == 0)
-		error_advise(err,
-		    "Add an HSM with 'localhsm cloudhsmv2 create-hsm --cluster-id %s "
-		    "--availability-zone <ZONE>'.%s",
-		    connection_cluster_id(connection), other_way);
+		advise_new_hsm(connection, other_way, err);
 	else if (connection->absent[0].miss == MISS_JOINING)
 		error_advise(err, "%s is still joining the cluster: wait until it is ACTIVE.%s",
 		    connection->absent[0].hsm_id, other_way);

@@ -37,9 +37,19 @@ public final class Refusal extends Exception {
     private final String text;
 
     Refusal(String code, String text, String hint) {
-        super((text + (text.endsWith(".") ? " " : ". ") + advice(code, hint)).strip(), null, false, false);
+        super(withConfigFile((text + (text.endsWith(".") ? " " : ". ") + advice(code, hint)).strip()), null, false,
+                false);
         this.code = code;
         this.text = text;
+    }
+
+    /** configure-jce edits only its own file. */
+    private static String withConfigFile(String message) {
+        String file = System.getenv().getOrDefault("CLOUDHSM_CONFIG_FILENAME", "");
+        if (file.isEmpty() || file.endsWith("/etc/cloudhsm-jce.cfg") || !message.contains("configure-jce")) {
+            return message;
+        }
+        return message + " configure-jce does not edit " + file + ": change it by hand, or use the default file.";
     }
 
     /** The engine's standing hints are for users of cloudhsm-cli. */
