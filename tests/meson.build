@@ -83,7 +83,7 @@ foreach name, script : {
   'terminal': 'terminal_test',
 }
   test(name, python, args: files('terminal' / script + '.py'), depends: tested, env: test_env, suite: 'terminal',
-    timeout: 180)
+    timeout: name == 'hints' ? 400 : 180)
 endforeach
 test('completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')

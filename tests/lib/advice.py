@@ -1,8 +1,10 @@
 """The hints and tips of the source, and the commands that they quote."""
 
 import functools
+import itertools
 import pathlib
 import re
+import subprocess
 
 import lab
 import tables
@@ -36,13 +38,28 @@ def hints():
     return found
 
 
-def texts():
-    """(file, text) of all strings in the product's C source."""
+def sources():
+    """(file, text) of the product's C source. Strings are joined, and a %s for a configure tool is filled in."""
     for folder in "cli", "commands", "include/base", "libraries", "src":
         for path in sorted((ROOT / folder).rglob("*")):
             if path.suffix in (".c", ".h", ".def"):
-                source = re.sub(r'"[\s\\]*\n\s*"', "", path.read_text())
-                yield from ((path.name, text) for text in re.findall(STRING, source))
+                source = path.read_text()
+                for name, text in re.findall(r'(?m)^#define (\w+_OPTIONS) (".*")$', source):
+                    source = re.sub(rf'"\s+{name}\s+"', text[1:-1], source)
+                source = re.sub(r'"[\s\\]*\n\s*"', "", source).replace("'/opt/cloudhsm/bin/", "'")
+                yield path.name, re.sub(r"'(configure-%s|%s(?= --[a-z]| \w+-cluster ))", "'configure-cli", source)
+
+
+def texts():
+    """(file, text) of all strings in the product's C source."""
+    return [(file, text) for file, source in sources() for text in re.findall(STRING, source)]
+
+
+def situational_hints():
+    """(file, text) of the strings that error_advise is called with."""
+    return [(file, text) for file, source in sources()
+            for call in re.findall(r'error_advise\((?:"(?:[^"\\\n]|\\.)*"|[^;"])*;', source)
+            for text in re.findall(STRING, call)]
 
 
 def tips(file):
@@ -70,12 +87,24 @@ def commands_in(text, reader=None):
             yield from ((program, quoted) for program in owners[:1])
 
 
+def fault_of_derived(words):
+    """The same as fault_of, by the help that localhsm prints."""
+    path = list(itertools.takewhile(re.compile("[a-z]").match, words[:2]))
+    program = next(p for p in lab.built("LOCALHSM_TEST_PROGRAMS", "{}") if pathlib.Path(p).name == "localhsm")
+    done = subprocess.run([program, *path, "--help"], env={}, check=False, capture_output=True, encoding="utf-8")
+    if done.returncode != 0:
+        return f"localhsm {path[0]} has no command {path[-1]}"
+    known = tables.SHELL_OPTIONS.union(re.findall(r"(?m)^ +(?:-\w, )?--([\w-]+)", done.stdout))
+    unknown = [word[2:] for word in words if re.match("--[a-z]", word) and word[2:] not in known]
+    return f"localhsm {' '.join(path)} has no option {unknown[0]}" if unknown else None
+
+
 def fault_of(program, line):
     """Why the tables have no such command, or None."""
     line = line.split(" -- ")[0]
     words, path = re.sub(r"<[^>]*>", "VALUE", line).split(), []
     if program == "localhsm" and words and words[0] in DERIVED:
-        return None
+        return fault_of_derived(words)
     for word in words:
         if begins_path(program, [*path, word]):
             path.append(word)

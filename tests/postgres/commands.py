@@ -254,6 +254,25 @@ class SharingTest(lab.LabTest):
         second.lab_command("leave", "--yes")
         self.assertEqual(files_of(second), [])
 
+    def test_hints_of_join_can_be_followed(self):
+        self.make_shared()
+        second = self.host()
+        second.lab_command("set", "password-cost", "fast")
+        self.assertFails(second, "leave", "--yes", saying="'localhsm destroy' removes a local one")
+        self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' first")
+        second.lab_command("destroy", "--yes")
+        self.assertEqual(files_of(second), [])
+        second.lab_command("set", "password-cost", "fast")
+        second.lab_command("share", "--database", self.url, "--name", f"{self.name}-b", "--invitation", "other.json")
+        self.assertFails(second, "join", self.invitation, saying="Run 'localhsm leave' first")
+        second.lab_command("leave", "--yes")
+        second.lab_command("join", self.invitation)
+        pathlib.Path(second.home, "estate.shared").write_bytes(b"")
+        self.assertFails(second, "status", saying="Run 'localhsm leave', and join again")
+        second.lab_command("leave", "--yes")
+        second.lab_command("join", self.invitation)
+        self.assertUsers(second)
+
     def test_destroy(self):
         self.make_shared()
         second = self.joined()

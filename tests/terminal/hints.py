@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Hints and tips are true. Each command that the source quotes is in the tables. Each hint of errors.def and hints.def
-that has a command has a case, which raises the error and follows the hint as that user, or is listed in NOT_FOLLOWED.
-For hints that depend on the estate, see next_steps.py."""
+that has a command has a case, which raises the error and follows the hint as that user. Hints that take more
+than typing are in hint_scripts.py. For hints that depend on the estate, see next_steps.py."""
 
 import json
 import os
@@ -9,6 +9,7 @@ import re
 import shlex
 
 import advice
+import hint_scripts
 import lab
 import signing
 from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, PASSWORD, LabTest
@@ -118,7 +119,7 @@ CASES = {
     "NOT_ACTIVATED cloudhsm_mgmt_util": Case("sdk3_initialized", CO, session=CMU, retry="listUsers",
                                              values={"<PASSWORD>": PASSWORD + "\ny"}),
     "ALREADY_LOGGED_IN cloudhsm_mgmt_util": Case("sdk3", CU, session=CMU, before=[CO]),
-    "LOGIN_UNKNOWN cloudhsm_mgmt_util": Case("sdk3", f"loginHSM CU nobody {PASSWORD}", session=CMU, shows=True),
+    "LOGIN_UNKNOWN": Case("sdk3", f"loginHSM CU nobody {PASSWORD}", session=CMU, shows=True),
     "USER_UNKNOWN cloudhsm_mgmt_util": Case("sdk3", "deleteUser CU nobody\nI\nI", session=CMU, before=[CO],
                                             shows=True),
     "SERVER_MODE": Case("sdk3", "syncUser 3 1", session=CMU, before=[CO], values={"<NUMBER>": "0"}, shows=True),
@@ -133,16 +134,6 @@ CASES = {
         "hsm init": "hsm init -label new -domain domain -password so-password -force"}),
     "LUNA_LOGIN": Case("luna", "partition delete -partition partition1 -force", session="lunash",
                        values={"hsm login": SO}),
-}
-
-# Their commands are checked against the tables, but no case follows them. Do not add to this list.
-NOT_FOLLOWED = {
-    "CRYPTO_USER_REQUIRED cloudhsm_mgmt_util", "KEY_EXISTS", "KEY_NOT_SYNCHRONIZED", "LOGIN_UNKNOWN", "LUNA_HSM_POLICY",
-    "LUNA_LOCKED", "LUNA_NO_ROLE", "LUNA_STORAGE", "LUNA_UNREACHABLE", "MFA_KEY", "MFA_REQUIRED", "MTLS_INSTALLED",
-    "QUORUM_FAILED cloudhsm_mgmt_util", "QUORUM_FAILED key_mgmt_util", "QUORUM_ORDER",
-    "QUORUM_REQUIRED cloudhsm_mgmt_util", "QUORUM_TOKEN_LIMIT", "QUORUM_TOKEN_LIMIT cloudhsm_mgmt_util",
-    "REGISTRATION_MFA", "STRICT", "TOKEN_UNKNOWN", "USER_ID_TAKEN", "USER_INCONSISTENT",
-    "USER_LOCKED cloudhsm_mgmt_util", "USER_LOCKED key_mgmt_util", "USER_UNKNOWN key_mgmt_util",
 }
 
 
@@ -168,7 +159,9 @@ class HintTest(LabTest):
         return said.groups("") if said else (None, "")
 
     def must(self, session, lines, user):
-        result = self.type_in(session, lines, user)
+        self.assertWorks(self.type_in(session, lines, user))
+
+    def assertWorks(self, result):
         self.assertEqual((result.status, self.error_of(result)[0]), (0, None), str(result))
         self.assertNotRegex(result.stdout + result.stderr, r"(?m)^(error|Error): ", str(result))
 
@@ -211,6 +204,28 @@ class HintTest(LabTest):
             with self.subTest(key):
                 self.follow(key, case)
 
+    def follow_script(self, key, script):
+        self.estate = self.lab.estate(script.recipe)
+        result = self.estate.shell(script.text(), check=False, env={**DETAIL, **self.estate.clusters})
+        said = (self.estate.read(name).decode() for name in ("refusal.out", "refusal.err"))
+        refusal = lab.Result([script.refused], 1, *said)
+        name, hint = self.error_of(refusal)
+        self.assertEqual(name, script.error or key.split()[0], f"{refusal}\n{result}")
+        reader, standing = advice.hints().get(key, (None, hint))
+        if key in advice.hints():
+            self.assertIn(standing, re.sub(r" --cluster-id [\w-]+", "", hint).replace("'cloudhsm-cli ", "'"))
+        commands = list(advice.commands_in(standing, reader))
+        self.assertEqual(bool(commands), script.quotes, hint)
+        for _, words in commands:
+            typed = re.sub(r"<[^>]*>|\bcluster-\w{11}\b", "", words).split()
+            self.assertRegex(script.steps, ".*".join(map(re.escape, typed)), hint)
+        self.assertWorks(result)
+
+    def test_hints_that_take_more_than_typing_can_be_followed(self):
+        for key, script in hint_scripts.SCRIPTS.items():
+            with self.subTest(key):
+                self.follow_script(key, script)
+
     def approve(self, key, line, option, values):
         """The crypto users alice and bob, or two admins, approve a line as its hint says."""
         role, *names = ("admin", "admin", "officer1") if key == "QUORUM_REQUIRED" else ("crypto-user", "alice", "bob")
@@ -248,16 +263,24 @@ class HintTest(LabTest):
     def test_each_hint_with_a_command_has_a_case(self):
         needed = {key for key, (program, hint) in advice.hints().items() if any(advice.commands_in(hint, program))}
         approvals = {"QUORUM_REQUIRED", "QUORUM_FAILED", "QUORUM_FAILED cloudhsm-cli TWO_APPROVALS"}
-        self.assertEqual(sorted(needed - {*CASES, *approvals}), sorted(NOT_FOLLOWED))
+        self.assertEqual(sorted(needed - {*CASES, *hint_scripts.SCRIPTS, *approvals}), [])
 
     def test_quoted_commands_are_in_the_tables(self):
         quoted = [(key, *command) for key, (program, hint) in advice.hints().items()
                   for command in advice.commands_in(hint, program)]
         quoted += [(file, program, words) for file, text in advice.texts()
                    for program, words in advice.commands_in(text) if f"'{program} {words}'" in text]
-        self.assertGreater(len(quoted), 150)
+        quoted += [(file, *command) for file, text in advice.situational_hints()
+                   for command in advice.commands_in(text)]
+        self.assertGreater(len(quoted), 200)
         faults = [(where, advice.fault_of(program, words)) for where, program, words in quoted if program != "openssl"]
         self.assertEqual([fault for fault in faults if fault[1]], [])
+
+    def test_derived_commands_are_checked(self):
+        self.assertIsNone(advice.fault_of("localhsm", "kms replicate-key --key-id k --region r"))
+        self.assertEqual(advice.fault_of("localhsm", "kms replicate"), "localhsm kms has no command replicate")
+        self.assertEqual(advice.fault_of("localhsm", "cloudhsm list-hsms --key-id k"),
+                         "localhsm cloudhsm list-hsms has no option key-id")
 
     def test_tips_quote_words_that_can_be_typed(self):
         for program, file in (CLI, "commands/cloudhsm-cli/mistakes.c"), ("localhsm", "commands/localhsm/table.c"):

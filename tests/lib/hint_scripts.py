@@ -1,0 +1,231 @@
+"""Cases of tests/terminal/hints.py for hints that take more than typing: a signature, a second session, or a choice."""
+
+import dataclasses
+
+from lab import LOGIN_ADMIN, LOGIN_ALICE, PASSWORD
+
+# The ids of the clusters are in $source and $destination.
+FUNCTIONS = f"P='{PASSWORD}' ADMIN='{LOGIN_ADMIN}' ALICE='{LOGIN_ALICE}'" + r'''
+CONFIG=$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg
+lines() { printf '%s\n' "$@"; }
+session() { lines "$@" | cloudhsm-cli interactive; }
+admin() { CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$P cloudhsm-cli "$@"; }
+alice() { CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:$P cloudhsm-cli "$@"; }
+replicate() {
+    DESTINATION_CLOUDHSM_ROLE=$1 DESTINATION_CLOUDHSM_PIN=$2:$P CLOUDHSM_ROLE=$1 CLOUDHSM_PIN=$2:$P \
+        cloudhsm-cli "${@:3}" --source-cluster-id $source --destination-cluster-id $destination
+}
+replicate_key() { replicate crypto-user alice key replicate --filter attr.label=data; }
+replicate_frank() { replicate admin admin user replicate --username frank --role crypto-user; }
+mgmt() { cloudhsm_mgmt_util "$LOCALHSM_CLIENT/etc/cloudhsm_mgmt_util.cfg"; }
+co() { lines "loginHSM CO admin $P" "$@" | mgmt; }
+cu() { lines "loginHSM CU alice $P" "$@" | mgmt; }
+kmu() { key_mgmt_util singlecmd loginHSM -u CU -s alice -p $P "$@"; }
+so() { lunash hsm login -password so-password "$@"; }
+lock_alice() { for _ in {1..6}; do lines 'loginHSM CU alice wrong-one' | mgmt || :; done; }
+make_key() { key=$(kmu "$@" | grep -oiP '(private key handle|Created.  Key Handle): \K\d+'); }
+# change_mfa KEY COMMAND: officer1 gets a second factor.
+change_mfa() {
+    rm -f mfa.token
+    {
+        lines "${ADMIN/admin/officer1}" "$2 --username officer1 --role admin --change-password $P --token mfa.token"
+        sign-token mfa.token $1
+        lines '' $1.pub
+    } | cloudhsm-cli interactive
+}
+# sign_authdata FILE KEY: waits for the file of -2fa, signs it, and answers the question for it.
+sign_authdata() {
+    for _ in {1..600}; do jq -e .Data $1 >/dev/null 2>&1 && break; sleep 0.05; done
+    for digest in $(jq -r '.Data[].Digest' $1); do
+        base64 -d <<<$digest | openssl pkeyutl -sign -inkey $2.key -pkeyopt digest:sha256 | base64 -w 0
+        echo
+    done | jq -Rn --slurpfile file $1 --rawfile key $2.pub \
+        '[inputs] as $made | $file[0] | .PublicKey = $key |
+         .Data |= [to_entries[] | .value + {Signature: $made[.key]}]' >$1.signed
+    lines $1.signed
+}
+'''
+
+
+@dataclasses.dataclass
+class Script:
+    """Parts of one shell script. refused raises the error. steps has each command of the hint, and shows that it
+    helps. error is the name of the error that shows the hint, if the key does not have it. quotes: the hint has its
+    commands in quotes, and they are looked for in steps."""
+
+    recipe: str
+    prepare: str
+    refused: str
+    steps: str
+    error: str = ""
+    quotes: bool = True
+
+    def text(self):
+        return (f"{FUNCTIONS}\n: >refusal.out >refusal.err\nset -e\n"
+                f"{{\n{self.prepare or ':'}\n}} >prepare.out 2>&1\n"
+                f"{{\n{self.refused}\n}} >refusal.out 2>refusal.err || :\n{self.steps}")
+
+
+CLEAR = "lunash partition clear -partition partition1 -force -password"
+RESET = "so partition resetPw -partition partition1 -password another-one"
+CREATE_PARTITION = "so partition create -partition web -password password -domain example -force"
+GUARDED = "make_key genECCKeyPair -i 2 -l guarded -u 4 -m_value 2"
+APPROVE_KEY = "kmu getToken -s {} -k $key -out token; approval-file token 1 alice bob; kmu approveToken -f approval.txt"
+SIGN = "kmu sign -f alice.pub -k $key -m 17 -out signature"
+UNLOCK = 'co "changePswd CU alice $P" y'
+REGISTER_ANCHOR = "admin cluster mtls register-trust-anchor --path second.crt"
+STRICT = "alice key generate-symmetric generic-secret --label k --key-length-bytes 8"
+AES = "alice key generate-symmetric aes --label k --key-length-bytes 16"
+COMPARE = "localhsm compare --source-cluster-id $source --destination-cluster-id $destination >compared || :"
+JCE_CONFIG = "$LOCALHSM_CLIENT/etc/cloudhsm-jce.cfg"
+USER_TOKEN = "quorum token-sign generate --service user --token user.token"
+
+SCRIPTS = {
+    "STRICT": Script("hsm2m", "localhsm set strict on", STRICT, f"localhsm set strict off; {STRICT}"),
+    "KEY_EXISTS": Script(
+        "clones", "replicate_key\n"
+        "alice key set-attribute --filter attr.label=data --name label --value other --cluster-id $destination",
+        "replicate_key",
+        f"{COMPARE}; grep other compared", error="KEY_REPLICATE_FAILED"),
+    "KEY_NOT_SYNCHRONIZED": Script(
+        "clones", """data="--filter attr.label=data --cluster-id $source" bob='--username bob --role crypto-user'
+        localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a
+        lose-hsm $source; alice key set-attribute $data --name id --value 0x01; alice key share $data $bob
+        lose-hsm --mend""", "replicate_key",
+        """alice key list --verbose $data | grep -i inconsistent
+        alice key set-attribute $data --name id --value 0x01; alice key share $data $bob; replicate_key
+        alice key unshare $data $bob"""),
+    "USER_INCONSISTENT": Script(
+        "clones", """frank="--username frank --role crypto-user --password $P --cluster-id $source"
+        lose-hsm $source; admin user create $frank; lose-hsm --mend""", "replicate_frank",
+        "admin user list --cluster-id $source | grep inconsistent; admin user create $frank; replicate_frank"),
+    "MTLS_INSTALLED": Script(
+        "mtls", f"lose-hsm $source; {REGISTER_ANCHOR}; lose-hsm --mend", REGISTER_ANCHOR,
+        """admin cluster mtls list-trust-anchors | jq -e '[.. | ."cluster-coverage"? // empty] == ["full", "full"]'"""),
+    "MFA_REQUIRED": Script(
+        "mfa", "", 'session "$ALICE"',
+        """{
+            lines "login --username alice --role crypto-user --password $P mfa-token-sign --token t"
+            sign-token t alice; lines '' 'key list'
+        } | cloudhsm-cli interactive | grep matched_keys"""),
+    "MFA_KEY": Script(
+        "mfa", "", "change_mfa bob 'user change-mfa token-sign'",
+        """change_mfa bob 'user change-mfa token-sign --change-quorum' | grep -c '"error_code": 0' | grep 2"""),
+    "QUORUM_TOKEN_LIMIT": Script(
+        "quorum", """alice key generate-symmetric aes --label k --key-length-bytes 16 --share-crypto-users bob \\
+            --manage-key-quorum-value 2 --use-key-quorum-value 2
+        exec 3> >(cloudhsm-cli interactive)
+        lines "$ALICE" 'quorum token-sign generate --service key-usage --filter attr.label=k --token '{1..1024} >&3
+        until [ -s 1024 ]; do sleep 0.1; done""", f'session "$ADMIN" "{USER_TOKEN}"',
+        f'session "$ADMIN" "quorum token-sign delete --scope all" "{USER_TOKEN}"; test -s user.token'),
+
+    "CRYPTO_USER_REQUIRED cloudhsm_mgmt_util": Script(
+        "sdk3", "make_key genSymKey -t 31 -s 16 -l k", 'co "shareKey $key 4 1" y A',
+        'co logoutHSM "loginHSM CU alice $P" "shareKey $key 4 1" y | grep "shareKey success"'),
+    "USER_LOCKED cloudhsm_mgmt_util": Script("sdk3", "lock_alice", "cu", UNLOCK + "; cu"),
+    "USER_LOCKED key_mgmt_util": Script("sdk3", "lock_alice", "kmu findKey", UNLOCK + "; kmu findKey"),
+    "USER_UNKNOWN key_mgmt_util": Script(
+        "sdk3", "", "kmu genSymKey -t 31 -s 16 -l k -u 9",
+        "kmu listUsers | grep -E '4.*bob'; kmu genSymKey -t 31 -s 16 -l k -u 4"),
+    "USER_ID_TAKEN": Script(
+        "sdk3", """co 'server 0' "createUser CU carol $P" exit 'server 1' "createUser CU dave $P" """,
+        "co 'server 0' 'syncUser 5 1'",
+        "co listUsers | grep -E '5.*dave'; co 'server 1' 'deleteUser CU dave' exit 'server 0' 'syncUser 5 1'"),
+    "QUORUM_FAILED key_mgmt_util": Script("sdk3_quorum", GUARDED, SIGN, f"{APPROVE_KEY.format(5)}; {SIGN}"),
+    "QUORUM_FAILED cloudhsm_mgmt_util": Script(
+        "sdk3_quorum", GUARDED, """cu 'server 0' "setAttribute $key 3 new" """,
+        APPROVE_KEY.format(6) + """; cu 'server 0' "setAttribute $key 3 new" """),
+    "QUORUM_REQUIRED cloudhsm_mgmt_util": Script(
+        "sdk3_quorum", "co 'setMValue 3 2' y", 'co "createUser CU carol $P" y A',
+        """co 'getToken 3 admin token'; approval-file token 2 admin officer1
+        co 'approveToken approval.txt' "createUser CU carol $P" y listUsers | grep -E 'CU +carol'"""),
+    "QUORUM_ORDER": Script(
+        "sdk3_quorum", "co 'setMValue 3 2' y", "co 'setMValue 3 2' y A",
+        """co 'setMValue 4 2' y 'getToken 4 admin token'; approval-file token 2 admin officer1
+        co 'approveToken approval.txt' 'setMValue 3 2' y"""),
+    "QUORUM_TOKEN_LIMIT cloudhsm_mgmt_util": Script(
+        "sdk3_quorum", "co 'setMValue 3 2' y 'server 0' 'getToken 3 admin '{1..1024}",
+        "co 'server 0' 'getToken 3 admin token'", "co 'server 0' 'delToken 1' 'getToken 3 admin token'; test -s token"),
+    "TOKEN_UNKNOWN": Script(
+        "sdk3_quorum", "co 'setMValue 3 2' y 'getToken 3 admin token'", "co 'server 0' 'delToken 9'",
+        "co listTokens | grep Id:1; co 'server 0' 'delToken 1'"),
+    "REGISTRATION_MFA": Script(
+        "sdk3_quorum", """echo token >token; openssl dgst -sha256 -sign bob.key -out signature token
+        { lines "loginHSM CO admin $P" "changePswd CO admin $P -2fa first" y; sign_authdata first admin; } | mgmt
+        login() { lines "loginHSM CO admin $P -2fa $1"; sign_authdata $1 $2; }""",
+        "{ login second admin; lines 'registerQuorumPubKey CO admin token signature bob.pub' y A; } | mgmt",
+        """{ login third admin; lines "changePswd CO admin $P -2fa new" y; sign_authdata new bob; } | mgmt
+        login last bob | mgmt | grep 'loginHSM success'"""),
+
+    "LUNA_LOCKED": Script(
+        "luna", f"so partition changePolicy -partition partition1 -policy 20 -value 1; {CLEAR} wrong-one || :",
+        f"{CLEAR} password", f"{RESET}; {CLEAR} another-one"),
+    "LUNA_NO_ROLE": Script(
+        "luna", "", RESET + " -cu",
+        f"""so partition createUser -partition partition1 -password user-password; {RESET} -cu
+        lunash audit init -password audit-password -force"""),
+    "LUNA_STORAGE": Script(
+        "luna", "", CREATE_PARTITION + " -size 1990140",
+        f"""so partition resize -partition partition1 -size 50000 -force; {CREATE_PARTITION} -size 1990140
+        so partition delete -partition web -force; {CREATE_PARTITION} -size 1990140"""),
+    "LUNA_HSM_POLICY": Script(
+        "luna", f"so hsm changePolicy -policy 15 -value 0 -force; {CREATE_PARTITION}",
+        RESET.replace("partition1", "web"), "lunash hsm showPolicies | grep 'SO can reset partition PIN *Off'"),
+    "LUNA_UNREACHABLE": Script(
+        "luna", "localhsm fault set --hsm-id 150001 --kind tamper; localhsm fault clear", "lunash partition list",
+        "localhsm status; localhsm fault list; localhsm clock advance --by 1h; lunash partition list"),
+
+    # Hints of error_advise. The words after the name of the error only tell the cases apart.
+    "KEY_AVAILABILITY in another region": Script(
+        "none", "localhsm set password-cost fast\n"
+        "localhsm up --hsms 1 --region eu-west-1 --admin-password $P --crypto-user alice:$P\n"
+        "configure-cli --enable-key-availability-check; id=$(jq -r '.clusters[0].cluster.cluster_id' $CONFIG)", AES,
+        f"""grep -q "create-hsm --cluster-id $id --availability-zone <ZONE> --region eu-west-1'" refusal.out
+        localhsm cloudhsmv2 create-hsm --cluster-id $id --availability-zone eu-west-1a --region eu-west-1; {AES}
+        configure-cli --disable-key-availability-check"""),
+    "KEY_AVAILABILITY with an HSM away": Script(
+        "hsm2m", "lose-hsm $source", AES,
+        f"localhsm fault list | grep unreachable; configure-cli --disable-key-availability-check; {AES}"),
+    "KEY_AVAILABILITY with the file of a library": Script(
+        "single", f"configure-jce --log-level info; export CLOUDHSM_CONFIG_FILENAME={JCE_CONFIG}", AES,
+        f"""configure-jce --disable-key-availability-check; {AES}
+        localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a --region us-east-1"""),
+    "HSM_DISCONNECTED with another file": Script(
+        "hsm2m", "configure-cli -a 10.9.9.9; cp $CONFIG other.cfg", "cloudhsm-cli interactive --config other.cfg",
+        """grep '^Hint: No configure tool edits .*other.cfg. ' refusal.err || ! cat refusal.err
+        configure-cli --cluster-id $source --region us-east-1; session 'user list' | grep alice"""),
+    "HSM_DISCONNECTED of Client SDK 3": Script(
+        "sdk3", "sed -i 's/10.0.[0-9]*.4/10.9.9.9/' $LOCALHSM_CLIENT/etc/cloudhsm_client.cfg", "kmu findKey",
+        "localhsm status | grep 10.0.1.4; configure -a 10.0.1.4; kmu findKey"),
+    # The libraries advise these steps.
+    "MANY_CLUSTERS in the file of a library": Script(
+        "empty_strangers", "", "configure-jce --log-level info",
+        """for tool in jce dyn openssl-provider; do
+            configure-$tool --cluster-id $destination
+            CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-$tool.cfg cloudhsm-cli user list | grep alice
+        done""", quotes=False),
+    "QUORUM_OFF in strict mode": Script(
+        "quorum", "localhsm set strict on", f'session "$ADMIN" "{USER_TOKEN}"',
+        f'localhsm set strict off; session "$ADMIN" "{USER_TOKEN}"; test -s user.token'),
+    "CONFIG_HOSTNAME without a cluster": Script(
+        "hsm2m", "configure-cli remove-cluster --cluster-id $source", "cloudhsm-cli user list",
+        """localhsm join; cloudhsm-cli user list
+        configure-cli remove-cluster --cluster-id $source; configure-cli -a 10.0.1.4; cloudhsm-cli user list"""),
+    "ESTATE_MISSING in lunash": Script(
+        "none", "", "lunash hsm show",
+        "localhsm up --hsm-type luna --admin-password so-password --partition-password password; lunash hsm show"),
+    "LUNA_MISSING of a client": Script("luna", "", "lunash client show -client nobody", "lunash client list"),
+    "USER_REPLICATE_FAILED for another user": Script(
+        "clones", """for id in $source $destination; do
+            admin user create --username frank --role crypto-user --password $id --cluster-id $id
+        done""", "replicate_frank", f"{COMPARE}; grep frank compared"),
+    "KEY_NOT_SINGLE in exportPubKey": Script(
+        "sdk3", "make_key genECCKeyPair -i 2 -l pair", "kmu exportPubKey -k $key -out public.pem",
+        """public=$(kmu findKey -c 2 | grep -oP '^\\s*\\K\\d+(?=\\s*$)')
+        kmu exportPubKey -k $public -out public.pem"""),
+    "CLASSIC_STATE of an HSM with keys": Script(
+        "luna", "arn=$(localhsm cloudhsm list-hsms --query HsmList --output text)",
+        "localhsm cloudhsm delete-hsm --hsm-arn $arn",
+        """eval "$(grep -o 'LOCALHSM_LUNA=.* lunash hsm factoryReset' refusal.err) -force"
+        localhsm cloudhsm delete-hsm --hsm-arn $arn""", quotes=False),
+}
