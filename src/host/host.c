@@ -3,7 +3,9 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/hints.h"
 #include "localhsm/client.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
@@ -272,10 +274,11 @@ static void explain_missing_config(const struct host *host, struct error *err)
 static int refuse_template(const struct host *host, struct error *err)
 {
 	int rc = error_raise(err, ERR_CONFIG_HOSTNAME, CONFIG_PLACEHOLDER);
-	const char *program = program_of(host);
+	struct hint_reader file = {.component = CONFIG_CLI};
 
-	if (strcmp(program, CONFIG_CLI) != 0 && config_exists_for(program, host->home.client))
-		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", program);
+	config_describe_file(host->home.client, config_path(host->config), &file);
+	if (strcmp(file.component, CONFIG_CLI) != 0)
+		error_advise(err, "Run 'configure-%s --cluster-id <CLUSTER ID>'.", file.component);
 	else if (can_join(host))
 		error_advise(err, "Run 'localhsm join' for the clusters of the estate, or "
 				  "'configure-cli -a <HSM IP>' for one of them.");

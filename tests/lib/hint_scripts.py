@@ -228,4 +228,18 @@ SCRIPTS = {
         "localhsm cloudhsm delete-hsm --hsm-arn $arn",
         """eval "$(grep -o 'LOCALHSM_LUNA=.* lunash hsm factoryReset' refusal.err) -force"
         localhsm cloudhsm delete-hsm --hsm-arn $arn""", quotes=False),
+    "ESTATE_MISSING in ckdemo": Script(
+        "none", "", "ckdemo", "localhsm up --hsm-type luna --admin-password $P --partition-password $P; ckdemo"),
+    "RUN of a line for the shell": Script(
+        "none", "", "localhsm run -- 'echo a | cat'",
+        "grep -F 'localhsm run -- sh -c' refusal.err; localhsm run -- sh -c 'echo a | cat'", quotes=False),
+    "CREDENTIALS of a user that an HSM lacks": Script(
+        "hsm2m", """frank="--username frank --role crypto-user --password $P"
+        lose-hsm $source; admin user create $frank; lose-hsm --mend""",
+        'for _ in {1..40}; do session "login $frank" | grep -A9 error_code.:.1 && break; done',
+        'admin user create $frank; admin user change-password $frank; session "login $frank"'),
+    "CONFIG_HOSTNAME in the file of a library": Script(
+        "hsm2m", "configure-pkcs11 remove-cluster --cluster-id $source\n"
+        "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
+        "configure-pkcs11 --cluster-id $source; cloudhsm-cli user list"),
 }
