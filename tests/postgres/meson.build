@@ -2,7 +2,8 @@
 # Give each the suite 'postgres', and a name that begins with 'postgres-'.
 
 test('postgres-server', python, args: files('server.py'), env: base_env, depends: programs, suite: 'postgres', timeout: 120)
-test('postgres-commands', python, args: files('commands.py'), env: test_env, depends: tested, suite: 'postgres', timeout: 240)
+test('postgres-commands', python, args: files('commands.py'), env: test_env + table_env,
+  depends: [tested, dumps], suite: 'postgres', timeout: 240)
 test('postgres-page', python, args: [files('page.py'), 'docs/sharing' + '.md', '2'], env: base_env, depends: programs,
   suite: 'postgres', timeout: 120)
 # Python loads the library.

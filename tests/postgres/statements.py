@@ -44,7 +44,7 @@ def statements():
 
 def preparation(text, form):
     numbers = itertools.count(1)
-    text = re.sub(r"\?(\d*)", lambda mark: f"${mark[1] or next(numbers)}", text)
+    text = re.sub(r"\?(\d*)", lambda mark: f"${mark[1] or next(numbers)}", text).replace("instr(", "strpos(")
     types = f"({', '.join(TYPES[letter] for letter in form)})" if form else ""
     return f"PREPARE statement {types} AS {text}; DEALLOCATE statement;"
 
