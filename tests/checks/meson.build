@@ -2,7 +2,7 @@
 
 static_check = {'env': {'PYTHONDONTWRITEBYTECODE': '1'}, 'suite': 'static', 'timeout': 900}
 
-libraries = engine + [sqlite_driver, cli, common, sdk3]
+libraries = engine + [postgres_driver, sqlite_driver, cli, common, sdk3]
 foreach name, library : tables
   libraries += library
 endforeach
