@@ -12,14 +12,15 @@ import sys
 import tree
 
 STANDARD = ["-std=c11", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", "-x", "c"]
+PACKAGES = {"libraries/pkcs11": "p11-kit-1", "src/store/postgres": "libpq"}
 
 
 def compile_faults(compiler, path):
     layer = os.path.dirname(path)
     quotes = [word for folder in tree.INCLUDE_PATH
               for word in ("-iquote", os.path.join(tree.ROOT, folder))]
-    if layer == "libraries/pkcs11":
-        quotes += subprocess.run(["pkg-config", "--cflags", "p11-kit-1"], capture_output=True, check=True,
+    if layer in PACKAGES:
+        quotes += subprocess.run(["pkg-config", "--cflags", PACKAGES[layer]], capture_output=True, check=True,
                                  encoding="utf-8").stdout.split()
     done = subprocess.run([*compiler, *STANDARD, *quotes, "-"], capture_output=True, check=False,
                           encoding="utf-8", input=f'#include "{os.path.join(tree.ROOT, path)}"\n')

@@ -146,10 +146,10 @@ static void append_endpoint_table(struct bytes *table, const struct redirection 
 {
 	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
 
-	bytes_append_text(
-	    table, "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
-		   "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", "
-		   "\"regions\": {}, \"services\": {");
+	bytes_append_text(table,
+	    "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
+	    "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", "
+	    "\"regions\": {}, \"services\": {");
 	for (size_t i = 0; i < ARRAY_LENGTH(ours); i++) {
 		bytes_append_format(
 		    table, "%s\"%s\": {\"endpoints\": {}, ", i > 0 ? ", " : "", ours[i]);

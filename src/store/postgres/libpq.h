@@ -19,12 +19,33 @@ int PQpipelineSync(PGconn *conn);
 #define LIBPQ_FUNCTIONS(F)                                                                         \
 	F(backendPID)                                                                              \
 	F(clear)                                                                                   \
-	F(cmdStatus) F(connectdbParams) F(conndefaults) F(conninfoFree) F(conninfoParse)           \
-	    F(consumeInput) F(enterPipelineMode) F(errorMessage) F(finish) F(freemem) F(ftype)     \
-		F(getResult) F(getisnull) F(getlength) F(getvalue) F(isBusy) F(nfields) F(ntuples) \
-		    F(pipelineSync) F(resultErrorField) F(resultStatus) F(sendPrepare)             \
-			F(sendQueryParams) F(sendQueryPrepared) F(setNoticeProcessor) F(socket)    \
-			    F(status)
+	F(cmdStatus)                                                                               \
+	F(connectdbParams)                                                                         \
+	F(conndefaults)                                                                            \
+	F(conninfoFree)                                                                            \
+	F(conninfoParse)                                                                           \
+	F(consumeInput)                                                                            \
+	F(enterPipelineMode)                                                                       \
+	F(errorMessage)                                                                            \
+	F(finish)                                                                                  \
+	F(freemem)                                                                                 \
+	F(ftype)                                                                                   \
+	F(getResult)                                                                               \
+	F(getisnull)                                                                               \
+	F(getlength)                                                                               \
+	F(getvalue)                                                                                \
+	F(isBusy)                                                                                  \
+	F(nfields)                                                                                 \
+	F(ntuples)                                                                                 \
+	F(pipelineSync)                                                                            \
+	F(resultErrorField)                                                                        \
+	F(resultStatus)                                                                            \
+	F(sendPrepare)                                                                             \
+	F(sendQueryParams)                                                                         \
+	F(sendQueryPrepared)                                                                       \
+	F(setNoticeProcessor)                                                                      \
+	F(socket)                                                                                  \
+	F(status)
 
 /* pq.clear is PQclear. */
 struct libpq {
