@@ -58,6 +58,15 @@ static const char *configure_tool(const struct client *client)
 	return "configure-cli";
 }
 
+/* The other tools have no remove-cluster: their --cluster-id keeps only that cluster. */
+static bool needs_remove_cluster(const struct client *client)
+{
+	const char *tool = configure_tool(client);
+
+	return client->n_connections > 1 &&
+	       (strcmp(tool, "configure-cli") == 0 || strcmp(tool, "configure-pkcs11") == 0);
+}
+
 /* What sets a cluster of the configuration anew, by its id. */
 static void advise_anew(
     const struct connection *connection, const char *cluster_id, const char *why, struct error *err)
@@ -66,7 +75,7 @@ static void advise_anew(
 	struct known known = look_up(client, cluster_id);
 	const char *tool = configure_tool(client);
 
-	if (client->n_connections == 1)
+	if (!needs_remove_cluster(client))
 		error_advise(err, "%s. Run '%s --cluster-id %s --region %s'.", why, tool,
 		    cluster_id, known.region);
 	else
@@ -107,7 +116,7 @@ static void advise_absent(const struct connection *connection, struct error *err
 
 	quoted_append_inner(&word, cluster_id);
 	list_usable(client, &ids, &first);
-	if (client->n_connections > 1)
+	if (needs_remove_cluster(client))
 		error_advise(err,
 		    "The cluster is not in the estate. Run '%s remove-cluster --cluster-id %s'.",
 		    configure_tool(client), bytes_text(&word));
@@ -145,6 +154,9 @@ static void advise_client_certificate(
 
 	if (client->n_connections == 1 || !look_up(client, cluster_id).found)
 		error_advise(err, "%sRun '%s " MTLS_OPTIONS "'.", why, tool);
+	else if (!needs_remove_cluster(client))
+		error_advise(err, "%sRun '%s --cluster-id %s --region %s " MTLS_OPTIONS "'.", why,
+		    tool, cluster_id, look_up(client, cluster_id).region);
 	else
 		error_advise(err,
 		    "%sRun '%s remove-cluster --cluster-id %s', then '%s add-cluster --cluster-id "
@@ -242,6 +254,9 @@ static void advise_ca(struct connection *connection, struct error *err)
 		    config_ca_file(client->config, connection->index));
 	if (client->n_connections == 1)
 		bytes_append_text(&text, tool);
+	else if (!needs_remove_cluster(client))
+		bytes_append_format(&text, "%s --cluster-id %s --region %s", tool,
+		    bytes_text(&word), look_up(client, cluster_id).region);
 	else
 		bytes_append_format(&text,
 		    "%s remove-cluster --cluster-id %s', then '%s add-cluster --cluster-id %s "
@@ -359,16 +374,18 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 	if (reading)
 		store_end_read(client->store);
 	if (!cluster_id) {
+		const char *ids =
+		    there.len ? bytes_text(&there) : "those that 'localhsm status' shows";
+
 		error_raise(err, ERR_MANY_CLUSTERS);
-		if (gone.len == 0)
-			error_advise(err, "Add --cluster-id with one of %s.", bytes_text(&there));
+		if (gone.len == 0 || !needs_remove_cluster(client))
+			error_advise(err, "Add --cluster-id with one of %s.", ids);
 		else
 			error_advise(err,
 			    "Add --cluster-id with one of %s. Not in the estate, and of no use "
 			    "until 'configure-cli remove-cluster --cluster-id <CLUSTER ID>' takes "
 			    "them out: %s.",
-			    there.len ? bytes_text(&there) : "those that 'localhsm status' shows",
-			    bytes_text(&gone));
+			    ids, bytes_text(&gone));
 	} else if (known) {
 		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id, cluster_id);
 	} else {

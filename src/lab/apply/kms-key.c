@@ -287,9 +287,9 @@ static int provide_material(struct key_work *work, struct error *err)
 	if (rc == 0 && has(work, "KeyState", "PendingImport"))
 		return place_refuse_member(&key->place, key->material_member, err,
 		    "the key %s was rotated, and lacks other material too. Import that first: "
-		    "'localhsm kms list-key-rotations --include-key-material ALL_KEY_MATERIAL' "
-		    "shows it",
-		    key->id);
+		    "'localhsm kms list-key-rotations --key-id %s --region %s "
+		    "--include-key-material ALL_KEY_MATERIAL' shows it",
+		    key->id, key->id, estate_chosen_region(work->estate));
 	work->is_enabled = rc == 0 && has(work, "KeyState", "Enabled");
 	return rc;
 }
