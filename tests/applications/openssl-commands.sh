@@ -163,6 +163,9 @@ key_files second
 decrypts second
 key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value false
 fails_with 'attribute decrypt is not true' decrypts second
+grep -q "Set it with 'cloudhsm-cli key set-attribute'" "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value true
+decrypts second
 
 if [ "$way" = engine ]; then
 	step 'a new RSA key is in the HSM'

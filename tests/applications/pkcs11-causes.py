@@ -3,6 +3,7 @@
 
 import ctypes
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -187,6 +188,32 @@ class OneHsmTest(p.Pkcs11Case):
         self.refuses(ck.USER_NOT_LOGGED_IN, "C_Login", self.aes)
         self.refuses(ck.PIN_INCORRECT, "<username>:<password>", lambda: self.session.login(PASSWORD))
         self.assertNotIn(PASSWORD, "".join(self.log()))
+
+
+class AdviceTest(p.Pkcs11Case):
+    """It changes the configuration, so it has an estate of its own."""
+
+    def user_with_pair(self):
+        self.module.call("C_Finalize", None)
+        self.module.call("C_Initialize", None)
+        self.session = self.module.open()
+        self.session.login(p.PIN)
+        return self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {ck.SIGN: True, ck.DERIVE: True})
+
+    def sign_with_sha1(self):
+        _, private = self.user_with_pair()
+        self.session.run("Sign", Mechanism(0x1042), private, b"text")
+
+    def derive_without_kdf(self):
+        public, private = self.user_with_pair()
+        point = self.session.get(public, ck.EC_POINT)
+        self.derive(Mechanism(p.ECDH, structure(1, 0, None, len(point), buffer(point))), private)
+
+    def test_advised_options_help(self):
+        for call in self.sign_with_sha1, self.derive_without_kdf:
+            self.assertRaises(ck.Refused, call)
+            self.estate.run(*re.search(r"configure-pkcs11 --[\w-]+", self.log()[-2])[0].split(), check=True)
+            call()
 
 
 if __name__ == "__main__":

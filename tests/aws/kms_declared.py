@@ -4,6 +4,7 @@
 import base64
 import hmac
 import json
+import re
 import unittest
 
 from endpoint_case import EndpointTest
@@ -33,6 +34,11 @@ class DeclaredCase(EndpointTest):
         self.assertIn(text, result.data)
         self.assertNotIn("What was done before", result.data)
         self.assertEqual(self.kms.list_keys()["Keys"], before)
+        return result.data
+
+    def follow(self, refusal, *more):
+        """Runs the command that a refusal quotes."""
+        return self.estate.lab_command(*re.search("'localhsm ([^']*)'", refusal)[1].split(), *more).answer
 
     def encrypt(self, alias):
         return self.kms.encrypt(KeyId=alias, Plaintext=b"text")["CiphertextBlob"]
@@ -99,11 +105,14 @@ class KeysTest(DeclaredCase):
         key = "mrk-" + "6b" * 16
         primary = {"key-id": key, "aliases": ["alias/both"], "material": base64.b64encode(bytes(32)).decode()}
         replica = {**primary, "region": "eu-west-1"}
-        self.conflict(keys(primary, replica), "keys[1].key-id", "replicate-key")
+        both_new = self.conflict(keys(primary, replica), "keys[1].key-id", "Apply the file without this key")
         self.apply(keys(primary))
-        self.conflict(keys(primary, replica), "keys[1].key-id", "replicate-key")
-        self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
-        self.apply(keys(primary, replica))
+        for refusal, region in (
+                (both_new, "eu-west-1"),
+                (self.conflict(keys({**primary, "region": "us-west-2"}), "keys[0].key-id", "Make its replica"),
+                 "us-west-2")):
+            self.follow(refusal, "--key-id", key, "--replica-region", region)
+            self.apply(keys(primary, {**primary, "region": region}))
         opened = self.client("kms", "eu-west-1").decrypt(KeyId="alias/both", CiphertextBlob=self.encrypt(key))
         self.assertEqual(opened["Plaintext"], b"text")
         self.conflict(keys({"aliases": ["alias/both"]}, {"key-id": key}), "keys[1]", "the same key as keys[0]")
@@ -160,7 +169,8 @@ class KeysTest(DeclaredCase):
         self.call("RotateKeyOnDemand", KeyId=key)
         self.assertEqual(self.apply(document), {})
         self.kms.delete_imported_key_material(KeyId=key)
-        self.conflict(document, "keys[0].material", "lacks other material")
+        listed = self.follow(self.conflict(document, "keys[0].material", "lacks other material"))
+        self.assertIn("PENDING_IMPORT", [material["ImportState"] for material in listed["Rotations"]])
 
     def test_conflicts(self):
         self.apply(keys({"aliases": ["alias/x", "alias/y"]}, {"aliases": ["alias/z"]}))

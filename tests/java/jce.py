@@ -171,6 +171,23 @@ class Estates(JavaTest):
         self.assertIn("InternalException: Unexpected error with the Provider: Config key hostname has invalid value",
                       self.java("Life", check=False).stderr)
 
+    def test_advice_can_be_followed(self):
+        self.start("single")
+        cluster = self.estate.clusters["source"]
+        self.estate.shell(f"""set -e
+            for _ in {{1..6}}; do cloudhsm-cli login --username alice --role crypto-user --password wrong-one || :; done
+            configure-cli remove-cluster --cluster-id {cluster}
+            configure-jce --log-level warn
+            configure-cli --cluster-id {cluster}""")
+        for command, more in (("configure-jce --cluster-id", cluster),
+                              ("cloudhsm-cli user change-password",
+                               f"--username alice --role crypto-user --password {PASSWORD}"),
+                              ("configure-jce --disable-key-availability-check", ""),
+                              ("configure-jce --enable-ecdsa-with-weak-hash-function", "")):
+            self.assertIn(command, self.java("Advised", check=False).stderr)
+            self.estate.shell(f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{PASSWORD}' {command} {more}")
+        self.java("Advised")
+
     def test_two_clusters(self):
         self.start("clones")
         lasting, throw_away = [], []

@@ -10,9 +10,9 @@ if not tests_java
 endif
 
 sources = []
-foreach name : ['AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Controlled', 'Derivation', 'Ecdsa', 'Edwards',
-    'Extraction', 'FirstInList', 'Gcm', 'Generation', 'KeyStores', 'Life', 'Load', 'Logins', 'Mldsa', 'Program',
-    'Released', 'Rsa', 'RsaWrapping', 'Shared', 'Tls']
+foreach name : ['Advised', 'AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Controlled', 'Derivation', 'Ecdsa',
+    'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'KeyStores', 'Life', 'Load', 'Logins', 'Mldsa',
+    'Program', 'Released', 'Rsa', 'RsaWrapping', 'Shared', 'Tls']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)

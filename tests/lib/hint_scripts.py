@@ -24,6 +24,12 @@ kmu() { key_mgmt_util singlecmd loginHSM -u CU -s alice -p $P "$@"; }
 so() { lunash hsm login -password so-password "$@"; }
 lock_alice() { for _ in {1..6}; do lines 'loginHSM CU alice wrong-one' | mgmt || :; done; }
 make_key() { key=$(kmu "$@" | grep -oiP '(private key handle|Created.  Key Handle): \K\d+'); }
+# follow [SED SCRIPT]: runs the commands that the hint quotes, with the values that the script fills in.
+follow() {
+    sed -n 's/^Hint://p' refusal.err | grep -oP " '\K(configure-|localhsm )[^']*" | sed "${1-}" >advised
+    test -s advised
+    bash -e advised
+}
 # change_mfa KEY COMMAND: officer1 gets a second factor.
 change_mfa() {
     rm -f mfa.token
@@ -51,7 +57,7 @@ sign_authdata() {
 class Script:
     """Parts of one shell script. refused raises the error. steps has each command of the hint, and shows that it
     helps. error is the name of the error that shows the hint, if the key does not have it. quotes: the hint has its
-    commands in quotes, and they are looked for in steps."""
+    commands in quotes, and they are looked for in steps, unless steps follows the hint as it was printed."""
 
     recipe: str
     prepare: str
@@ -59,6 +65,7 @@ class Script:
     steps: str
     error: str = ""
     quotes: bool = True
+    follows: bool = False
 
     def text(self):
         return (f"{FUNCTIONS}\n: >refusal.out >refusal.err\nset -e\n"
@@ -78,6 +85,9 @@ STRICT = "alice key generate-symmetric generic-secret --label k --key-length-byt
 AES = "alice key generate-symmetric aes --label k --key-length-bytes 16"
 COMPARE = "localhsm compare --source-cluster-id $source --destination-cluster-id $destination >compared || :"
 JCE_CONFIG = "$LOCALHSM_CLIENT/etc/cloudhsm-jce.cfg"
+USERS = "cloudhsm-cli user list --cluster-id $source"
+SOURCE = """'(.clusters[].cluster | select(.cluster_id == env.source))'"""
+MTLS_FILES = "'s/<CERTIFICATE>/ssl-client.pem/; s/<KEY>/ssl-client.key/'"
 USER_TOKEN = "quorum token-sign generate --service user --token user.token"
 
 SCRIPTS = {
@@ -242,4 +252,47 @@ SCRIPTS = {
         "hsm2m", "configure-pkcs11 remove-cluster --cluster-id $source\n"
         "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
         "configure-pkcs11 --cluster-id $source; cloudhsm-cli user list"),
+    "HSM_DISCONNECTED before the initialisation": Script(
+        "signed", "configure-cli --cluster-id $source --hsm-ca-cert customerCA.crt", "cloudhsm-cli user list",
+        """localhsm cloudhsmv2 initialize-cluster --cluster-id $source --signed-cert file://cluster.crt \\
+            --trust-anchor file://customerCA.crt; cloudhsm-cli user list"""),
+    "MANY_CLUSTERS of which one is gone": Script(
+        "empty_strangers", "sed -i s/$source/cluster-aaaaaaaaaaa/ $CONFIG", "cloudhsm-cli user list",
+        "follow 's/<CLUSTER ID>/cluster-aaaaaaaaaaa/'; cloudhsm-cli user list", follows=True),
+    "HSM_DISCONNECTED of a library in an empty estate": Script(
+        "declared", "configure-pkcs11 -a 10.9.9.9\n"
+        "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
+        """id=$(env -u CLOUDHSM_CONFIG_FILENAME localhsm up --admin-password $P | jq -r '.data."cluster-id"')
+        configure-pkcs11 --cluster-id $id; cloudhsm-cli user list"""),
+    "LAB at a quota": Script(
+        "bare", "localhsm set quota-clusters --number 1", "localhsm up --admin-password $P",
+        """localhsm status | grep $source
+        localhsm set quota-clusters --number 2; localhsm up --admin-password $P"""),
+    "PEM_INVALID with only a handle": Script(
+        "sdk3", """make_key genSymKey -t 31 -s 16 -l wrapping; wrapping=$key
+        make_key genECCKeyPair -i 2 -l pair; kmu getCaviumPrivKey -k $key -out key.pem""",
+        "kmu importPrivateKey -f key.pem -w $wrapping -l copy",
+        """grep '^Hint: exportPrivateKey ' refusal.err
+        rm key.pem; kmu exportPrivateKey -k $key -w $wrapping -out key.pem
+        kmu importPrivateKey -f key.pem -w $wrapping -l copy""", quotes=False),
+    "CLASSIC_TOOL for a member of the group": Script(
+        "luna", """hsm=$(localhsm cloudhsm list-hsms --query HsmList --output text)
+        group=$(localhsm cloudhsm create-hapg --label ha --output text)
+        member() { cloudhsm "$@" -H $hsm -G $group --so-password so-password --aws-region us-east-1; }
+        add() { member add-hsm-to-hapg --partition-password password -d localhsm; }; add""", "add",
+        "grep 'run remove-hsm-from-hapg first' refusal.err; member remove-hsm-from-hapg --force; add", quotes=False),
 }
+
+# One of several clusters is set wrongly: in the file of cloudhsm-cli, and in one whose tool has no remove-cluster.
+for tool in "cli", "jce":
+    for error, change, values in (
+            ("HSM_DISCONNECTED", '.servers = [{hostname: "10.9.9.9", port: 2223, enable: true}]', ""),
+            ("CONFIG_FILE", '.hsm_ca_file = "/nowhere"', ""),
+            ("CONFIG_FILE", ' += {client_cert_hsm_tls_path: "/nowhere", client_key_hsm_tls_path: "/nowhere"}',
+             MTLS_FILES)):
+        SCRIPTS[f"{error} of several clusters for {tool}: {change}"] = Script(
+            "empty_strangers", f"""export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-{tool}.cfg
+            openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client \\
+                -keyout ssl-client.key -out ssl-client.pem
+            jq {SOURCE}'{change}' $CONFIG >edited; cp edited $CLOUDHSM_CONFIG_FILENAME""",
+            USERS, f"follow {values}; {USERS}", follows=True)

@@ -144,6 +144,11 @@ step 'another user has a client and an estate of their own'
 if [ "$own_home" != /root ]; then
 	bob /opt/cloudhsm/bin/configure-cli --log-level info 2>err.txt && fail 'bob changed what is of everybody'
 	grep -q 'Cannot write /opt/cloudhsm/etc/cloudhsm-cli.cfg: Permission denied' err.txt || fail "$(cat err.txt)"
+	for line in 'configure-cli --log-level info' 'configure -a 10.0.1.4'; do
+		ann bash -c "LOCALHSM_ERROR_DETAIL=1 /opt/cloudhsm/bin/$line" 2>err.txt && fail "$line needs no sudo"
+		grep -q '^Hint: .*run the command with sudo' err.txt || fail "$(cat err.txt)"
+		ann bash -c "sudo /opt/cloudhsm/bin/$line" >/dev/null
+	done
 	bob /opt/cloudhsm/bin/localhsm up --admin-password 'Passw0rd!' >up.json
 	same 'the configuration of bob' "$lab/bob/.local/state/localhsm/client/etc/cloudhsm-cli.cfg" \
 		"$(jq -r .data.config up.json)"
@@ -175,6 +180,16 @@ if [ "$own_home" != /root ]; then
 fi
 ann env LOCALHSM_CLIENT=host sudo /opt/cloudhsm/bin/configure-cli -a 10.0.0.1 2>err.txt && fail 'two client hosts'
 grep -qF "with sudo LOCALHSM_CLIENT=$lab/ann/host" err.txt || fail "$(cat err.txt)"
+
+step 'sudo finds no estate, and says how to name one'
+if [ "$own_home" != /root ]; then
+	mv "$lab/bob/.local/state/localhsm" "$lab/bob/moved"
+	configure=(LOCALHSM_ERROR_DETAIL=1 /opt/cloudhsm/bin/configure-cli --cluster-id "$(jq -r '.data."cluster-id"' up.json)")
+	bob sudo "${configure[@]}" 2>err.txt && fail 'an estate was found'
+	grep -qF "with 'sudo -E', or with 'sudo LOCALHSM_HOME=<DIRECTORY>'" err.txt || fail "$(cat err.txt)"
+	bob env LOCALHSM_HOME="$lab/bob/moved" sudo -E "${configure[@]}"
+	bob sudo LOCALHSM_HOME="$lab/bob/moved" "${configure[@]}"
+fi
 
 step 'a lab of its own has its own client, also for root'
 LOCALHSM_HOME=$lab/lab /opt/cloudhsm/bin/localhsm up --admin-password 'Passw0rd!' >up.json
