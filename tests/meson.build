@@ -82,8 +82,8 @@ foreach name, script : {
   'shells': 'shells',
   'terminal': 'terminal_test',
 }
-  test(name, python, args: files('terminal' / script + '.py'), depends: tested, env: test_env, suite: 'terminal',
-    timeout: name == 'hints' ? 400 : 180)
+  test(name, python, args: files('terminal' / script + '.py'), depends: [tested, dumps],
+    env: test_env + table_env, suite: 'terminal', timeout: name == 'hints' ? 400 : 180)
 endforeach
 test('completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')

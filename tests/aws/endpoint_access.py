@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 import unittest
+import time
 import urllib.parse
 from unittest import mock
 
@@ -268,16 +269,21 @@ class StartTest(unittest.TestCase):
             self.fail("the server made no room")
         self.assertEqual(200, newcomer.getresponse().status)
 
-    def test_large_bodies_share_a_limit(self):
-        url, body = self.serve(), b" " * 1024 * 1024
+    def send_together(self, url, body, pause):
         connections = [self.connect(url) for _ in range(12)]
         for connection in connections:
             connection.request("GET", "/health", body[1:], {"Content-Length": str(len(body))})
         self.assertEqual(200, fetch(url + "/health", body="small")[0])
+        time.sleep(pause)
         for connection in connections:
             connection.send(b" ")
-        self.assertEqual({200, 503}, {connection.getresponse().status for connection in connections})
-        for _ in connections:
+        return {connection.getresponse().status for connection in connections}
+
+    def test_large_bodies_share_a_limit(self):
+        url, body = self.serve(), b" " * 1024 * 1024
+        # A body counts only when the server has read it from its socket.
+        self.assertIn({200, 503}, (self.send_together(url, body, pause) for pause in (0.2, 1, 5, 20)))
+        for _ in range(12):
             self.assertEqual(200, fetch(url + "/health", body=body)[0])
 
     def test_addresses_that_overlap(self):

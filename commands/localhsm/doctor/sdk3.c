@@ -33,6 +33,20 @@ static void repair(struct doctor *doctor, const char *path, const struct target 
 	target_done(&other);
 }
 
+/* up points these files to each new cluster. Without an hsm1.medium one, they cannot be better. */
+static enum result result_of(struct doctor *doctor, int rc)
+{
+	struct target usable = {.estate = NULL};
+	enum result result;
+
+	if (rc != ERR_SDK3_HSM_TYPE)
+		return RESULT_BROKEN;
+	target_find_usable(doctor, true, &usable);
+	result = usable.estate ? RESULT_BROKEN : RESULT_WARNING;
+	target_done(&usable);
+	return result;
+}
+
 /* Returns whether the server can be used. connection_check_sdk3 would record a use. */
 static bool check_server(struct doctor *doctor, struct client *client, const struct entry *entry)
 {
@@ -59,7 +73,7 @@ static bool check_server(struct doctor *doctor, struct client *client, const str
 		    target.estate ? "The HSM does not answer at" : "No HSM has the address",
 		    address);
 	else
-		doctor_report(doctor, CHECK, RESULT_BROKEN, "%s: %s", path, error.text);
+		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
 	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||
 	    !repair_unreachable(doctor, &target.view))
 		repair(doctor, path, &target);

@@ -314,9 +314,11 @@ static int connection_if_connected(struct estate *estate, const struct key_store
 		    err, ERR_KMS_STORE_STATE, "The custom key store %s is not connected.", row->id);
 	if (get_connection(estate, row, connection, &reason) == 0)
 		return 0;
-	return key ? refuse(key, &reason, err)
-		   : error_raisef(err, ERR_KMS_STORE_STATE,
-			 "The custom key store %s is unavailable: %s", row->id, reason.text);
+	if (key)
+		return refuse(key, &reason, err);
+	error_raisef(err, ERR_KMS_STORE_STATE, "The custom key store %s is unavailable: %s",
+	    row->id, reason.text);
+	return ERR_KMS_STORE_STATE;
 }
 
 int key_store_login(
