@@ -162,10 +162,10 @@ const struct command command_clock_set = {
     .description =
 	"Sets the clock of the estate, which keeps running from that time. The next command runs "
 	"the tasks that are now due. Setting the clock back undoes nothing and extends no "
-	"lifetime: whatever is in progress keeps the time that it has left, and backups keep their "
-	"age. Dates that were shown stay as they are, so a deletion can come before its date. The "
-	"same applies if the machine's clock is set back. Only certificates depend on the date "
-	"alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
+	"lifetime: whatever is in progress keeps the time that it has left, and backups keep "
+	"their age. Dates that were shown stay as they are, so a deletion can come before its "
+	"date. The same applies if the machine's clock is set back. Only certificates depend on "
+	"the date alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -180,8 +180,9 @@ const struct command command_clock_set = {
 const struct command command_clock_advance = {
     .path = "clock advance",
     .summary = "Move the clock of the estate forward",
-    .description = "Moves the clock of the estate forward. The next command runs the tasks that "
-		   "are now due.\n\n" WHAT_IT_RULES,
+    .description =
+	"Moves the clock of the estate forward. The next command runs the tasks that are now "
+	"due.\n\n" WHAT_IT_RULES,
     .options = advance_options,
     .n_options = ARRAY_LENGTH(advance_options),
     .examples = advance_examples,
@@ -197,9 +198,9 @@ const struct command command_clock_reset = {
     .path = "clock reset",
     .summary = "Reset the clock to the machine's time",
     .description =
-	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate was "
-	"ahead, its time goes back. That undoes nothing: whatever is in progress keeps the time "
-	"that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
+	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate "
+	"was ahead, its time goes back. That undoes nothing: whatever is in progress keeps the "
+	"time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

@@ -168,8 +168,8 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 	if (rc != 0 || count_holders(&all) >= AVAILABILITY_MINIMUM)
 		return rc;
 	ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::key",
-	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be "
-				"available on at least 2 HSMs before being used.",
+	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be"
+	    " available on at least 2 HSMs before being used.",
 	    key->handle);
 	return refuse_too_few(connection, err);
 }

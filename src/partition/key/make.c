@@ -82,9 +82,7 @@ static int check_request(const struct partition *partition, enum key_origin orig
 		return ERR_STRICT;
 	if (!by_sdk3) {
 		rc = check_kind(partition, kind, err);
-		return rc == 0 && is_new_des3
-			   ? partition_check_des3_use(partition, "A new 3DES key", err)
-			   : rc;
+		return rc == 0 && is_new_des3 ? partition_check_des3_use(partition, "A new 3DES key", err) : rc;
 	}
 	if (is_new_des3)
 		rc = partition_check_policy(partition, POLICY_DES3_SDK3, err);
@@ -268,8 +266,9 @@ static int refuse_room(
 	int rc = error_raise(err, ERR_KEY_LIMIT);
 
 	error_advise(err,
-	    "An %s holds %" PRIu64 " %skeys, session keys included, and has no room for more. "
-				   "Delete keys that are not needed.",
+	    "An %s holds %" PRIu64
+	    " %skeys, session keys included, and has no room for more. Delete "
+	    "keys that are not needed.",
 	    hsm_type_name(partition->row.type), limit, kind);
 	return rc;
 }

@@ -98,8 +98,8 @@ int store_audit_stream_put(struct store *store, int64_t partition, const char *c
 	rc = row_mac(store, &data, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"INSERT INTO audit_stream (partition, cluster_id, hsm_id, mac) VALUES (?, "
-			"?, ?, ?) ON CONFLICT (partition) DO NOTHING",
+			"INSERT INTO audit_stream (partition, cluster_id, hsm_id, mac)"
+			" VALUES (?, ?, ?, ?) ON CONFLICT (partition) DO NOTHING",
 			"ittb", partition, cluster_id, hsm_id, mac, sizeof(mac));
 }
 
@@ -137,9 +137,9 @@ int store_audit_add(struct store *store, const struct audit_row *row, struct err
 	rc = row_mac(store, &data, mac, err);
 	if (!rc)
 		rc = db_run(store->db, err,
-		    "INSERT INTO audit (partition, sequence, at, opcode, session, response, "
-		    "username, role, secret_handle, public_handle, mac, entry) VALUES (?, ?, ?, ?, "
-		    "?, ?, ?, ?, ?, ?, ?, ?)",
+		    "INSERT INTO audit (partition, sequence, at, opcode, session, response,"
+		    " username, role, secret_handle, public_handle, mac, entry)"
+		    " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 		    "iiiiiitiiibi", row->partition, (int64_t)numbered.sequence, row->at,
 		    (int64_t)row->opcode, row->session, (int64_t)row->response, row->username,
 		    (int64_t)row->role, (int64_t)row->secret_handle, (int64_t)row->public_handle,
@@ -245,13 +245,14 @@ static int list_streams(struct store *store, const char *cluster_id, const char 
     struct sql_items *streams, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = cluster_id
-		     ? db_query(store->db, err, &s,
-			   "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream WHERE "
-			   "cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
-			   "tt", cluster_id, hsm_id)
-		     : db_query(store->db, err, &s,
-			   "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
+	int rc =
+	    cluster_id
+		? db_query(store->db, err, &s,
+		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream"
+		      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
+		      "tt", cluster_id, hsm_id)
+		: db_query(store->db, err, &s,
+		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
 
 	return rc ? rc : sql_collect(store, s, &stream_reader, NULL, streams, err);
 }
@@ -350,16 +351,16 @@ int store_audit_list(struct store *store, const char *cluster_id, const char *hs
 
 	*found = streams.count > 0;
 	if (!rc)
-		rc = cluster_id
-			 ? db_query(store->db, err, &s,
-			       "SELECT " COLUMNS " FROM audit WHERE partition IN (SELECT partition "
-						 "FROM audit_stream WHERE cluster_id = ? AND "
-						 "hsm_id = coalesce(?, hsm_id)) ORDER BY number",
-			       "tt", cluster_id, hsm_id)
-			 : db_query(store->db, err, &s,
-			       "SELECT " COLUMNS " FROM audit WHERE partition IN (SELECT partition "
-						 "FROM audit_stream) ORDER BY number",
-			       "");
+		rc = cluster_id ? db_query(store->db, err, &s,
+				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
+				      " (SELECT partition FROM audit_stream"
+				      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id)) "
+				      "ORDER BY number",
+				      "tt", cluster_id, hsm_id)
+				: db_query(store->db, err, &s,
+				      "SELECT " COLUMNS " FROM audit WHERE partition IN"
+				      " (SELECT partition FROM audit_stream) ORDER BY number",
+				      "");
 	if (!rc)
 		rc = sql_collect(store, s, &reader, &streams, &items, err);
 	free(streams.items);

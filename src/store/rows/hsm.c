@@ -38,12 +38,11 @@ int store_hsm_put(struct store *store, const struct hsm_row *row, struct error *
 	if (rc)
 		return rc;
 	return db_run(store->db, err,
-	    "INSERT INTO hsm (" HSM_COLUMNS
-	    ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, nullif(?, 0), ?) ON CONFLICT (hsm_id) DO UPDATE "
-	    "SET cluster_id = excluded.cluster_id, zone = excluded.zone, subnet_id = "
-	    "excluded.subnet_id, eni_id = excluded.eni_id, ip = excluded.ip, state = "
-	    "excluded.state, state_message = excluded.state_message, created = excluded.created, "
-	    "partition = excluded.partition, mac = excluded.mac",
+	    "INSERT INTO hsm (" HSM_COLUMNS ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, nullif(?, 0), ?)"
+	    " ON CONFLICT (hsm_id) DO UPDATE SET cluster_id = excluded.cluster_id,"
+	    " zone = excluded.zone, subnet_id = excluded.subnet_id, eni_id = excluded.eni_id,"
+	    " ip = excluded.ip, state = excluded.state, state_message = excluded.state_message,"
+	    " created = excluded.created, partition = excluded.partition, mac = excluded.mac",
 	    "ttttttitiib", row->hsm_id, row->cluster_id, row->zone, row->subnet_id, row->eni_id,
 	    row->ip, (int64_t)row->state, row->state_message, row->created, row->partition, mac,
 	    sizeof(mac));

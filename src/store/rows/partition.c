@@ -59,9 +59,9 @@ int store_partition_update(struct store *store, const struct partition_row *row,
 	rc = row_mac(store, &data, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"UPDATE partition SET quorum_user = ?, quorum_quorum = ?, quorum_cluster = "
-			"?, mtls_level = ?, tokens_made = ?, limited_write = ?, mac = ? WHERE id = "
-			"?",
+			"UPDATE partition SET quorum_user = ?, quorum_quorum = ?,"
+			" quorum_cluster = ?, mtls_level = ?, tokens_made = ?,"
+			" limited_write = ?, mac = ? WHERE id = ?",
 			"iiiiiibi", (int64_t)row->quorum[QUORUM_USER],
 			(int64_t)row->quorum[QUORUM_QUORUM], (int64_t)row->quorum[QUORUM_CLUSTER],
 			(int64_t)row->mtls_level, (int64_t)row->tokens_made,
@@ -159,9 +159,9 @@ int store_partition_copy_contents(struct store *store, int64_t from, int64_t to,
 		rc = store_certificate_copy(store, from, to, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"INSERT INTO key (partition, handle, version, type, class, label, key_id, "
-			"owner, sharees) SELECT ?, handle, version, type, class, label, key_id, "
-			"owner, sharees FROM key WHERE partition = ? ORDER BY handle",
+			"INSERT INTO key (partition, handle, version, type, class, label, key_id,"
+			" owner, sharees) SELECT ?, handle, version, type, class, label, key_id,"
+			" owner, sharees FROM key WHERE partition = ? ORDER BY handle",
 			"ii", to, from);
 }
 
@@ -169,8 +169,8 @@ int store_partition_copy_contents(struct store *store, int64_t from, int64_t to,
 static int drop_versions(struct store *store, struct error *err)
 {
 	return db_run(store->db, err,
-	    "DELETE FROM key_version WHERE NOT EXISTS (SELECT 1 FROM key WHERE key.version = "
-	    "key_version.id)",
+	    "DELETE FROM key_version WHERE NOT EXISTS"
+	    " (SELECT 1 FROM key WHERE key.version = key_version.id)",
 	    "");
 }
 

@@ -175,9 +175,9 @@ int store_user_update(
 		rc = user_mac(store, partition, row, id, mac, err);
 	return rc ? rc
 		  : db_run(store->db, err,
-			"UPDATE \"user\" SET role = ?, cost = ?, salt = ?, hash = ?, failures = ?, "
-			"mac = ?, mfa = ?, quorum = ?, public_key = ?, id_in_mac = 1 WHERE "
-			"partition = ? AND name = ?",
+			"UPDATE \"user\" SET role = ?, cost = ?, salt = ?, hash = ?, failures = ?,"
+			" mac = ?, mfa = ?, quorum = ?, public_key = ?, id_in_mac = 1"
+			" WHERE partition = ? AND name = ?",
 			"iibbibiibit", (int64_t)row->role, (int64_t)row->verifier.cost,
 			row->verifier.salt, sizeof(row->verifier.salt), row->verifier.hash,
 			sizeof(row->verifier.hash), (int64_t)row->failures, mac, sizeof(mac),

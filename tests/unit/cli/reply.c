@@ -246,8 +246,8 @@ static const struct {
 	const char *answer, *message;
 	int status;
 } errors[] = {
-    {ERR_USER_EXISTS, &format_envelope,
-	"{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}", "", 1},
+    {ERR_USER_EXISTS, &format_envelope, "{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}",
+	"", 1},
     {ERR_USER_EXISTS, &format_rows, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_silent, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_aws, "", "\na \"text\"\n", 255},
