@@ -299,11 +299,12 @@ void reply_instead(struct reply *reply, const struct json *value)
 	json_write_value(&reply->writer, NULL, value);
 }
 
-void reply_document(struct reply *reply, const char *text)
+void reply_document(struct reply *reply, struct bytes *text)
 {
 	reply->filled = reply->is_document = true;
-	bytes_clear(&reply->body);
-	bytes_append_text(&reply->body, text);
+	bytes_done(&reply->body);
+	reply->body = *text;
+	bytes_init(text);
 }
 
 void answer_init(struct reply *reply, const struct reply_node *root, bool envelope)

@@ -21,7 +21,7 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 	int rc = estate_metrics(app->host.estate, &text, err);
 
 	if (rc == 0)
-		reply_document(reply, bytes_text(&text));
+		reply_document(reply, &text);
 	bytes_done(&text);
 	return rc;
 }

@@ -284,27 +284,21 @@ static struct plan_request request_of(const struct args *args)
 	};
 }
 
-static int show(const struct plan *plan, enum output output, struct reply *reply, struct error *err)
+static void show(const struct plan *plan, enum output output, struct reply *reply)
 {
 	struct bytes text = BYTES_INIT;
-	int rc = 0;
 
 	if (output == OUTPUT_JSON) {
 		reply_object(reply, NULL);
 		report_plan(reply_members(reply), plan);
 		reply_end(reply);
-		return 0;
+		return;
 	}
 	if (output == OUTPUT_CSV)
 		report_plan_csv(&text, plan, isatty(STDOUT_FILENO));
 	else
 		report_plan_page(&text, plan, (enum page_form)output);
-	if (bytes_failed(&text))
-		rc = error_raise(err, ERR_MEMORY);
-	else
-		reply_document(reply, bytes_text(&text));
-	bytes_done(&text);
-	return rc;
+	reply_document(reply, &text);
 }
 
 static void advise_rehearsal(struct command_context *context, const char *directory)
@@ -374,7 +368,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = runbook_write(
 		    args_text(args, OPT_RUNBOOK), &plan, home_owner(&app->host.home), err);
 	if (rc == 0)
-		rc = show(&plan, (enum output)output, reply, err);
+		show(&plan, (enum output)output, reply);
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);

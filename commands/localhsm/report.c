@@ -232,28 +232,21 @@ static int check(const struct args *args, struct error *err)
 			 err, ERR_USAGE, "--price takes a number such as 1.45, without a currency");
 }
 
-static int show(
-    const struct rehearsal *rehearsal, int output, struct reply *reply, struct error *err)
+static void show(const struct rehearsal *rehearsal, int output, struct reply *reply)
 {
 	static const enum page_form forms[] = {[OUTPUT_TEXT] = PAGE_TEXT,
 	    [OUTPUT_MARKDOWN] = PAGE_MARKDOWN,
 	    [OUTPUT_HTML] = PAGE_HTML};
 	struct bytes text = BYTES_INIT;
-	int rc = 0;
 
 	if (output == OUTPUT_JSON) {
 		reply_object(reply, NULL);
 		report_rehearsal(reply_members(reply), rehearsal);
 		reply_end(reply);
-		return 0;
+		return;
 	}
 	report_rehearsal_page(&text, rehearsal, forms[output]);
-	if (bytes_failed(&text))
-		rc = error_raise(err, ERR_MEMORY);
-	else
-		reply_document(reply, bytes_text(&text));
-	bytes_done(&text);
-	return rc;
+	reply_document(reply, &text);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -274,7 +267,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	chosen.has_price = price && read_price(price, &chosen.price);
 	rc = rehearsal_read(app->host.estate, &chosen, &rehearsal, err);
 	if (rc == 0)
-		rc = show(&rehearsal, output, reply, err);
+		show(&rehearsal, output, reply);
 	rehearsal_done(&rehearsal);
 	return rc;
 }

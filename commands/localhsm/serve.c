@@ -229,8 +229,7 @@ static void fill_environment(struct reply *reply, const struct args *args, const
 		       : "#   access_key                  = \"test\"\n"
 			 "#   secret_key                  = \"test\"\n",
 	    address, address);
-	reply_document(reply, bytes_text(&text));
-	bytes_done(&text);
+	reply_document(reply, &text);
 }
 
 static void print_environment(struct command_context *context, const struct args *args,
@@ -353,7 +352,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	}
 	rc = serve(context, args, &addresses, err);
 	if (rc == 0)
-		reply_document(reply, "");
+		reply_document(reply, &(struct bytes)BYTES_INIT);
 	return rc;
 }
 

@@ -206,12 +206,8 @@ static int show(
 		return 0;
 	}
 	status_screen(&text, status, &share, args_has(args, OPT_ALL));
-	if (bytes_failed(&text))
-		rc = error_raise(err, ERR_MEMORY);
-	else
-		reply_document(reply, bytes_text(&text));
-	bytes_done(&text);
-	return rc;
+	reply_document(reply, &text);
+	return 0;
 }
 
 static int draw(
@@ -223,7 +219,7 @@ static int draw(
 	int rc = report_picture(&text, host->estate, &picture, err);
 
 	if (rc == 0)
-		reply_document(reply, bytes_text(&text));
+		reply_document(reply, &text);
 	bytes_done(&text);
 	return rc;
 }

@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct bytes;
 struct json;
 struct json_writer;
 struct reply;
@@ -52,7 +53,10 @@ void reply_page(struct reply *reply, size_t count, const char *next_token);
 /* Shows value as JSON in the place of the answer, whatever is declared and asked for. */
 void reply_instead(struct reply *reply, const struct json *value);
 
-/* Shows text in the place of the answer, as it is. It is the caller's to make it safe to show. */
-void reply_document(struct reply *reply, const char *text);
+/*
+ * Shows text in the place of the answer, as it is, and takes it over. It is the caller's to make it
+ * safe to show. If text has run out of memory, the answer is that error.
+ */
+void reply_document(struct reply *reply, struct bytes *text);
 
 #endif

@@ -95,10 +95,9 @@ static void show_json(const struct doctor *doctor, bool is_healthy, struct reply
 	reply_end(reply);
 }
 
-static int show_lines(const struct doctor *doctor, struct reply *reply, struct error *err)
+static void show_lines(const struct doctor *doctor, struct reply *reply)
 {
 	struct bytes text = BYTES_INIT;
-	int rc;
 
 	for (size_t i = 0; i < doctor->n_findings; i++) {
 		const struct finding *finding = &doctor->findings[i];
@@ -110,11 +109,7 @@ static int show_lines(const struct doctor *doctor, struct reply *reply, struct e
 		if (finding->command.len > 0)
 			bytes_append_format(&text, "%9s%s\n", "", bytes_text(&finding->command));
 	}
-	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY) : 0;
-	if (rc == 0)
-		reply_document(reply, bytes_text(&text));
-	bytes_done(&text);
-	return rc;
+	reply_document(reply, &text);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -139,7 +134,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (doctor.is_out_of_memory)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (output >= 0 ? output == OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1)
-		rc = show_lines(&doctor, reply, err);
+		show_lines(&doctor, reply);
 	else
 		show_json(&doctor, is_healthy, reply);
 	context_set_status(context, is_healthy ? 0 : 1);
