@@ -283,8 +283,9 @@ int census_compare(const struct census *before, const struct census *after,
 	int rc = 0;
 
 	while (rc == 0 && (i < before->count || j < after->count)) {
-		const struct census_item *a = &before->items[i], *b = &after->items[j];
-		int order = j == after->count ? -1 : i == before->count ? 1 : by_place(a, b);
+		const struct census_item *a = i < before->count ? &before->items[i] : NULL;
+		const struct census_item *b = j < after->count ? &after->items[j] : NULL;
+		int order = !b ? -1 : !a ? 1 : by_place(a, b);
 		struct census_item gone;
 
 		if (order < 0) {
