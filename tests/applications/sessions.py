@@ -92,8 +92,8 @@ class SessionTest(unittest.TestCase):
         self.assertIn("C_Initialize failed, returning 0x00000005", self.log())
 
     def test_exports(self):
-        listing = subprocess.run(["nm", "--dynamic", "--defined-only", "--format=just-symbols", MODULE], check=True,
-                                 capture_output=True, encoding="utf-8").stdout.split()
+        listing = subprocess.run(["nm", "--dynamic", "--defined-only", "--extern-only", "-j", MODULE],
+                                 check=True, capture_output=True, encoding="utf-8").stdout.split()
         self.assertEqual(68, len(listing))
         self.assertEqual([], [name for name in listing if not name.startswith("C_")])
 
