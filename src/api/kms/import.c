@@ -275,34 +275,60 @@ static int find_row(struct store *store, const struct json *input, const struct 
 	return check_none_pending(store, key, id, err);
 }
 
+static int check_importable(const struct kms_key *key, struct error *err)
+{
+	int rc = kms_check_origin(key, KMS_ORIGIN_EXTERNAL, err);
+
+	return rc == 0 ? kms_check_state(key, KMS_IMPORT, err) : rc;
+}
+
+/* The material of a request, unwrapped and checked for one key. */
+struct delivery {
+	struct kms_key key; /* as it was found, with the public half of the material */
+	struct secret material;
+};
+
+/* The check of a large RSA key is slow, so this comes before others have to wait for the estate. */
+static int unpack(
+    struct estate *estate, const struct json *input, struct delivery *delivery, struct error *err)
+{
+	struct store *store = estate_store(estate);
+	struct import_token token = {.private_key = SECRET_INIT};
+	int64_t expires;
+	int rc = kms_begin_read(estate, input, KMS_BY_ID, &delivery->key, err);
+
+	if (rc != 0)
+		return rc;
+	rc = check_importable(&delivery->key, err);
+	if (rc == 0)
+		rc = read_expiry(store, input, &expires, err);
+	if (rc == 0)
+		rc = import_token_open(store, input, &delivery->key, &token, err);
+	store_end_read(store);
+	if (rc == 0)
+		rc = import_token_unwrap(input, &token, &delivery->material, err);
+	secret_done(&token.private_key);
+	return rc == 0 ? check_material(&delivery->key, &delivery->material, err) : rc;
+}
+
 static int take_material(struct store *store, const struct json *input, struct kms_key *key,
-    char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
+    const struct secret *material, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
 {
 	const char *description = input_text(input, "KeyMaterialDescription");
 	struct kms_material row = {.sealed = BYTES_INIT};
-	struct import_token token = {.private_key = SECRET_INIT};
-	struct secret material = SECRET_INIT;
 	int64_t expires;
 	int rc = read_expiry(store, input, &expires, err);
 
 	if (rc == 0)
-		rc = import_token_open(store, input, key, &token, err);
-	if (rc == 0)
-		rc = import_token_unwrap(input, &token, &material, err);
-	if (rc == 0)
-		rc = check_material(key, &material, err);
-	if (rc == 0)
-		rc = kms_material_id(store, key, &material, id, err);
+		rc = kms_material_id(store, key, material, id, err);
 	if (rc == 0)
 		rc = find_row(store, input, key, id, &row, err);
 	row.expires = expires;
 	if (description)
 		(void)snprintf(row.description, sizeof(row.description), "%s", description);
 	if (rc == 0)
-		rc = kms_material_add(store, key, &material, &row, err);
+		rc = kms_material_add(store, key, material, &row, err);
 	kms_material_done(&row);
-	secret_done(&material);
-	secret_done(&token.private_key);
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
 
@@ -313,25 +339,43 @@ static void put_result(struct json_writer *answer, const struct kms_key *key, co
 		json_write_text(answer, "KeyMaterialId", id);
 }
 
-static int import_material(
-    struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
+/* Reads the key again: another request may have changed it, or declared a new one with its id. */
+static int save_delivery(struct estate *estate, const struct json *input, struct delivery *delivery,
+    struct json_writer *answer, struct error *err)
 {
 	char id[KMS_MATERIAL_ID_LEN + 1];
 	struct kms_key key;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
 	if (rc == 0)
-		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
-	if (rc == 0)
-		rc = kms_check_state(&key, KMS_IMPORT, err);
-	if (rc == 0)
-		rc = take_material(estate_store(estate), input, &key, id, err);
-	if (rc == ERR_KMS_IMPORT_TOKEN || rc == ERR_KMS_IMPORT_EXPIRED ||
-	    rc == ERR_KMS_CIPHERTEXT || rc == ERR_KMS_MATERIAL)
-		guess_record(GUESS_KMS_IMPORT_MESSAGES);
+		rc = check_importable(&key, err);
+	if (rc == 0 && key.spec != delivery->key.spec)
+		rc = refuse_material("a key of this kind", &key, err);
+	if (rc == 0) {
+		bytes_done(&key.public_key);
+		key.public_key = delivery->key.public_key;
+		delivery->key.public_key = (struct bytes)BYTES_INIT;
+		rc = take_material(estate_store(estate), input, &key, &delivery->material, id, err);
+	}
 	if (rc == 0)
 		put_result(answer, &key, id);
 	return kms_end(estate, rc, &key, err);
+}
+
+static int import_material(
+    struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
+{
+	struct delivery delivery = {{.public_key = BYTES_INIT}, SECRET_INIT};
+	int rc = unpack(estate, input, &delivery, err);
+
+	if (rc == 0)
+		rc = save_delivery(estate, input, &delivery, answer, err);
+	if (rc == ERR_KMS_IMPORT_TOKEN || rc == ERR_KMS_IMPORT_EXPIRED ||
+	    rc == ERR_KMS_CIPHERTEXT || rc == ERR_KMS_MATERIAL)
+		guess_record(GUESS_KMS_IMPORT_MESSAGES);
+	secret_done(&delivery.material);
+	kms_key_done(&delivery.key);
+	return rc;
 }
 
 /* DeleteImportedKeyMaterial */
