@@ -8,12 +8,12 @@ import signal
 import unittest
 
 from endpoint_case import EndpointTest
-from lab import ADMIN
+from lab import ADMIN, LiveSession
 
 PASSWORD = "kmsPswd123"
 
 
-class KeyStoreTest(EndpointTest):
+class KeyStoreCase(EndpointTest):
     recipe = "hsm2m"
 
     @classmethod
@@ -63,6 +63,24 @@ class KeyStoreTest(EndpointTest):
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": "kmsuser:Another0ne"}
         return self.estate.cli("key", *words, as_user=user, check=True).data
 
+
+class ShrinkingClusterTest(KeyStoreCase):
+    def test_the_cluster_loses_its_hsms_and_is_deleted(self):
+        store, control = self.make_store(), self.client("cloudhsmv2")
+        self.connect(store)
+        key, _ = self.make_key(store)
+        for hsm in control.describe_clusters()["Clusters"][0]["Hsms"]:
+            self.kms.encrypt(KeyId=key, Plaintext=b"x")
+            control.delete_hsm(ClusterId=self.cluster, HsmId=hsm["HsmId"])
+            self.refused("CloudHsmClusterInvalidConfigurationException", "2 zones", self.make_key, store=store)
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.assertEqual(("FAILED", "INSUFFICIENT_CLOUDHSM_HSMS"), self.connect(store))
+        control.delete_cluster(ClusterId=self.cluster)
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.assertEqual(("FAILED", "CLUSTER_NOT_FOUND"), self.connect(store))
+
+
+class KeyStoreTest(KeyStoreCase):
     def test_commands_next_to_the_server(self):
         def kms(*words):
             return self.estate.run("localhsm", "kms", *words, "--output", "text", check=True).stdout.strip()
@@ -209,6 +227,14 @@ class KeyStoreTest(EndpointTest):
         # For the other tests there is one cluster.
         for cluster in (small, other):
             self.estate.run("configure-cli", "remove-cluster", "--cluster-id", cluster, check=True)
+
+    def test_the_user_must_be_logged_out(self):
+        store = self.make_store()
+        with LiveSession(self.estate) as session:
+            session.must(f"login --username kmsuser --role crypto-user --password {PASSWORD}")
+            self.assertEqual(("FAILED", "USER_LOGGED_IN"), self.connect(store))
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.assertEqual(("CONNECTED", None), self.connect(store))
 
     def test_without_the_user(self):
         # Keys that were deleted while disconnected stay in the cluster, and a user who has keys cannot go.

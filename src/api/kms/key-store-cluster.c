@@ -29,11 +29,21 @@ static int count_zones(struct store *store, const char *cluster, size_t *zones, 
 	return rc;
 }
 
+int key_store_check_hsms(struct store *store, const char *cluster, struct error *err)
+{
+	size_t zones = 0;
+	int rc = count_zones(store, cluster, &zones, err);
+
+	if (rc != 0 || zones >= KMS_STORE_HSMS_MIN)
+		return rc;
+	return error_raisef(err, ERR_KMS_CLUSTER_HSMS,
+	    "Cluster %s needs active HSMs in at least %d zones.", cluster, KMS_STORE_HSMS_MIN);
+}
+
 int key_store_cluster(
     struct estate *estate, const char *id, struct cluster_row *row, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	size_t zones = 0;
 	bool found = false;
 	int rc = store_cluster_get(store, id, row, &found, err);
 
@@ -50,10 +60,7 @@ int key_store_cluster(
 	if (row->state != CLUSTER_ACTIVE)
 		rc = error_raisef(err, ERR_KMS_CLUSTER_INACTIVE, "Cluster %s is not active.", id);
 	if (rc == 0)
-		rc = count_zones(store, id, &zones, err);
-	if (rc == 0 && zones < KMS_STORE_HSMS_MIN)
-		rc = error_raisef(err, ERR_KMS_CLUSTER_HSMS,
-		    "Cluster %s needs active HSMs in at least %d zones.", id, KMS_STORE_HSMS_MIN);
+		rc = key_store_check_hsms(store, id, err);
 	if (rc != 0)
 		cluster_row_done(row);
 	return rc;

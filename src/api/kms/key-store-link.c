@@ -109,12 +109,16 @@ static int configure(
 		return rc;
 	rc = store_cluster_get(store, row->cluster_id, &cluster, &found, err);
 	if (rc == 0 && found) {
+		found = cluster.state != CLUSTER_DELETED;
 		link->anchor = cluster.trust_anchor;
 		cluster.trust_anchor = NULL;
 		cluster_row_done(&cluster);
 		rc = store_hsm_list(store, row->cluster_id, &hsms, &count, err);
 	}
 	store_end_read(store);
+	if (rc == 0 && !found)
+		rc = error_raisef(
+		    err, ERR_KMS_CLUSTER_MISSING, "Cluster %s was deleted.", row->cluster_id);
 	if (rc == 0 && count == 0)
 		rc = error_raise(err, ERR_HSM_DISCONNECTED);
 	if (rc == 0)
@@ -127,6 +131,10 @@ static int configure(
 		rc = config_new("/", &link->config, err);
 	if (rc == 0)
 		rc = config_set_cluster(link->config, row->cluster_id, addresses, count, err);
+	/* One HSM is enough to use a key. */
+	if (rc == 0)
+		rc = config_set_option_flag(
+		    link->config, 0, "disable_key_availability_check", true, err);
 	free(addresses);
 	free(hsms);
 	return rc;
@@ -197,6 +205,34 @@ static int check_user(struct connection *connection, char error[48], struct erro
 	return rc;
 }
 
+/* KMS needs the user for itself. */
+static int check_logins(
+    struct store *store, const struct key_store *row, char error[48], struct error *err)
+{
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	bool is_logged_in = false;
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_hsm_list(store, row->cluster_id, &hsms, &count, err);
+	for (size_t i = 0; rc == 0 && i < count && !is_logged_in; i++)
+		rc = store_login_alive(store, hsms[i].partition, KMS_USER, &is_logged_in, err);
+	store_end_read(store);
+	free(hsms);
+	if (is_logged_in)
+		(void)snprintf(error, 48, "USER_LOGGED_IN");
+	return rc;
+}
+
+static const char *connection_error_code(int rc)
+{
+	if (rc == ERR_KMS_CLUSTER_MISSING)
+		return "CLUSTER_NOT_FOUND";
+	return rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR";
+}
+
 /* From then on nobody else knows it. */
 static int change_password(
     struct estate *estate, struct key_store *row, struct link *link, struct error *err)
@@ -232,6 +268,8 @@ int key_store_connect(
 	error[0] = '\0';
 	if (rc == 0)
 		rc = check_user(link->connection, error, &reason);
+	if (rc == 0 && error[0] == '\0')
+		rc = check_logins(estate_store(estate), row, error, &reason);
 	if (rc == 0 && error[0] == '\0') {
 		rc = login(estate, row, link, &reason);
 		if (rc == ERR_CREDENTIALS)
@@ -242,8 +280,7 @@ int key_store_connect(
 	if (rc == 0 && error[0] == '\0')
 		return keep(estate, row, link, err);
 	if (error[0] == '\0')
-		(void)snprintf(error, 48, "%s",
-		    rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR");
+		(void)snprintf(error, 48, "%s", connection_error_code(rc));
 	if (link)
 		link_free(link);
 	/* A failed write says nothing about the cluster, and may have come after the new password.
@@ -321,6 +358,17 @@ static int connection_if_connected(struct estate *estate, const struct key_store
 	return ERR_KMS_STORE_STATE;
 }
 
+static int check_hsms(struct store *store, const struct key_store *row, struct error *err)
+{
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = key_store_check_hsms(store, row->cluster_id, err);
+	store_end_read(store);
+	return rc;
+}
+
 int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err)
 {
@@ -328,6 +376,8 @@ int key_store_login(
 	struct key_store row;
 	int rc = key_store_read(estate, id, &row, err);
 
+	if (rc == 0 && key && row.state == KEY_STORE_CONNECTED)
+		rc = check_hsms(estate_store(estate), &row, err);
 	if (rc == 0)
 		rc = connection_if_connected(estate, &row, key, &connection, err);
 	key_store_done(&row);

@@ -16,6 +16,8 @@ struct cluster_row;
 
 /* key-store-cluster.c: in a transaction, with the service's exceptions */
 
+/* Whether the cluster has enough HSMs for a new key store or a new key. */
+MUST_CHECK int key_store_check_hsms(struct store *store, const char *cluster, struct error *err);
 /* A cluster that can have a key store. *row is the caller's. */
 MUST_CHECK int key_store_cluster(
     struct estate *estate, const char *id, struct cluster_row *row, struct error *err);
