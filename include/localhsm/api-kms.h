@@ -26,9 +26,12 @@ bool api_kms_next_import(const struct key_spec *material, struct kms_import *imp
 
 /* Whether KMS could give a key this id. */
 bool api_kms_is_key_id(const char *text);
+/* In a bundle: the region of the key with this id, or of its primary key. NULL: there is none. */
+MUST_CHECK int api_kms_home_region(
+    struct estate *estate, const char *id, const char **region, struct error *err);
 /*
  * In a bundle: CreateKey gives its key this id, until the next call. NULL: a random one again.
- * ERR_LAB if a key of any region has the id.
+ * No key of any region may have the id.
  */
 MUST_CHECK int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *err);
 

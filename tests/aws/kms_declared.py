@@ -105,16 +105,17 @@ class KeysTest(DeclaredCase):
         key = "mrk-" + "6b" * 16
         primary = {"key-id": key, "aliases": ["alias/both"], "material": base64.b64encode(bytes(32)).decode()}
         replica = {**primary, "region": "eu-west-1"}
-        both_new = self.conflict(keys(primary, replica), "keys[1].key-id", "Apply the file without this key")
-        self.apply(keys(primary))
-        for refusal, region in (
-                (both_new, "eu-west-1"),
-                (self.conflict(keys({**primary, "region": "us-west-2"}), "keys[0].key-id", "Make its replica"),
-                 "us-west-2")):
-            self.follow(refusal, "--key-id", key, "--replica-region", region)
-            self.apply(keys(primary, {**primary, "region": region}))
-        opened = self.client("kms", "eu-west-1").decrypt(KeyId="alias/both", CiphertextBlob=self.encrypt(key))
-        self.assertEqual(opened["Plaintext"], b"text")
+        self.conflict(keys(primary, {**replica, "material": base64.b64encode(b"x" * 32).decode()}),
+                      "keys[1].material", "only the key material of its primary key")
+        self.conflict(keys(primary, {**replica, "key-spec": "HMAC_256"}), "keys[1].key-spec", "cannot be changed")
+        self.conflict(keys(primary, {**replica, "region": "cn-north-1"}), "keys[1].key-id", "partition")
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        self.apply(keys(primary, replica))
+        self.apply(keys({**primary, "region": "us-west-2"}))
+        for region in "eu-west-1", "us-west-2":
+            opened = self.client("kms", region).decrypt(KeyId="alias/both", CiphertextBlob=self.encrypt(key))
+            self.assertEqual(opened["Plaintext"], b"text")
         self.conflict(keys({"aliases": ["alias/both"]}, {"key-id": key}), "keys[1]", "the same key as keys[0]")
         self.kms.schedule_key_deletion(KeyId=key)
         self.conflict(keys({"key-id": key}), "keys[0]", "pending deletion")

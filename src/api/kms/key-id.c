@@ -24,41 +24,32 @@ bool api_kms_is_key_id(const char *text)
 	return kms_is_key_id(text) && !strpbrk(text, "ABCDEF");
 }
 
-/* Keys of two regions have one id only if one is a replica of the other. */
-static int check_unused(struct store *store, const char *id, struct error *err)
+int api_kms_home_region(
+    struct estate *estate, const char *id, const char **region, struct error *err)
 {
-	int rc = 0;
+	struct kms_key wanted = {.number = 0}, *keys = NULL;
+	size_t count = 0;
+	int rc;
 
-	for (size_t i = 0; rc == 0 && region_at(i); i++) {
-		struct kms_key key;
-		bool found = false;
-
-		rc = kms_key_get(store, region_at(i), id, &key, &found, err);
-		if (rc == 0 && found) {
-			const char *next =
-			    kms_is_multi_region(&key)
-				? "Make its replica with 'localhsm kms replicate-key' first"
-				: "Declare that region, or another key-id";
-
-			kms_key_done(&key);
-			rc = error_raisef(
-			    err, ERR_LAB, "the key %s exists in %s. %s", id, region_at(i), next);
-		}
+	(void)snprintf(wanted.id, sizeof(wanted.id), "%s", id);
+	rc = kms_key_list_related(estate_store(estate), &wanted, &keys, &count, err);
+	*region = NULL;
+	for (size_t i = 0; i < count; i++) {
+		if (!keys[i].is_replica)
+			*region = region_at((size_t)region_index(keys[i].region));
 	}
+	kms_keys_free(keys, count);
 	return rc;
 }
 
 int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *err)
 {
 	struct declared_id *declared = estate_attachment(estate, &declared_type);
-	int rc;
 
 	if (!declared)
 		return error_raise(err, ERR_MEMORY);
-	rc = id ? check_unused(estate_store(estate), id, err) : 0;
-	if (rc == 0)
-		(void)snprintf(declared->id, sizeof(declared->id), "%s", id ? id : "");
-	return rc;
+	(void)snprintf(declared->id, sizeof(declared->id), "%s", id ? id : "");
+	return 0;
 }
 
 int kms_take_declared_id(struct estate *estate, struct kms_key *key, struct error *err)

@@ -119,11 +119,38 @@ static int create(
 	return api_kms_declare_key_id(work->estate, NULL, err) == 0 ? rc : ERR_MEMORY;
 }
 
+/* Keys of two regions have one id only if one is a replica of the other. */
+static int replicate(struct key_work *work, const char *home_region, struct error *err)
+{
+	const struct declared_kms_key *key = work->key;
+	const struct lab_call call = {"ReplicateKey", &key->place, "key-id",
+	    .texts = {{"KeyId", key->declared_id}, {"ReplicaRegion", key->region}}};
+	struct estate *home = NULL;
+	int rc;
+
+	if (key->multi_region != FLAG_TRUE)
+		return place_refuse_member(&key->place, "key-id", err,
+		    "the key %s exists in %s. Declare that region, or another key-id",
+		    key->declared_id, home_region);
+	rc = estate_in_region(work->estate, home_region, &home, err);
+	estate_skip_lag(work->estate);
+	if (rc == 0)
+		rc = lab_call_kms(home, &call, NULL, err);
+	if (rc == 0)
+		rc = describe(work, &key->place, key->declared_id, &work->described, err);
+	return rc == 0 ? check_kind(work, err) : rc;
+}
+
 static int create_key(struct key_work *work, struct error *err)
 {
 	struct declared_store *store = work->key->store;
-	int rc;
+	const char *id = work->key->declared_id, *home_region = NULL;
+	int rc = id ? api_kms_home_region(work->estate, id, &home_region, err) : 0;
 
+	if (rc != 0)
+		return rc;
+	if (home_region)
+		return replicate(work, home_region, err);
 	if (!store)
 		return create(work, work->key->material_member ? "EXTERNAL" : NULL, NULL, err);
 	if (!work->is_rehearsal)

@@ -9,19 +9,27 @@
 
 /* Rehearsing. Each key has a bundle of its own, so that other writers do not wait long. */
 
-/* Both are rehearsed. A replica that exists has the id of its primary key, and another ARN. */
+/* Both are rehearsed. A replica has the id of its primary key, and another ARN. */
 static int check_distinct(
     const struct declared_kms_key *key, const struct declared_kms_key *other, struct error *err)
 {
-	if (strcmp(other->arn, key->arn) == 0)
-		return place_refuse(key->aliases ? &key->aliases_place : &key->place, err,
-		    "this is the same key as keys[%zu], and apply moves no alias",
-		    other->place.index);
-	if (strcmp(other->id, key->id) == 0 && key->action == LAB_CREATED)
-		return place_refuse_member(&key->place, "key-id", err,
-		    "keys[%zu] has this id, and apply makes no replica. Apply the file without "
-		    "this key, and run 'localhsm kms replicate-key' first",
-		    other->place.index);
+	if (strcmp(other->arn, key->arn) != 0)
+		return 0;
+	return place_refuse(key->aliases ? &key->aliases_place : &key->place, err,
+	    "this is the same key as keys[%zu], and apply moves no alias", other->place.index);
+}
+
+/* A replica needs its primary key, so this rehearses the first earlier key with its id again. */
+static int rehearse_primary(const struct lab *lab, const struct declared_kms *kms,
+    const struct declared_kms_key *key, struct error *err)
+{
+	for (const struct declared_kms_key *at = kms->keys; at < key; at++) {
+		if (strcmp(at->id, key->declared_id) == 0) {
+			struct declared_kms_key copy = *at;
+
+			return apply_provide_kms_key(lab->estate, &copy, true, err);
+		}
+	}
 	return 0;
 }
 
@@ -32,7 +40,10 @@ static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
 
 	if (rc != 0)
 		return rc;
-	rc = apply_provide_kms_key(lab->estate, key, true, err);
+	if (key->declared_id)
+		rc = rehearse_primary(lab, kms, key, err);
+	if (rc == 0)
+		rc = apply_provide_kms_key(lab->estate, key, true, err);
 	estate_bundle_undo(lab->estate);
 	for (const struct declared_kms_key *other = kms->keys; rc == 0 && other < key; other++)
 		rc = check_distinct(key, other, err);
