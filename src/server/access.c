@@ -112,11 +112,17 @@ static bool check_signature(const struct host *host, const struct secret *secret
 	return false;
 }
 
-bool access_signed(const struct host *host, const struct server_access *access,
+bool access_known_host(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
 	return access_open(host, access, request, answer) &&
-	       (request->headers[HEADER_AUTHORIZATION] || check_host(access, request, answer)) &&
+	       (request->headers[HEADER_AUTHORIZATION] || check_host(access, request, answer));
+}
+
+bool access_signed(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
+{
+	return access_known_host(host, access, request, answer) &&
 	       (!access->secret || check_signature(host, access->secret, request, answer));
 }
 

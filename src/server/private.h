@@ -79,7 +79,9 @@ typedef bool access_fn(const struct host *host, const struct server_access *acce
     const struct request *request, struct answer *answer);
 /* Everybody except web pages. */
 access_fn access_open;
-/* Also checks the signature if there is a secret, and the header Host of an unsigned request. */
+/* Also checks the header Host of a request without Authorization. */
+access_fn access_known_host;
+/* Also checks the signature if there is a secret. */
 access_fn access_signed;
 /* For GET: also checks Host whenever no signature is verified. */
 access_fn access_read;

@@ -32,7 +32,7 @@ static const struct route {
     {"GET", "/", access_page, handle_page, is_for_page},
     {NULL, NULL, access_signed, handle_other_service, is_for_other_service},
     {"POST", NULL, access_signed, handle_aws},
-    {NULL, NULL, access_open, handle_unknown},
+    {NULL, NULL, access_known_host, handle_unknown},
 };
 
 const char *const server_header_names[HEADERS] = {

@@ -238,7 +238,8 @@ class StartTest(unittest.TestCase):
                              ("KMS.internal.:80", 200), ("page.example", 403), ("kms.internal.page.example", 403),
                              ("127.0.0.1.page.example", 403), ("notlocalhost", 403)):
             self.assertEqual(status, fetch(url + "/metrics", headers={"Host": host})[0], host)
-        self.assertEqual(200, fetch(url + "/health", headers={"Host": "page.example"})[0])
+        for path, status in ("/health", 200), ("/", 403), ("/other", 403):
+            self.assertEqual(status, fetch(url + path, headers={"Host": "page.example"})[0], path)
         scope = "AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/kms/aws4_request"
         self.assertEqual(200, fetch(url, "POST", "{}", {**LIST_KEYS, "Host": "other", "Authorization": scope})[0])
         for method in "GET", "HEAD":
