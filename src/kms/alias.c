@@ -107,8 +107,13 @@ int kms_alias_create(
     struct store *store, const char *name, const struct kms_key *key, struct error *err)
 {
 	struct kms_alias alias;
-	int rc = get(store, key->region, name, &alias, err);
+	int rc;
 
+	/* The model's pattern allows it, and aliases of earlier releases may have one. */
+	if (strchr(name, ':'))
+		return error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "%s contains invalid characters for an alias", name);
+	rc = get(store, key->region, name, &alias, err);
 	if (rc == 0 && alias.number != 0)
 		rc = error_raisef(
 		    err, ERR_KMS_EXISTS, "An alias with the name %s already exists", alias.arn);

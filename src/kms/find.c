@@ -99,7 +99,9 @@ static int find_named(struct store *store, const char *region, const char *name,
 			   ? kms_alias_resolve(store, region, at, key, err)
 			   : error_raisef(err, ERR_KMS_ARN, "%s",
 				 "Key Aliases are not supported for this operation.");
-	if (at != name && strncmp(at, "key/", 4) == 0)
+	if (at != name && strncmp(at, "key/", 4) != 0)
+		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", name);
+	if (at != name)
 		at += 4;
 	if (!kms_is_key_id(at))
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid keyId '%s'", name);

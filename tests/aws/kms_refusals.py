@@ -87,6 +87,10 @@ class RefusalsTest(EndpointTest):
             self.refused("ValidationException", "Aliases must refer to keys. Not aliases", self.kms.create_alias,
                          AliasName="alias/two", TargetKeyId=name)
 
+    def test_a_colon_in_a_new_alias(self):
+        self.refused("ValidationException", "invalid characters", self.kms.create_alias, AliasName="alias/a:b",
+                     TargetKeyId=self.aes)
+
     def test_the_limit_of_rotations_on_demand(self):
         key, arn = self.make()
         for _ in range(25):
