@@ -9,7 +9,7 @@
 const char *region_at(size_t index);
 /* -1 if there is no such region. */
 int region_index(const char *region);
-/* "aws", "aws-us-gov" or "aws-cn". */
+/* As in ARNs: "aws", "aws-us-gov", "aws-cn". */
 const char *region_partition(const char *region);
 bool region_same_partition(const char *region, const char *other);
 

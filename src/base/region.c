@@ -45,6 +45,27 @@ static const char *const regions[] = {
     "mx-central-1",
     "cn-north-1",
     "cn-northwest-1",
+    "eusc-de-east-1",
+    "us-iso-east-1",
+    "us-iso-west-1",
+    "us-isob-east-1",
+    "us-isob-west-1",
+    "eu-isoe-west-1",
+    "us-isof-east-1",
+    "us-isof-south-1",
+};
+
+/* All other regions are in the partition aws. */
+static const struct {
+	const char *region_start, *name;
+} partitions[] = {
+    {"us-gov-", "aws-us-gov"},
+    {"cn-", "aws-cn"},
+    {"eusc-", "aws-eusc"},
+    {"us-iso-", "aws-iso"},
+    {"us-isob-", "aws-iso-b"},
+    {"eu-isoe-", "aws-iso-e"},
+    {"us-isof-", "aws-iso-f"},
 };
 
 const char *region_at(size_t index)
@@ -63,9 +84,13 @@ int region_index(const char *region)
 
 const char *region_partition(const char *region)
 {
-	if (strncmp(region, "us-gov-", strlen("us-gov-")) == 0)
-		return "aws-us-gov";
-	return strncmp(region, "cn-", strlen("cn-")) == 0 ? "aws-cn" : "aws";
+	for (size_t i = 0; i < ARRAY_LENGTH(partitions); i++) {
+		const char *start = partitions[i].region_start;
+
+		if (strncmp(region, start, strlen(start)) == 0)
+			return partitions[i].name;
+	}
+	return "aws";
 }
 
 bool region_same_partition(const char *region, const char *other)

@@ -18,25 +18,25 @@ struct shape_rule {
 
 #define WORDS(...) {.words = (const char *const[]){__VA_ARGS__, NULL}}
 #define ID_TAIL "[2-7a-zA-Z]{11,16}"
-#define ARN_HEAD(partitions) \
-	"arn:aws(-(" partitions "))?:cloudhsm:([a-z]{2}(-(gov|isob|iso))?-"                                \
+#define MODEL_ARN_HEAD \
+	"arn:aws(-(us-gov))?:cloudhsm:([a-z]{2}(-(gov|isob|iso))?-" \
 	"(east|west|north|south|central){1,2}-[0-9]{1}):[0-9]{12}:backup/"
-/* The model leaves out China, where backups have ARNs too. */
-#define MODEL_ARN_HEAD ARN_HEAD("us-gov")
-#define ANY_ARN_HEAD ARN_HEAD("us-gov|cn")
+/* The model's patterns are for the partitions aws and aws-us-gov. These cover all. */
+#define ANY_REGION "([a-z]{2}(-(gov|iso[bef]?))?|eusc-[a-z]{2})-(east|west|north|south|central){1,2}-[0-9]"
+#define ANY_ARN_HEAD "arn:aws(-(us-gov|cn|eusc|iso(-[bef])?))?:cloudhsm:" ANY_REGION ":[0-9]{12}:backup/"
 
 static const struct shape_rule rules[] = {
     [SHAPE_CLUSTER_ID] = {"cluster-" ID_TAIL, "^cluster-" ID_TAIL "$"},
     [SHAPE_HSM_ID] = {"hsm-" ID_TAIL, "^hsm-" ID_TAIL "$"},
     [SHAPE_BACKUP_ID] = {"backup-" ID_TAIL, "^backup-" ID_TAIL "$"},
     [SHAPE_REGION] = {"[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-\\d",
-	"^[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-[0-9]$"},
+	"^" ANY_REGION "$"},
     [SHAPE_BACKUP_ARN] = {"^(" MODEL_ARN_HEAD ")?backup-" ID_TAIL,
 	"^(" ANY_ARN_HEAD ")?backup-" ID_TAIL "$"},
     [SHAPE_ENI_ID] = {"eni-[0-9a-fA-F]{8,17}", "^eni-[0-9a-fA-F]{8,17}$"},
     [SHAPE_SUBNET_ID] = {"subnet-[0-9a-fA-F]{8,17}", "^subnet-[0-9a-fA-F]{8,17}$"},
     [SHAPE_ZONE] = {"[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-\\d[a-z]",
-	"^[a-z]{2}(-(gov))?-(east|west|north|south|central){1,2}-[0-9][a-z]$"},
+	"^" ANY_REGION "[a-z]$"},
     [SHAPE_IP_ADDRESS] = {"\\d{1,3}\\.\\d{1,3}\\.\\d{1,3}\\.\\d{1,3}",
 	"^[0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}$"},
     [SHAPE_HSM_TYPE] = {"((p|)hsm[0-9][a-z.]*\\.[a-zA-Z]+)", "^p?hsm[0-9][a-z.]*[.][a-zA-Z]+$", 0,

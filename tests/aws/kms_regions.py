@@ -34,9 +34,11 @@ class ArnCase(EndpointTest):
 
 class RegionTest(ArnCase):
     def test_regions_have_their_partitions(self):
-        regions = {region: partition for partition in ("aws", "aws-us-gov", "aws-cn")
-                   for region in boto3.Session().get_available_regions("kms", partition)}
+        session = boto3.Session()
+        regions = {region: partition for partition in session.get_available_partitions()
+                   for region in session.get_available_regions("kms", partition)}
         regions.update(dict.fromkeys(["ap-east-2", "ap-southeast-7", "ca-west-1", "mx-central-1"], "aws"))
+        regions.update({"eusc-de-east-1": "aws-eusc", "eu-isoe-west-1": "aws-iso-e", "us-isof-south-1": "aws-iso-f"})
         for region, partition in regions.items():
             if "fips" in region:
                 continue
@@ -56,6 +58,7 @@ class RegionTest(ArnCase):
             for right, wrong in ("aws", "aws-cn"), ("kms", "s3"), ("us-east-1", "us-east-2"), (FIRST, ""):
                 self.refused("NotFoundException", "Invalid arn", self.kms.describe_key,
                              KeyId=name.replace(right, wrong, 1))
+        self.refused("NotFoundException", "Invalid arn", self.kms.describe_key, KeyId=arn.replace("key/", ""))
 
     def test_govcloud(self):
         kms = self.client("kms", "us-gov-west-1")
@@ -67,6 +70,11 @@ class RegionTest(ArnCase):
         group = classic.create_hapg(Label="group")["HapgArn"]
         self.assertTrue(group.startswith("arn:aws-us-gov:cloudhsm:us-gov-west-1:"), group)
         self.assertEqual("group", classic.describe_hapg(HapgArn=group)["Label"])
+
+    def test_backups_in_the_european_sovereign_cloud(self):
+        arn = self.make_backup("eusc-de-east-1")
+        self.assertTrue(arn.startswith(f"arn:aws-eusc:cloudhsm:eusc-de-east-1:{FIRST}:backup/"), arn)
+        self.assertBackupFound("eusc-de-east-1", arn)
 
     def test_backups_in_china(self):
         arn = self.make_backup("cn-north-1")
