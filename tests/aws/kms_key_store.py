@@ -233,6 +233,7 @@ class KeyStoreTest(KeyStoreCase):
         with LiveSession(self.estate) as session:
             session.must(f"login --username kmsuser --role crypto-user --password {PASSWORD}")
             self.assertEqual(("FAILED", "USER_LOGGED_IN"), self.connect(store))
+            session.must("logout")
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.assertEqual(("CONNECTED", None), self.connect(store))
 
