@@ -114,6 +114,16 @@ static void put_list(
 
 /* Clusters */
 
+static void put_no_clusters(struct bytes *out, const struct status *status)
+{
+	const struct overview *overview = &status->overview;
+
+	bytes_append_text(out, "no clusters");
+	if (overview->n_clusters > 0)
+		bytes_append_format(out, " in %s, but %zu elsewhere: localhsm status --region %s",
+		    status->region, overview->n_clusters, overview->clusters[0].region);
+}
+
 static void put_cluster_table(const struct screen *screen)
 {
 	/* The name is last, because it may have blanks. */
@@ -122,9 +132,11 @@ static void put_cluster_table(const struct screen *screen)
 	const struct json *clusters = json_member(screen->answer, "clusters");
 	struct json *rows;
 
-	bytes_append_text(screen->out, json_count(clusters) > 0 ? "\n\n" : "\n\nno clusters");
-	if (json_count(clusters) == 0)
+	bytes_append_text(screen->out, "\n\n");
+	if (json_count(clusters) == 0) {
+		put_no_clusters(screen->out, screen->status);
 		return;
+	}
 	rows = json_new_array();
 	for (const struct json *cluster = json_first(clusters); cluster;
 	     cluster = json_next(cluster)) {
@@ -200,10 +212,13 @@ static void put_headline(struct bytes *out, const struct overview_cluster *clust
 {
 	const char *separator = "; quorum:";
 
-	bytes_append_format(out, "\n\nCluster %s: %" PRIu64 " user%s", cluster->cluster_id,
-	    cluster->users, plural(cluster->users));
+	bytes_append_format(out, "\n\nCluster %s", cluster->cluster_id);
+	if (!cluster->has_contents)
+		return;
+	bytes_append_format(out, ": %" PRIu64 " user%s", cluster->users, plural(cluster->users));
 	if (cluster->locked_users > 0)
-		bytes_append_format(out, " (%" PRIu64 " locked)", cluster->locked_users);
+		bytes_append_format(out, " (%" PRIu64 " locked: %s%s)", cluster->locked_users,
+		    cluster->first_locked_user, cluster->locked_users > 1 ? ", ..." : "");
 	bytes_append_format(out, ", %" PRIu64 " key%s", cluster->keys, plural(cluster->keys));
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		if (cluster->quorum[service] < QUORUM_MIN)
@@ -224,7 +239,9 @@ static void put_cluster(struct bytes *out, const struct overview_cluster *cluste
 	if (cluster->health != HEALTH_OK)
 		bytes_append_format(out, "\n! %s.", overview_health_text(cluster->health));
 	if (cluster->health == HEALTH_UNREACHABLE)
-		bytes_append_text(out, "\n  To end this: localhsm fault clear --kind unreachable");
+		bytes_append_format(out,
+		    "\n  To end this: localhsm fault clear --kind unreachable --cluster-id %s",
+		    cluster->cluster_id);
 	if (cluster->policies_differ)
 		put_paragraph(out,
 		    "Its HSMs have different quorum values or mTLS enforcement. Set these again.");

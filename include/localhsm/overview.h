@@ -56,8 +56,10 @@ struct overview_cluster {
 	char source_backup_id[RESOURCE_ID_MAX + 1], source_cluster_id[RESOURCE_ID_MAX + 1];
 	struct overview_hsm *hsms;
 	size_t n_hsms;
+	bool has_contents;    /* false without an ACTIVE HSM: the counts are 0 */
 	uint64_t users, keys; /* that its ACTIVE HSMs hold together */
 	uint64_t inconsistent_users, inconsistent_keys, locked_users;
+	char first_locked_user[USERNAME_MAX + 1];
 	bool policies_differ; /* its HSMs disagree on quorum values, or on enforcing mutual TLS */
 	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs; QUORUM_OFF without one */
 };

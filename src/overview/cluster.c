@@ -103,20 +103,23 @@ static void contents_done(struct contents *contents)
 	free(contents->places);
 	free(contents->user_lives.words.items);
 	free(contents->key_lives.words.items);
-	free(contents->key_changes.words.items);
+	free(contents->key_changes.rows);
 }
 
 static void sum_up_items(const struct contents *contents)
 {
 	struct overview_cluster *cluster = contents->cluster;
 
+	cluster->has_contents = contents->n_hsms > 0;
 	cluster->users = contents->users.count;
 	cluster->keys = contents->keys.count;
 	for (size_t i = 0; i < contents->users.count; i++) {
 		const struct merged_user *user = &contents->users.users[i];
 
 		cluster->inconsistent_users += user->differs || user->holders < contents->n_hsms;
-		cluster->locked_users += user->lock_differs || partition_user_is_locked(&user->row);
+		if ((user->lock_differs || partition_user_is_locked(&user->row)) &&
+		    cluster->locked_users++ == 0)
+			SET_TEXT(cluster->first_locked_user, user->row.name);
 	}
 	for (size_t i = 0; i < contents->keys.count; i++) {
 		const struct merged_key *key = &contents->keys.keys[i];

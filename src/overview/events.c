@@ -64,22 +64,32 @@ static int add_audit_events(struct collector *collector, struct error *err)
 	return rc;
 }
 
+static const struct json *member_of(const struct json *object, const char *name)
+{
+	return object && json_type_of(object) == JSON_OBJECT ? json_member(object, name) : NULL;
+}
+
 static const char *text_in(const struct json *object, const char *name)
 {
-	const struct json *member =
-	    object && json_type_of(object) == JSON_OBJECT ? json_member(object, name) : NULL;
+	const struct json *member = member_of(object, name);
 	const char *text = member ? json_string(member) : NULL;
 
 	return text ? text : "";
 }
 
+/* What the call has made, or else what it names. */
 static const char *subject_of(const struct json *record)
 {
+	static const char *const made[][2] = {
+	    {"hsm", "hsmId"}, {"cluster", "clusterId"}, {"keyMetadata", "keyId"}};
 	static const char *const names[] = {"hsmId", "backupId", "clusterId", "resourceId",
 	    "aliasName", "keyId", "customKeyStoreId"};
 	const struct json *request = json_member(record, "requestParameters");
+	const struct json *response = json_member(record, "responseElements");
 	const char *subject = "";
 
+	for (size_t i = 0; !*subject && i < ARRAY_LENGTH(made); i++)
+		subject = text_in(member_of(response, made[i][0]), made[i][1]);
 	for (size_t i = 0; !*subject && i < ARRAY_LENGTH(names); i++)
 		subject = text_in(request, names[i]);
 	return subject;

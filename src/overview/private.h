@@ -27,6 +27,13 @@ struct event_history {
 	bool is_read;
 };
 
+/* Changes of keys and refusals in all audit logs: by key, then the newest first. */
+struct key_changes {
+	struct audit_row *rows;
+	size_t count;
+	bool is_read;
+};
+
 /* What the ACTIVE HSMs of one cluster hold. */
 struct contents {
 	struct store *store;
@@ -37,7 +44,8 @@ struct contents {
 	size_t n_hsms;
 	struct merged_users users;
 	struct merged_keys keys;
-	struct event_history user_lives, key_lives, key_changes;
+	struct event_history user_lives, key_lives;
+	struct key_changes key_changes;
 };
 
 /* Each of these fills in its part of the overview. */

@@ -5,7 +5,9 @@
 #include "localhsm/compare.h"
 #include "localhsm/key-difference.h"
 #include "partition/audit-names.h"
+#include "store/rows/summary.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct key_repair {
@@ -15,22 +17,32 @@ struct key_repair {
 	uint64_t handle;
 };
 
-static int last_event(const struct key_repair *key, struct event_history *history, uint64_t opcodes,
-    const struct audit_word **last, struct error *err)
+/* The key's last deletion or replication, or NULL. */
+static int find_last_event(
+    const struct key_repair *key, const struct audit_word **last, struct error *err)
 {
-	const struct contents *contents = key->contents;
-	int rc = history->is_read ? 0
-				  : store_audit_words_of_keys(contents->store,
-					contents->hsms[0].row.id, opcodes, &history->words, err);
+	struct contents *contents = key->contents;
+	struct event_history *lives = &contents->key_lives;
+	int rc =
+	    lives->is_read
+		? 0
+		: store_audit_words_of_keys(contents->store, contents->hsms[0].row.id,
+		      AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT),
+		      &lives->words, err);
 
-	history->is_read = true;
-	*last = overview_last_event(history, "", key->handle);
+	lives->is_read = true;
+	*last = overview_last_event(lives, "", key->handle);
 	return rc;
+}
+
+static const char *approval_advice(const struct key_view *view)
+{
+	return view->manage_quorum >= QUORUM_MIN ? " Add --approval with a quorum's token." : "";
 }
 
 /* Missing keys */
 
-static void finish_deletion(struct key_repair *key)
+static void finish_deletion(struct key_repair *key, const struct key_view *view)
 {
 	const struct difference fix = {.name = key->item->name, .fix = FIX_KEY_DELETE};
 	bool is_on_one_hsm = (key->item->held_by & (key->item->held_by - 1)) == 0;
@@ -43,8 +55,8 @@ static void finish_deletion(struct key_repair *key)
 		    key->item->owner);
 		return;
 	}
-	bytes_append_format(&key->repair.advice, "Some HSMs missed the deletion. Run this as %s.",
-	    key->item->owner);
+	bytes_append_format(&key->repair.advice, "Some HSMs missed the deletion. Run this as %s.%s",
+	    key->item->owner, approval_advice(view));
 	if (is_on_one_hsm) {
 		quoted_append_words(
 		    repair_next(&key->repair), "configure-cli", "--disable-key-availability-check");
@@ -92,6 +104,7 @@ static void await_copy(struct key_repair *key, const struct key_object *object)
 /* What the HSMs must be told, so that all have the key as the model has it. */
 struct changes {
 	const struct key_object *model;
+	const char *hsm_id;   /* that holds the model */
 	uint64_t attributes;  /* 1 << ATTR_x */
 	struct bytes sharing; /* a '+' or '-', a username and a NUL for each change */
 };
@@ -178,26 +191,84 @@ static void repeat_changes(struct key_repair *key, const struct changes *changes
 						       "reference. Delete it, or replace an HSM.");
 	else
 		bytes_append_format(&key->repair.advice,
-		    "Some HSMs missed a change. Run this as %s.%s",
-		    trusted ? "an admin" : model->owner,
-		    model->manage_quorum >= QUORUM_MIN ? " Add --approval with a quorum's token."
-						       : "");
+		    "Some HSMs missed a change. Run this as %s to make the key as %s has it.%s",
+		    trusted ? "an admin" : model->owner, changes->hsm_id, approval_advice(model));
 }
 
-/* The HSM that was told of a change last knows best. */
-static int find_model(struct key_repair *key, size_t *model, struct error *err)
+static uint64_t handle_of(const struct audit_row *row)
 {
-	struct contents *contents = key->contents;
-	const struct audit_word *last = NULL;
-	int rc = last_event(key, &contents->key_changes,
-	    AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT), &last, err);
+	return row->secret_handle | row->public_handle;
+}
 
-	*model = 0;
-	for (size_t i = 0; last && i < contents->n_hsms; i++) {
-		if (contents->hsms[i].row.id == last->partition)
-			*model = i;
-	}
+static int by_key_then_newest(const void *a, const void *b)
+{
+	const struct audit_row *x = a, *y = b;
+
+	if (handle_of(x) != handle_of(y))
+		return handle_of(x) < handle_of(y) ? -1 : 1;
+	return (x->number < y->number) - (x->number > y->number);
+}
+
+static int read_changes(struct contents *contents, struct error *err)
+{
+	struct key_changes *changes = &contents->key_changes;
+	int rc;
+
+	if (changes->is_read)
+		return 0;
+	changes->is_read = true;
+	rc = store_audit_latest(contents->store,
+	    AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT), INT32_MAX,
+	    &changes->rows, &changes->count, err);
+	if (rc == 0 && changes->count > 0)
+		qsort(changes->rows, changes->count, sizeof(*changes->rows), by_key_then_newest);
 	return rc;
+}
+
+static size_t first_change(const struct key_changes *changes, uint64_t handle)
+{
+	size_t low = 0, high = changes->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (handle_of(&changes->rows[middle]) < handle)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Bit i stands for contents->hsms[i]. 0 for a refusal, and for a row of another HSM. */
+static uint64_t changed_hsm(const struct contents *contents, const struct audit_row *row)
+{
+	for (size_t i = 0; row->response == AUDIT_SUCCESS && i < contents->n_hsms; i++) {
+		if (contents->hsms[i].row.id == row->partition)
+			return UINT64_C(1) << i;
+	}
+	return 0;
+}
+
+/*
+ * The HSM that has missed no change for the longest time. The last change alone does not tell: it
+ * may have reached all. The rows of one change have the same time.
+ */
+static size_t find_model(const struct key_repair *key)
+{
+	const struct key_changes *changes = &key->contents->key_changes;
+	const size_t end = first_change(changes, key->handle + 1);
+	uint64_t candidates = UINT64_MAX, told = 0;
+
+	for (size_t i = first_change(changes, key->handle); i < end; i++) {
+		told |= changed_hsm(key->contents, &changes->rows[i]);
+		if (i + 1 < end && changes->rows[i + 1].at == changes->rows[i].at)
+			continue;
+		if (candidates & told)
+			candidates &= told;
+		told = 0;
+	}
+	return (size_t)__builtin_ctzll(candidates);
 }
 
 /* Every HSM has the key. */
@@ -205,9 +276,10 @@ static int even_out(struct key_repair *key, struct error *err)
 {
 	struct key_object model;
 	struct changes changes = {.model = &model, .sharing = BYTES_INIT};
-	size_t hsm = 0;
-	int rc = find_model(key, &hsm, err);
+	int rc = read_changes(key->contents, err);
+	const size_t hsm = rc == 0 ? find_model(key) : 0;
 
+	changes.hsm_id = key->contents->cluster->hsms[key->contents->places[hsm]].hsm_id;
 	if (rc == 0)
 		rc = partition_inspect_key(&key->contents->hsms[hsm], key->handle, &model, err);
 	if (rc != 0)
@@ -234,10 +306,9 @@ int overview_repair_key(struct contents *contents, const struct key_object *key,
 	if (item->missing_on == 0)
 		return repair_finish(&repair.repair, even_out(&repair, err), item, err);
 	/* Only replication brings a deleted key back under its reference. */
-	rc = last_event(&repair, &contents->key_lives,
-	    AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT), &last, err);
+	rc = find_last_event(&repair, &last, err);
 	if (last && last->opcode == AUDIT_TOMBSTONE_OBJECT)
-		finish_deletion(&repair);
+		finish_deletion(&repair, &key->view);
 	else
 		await_copy(&repair, key);
 	return repair_finish(&repair.repair, rc, item, err);

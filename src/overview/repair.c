@@ -113,9 +113,25 @@ static const char *choose_user_fix(
 			   : "Run this as an admin, and give the password that the user has.";
 	}
 	*fix = user->registration_differs ? FIX_DEREGISTER_BOTH : FIX_CHANGE_PASSWORD;
-	return user->registration_differs
-		   ? "Run this as an admin. The user must then register for MFA or quorum again."
+	if (user->registration_differs)
+		return "Run this as an admin. The user must then register for MFA or quorum again.";
+	return user->row.role == ROLE_ADMIN
+		   ? "The password or the lock differs. Run this as another admin."
 		   : "The password or the lock differs. Run this as an admin.";
+}
+
+/* A change reaches only the HSMs that accept the login. */
+static bool has_working_admin(const struct contents *contents)
+{
+	for (size_t i = 0; i < contents->users.count; i++) {
+		const struct merged_user *user = &contents->users.users[i];
+
+		if (user->row.role == ROLE_ADMIN && user->holders == contents->n_hsms &&
+		    (!user->differs || user->registration_differs) && !user->lock_differs &&
+		    !partition_user_is_locked(&user->row))
+			return true;
+	}
+	return false;
 }
 
 int overview_repair_user(struct contents *contents, const struct merged_user *user,
@@ -125,8 +141,14 @@ int overview_repair_user(struct contents *contents, const struct merged_user *us
 	struct difference fix = {.name = item->name, .role = user->row.role};
 	bool is_missing = item->missing_on != 0, is_deleted = false;
 	int rc = is_missing ? is_half_deleted(contents, item->name, &is_deleted, err) : 0;
+	const char *advice = choose_user_fix(user, is_missing, is_deleted, &fix.fix);
 
-	bytes_append_text(&repair.advice, choose_user_fix(user, is_missing, is_deleted, &fix.fix));
+	if (fix.fix != FIX_NONE && !has_working_admin(contents)) {
+		fix.fix = FIX_NONE;
+		advice = "No admin can log in to all HSMs, so no command repairs this. Delete the "
+			 "HSMs that are wrong, and create new ones.";
+	}
+	bytes_append_text(&repair.advice, advice);
 	if (fix.fix != FIX_NONE) {
 		repair_add_fix(&repair, &fix);
 		if (contents->cluster->quorum[QUORUM_USER] >= QUORUM_MIN)

@@ -29,7 +29,7 @@ const char picture_style[] =
     "0;color:var(--ink);font-size:1em}#live.verdict+main{filter:grayscale(1)}\n"
     "@media screen and "
     "(max-width:46em){.map.wide{display:none}.map.narrow{display:block;max-width:26em}\n"
-    ":is(#tasks,#tokens,#keys,#events){& table{min-width:0}& tr{display:flex;flex-wrap:wrap;gap:0 "
+    "table{min-width:0}section:not(#kms,#settings){& tr{display:flex;flex-wrap:wrap;gap:0 "
     ".8em;padding:.25em 0;border-bottom:1px solid var(--line)}& thead tr{background:var(--fill)}& "
     ":is(th,td){border:0;padding:0;white-space:normal}& td code{width:auto}}}\n";
 

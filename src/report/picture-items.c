@@ -24,6 +24,21 @@ struct overview_query picture_query(const struct picture_options *options)
 
 /* Search and pages */
 
+static bool limit_page(size_t *number, const struct overview_page *list, size_t size)
+{
+	if (list->count > 0 || list->total == 0)
+		return false;
+	*number = (size_t)((list->total - 1) / size);
+	return true;
+}
+
+bool picture_limit_pages(struct picture_session *session, const struct overview *overview)
+{
+	const bool has_turned = limit_page(&session->key_page, &overview->keys, KEYS_PER_PAGE);
+
+	return limit_page(&session->gap_page, &overview->inconsistent, GAPS_PER_PAGE) || has_turned;
+}
+
 static bool is_searching(const struct picture_session *session)
 {
 	return session && session->search && session->search[0] != '\0';
@@ -81,11 +96,11 @@ static void put_pager(struct page *page, const struct overview_page *list,
 	const size_t pages = (size_t)((list->total + size - 1) / size);
 	struct bytes *out = page_raw(page);
 
-	if (pages == 0 || (pages == 1 && now == 0))
+	if (pages <= 1)
 		return;
 	bytes_append_format(out, "<nav id=\"%s-pages\" aria-label=\"Pages of %s\">",
 	    of_keys ? "key" : "gap", of_keys ? "keys" : "inconsistent users and keys");
-	*number = (now < pages ? now : pages) - 1;
+	*number = now - 1;
 	put_link(out, "Previous", &to, now > 0);
 	bytes_append_format(out, "<span>Page %zu of %zu</span>", now + 1, pages);
 	*number = now + 1;

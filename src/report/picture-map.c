@@ -204,9 +204,12 @@ static int put_cluster_head(struct map *map, const struct overview_cluster *clus
 	    has_name ? " · " : "", hsm_type_name(cluster->type));
 	put_text(map, "state side", x, y, "%s%s%s", cluster_state_name(cluster->state),
 	    is_well ? "" : ", ", is_well ? "" : overview_health_name(cluster->health));
-	put_text(map, "dim side", x, y + LINE, "%s · %s · %s", cluster_mode_name(cluster->mode),
-	    picture_count(cluster->users, "user", users),
-	    picture_count(cluster->keys, "key", keys));
+	if (cluster->has_contents)
+		put_text(map, "dim side", x, y + LINE, "%s · %s · %s",
+		    cluster_mode_name(cluster->mode), picture_count(cluster->users, "user", users),
+		    picture_count(cluster->keys, "key", keys));
+	else
+		put_text(map, "dim side", x, y + LINE, "%s", cluster_mode_name(cluster->mode));
 	return y + LINE + GAP - box.y;
 }
 

@@ -48,20 +48,20 @@ static void end_folded(struct page *page)
 	page_end_section(page);
 }
 
-static void put_fault(struct page *page, const struct overview_cluster *cluster,
-    const struct overview_hsm *hsm, enum fault_kind kind)
+static void put_fault(struct page *page, const struct overview_hsm *hsm, enum fault_kind kind)
 {
 	struct bytes command = BYTES_INIT;
 	char text[PICTURE_WORDS_SIZE];
 
 	if (kind == FAULT_TAMPER)
-		bytes_append_format(&command,
-		    "localhsm cloudhsmv2 delete-hsm --region %s --cluster-id %s --hsm-id %s",
-		    cluster->region, cluster->cluster_id, hsm->hsm_id);
+		bytes_append_text(&command, "localhsm clock advance --by 15m");
 	else
 		bytes_append_format(&command, "localhsm fault clear --hsm-id %s --kind %s",
 		    hsm->hsm_id, fault_kind_name(kind));
 	page_put(page, PAGE_ITEM, "%s: %s", hsm->hsm_id, picture_fault(hsm, kind, text));
+	if (kind == FAULT_TAMPER)
+		page_put(page, PAGE_DETAIL,
+		    "It has wiped itself, and is replaced within 15 minutes. This skips the wait.");
 	page_quote(page, bytes_text(&command));
 	page_end_block(page, PAGE_DETAIL);
 	page->out->failed = page->out->failed || command.failed;
@@ -83,7 +83,7 @@ void picture_faults(struct page *page, const struct overview *overview)
 					page_section(page, "faults");
 					page_put(page, PAGE_HEADING, "Faults");
 				}
-				put_fault(page, cluster, &cluster->hsms[j], kind);
+				put_fault(page, &cluster->hsms[j], kind);
 			}
 		}
 	}
@@ -125,11 +125,13 @@ void picture_tokens(struct page *page, const struct overview *overview)
 			page_say(page, " of 0x%016" PRIx64, token->key_reference);
 		page_end_block(page, PAGE_CELL);
 		page_put(page, PAGE_CELL, "%s", token->cluster->cluster_id);
-		if (token->is_sdk3)
+		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
-		else
+			page_put(page, PAGE_CELL, "when the HSM needs its place");
+		} else {
 			page_put(page, PAGE_CELL, "in the token's file");
-		put_time(page, token->expires);
+			put_time(page, token->expires);
+		}
 	}
 	end_open(page);
 }

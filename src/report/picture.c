@@ -32,6 +32,11 @@ static enum page_tone tone_of(const struct overview_cluster *cluster)
 	return picture_health_tone(cluster->health);
 }
 
+static bool is_out_of_use(const struct luna_appliance *luna)
+{
+	return !luna->is_reachable || !luna->is_initialized;
+}
+
 static size_t count_other_troubles(const struct overview *overview)
 {
 	size_t count = 0;
@@ -39,7 +44,7 @@ static size_t count_other_troubles(const struct overview *overview)
 	for (size_t i = 0; i < overview->n_key_stores; i++)
 		count += overview->key_stores[i].error[0] != '\0';
 	for (size_t i = 0; i < overview->n_appliances; i++)
-		count += overview->appliances[i].luna.is_cut_off;
+		count += is_out_of_use(&overview->appliances[i].luna);
 	return count;
 }
 
@@ -77,10 +82,22 @@ static enum page_tone say_headline(struct page *page, const struct overview *ove
 	return PAGE_NEUTRAL;
 }
 
+static void say_locked_users(struct page *page, const struct overview_cluster *cluster)
+{
+	char others[PICTURE_WORDS_SIZE];
+
+	page_say(page, " User ");
+	page_quote(page, cluster->first_locked_user);
+	if (cluster->locked_users > 1)
+		page_say(
+		    page, " and %s are", picture_count(cluster->locked_users - 1, "other", others));
+	else
+		page_say(page, " is");
+	page_say(page, " locked. An admin unlocks a user by changing the password.");
+}
+
 static void put_cluster_troubles(struct page *page, const struct overview_cluster *cluster)
 {
-	char users[PICTURE_WORDS_SIZE];
-
 	if (tone_of(cluster) == PAGE_GOOD)
 		return;
 	picture_say_cluster(page, cluster);
@@ -90,7 +107,7 @@ static void put_cluster_troubles(struct page *page, const struct overview_cluste
 	if (cluster->policies_differ)
 		page_say(page, " Quorum values or mutual TLS differ between its HSMs.");
 	if (cluster->locked_users > 0)
-		page_say(page, " %s locked.", picture_count(cluster->locked_users, "user", users));
+		say_locked_users(page, cluster);
 	page_end_block(page, PAGE_ITEM);
 }
 
@@ -104,9 +121,11 @@ static void put_other_troubles(struct page *page, const struct overview *overvie
 			    store->state, store->error);
 	}
 	for (size_t i = 0; i < overview->n_appliances; i++) {
-		if (overview->appliances[i].luna.is_cut_off)
-			page_put(page, PAGE_ITEM, "Luna appliance %" PRIu64 " is unreachable.",
-			    overview->appliances[i].luna.serial);
+		const struct overview_appliance *appliance = &overview->appliances[i];
+
+		if (is_out_of_use(&appliance->luna))
+			page_put(page, PAGE_ITEM, "Luna appliance %" PRIu64 " is %s.",
+			    appliance->luna.serial, appliance->state);
 	}
 }
 
@@ -182,15 +201,33 @@ static void put_document(struct bytes *out, const struct overview *overview, con
 	page_end(&page);
 }
 
+static int read_overview(struct estate *estate, const struct picture_options *options,
+    struct overview *overview, struct error *err)
+{
+	const struct overview_query query = picture_query(options);
+
+	return overview_read(estate, &query, overview, err);
+}
+
 int report_picture(struct bytes *out, struct estate *estate, const struct picture_options *options,
     struct error *err)
 {
-	const struct overview_query query = picture_query(options);
+	struct picture_options shown = *options;
+	struct picture_session session;
 	struct overview overview;
-	int rc = overview_read(estate, &query, &overview, err);
+	int rc = read_overview(estate, options, &overview, err);
 
+	if (options->session) {
+		session = *options->session;
+		shown.session = &session;
+	}
+	/* A list gets shorter while the user looks at its last page. */
+	if (rc == 0 && options->session && picture_limit_pages(&session, &overview)) {
+		overview_done(&overview);
+		rc = read_overview(estate, &shown, &overview, err);
+	}
 	if (rc == 0)
-		put_document(out, &overview, options->location, options->session);
+		put_document(out, &overview, shown.location, shown.session);
 	if (rc == 0 && bytes_failed(out))
 		rc = error_raise(err, ERR_MEMORY);
 	overview_done(&overview);

@@ -24,6 +24,8 @@ void picture_map(struct page *page, const struct overview *overview);
 
 /* picture-items.c: inconsistent users and keys, and all keys. session may be NULL. */
 struct overview_query picture_query(const struct picture_options *options);
+/* Turns back from pages that the lists do not have. Returns whether to read them again. */
+bool picture_limit_pages(struct picture_session *session, const struct overview *overview);
 void picture_items(
     struct page *page, const struct overview *overview, const struct picture_session *session);
 

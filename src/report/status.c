@@ -188,6 +188,15 @@ int report_appliance(
 
 /* The other lists */
 
+/* Opens the object of a list's entry, unless that is in another region. */
+static bool begin_entry(struct json_writer *out, const struct status *status, const char *region)
+{
+	if (!status_shows(status, region))
+		return false;
+	json_write_object(out, NULL);
+	return true;
+}
+
 static void put_subnets(struct json_writer *out, const struct status *status)
 {
 	json_write_array(out, "subnets");
@@ -206,9 +215,8 @@ static void put_backups(struct json_writer *out, const struct status *status)
 	for (size_t i = 0; i < status->overview.n_backups; i++) {
 		const struct overview_backup *backup = &status->overview.backups[i];
 
-		if (!status_shows(status, backup->region))
+		if (!begin_entry(out, status, backup->region))
 			continue;
-		json_write_object(out, NULL);
 		json_write_text(out, "backup-id", backup->backup_id);
 		json_write_text(out, "cluster-id", backup->cluster_id);
 		json_write_text(out, "state", backup_state_name(backup->state));
@@ -224,9 +232,8 @@ static void put_tasks(struct json_writer *out, const struct status *status)
 	for (size_t i = 0; i < status->overview.n_tasks; i++) {
 		const struct overview_task *task = &status->overview.tasks[i];
 
-		if (!status_shows(status, task->region))
+		if (!begin_entry(out, status, task->region))
 			continue;
-		json_write_object(out, NULL);
 		put_time(out, "due", task->due);
 		json_write_text(out, "resource-id", task->resource_id);
 		json_write_text(out, "work", task->what);
@@ -242,10 +249,9 @@ static void put_tokens(struct json_writer *out, const struct status *status)
 		const struct overview_token *token = &status->overview.tokens[i];
 		char reference[sizeof("0x0123456789abcdef")];
 
-		if (!status_shows(status, token->cluster->region))
+		if (!begin_entry(out, status, token->cluster->region))
 			continue;
 		(void)snprintf(reference, sizeof(reference), "0x%016" PRIx64, token->key_reference);
-		json_write_object(out, NULL);
 		json_write_text(out, "username", token->username);
 		json_write_text(out, "service", quorum_service_name(token->service));
 		json_write_text(out, "cluster-id", token->cluster->cluster_id);
@@ -269,9 +275,8 @@ static void put_kms(struct json_writer *out, const struct status *status)
 	for (size_t i = 0; i < status->overview.n_key_stores; i++) {
 		const struct overview_key_store *store = &status->overview.key_stores[i];
 
-		if (!status_shows(status, store->region))
+		if (!begin_entry(out, status, store->region))
 			continue;
-		json_write_object(out, NULL);
 		json_write_text(out, "key-store-id", store->key_store_id);
 		json_write_text(out, "cluster-id", store->cluster_id);
 		json_write_text(out, "state", store->state);

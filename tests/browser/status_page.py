@@ -84,6 +84,8 @@ class PageTest(lab.LabTest):
             session.must("quorum token-sign generate --service user --token user.token")
             self.browser.wait_for_text("#tokens", f"adminuser{self.cluster}")
         self.assertIn("partition1", self.browser.text("#luna"))
+        set_fault(self.estate, self.browser.text("#luna td"), "tamper")
+        self.assertIn("an appliance needs attention", get(self.server.page).text)
 
     def test_odd_labels_stay_text(self):
         self.open()
@@ -120,6 +122,7 @@ class PageTest(lab.LabTest):
         self.assertEqual(self.browser.value("[document.activeElement.textContent, document.forms.find.search.value, "
                                             "document.querySelector('#backups details').open]"), ["Next", "BLUE", True])
         self.assertAlmostEqual(self.browser.value(place), before, delta=2)
+        self.assertIn("Page 3 of 3", get(f"{self.server.page}&keys=9").text)
         self.assertUndisturbed()
 
     def test_a_file_says_what_it_leaves_out_and_fits_a_narrow_dark_screen(self):

@@ -4,6 +4,7 @@
 import contextlib
 import json
 import os
+import re
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
@@ -24,6 +25,9 @@ class StatusTest(LabTest):
         text = self.estate.lab_command("status", "--output", "table", *words).stdout
         self.assertTrue(text.replace("\n", "").isprintable(), repr(text))
         return text
+
+    def page(self):
+        return self.estate.lab_command("status", "--output", "html").stdout
 
     def fault(self, hsm, kind):
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", kind)
@@ -73,6 +77,8 @@ class StatusTest(LabTest):
         self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
                          [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
         self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
+        self.assertIn("no clusters in eu-west-1, but 1 elsewhere: localhsm status --region us-east-1\n",
+                      self.screen("--region", "eu-west-1"))
         self.estate.shell(screen.split("To end this: ")[1].splitlines()[0])
         self.assert_healthy()
 
@@ -114,6 +120,46 @@ class StatusTest(LabTest):
         self.assertEqual(self.repair(ALICE)["label"], ODD_LABEL)
         self.assert_healthy()
         self.assertEqual(self.status()["clusters"][0]["keys"], 0)
+
+    def test_a_later_change_does_not_make_the_repair_undo_a_missed_one(self):
+        for hsm in self.hsms:
+            key = self.create_key(hsm)
+            with self.missed_by(hsm):
+                self.estate.ask("key", "set-attribute", *key, "--name", "extractable", "--value", "false",
+                                as_user=ALICE)
+            self.estate.ask("key", "set-attribute", *key, "--name", "id", "--value", "0x01", as_user=ALICE)
+            self.assertIn("--name extractable --value false", self.repair(ALICE)["command"])
+            self.assert_healthy()
+
+    def test_an_admin_whose_password_differs_cannot_repair(self):
+        spare = ("--username", "spare", "--role", "admin")
+        self.estate.ask("user", "create", *spare, "--password", PASSWORD, as_user=ADMIN)
+        with self.missed_by(self.hsms[1]):
+            self.estate.ask("user", "change-password", *spare, "--password", "Other-passw0rd", as_user=ADMIN)
+        self.assertIn("as another admin", self.repair(ADMIN)["advice"])
+        self.estate.ask("user", "delete", *spare, as_user=ADMIN)
+        with self.missed_by(self.hsms[1]):
+            self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin", "--password",
+                            "Other-passw0rd", as_user=ADMIN)
+        self.assertNotIn("command", self.status()["inconsistent"]["items"][0])
+        self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms[1])
+        self.assert_healthy()
+
+    def test_a_locked_user_is_named(self):
+        self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)
+        self.assertIn("3 users (1 locked: bob)", self.screen())
+        self.assertIn("<code>bob</code> is locked", self.page())
+
+    def test_the_command_for_a_tampered_hsm_keeps_the_cluster_whole(self):
+        self.fault(self.hsms[0], "tamper")
+        self.estate.shell(re.search('(?s)id="faults".*?<code>(.*?)</code>', self.page())[1])
+        self.assert_healthy()
+        self.assertEqual(len(self.status()["clusters"][0]["hsms"]), 2)
+
+    def test_a_cluster_without_hsms_has_no_counts(self):
+        for hsm in self.hsms:
+            self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", hsm)
+        self.assertNotIn("0 users", self.screen() + self.page())
 
     def test_a_repair_names_its_cluster_among_several(self):
         with self.missed_by(self.hsms[0]):
@@ -164,6 +210,7 @@ class StatusTest(LabTest):
         self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
         for text in f"Clone of {self.cluster}, from {backup}", "HSM is being created", "1d1h ahead", "eu-west-1":
             self.assertIn(text, screen)
+        self.assertRegex(self.page(), rf"CreateHsm</td>\s*<td><code>{hsm}<")
         self.assertLessEqual(max(len(line) for line in screen.splitlines()[1:]), 100)
 
 
