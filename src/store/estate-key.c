@@ -81,7 +81,11 @@ int store_invitation_key(const char *home, struct secret *key, struct error *err
 	return rc;
 }
 
-static const char envelope_label[] = "localhsm envelope 1";
+static int derive_envelope_key(
+    const struct secret *host_key, unsigned char sealing[32], struct error *err)
+{
+	return crypto_mac(host_key->data, "localhsm envelope 1", 19, sealing, err);
+}
 
 int estate_key_envelope(const struct secret *host_key, const struct secret *key,
     struct bytes *envelope, struct error *err)
@@ -91,7 +95,7 @@ int estate_key_envelope(const struct secret *host_key, const struct secret *key,
 
 	if (secret_equal(host_key, key))
 		return 0;
-	rc = crypto_mac(host_key->data, envelope_label, strlen(envelope_label), sealing, err);
+	rc = derive_envelope_key(host_key, sealing, err);
 	if (!rc)
 		rc = crypto_seal(sealing, "", 0, key->data, key->len, envelope, err);
 	secret_wipe(sealing, sizeof(sealing));
@@ -116,7 +120,7 @@ static int open_envelope(struct store *store, struct secret *key, struct error *
 
 	if (!envelope || envelope->len == 0)
 		return 0;
-	rc = crypto_mac(key->data, envelope_label, strlen(envelope_label), sealing, err);
+	rc = derive_envelope_key(key, sealing, err);
 	if (!rc)
 		rc = crypto_open(sealing, "", 0, envelope->data, envelope->len, &inner, err);
 	secret_wipe(sealing, sizeof(sealing));

@@ -256,15 +256,21 @@ int store_leave(const char *home, struct error *err)
 
 /* The whole estate */
 
-/* Opens the estate to see that this host's key is still good, and seals the new key under it. */
+/* Reads this host's key, and opens the estate with it: another team may have taken the name. */
+static int read_host_key(const struct db_place *place, struct secret *key, struct error *err)
+{
+	int rc = store_invitation_key(place->home, key, err);
+
+	return rc != 0 ? rc : try_key(place, key, err);
+}
+
+/* Seals the new key under that of the hosts. */
 static int make_envelope(
     const struct db_place *place, struct store *from, struct bytes *envelope, struct error *err)
 {
 	struct secret host_key = SECRET_INIT, key = SECRET_INIT;
-	int rc = store_invitation_key(place->home, &host_key, err);
+	int rc = read_host_key(place, &host_key, err);
 
-	if (rc == 0)
-		rc = try_key(place, &host_key, err);
 	if (rc == 0)
 		rc = estate_key_read(from, &key, err);
 	if (rc == 0)
@@ -293,14 +299,12 @@ int share_replace(const struct db_place *place, struct store *from, struct error
 	return rc;
 }
 
-/* Another team may have taken the name since this host joined. */
+/* An estate of another schema version can be removed, although its key cannot be tried. */
 static int check_owner(const struct db_place *place, struct error *err)
 {
 	struct secret key = SECRET_INIT;
-	int rc = store_invitation_key(place->home, &key, err);
+	int rc = read_host_key(place, &key, err);
 
-	if (rc == 0)
-		rc = try_key(place, &key, err);
 	secret_done(&key);
 	return rc == ERR_DATABASE_SCHEMA ? 0 : rc;
 }
