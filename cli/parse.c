@@ -1,6 +1,7 @@
 /* The parser of words: which options there are, and which words are their values. */
 #include "cli/parse.h"
 
+#include "base/files.h"
 #include "base/utf8.h"
 #include "cli/parser.h"
 #include "cli/style/style.h"
@@ -166,6 +167,16 @@ static int take_positional(struct parser *parser, int index, char *word, size_t 
 	    parser, table_option(parser->parsed->args.command, (size_t)index), value, word, at);
 }
 
+/* After a secret, a word may be the rest of it. An error about a missing file would show that. */
+static bool is_clearly_positional(
+    const struct parser *parser, const struct option_spec *option, const char *word)
+{
+	if ((option->flags & OPTION_IN_USAGE) == 0)
+		return false;
+	return !parser->after_secret || option->type != OPTION_PATH || strcmp(word, "-") == 0 ||
+	       file_exists(word);
+}
+
 int parser_take_stray(struct parser *parser, char *word, size_t at)
 {
 	const struct command *command = parser->parsed->args.command;
@@ -173,7 +184,8 @@ int parser_take_stray(struct parser *parser, char *word, size_t at)
 	const char *path = parser->parsed->path;
 	bool may_go_on = table_has_children(parser->program, path);
 
-	if (positional >= 0 && (table_option(command, (size_t)positional)->flags & OPTION_IN_USAGE))
+	if (positional >= 0 &&
+	    is_clearly_positional(parser, table_option(command, (size_t)positional), word))
 		return take_positional(parser, positional, word, at);
 	/* Any other word may be the rest of the secret. */
 	if (parser->after_secret)

@@ -1,6 +1,8 @@
 /* What may be shown of a database's address. libpq's own errors quote it with the password. */
 #include "store/postgres/private.h"
 
+#include "base/redact.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -24,13 +26,30 @@ static const char *value_of(const struct options *options, const char *keyword)
 	return given[0] != '\0' ? given : find(options->defaults, keyword);
 }
 
+/*
+ * After a wrong separator or an empty value, "password=..." is part of another value. In
+ * "//host:5432?password=a@b", libpq takes "5432?password=a" for the password and "b" for the host.
+ */
+static bool has_stray_password(const PQconninfoOption *option)
+{
+	for (; option->keyword; option++) {
+		const char *value = option->val;
+
+		if (value && strstr(option->keyword, "password"))
+			value = strchr(value, '?');
+		if (value && redact_password_at(value))
+			return true;
+	}
+	return false;
+}
+
 /* A password with an unescaped @ or / ends up in one of these. */
 static bool is_misread(const PQconninfoOption *given)
 {
 	const char *host = find(given, "host"), *port = find(given, "port");
 
 	return (host[0] != '\0' && strchr(host + 1, '@')) || strchr(find(given, "dbname"), '@') ||
-	       strspn(port, "0123456789,") != strlen(port);
+	       strspn(port, "0123456789,") != strlen(port) || has_stray_password(given);
 }
 
 /* An empty host is the default socket. */
