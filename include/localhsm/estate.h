@@ -103,6 +103,8 @@ const char *estate_region_at(size_t index);
  * and rc.
  */
 MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
+/* For one that never computes for long. If its host stops, others wait seconds, not minutes. */
+MUST_CHECK int estate_bundle_begin_brief(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
 void estate_bundle_undo(struct estate *estate); /* ends a bundle, and keeps nothing of it */
 /*

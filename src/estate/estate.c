@@ -27,6 +27,11 @@ int estate_bundle_begin(struct estate *estate, struct error *err)
 	return store_bundle_begin(estate->store, err);
 }
 
+int estate_bundle_begin_brief(struct estate *estate, struct error *err)
+{
+	return store_bundle_begin_brief(estate->store, err);
+}
+
 int estate_bundle_end(struct estate *estate, int rc, struct error *err)
 {
 	/* What the bundle brings about happens at once, too, and not when somebody looks later. */

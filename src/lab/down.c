@@ -140,7 +140,7 @@ static int delete_at_once(struct host_change *change, struct down_report *report
 {
 	struct job job = {.lab = change->lab};
 	struct estate *estate = change->lab->estate;
-	int rc = estate_bundle_begin(estate, err);
+	int rc = estate_bundle_begin_brief(estate, err);
 
 	if (rc != 0)
 		return rc;

@@ -103,6 +103,8 @@ bool store_is_settled(struct store *store);
  * meanwhile, for 30 s at most. Bundles do not nest.
  */
 MUST_CHECK int store_bundle_begin(struct store *store, struct error *err);
+/* For one that never computes for long: a server ends it as soon as any other silent writer. */
+MUST_CHECK int store_bundle_begin_brief(struct store *store, struct error *err);
 MUST_CHECK int store_bundle_commit(struct store *store, struct error *err); /* as store_commit */
 void store_bundle_undo(struct store *store); /* nothing when none is open */
 bool store_is_bundling(const struct store *store);

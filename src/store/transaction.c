@@ -135,15 +135,25 @@ void store_rollback(struct store *store)
 	end_transaction(store);
 }
 
-int store_bundle_begin(struct store *store, struct error *err)
+static int begin_bundle(struct store *store, enum db_write kind, struct error *err)
 {
 	int rc;
 
 	if (store->state != STORE_IDLE || store->is_bundling)
 		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
-	rc = open_whole(store, DB_WRITE_BUNDLE, DB_WAIT_MS, err);
+	rc = open_whole(store, kind, DB_WAIT_MS, err);
 	store->is_bundling = rc == 0;
 	return rc;
+}
+
+int store_bundle_begin(struct store *store, struct error *err)
+{
+	return begin_bundle(store, DB_WRITE_BUNDLE, err);
+}
+
+int store_bundle_begin_brief(struct store *store, struct error *err)
+{
+	return begin_bundle(store, DB_WRITE_FLUSHED, err);
 }
 
 int store_bundle_commit(struct store *store, struct error *err)

@@ -3,6 +3,7 @@
 A writer gives up after 30 seconds. Its success shows that the absent programs have not each had a turn of 10 seconds.
 """
 
+import json
 import os
 import signal
 import threading
@@ -15,7 +16,7 @@ import network
 import postgres
 from cutter import NEW_KEY, Cutter, Link, commit_of
 from hosts import LOST, Running, SharedTest, Team, keys_of, make_key, said, together
-from lab import ADMIN, ALICE, LOGIN_ALICE, LOGIN_BOB, LiveSession
+from lab import ADMIN, ALICE, LOGIN_ALICE, LOGIN_BOB, PASSWORD, LiveSession
 
 IS_ISOLATED = network.isolate()
 DELETE_BOB = ("user", "delete", "--username", "bob", "--role", "crypto-user")
@@ -25,6 +26,17 @@ GATE = """
 CREATE FUNCTION {0}.gate() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
     AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(1, 1); RETURN NEW; END';
 CREATE TRIGGER gate BEFORE INSERT ON {0}.key_version FOR EACH ROW EXECUTE FUNCTION {0}.gate()"""
+
+# Records the limits of each session that commits a change of clusters or keys.
+LIMITS = """
+CREATE TABLE {0}.limits (name text, setting bigint);
+CREATE FUNCTION {0}.note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+    DELETE FROM limits;
+    INSERT INTO limits SELECT name, CAST(setting AS bigint) FROM pg_settings WHERE name ~ '^tcp_|_timeout$';
+    RETURN NULL;
+END $$;
+CREATE TRIGGER note AFTER INSERT ON {0}.key_version EXECUTE FUNCTION {0}.note();
+CREATE TRIGGER note AFTER INSERT OR DELETE ON {0}.hsm EXECUTE FUNCTION {0}.note()"""
 
 
 class AbsentTest(SharedTest):
@@ -117,6 +129,33 @@ class AbsentTest(SharedTest):
         together(self.stopped, self.stopped_while_it_sends, *([self.cut_off] if IS_ISOLATED else []))
         if not IS_ISOLATED:
             self.skipTest(f"no host was cut off: {network.NO_NAMESPACES}")
+
+    def test_the_server_has_the_limits_of_the_manual(self):
+        def limits_of(*words, env=None):
+            host.run(*words, env=env, check=True)
+            rows = self.server.sql(f"DELETE FROM {self.team.schema}.limits RETURNING *")
+            return {name: int(setting) for name, setting in (row.split("|") for row in rows.splitlines())}
+
+        def assert_brief(limits):
+            """A waiting writer may need another turn in the queue to see that the time is over."""
+            self.assertIn(limits["idle_in_transaction_session_timeout"], range(1, 15001 - limits["lock_timeout"]))
+            self.assertGreater(limits["lock_timeout"], 0)
+
+        host = self.team.share(self.server.tcp_url or self.server.url, self.snapshot)
+        self.server.sql(LIMITS.format(self.team.schema))
+        limits = limits_of("cloudhsm-cli", *make_key("key"), env=ALICE)
+        assert_brief(limits)
+        if IS_ISOLATED:
+            probes = limits["tcp_keepalives_count"] * limits["tcp_keepalives_interval"]
+            self.assertIn(limits["tcp_keepalives_idle"] + probes, range(1, 16))
+            self.assertIn(limits["tcp_user_timeout"], range(1, 15001))
+        assert_brief(limits_of("localhsm", "down", "--yes"))
+        host.write("estate.json", json.dumps({"clusters": [{"name": "vault", "admin-password": PASSWORD}], "kms": {
+            "key-stores": [{"name": "store", "cluster": "vault", "password": PASSWORD}]}}))
+        self.assertEqual(limits_of("localhsm", "apply", "estate.json")["idle_in_transaction_session_timeout"], 300000)
+        store, = host.lab_command("kms", "describe-custom-key-stores").answer["CustomKeyStores"]
+        assert_brief(limits_of("localhsm", "kms", "create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id",
+                               store["CustomKeyStoreId"]))
 
     @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "faketime cannot be loaded beside a sanitizer")
     def test_a_fast_clock_moves_nothing(self):

@@ -63,7 +63,7 @@ static int on_each_member(struct tool *tool,
 	if (rc == 0)
 		rc = tool_find_hapg(tool, tool_text(tool, "hapg-arn"), &group);
 	if (rc == 0)
-		rc = estate_bundle_begin(tool->host.estate, tool->err);
+		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; i < group.n_members && rc == 0; i++) {

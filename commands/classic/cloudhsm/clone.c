@@ -70,7 +70,7 @@ static int clone_hapg(struct tool *tool)
 	for (size_t i = 0; i < count && rc == 0; i++)
 		rc = log_in(tool, members[i], &tool->password);
 	if (rc == 0)
-		rc = estate_bundle_begin(tool->host.estate, tool->err);
+		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc == 0)
 		rc = estate_bundle_end(
 		    tool->host.estate, synchronize(tool, members, count), tool->err);
@@ -248,7 +248,7 @@ static int clone_hsm(struct tool *tool)
 	if (rc == 0)
 		rc = plan(tool, source, target, &cloning);
 	if (rc == 0)
-		rc = estate_bundle_begin(tool->host.estate, tool->err);
+		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc == 0)
 		rc = estate_bundle_end(tool->host.estate, carry_out(tool, &cloning), tool->err);
 	for (size_t i = 0; i < cloning.count; i++) {

@@ -115,7 +115,7 @@ static int change(struct tool *tool, struct membership *it, bool joins)
 		rc = luna_so_login(
 		    tool->store, it->appliance.serial, &tool->so_password, &it->so, tool->err);
 	if (rc == 0)
-		rc = estate_bundle_begin(tool->host.estate, tool->err);
+		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc != 0)
 		return rc;
 	if (needs_so && joins)

@@ -18,7 +18,7 @@ int key_store_change(struct estate *estate, const char *id, key_store_change_fn 
 {
 	bool is_nested = store_is_bundling(estate_store(estate));
 	struct key_store row;
-	int rc = is_nested ? 0 : estate_bundle_begin(estate, err);
+	int rc = is_nested ? 0 : estate_bundle_begin_brief(estate, err);
 
 	if (rc != 0)
 		return rc;
