@@ -9,6 +9,7 @@
 #include "base/quoted.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
+#include "store/share.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -106,6 +107,13 @@ static void list_usable(struct client *client, struct bytes *ids, struct hsm_row
 	free(rows);
 }
 
+/* Another host may have made the clusters that are left, and then this one lacks their CA files. */
+static bool needs_join(struct client *client, const char *deleted_id)
+{
+	return store_is_shared(client->store) && look_up(client, deleted_id).region[0] != '\0' &&
+	       strcmp(configure_tool(client), "configure-cli") == 0;
+}
+
 /* The configuration is of another estate, or of a cluster that is gone. */
 static void advise_absent(const struct connection *connection, struct error *err)
 {
@@ -120,6 +128,11 @@ static void advise_absent(const struct connection *connection, struct error *err
 		error_advise(err,
 		    "The cluster is not in the estate. Run '%s remove-cluster --cluster-id %s'.",
 		    configure_tool(client), bytes_text(&word));
+	else if (ids.len > 0 && needs_join(client, cluster_id))
+		error_advise(err,
+		    "The cluster was deleted, and the shared estate has %s. Run 'localhsm down "
+		    "--cluster-id %s --yes', then 'localhsm join'.",
+		    bytes_text(&ids), cluster_id);
 	else if (ids.len > 0)
 		error_advise(err,
 		    "%s in the configuration file is not in the estate, which has %s. Run '%s "

@@ -40,6 +40,11 @@ static int remove_file(const char *home, const char *name, struct error *err)
 
 /* Sharing */
 
+bool store_is_shared(const struct store *store)
+{
+	return store->is_shared;
+}
+
 struct move {
 	struct store *store;
 	const struct store_address *address;

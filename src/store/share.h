@@ -46,6 +46,8 @@ struct store_server {
 MUST_CHECK int store_address_describe(
     const struct store_address *address, struct store_server *server, struct error *err);
 
+bool store_is_shared(const struct store *store);
+
 /* Appends estate.key, which is the key that an invitation needs. */
 MUST_CHECK int store_invitation_key(const char *home, struct secret *key, struct error *err);
 

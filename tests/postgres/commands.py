@@ -254,6 +254,21 @@ class SharingTest(lab.LabTest):
         second.lab_command("leave", "--yes")
         self.assertEqual(files_of(second), [])
 
+    def test_down_removes_a_cluster_for_all(self):
+        self.make_shared()
+        second, old = self.joined(), self.first.clusters["source"]
+        self.assertFails(second, "down", saying="for all hosts of the shared estate")
+        self.assertIn(f"localhsm down --cluster-id {old} --yes", second.lab_command("down", "--yes").stderr)
+        self.assertEqual(self.first.lab_command("status").data["clusters"], [])
+        second.up("new")
+        self.assertEqual(self.first.run("localhsm", "doctor").status, 1)
+        hint = self.first.cli("user", "list", env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr.partition("Hint:")[2]
+        self.assertEqual(re.findall("'(.+?)'", hint), [f"localhsm down --cluster-id {old} --yes", "localhsm join"])
+        self.assertEqual(self.first.lab_command("down", "--cluster-id", old, "--yes").data["deleted-hsms"], [])
+        self.first.lab_command("join")
+        self.assertUsers(self.first)
+        self.first.lab_command("doctor")
+
     def test_hints_of_join_can_be_followed(self):
         self.make_shared()
         second = self.host()
@@ -344,11 +359,19 @@ class SharingTest(lab.LabTest):
                  self.url.replace(SECRET, SECRET + "%zz"), self.url.replace("postgresql", "postgress"),
                  self.url.replace("postgresql://", ""), self.url.replace(SECRET, f"{SECRET}/{SECRET}"),
                  self.url.replace(SECRET, f"x@{SECRET}")]
+        bare = self.url.replace(f":{SECRET}", "")
+        wrong += [f"{bare} password={SECRET}", f"{bare}&password={SECRET}%", f"{bare}&sslpassword={SECRET}",
+                  f"postgresql:///postgres&password={SECRET}", f"postgresql:///postgres;sslpassword={SECRET}",
+                  f"host={self.server.dir};password={SECRET}", f"user= password={SECRET}",
+                  f"sslmode= password={SECRET}", f"postgresql://:1?password={SECRET}@%2F{SECRET}",
+                  gone.replace(SECRET, f"{SECRET}%40%20{SECRET}")]
         slips = [words for url in (self.url, self.url + "&sslrootcert=ca.crt", pairs) for words in (
             [url], ["share", url], ["join", url], ["status", url], ["share", "--databse", url],
             ["share", f"--databse={url}"], ["share", "--invitation", url], ["join", "--database", url],
             ["share", "--invitation", "x.json", "--name", url], ["destroy", "--yes", "--name", url],
             ["share", "--database", *url.split(), "stray"], ["join", "x.json", url])]
+        slips += [["join", "--database", "password=first", SECRET], ["join", "--database=password=first", SECRET],
+                  ["join", "--database", *gone.replace(SECRET, f"first {SECRET}").split(), self.invitation]]
         lines = [*slips, *(["share", "--invitation", "x.json", "--database", url] for url in wrong), self.share,
                  *(["join", self.invitation, "--database", url] for url in wrong), ["join", self.invitation],
                  ["status"], ["status", "--output", "table"], ["upgrade"], ["destroy"], ["leave"], ["api-log"],
