@@ -23,6 +23,7 @@ void record_in_journal(struct command_context *context, const struct command_res
 
 	if (host_add_entry(context->app, &entry, &err) == 0)
 		return;
+	error_drop_promise(&err);
 	(void)snprintf(text, sizeof(text), "The journal lacks this command: %s", err.text);
 	context_warn(context, text);
 }

@@ -194,6 +194,7 @@ static void start_journal(struct command_context *context, struct estate *estate
 
 	if (estate_journal_start(estate, &err) == 0)
 		return;
+	error_drop_promise(&err);
 	(void)snprintf(text, sizeof(text), "The estate has no journal: %s", err.text);
 	context_warn(context, text);
 }

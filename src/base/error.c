@@ -126,13 +126,21 @@ const char *error_reason(const struct error *err, const char *subject)
 	return err->text;
 }
 
+static bool drop_ending(char *text, const char *ending)
+{
+	const size_t len = strlen(text), cut = strlen(ending);
+
+	if (len < cut || strcmp(text + len - cut, ending) != 0)
+		return false;
+	text[len - cut] = '\0';
+	return true;
+}
+
 void error_drop_promise(struct error *err)
 {
-	static const char promise[] = ". Nothing was changed";
-	size_t len = strlen(err->text), cut = sizeof(promise) - 1;
-
-	if (len >= cut && strcmp(err->text + len - cut, promise) == 0)
-		err->text[len - cut] = '\0';
+	/* It was the promise that made another try safe. */
+	if (drop_ending(err->text, ". Nothing was changed"))
+		(void)drop_ending(err->text, ". Try again");
 }
 
 void error_clear(struct error *err)

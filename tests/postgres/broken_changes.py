@@ -3,10 +3,12 @@ know."""
 
 import functools
 import itertools
+import json
 import os
 import threading
 
 import lab
+import lists
 import postgres
 from cutter import NEW_KEY, Cutter, Link, commit_of, statement_with
 from hosts import (DOUBT, LOST, Application, Endpoint, Outcome, SharedTest, Team, keys_of, make_key, outcome_of, said,
@@ -131,6 +133,16 @@ class KeyTest(SharedTest):
         self.assertTrue(cut.end())
         self.assertEqual(self.witness.lab_command("clock", "show").data["seconds-ahead"], 3600)
 
+    def test_a_lost_entry_of_the_journal_does_not_deny_the_change(self):
+        self.witness.lab_command("set", "journal", "on")
+        commits, writes = commit_of(NEW_KEY), statement_with("INTO journal")
+        cut = Cut(self.cutter, 1, Link.lose_request, lambda request: (writes if cut.seen else commits)(request))
+        warning = self.host.cli(*make_key("key"), as_user=ALICE, check=True).stderr
+        self.assertTrue(cut.end())
+        self.assertRegex(warning, "The journal lacks this command: .* was lost")
+        self.assertNotRegex(warning, "Try again|Nothing was changed")
+        self.assert_keys("key")
+
     def test_an_application_makes_a_key_once_or_not_at_all(self):
         application = self.keep(Application(self.host))
         for how, is_made in ((Link.lose_request, False), (Link.lose_answer, True)):
@@ -161,9 +173,21 @@ class Trial:
     """One command on an estate of its own, through a proxy. is_whole checks that nothing is half done."""
 
     middle = last = None
+    refusal = LOST
 
     def __init__(self, test, cutter):
         self.test, self.cutter, self.team = test, cutter, Team(test.lab)
+
+    def start(self):
+        """An estate without clusters."""
+        self.witness = self.team.share(self.test.server.url)
+        self.witness.lab_command("set", "password-cost", "fast")
+        self.host = self.team.join(self.cutter.url)
+
+    def has_cluster(self, *options):
+        clusters = self.witness.lab_command("cloudhsmv2", "describe-clusters", *options).answer["Clusters"]
+        self.test.assertIn([(cluster["State"], len(cluster["Hsms"])) for cluster in clusters], ([], [("ACTIVE", 2)]))
+        return bool(clusters)
 
     def users(self, host):
         return sorted(user["username"] for user in host.ask("user", "list")["users"] if user["role"] == "crypto-user")
@@ -184,23 +208,88 @@ class MakingKey(Trial):
         return bool(keys)
 
 
+class Replicating(Trial):
+    middle = last = "INTO key ("
+
+    def run(self, cut):
+        self.witness = self.team.share(self.test.server.url, self.test.snapshot)
+        source, = (cluster["cluster-id"] for cluster in self.witness.lab_command("status").data["clusters"])
+        self.witness.clusters["source"] = source
+        self.clone = self.witness.up("clone", "--source-backup-id", self.witness.newest_backup())["cluster-id"]
+        self.witness.ask(*make_key("key"), "--cluster-id", source, as_user=ALICE)
+        host = self.team.join(self.cutter.url)
+        cut()
+        return host.cli("key", "replicate", "--filter", "attr.label=key", "--source-cluster-id", source,
+                        "--destination-cluster-id", self.clone, as_user=ALICE,
+                        env={f"DESTINATION_{name}": value for name, value in ALICE.items()})
+
+    def is_whole(self):
+        keys = keys_of(self.witness, "--cluster-id", self.clone)
+        self.test.assertIn(keys, ([], [("key", "full")]))
+        return bool(keys)
+
+
 class Up(Trial):
     middle = last = "INTO hsm"
 
     def run(self, cut):
-        self.witness = self.team.share(self.test.server.url)
-        self.witness.lab_command("set", "password-cost", "fast")
-        self.host = self.team.host()
-        self.host.run("localhsm", "join", self.team.invitation, "--database", self.cutter.url)
+        self.start()
         cut()
         self.result = self.host.run("localhsm", "up", "--admin-password", PASSWORD)
         return self.result
 
     def is_whole(self):
-        clusters = self.witness.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
-        self.test.assertIn([(cluster["State"], len(cluster["Hsms"])) for cluster in clusters], ([], [("ACTIVE", 2)]))
         self.test.assertEqual(os.path.exists(self.host.config_path()), self.result.status == 0)
-        return bool(clusters)
+        return self.has_cluster()
+
+
+class Twinning(Trial):
+    """The admin has a key for quorum, whose private half is a file of the host."""
+
+    middle = last = "INTO hsm"
+
+    def run(self, cut):
+        self.start()
+        files = lists.example()
+        files[f"{lists.CLUSTER}/users.json"]["data"]["users"][0]["quorum"] = [
+            {"strategy": "token-sign", "status": "enabled"}]
+        lists.write(self.host.path("lists"), files)
+        self.words = ["twin", "lists", "--password", PASSWORD]
+        cut()
+        return self.host.run("localhsm", *self.words)
+
+    def is_whole(self):
+        """Then join, or the same command, gives the host its twin."""
+        is_there = self.has_cluster("--region", lists.hsm(0)["AvailabilityZone"][:-1])
+        self.host.lab_command(*(["join"] if is_there else self.words))
+        self.test.assertEqual(keys_of(self.host), [("orders", "full")])
+        self.test.assertEqual(os.listdir(os.path.join(self.host.home, "user-keys", lists.CLUSTER)), ["admin.pem"])
+        return is_there
+
+
+class Applying(Trial):
+    """Each item of the file is a change. The cut meets the key, and the answer counts the cluster and the user."""
+
+    last = NEW_KEY
+    refusal = "was lost, and with it any login and session keys. What was done before stays"
+    KEY = {"key-type": "aes", "label": "key", "owner": "alice", "key-length-bytes": 16}
+    ALICE = {"username": "alice", "role": "crypto-user", "password": PASSWORD}
+
+    def run(self, cut):
+        self.start()
+        self.host.write("estate.json", json.dumps({"clusters": [
+            {"name": "blue", "admin-password": PASSWORD, "users": [self.ALICE], "keys": [self.KEY]}]}))
+        cut()
+        self.result = self.host.run("localhsm", "apply", "estate.json")
+        return self.result
+
+    def is_whole(self):
+        """Then the same command makes the rest."""
+        keys = keys_of(self.host)
+        self.test.assertIn(keys, ([], [("key", "full")]))
+        self.test.assertIn("What was done before stays: 2 created", said(self.result))
+        self.test.assertEqual(self.host.lab_command("apply", "estate.json").data["created"], 1 - len(keys))
+        return bool(keys)
 
 
 class Loading(Trial):
@@ -253,18 +342,21 @@ class WholeTest(SharedTest):
             where = f"{kind.__name__}, {how.__name__}: {result}"
             self.assertTrue(cuts[0].end(), where)
             self.assertEqual(outcome_of(result.status == 0, said(result)), expected, where)
-            self.assertIn({Outcome.DONE: "", Outcome.NOT_DONE: LOST, Outcome.UNKNOWN: DOUBT}[expected], said(result))
+            if expected is not Outcome.DONE:
+                self.assertEqual(said(result).count(DOUBT if for_good else kind.refusal), 1, where)
             self.assertEqual(trial.is_whole(), is_whole, where)
 
     def test_large_changes_and_no_way_back(self):
         """All at once, because a program that finds no way back tries for 10 seconds."""
         attempts = []
-        for kind in (MakingKey, Up, Loading, Sharing):
-            attempts += [(kind, Link.lose_request, commit_of(kind.last), True, Outcome.UNKNOWN, False),
-                         (kind, Link.lose_answer, commit_of(kind.last), True, Outcome.UNKNOWN, True)]
-        for kind in (Up, Loading, Sharing):
+        for kind in (MakingKey, Up, Twinning, Loading, Sharing):
+            attempts += [(kind, Link.lose_request, commit_of(kind.last), True, Outcome.UNKNOWN, False)]
+        for kind in (MakingKey, Replicating, Up, Twinning, Applying, Loading, Sharing):
+            attempts += [(kind, Link.lose_answer, commit_of(kind.last), True, Outcome.UNKNOWN, True)]
+        for kind in (Up, Applying, Loading, Sharing):
+            attempts += [(kind, Link.lose_request, commit_of(kind.last), False, Outcome.NOT_DONE, False)]
+        for kind in (Replicating, Up, Twinning, Loading, Sharing):
             attempts += [(kind, Link.lose_answer, statement_with(kind.middle), False, Outcome.NOT_DONE, False),
-                         (kind, Link.lose_request, commit_of(kind.last), False, Outcome.NOT_DONE, False),
                          (kind, Link.lose_answer, commit_of(kind.last), False, Outcome.DONE, True)]
         together(*(functools.partial(self.attempt, *attempt) for attempt in attempts))
 

@@ -39,9 +39,9 @@ def make_key(label):
     return ["key", "generate-symmetric", "aes", "--label", label, "--key-length-bytes", "16"]
 
 
-def keys_of(host):
+def keys_of(host, *options):
     """The label and the coverage of each key of alice."""
-    listed = host.ask("key", "list", "--verbose", "--max-items", "10000", as_user=ALICE)["matched_keys"]
+    listed = host.ask("key", "list", "--verbose", "--max-items", "10000", *options, as_user=ALICE)["matched_keys"]
     return sorted((key["attributes"]["label"], key["key-info"]["cluster-coverage"]) for key in listed)
 
 

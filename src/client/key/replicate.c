@@ -132,7 +132,8 @@ int key_replicate(struct connection *source, struct connection *destination,
 	if (!rc) {
 		rc = connection_fan_out(destination, &fan_out, err);
 		if (rc && !destination->single.address && insertion.refused &&
-		    (fan_out.committed || !fan_out.accepted))
+		    (fan_out.committed || !fan_out.accepted) &&
+		    !error_is_fault((enum error_code)rc))
 			rc = tell(&insertion, fan_out.asked, err);
 	}
 	if (!rc) {

@@ -69,7 +69,7 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
 {
 	const struct deadline deadline = deadline_after(RECONNECT_MS);
-	struct error lost = db->failure;
+	const struct error lost = db->failure;
 	int64_t count = 0;
 	int rc;
 
@@ -84,9 +84,9 @@ static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
 	db->failure = lost;
 	if (rc == 0 && !db->is_dropping && pg_uptime() - sent_at < RECEIPT_AGE)
 		return;
-	error_raisef(&lost, ERR_ESTATE_DOUBT,
+	error_raisef(&db->failure, ERR_ESTATE_DOUBT,
 	    "The connection to the database %s was lost during the commit", db->server.text);
-	error_raise(&db->failure, ERR_ESTATE_DOUBT, lost.text);
+	error_advise(&db->failure, "Check that the server runs, and that this host can reach it.");
 }
 
 /* A record must not reach an estate that was loaded meanwhile: its MAC would not hold there. */

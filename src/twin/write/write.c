@@ -194,7 +194,8 @@ static int make_at_once(struct making *making, struct error *err)
 		    err->text);
 	} else if (rc != 0) {
 		file_draft_drop(config);
-		for (size_t i = 0; i < making->n_files; i++)
+		/* The twin may exist, and these are the only copies of its users' keys. */
+		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_files; i++)
 			(void)unlink(making->files[i]);
 	}
 	bytes_done(&text);
