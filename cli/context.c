@@ -1,8 +1,8 @@
 /* What a running command may ask of the shell: a password, a line, a word to the user. */
 #include "cli/command.h"
 
-#include "cli/render.h"
 #include "base/bytes.h"
+#include "base/hints.h"
 #include "base/secret.h"
 #include "base/visible.h"
 #include "cli/confusable.h"
@@ -189,15 +189,20 @@ static void append_said(const char *kind, const char *text, struct bytes *out)
 	visible_append_line(out, text);
 }
 
+static void write_lines(const struct bytes *lines)
+{
+	progress_pause();
+	output_message(bytes_text(lines), lines->len);
+	progress_resume();
+}
+
 static void say(const char *kind, const char *text)
 {
 	struct bytes line = BYTES_INIT;
 
 	append_said(kind, text, &line);
 	bytes_append_char(&line, '\n');
-	progress_pause();
-	output_message(bytes_text(&line), line.len);
-	progress_resume();
+	write_lines(&line);
 	bytes_done(&line);
 }
 
@@ -238,18 +243,15 @@ void context_hint(struct command_context *context, const char *text)
 
 void context_advise(struct command_context *context, const struct error *err)
 {
-	const char *hint = error_advice(err);
-	char detail[128];
+	struct bytes lines = BYTES_INIT;
 
-	if (!render_wants_detail()) {
-		context_hint(context, hint);
+	if (!hint_wants_detail()) {
+		context_hint(context, error_advice(err));
 		return;
 	}
-	(void)snprintf(
-	    detail, sizeof(detail), "code %d, name %s", (int)err->code, error_name(err->code));
-	say("Detail", detail);
-	if (*hint != '\0')
-		say("Hint", hint);
+	hint_append_detail(&lines, err);
+	write_lines(&lines);
+	bytes_done(&lines);
 }
 
 static void say_after(

@@ -227,13 +227,19 @@ static int write_with_notes(struct shell *shell, struct bytes *answer, int lost)
 	return status;
 }
 
+/* A hint for a terminal, or for a script that asks for the detail of errors. */
+static void explain(struct shell *shell, const char *text)
+{
+	if (hint_wants_detail())
+		context_say(&shell->context, "Hint", text);
+	else
+		context_hint(&shell->context, text);
+}
+
 /* The answer has the tool's return code. A person also gets the cause. */
 static int explain_refusal(struct shell *shell, int lost, const struct error *err)
 {
-	if (render_wants_detail())
-		context_say(&shell->context, "Hint", err->text);
-	else
-		context_hint(&shell->context, err->text);
+	explain(shell, err->text);
 	context_advise(&shell->context, err);
 	context_hint(&shell->context, shell->context.hint);
 	return finish_write(shell, lost, error_exit_status(err->code));
@@ -334,7 +340,7 @@ static void explain_strictness(struct shell *shell)
 	if (!leniency)
 		return;
 	bytes_append_format(&hint, LENIENCY_REFUSAL, leniency->what, leniency->aws);
-	context_hint(&shell->context, bytes_text(&hint));
+	explain(shell, bytes_text(&hint));
 	bytes_done(&hint);
 }
 

@@ -4,9 +4,6 @@
 #include "cli/answer.h"
 #include "cli/style/style.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 const struct answer_format *format_of_command(const struct command *command)
 {
 	static const struct answer_format *const formats[] = {
@@ -47,13 +44,6 @@ int render_answer(const struct answer_format *format, const struct args *args, s
 	int rc = format->render ? format->render(args, reply, out, err) : 0;
 
 	return rc == 0 && bytes_failed(out) ? error_raise(err, ERR_MEMORY) : rc;
-}
-
-bool render_wants_detail(void)
-{
-	const char *detail = getenv("LOCALHSM_ERROR_DETAIL");
-
-	return detail && strcmp(detail, "1") == 0;
 }
 
 int render_error(const struct program *program, const struct answer_format *format,

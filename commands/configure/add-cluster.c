@@ -56,6 +56,17 @@ static int check_files(const struct args *args, struct error *err)
 	return rc;
 }
 
+static int refuse_address(const struct app *app, const char *cluster_id, struct error *err)
+{
+	char region[REGION_MAX + 1];
+	int rc = estate_region_of(app->host.estate, cluster_id, region, err);
+
+	if (rc != 0)
+		return rc;
+	return error_raise(err, ERR_CONFIG_ADDRESS, config_server(app->host.config, 0, 0),
+	    cluster_id, region, cluster_id);
+}
+
 /*
  * Only clusters with an id can stand beside others. The documents of the service know this order
  * with
@@ -69,11 +80,10 @@ static int name_first(struct app *app, const char *cluster_id, bool *named, stru
 	if (rc == 0)
 		rc = naming_carry_out(app->host.config, app->host.estate, &naming, err);
 	if (rc == 0 && naming == NAMING_UNKNOWN)
-		rc = error_raise(err, ERR_CONFIG_ADDRESS, config_server(app->host.config, 0, 0),
-		    cluster_id, cluster_id);
+		rc = refuse_address(app, cluster_id, err);
 	if (rc == 0 && naming == NAMING_DONE &&
 	    !leniency_allows(LENIENCY_ADD_CLUSTER_AFTER_ADDRESS)) {
-		rc = error_raise(err, ERR_CONFIG_NO_ID);
+		rc = error_raise(err, ERR_CONFIG_NO_ID, "");
 		(void)leniency_blame(LENIENCY_ADD_CLUSTER_AFTER_ADDRESS, err);
 	}
 	*named = naming == NAMING_DONE;

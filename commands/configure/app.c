@@ -79,8 +79,8 @@ static bool counts(const struct hsm_view *hsm)
 	       hsm->state != HSM_DELETED;
 }
 
-static int servers_of(
-    const struct cluster_view *cluster, struct servers *servers, struct error *err)
+static int servers_of(const struct cluster_view *cluster, const char *region,
+    struct servers *servers, struct error *err)
 {
 	char **addresses = calloc(cluster->n_hsms + 1, sizeof(*addresses));
 
@@ -99,7 +99,7 @@ static int servers_of(
 	}
 	if (servers->count == 0)
 		return error_raise(
-		    err, ERR_CLUSTER_NO_HSM, cluster->cluster_id, cluster->cluster_id);
+		    err, ERR_CLUSTER_NO_HSM, cluster->cluster_id, cluster->cluster_id, region);
 	return 0;
 }
 
@@ -137,7 +137,7 @@ static int ask(
 	if (count == 0 || clusters[0].state == CLUSTER_DELETED)
 		rc = refuse_absent(estate, cluster_id, err);
 	else
-		rc = servers_of(&clusters[0], servers, err);
+		rc = servers_of(&clusters[0], estate_chosen_region(estate), servers, err);
 	cluster_views_free(clusters, count);
 	free(next_token);
 	return rc;

@@ -13,6 +13,14 @@ static const struct mistake mistakes[] = {
     {.words = "update", .instead = "-a <HSM IP>"},
 };
 
+static const struct mistake one_cluster_mistakes[] = {
+    {"add-cluster", "--cluster-id <CLUSTER ID>; this library uses one cluster"},
+    {"remove-cluster", "--cluster-id <CLUSTER ID>; this library uses one cluster"},
+};
+
+#define ONE_CLUSTER \
+	.mistakes = one_cluster_mistakes, .n_mistakes = ARRAY_LENGTH(one_cluster_mistakes)
+
 const struct program configure_cli = {
     .name = "configure-cli",
     .version = "configure-cli 5.18.1",
@@ -67,7 +75,7 @@ static const struct manual_section dyn_sections[] = {
 };
 
 const struct program configure_dyn = {
-    LIBRARY_PROGRAM("the OpenSSL engine", CONFIG_DYN, dyn_commands, dyn_sections)};
+    LIBRARY_PROGRAM("the OpenSSL engine", CONFIG_DYN, dyn_commands, dyn_sections), ONE_CLUSTER};
 
 static const struct command *const jce_commands[] = {&command_configure_jce};
 
@@ -77,7 +85,7 @@ static const struct manual_section jce_sections[] = {
 };
 
 const struct program configure_jce = {
-    LIBRARY_PROGRAM("the JCE provider", CONFIG_JCE, jce_commands, jce_sections)};
+    LIBRARY_PROGRAM("the JCE provider", CONFIG_JCE, jce_commands, jce_sections), ONE_CLUSTER};
 
 static const struct command *const provider_commands[] = {&command_configure_openssl_provider};
 
@@ -91,7 +99,7 @@ static const struct manual_section provider_sections[] = {
 
 const struct program configure_openssl_provider = {
     LIBRARY_PROGRAM(
-	"the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, provider_commands, provider_sections)};
+	"the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, provider_commands, provider_sections), ONE_CLUSTER};
 
 static const struct command *const pkcs11_commands[] = {
     &command_configure_pkcs11, &command_add_cluster_pkcs11, &command_remove_cluster};

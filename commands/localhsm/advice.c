@@ -57,21 +57,31 @@ void advise_several(struct command_context *context, struct estate *estate,
 	bytes_done(&text);
 }
 
-/* A zone in which the cluster can have another HSM. */
-static const char *other_zone(const struct cluster_view *cluster)
+static size_t count_hsms_in(const struct cluster_view *cluster, const char *zone)
 {
-	for (size_t i = 0; i < cluster->n_subnets; i++) {
-		if (strcmp(cluster->subnets[i].zone, cluster->hsms[0].availability_zone) != 0)
-			return cluster->subnets[i].zone;
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_hsms; i++)
+		count += strcmp(cluster->hsms[i].availability_zone, zone) == 0;
+	return count;
+}
+
+const char *advice_next_zone(const struct cluster_view *cluster)
+{
+	const char *best = cluster->subnets[0].zone;
+
+	for (size_t i = 1; i < cluster->n_subnets; i++) {
+		if (count_hsms_in(cluster, cluster->subnets[i].zone) < count_hsms_in(cluster, best))
+			best = cluster->subnets[i].zone;
 	}
-	return cluster->hsms[0].availability_zone;
+	return best;
 }
 
 /* configure-cli changes the settings of an only cluster, and refuses where there are several. */
 static void advise_single_hsm(
     struct command_context *context, const struct cluster_view *cluster, bool is_only)
 {
-	const char *zone = other_zone(cluster);
+	const char *zone = advice_next_zone(cluster);
 	struct bytes text = BYTES_INIT;
 
 	bytes_append_text(&text, "Keys take two HSMs, and this cluster has one. Run ");

@@ -21,6 +21,8 @@ size_t advice_count_clusters(const struct config *config);
  */
 void advise_several(struct command_context *context, struct estate *estate,
     const struct config *config, size_t before);
+/* The zone that has the fewest HSMs of a cluster. The cluster must have a subnet. */
+const char *advice_next_zone(const struct cluster_view *cluster);
 /* Hints for a terminal: how to begin with the cluster that up has made. */
 void advise_beginning(struct command_context *context, const struct config *config,
     const struct cluster_view *cluster, bool has_new_admin);

@@ -7,6 +7,7 @@
 #include "commands/common/naming.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/commands.h"
+#include "commands/localhsm/removal.h"
 #include "commands/localhsm/run/environment.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
@@ -176,6 +177,8 @@ int app_prepare(struct command_context *context, const struct command *command,
 	if (rc == 0 && (command->needs & NEEDS_ESTATE) &&
 	    !args_has_by_name(args, "generate-cli-skeleton"))
 		rc = host_open_estate(&app->host, (command->needs & MAY_CREATE_ESTATE) != 0, err);
+	if (rc != 0 && command == &command_down)
+		removal_explain_missing(&app->host, err);
 	return rc;
 }
 

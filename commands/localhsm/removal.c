@@ -11,6 +11,7 @@
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,6 +131,15 @@ static void show(const struct app *app, const struct share_view *view, const str
 	reply_end(reply);
 }
 
+void removal_explain_missing(const struct host *host, struct error *err)
+{
+	if (err->code == ERR_ESTATE_MISSING)
+		(void)snprintf(err->text, sizeof(err->text),
+		    "There is no estate at %s. Nothing was removed. If the estate is elsewhere, "
+		    "set LOCALHSM_HOME",
+		    host->home.estate);
+}
+
 int removal_run(struct command_context *context,
     int (*remove)(const struct host *host, struct error *err), const struct share_view *view,
     struct reply *reply, struct error *err)
@@ -139,6 +149,8 @@ int removal_run(struct command_context *context,
 	const bool is_listed = list_configured(app, &ids);
 	int rc = remove(&app->host, err);
 
+	if (rc != 0)
+		removal_explain_missing(&app->host, err);
 	if (rc == 0 && !is_listed && view->is_shared)
 		context_warn_after(context,
 		    "The shared estate could not be opened, so its clusters stay in this "

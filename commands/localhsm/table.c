@@ -32,6 +32,8 @@ static const struct example start[] = {
 static const char nothing_runs[] = "fault set --kind unreachable; it takes an HSM offline. There "
 				   "is no daemon to stop, and down deletes a cluster";
 
+static const char removes_cluster[] = "down; it deletes one cluster, with its keys";
+
 static const struct mistake mistakes[] = {
     {"audit", "audit-log"},
     {"diff", "compare"},
@@ -41,6 +43,9 @@ static const struct mistake mistakes[] = {
     {"save", "snapshot save"},
     {"restore", "snapshot load"},
     {"reset", "destroy; it deletes the whole estate, with all keys"},
+    {"delete", removes_cluster},
+    {"remove", removes_cluster},
+    {"rm", removes_cluster},
     {"clock forward", "clock advance --by 10m"},
     {"start", "up"},
     {"init", "up"},

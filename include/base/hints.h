@@ -8,6 +8,9 @@
 #ifndef LOCALHSM_BASE_HINTS_H
 #define LOCALHSM_BASE_HINTS_H
 
+#include <stdbool.h>
+
+struct bytes;
 struct error;
 
 enum hint_situation {
@@ -28,7 +31,12 @@ struct hint_reader {
 	unsigned situation;
 };
 
-/* Rewrites the hint, and the name of the configure tool in the text. */
+/* Rewrites the hint, and the commands in the text. */
 void hint_fit(struct error *err, const struct hint_reader *reader);
+
+/* Whether LOCALHSM_ERROR_DETAIL asks for the code, the name and the hint of errors. */
+bool hint_wants_detail(void);
+/* Appends them as the lines "Detail: …" and, if there is a hint, "Hint: …". */
+void hint_append_detail(struct bytes *out, const struct error *err);
 
 #endif

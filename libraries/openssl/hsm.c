@@ -286,9 +286,7 @@ int hsm_unsupported(struct error *err, const char *what, const char *instead)
 /* The usual hints are for users of cloudhsm-cli. */
 static void advise(struct error *err)
 {
-	if (err->code == ERR_MANY_CLUSTERS)
-		error_advise(err, "Run 'configure-cli --cluster-id <CLUSTER ID>'.");
-	else if (err->code == ERR_KEY_NOT_PERMITTED)
+	if (err->code == ERR_KEY_NOT_PERMITTED)
 		error_advise(err, "Set it with 'cloudhsm-cli key set-attribute'.");
 	else if (err->code == ERR_QUORUM_FAILED)
 		error_advise(err, "OpenSSL cannot pass an approval: use a key without a quorum.");

@@ -121,6 +121,19 @@ struct change {
 	const CK_ATTRIBUTE *id;
 };
 
+static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
+{
+	const enum key_attribute attribute = key_attribute_from_pkcs11(type);
+	const bool cli_can =
+	    attribute == ATTR_TRUSTED ||
+	    (attribute != ATTR_COUNT && (key_attribute_rows[attribute].traits & SET_BY_OWNER));
+
+	return refuse(CKR_FUNCTION_NOT_SUPPORTED,
+	    "C_SetAttributeValue cannot change %s of a key. %s", attribute_name(type).text,
+	    cli_can ? "For a token key, run cloudhsm-cli key set-attribute"
+		    : "It is fixed when the key is made");
+}
+
 static struct result read_change(const CK_ATTRIBUTE *attribute, struct change *change)
 {
 	switch (attribute->type) {
@@ -131,10 +144,7 @@ static struct result read_change(const CK_ATTRIBUTE *attribute, struct change *c
 		change->id = attribute;
 		return template_check_length(attribute, KEY_ID_MAX);
 	default:
-		return refuse(CKR_FUNCTION_NOT_SUPPORTED,
-		    "C_SetAttributeValue cannot change %s of a key. Run cloudhsm-cli key "
-		    "set-attribute",
-		    attribute_name(attribute->type).text);
+		return refuse_change(attribute->type);
 	}
 }
 

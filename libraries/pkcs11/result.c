@@ -54,13 +54,14 @@ static const struct translation {
 	"The key, the mechanism and the data must match the signature. ECDSA signatures are r and "
 	"s, not DER"},
     {ERR_KEY_NOT_DESTROYABLE, CKR_ACTION_PROHIBITED,
-	"Its CKA_DESTROYABLE is false; cloudhsm-cli key set-attribute can change that"},
+	"Its CKA_DESTROYABLE is false; cloudhsm-cli key set-attribute can change that for a token "
+	"key"},
     {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Its CKA_MODIFIABLE is false"},
     {ERR_KEY_NOT_EXTRACTABLE, CKR_KEY_UNEXTRACTABLE,
 	"Only a key that was made with CKA_EXTRACTABLE true can be wrapped"},
     {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE,
 	"Its CKA_WRAP_WITH_TRUSTED is true, so the wrapping key needs CKA_TRUSTED, which an admin "
-	"sets with cloudhsm-cli key set-attribute"},
+	"sets on a token key with cloudhsm-cli key set-attribute"},
     {ERR_WRAP_TEMPLATE, CKR_KEY_HANDLE_INVALID,
 	"It must have every attribute of the wrapping key's CKA_WRAP_TEMPLATE"},
     {ERR_UNWRAP_TEMPLATE, CKR_TEMPLATE_INCONSISTENT,
@@ -92,37 +93,44 @@ CK_RV code_of(const struct error *err)
 	return translate(err).code;
 }
 
-void log_cause(const char *format, ...)
+static void log_with_hint(const struct error *err)
 {
 	const struct ports *ports = &module.application.host.ports;
-	char line[ERROR_TEXT_MAX];
+	const size_t len = strlen(err->text);
+	const char *joint = len > 0 && err->text[len - 1] == '.' ? " " : ". ";
+
+	if (err->hint[0] == '\0')
+		joint = "";
+	if (module.application.host.log)
+		ports_log(
+		    ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s%s%s", err->text, joint, err->hint);
+	else
+		(void)fprintf(stderr, LOG_MODULE ": %s%s%s\n", err->text, joint, err->hint);
+}
+
+void log_cause(const char *format, ...)
+{
+	struct error cause = {.code = ERR_LAB};
 	va_list args;
 
 	va_start(args, format);
-	(void)vsnprintf(line, sizeof(line), format, args);
+	(void)vsnprintf(cause.text, sizeof(cause.text), format, args);
 	va_end(args);
-	if (module.application.host.log)
-		ports_log(ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s", line);
-	else
-		(void)fprintf(stderr, LOG_MODULE ": %s\n", line);
+	/* The tool may be unable to change the file that is in use. */
+	if (strstr(cause.text, " configure-pkcs11 "))
+		application_fit_hint(&module.application, &cause);
+	log_with_hint(&cause);
 }
 
 void log_error(const struct error *err)
 {
 	const char *advice = translate(err).advice;
 	struct error fitted = *err;
-	size_t len = strlen(err->text);
-	bool has_stop = len > 0 && err->text[len - 1] == '.';
 
 	if (advice)
 		error_advise(&fitted, "%s", advice);
 	application_fit_hint(&module.application, &fitted);
-	if (!advice || advice[0] != '\0')
-		advice = fitted.hint;
-	if (advice[0] == '\0')
-		log_cause("%s", fitted.text);
-	else
-		log_cause("%s%s %s", fitted.text, has_stop ? "" : ".", advice);
+	log_with_hint(&fitted);
 }
 
 void log_return(const char *name, struct result result)
@@ -150,7 +158,8 @@ struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_
 	if (err->code != ERR_KEY_NOT_PERMITTED)
 		return refuse_error(err);
 	return refuse(code_of(err),
-	    "%s. Make the key 0x%" PRIx64 " with %s true, or run cloudhsm-cli key set-attribute",
+	    "%s. Make the key 0x%" PRIx64
+	    " with %s true, or run cloudhsm-cli key set-attribute if it is a token key",
 	    err->text, handle, attribute_name(usage).text);
 }
 

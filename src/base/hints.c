@@ -4,11 +4,14 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/quoted.h"
+#include "base/visible.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define CONFIGURE_CLI "configure-cli"
+#define UP "'localhsm up"
 
 static const struct {
 	const char *program;
@@ -19,6 +22,19 @@ static const struct {
 #define HINT(program, name, situation, text) {program, ERR_##name, situation, text},
 #include "base/hints.def"
 #undef HINT
+};
+
+/* The programs that cannot use what a plain localhsm up makes. */
+static const struct {
+	const char *program, *hsm_type;
+} older_programs[] = {
+    {"ckdemo", "luna"},
+    {"cloudhsm", "luna"},
+    {"cmu", "luna"},
+    {"lunash", "luna"},
+    {"cloudhsm_mgmt_util", "hsm1.medium"},
+    {"configure", "hsm1.medium"},
+    {"key_mgmt_util", "hsm1.medium"},
 };
 
 static const char *choose(const struct error *err, const struct hint_reader *reader)
@@ -44,7 +60,7 @@ static bool begins_with(const char *text, const char *start)
  */
 static bool tool_can(const char *component, const char *text)
 {
-	if (strstr(text, "then 'localhsm up'"))
+	if (strstr(text, "then " UP "'"))
 		return false;
 	return strcmp(component, "pkcs11") == 0 ||
 	       !(begins_with(text, " add-cluster") || begins_with(text, " remove-cluster"));
@@ -68,6 +84,20 @@ static void name_tool(const char *component, char *text, size_t size)
 		    is_tool(text, at) && tool_can(component, from) ? component : "cli");
 	}
 	bytes_append_text(&out, from);
+	if (!bytes_failed(&out))
+		(void)snprintf(text, size, "%s", bytes_text(&out));
+	bytes_done(&out);
+}
+
+static void name_hsm_type(const char *hsm_type, char *text, size_t size)
+{
+	const char *at = strstr(text, UP "'");
+	struct bytes out = BYTES_INIT;
+
+	if (!at)
+		return;
+	at += strlen(UP);
+	bytes_append_format(&out, "%.*s --hsm-type %s%s", (int)(at - text), text, hsm_type, at);
 	if (!bytes_failed(&out))
 		(void)snprintf(text, size, "%s", bytes_text(&out));
 	bytes_done(&out);
@@ -133,6 +163,23 @@ static void warn_of_foreign_config(const char *file, struct error *err)
 		    file, before.hint[0] ? " " : "", before.hint);
 }
 
+static bool names_setting(const char *text)
+{
+	return names_tool(text) && (strstr(text, " --enable-") || strstr(text, " --disable-") ||
+				       strstr(text, " --aes-key-wrap-mapping"));
+}
+
+static void warn_of_several_clusters(struct error *err)
+{
+	const struct error before = *err;
+
+	if (names_setting(err->hint) || names_setting(err->text))
+		error_advise(err,
+		    "%s%sThe configure tool refuses this while the file has several clusters: "
+		    "remove the others first, or edit the file by hand.",
+		    before.hint, before.hint[0] ? " " : "");
+}
+
 void hint_fit(struct error *err, const struct hint_reader *reader)
 {
 	struct bytes hint = BYTES_INIT;
@@ -145,6 +192,34 @@ void hint_fit(struct error *err, const struct hint_reader *reader)
 		name_tool(reader->component, err->hint, sizeof(err->hint));
 		name_tool(reader->component, err->text, sizeof(err->text));
 	}
+	for (size_t i = 0; reader->program && i < ARRAY_LENGTH(older_programs); i++) {
+		if (strcmp(older_programs[i].program, reader->program) != 0)
+			continue;
+		name_hsm_type(older_programs[i].hsm_type, err->hint, sizeof(err->hint));
+		name_hsm_type(older_programs[i].hsm_type, err->text, sizeof(err->text));
+	}
 	if (reader->foreign_config)
 		warn_of_foreign_config(reader->foreign_config, err);
+	else if (reader->situation & HINT_SEVERAL_CLUSTERS)
+		warn_of_several_clusters(err);
+}
+
+bool hint_wants_detail(void)
+{
+	const char *detail = getenv("LOCALHSM_ERROR_DETAIL");
+
+	return detail && strcmp(detail, "1") == 0;
+}
+
+void hint_append_detail(struct bytes *out, const struct error *err)
+{
+	const char *hint = error_advice(err);
+
+	bytes_append_format(
+	    out, "Detail: code %d, name %s\n", (int)err->code, error_name(err->code));
+	if (*hint == '\0')
+		return;
+	bytes_append_text(out, "Hint: ");
+	visible_append_line(out, hint);
+	bytes_append_char(out, '\n');
 }

@@ -120,7 +120,7 @@ static struct connection *choose(struct client *client, const char *cluster_id, 
 	for (size_t i = 0; i < client->n_connections; i++) {
 		/* It may be this one: only an id in the file would tell. */
 		if (!*config_cluster_id(client->config, i)) {
-			error_raise(err, ERR_CONFIG_NO_ID);
+			error_raise(err, ERR_CONFIG_NO_ID, ", or leave --cluster-id out");
 			return NULL;
 		}
 	}

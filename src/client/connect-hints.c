@@ -59,13 +59,18 @@ static const char *configure_tool(const struct client *client)
 	return "configure-cli";
 }
 
-/* The other tools have no remove-cluster: their --cluster-id keeps only that cluster. */
-static bool needs_remove_cluster(const struct client *client)
+/* The other tools have no add-cluster or remove-cluster: their --cluster-id keeps only that
+ * cluster. */
+static bool takes_several(const struct client *client)
 {
 	const char *tool = configure_tool(client);
 
-	return client->n_connections > 1 &&
-	       (strcmp(tool, "configure-cli") == 0 || strcmp(tool, "configure-pkcs11") == 0);
+	return strcmp(tool, "configure-cli") == 0 || strcmp(tool, "configure-pkcs11") == 0;
+}
+
+static bool needs_remove_cluster(const struct client *client)
+{
+	return client->n_connections > 1 && takes_several(client);
 }
 
 /* What sets a cluster of the configuration anew, by its id. */
@@ -203,8 +208,10 @@ static void advise_disconnected(struct connection *connection, struct error *err
 	else if (!cluster.certificate)
 		error_advise(err,
 		    "Cluster %s is not initialised. Sign its CSR, and run 'localhsm cloudhsmv2 "
-		    "initialize-cluster'.",
-		    cluster.cluster_id);
+		    "initialize-cluster --cluster-id %s --region %s --signed-cert "
+		    "file://<CERTIFICATE> --trust-anchor file://<CA CERTIFICATE>'.",
+		    cluster.cluster_id, cluster.cluster_id,
+		    look_up(connection->client, cluster.cluster_id).region);
 	else if (!cluster.n_hsms)
 		error_advise(err,
 		    "Cluster %s has no HSM that is ACTIVE. Run 'localhsm status', and 'localhsm "
@@ -376,8 +383,10 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 	struct bytes there = BYTES_INIT, gone = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
 	bool reading = store_begin_read(client->store, &ignored) == 0;
-	bool known = reading && cluster_id && look_up(client, cluster_id).found;
+	struct known known = {.found = false};
 
+	if (reading && cluster_id)
+		known = look_up(client, cluster_id);
 	for (size_t i = 0; reading && i < client->n_connections; i++) {
 		const char *id = config_cluster_id(client->config, i);
 		struct bytes *list = look_up(client, id).found ? &there : &gone;
@@ -399,8 +408,9 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 			    "until 'configure-cli remove-cluster --cluster-id <CLUSTER ID>' takes "
 			    "them out: %s.",
 			    ids, bytes_text(&gone));
-	} else if (known) {
-		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id, cluster_id);
+	} else if (known.found) {
+		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id,
+		    takes_several(client) ? "add-cluster " : "", cluster_id, known.region);
 	} else {
 		bytes_clear(&there);
 		config_list_ids(client->config, &there);

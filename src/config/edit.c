@@ -138,7 +138,7 @@ static int check_addition(const struct config *config, const char *cluster_id, s
 		return 0;
 	for (size_t i = 0; i < config_cluster_count(config); i++) {
 		if (config_cluster_id(config, i)[0] == '\0')
-			return error_raise(err, ERR_CONFIG_NO_ID);
+			return error_raise(err, ERR_CONFIG_NO_ID, "");
 	}
 	return 0;
 }

@@ -1,15 +1,18 @@
 /* The connection of an application to its clusters, shared by all its threads. */
 #include "localhsm/application.h"
 
+#include "base/bytes.h"
 #include "base/guess.h"
 #include "base/hints.h"
 #include "base/leniency.h"
 #include "base/secret.h"
+#include "base/visible.h"
 #include "host/home-private.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/journal.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -190,6 +193,8 @@ static int open_clusters(struct application *application, const char **warning, 
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < count; i++) {
 		rc = connect_cluster(application, i, err);
+		if (rc == ERR_MANY_CLUSTERS)
+			error_advise(err, "Run 'configure-cli --cluster-id <CLUSTER ID>'.");
 		if (rc != 0)
 			return rc;
 	}
@@ -201,8 +206,11 @@ static int open_clusters(struct application *application, const char **warning, 
 
 void application_fit_hint(const struct application *application, struct error *err)
 {
+	const struct config *config = application->host.config;
 	struct hint_reader reader = {.component = application->host.program};
 
+	if (config && config_cluster_count(config) > 1)
+		reader.situation = HINT_SEVERAL_CLUSTERS;
 	config_describe_file(application->host.home.client, getenv(CONFIG_VARIABLE), &reader);
 	hint_fit(err, &reader);
 }
@@ -210,6 +218,21 @@ void application_fit_hint(const struct application *application, struct error *e
 void application_ensure_log(struct application *application)
 {
 	host_ensure_log(&application->host, getenv(CONFIG_VARIABLE));
+}
+
+/* An application may show only a return code, and a CI job loses the log. */
+static void print_detail(const struct application *application, const struct error *err)
+{
+	struct error fitted = *err;
+	struct bytes lines = BYTES_INIT;
+
+	application_fit_hint(application, &fitted);
+	bytes_append_text(&lines, "Error: ");
+	visible_append_line(&lines, fitted.text);
+	bytes_append_char(&lines, '\n');
+	hint_append_detail(&lines, &fitted);
+	(void)fputs(bytes_text(&lines), stderr);
+	bytes_done(&lines);
 }
 
 int application_open(struct application *application, struct error *err)
@@ -223,6 +246,8 @@ int application_open(struct application *application, struct error *err)
 		host_close_log(&application->host);
 	else if (rc != 0)
 		application_ensure_log(application);
+	if (rc != 0 && err && hint_wants_detail())
+		print_detail(application, err);
 	leniency_set_judge(outer);
 	return rc;
 }

@@ -1,6 +1,8 @@
 /* Finds the source and the destination, and chooses how a new cluster comes to be. */
 #include "migration/private.h"
 
+#include "localhsm/config.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +38,9 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 {
 	const struct topology_cluster *cluster = &side->open.cluster;
 	char *obstacle = planner->obstacle;
+	const struct config *config = planner->request->config;
+	/* configure-cli changes no setting of a file with several clusters. */
+	const bool has_several = config && config_cluster_count(config) > 1;
 	bool is_mutual;
 
 	for (size_t i = 0; i < cluster->n_hsms && !*obstacle; i++) {
@@ -46,17 +51,20 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 			    cluster->hsms[i].hsm_id);
 	}
 	if (!*obstacle && cluster->n_hsms == 1 &&
-	    !compare_takes_one_hsm(planner->request->config, cluster->cluster_id))
+	    !compare_takes_one_hsm(config, cluster->cluster_id))
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s has one HSM, and the client uses only keys that are on two. Add an HSM, or "
-		    "run configure-cli with --disable-key-availability-check.",
-		    cluster->cluster_id);
-	if (!*obstacle && !compare_has_certificate(planner->request->config, cluster->cluster_id) &&
+		    "%s.",
+		    cluster->cluster_id,
+		    has_several ? "set disable_key_availability_check in the configuration file"
+				: "run configure-cli with --disable-key-availability-check");
+	if (!*obstacle && !compare_has_certificate(config, cluster->cluster_id) &&
 	    partition_admit(side->hsms, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s enforces mutual TLS, and the client has no certificate for it. Run "
-		    "configure-cli with --client-cert-hsm-tls-file and --client-key-hsm-tls-file.",
-		    cluster->cluster_id);
+		    "configure-cli %swith --client-cert-hsm-tls-file and "
+		    "--client-key-hsm-tls-file.",
+		    cluster->cluster_id, has_several ? "remove-cluster, then add-cluster " : "");
 }
 
 static int open_side(struct planner *planner, const char *id, struct plan_side *side,

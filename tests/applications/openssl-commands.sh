@@ -167,6 +167,15 @@ grep -q "Set it with 'cloudhsm-cli key set-attribute'" "$LOCALHSM_HOME/client/ru
 key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value true
 decrypts second
 
+step 'two clusters'
+first=$(jq -r '.clusters[0].cluster.cluster_id' "$LOCALHSM_HOME/client/etc/cloudhsm-cli.cfg")
+added=$(localhsm up --hsms 1 --admin-password 'Passw0rd!' 2>/dev/null | jq -r '.data."cluster-id"')
+LOCALHSM_ERROR_DETAIL=1 fails_with 'Detail: code 301, name MANY_CLUSTERS' decrypts second
+LOCALHSM_ERROR_DETAIL=1 fails_with "Hint: Run 'configure-$program --cluster-id <CLUSTER ID>'" decrypts second
+"configure-$program" --cluster-id "$first"
+decrypts second
+configure-cli remove-cluster --cluster-id "$added"
+
 if [ "$way" = engine ]; then
 	step 'a new RSA key is in the HSM'
 	hsm genrsa -out made.key 2048

@@ -11,7 +11,7 @@ import unittest
 import cryptoki as ck
 import pkcs11_case as p
 from cryptoki import Mechanism, buffer, structure
-from lab import PASSWORD
+from lab import ADMIN, ALICE, PASSWORD
 
 VALUE, PARAMETER = ck.ATTRIBUTE_VALUE_INVALID, ck.MECHANISM_PARAM_INVALID
 TRUSTED, WRAP_WITH_TRUSTED, ALLOWED_MECHANISMS, DESTROYABLE = 0x86, 0x210, 0x40000600, 0x172
@@ -88,6 +88,8 @@ class CauseTest(p.Pkcs11Case):
             (ck.OBJECT_HANDLE_INVALID, "handle 0x5.*C_FindObjects", lambda: session.get(5, ck.LABEL)),
             (ck.FUNCTION_NOT_SUPPORTED, "CKA_SIGN.*key set-attribute",
              lambda: session.call("C_SetAttributeValue", private, ck.template({ck.SIGN: False}), 1)),
+            (ck.FUNCTION_NOT_SUPPORTED, "CKA_SENSITIVE.*fixed when the key is made",
+             lambda: session.call("C_SetAttributeValue", private, ck.template({ck.SENSITIVE: False}), 1)),
             (ck.ACTION_PROHIBITED, "CKA_DESTROYABLE",
              lambda: session.call("C_DestroyObject", self.aes({DESTROYABLE: False}))),
             (ck.KEY_FUNCTION_NOT_PERMITTED, "CKA_ENCRYPT true",
@@ -177,6 +179,20 @@ class CauseTest(p.Pkcs11Case):
                               capture_output=True, encoding="utf-8").stderr
         self.assertRegex(said, "Call C_Initialize.*\n.*C_GetInfo failed, returning 0x00000190\n$")
 
+    def test_error_detail_explains_a_failed_start(self):
+        if os.environ.get("LSAN_OPTIONS") == "detect_leaks=0":
+            self.skipTest("a child cannot load the sanitized library")
+        host = {"LOCALHSM_CLIENT": self.estate.path("other-host")}
+        self.estate.run("configure-pkcs11", "-a", "10.9.9.9", "--hsm-ca-cert",
+                        f"{self.estate.client}/etc/customerCA.crt", env=host, check=True)
+        program = "import ctypes, sys; ctypes.CDLL(sys.argv[1]).C_Initialize(None)"
+        plain, detailed = (subprocess.run(
+            [sys.executable, "-c", program, os.environ["LOCALHSM_TEST_PKCS11"]], check=True, capture_output=True,
+            env={**os.environ, **host, "LOCALHSM_ERROR_DETAIL": value}, encoding="utf-8").stderr for value in "01")
+        self.assertEqual(plain, "")
+        self.assertRegex(detailed, "^Error: HSM is disconnected\nDetail: code 300, name HSM_DISCONNECTED\n"
+                                   "Hint: .*'configure-pkcs11 --cluster-id .*\n$")
+
 
 class OneHsmTest(p.Pkcs11Case):
     RECIPE = "single"
@@ -193,11 +209,14 @@ class OneHsmTest(p.Pkcs11Case):
 class AdviceTest(p.Pkcs11Case):
     """It changes the configuration, so it has an estate of its own."""
 
-    def user_with_pair(self):
+    def restart(self, pin=p.PIN):
         self.module.call("C_Finalize", None)
         self.module.call("C_Initialize", None)
         self.session = self.module.open()
-        self.session.login(p.PIN)
+        self.session.login(pin)
+
+    def user_with_pair(self):
+        self.restart()
         return self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {ck.SIGN: True, ck.DERIVE: True})
 
     def sign_with_sha1(self):
@@ -210,10 +229,44 @@ class AdviceTest(p.Pkcs11Case):
         self.derive(Mechanism(p.ECDH, structure(1, 0, None, len(point), buffer(point))), private)
 
     def test_advised_options_help(self):
+        second = self.estate.up("second")["cluster-id"]
+        self.estate.run("configure-pkcs11", "add-cluster", "--cluster-id", second, check=True)
+        for call in self.sign_with_sha1, self.derive_without_kdf:
+            self.assertRaises(ck.Refused, call)
+            self.assertRegex(self.log()[-2], "configure-pkcs11 --enable.* has several clusters: remove the others")
+        self.estate.lab_command("down", "--cluster-id", second, "--yes")
         for call in self.sign_with_sha1, self.derive_without_kdf:
             self.assertRaises(ck.Refused, call)
             self.estate.run(*re.search(r"configure-pkcs11 --[\w-]+", self.log()[-2])[0].split(), check=True)
             call()
+
+    def follow(self, call, command, *options, user=ALICE):
+        """The call is refused with advice to run a command of cloudhsm-cli, which is then run."""
+        self.assertRaises(ck.Refused, call)
+        self.assertIn(f"cloudhsm-cli {command}", self.log()[-2])
+        self.estate.ask(*command.split(), *options, as_user=user)
+
+    def test_advised_attributes_help(self):
+        self.restart()
+        key = self.aes({ck.TOKEN: True, ck.LABEL: b"data", DESTROYABLE: False, WRAP_WITH_TRUSTED: True})
+        wrapping = self.aes({ck.TOKEN: True, ck.LABEL: b"wrapping", ck.WRAP: True, ck.EXTRACTABLE: False})
+        for label, name, user, call in (
+                ("data", "encrypt", ALICE, lambda: self.session.run("Encrypt", Mechanism(p.ECB), key, bytes(16))),
+                ("wrapping", "trusted", ADMIN, lambda: self.session.wrap(Mechanism(p.NO_PAD), wrapping, key)),
+                ("data", "destroyable", ALICE, lambda: self.session.call("C_DestroyObject", key))):
+            self.follow(call, "key set-attribute", "--filter", f"attr.label={label}", "--name", name, "--value",
+                        "true", user=user)
+            call()
+        self.follow(lambda: self.session.call("C_SetAttributeValue", wrapping, ck.template({ck.SIGN: True}), 1),
+                    "key set-attribute", "--filter", "attr.label=wrapping", "--name", "sign", "--value", "true")
+
+    def test_advised_users_can_log_in(self):
+        self.restart()
+        carol = ("--username", "carol", "--role", "crypto-user", "--password")
+        self.follow(lambda: self.session.call("C_InitPIN", None, 0), "user create", *carol, PASSWORD, user=ADMIN)
+        self.follow(lambda: self.session.call("C_SetPIN", None, 0, None, 0), "user change-password", *carol,
+                    "another-one", user={**ALICE, "CLOUDHSM_PIN": f"carol:{PASSWORD}"})
+        self.restart("carol:another-one")
 
 
 if __name__ == "__main__":

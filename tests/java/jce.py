@@ -188,6 +188,12 @@ class Estates(JavaTest):
             self.estate.shell(f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{PASSWORD}' {command} {more}")
         self.java("Advised")
 
+    @local_only("the provider makes a local estate")
+    def test_advised_mode_helps(self):
+        self.start()
+        refusal = self.java("Unapproved", check=False).stderr
+        self.java(re.search(r"set (-Dlocalhsm.jce.mode=\w+)", refusal)[1], "Unapproved")
+
     def test_two_clusters(self):
         self.start("clones")
         lasting, throw_away = [], []

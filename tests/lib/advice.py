@@ -56,10 +56,9 @@ def texts():
 
 
 def situational_hints():
-    """(file, text) of the strings that error_advise is called with."""
-    return [(file, text) for file, source in sources()
-            for call in re.findall(r'error_advise\((?:"(?:[^"\\\n]|\\.)*"|[^;"])*;', source)
-            for text in re.findall(STRING, call)]
+    """(file, text) of each call of error_advise. The text has all strings of the call."""
+    return [(file, " | ".join(re.findall(STRING, call))) for file, source in sources()
+            for call in re.findall(r'error_advise\((?:"(?:[^"\\\n]|\\.)*"|[^;"])*;', source)]
 
 
 def tips(file):

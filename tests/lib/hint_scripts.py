@@ -24,9 +24,9 @@ kmu() { key_mgmt_util singlecmd loginHSM -u CU -s alice -p $P "$@"; }
 so() { lunash hsm login -password so-password "$@"; }
 lock_alice() { for _ in {1..6}; do lines 'loginHSM CU alice wrong-one' | mgmt || :; done; }
 make_key() { key=$(kmu "$@" | grep -oiP '(private key handle|Created.  Key Handle): \K\d+'); }
-# follow [SED SCRIPT]: runs the commands that the hint quotes, with the values that the script fills in.
+# follow [SED SCRIPT]: runs the commands that the error and its hint quote, with the values that the script fills in.
 follow() {
-    sed -n 's/^Hint://p' refusal.err | grep -oP " '\K(configure-|localhsm )[^']*" | sed "${1-}" >advised
+    sed -nE 's/^(Error|Hint)://p' refusal.err | grep -oP " '\K(configure-|localhsm )[^']*" | sed "${1-}" >advised
     test -s advised
     bash -e advised
 }
@@ -88,6 +88,10 @@ JCE_CONFIG = "$LOCALHSM_CLIENT/etc/cloudhsm-jce.cfg"
 USERS = "cloudhsm-cli user list --cluster-id $source"
 SOURCE = """'(.clusters[].cluster | select(.cluster_id == env.source))'"""
 MTLS_FILES = "'s/<CERTIFICATE>/ssl-client.pem/; s/<KEY>/ssl-client.key/'"
+UP_LUNA = 'follow "s/$/ --admin-password $P --partition-password $P/"'
+# A second cluster, in another region, that the configuration lacks.
+ABROAD = """abroad=$(localhsm up --hsms 1 --region eu-west-1 --admin-password $P | jq -r '.data."cluster-id"')
+    configure-cli remove-cluster --cluster-id $abroad"""
 USER_TOKEN = "quorum token-sign generate --service user --token user.token"
 
 SCRIPTS = {
@@ -221,9 +225,11 @@ SCRIPTS = {
         "hsm2m", "configure-cli remove-cluster --cluster-id $source", "cloudhsm-cli user list",
         """localhsm join; cloudhsm-cli user list
         configure-cli remove-cluster --cluster-id $source; configure-cli -a 10.0.1.4; cloudhsm-cli user list"""),
-    "ESTATE_MISSING in lunash": Script(
-        "none", "", "lunash hsm show",
-        "localhsm up --hsm-type luna --admin-password so-password --partition-password password; lunash hsm show"),
+    "ESTATE_MISSING in lunash": Script("none", "", "lunash hsm show", f"{UP_LUNA}; lunash hsm show", quotes=False),
+    "ESTATE_MISSING in key_mgmt_util": Script(
+        "none", "configure -a 10.0.1.4", "kmu findKey",
+        """localhsm set password-cost fast; follow "s/$/ --admin-password $P --crypto-user alice:$P/"
+        kmu findKey""", quotes=False),
     "LUNA_MISSING of a client": Script("luna", "", "lunash client show -client nobody", "lunash client list"),
     "USER_REPLICATE_FAILED for another user": Script(
         "clones", """for id in $source $destination; do
@@ -238,8 +244,7 @@ SCRIPTS = {
         "localhsm cloudhsm delete-hsm --hsm-arn $arn",
         """eval "$(grep -o 'LOCALHSM_LUNA=.* lunash hsm factoryReset' refusal.err) -force"
         localhsm cloudhsm delete-hsm --hsm-arn $arn""", quotes=False),
-    "ESTATE_MISSING in ckdemo": Script(
-        "none", "", "ckdemo", "localhsm up --hsm-type luna --admin-password $P --partition-password $P; ckdemo"),
+    "ESTATE_MISSING in ckdemo": Script("none", "", "ckdemo", f"{UP_LUNA}; ckdemo", quotes=False),
     "RUN of a line for the shell": Script(
         "none", "", "localhsm run -- 'echo a | cat'",
         "grep -F 'localhsm run -- sh -c' refusal.err; localhsm run -- sh -c 'echo a | cat'", quotes=False),
@@ -254,8 +259,30 @@ SCRIPTS = {
         "configure-pkcs11 --cluster-id $source; cloudhsm-cli user list"),
     "HSM_DISCONNECTED before the initialisation": Script(
         "signed", "configure-cli --cluster-id $source --hsm-ca-cert customerCA.crt", "cloudhsm-cli user list",
-        """localhsm cloudhsmv2 initialize-cluster --cluster-id $source --signed-cert file://cluster.crt \\
-            --trust-anchor file://customerCA.crt; cloudhsm-cli user list"""),
+        "follow 's/<CERTIFICATE>/cluster.crt/; s/<CA CERTIFICATE>/customerCA.crt/'; cloudhsm-cli user list",
+        follows=True),
+    "CLUSTER_UNKNOWN of another region": Script(
+        "hsm2m", ABROAD + "; configure-pkcs11 --log-level info; configure-jce --log-level info",
+        "cloudhsm-cli user list --cluster-id $abroad",
+        """for tool in cli pkcs11 jce; do
+            export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-$tool.cfg
+            cloudhsm-cli user list --cluster-id $abroad 2>refusal.err || follow
+            grep "^configure-$tool " advised; cloudhsm-cli user list --cluster-id $abroad
+        done""", quotes=False),
+    "CONFIG_ADDRESS of another region": Script(
+        "hsm2m", ABROAD + "; configure-cli -a 10.9.9.9",
+        "configure-cli add-cluster --cluster-id $abroad --region eu-west-1",
+        "follow; grep $abroad $CONFIG", quotes=False),
+    "CLUSTER_NO_HSM in another region": Script(
+        "hsm2m", ABROAD + """
+        abroad="--cluster-id $abroad --region eu-west-1"
+        localhsm cloudhsmv2 delete-hsm $abroad --hsm-id $(localhsm cloudhsmv2 describe-clusters --region eu-west-1 \\
+            --query 'Clusters[0].Hsms[0].HsmId' --output text)""", "configure-cli $abroad",
+        "follow 's/<ZONE>/eu-west-1a/'; configure-cli $abroad", quotes=False),
+    "HSM_DISCONNECTED from a cluster that is gone, for a tool that knows one": Script(
+        "empty_strangers", f"""sed s/$source/cluster-aaaaaaaaaaa/ $CONFIG >{JCE_CONFIG}
+        export CLOUDHSM_CONFIG_FILENAME={JCE_CONFIG}""", "cloudhsm-cli user list --cluster-id cluster-aaaaaaaaaaa",
+        "follow; grep '^configure-jce --cluster-id' advised; cloudhsm-cli user list", follows=True),
     "MANY_CLUSTERS of which one is gone": Script(
         "empty_strangers", "sed -i s/$source/cluster-aaaaaaaaaaa/ $CONFIG", "cloudhsm-cli user list",
         "follow 's/<CLUSTER ID>/cluster-aaaaaaaaaaa/'; cloudhsm-cli user list", follows=True),
@@ -264,6 +291,9 @@ SCRIPTS = {
         "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
         """id=$(env -u CLOUDHSM_CONFIG_FILENAME localhsm up --admin-password $P | jq -r '.data."cluster-id"')
         configure-pkcs11 --cluster-id $id; cloudhsm-cli user list"""),
+    "HSM_DISCONNECTED by address in an empty estate": Script(
+        "declared", "configure-cli -a 10.9.9.9", "cloudhsm-cli user list",
+        "localhsm up --admin-password $P; cloudhsm-cli user list"),
     "LAB at a quota": Script(
         "bare", "localhsm set quota-clusters --number 1", "localhsm up --admin-password $P",
         """localhsm status | grep $source
@@ -296,3 +326,42 @@ for tool in "cli", "jce":
                 -keyout ssl-client.key -out ssl-client.pem
             jq {SOURCE}'{change}' $CONFIG >edited; cp edited $CLOUDHSM_CONFIG_FILENAME""",
             USERS, f"follow {values}; {USERS}", follows=True)
+    SCRIPTS[f"HSM_DISCONNECTED without a client certificate, of several clusters for {tool}"] = Script(
+        "mtls", f"""admin cluster mtls set-enforcement --level cluster; localhsm up --hsms 1 --admin-password $P
+        jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' $CONFIG >edited
+        export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-{tool}.cfg
+        cp edited $CLOUDHSM_CONFIG_FILENAME""", USERS,
+        f"grep 'requires a client certificate' refusal.err; follow {MTLS_FILES}; {USERS}", follows=True)
+
+# Each call of error_advise that quotes a command: its file, words of the hint, and the case that follows it. The case
+# is a key of SCRIPTS, or another file under tests/ with a text that marks the place.
+ADVISED = [
+    ("app.c", "For a client of your own", ("runbooks/opt.sh", "For a client of your own")),
+    ("application.c", "--cluster-id <CLUSTER ID>", ("applications/openssl-commands.sh", "name MANY_CLUSTERS")),
+    ("approval.c", "does not know this token", ("terminal/hints.py", "A used token is unknown")),
+    ("client.c", "shows the clients", "LUNA_MISSING of a client"),
+    ("connect-hints.c", "%s. Run '", ("terminal/next_steps.py", "test_addresses_that_are_no_longer_those")),
+    ("connect-hints.c", "The cluster is not in the estate", ("terminal/next_steps.py", "test_several_clusters")),
+    ("connect-hints.c", "is not in the estate, which has",
+     "HSM_DISCONNECTED from a cluster that is gone, for a tool that knows one"),
+    ("connect-hints.c", "in the estate. Run 'localhsm up', then", "HSM_DISCONNECTED of a library in an empty estate"),
+    ("connect-hints.c", "then 'localhsm up'.", ("terminal/next_steps.py", "test_the_estate_has_no_cluster")),
+    ("connect-hints.c", "in the estate. Run 'localhsm up'.", "HSM_DISCONNECTED by address in an empty estate"),
+    ("connect-hints.c", "--client-cert-hsm-tls-file <CERTIFICATE>",
+     "HSM_DISCONNECTED without a client certificate, of several clusters for cli"),
+    ("connect-hints.c", "is not initialised", "HSM_DISCONNECTED before the initialisation"),
+    ("connect-hints.c", "has no HSM that is ACTIVE", ("terminal/next_steps.py", "has no HSM that is ACTIVE")),
+    ("connect-hints.c", "says why", ("terminal/next_steps.py", "test_hsms_that_cannot_be_reached")),
+    ("connect-hints.c", "Compare the addresses", "HSM_DISCONNECTED of Client SDK 3"),
+    ("connect-hints.c", "An admin can repair the user", "CREDENTIALS of a user that an HSM lacks"),
+    ("connect-hints.c", "of no use until", "MANY_CLUSTERS of which one is gone"),
+    ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
+    ("host.c", "for the clusters of the estate", "CONFIG_HOSTNAME without a cluster"),
+    ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),
+    ("leniency.c", "allows it", "QUORUM_OFF in strict mode"),
+    ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
+    ("quota.c", "never made ready", "LAB at a quota"),
+    ("replicate.c", "shows what differs", "USER_REPLICATE_FAILED for another user"),
+    ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),
+    ("select.c", "cannot be reached", "KEY_AVAILABILITY with an HSM away"),
+]

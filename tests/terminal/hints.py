@@ -211,6 +211,8 @@ class HintTest(LabTest):
         refusal = lab.Result([script.refused], 1, *said)
         name, hint = self.error_of(refusal)
         self.assertEqual(name, script.error or key.split()[0], f"{refusal}\n{result}")
+        for words in (words for _, words, case in hint_scripts.ADVISED if case == key):
+            self.assertIn(words, hint)
         reader, standing = advice.hints().get(key, (None, hint))
         if key in advice.hints():
             self.assertIn(standing, re.sub(r" --cluster-id [\w-]+", "", hint).replace("'cloudhsm-cli ", "'"))
@@ -265,6 +267,16 @@ class HintTest(LabTest):
         approvals = {"QUORUM_REQUIRED", "QUORUM_FAILED", "QUORUM_FAILED cloudhsm-cli TWO_APPROVALS"}
         self.assertEqual(sorted(needed - {*CASES, *hint_scripts.SCRIPTS, *approvals}), [])
 
+    def test_each_advice_with_a_command_has_a_case(self):
+        calls = [(file, text) for file, text in advice.situational_hints() if any(advice.commands_in(text))]
+        listed = hint_scripts.ADVISED
+        self.assertEqual([(file, text) for file, text in calls
+                          if not any(file == name and words in text for name, words, _ in listed)], [])
+        for name, words, case in listed:
+            self.assertTrue(any(file == name and words in text for file, text in calls), words)
+            if case not in hint_scripts.SCRIPTS:
+                self.assertTrue(case[1] in (advice.ROOT / "tests" / case[0]).read_text(), case)
+
     def test_quoted_commands_are_in_the_tables(self):
         quoted = [(key, *command) for key, (program, hint) in advice.hints().items()
                   for command in advice.commands_in(hint, program)]
@@ -306,9 +318,19 @@ class HintTest(LabTest):
         self.assertEqual(self.tip("cloudhsm-cli --role admin user list"), "")
         self.assertEqual(self.tip("cloudhsm-cli key list --user alice"), "")
         self.assertEqual(self.tip("cloudhsm-cli key wrap rsa"), "use 'key wrap rsa-aes' or 'key wrap rsa-oaep'")
+        self.assertRegex(self.tip("localhsm delete"), "^use 'down'; ")
+        for tool in "jce", "dyn", "openssl-provider":
+            self.assertRegex(self.tip(f"configure-{tool} add-cluster"), "^use '--cluster-id <CLUSTER ID>'; ")
         for program, other in (CLI, "localhsm"), ("localhsm", CLI):
             for word in {path.split()[0] for path in advice.programs()[other]}:
                 self.assertIn(f"use '{other} ", self.tip(f"{program} {word}"), word)
+
+    def test_removals_advise_no_new_estate(self):
+        self.estate = self.lab.estate("none")
+        for command in "destroy", "down":
+            refusal = self.estate.run("localhsm", command, "--yes", env=DETAIL)
+            self.assertEqual(self.error_of(refusal), ("ESTATE_MISSING", ""))
+            self.assertIn("Nothing was removed. If the estate is elsewhere, set LOCALHSM_HOME", refusal.stderr)
 
     def test_detail_follows_the_line_of_aws(self):
         self.estate = self.lab.estate("hsm2m")

@@ -120,8 +120,6 @@ int demo_run(struct command_context *context, const struct args *args UNUSED, st
 
 	host_begin_entry(&demo->host);
 	rc = host_open_estate(&demo->host, false, err);
-	if (rc == ERR_ESTATE_MISSING)
-		error_advise(err, "'localhsm up --hsm-type luna' makes an appliance.");
 	if (rc != 0)
 		return rc;
 	demo->store = estate_store(demo->host.estate);

@@ -12,8 +12,6 @@ static int reach(struct lunash_app *app, struct error *err)
 	const char *name = getenv("LOCALHSM_LUNA");
 	int rc = host_open_estate(&app->host, false, err);
 
-	if (rc == ERR_ESTATE_MISSING)
-		error_advise(err, "'localhsm up --hsm-type luna' makes an appliance.");
 	if (rc != 0)
 		return rc;
 	app->store = estate_store(app->host.estate);

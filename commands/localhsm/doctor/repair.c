@@ -1,4 +1,5 @@
 /* The commands that point a component to a cluster, and that make a cluster usable. */
+#include "commands/localhsm/advice.h"
 #include "commands/localhsm/client-host.h"
 #include "commands/localhsm/doctor/checks.h"
 #include "localhsm/config.h"
@@ -202,8 +203,7 @@ void repair_add_hsm(struct doctor *doctor, const struct target *target)
 	doctor_localhsm(doctor, "cloudhsmv2", "create-hsm");
 	name_cluster(doctor, target);
 	if (view->n_subnets > 0)
-		doctor_words(doctor, "--availability-zone",
-		    view->subnets[view->n_hsms % view->n_subnets].zone);
+		doctor_words(doctor, "--availability-zone", advice_next_zone(view));
 }
 
 static const char *file_name(

@@ -148,6 +148,14 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.type(LOGIN)
 
+    def test_a_new_hsm_goes_into_a_free_zone(self):
+        for gone in "$HSM1", "$HSM2":
+            self.start()
+            self.type(f"delete_hsm {gone}")
+            self.repair("cli", "availability check")
+            hsms = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]
+            self.assertEqual(len({hsm["AvailabilityZone"] for hsm in hsms}), 2)
+
     def test_one_of_two_clusters(self):
         self.start()
         self.type('localhsm up; cp "$CFG" "${CFG/-cli.cfg/-pkcs11.cfg}"')
