@@ -243,20 +243,25 @@ int partition_session_room_save(
 	return store_login_set_keys(partition->store, session->login, &counts, err);
 }
 
+static int add_session_keys(const struct partition *partition,
+    const struct partition_session *session, struct key_counts *counts, struct error *err)
+{
+	struct key_counts own = session ? count_session_keys(session) : (struct key_counts){0};
+
+	counts->total += own.total;
+	counts->asymmetric += own.asymmetric;
+	return store_login_count_keys(
+	    partition->store, partition->row.id, session ? session->login : 0, counts, err);
+}
+
 int partition_count_keys(const struct partition *partition, const struct partition_session *session,
     struct key_counts *counts, struct error *err)
 {
-	struct key_counts own = session ? count_session_keys(session) : (struct key_counts){0};
 	int rc;
 
 	*counts = (struct key_counts){0};
 	rc = store_key_count(partition->store, partition->row.id, counts, err);
-	if (rc == 0)
-		rc = store_login_count_keys(
-		    partition->store, partition->row.id, session ? session->login : 0, counts, err);
-	counts->total += own.total;
-	counts->asymmetric += own.asymmetric;
-	return rc;
+	return rc != 0 ? rc : add_session_keys(partition, session, counts, err);
 }
 
 /* kind: "" or "asymmetric ". */
@@ -288,9 +293,15 @@ int partition_check_limits(const struct partition *partition, const struct key_c
 int partition_check_room(const struct partition *partition, const struct partition_session *session,
     const struct key_counts *more, struct error *err)
 {
-	struct key_counts present;
-	int rc = partition_count_keys(partition, session, &present, err);
+	struct key_counts present = {0};
+	struct error may_be_full = ERROR_INIT;
+	int rc = store_key_count_bound(partition->store, partition->row.id, &present, err);
 
+	if (rc == 0)
+		rc = add_session_keys(partition, session, &present, err);
+	if (rc != 0 || partition_check_limits(partition, &present, more, &may_be_full) == 0)
+		return rc;
+	rc = partition_count_keys(partition, session, &present, err);
 	return rc != 0 ? rc : partition_check_limits(partition, &present, more, err);
 }
 
@@ -396,7 +407,7 @@ void partition_expect_key(
 int partition_read_ahead(const struct partition *partition, struct error *err)
 {
 	struct key_counts counts;
-	int rc = store_key_count(partition->store, partition->row.id, &counts, err);
+	int rc = store_key_count_bound(partition->store, partition->row.id, &counts, err);
 
 	return rc != 0 ? rc : store_audit_find_end(partition->store, partition->row.id, err);
 }

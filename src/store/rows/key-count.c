@@ -3,6 +3,7 @@
  * so the counts are kept: changes by this process are added to them, and they are dropped when
  * another process has changed more than logins and logs, and when this one takes anything back.
  * The same holds for the handles that were last found free: a new key asks for its own three times.
+ * Most HSMs are far from full. There a bound that takes no counting shows that a key has room.
  */
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -23,12 +24,17 @@ struct key_tallies {
 	struct key_tally list[TALLIES_MAX];
 	size_t count;
 	int64_t others; /* others_beyond_logs of db_changes when they were true */
+	bool has_bound;
+	uint64_t bound;    /* no partition has more keys */
+	bool needs_counts; /* a caller has asked for more than the bound, and will again */
 };
 
 void key_tallies_drop(struct store *store)
 {
-	if (store->key_tallies)
-		store->key_tallies->count = 0;
+	if (!store->key_tallies)
+		return;
+	store->key_tallies->count = 0;
+	store->key_tallies->has_bound = false;
 }
 
 static struct key_tally *tally_of(struct store *store, int64_t partition)
@@ -54,7 +60,7 @@ static struct key_tally *current_tally(struct store *store, int64_t partition)
 	if (!tallies)
 		return NULL;
 	if (tallies->others != others)
-		tallies->count = 0;
+		key_tallies_drop(store);
 	tallies->others = others;
 	tally = tally_of(store, partition);
 	if (tally)
@@ -89,6 +95,8 @@ void key_tallies_add(struct store *store, int64_t partition, const struct key_ro
 	struct key_tally *tally = tally_of(store, partition);
 	uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
 
+	if (store->key_tallies && change > 0)
+		store->key_tallies->bound += more;
 	if (!tally)
 		return;
 	for (size_t i = 0; i < ARRAY_LENGTH(tally->free_handles); i++) {
@@ -129,12 +137,48 @@ static int count_rows(
 	return rc;
 }
 
+/* The rows of all partitions have different numbers, from 1 on. */
+static const char last_number[] = "SELECT coalesce(max(number), 0) FROM key";
+
+static int read_bound(struct store *store, struct key_tallies *tallies, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s, last_number, "");
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	tallies->has_bound = !rc && found;
+	if (tallies->has_bound)
+		tallies->bound = (uint64_t)db_int64(s, 0);
+	db_done(s);
+	return rc;
+}
+
 void store_key_count_expect(struct store *store, int64_t partition)
 {
 	const struct key_tally *tally = current_tally(store, partition);
 
-	if (!tally || !tally->is_counted)
+	if (!tally || tally->is_counted)
+		return;
+	if (store->key_tallies->needs_counts)
 		db_expect(store->db, COUNT_KEYS(partition));
+	else if (!store->key_tallies->has_bound)
+		db_expect(store->db, last_number, "");
+}
+
+int store_key_count_bound(
+    struct store *store, int64_t partition, struct key_counts *counts, struct error *err)
+{
+	const struct key_tally *tally = current_tally(store, partition);
+	struct key_tallies *tallies = store->key_tallies;
+	int rc;
+
+	if (!tally || tally->is_counted || tallies->needs_counts)
+		return store_key_count(store, partition, counts, err);
+	rc = tallies->has_bound ? 0 : read_bound(store, tallies, err);
+	*counts = (struct key_counts){tallies->bound, tallies->bound, tallies->bound};
+	return rc;
 }
 
 int store_key_count(
@@ -151,6 +195,7 @@ int store_key_count(
 	if (!rc && tally) {
 		tally->counts = *counts;
 		tally->is_counted = true;
+		store->key_tallies->needs_counts = true;
 	}
 	return rc;
 }

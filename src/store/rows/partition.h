@@ -182,6 +182,9 @@ struct key_counts {
 };
 MUST_CHECK int store_key_count(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err);
+/* Counts that are no lower than those, and that may take much less time. */
+MUST_CHECK int store_key_count_bound(
+    struct store *store, int64_t partition, struct key_counts *counts, struct error *err);
 MUST_CHECK int store_key_owned_by(
     struct store *store, int64_t partition, const char *owner, uint64_t *count, struct error *err);
 

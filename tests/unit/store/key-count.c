@@ -229,6 +229,32 @@ START_TEST(counts_follow_whole_partitions)
 }
 END_TEST
 
+static uint64_t bound(void)
+{
+	struct key_counts counts = {0};
+
+	succeed(store_key_count_bound(store, hsm, &counts, &err));
+	return counts.total;
+}
+
+START_TEST(the_bound_is_never_too_low)
+{
+	begin(store);
+	ck_assert_uint_eq(bound(), 0);
+	put(store, 1, KEY_CLASS_SECRET, KEY_AES);
+	put(store, 2, KEY_CLASS_SECRET, KEY_AES);
+	ck_assert_uint_eq(bound(), 2);
+	commit(store);
+	begin(other);
+	put(other, 3, KEY_CLASS_SECRET, KEY_AES);
+	succeed(store_key_remove(other, hsm, 1, &err));
+	commit(other);
+	ck_assert_uint_eq(bound(), 3);
+	expect(2, 0, 0);
+	ck_assert_uint_eq(bound(), 2);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("store-key-count");
@@ -241,6 +267,7 @@ int main(void)
 	tcase_add_test(tcase, counts_follow_others);
 	tcase_add_test(tcase, a_read_counts_what_was_there_when_it_began);
 	tcase_add_test(tcase, counts_follow_whole_partitions);
+	tcase_add_test(tcase, the_bound_is_never_too_low);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
