@@ -3,6 +3,7 @@ TLS."""
 
 import contextlib
 import ctypes
+import mmap
 import os
 import shutil
 import signal
@@ -14,7 +15,7 @@ import cryptoki as ck
 import lab
 import network
 import postgres
-from host_process import MODULE, application, finalize, in_child, log_in, make_key, repeating, start
+from host_process import AES_KEY_GEN, MODULE, application, finalize, in_child, log_in, make_key, repeating, start
 from hosts import HERE, LOST, Application, Endpoint, Running, SharedTest, keys_of, said
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LiveSession
 
@@ -256,6 +257,34 @@ class ForkTest(SharedTest):
 
 
 @unittest.skipUnless(IS_ISOLATED, network.NO_NAMESPACES)
+class LeaseTest(SharedTest):
+    CHANGES = 200
+
+    @application
+    def test_a_busy_application_sees_each_acknowledged_change(self):
+        """It asks so often that its lease is running when the other's change ends."""
+        def watch():
+            own = log_in()
+            key, = own.find({ck.LABEL: "000"})
+            is_watching.value = True
+            while (least := acknowledged.value) < self.CHANGES:
+                if int(own.get(key, ck.LABEL)) < least:
+                    missed.value += 1
+
+        host = self.team.share(self.server.url, self.snapshot)
+        os.environ.update(LOCALHSM_HOME=host.home, LOCALHSM_CLIENT=host.client)
+        memory = mmap.mmap(-1, 12)
+        is_watching, acknowledged, missed = (ctypes.c_int32.from_buffer(memory, at) for at in (0, 4, 8))
+        session = log_in()
+        key = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True, ck.LABEL: "000"})
+        watcher = start(watch)
+        postgres.wait_until(lambda: is_watching.value, "the watcher has the key")
+        for number in range(1, self.CHANGES + 1):
+            session.call("C_SetAttributeValue", key, ck.template({ck.LABEL: f"{number:03}"}), 1)
+            acknowledged.value = number
+        self.assertEqual((os.waitpid(watcher, 0)[1], missed.value), (0, 0))
+
+
 class TlsTest(SharedTest):
     """The server admits the role only with TLS and SCRAM, and the password is only in .pgpass."""
 

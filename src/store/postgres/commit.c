@@ -120,6 +120,8 @@ static void commit_changes(struct pg_db *db, bool only_logs)
 	else if (db->failure.code == ERR_DATABASE_LOST && lasts)
 		resolve(db, mark, sent_at);
 	db->revision = db_new_revision();
+	if (!only_logs)
+		pg_head_outwait_leases();
 }
 
 int postgres_commit(struct db *handle, bool only_logs, struct error *err)

@@ -4,6 +4,7 @@
 #include "base/revision.h"
 #include "base/time.h"
 
+#include <errno.h>
 #include <time.h>
 
 /* PostgreSQL counts from 2000. */
@@ -11,6 +12,12 @@
 /* Microseconds for which head counts as just read: by the same operation, and for its clock. */
 #define RESUME_AGE 1000
 #define IDLE_AGE 20000
+/*
+ * Microseconds for which a request for head also answers for later operations. A writer waits as
+ * long after its commit, so no host misses a change that has been acknowledged. All releases that
+ * share an estate must agree on this.
+ */
+#define LEASE 300
 
 enum column { VERSION, GENERATION, COMMIT_MARK, DATA_MARK, TABLE_MARKS, ENVELOPE, NOW, BACKEND };
 
@@ -36,6 +43,15 @@ void pg_head_forget(struct pg_db *db)
 	pg_cache_clear(db);
 	count_change(db, false);
 	db->head_time = 0;
+	db->lease_end = 0;
+}
+
+void pg_head_outwait_leases(void)
+{
+	struct timespec left = {0, LEASE * 1000L};
+
+	while (nanosleep(&left, &left) != 0 && errno == EINTR)
+		continue;
 }
 
 /* Marks of another length, as after an edit by hand, count as changes of all tables. */
@@ -58,7 +74,7 @@ static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 	return changed;
 }
 
-static void take(struct pg_db *db, const PGresult *row)
+static void take(struct pg_db *db, const PGresult *row, int64_t asked_at)
 {
 	struct pg_head *head = &db->head;
 
@@ -75,12 +91,14 @@ static void take(struct pg_db *db, const PGresult *row)
 		pg_fail_memory(db);
 	db->has_head = true;
 
+	db->lease_end = asked_at + LEASE;
 	db->head_time = pg_uptime();
 	db->clock_offset = pg_integer(row, 0, NOW) + EPOCH_OFFSET - db->head_time;
 }
 
 int pg_head_read(struct pg_db *db)
 {
+	const int64_t asked_at = pg_uptime();
 	struct pg_result *result = NULL;
 	int rc = pg_ask(db,
 	    PLAIN("SELECT version, generation, commit_mark, data_mark, table_marks, envelope,"
@@ -94,7 +112,7 @@ int pg_head_read(struct pg_db *db)
 		error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	else if (exists &&
 		 (!db->has_head || pg_integer(result->pq, 0, GENERATION) == db->head.generation))
-		take(db, result->pq);
+		take(db, result->pq, asked_at);
 	else if (rc == 0)
 		pg_fail_missing(db);
 	pg_result_release(result);
@@ -161,7 +179,8 @@ void postgres_revision(struct db *handle, bool resumes, struct revision *revisio
 {
 	struct pg_db *db = pg_of(handle);
 
-	revision->is_known = db->connection && observe(db, resumes ? RESUME_AGE : 0);
+	revision->is_known = db->connection &&
+			     (pg_uptime() < db->lease_end || observe(db, resumes ? RESUME_AGE : 0));
 	revision->number = db->revision;
 }
 

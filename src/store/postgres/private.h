@@ -113,6 +113,7 @@ struct pg_db {
 	struct pg_head head;
 	struct bytes envelope;
 	int64_t head_time;    /* pg_uptime when head was read; 0: it is not known any more */
+	int64_t lease_end;    /* until this pg_uptime, head has each acknowledged change */
 	int64_t clock_offset; /* from pg_uptime to the clock of the server */
 	struct db_changes changes;
 	uint64_t revision;
@@ -217,6 +218,8 @@ int pg_head_read(struct pg_db *db);
 int pg_head_check(struct pg_db *db);
 /* Queues the write of head for a commit with that mark, and gives the new row. */
 void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
+/* After a commit: returns when no host can still use what it read before. */
+void pg_head_outwait_leases(void);
 void pg_head_forget(struct pg_db *db); /* anything may have changed */
 
 /* transaction.c */
