@@ -139,9 +139,13 @@ MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
 /* Begins a change, and makes none. ERR_ESTATE_BUSY after wait_ms; ERR_ESTATE_WRITE. */
 MUST_CHECK int estate_check_writable(struct estate *estate, int wait_ms, struct error *err);
 
+/* In characters, of which each has up to four bytes. */
+#define TAG_KEY_MAX 128
+#define TAG_VALUE_MAX 256
+
 struct tag {
-	char key[129];
-	char value[257];
+	char key[4 * TAG_KEY_MAX + 1];
+	char value[4 * TAG_VALUE_MAX + 1];
 };
 
 struct hsm_view {

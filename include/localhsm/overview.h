@@ -46,7 +46,7 @@ const char *overview_health_text(enum overview_health health);
 
 struct overview_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
-	char name[257]; /* its tag Name */
+	char name[4 * TAG_VALUE_MAX + 1]; /* its tag Name */
 	enum hsm_type type;
 	enum cluster_mode mode;
 	enum cluster_state state;

@@ -1,6 +1,7 @@
 /* The constraints of the API's model (cloudhsmv2, 2017-04-28) on the strings of a request. */
 #include "estate/private.h"
 
+#include "base/utf8.h"
 #include "base/validation.h"
 
 #include <stdio.h>
@@ -55,9 +56,9 @@ static const struct shape_rule rules[] = {
     [SHAPE_BOOLEAN] = WORDS("true", "false", "True", "False"),
     /* Letters, blanks and digits of any script: all but ASCII's other marks. */
     [SHAPE_TAG_KEY] = {"^([\\p{L}\\p{Z}\\p{N}_.:/=+\\-@]*)$",
-	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 1, 128},
+	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 1, TAG_KEY_MAX},
     [SHAPE_TAG_VALUE] = {"^([\\p{L}\\p{Z}\\p{N}_.:/=+\\-@]*)$",
-	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 0, 256},
+	"^[^][!\"#$%&'()*,;<>?\\^`{|}~[:cntrl:]]*$", 0, TAG_VALUE_MAX},
     [SHAPE_NEXT_TOKEN] = {".*", "^.*$", 0, 256},
     [SHAPE_RESOURCE_ID] = {"(?:cluster|backup)-" ID_TAIL, "^(cluster|backup)-" ID_TAIL "$"},
     [SHAPE_RESOURCE_ARN] = {"^" MODEL_ARN_HEAD "backup-" ID_TAIL "$",
@@ -72,11 +73,13 @@ static int check(const struct shape_rule *rule, const char *member, const char *
 	char shown[SHOWN_MAX + sizeof("...")];
 	const struct validated subject = {member, shown, is_element};
 	struct validation validation = {BYTES_INIT};
-	size_t len = strlen(value);
+	size_t len = strlen(value), cut = len < SHOWN_MAX ? len : SHOWN_MAX;
 
-	(void)snprintf(
-	    shown, sizeof(shown), "%.*s%s", SHOWN_MAX, value, len > SHOWN_MAX ? "..." : "");
-	validate_length(&validation, &subject, len, rule->min, rule->max);
+	/* Not within a character. */
+	while (cut > 0 && ((unsigned char)value[cut] & 0xc0) == 0x80)
+		cut--;
+	(void)snprintf(shown, sizeof(shown), "%.*s%s", (int)cut, value, len > cut ? "..." : "");
+	validate_length(&validation, &subject, utf8_count(value, len), rule->min, rule->max);
 	if (rule->words)
 		validate_word(&validation, &subject, value, rule->words);
 	else if (validation.count == 0)

@@ -64,14 +64,15 @@ static int read_token(const char *token, struct bytes *key, struct error *err)
 {
 	size_t head = strlen(TOKEN_HEAD);
 	struct bytes text = BYTES_INIT;
-	int rc = token ? shape_check(SHAPE_NEXT_TOKEN, "nextToken", token, err) : 0;
+	int rc = 0;
 
-	if (rc != 0 || !token)
-		return rc;
+	if (!token)
+		return 0;
+	/* The token of a long key outside of ASCII is longer than the model allows. */
 	if (bytes_from_base64(&text, token, strlen(token)) &&
 	    strncmp(bytes_text(&text), TOKEN_HEAD, head) == 0 && text.len > head)
 		bytes_append_text(key, bytes_text(&text) + head);
-	else
+	else if ((rc = shape_check(SHAPE_NEXT_TOKEN, "nextToken", token, err)) == 0)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "Invalid NextToken.");
 	bytes_done(&text);
 	return rc;

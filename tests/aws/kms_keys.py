@@ -162,6 +162,20 @@ class KeyTest(EndpointTest):
         self.kms.delete_alias(AliasName=name)
         self.refused("NotFoundException", f"Alias {ARN}{name} is not found.", self.kms.delete_alias, AliasName=name)
 
+    def test_the_limits_of_tags_count_characters(self):
+        name, value = "鍵" * 128, "値" * 256
+        key = self.kms.create_key(Tags=[{"TagKey": name, "TagValue": value}])["KeyMetadata"]["KeyId"]
+        self.assertEqual([{"TagKey": name, "TagValue": value}], self.kms.list_resource_tags(KeyId=key)["Tags"])
+
+        hsm = self.client("cloudhsmv2")
+        tags = [{"Key": first + name[1:], "Value": value} for first in "ab"]
+        cluster = hsm.create_cluster(HsmType="hsm1.medium", SubnetIds=["subnet-0123abcd"],
+                                     TagList=tags)["Cluster"]["ClusterId"]
+        pages = hsm.get_paginator("list_tags").paginate(ResourceId=cluster, PaginationConfig={"PageSize": 1})
+        self.assertEqual(tags, pages.build_full_result()["TagList"])
+        with self.assertRaisesRegex(Exception, "length less than or equal to 128"):
+            hsm.tag_resource(ResourceId=cluster, TagList=[{"Key": name + "鍵", "Value": ""}])
+
     def test_tags(self):
         key, _ = self.make()
         tags = [{"TagKey": f"k{i}", "TagValue": str(i)} for i in range(50)]

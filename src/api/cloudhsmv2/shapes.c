@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/utf8.h"
 #include "base/validation.h"
 
 #include <stdio.h>
@@ -70,14 +71,18 @@ static const struct api_member tag_members[] = {
 static const struct api_shape tag = INPUT(tag_members);
 const struct api_shape shape_tags = {.type = JSON_ARRAY, .min = 1, .elements = &tag};
 
+/* to has room for max characters. */
 static int copy_member(
-    const char *place, const char *value, char *to, size_t size, struct error *err)
+    const char *place, const char *value, char *to, size_t max, struct error *err)
 {
 	const struct validated subject = {place};
 	struct validation validation = {BYTES_INIT};
+	const size_t len = strlen(value);
 
-	validate_length(&validation, &subject, strlen(value), 0, size - 1);
-	(void)snprintf(to, size, "%s", value);
+	/* Bytes that are not UTF-8 must fit, too. */
+	validate_length(
+	    &validation, &subject, len > 4 * max ? len : utf8_count(value, len), 0, max);
+	(void)snprintf(to, 4 * max + 1, "%s", value);
 	return validation_end(&validation, err);
 }
 
@@ -94,11 +99,11 @@ int input_tags(const struct json *input, struct tag **tags, size_t *count, struc
 	if (!taken)
 		return error_raise(err, ERR_MEMORY);
 	for (const struct json *at = json_first(list); at && rc == 0; at = json_next(at), n++) {
-		rc = copy_member("tagList.member.key", input_text(at, "Key"), taken[n].key,
-		    sizeof(taken[n].key), err);
+		rc = copy_member(
+		    "tagList.member.key", input_text(at, "Key"), taken[n].key, TAG_KEY_MAX, err);
 		if (rc == 0)
 			rc = copy_member("tagList.member.value", input_text(at, "Value"),
-			    taken[n].value, sizeof(taken[n].value), err);
+			    taken[n].value, TAG_VALUE_MAX, err);
 	}
 	if (rc != 0) {
 		free(taken);

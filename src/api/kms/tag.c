@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-static const struct api_shape tag_key = {.type = JSON_STRING, .min = 1, .max = 128};
-static const struct api_shape tag_value = {.type = JSON_STRING, .max = 256};
+static const struct api_shape tag_key = {.type = JSON_STRING, .min = 1, .max = TAG_KEY_MAX};
+static const struct api_shape tag_value = {.type = JSON_STRING, .max = TAG_VALUE_MAX};
 static const struct api_member tag_members[] = {
     {"TagKey", &tag_key, true},
     {"TagValue", &tag_value, true},
