@@ -141,7 +141,7 @@ def encrypt(host):
         return microseconds(request(server.port, "Encrypt", 100, **ENCRYPT)) / 1e6
 
 
-SIGNING, MAKING = library("ecdsa", 300), library("generate", 20)
+SIGNING, MAKING = library("ecdsa", 500), library("generate", 20)
 
 
 # Operations per second of several hosts together.
@@ -248,7 +248,7 @@ def print_estates(world):
         firsts += added
         size = int(world.server.sql("SELECT pg_database_size(current_database())"))
         sides = world.local(), firsts[-1]
-        times = [medians(measure, sides, LOAD_ROUNDS) for measure in (command(SIGN), SIGNING, encrypt, MAKING)]
+        times = [medians(measure, sides) for measure in (command(SIGN), SIGNING, encrypt, MAKING)]
         hosts = [world.join(firsts[-1 - number % count], world.far_url) for number in range(HOSTS)]
         row(count, f"{size / 1e6:.0f} MB", shown(sharing),
             *(f"{shown(near)} ({near / sqlite:.1f})" for sqlite, near in times),

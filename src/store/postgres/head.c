@@ -17,7 +17,7 @@
  * long after its commit, so no host misses a change that has been acknowledged. All releases that
  * share an estate must agree on this.
  */
-#define LEASE 300
+#define LEASE 500
 
 enum column { VERSION, GENERATION, COMMIT_MARK, DATA_MARK, TABLE_MARKS, ENVELOPE, NOW, BACKEND };
 
