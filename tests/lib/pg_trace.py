@@ -11,6 +11,7 @@ import socket
 import struct
 import tempfile
 import threading
+import time
 
 import cryptoki as ck
 import lab
@@ -150,8 +151,8 @@ class Counter:
     def command(self, words):
         return self.proxy.of(lambda: self.host.ask(*words, as_user=lab.ALICE))
 
-    def signing(self, other=lambda: None):
-        """Of C_SignInit and C_Sign together."""
+    def signing(self, other=lambda: time.sleep(0.001)):
+        """Of C_SignInit and C_Sign together, after the lease has ended."""
         def sign():
             session = self.application.session
             session.call("C_SignInit", ctypes.byref(ck.Mechanism(sql_trace.ECDSA)), self.application.key)
