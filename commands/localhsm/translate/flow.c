@@ -190,7 +190,10 @@ static bool is_output_read(struct flow *flow, struct trail *trail, size_t index)
 			return false;
 		}
 	}
-	return is_script_read(flow);
+	if (!flow->is_script_checked)
+		flow->is_script_read = is_script_read(flow);
+	flow->is_script_checked = true;
+	return flow->is_script_read;
 }
 
 enum flow_verdict flow_follow(struct flow *flow, const char *at)

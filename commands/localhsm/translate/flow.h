@@ -9,6 +9,8 @@ struct flow {
 	struct outline outline;
 	bool is_lost;  /* the script cannot be followed */
 	size_t budget; /* bytes that may still be searched */
+	/* Whether the script's own output is read, after the first command that writes to it. */
+	bool is_script_checked, is_script_read;
 };
 
 enum flow_verdict {
