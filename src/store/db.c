@@ -141,6 +141,12 @@ bool db_appends_unlocked(const struct db *db)
 	return db->driver->appends_unlocked;
 }
 
+void db_warm_up(struct db *db)
+{
+	if (db->driver->warm_up)
+		db->driver->warm_up(db);
+}
+
 bool db_now(struct db *db, int64_t *now)
 {
 	return db->driver->now && db->driver->now(db, now);

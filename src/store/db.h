@@ -119,6 +119,8 @@ MUST_CHECK int db_query_cached(struct db *db, struct error *err, struct db_rows 
  * then needs none.
  */
 void db_expect(struct db *db, const char *text, const char *format, ...);
+/* Outside of transactions: the caller will compute for a while, and then log in. */
+void db_warm_up(struct db *db);
 /*
  * For a text that is made at run time: a copy that has the same address each time, and lives as
  * long as the connection. For few texts: all are kept. NULL: no memory.

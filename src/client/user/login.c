@@ -113,6 +113,7 @@ static int attempt_prepare(
 		return error_raise(err, ERR_MEMORY);
 	attempt->count = connection->n_links;
 	rc = read_parameters(connection, attempt, err);
+	store_login_warm_up(connection->client->store);
 	for (size_t i = 0; !rc && i < attempt->count; i++)
 		rc = hash_password(attempt, i, err);
 	if (!rc)

@@ -138,6 +138,29 @@ int pg_connect(struct pg_db *db)
 	return (int)db->failure.code;
 }
 
+/*
+ * A new backend takes milliseconds to read the catalogs of the tables that a login and its command
+ * use. The next round trip reads the answer. head comes first, as in a transaction.
+ */
+void postgres_warm_up(struct db *handle)
+{
+	static const char sql[] =
+	    "SELECT (SELECT count(*) FROM login WHERE partition = 0),"
+	    " (SELECT max(sequence) FROM audit WHERE partition = 0),"
+	    " (SELECT count(*) FROM key LEFT JOIN key_version ON id = key.version"
+	    " WHERE partition = 0 AND label = '' AND strpos(owner || sharees, ' ') > class + 0),"
+	    " (SELECT count(*) FROM pg_locks WHERE CAST(objid AS bigint) = 0) FROM head LIMIT 0";
+	struct pg_db *db = pg_of(handle);
+
+	if (db->is_warm || !db->connection || db->state != PG_IDLE ||
+	    !descriptor_verify(db->socket))
+		return;
+	db->is_warm = true;
+	pg_queue(db, PLAIN(sql));
+	pg_send(db);
+	error_clear(&db->failure);
+}
+
 void pg_disconnect(struct pg_db *db)
 {
 	bool is_own;
@@ -152,7 +175,7 @@ void pg_disconnect(struct pg_db *db)
 		pq.finish(db->connection);
 	db->connection = NULL;
 	db->socket = NULL;
-	db->is_ready = false;
+	db->is_ready = db->is_warm = false;
 	db->has_unreported_loss = db->has_unreported_loss || db->base.slot != 0;
 	db->base.slot = 0;
 	pg_queue_clear(db);

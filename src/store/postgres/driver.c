@@ -10,6 +10,7 @@
 
 const struct db_driver postgres_driver = {.now = postgres_now,
     .expect = postgres_expect,
+    .warm_up = postgres_warm_up,
     .slot_check = postgres_slot_check,
     .appends_unlocked = true,
     DB_FUNCTIONS(DB_ENTRY, postgres)};

@@ -21,7 +21,7 @@ static void load(void)
 		size_t offset;
 	} symbols[] = {LIBPQ_FUNCTIONS(LIBPQ_SYMBOL)};
 	/* Never unloaded: it leaves callbacks in OpenSSL. */
-	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
+	void *library = dlopen(LIBRARY, RTLD_LAZY | RTLD_LOCAL | RTLD_NODELETE);
 
 	if (!library)
 		(void)snprintf(failure, sizeof(failure), "%s", dlerror());

@@ -94,6 +94,7 @@ struct pg_db {
 	struct descriptor *socket;
 	int64_t backend;
 	bool is_ready; /* the session is set up, and may keep prepared statements */
+	bool is_warm;
 	bool
 	    has_unreported_loss; /* logins have ended with a connection, and no error has said so */
 	struct pg_statement *statements;
@@ -148,6 +149,7 @@ DB_FUNCTIONS(DB_PROTOTYPE, postgres)
 bool postgres_now(struct db *handle, int64_t *now);
 int postgres_slot_check(struct db *handle, struct error *err);
 void postgres_expect(struct db *handle, const struct db_query *query);
+void postgres_warm_up(struct db *handle);
 
 /* connection.c */
 /* Outside of transactions. Does nothing if there is a connection. Returns the code of db->failure.

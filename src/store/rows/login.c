@@ -113,6 +113,11 @@ static const char find_login[] =
 static const char others_keys[] =
     "SELECT slot, keys, asymmetric_keys FROM login WHERE partition = ? AND keys <> 0 AND id <> ?";
 
+void store_login_warm_up(struct store *store)
+{
+	db_warm_up(store->db);
+}
+
 void store_login_expect(struct store *store, int64_t login, int64_t partition, const char *username,
     enum user_role role)
 {

@@ -229,6 +229,8 @@ MUST_CHECK int store_login_count(
 MUST_CHECK int store_login_alive(
     struct store *store, int64_t partition, const char *username, bool *alive, struct error *err);
 
+/* Before a password is hashed: a database server gets ready for the login meanwhile. */
+void store_login_warm_up(struct store *store);
 /* These announce calls of the same transaction, which then take no round trip: see db_expect. */
 void store_key_get_expect(struct store *store, int64_t partition, uint64_t handle);
 void store_key_count_expect(struct store *store, int64_t partition);
