@@ -11,6 +11,7 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/prompt.h"
+#include "cli/render.h"
 #include "cli/shell.h"
 #include "cli/style/style.h"
 
@@ -245,7 +246,7 @@ void context_advise(struct command_context *context, const struct error *err)
 {
 	struct bytes lines = BYTES_INIT;
 
-	if (!hint_wants_detail()) {
+	if (!render_wants_detail()) {
 		context_hint(context, error_advice(err));
 		return;
 	}

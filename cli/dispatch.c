@@ -230,7 +230,7 @@ static int write_with_notes(struct shell *shell, struct bytes *answer, int lost)
 /* A hint for a terminal, or for a script that asks for the detail of errors. */
 static void explain(struct shell *shell, const char *text)
 {
-	if (hint_wants_detail())
+	if (render_wants_detail())
 		context_say(&shell->context, "Hint", text);
 	else
 		context_hint(&shell->context, text);

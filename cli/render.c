@@ -1,8 +1,11 @@
 /* Chooses the format of an answer or an error. */
 #include "cli/render.h"
 
+#include "base/hints.h"
 #include "cli/answer.h"
 #include "cli/style/style.h"
+
+#include <stdlib.h>
 
 const struct answer_format *format_of_command(const struct command *command)
 {
@@ -44,6 +47,11 @@ int render_answer(const struct answer_format *format, const struct args *args, s
 	int rc = format->render ? format->render(args, reply, out, err) : 0;
 
 	return rc == 0 && bytes_failed(out) ? error_raise(err, ERR_MEMORY) : rc;
+}
+
+bool render_wants_detail(void)
+{
+	return hint_wants_detail(getenv(HINT_DETAIL_VARIABLE));
 }
 
 int render_error(const struct program *program, const struct answer_format *format,

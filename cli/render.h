@@ -64,4 +64,7 @@ MUST_CHECK int render_answer(const struct answer_format *format, const struct ar
 int render_error(const struct program *program, const struct answer_format *format,
     const char *path, const struct error *error, struct bytes *answer, struct bytes *message);
 
+/* Whether LOCALHSM_ERROR_DETAIL asks for the code, the name and the hint of errors. */
+bool render_wants_detail(void);
+
 #endif

@@ -34,8 +34,9 @@ struct hint_reader {
 /* Rewrites the hint, and the commands in the text. */
 void hint_fit(struct error *err, const struct hint_reader *reader);
 
-/* Whether LOCALHSM_ERROR_DETAIL asks for the code, the name and the hint of errors. */
-bool hint_wants_detail(void);
+#define HINT_DETAIL_VARIABLE "LOCALHSM_ERROR_DETAIL"
+/* Whether that variable's value, or NULL, asks for the code, the name and the hint of errors. */
+bool hint_wants_detail(const char *value);
 /* Appends them as the lines "Detail: …" and, if there is a hint, "Hint: …". */
 void hint_append_detail(struct bytes *out, const struct error *err);
 

@@ -204,11 +204,9 @@ void hint_fit(struct error *err, const struct hint_reader *reader)
 		warn_of_several_clusters(err);
 }
 
-bool hint_wants_detail(void)
+bool hint_wants_detail(const char *value)
 {
-	const char *detail = getenv("LOCALHSM_ERROR_DETAIL");
-
-	return detail && strcmp(detail, "1") == 0;
+	return value && strcmp(value, "1") == 0;
 }
 
 void hint_append_detail(struct bytes *out, const struct error *err)

@@ -246,7 +246,7 @@ int application_open(struct application *application, struct error *err)
 		host_close_log(&application->host);
 	else if (rc != 0)
 		application_ensure_log(application);
-	if (rc != 0 && err && hint_wants_detail())
+	if (rc != 0 && err && hint_wants_detail(getenv(HINT_DETAIL_VARIABLE)))
 		print_detail(application, err);
 	leniency_set_judge(outer);
 	return rc;

@@ -41,6 +41,8 @@ HOST_FORBIDDEN = {name: pattern for name, pattern in ENGINE_FORBIDDEN.items()
 # A wait for a lock and the age of a file or an answer are measured in real time, whatever clock the ports have.
 ALLOWED = {("base", "locks", "clock_gettime"), ("sqlite-driver", "open", "clock_gettime"),
            ("postgres-driver", "head", "clock_gettime"), ("server", "server", "clock_gettime"),
+           # Only on request, by LOCALHSM_ERROR_DETAIL: a library that cannot connect says why.
+           ("host", "application", "stderr"),
            # Its threads leave all signals to the program's own.
            ("server", "server", "pthread_sigmask")}
 

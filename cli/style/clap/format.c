@@ -1,7 +1,6 @@
 /* The formats of the clap style: JSON in an envelope, a table, or no answer. */
 #include "cli/render.h"
 
-#include "base/hints.h"
 #include "base/visible.h"
 #include "cli/answer.h"
 #include "cli/parse.h"
@@ -59,7 +58,7 @@ static int append_envelope(const struct program *program UNUSED, const char *pat
 	json_write_object(&writer, NULL);
 	json_write_raw(&writer, "error_code", "1");
 	json_write_string(&writer, "data", error->text, strlen(error->text));
-	if (hint_wants_detail()) {
+	if (render_wants_detail()) {
 		const char *name = error_name(error->code), *hint = error_advice(error);
 		char number[24];
 
