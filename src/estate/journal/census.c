@@ -285,7 +285,7 @@ int census_compare(const struct census *before, const struct census *after,
 	while (rc == 0 && (i < before->count || j < after->count)) {
 		const struct census_item *a = i < before->count ? &before->items[i] : NULL;
 		const struct census_item *b = j < after->count ? &after->items[j] : NULL;
-		int order = !b ? -1 : !a ? 1 : by_place(a, b);
+		int order = j >= after->count ? -1 : i >= before->count ? 1 : by_place(a, b);
 		struct census_item gone;
 
 		if (order < 0) {
