@@ -17,7 +17,7 @@ import time
 import auditing
 import lab
 import signing
-from clock import clock_of, set_clock
+from clock import clock_of, set_clock, shared_state
 from lab import ADMIN, ALICE, BOB, PASSWORD, Estate, LabTest
 from signing import KeyPair, Member
 
@@ -53,11 +53,11 @@ class ReleasedEstate(Estate):
         set_clock(offset, seconds)
         # The same time for a program of another user, who cannot read that file.
         self.clock = {"LD_PRELOAD": clock_of(offset)["LD_PRELOAD"], "FAKETIME": f"{seconds:+d}",
-                      "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+                      "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_SHARED": shared_state()}
         # A JVM spins unless its timers are left alone.
         self.variables = {**clock_of(offset), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
                           "FAKETIME_NO_CACHE": None, "FAKETIME_CACHE_DURATION": "3600", "TZ": "UTC",
-                          "MODULE": PKCS11, "JAR": JAR,
+                          "FAKETIME_SHARED": shared_state(), "MODULE": PKCS11, "JAR": JAR,
                           "OPENSSL_ENGINES": self.link(ENGINE, "engines"),
                           "OPENSSL_MODULES": self.link(PROVIDER, "modules")}
         os.rmdir(self.work)
