@@ -16,14 +16,15 @@ foreach name : [
   'client',
   'api',
   'lab',
-  'compare',
+  'lab/document',
+  'lab/compare',
   'overview',
-  'twin',
-  'migration',
+  'lab/twin',
+  'lab/plan',
   'report',
   'host',
   'server',
 ]
   subdir(name)
-  engine = [get_variable(name)] + engine
+  engine = [get_variable(name.split('/')[-1])] + engine
 endforeach

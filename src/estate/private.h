@@ -1,4 +1,4 @@
-/* What the files of the estate share. Outside this layer, only src/twin/write may use it. */
+/* What the files of the estate share. Outside this layer, only src/lab/twin/write may use it. */
 #ifndef LOCALHSM_ESTATE_PRIVATE_H
 #define LOCALHSM_ESTATE_PRIVATE_H
 

@@ -1,24 +1,15 @@
-# Status, comparisons, plans and rehearsals as JSON, text, Markdown and HTML.
+# Status, comparisons and rehearsals as JSON, text, Markdown and HTML.
 
 sources = files(
   'comparison.c',
   'movement-json.c',
   'movement-words.c',
-  'page.c',
-  'page-flow.c',
-  'page-form.c',
-  'page-style.c',
-  'page-table.c',
   'picture.c',
   'picture-assets.c',
   'picture-items.c',
   'picture-map.c',
   'picture-tables.c',
   'picture-words.c',
-  'plan-csv.c',
-  'plan-json.c',
-  'plan-page.c',
-  'plan-words.c',
   'rehearsal.c',
   'rehearsal-json.c',
   'rehearsal-keys.c',

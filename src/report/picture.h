@@ -4,7 +4,7 @@
 
 #include "localhsm/overview.h"
 #include "localhsm/picture.h"
-#include "report/page.h"
+#include "lab/document/page.h"
 
 /* picture-words.c */
 

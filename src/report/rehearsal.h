@@ -3,7 +3,7 @@
 #define LOCALHSM_REPORT_REHEARSAL_H
 
 #include "localhsm/report.h"
-#include "report/page.h"
+#include "lab/document/page.h"
 
 /* A picture with more rows does not fit on page one, which then shows the sums of the flows. */
 #define FLOW_ROWS_MAX 7

@@ -1,0 +1,77 @@
+/*
+ * Whether commands about keys would work. The HSMs are asked, by the rules that they keep to when
+ * the command is run, and as they will be by then.
+ */
+#include "base/error.h"
+#include "lab/compare/private.h"
+
+#include <string.h>
+
+const char *compare_reason(const struct error *refusal)
+{
+	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
+}
+
+/* Owners and sharees may be on their way: compare_users has said who. */
+static void ask_people(const struct compare *compare, enum side to, const struct key_object *key,
+    struct error *refusal)
+{
+	const struct key_view *view = &key->view;
+	const char *missing = compare_is_ready(compare, to, view->owner) ? NULL : view->owner;
+
+	for (size_t i = 0; i < view->n_sharees && !missing; i++) {
+		if (!compare_is_ready(compare, to, view->sharees[i].username))
+			missing = view->sharees[i].username;
+	}
+	if (missing)
+		error_raisef(refusal, ERR_LAB, "%s is not a crypto user on every HSM of the %s",
+		    missing, to == SIDE_SOURCE ? "source" : "destination");
+}
+
+/* The HSM when every command has been run that is listed before. */
+static struct partition_outlook outlook_of(
+    const struct compare *compare, enum side to, size_t hsm, bool is_free, bool is_asymmetric)
+{
+	const struct compared_cluster *side = &compare->sides[to];
+	/* A place that is free now is not to be taken by a key that waits for one. */
+	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
+	struct partition_outlook outlook = {.keys = side->keys[hsm], .is_free = is_free};
+
+	outlook.keys.total += more->total;
+	outlook.keys.asymmetric += more->asymmetric;
+	if (is_free && outlook.keys.total > 0)
+		outlook.keys.total--;
+	if (is_free && is_asymmetric && outlook.keys.asymmetric > 0)
+		outlook.keys.asymmetric--;
+	return outlook;
+}
+
+static bool is_enough(const struct compared_cluster *side)
+{
+	return side->takes_one_hsm || side->cluster.n_hsms > 1;
+}
+
+int compare_ask_copy(struct compare *compare, enum side to, const struct key_object *key,
+    bool is_free, struct error *refusal, struct error *err)
+{
+	bool is_asymmetric = key->view.class != KEY_CLASS_SECRET;
+
+	if (!is_enough(&compare->sides[SIDE_SOURCE]) ||
+	    !is_enough(&compare->sides[SIDE_DESTINATION]))
+		error_raise(refusal, ERR_KEY_AVAILABILITY);
+	for (size_t i = 0; i < compare->sides[to].cluster.n_hsms && !refusal->code; i++) {
+		const struct partition_outlook outlook =
+		    outlook_of(compare, to, i, is_free, is_asymmetric);
+		int rc =
+		    partition_check_insertable(&compare->sides[to].hsms[i], key, &outlook, refusal);
+
+		if (rc != 0 && error_is_fault((enum error_code)rc)) {
+			*err = *refusal;
+			return rc;
+		}
+	}
+	/* Last, for it may be over with the next comparison. */
+	if (!refusal->code)
+		ask_people(compare, to, key, refusal);
+	return 0;
+}

@@ -1,0 +1,373 @@
+/*
+ * One token key of two clusters that are compared, and the command that is next. It is opened only
+ * if it is not one version on all HSMs.
+ */
+#include "base/array.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "lab/compare/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_full(const struct merged_pair *pair, enum side side)
+{
+	const struct merged_key *merged = pair->merged[side];
+
+	return merged && merged->holders == pair->compare->sides[side].cluster.n_hsms &&
+	       !merged->differs;
+}
+
+static int open_key(
+    const struct merged_pair *pair, enum side side, struct key_object *key, struct error *err)
+{
+	const struct merged_key *merged = pair->merged[side];
+
+	return partition_inspect_key(
+	    &pair->compare->sides[side].hsms[merged->first], merged->handle, key, err);
+}
+
+/* What differs between HSMs of the source comes first: which of them is right is not for us to say.
+ */
+static void ask_source(const struct merged_pair *pair, struct error *refusal)
+{
+	if (!is_full(pair, SIDE_SOURCE))
+		error_raisef(refusal, ERR_LAB, "HSMs of the source disagree about the key");
+}
+
+static bool has_same_material(const struct key_object *a, const struct key_object *b)
+{
+	const struct bytes *x = &a->public_material, *y = &b->public_material;
+
+	return secret_equal(&a->material, &b->material) && x->len == y->len &&
+	       (x->len == 0 || memcmp(x->data, y->data, x->len) == 0);
+}
+
+/*
+ * One HSM's key of the destination; source: what comes in its place, or NULL. A key that the source
+ * has under another reference was moved on purpose, and applications may use it.
+ */
+static int ask_deletion(struct compare *compare, const struct key_object *key,
+    const struct key_object *source, struct error *refusal, struct error *err)
+{
+	const struct merged_key *original = NULL;
+	char name[KEY_NAME_SIZE];
+	int rc;
+
+	if (partition_check_deletable(key, refusal) != 0 ||
+	    (source && has_same_material(source, key)))
+		return 0;
+	rc = compare->is_apart ? 0 : compare_find_in_source(compare, key, &original, err);
+	if (original) {
+		compare_key_name(original->handle, name);
+		error_raisef(refusal, ERR_LAB,
+		    "The key is a copy of key %s of the source, under another reference. Delete it "
+		    "yourself if no application uses it",
+		    name);
+	} else if (!compare->deletes_last_copies) {
+		error_raisef(refusal, ERR_LAB,
+		    "Only the destination has %s. localhsm compare --delete offers to delete it",
+		    source ? "this key material" : "the key");
+	}
+	return rc;
+}
+
+/* Whether key delete works in the destination, and loses nothing. */
+static int ask_deletions(const struct merged_pair *pair, const struct key_object *source,
+    struct error *refusal, struct error *err)
+{
+	const struct merged_key *merged = pair->merged[SIDE_DESTINATION];
+	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
+	int rc = 0;
+
+	if (merged->holders < 2 && !side->takes_one_hsm)
+		error_raise(refusal, ERR_KEY_AVAILABILITY);
+	/* Where all have the same, one is enough. */
+	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_hsms; i++) {
+		struct key_object key;
+
+		rc = partition_inspect_key(&side->hsms[i], merged->handle, &key, err);
+		if (rc == ERR_KEY_NOT_SINGLE) {
+			error_clear(err);
+			rc = 0;
+			continue;
+		}
+		if (rc == 0) {
+			rc = ask_deletion(pair->compare, &key, source, refusal, err);
+			key_object_done(&key);
+		}
+		if (!merged->differs)
+			break;
+	}
+	return rc;
+}
+
+/* Whoever has a key that stays is not deleted. */
+static int note_keeper(struct compare *compare, const char *owner, struct error *err)
+{
+	char(*grown)[USERNAME_MAX + 1];
+	size_t n = compare->n_keepers;
+
+	if (n > 0 && strcmp(compare->keepers[n - 1], owner) == 0)
+		return 0;
+	grown = array_grow(compare->keepers, n, sizeof(*grown));
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	compare->keepers = grown;
+	memcpy(compare->keepers[compare->n_keepers++], owner, strlen(owner) + 1);
+	return 0;
+}
+
+static void count_copy(struct compare *compare, enum side to, const struct key_view *key)
+{
+	struct key_counts *counts = &compare->sides[to].new_keys;
+
+	counts->total++;
+	counts->asymmetric += key->class != KEY_CLASS_SECRET;
+}
+
+static int report(const struct merged_pair *pair, const struct finding *finding, enum fix fix,
+    const struct error *refusal, struct error *err)
+{
+	const struct merged_key *destination = pair->merged[SIDE_DESTINATION];
+	struct finding complete = *finding;
+	char reference[KEY_NAME_SIZE];
+
+	if (pair->compare->by_material && pair->merged[SIDE_SOURCE] && destination) {
+		compare_key_name(destination->handle, reference);
+		complete.destination_reference = reference;
+	}
+	complete.fix = refusal->code ? FIX_NONE : fix;
+	complete.reason = refusal->code ? compare_reason(refusal) : NULL;
+	return compare_add(pair->compare, &complete, err);
+}
+
+static int report_absence(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	struct finding finding = {
+	    .kind = DIFFERENCE_KEY,
+	    .name = name,
+	    .label = key->view.label,
+	    .source = "present",
+	    .destination = "absent",
+	    .changed = SIDE_DESTINATION,
+	};
+	int rc = 0;
+
+	ask_source(pair, &refusal);
+	if (!refusal.code && pair->compare->by_material)
+		error_raisef(&refusal, ERR_LAB,
+		    "The clusters are not clones, so the key cannot be replicated. 'localhsm plan "
+		    "--source-cluster-id %s --destination-cluster-id %s' shows whether it can move",
+		    pair->compare->sides[SIDE_SOURCE].cluster.cluster_id,
+		    pair->compare->sides[SIDE_DESTINATION].cluster.cluster_id);
+	if (!refusal.code && !pair->compare->is_apart)
+		rc = compare_ask_copy(pair->compare, SIDE_DESTINATION, key, false, &refusal, err);
+	if (rc == 0 && !refusal.code)
+		count_copy(pair->compare, SIDE_DESTINATION, &key->view);
+	return rc == 0 ? report(pair, &finding, FIX_KEY_REPLICATE, &refusal, err) : rc;
+}
+
+static const char *coverage_text(const struct merged_pair *pair, enum side side)
+{
+	if (!pair->merged[side])
+		return "absent";
+	return coverage_name(is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
+}
+
+static struct finding coverage_of(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, enum side changed)
+{
+	return (struct finding){
+	    .kind = DIFFERENCE_KEY_COVERAGE,
+	    .name = name,
+	    .label = key->view.label,
+	    .source = coverage_text(pair, SIDE_SOURCE),
+	    .destination = coverage_text(pair, SIDE_DESTINATION),
+	    .changed = changed,
+	    .owner = key->view.owner,
+	};
+}
+
+static int report_surplus(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	struct finding coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
+		       finding = coverage;
+	int rc = ask_deletions(pair, NULL, &refusal, err);
+
+	finding.kind = DIFFERENCE_KEY;
+	finding.source = "absent";
+	finding.destination = "present";
+	if (rc == 0 && refusal.code)
+		rc = note_keeper(pair->compare, key->view.owner, err);
+	if (rc == 0)
+		rc = report(pair, &finding, FIX_KEY_DELETE, &refusal, err);
+	if (rc == 0 && !is_full(pair, SIDE_DESTINATION))
+		rc = report(pair, &coverage, FIX_KEY_DELETE, &refusal, err);
+	return rc;
+}
+
+/*
+ * HSMs that lack a key get it from the other cluster, if that has it whole and the same. What
+ * several have, and each has otherwise, is not one key that could be completed.
+ */
+static int report_coverage(const struct merged_pair *pair, const char *name, enum side side,
+    const struct key_object *other, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	struct finding finding = coverage_of(pair, name, other, side);
+	int rc = 0;
+
+	if (pair->merged[side]->differs)
+		error_raisef(&refusal, ERR_LAB,
+		    "HSMs of the %s have the key with other attributes or sharees: set these once "
+		    "more, "
+		    "for all HSMs",
+		    side == SIDE_SOURCE ? "source" : "destination");
+	else if (pair->compare->by_material)
+		error_raisef(&refusal, ERR_LAB,
+		    "Some HSMs lack the key. The cluster copies it to those that know its "
+		    "owner and sharees");
+	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
+		error_raisef(&refusal, ERR_LAB, "No cluster has the key on every HSM");
+	else
+		rc = compare_ask_copy(pair->compare, side, other, false, &refusal, err);
+	if (refusal.code == ERR_KEY_EXISTS)
+		error_raisef(&refusal, ERR_LAB,
+		    "The other differences of the key must be fixed first, so that it can be "
+		    "replicated");
+	if (rc == 0 && !refusal.code)
+		count_copy(pair->compare, side, &other->view);
+	return rc == 0 ? report(pair, &finding, FIX_KEY_REPLICATE, &refusal, err) : rc;
+}
+
+/* A key that was wrapped is changed in place or not at all: nothing could replicate it again. */
+static void refuse_exchange(const struct merged_pair *pair, struct key_exchange *exchange)
+{
+	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
+	struct error *refusal = &exchange->refusal;
+
+	if (pair->merged[SIDE_SOURCE]->differs)
+		ask_source(pair, refusal);
+	else if (!is_full(pair, SIDE_DESTINATION))
+		error_raisef(refusal, ERR_LAB, "HSMs of the destination disagree about the key");
+	else if (side->cluster.n_hsms < 2 && !side->takes_one_hsm)
+		error_raise(refusal, ERR_KEY_AVAILABILITY);
+	exchange->is_held = refusal->code != ERR_OK;
+	if (!exchange->is_held)
+		error_raisef(refusal, ERR_LAB,
+		    "The destination's key cannot be changed in this way. Unwrap or import it "
+		    "again with the source's owner, attributes and quorum values");
+}
+
+/* Whether the destination's can be deleted, for the source's to be replicated. */
+static int plan_exchange(const struct merged_pair *pair, const struct key_object *source,
+    struct key_exchange *exchange, struct error *err)
+{
+	int rc = 0;
+
+	exchange->is_due = pair->merged[SIDE_DESTINATION]->differs;
+	exchange->is_held = exchange->is_due || pair->merged[SIDE_SOURCE]->differs;
+	if (pair->compare->is_apart)
+		return 0;
+	if (pair->compare->by_material) {
+		refuse_exchange(pair, exchange);
+		return 0;
+	}
+	ask_source(pair, &exchange->refusal);
+	if (!exchange->refusal.code)
+		rc = compare_ask_copy(
+		    pair->compare, SIDE_DESTINATION, source, true, &exchange->refusal, err);
+	if (rc == 0 && !exchange->refusal.code)
+		rc = ask_deletions(pair, source, &exchange->refusal, err);
+	if (exchange->refusal.code && is_full(pair, SIDE_SOURCE))
+		(void)error_raisef(&exchange->refusal, ERR_LAB,
+		    "The key would have to be deleted and replicated again, which does not work: "
+		    "%s",
+		    compare_reason(&exchange->refusal));
+	return rc;
+}
+
+/* Both clusters have it, but not the same on all HSMs. */
+static int compare_both(const struct merged_pair *pair, const char *name,
+    const struct key_object *source, const struct key_object *destination, struct error *err)
+{
+	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
+	struct key_exchange exchange = {.refusal = ERROR_INIT};
+	struct finding finding = coverage_of(pair, name, source, SIDE_DESTINATION);
+	bool is_replaced = false;
+	int rc = plan_exchange(pair, source, &exchange, err);
+
+	if (rc == 0)
+		rc = compare_key_objects(pair->compare,
+		    &side->hsms[pair->merged[SIDE_DESTINATION]->first], source, destination,
+		    &exchange, &is_replaced, err);
+	if (rc == 0 && !is_replaced)
+		rc = note_keeper(pair->compare, destination->view.owner, err);
+	if (rc != 0 || (is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION)))
+		return rc;
+	if (!is_full(pair, SIDE_SOURCE))
+		return report_coverage(pair, name, SIDE_SOURCE,
+		    pair->compare->by_material ? source : destination, err);
+	finding.owner = destination->view.owner;
+	if (is_replaced || exchange.is_due)
+		return report(pair, &finding, FIX_KEY_DELETE, &exchange.refusal, err);
+	return report_coverage(pair, name, SIDE_DESTINATION, source, err);
+}
+
+int compare_merged_pair(const struct merged_pair *pair, struct error *err)
+{
+	const struct merged_key *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
+	char name[KEY_NAME_SIZE];
+	struct key_object key, other;
+	int rc;
+
+	if (a && b && !pair->compare->is_apart && a->version == b->version &&
+	    is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION))
+		return 0;
+	rc = open_key(pair, a ? SIDE_SOURCE : SIDE_DESTINATION, &key, err);
+	if (rc != 0)
+		return rc;
+	compare_key_name(key.view.reference, name);
+	if (!a) {
+		rc = report_surplus(pair, name, &key, err);
+	} else if (!b) {
+		rc = report_absence(pair, name, &key, err);
+		if (rc == 0 && !is_full(pair, SIDE_SOURCE))
+			rc = report_coverage(pair, name, SIDE_SOURCE, &key, err);
+	} else {
+		rc = open_key(pair, SIDE_DESTINATION, &other, err);
+		if (rc == 0) {
+			rc = compare_both(pair, name, &key, &other, err);
+			key_object_done(&other);
+		}
+	}
+	key_object_done(&key);
+	return rc;
+}
+
+int compare_count_missing(const struct merged_pair *pair, struct error *err)
+{
+	struct compare *compare = pair->compare;
+	struct error refusal = ERROR_INIT;
+	struct key_object key;
+	int rc;
+
+	if (pair->merged[SIDE_DESTINATION])
+		return 0;
+	rc = open_key(pair, SIDE_SOURCE, &key, err);
+	if (rc != 0)
+		return rc;
+	rc = compare_ask_copy(compare, SIDE_DESTINATION, &key, true, &refusal, err);
+	if (rc == 0 &&
+	    (!refusal.code || refusal.code == ERR_KEY_LIMIT || refusal.code == ERR_LAB)) {
+		compare->missing_keys.total++;
+		compare->missing_keys.asymmetric += key.view.class != KEY_CLASS_SECRET;
+	}
+	key_object_done(&key);
+	return rc;
+}

@@ -1,0 +1,181 @@
+/* What the files that compare two clusters share. */
+#ifndef LOCALHSM_COMPARE_PRIVATE_H
+#define LOCALHSM_COMPARE_PRIVATE_H
+
+#include "base/attributes.h"
+#include "base/error.h"
+#include "lab/compare/cluster.h"
+#include "localhsm/compare.h"
+#include "localhsm/quorum.h"
+#include "partition/merged/merged.h"
+#include "partition/partition.h"
+#include "topology/topology.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct store;
+
+enum side { SIDE_SOURCE, SIDE_DESTINATION, SIDES };
+
+/* Where somebody can own keys and have them shared when the commands about users have been run. */
+struct key_holder {
+	const char *name;
+	bool is_ready[SIDES];
+};
+
+/* One key, which one side may not have. */
+struct merged_pair {
+	struct compare *compare;
+	const struct merged_key *merged[SIDES];
+};
+
+struct key_pairs {
+	struct merged_pair *items;
+	size_t count;
+};
+
+/* The keys of one side, sorted by material. */
+struct material_index {
+	struct material_entry *entries; /* NULL until they are needed */
+	size_t count;
+};
+
+struct compare {
+	struct store *store; /* that has the destination */
+	struct compared_cluster sides[SIDES];
+	struct merged_users users[SIDES];
+	unsigned quorum[SIDES][QUORUM_VALUES];
+	bool clones;
+	bool is_apart;       /* the source is in another estate: nothing can be replicated */
+	bool has_other_keys; /* the source is that of a twin: all key material is different */
+	bool by_material;    /* keys are paired by their material, and not by their references */
+
+	struct merged_keys keys[SIDES];
+	struct material_index materials[SIDES];
+	struct key_pairs pairs;
+
+	/* What the users of the source have come to, once they are compared. */
+	struct key_holder *holders; /* by name */
+	size_t n_holders;
+	unsigned approvers; /* admins whom the destination then has registered */
+	bool has_more;      /* some take another round */
+
+	/* Keys that the destination lacks, and takes if there is room; and users whom it lacks. */
+	struct key_counts missing_keys; /* counted only if a key may be exchanged */
+	size_t missing_users;
+	/* Owners of keys that stay in the destination although the source has no such key of
+	 * theirs. */
+	char (*keepers)[USERNAME_MAX + 1];
+	size_t n_keepers;
+
+	bool deletes_last_copies;
+	struct comparison *found;
+};
+
+/* A difference whose texts are still others'. */
+struct finding {
+	enum difference_kind kind;
+	const char *name, *label, *member, *source, *destination;
+	const char *destination_reference; /* of a key that is paired by material */
+	enum fix fix;
+	enum side changed; /* the side that is to be changed */
+	enum user_role role;
+	const char *owner;  /* of the key that the command is about, where that is to be changed */
+	const char *reason; /* why there is no command */
+};
+MUST_CHECK int compare_add(
+    struct compare *compare, const struct finding *finding, struct error *err);
+
+/* users.c: fills in users, which compare_close_users wipes and frees. */
+MUST_CHECK int compare_open_users(struct compare *compare, struct error *err);
+void compare_close_users(struct compare *compare);
+
+/* One user, of whom one side may have nothing. */
+struct user_pair {
+	struct compare *compare;
+	const struct merged_user *merged[SIDES];
+	const char *name;
+	/* Whether user replicate takes it from a side, if the other has no such user. */
+	bool is_copyable[SIDES];
+};
+/* Every HSM has it, and has the same. */
+bool user_pair_is_full(const struct user_pair *pair, enum side side);
+bool user_pair_is_missing(const struct user_pair *pair, enum side side); /* on some HSM */
+/* Same password record; of those who are registered, same key. */
+bool user_pair_has_same_password(const struct user_pair *pair);
+bool user_pair_has_same_key(const struct user_pair *pair);
+
+/* step.c: the one command about a user that is next. */
+struct user_step {
+	enum fix fix;
+	enum side changed;
+	enum user_role role;
+	unsigned fixes; /* the kinds of difference that it is for: 1 << kind */
+	bool has_more;  /* when it has been run, or others have, the next comparison has another */
+	const char *reason;   /* why there is none, where the kind of difference does not say it */
+	struct error refusal; /* what reason may point to */
+};
+MUST_CHECK int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err);
+
+/*
+ * The users of the source; or (extra) those that the destination alone has, who come last: what
+ * they own must go before they can.
+ */
+MUST_CHECK int compare_users(struct compare *compare, bool extra, struct error *err);
+/* Behind compare_users: whether keys can be given to name. */
+bool compare_is_ready(const struct compare *compare, enum side side, const char *name);
+
+/* keys.c: lists the keys and pairs them. compare_close_keys frees them, also after a failure. */
+MUST_CHECK int compare_open_keys(struct compare *compare, struct error *err);
+void compare_close_keys(struct compare *compare);
+MUST_CHECK int compare_keys(struct compare *compare, struct error *err);
+
+/*
+ * material.c: pairs keys of equal material and class one to one. pairs is empty, and has room for
+ * the keys of both sides. The source's keys come first, then those that only the destination has.
+ */
+MUST_CHECK int compare_pair_by_material(
+    struct compare *compare, struct key_pairs *pairs, struct error *err);
+/* A key of the source with the material and class of key; *found is NULL if there is none. */
+MUST_CHECK int compare_find_in_source(struct compare *compare, const struct key_object *key,
+    const struct merged_key **found, struct error *err);
+void material_index_done(struct material_index *index);
+
+/* key-pair.c */
+MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
+/* Notes a key that the destination lacks, and would take if it had room for it. */
+MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
+
+/*
+ * ask.c: whether commands about keys would work, by the rules of the HSMs
+ * themselves. These return an error only where they cannot tell; refusal->code is ERR_OK for a
+ * command that works.
+ */
+
+/* key replicate: every HSM of a side takes the key, when what stands under its reference is gone.
+ */
+MUST_CHECK int compare_ask_copy(struct compare *compare, enum side to, const struct key_object *key,
+    bool is_free, struct error *refusal, struct error *err);
+/* The words for a refusal. */
+const char *compare_reason(const struct error *refusal);
+
+/* key.c: the two keys of a pair, as one HSM of each side has them. */
+struct key_exchange {
+	struct error refusal; /* to delete the destination's, and to replicate the source's again */
+	bool is_due;          /* whatever they differ in */
+	bool is_held;         /* nothing is offered but that */
+};
+/* *is_gone: whether key delete is offered, to replicate the source's next. */
+MUST_CHECK int compare_key_objects(struct compare *compare, const struct partition *destination,
+    const struct key_object *a, const struct key_object *b, const struct key_exchange *exchange,
+    bool *is_gone, struct error *err);
+/* Appends a text that is equal for keys with the same attributes, sharees and quorum values. */
+MUST_CHECK int compare_put_settings(
+    const struct key_view *key, struct bytes *text, struct error *err);
+
+/* "0x…", as keys are named. */
+#define KEY_NAME_SIZE 19
+void compare_key_name(uint64_t reference, char name[KEY_NAME_SIZE]);
+
+#endif

@@ -1,0 +1,251 @@
+/* The three forms of a document: how text becomes safe in each, and what stands around it. */
+#include "lab/document/page.h"
+
+#include "base/utf8.h"
+#include "base/visible.h"
+
+#include <string.h>
+
+#define LINE_WIDTH 100
+/* Stands for a blank of quoted text until its block is wrapped. Visible text has no controls. */
+#define HARD_BLANK '\x01'
+#define INDENT "  "
+
+/* Text */
+
+static void append_html(const char *text, struct bytes *out)
+{
+	for (; *text != '\0'; text++) {
+		if (*text == '&')
+			bytes_append_text(out, "&amp;");
+		else if (*text == '<')
+			bytes_append_text(out, "&lt;");
+		else if (*text == '>')
+			bytes_append_text(out, "&gt;");
+		else if (*text == '"')
+			bytes_append_text(out, "&quot;");
+		else
+			bytes_append_char(out, *text);
+	}
+}
+
+static size_t longest_run(const char *text, char c)
+{
+	size_t longest = 0;
+
+	for (size_t run = 0; *text != '\0'; text++) {
+		run = *text == c ? run + 1 : 0;
+		longest = run > longest ? run : longest;
+	}
+	return longest;
+}
+
+static void append_fence(size_t length, struct bytes *out)
+{
+	while (length-- > 0)
+		bytes_append_char(out, '`');
+}
+
+/*
+ * As code, in which nothing else counts: no link, no name of a person, no formula. The fence is
+ * longer than any in the text. GitHub's tables end a cell at each | that has no \ before it, in
+ * code, too.
+ */
+static void append_markdown(const char *text, bool in_table, struct bytes *out)
+{
+	size_t fence = longest_run(text, '`') + 1;
+	bool padded = fence > 1 || text[strspn(text, " ")] == '\0';
+
+	append_fence(fence, out);
+	bytes_append_text(out, padded ? " " : "");
+	for (; *text != '\0'; text++) {
+		if (*text == '|' && in_table)
+			bytes_append_char(out, '\\');
+		bytes_append_char(out, *text);
+	}
+	bytes_append_text(out, padded ? " " : "");
+	append_fence(fence, out);
+}
+
+void page_form_say(enum page_form form, const char *text, struct bytes *out)
+{
+	if (form == PAGE_HTML)
+		append_html(text, out);
+	else
+		bytes_append_text(out, text);
+}
+
+void page_form_quote(enum page_form form, bool in_table, const char *text, struct bytes *out)
+{
+	struct bytes visible = BYTES_INIT;
+
+	if (*text == '\0')
+		return;
+	visible_append_line(&visible, text);
+	switch (form) {
+	case PAGE_TEXT:
+		for (size_t i = 0; !in_table && i < visible.len; i++)
+			visible.data[i] = visible.data[i] == ' ' ? HARD_BLANK : visible.data[i];
+		bytes_append_text(out, bytes_text(&visible));
+		break;
+	case PAGE_MARKDOWN:
+		append_markdown(bytes_text(&visible), in_table, out);
+		break;
+	case PAGE_HTML:
+		bytes_append_text(out, "<code>");
+		append_html(bytes_text(&visible), out);
+		bytes_append_text(out, "</code>");
+		break;
+	}
+	out->failed = out->failed || bytes_failed(&visible);
+	bytes_done(&visible);
+}
+
+void page_form_wrap(const char *text, size_t column, size_t indent, struct bytes *out)
+{
+	for (bool is_first = true; *text != '\0'; is_first = false) {
+		size_t blanks = strspn(text, " "), len = strcspn(text + blanks, " ");
+		size_t width = utf8_count(text + blanks, len);
+
+		text += blanks;
+		if (!is_first && column + blanks + width > LINE_WIDTH) {
+			bytes_append_char(out, '\n');
+			column = 0;
+			blanks = indent;
+		}
+		bytes_append_format(out, "%*s", (int)blanks, "");
+		column += blanks + width;
+		for (; len > 0; len--, text++)
+			bytes_append(out, *text == HARD_BLANK ? " " : text, 1);
+	}
+}
+
+/* Around blocks */
+
+/* The policy forbids scripts and everything from elsewhere, should a mistake ever let some in. */
+static const char file_policy[] = "<meta http-equiv=\"Content-Security-Policy\" "
+				  "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n";
+
+void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out)
+{
+	bytes_append_format(out,
+	    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n%s<meta "
+	    "name=\"viewport\" content=\"width=device-width\">\n"
+	    "<style>\n%s%s</style>\n<title>",
+	    extras->is_served ? "" : file_policy, page_style, extras->style);
+	append_html(title, out);
+	bytes_append_text(out, "</title>\n</head>\n<body>\n<h1>");
+	append_html(title, out);
+	bytes_append_text(out, "</h1>\n");
+}
+
+void page_form_head(enum page_form form, const char *title, struct bytes *out)
+{
+	switch (form) {
+	case PAGE_TEXT:
+		bytes_append_format(out, "%s", title);
+		break;
+	case PAGE_MARKDOWN:
+		bytes_append_format(out, "# %s", title);
+		break;
+	case PAGE_HTML:
+		page_form_head_html(title, &(struct page_extras){.style = ""}, out);
+		break;
+	}
+}
+
+/* What ends a block, by what follows it: nothing of a list, an item, or a detail. */
+static const char *end_html(enum page_block last, enum page_block next)
+{
+	static const char *const items[] = {"</li>\n</ul>\n", "</li>\n", "\n"};
+	static const char *const details[] = {
+	    "</li>\n</ul>\n</li>\n</ul>\n", "</li>\n</ul>\n</li>\n", "</li>\n"};
+	unsigned to = next == PAGE_ITEM ? 1 : next == PAGE_DETAIL ? 2 : 0;
+
+	switch (last) {
+	case PAGE_HEADING:
+		return "</h2>\n";
+	case PAGE_SUBHEADING:
+		return "</h3>\n";
+	case PAGE_PARAGRAPH:
+	case PAGE_NOTE:
+		return "</p>\n";
+	case PAGE_ITEM:
+		return items[to];
+	case PAGE_DETAIL:
+		return details[to];
+	case PAGE_FACT:
+		return next == PAGE_FACT ? "</dd>\n" : "</dd>\n</dl>\n";
+	case PAGE_RAW:
+	case PAGE_CELL:
+	case PAGE_END:
+		break;
+	}
+	return "";
+}
+
+static const char *begin_html(enum page_block last, enum page_block next)
+{
+	bool in_list = last == PAGE_ITEM || last == PAGE_DETAIL;
+
+	switch (next) {
+	case PAGE_HEADING:
+		return "<h2>";
+	case PAGE_PARAGRAPH:
+		return "<p>";
+	case PAGE_ITEM:
+		return in_list ? "<li>" : "<ul>\n<li>";
+	case PAGE_DETAIL:
+		return last == PAGE_DETAIL ? "<li>" : "<ul>\n<li>";
+	case PAGE_SUBHEADING:
+		return "<h3>";
+	case PAGE_NOTE:
+		return "<p class=\"note\">";
+	case PAGE_FACT:
+		return last == PAGE_FACT ? "<dt>" : "<dl>\n<dt>";
+	case PAGE_RAW:
+	case PAGE_CELL:
+		break;
+	case PAGE_END:
+		return "</body>\n</html>";
+	}
+	return "";
+}
+
+/* What begins a block in text and in Markdown. */
+static const char *lead(enum page_form form, enum page_block block)
+{
+	static const char *const leads[][2] = {
+	    [PAGE_HEADING] = {"", "## "},
+	    [PAGE_SUBHEADING] = {"", "### "},
+	    [PAGE_FACT] = {INDENT, "- "},
+	    [PAGE_ITEM] = {INDENT, "- "},
+	    [PAGE_DETAIL] = {INDENT INDENT INDENT, "  - "},
+	    [PAGE_END] = {NULL},
+	};
+	const char *text = leads[block][form == PAGE_MARKDOWN];
+
+	return text ? text : "";
+}
+
+static bool is_list(enum page_block block)
+{
+	return block == PAGE_ITEM || block == PAGE_DETAIL;
+}
+
+void page_form_between(
+    enum page_form form, enum page_block last, enum page_block next, struct bytes *out)
+{
+	bool is_tight =
+	    (is_list(last) && is_list(next)) || (last == PAGE_FACT && next == PAGE_FACT);
+
+	if (form == PAGE_HTML) {
+		bytes_append_text(out, end_html(last, next));
+		bytes_append_text(out, begin_html(last, next));
+		return;
+	}
+	if (next == PAGE_END)
+		return;
+	bytes_append_text(out, is_tight ? "\n" : "\n\n");
+	bytes_append_text(out, lead(form, next));
+}

@@ -1,0 +1,117 @@
+/* Tables. Markdown and HTML are written cell by cell; text waits until the columns are measured. */
+#include "lab/document/page.h"
+
+#include "base/utf8.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define COLUMN_GAP 2
+/* A longer cell pushes the rest of its own row aside, and does not widen all rows. */
+#define COLUMN_WIDTH_MAX 40
+
+static void add_html(struct page *page, const char *text, bool is_first, bool is_last)
+{
+	bool is_head = page->n_cells < page->n_columns;
+
+	bytes_append_text(page->out, is_first ? "<tr>" : "");
+	bytes_append_text(page->out, is_head ? "<th>" : "<td>");
+	bytes_append_text(page->out, text);
+	bytes_append_text(page->out, is_head ? "</th>" : "</td>");
+	bytes_append_text(page->out, is_last ? "</tr>\n" : "");
+	bytes_append_text(page->out, is_last && is_head ? "</thead>\n<tbody>\n" : "");
+}
+
+static void add_markdown(struct page *page, const char *text, bool is_first, bool is_last)
+{
+	bytes_append_text(page->out, is_first && page->n_cells > 0 ? "\n| " : "| ");
+	bytes_append_text(page->out, text);
+	bytes_append_text(page->out, is_last ? " |" : " ");
+	if (page->n_cells + 1 != page->n_columns)
+		return;
+	bytes_append_text(page->out, "\n|");
+	for (size_t i = 0; i < page->n_columns; i++)
+		bytes_append_text(page->out, " --- |");
+}
+
+void page_table_add(struct page *page)
+{
+	const char *text = bytes_text(&page->block);
+	size_t column = page->n_cells % page->n_columns;
+
+	if (page->form == PAGE_HTML)
+		add_html(page, text, column == 0, column + 1 == page->n_columns);
+	else if (page->form == PAGE_MARKDOWN)
+		add_markdown(page, text, column == 0, column + 1 == page->n_columns);
+	else
+		bytes_append(&page->cells, text, strlen(text) + 1);
+	page->n_cells++;
+	page->out->failed = page->out->failed || page->block.failed;
+	bytes_clear(&page->block);
+}
+
+void page_table(struct page *page, const char *const *heads, size_t n_columns)
+{
+	struct bytes *out = page_raw(page);
+
+	if (page->form == PAGE_HTML)
+		bytes_append_text(out, "<div class=\"table\"><table>\n<thead>\n");
+	page->n_columns = n_columns;
+	for (size_t i = 0; i < n_columns; i++)
+		page_put(page, PAGE_CELL, "%s", heads[i]);
+}
+
+static void measure(const struct page *page, size_t *widths)
+{
+	const char *cell = bytes_text(&page->cells);
+
+	for (size_t i = 0; i < page->n_cells; i++, cell += strlen(cell) + 1) {
+		size_t width = utf8_count(cell, strlen(cell));
+
+		if (width > widths[i % page->n_columns] && width <= COLUMN_WIDTH_MAX)
+			widths[i % page->n_columns] = width;
+	}
+}
+
+/* Blanks are written only before text, so that no line ends with one. */
+static void write_text(const struct page *page, const size_t *widths)
+{
+	const char *cell = bytes_text(&page->cells);
+	size_t blanks = 0;
+
+	for (size_t i = 0; i < page->n_cells; i++, cell += strlen(cell) + 1) {
+		size_t column = i % page->n_columns, width = utf8_count(cell, strlen(cell));
+
+		if (column == 0) {
+			bytes_append_text(page->out, i > 0 ? "\n" : "");
+			blanks = COLUMN_GAP;
+		}
+		for (; width > 0 && blanks > 0; blanks--)
+			bytes_append_char(page->out, ' ');
+		bytes_append_text(page->out, cell);
+		blanks += COLUMN_GAP + (width < widths[column] ? widths[column] - width : 0);
+	}
+}
+
+static void end_text(struct page *page)
+{
+	size_t *widths = calloc(page->n_columns, sizeof(*widths));
+
+	if (widths && !bytes_failed(&page->cells)) {
+		measure(page, widths);
+		write_text(page, widths);
+	} else {
+		page->out->failed = true;
+	}
+	free(widths);
+	bytes_done(&page->cells);
+}
+
+void page_end_table(struct page *page)
+{
+	if (page->form == PAGE_HTML)
+		bytes_append_text(page->out, "</tbody>\n</table></div>\n");
+	else if (page->form == PAGE_TEXT)
+		end_text(page);
+	page->n_cells = page->n_columns = 0;
+}

@@ -1,0 +1,204 @@
+/* Collects the blocks of a document. */
+#include "lab/document/page.h"
+
+#include "base/visible.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Where the text of a fact begins on a terminal. */
+#define FACT_COLUMN 16
+
+void page_begin(struct page *page, enum page_form form, const char *title, struct bytes *out)
+{
+	*page = (struct page){.form = form, .out = out, .last = PAGE_RAW};
+	page_form_head(form, title, out);
+}
+
+void page_begin_html(
+    struct page *page, const char *title, const struct page_extras *extras, struct bytes *out)
+{
+	*page = (struct page){.form = PAGE_HTML, .out = out, .last = PAGE_RAW};
+	page_form_head_html(title, extras, out);
+}
+
+void page_end(struct page *page)
+{
+	page_form_between(page->form, page->last, PAGE_END, page->out);
+	page->out->failed = page->out->failed || page->block.failed;
+	bytes_done(&page->block);
+}
+
+PRINTF_LIKE(2, 0) static void say(struct page *page, const char *format, va_list values)
+{
+	char *text = NULL;
+
+	if (vasprintf(&text, format, values) < 0) {
+		page->block.failed = true;
+		return;
+	}
+	page_form_say(page->form, text, &page->block);
+	free(text);
+}
+
+void page_say(struct page *page, const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	say(page, format, values);
+	va_end(values);
+}
+
+void page_put(struct page *page, enum page_block block, const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	say(page, format, values);
+	va_end(values);
+	page_end_block(page, block);
+}
+
+void page_quote(struct page *page, const char *text)
+{
+	page_form_quote(page->form, page->n_columns > 0, text, &page->block);
+}
+
+void page_say_visible(struct page *page, const char *text)
+{
+	struct bytes visible = BYTES_INIT;
+
+	visible_append_line(&visible, text);
+	page_form_say(page->form, bytes_text(&visible), &page->block);
+	page->block.failed = page->block.failed || visible.failed;
+	bytes_done(&visible);
+}
+
+static void begin_block(struct page *page, enum page_block block)
+{
+	/* A quotation in Markdown goes on only while each line has its mark. */
+	if (page->in_banner && page->form == PAGE_MARKDOWN) {
+		bytes_append_text(
+		    page->out, block == page->last && block == PAGE_ITEM ? "" : "\n>");
+		bytes_append_text(page->out, block == PAGE_ITEM ? "\n> - " : "\n> ");
+	} else if (page->in_banner && page->form == PAGE_TEXT) {
+		bytes_append_text(page->out, block == PAGE_ITEM ? "\n  - " : "\n  ");
+	} else {
+		page_form_between(page->form, page->last, block, page->out);
+	}
+	page->last = block;
+}
+
+static size_t current_column(const struct bytes *out)
+{
+	size_t column = 0;
+
+	while (column < out->len && out->data[out->len - column - 1] != '\n')
+		column++;
+	return column;
+}
+
+/* Moves the block to the output. As text, its further lines hang by so many more columns. */
+static void flush_block(struct page *page, size_t hang)
+{
+	page->out->failed = page->out->failed || page->block.failed;
+	if (page->form == PAGE_TEXT) {
+		size_t column = current_column(page->out);
+
+		page_form_wrap(bytes_text(&page->block), column, column + hang, page->out);
+	} else {
+		bytes_append_text(page->out, bytes_text(&page->block));
+	}
+	bytes_clear(&page->block);
+}
+
+void page_end_block(struct page *page, enum page_block block)
+{
+	if (block == PAGE_CELL) {
+		page_table_add(page);
+		return;
+	}
+	begin_block(page, block);
+	flush_block(page, !page->in_banner && (block == PAGE_ITEM || block == PAGE_DETAIL) ? 2 : 0);
+}
+
+struct bytes *page_raw(struct page *page)
+{
+	begin_block(page, PAGE_RAW);
+	return page->out;
+}
+
+void page_fact(struct page *page, const char *term)
+{
+	begin_block(page, PAGE_FACT);
+	if (page->form == PAGE_HTML) {
+		page_form_say(PAGE_HTML, term, page->out);
+		bytes_append_text(page->out, "</dt><dd>");
+	} else if (page->form == PAGE_MARKDOWN) {
+		bytes_append_format(page->out, "**%s:** ", term);
+	} else {
+		bytes_append_format(
+		    page->out, "%-*s  ", FACT_COLUMN - 2 - (int)current_column(page->out), term);
+	}
+	flush_block(page, 0);
+}
+
+void page_banner(struct page *page, enum page_tone tone)
+{
+	static const char *const ends[] = {
+	    [PAGE_TEXT] = "", [PAGE_MARKDOWN] = "**", [PAGE_HTML] = "</strong></p>\n"};
+	struct bytes *out = page_raw(page);
+
+	if (page->form == PAGE_HTML)
+		bytes_append_format(
+		    out, "<div class=\"verdict %s\">\n<p><strong>", page_tone_class(tone));
+	else if (page->form == PAGE_MARKDOWN)
+		bytes_append_text(out, "> **");
+	flush_block(page, 0);
+	bytes_append_text(out, ends[page->form]);
+	page->in_banner = true;
+}
+
+void page_end_banner(struct page *page)
+{
+	page->in_banner = false;
+	if (page->form == PAGE_HTML)
+		bytes_append_text(page_raw(page), "</div>\n");
+	page->last = PAGE_RAW;
+}
+
+void page_fold(struct page *page)
+{
+	struct bytes *out = page_raw(page);
+
+	bytes_append_text(out, page->form == PAGE_TEXT ? "" : "<details>\n<summary>");
+	flush_block(page, 0);
+	bytes_append_text(out, page->form == PAGE_TEXT ? "" : "</summary>");
+}
+
+void page_end_fold(struct page *page)
+{
+	if (page->form != PAGE_TEXT)
+		bytes_append_text(page_raw(page), "</details>");
+}
+
+void page_section(struct page *page, const char *id)
+{
+	if (page->form == PAGE_HTML)
+		bytes_append_format(page_raw(page), "<section id=\"%s\">\n", id);
+}
+
+void page_end_section(struct page *page)
+{
+	if (page->form == PAGE_HTML)
+		bytes_append_text(page_raw(page), "</section>\n");
+}
+
+void page_break(struct page *page)
+{
+	if (page->form != PAGE_TEXT)
+		bytes_append_text(page_raw(page), page->form == PAGE_HTML ? "<hr>\n" : "---");
+}

@@ -1,0 +1,107 @@
+/* Whether a key can leave the source under a wrapping key, whatever the destination is. */
+#include "lab/plan/private.h"
+
+#include "localhsm/quorum.h"
+
+int step_client_works(struct candidate *candidate, struct error *err UNUSED)
+{
+	const char *obstacle = candidate->planner->obstacle;
+
+	return *obstacle ? DECIDE(candidate, ROUTE_UNDECIDED, NULL, "%s", obstacle) : 0;
+}
+
+int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct plan_side *source = &candidate->planner->source;
+	const char *name = candidate->key->view.owner;
+	const struct merged_user *owner = plan_find_user(source, name);
+
+	if (!owner || owner->row.role != ROLE_CRYPTO_USER)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The owner %s is no crypto user of the source.", name);
+	if (!plan_user_is_consistent(source, owner))
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The HSMs of the source disagree about the owner %s. Repair that first.", name);
+	if (partition_user_is_locked(&owner->row))
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The owner %s is locked. An admin has to run user change-password first.",
+		    name);
+	if (twin_gaps_user_is_unlisted(&source->gaps, name))
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The twin lacks the key list of the owner %s. Collect it, and plan again.",
+		    name);
+	return 0;
+}
+
+int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal)
+{
+	return partition_check_wrap(&candidate->planner->source.hsms[candidate->merged->first],
+	    WRAP_RSA_AES, candidate->key, is_trusted, refusal);
+}
+
+int step_wrappable(struct candidate *candidate, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	int rc = plan_ask_wrap(candidate, false, &refusal);
+
+	candidate->needs_trust = rc == ERR_WRAP_TRUSTED;
+	if (candidate->needs_trust)
+		rc = plan_ask_wrap(candidate, true, &refusal);
+	if (rc == 0 || plan_fault(rc, &refusal, err) != 0)
+		return rc;
+	if (rc == ERR_KEY_NOT_EXTRACTABLE)
+		return DECIDE(candidate, ROUTE_ROTATE, NULL,
+		    "The key is not extractable, so only a clone can hold it.");
+	return DECIDE(candidate, ROUTE_ROTATE, NULL, "%s.", refusal.text);
+}
+
+int plan_ask_room(
+    const struct plan_side *side, const struct key_counts *more, struct error *refusal)
+{
+	const struct key_counts none = {0};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < side->n_hsms; i++)
+		rc = partition_check_limits(
+		    &side->hsms[i], side->open.keys ? &side->open.keys[i] : &none, more, refusal);
+	return rc;
+}
+
+int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
+{
+	/* The public key, and a witness that proves generic secrets in a cluster. */
+	const bool has_witness = candidate->key->view.type == KEY_GENERIC_SECRET &&
+				 candidate->planner->plan->kind != DESTINATION_KMS;
+	const struct key_counts transport = {.total = 1U + has_witness, .asymmetric = 1};
+	const struct plan_side *source = &candidate->planner->source;
+	struct error refusal = ERROR_INIT;
+
+	if (plan_ask_room(source, &transport, &refusal) != 0)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The source has no room for the keys that carry it. %s",
+		    error_advice(&refusal));
+	if (candidate->needs_trust && !plan_has_admin(source))
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "An admin has to trust the wrapping key, and all admins are locked.");
+	return 0;
+}
+
+int step_approvers(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct merged_users *users = &candidate->planner->source.users;
+	const unsigned needed = candidate->key->view.manage_quorum;
+	unsigned approvers = 0;
+
+	if (needed < QUORUM_MIN)
+		return 0;
+	for (size_t i = 0; i < users->count; i++)
+		approvers += !users->users[i].registration_differs &&
+			     partition_user_approves_key(&users->users[i].row, candidate->key);
+	candidate->row->approvals = needed;
+	if (approvers >= needed)
+		return 0;
+	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+	    "Wrapping takes %u approvals, and too few of its owner and sharees have registered a "
+	    "public key. They have to register first.",
+	    needed);
+}

@@ -1,0 +1,169 @@
+/* What the files of the planner share. */
+#ifndef LOCALHSM_MIGRATION_PRIVATE_H
+#define LOCALHSM_MIGRATION_PRIVATE_H
+
+#include "base/attributes.h"
+#include "base/error.h"
+#include "lab/compare/cluster.h"
+#include "localhsm/plan.h"
+#include "localhsm/twin.h"
+#include "partition/merged/merged.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* A cluster as it is now. One that is yet to be made has a single, empty HSM without a row. */
+struct plan_side {
+	struct compared_cluster open;
+	struct merged_users users;
+	struct merged_keys keys;
+	struct twin_gaps gaps;
+	struct partition new_hsm;
+	const struct partition *hsms;
+	size_t n_hsms;
+};
+
+/* A key by its material. */
+struct fingerprint {
+	struct key_digest digest;
+	enum key_class class;
+	size_t index; /* of the key in the destination; for KMS, in the plan */
+	bool is_taken;
+};
+struct fingerprints {
+	struct fingerprint *items;
+	size_t count;
+};
+
+/* How many of the moving keys the verdict has to mention. */
+struct plan_tally {
+	size_t needs_trust, trusted, templates, quorum, shared;
+	size_t remade, unlabelled; /* by wrapping or PEM */
+	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
+	size_t left_by_split;                    /* of all selected keys */
+	size_t refused_by_clone, indestructible; /* of all keys of the source; of those refused */
+};
+
+struct planner {
+	struct estate *estate; /* in the region of a new destination */
+	const struct plan_request *request;
+	struct plan *plan;
+	struct plan_side source, destination;
+	/* Why no client can move a key now; "" if it can. */
+	char obstacle[ERROR_TEXT_MAX];
+	/* Of a new cluster: */
+	struct estate_quotas quotas;
+	struct error in_place_refusal;
+	bool could_be_in_place; /* by type, mode and region */
+	bool rests_on_des3;     /* the verdict does, on GUESS_DES3_IN_FIPS */
+
+	bool *is_needed; /* for each user: a moving key names it */
+	int64_t new_users;
+	struct key_counts arrivals; /* keys that the destination will have more */
+	struct fingerprints
+	    present; /* the keys of the destination; for KMS, the pairs of the source */
+	signed char imports[KEY_TYPES]; /* whether PEM files can bring the type; 0: not asked yet */
+	struct plan_tally tally;
+	bool no_memory;
+};
+
+/* plan.c. These set no_memory if they fail. */
+
+/* The index of the decision, which is added if it is new. */
+size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
+    ...) PRINTF_LIKE(4, 5);
+void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+/* Of a rule's answer: 0 for a refusal, which stays in refusal; otherwise rc, with err filled. */
+MUST_CHECK int plan_fault(int rc, const struct error *refusal, struct error *err);
+
+/* side.c */
+
+/* Before the planner's transaction: what takes transactions of its own. */
+MUST_CHECK int plan_locate(struct planner *planner, struct error *err);
+/* Reads both clusters, and chooses the kind of destination. */
+MUST_CHECK int plan_open_sides(struct planner *planner, struct error *err);
+void plan_side_done(struct plan_side *side);
+/* An empty HSM that would be a clone of the source. */
+struct partition plan_new_hsm(
+    const struct planner *planner, enum hsm_type type, enum cluster_mode mode);
+
+/* users.c */
+
+MUST_CHECK int plan_users(struct planner *planner, struct error *err);
+/* After the keys: with a filter, users whom no moving key needs stay. */
+void plan_drop_unneeded_users(struct planner *planner);
+/* NULL if the side has no such user. The plan has the source's users in the same order. */
+const struct merged_user *plan_find_user(const struct plan_side *side, const char *name);
+bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user);
+/* Whether an admin can log in. A cluster that is yet to be made will have one. */
+bool plan_has_admin(const struct plan_side *side);
+
+/* keys.c */
+
+MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
+
+/* A key of the source, while its route is chosen. */
+struct candidate {
+	struct planner *planner;
+	const struct merged_key *merged;
+	const struct key_object *key;
+	struct plan_key *row;
+	bool is_decided;
+	/* What steps have found. */
+	bool is_consistent, needs_trust, is_present;
+};
+/* Each step of a decision returns 0 also if it leaves the key to the next step. */
+typedef int plan_step_fn(struct candidate *candidate, struct error *err);
+/* Takes the arguments of plan_decide, and is 0. */
+#define DECIDE(candidate, ...)                                                                     \
+	((candidate)->row->decision = plan_decide((candidate)->planner, __VA_ARGS__),              \
+	    (candidate)->is_decided = true, 0)
+/* Runs steps up to the one that decides. The list ends with NULL. */
+MUST_CHECK int plan_run_steps(
+    struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
+
+/* fingerprints.c */
+
+MUST_CHECK int fingerprints_add(
+    struct fingerprints *list, const struct key_object *key, size_t index, struct error *err);
+void fingerprints_sort(struct fingerprints *list);
+/* In a sorted list, one of that material and class that is not taken; or NULL. */
+struct fingerprint *fingerprints_find(
+    const struct fingerprints *list, const struct key_digest *digest, enum key_class class);
+/* The next one of that material and class that is not taken; or NULL. */
+struct fingerprint *fingerprints_next(const struct fingerprints *list, struct fingerprint *after);
+
+/* copies.c */
+
+/* From worst to best. A copy has the key's owner, label and material. */
+enum copy_state { COPY_NONE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
+/* A copy that is unfinished or equal stands for this key, and is not found again. */
+MUST_CHECK int plan_find_copy(
+    const struct candidate *candidate, enum copy_state *state, struct error *err);
+
+/* export.c: the steps by which a key leaves the source. */
+
+plan_step_fn step_client_works, step_owner_logs_in, step_wrappable, step_transport_key,
+    step_approvers;
+/* These return the refusal of the HSMs, or 0. */
+int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal);
+int plan_ask_room(
+    const struct plan_side *side, const struct key_counts *more, struct error *refusal);
+
+/* to-cluster.c, to-kms.c */
+
+plan_step_fn plan_to_cluster, plan_to_kms;
+/*
+ * Counts what would be left if all that a clone takes were cloned, and the rest wrapped. A backup
+ * also holds the keys outside the filter, whose candidates have no row.
+ */
+MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error *err);
+/* After all keys: public keys follow their private keys. */
+void plan_pair_public_keys(struct planner *planner);
+
+/* verdict.c */
+
+void plan_write_verdict(struct planner *planner);
+
+#endif

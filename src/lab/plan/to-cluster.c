@@ -1,0 +1,306 @@
+/* The route of a key to a cluster: with a backup, as a replica, or wrapped. */
+#include "lab/plan/private.h"
+
+#include "base/guess.h"
+#include "crypto/crypto.h"
+#include "localhsm/api-kms.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* While keys are wrapped, the destination also holds a transport pair and a witness. */
+static const struct key_counts transport_keys = {.total = 3, .asymmetric = 2};
+
+static bool is_public(const struct candidate *candidate)
+{
+	return candidate->key->view.class == KEY_CLASS_PUBLIC;
+}
+
+static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
+{
+	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
+		return 0;
+	return DECIDE(candidate, ROUTE_STAYS, NULL,
+	    "The key belongs to a key store of KMS, which can move only to a clone.");
+}
+
+/* Asks the reader of key import pem, once for each type: parsing is slow. */
+static int ask_import(const struct candidate *candidate, bool *imports, struct error *err)
+{
+	const struct bytes *spki = &candidate->key->public_material;
+	signed char *known = &candidate->planner->imports[candidate->key->view.type];
+	struct bytes pem = BYTES_INIT, read = BYTES_INIT;
+	struct error refusal = ERROR_INIT;
+	int rc = 0;
+
+	if (*known == 0) {
+		rc = crypto_public_to_pem(spki->data, spki->len, &pem, &refusal);
+		if (rc == 0)
+			rc = crypto_public_from_pem("", pem.data, pem.len, &read, &refusal);
+		*known = rc == 0 ? 1 : -1;
+	}
+	*imports = *known > 0;
+	bytes_done(&pem);
+	bytes_done(&read);
+	return plan_fault(rc, &refusal, err);
+}
+
+static int step_can_leave(struct candidate *candidate, struct error *err)
+{
+	bool imports = false;
+	int rc;
+
+	if (!is_public(candidate))
+		return step_wrappable(candidate, err);
+	rc = ask_import(candidate, &imports, err);
+	if (rc != 0 || imports)
+		return rc;
+	return DECIDE(candidate, ROUTE_ROTATE, NULL,
+	    "key import pem takes no public key of the type %s.",
+	    key_type_name(candidate->key->view.type));
+}
+
+static int step_destination_takes_it(struct candidate *candidate, struct error *err)
+{
+	const struct key_view *view = &candidate->key->view;
+	struct error refusal = ERROR_INIT;
+	int rc = partition_check_remake(candidate->planner->destination.hsms, view, &refusal);
+
+	if (rc == 0 || plan_fault(rc, &refusal, err) != 0)
+		return rc;
+	if (rc == ERR_SHARE_LIMIT || rc == ERR_QUORUM_VALUE)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "A new key cannot have these sharees and quorum values: %s.", refusal.text);
+	/* A new 3DES key would be refused too, so there is nothing to rotate to. */
+	if (rc == ERR_POLICY && view->type == KEY_DES3)
+		return DECIDE(
+		    candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS), "%s.", refusal.text);
+	return DECIDE(
+	    candidate, ROUTE_ROTATE, NULL, "The destination refuses it: %s.", refusal.text);
+}
+
+static bool user_arrives(const struct planner *planner, const char *name)
+{
+	const struct merged_user *user = plan_find_user(&planner->source, name);
+	const struct plan *plan = planner->plan;
+
+	return user &&
+	       route_moves(
+		   plan->decisions[plan->users[user - planner->source.users.users].decision].route);
+}
+
+static int refuse_for_user(struct candidate *candidate, const char *relation, const char *name)
+{
+	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+	    "The key needs its %s %s, who does not move. The user's row says why.", relation, name);
+}
+
+static int step_users_arrive(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct key_view *view = &candidate->key->view;
+
+	if (!user_arrives(candidate->planner, view->owner))
+		return refuse_for_user(candidate, "owner", view->owner);
+	for (size_t i = 0; i < view->n_sharees; i++) {
+		if (!user_arrives(candidate->planner, view->sharees[i].username))
+			return refuse_for_user(candidate, "sharee", view->sharees[i].username);
+	}
+	return 0;
+}
+
+static int step_owner_logs_in_there(struct candidate *candidate, struct error *err UNUSED)
+{
+	const char *name = candidate->key->view.owner;
+	const struct merged_user *there = plan_find_user(&candidate->planner->destination, name);
+
+	if (!there || !partition_user_is_locked(&there->row))
+		return 0;
+	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+	    "The owner %s is locked on the destination. An admin has to run user change-password "
+	    "first.",
+	    name);
+}
+
+/* Takes room for the key, or decides that there is none. */
+static int take_room(struct candidate *candidate, const struct key_counts *beside)
+{
+	struct key_counts *arrivals = &candidate->planner->arrivals;
+	const bool is_asymmetric = candidate->key->view.class != KEY_CLASS_SECRET;
+	const struct key_counts more = {
+	    .total = arrivals->total + beside->total + 1,
+	    .asymmetric = arrivals->asymmetric + beside->asymmetric + is_asymmetric,
+	};
+	struct error refusal = ERROR_INIT;
+
+	if (plan_ask_room(&candidate->planner->destination, &more, &refusal) != 0)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL, "The destination would be full. %s",
+		    error_advice(&refusal));
+	arrivals->total++;
+	arrivals->asymmetric += is_asymmetric;
+	return 0;
+}
+
+static int step_room(struct candidate *candidate, struct error *err)
+{
+	enum copy_state copy;
+	int rc = plan_find_copy(candidate, &copy, err);
+
+	if (rc != 0)
+		return rc;
+	if (copy == COPY_DIFFERENT)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The destination has the key, but with other attributes, sharees or quorum "
+		    "values. Change or delete it there.");
+	candidate->is_present = copy != COPY_NONE;
+	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
+}
+
+static int step_remake(struct candidate *candidate, struct error *err UNUSED)
+{
+	const char *present = candidate->is_present ? " The destination has the key already." : "";
+
+	if (is_public(candidate))
+		return DECIDE(candidate, ROUTE_PEM, NULL,
+		    "The owner exports the public key to a file, and imports it.%s", present);
+	if (candidate->needs_trust)
+		return DECIDE(candidate, ROUTE_TRUSTED_WRAP, guess_text(GUESS_TRUSTED_RSA),
+		    "The key has wrap-with-trusted, so an admin trusts the wrapping key first.%s",
+		    present);
+	return DECIDE(candidate, ROUTE_WRAP, NULL,
+	    "The owner wraps the key under a transport key of the destination.%s", present);
+}
+
+static int step_can_be_wrapped_now(struct candidate *candidate, struct error *err)
+{
+	static plan_step_fn *const steps[] = {step_transport_key, step_approvers, NULL};
+
+	return is_public(candidate) ? 0 : plan_run_steps(candidate, steps, err);
+}
+
+static int remake(struct candidate *candidate, struct error *err)
+{
+	static plan_step_fn *const steps[] = {step_owner_logs_in, step_key_store, step_can_leave,
+	    step_destination_takes_it, step_users_arrive, step_owner_logs_in_there,
+	    step_can_be_wrapped_now, step_client_works, step_room, step_remake, NULL};
+
+	return plan_run_steps(candidate, steps, err);
+}
+
+static int by_handle(const void *handle, const void *key)
+{
+	const uint64_t a = *(const uint64_t *)handle, b = ((const struct merged_key *)key)->handle;
+
+	return (a > b) - (a < b);
+}
+
+/* Room is asked for by take_room, which knows of the other arrivals. */
+static int ask_replica(const struct partition *hsms, size_t count, const struct key_object *key,
+    bool is_free, struct error *refusal)
+{
+	const struct partition_outlook outlook = {.is_free = is_free};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = partition_check_insertable(&hsms[i], key, &outlook, refusal);
+	return rc;
+}
+
+static int step_replica(struct candidate *candidate, struct error *err)
+{
+	const struct plan_side *clone = &candidate->planner->destination;
+	const struct merged_key *there = clone->keys.count == 0
+					     ? NULL
+					     : bsearch(&candidate->merged->handle, clone->keys.keys,
+						   clone->keys.count, sizeof(*there), by_handle);
+	struct error refusal = ERROR_INIT;
+	int rc = 0;
+
+	/* Equal versions are equal keys, and opening them takes time. */
+	if (!there || there->differs || there->version != candidate->merged->version)
+		rc = ask_replica(clone->hsms, clone->n_hsms, candidate->key, !there, &refusal);
+	if (plan_fault(rc, &refusal, err) != 0)
+		return rc;
+	if (rc == ERR_KEY_EXISTS)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The clone has another state of the key, and refuses a replica. 'localhsm "
+		    "compare' shows the difference, and how to fix it.");
+	if (rc != 0)
+		return remake(candidate, err);
+	candidate->is_present = there != NULL;
+	if (there && there->holders == clone->n_hsms &&
+	    !twin_gaps_key_is_inconsistent(&clone->gaps, there->handle))
+		return DECIDE(candidate, ROUTE_RESTORE, NULL, "The clone has the key already.");
+	return 0;
+}
+
+static int step_admins_log_in(struct candidate *candidate, struct error *err UNUSED)
+{
+	const bool has_source = plan_has_admin(&candidate->planner->source);
+
+	if (has_source && plan_has_admin(&candidate->planner->destination))
+		return 0;
+	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+	    "All admins of the %s are locked, so only the owner can run key replicate.",
+	    has_source ? "destination" : "source");
+}
+
+static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
+{
+	int rc = candidate->is_present ? 0 : take_room(candidate, &(struct key_counts){0});
+
+	if (candidate->is_decided)
+		return rc;
+	return DECIDE(candidate, ROUTE_REPLICATE, NULL,
+	    "key replicate copies the whole key, with its reference.");
+}
+
+int plan_to_cluster(struct candidate *candidate, struct error *err)
+{
+	static plan_step_fn *const to_clone[] = {step_replica, step_users_arrive,
+	    step_admins_log_in, step_client_works, step_replicate, NULL};
+	const enum destination_kind kind = candidate->planner->plan->kind;
+
+	if (kind == DESTINATION_IN_PLACE)
+		return DECIDE(candidate, ROUTE_IN_PLACE, NULL,
+		    "AWS replaces the HSMs, and the key stays as it is.");
+	if (kind == DESTINATION_NEW_CLONE)
+		return DECIDE(candidate, ROUTE_RESTORE, NULL,
+		    "The backup carries the whole key, with its reference.");
+	return kind == DESTINATION_CLONE ? plan_run_steps(candidate, to_clone, err)
+					 : remake(candidate, err);
+}
+
+/* The owner can neither delete the key nor make it destroyable. */
+static bool is_indestructible(const struct key_object *key)
+{
+	return partition_check_deletable(key, NULL) != 0 &&
+	       !key_view_flag(&key->view, ATTR_MODIFIABLE);
+}
+
+int plan_count_split(const struct candidate *candidate, struct error *err)
+{
+	struct planner *planner = candidate->planner;
+	const struct plan *plan = planner->plan;
+	struct error refusal = ERROR_INIT;
+	struct partition hsm;
+	int rc;
+
+	if (plan->kind != DESTINATION_CLUSTER && plan->kind != DESTINATION_NEW_CLUSTER)
+		return 0;
+	hsm = plan_new_hsm(planner, HSM_TYPE_HSM2M_MEDIUM, plan->source.mode);
+	rc = ask_replica(&hsm, 1, candidate->key, true, &refusal);
+	if (rc == 0 || plan_fault(rc, &refusal, err) != 0) {
+		planner->tally.left_by_split += candidate->row && !candidate->is_consistent;
+		return rc;
+	}
+	planner->tally.refused_by_clone++;
+	planner->tally.indestructible += is_indestructible(candidate->key);
+	if (!candidate->row)
+		return 0;
+	hsm.row.mode = CLUSTER_MODE_NON_FIPS;
+	rc = plan_ask_wrap(candidate, true, &refusal);
+	if (rc == 0)
+		rc = partition_check_remake(&hsm, &candidate->key->view, &refusal);
+	planner->tally.left_by_split += rc != 0 || !candidate->is_consistent;
+	return plan_fault(rc, &refusal, err);
+}

@@ -1,0 +1,184 @@
+/* The route of a key to KMS, and the kind of KMS key that takes it. */
+#include "lab/plan/private.h"
+
+#include "base/guess.h"
+#include "localhsm/api-kms.h"
+
+#include <string.h>
+
+#define IMPORTS_MAX 4 /* kinds of KMS key for one material: the four HMACs */
+
+struct imports {
+	struct kms_import items[IMPORTS_MAX];
+	size_t count;
+};
+
+static struct imports list_imports(const struct key_spec *spec)
+{
+	struct imports imports = {.count = 0};
+	struct kms_import import = {.next = 0};
+
+	while (imports.count < IMPORTS_MAX && api_kms_next_import(spec, &import))
+		imports.items[imports.count++] = import;
+	return imports;
+}
+
+static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
+{
+	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
+		return 0;
+	return DECIDE(candidate, ROUTE_ROTATE, NULL,
+	    "The key belongs to a key store of KMS. Re-encrypt its data under another KMS key.");
+}
+
+/* plan_pair_public_keys looks at it again. */
+static int step_public(struct candidate *candidate, struct error *err)
+{
+	struct planner *planner = candidate->planner;
+	const struct key_object *key = candidate->key;
+	int rc = 0;
+
+	if (key->view.class != KEY_CLASS_SECRET)
+		rc = fingerprints_add(&planner->present, key, planner->plan->n_keys - 1, err);
+	if (rc != 0 || key->view.class != KEY_CLASS_PUBLIC)
+		return rc;
+	/* What cannot be wrapped for its type has to be replaced, with both halves. */
+	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
+		return step_wrappable(candidate, err);
+	return DECIDE(candidate, ROUTE_STAYS, NULL,
+	    "KMS takes a public key only with its private key, and that does not move.");
+}
+
+static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct key_spec *spec = &candidate->row->spec;
+	const char *type = key_type_name(spec->type);
+
+	if (list_imports(spec).count > 0)
+		return 0;
+	if (spec->type == KEY_EC)
+		return DECIDE(candidate, ROUTE_STAYS, NULL, "KMS imports no keys on the curve %s.",
+		    key_curve_name(spec->curve));
+	return DECIDE(candidate, ROUTE_STAYS, NULL, "KMS imports no %s keys of %u %s.", type,
+	    (unsigned)spec->size, key_type_rows[spec->type].is_pair ? "bits" : "bytes");
+}
+
+static int choose(struct candidate *candidate, const struct kms_import *import, const char *remark)
+{
+	const char *guess = candidate->row->spec.curve == CURVE_ED25519
+				? guess_text(GUESS_KMS_ED25519)
+			    : candidate->needs_trust ? guess_text(GUESS_TRUSTED_RSA)
+						     : NULL;
+
+	candidate->row->kms_spec = import->spec;
+	candidate->row->kms_usage = import->usage;
+	return DECIDE(candidate, ROUTE_KMS, guess,
+	    "The owner wraps the key%s for a KMS key %s, %s.%s",
+	    candidate->needs_trust ? ", under a key that an admin trusts," : "", import->spec,
+	    import->usage, remark);
+}
+
+/* No list shows with which hash a secret is used, and a KMS key has one. */
+static int choose_hmac(struct candidate *candidate, const struct imports *imports)
+{
+	const struct plan_request *request = candidate->planner->request;
+	const enum hash_function hash = request->has_hmac_hash ? request->hmac_hash : HASH_SHA256;
+	const struct kms_import *chosen = request->has_hmac_hash ? NULL : imports->items;
+
+	for (size_t i = 0; i < imports->count; i++) {
+		if (imports->items[i].mac_hash == hash)
+			chosen = &imports->items[i];
+	}
+	if (!chosen)
+		return DECIDE(candidate, ROUTE_STAYS, NULL,
+		    "The secret is too short for a KMS key with the hash %s.",
+		    hash_function_name(hash));
+	candidate->planner->tally.presumed_hash += !request->has_hmac_hash;
+	return choose(candidate, chosen, request->has_hmac_hash ? "" : " The hash is presumed.");
+}
+
+/* A KMS key has one usage. The attributes say which, if they allow exactly one. */
+static int choose_usage(struct candidate *candidate, const struct imports *imports)
+{
+	const char *wanted = candidate->planner->request->key_usage;
+	const struct kms_import *used[IMPORTS_MAX], *chosen = NULL, *signing = imports->items;
+	struct plan_tally *tally = &candidate->planner->tally;
+	size_t n_used = 0;
+
+	for (size_t i = 0; i < imports->count; i++) {
+		if (imports->items[i].attributes & candidate->key->view.flags)
+			used[n_used++] = &imports->items[i];
+		if ((imports->items[i].attributes >> ATTR_SIGN) & 1U)
+			signing = &imports->items[i];
+		if (wanted && strcmp(imports->items[i].usage, wanted) == 0)
+			chosen = &imports->items[i];
+	}
+	if (n_used > 1 && !chosen)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The key can serve for %s and for %s, and a KMS key has one usage. Choose with "
+		    "--key-usage.",
+		    used[0]->usage, used[1]->usage);
+	tally->narrowed += n_used > 1;
+	tally->presumed_usage += n_used == 0 && !chosen;
+	if (n_used == 1)
+		chosen = used[0];
+	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
+	return chosen ? choose(candidate, chosen, "")
+		      : choose(candidate, signing, " The usage is presumed.");
+}
+
+static int step_choose(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct imports imports = list_imports(&candidate->row->spec);
+
+	if (candidate->key->view.class == KEY_CLASS_PRIVATE)
+		return choose_usage(candidate, &imports);
+	if (candidate->key->view.type == KEY_GENERIC_SECRET)
+		return choose_hmac(candidate, &imports);
+	candidate->planner->tally.symmetric++;
+	return choose(candidate, imports.items, " KMS cannot read its old ciphertexts.");
+}
+
+int plan_to_kms(struct candidate *candidate, struct error *err)
+{
+	static plan_step_fn *const steps[] = {step_owner_logs_in, step_key_store, step_public,
+	    step_wrappable, step_kms_takes_it, step_transport_key, step_approvers,
+	    step_client_works, step_choose, NULL};
+
+	return plan_run_steps(candidate, steps, err);
+}
+
+static void follow(struct planner *planner, struct plan_key *public, const struct plan_key *private)
+{
+	const struct plan_decision *decision = &planner->plan->decisions[private->decision];
+
+	if (decision->route == ROUTE_KMS) {
+		public->private_key = private->reference;
+		public->decision = plan_decide(planner, ROUTE_KMS, decision->guess,
+		    "The public key comes with its private key.");
+	} else if (decision->route == ROUTE_UNDECIDED) {
+		public->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "The public key comes with its private key, which is undecided.");
+	}
+}
+
+void plan_pair_public_keys(struct planner *planner)
+{
+	const struct fingerprints *halves = &planner->present;
+	struct plan_key *keys = planner->plan->keys;
+
+	fingerprints_sort(&planner->present);
+	for (size_t i = 0; i < halves->count; i++) {
+		const struct fingerprint *half = &halves->items[i], *private;
+
+		if (half->class != KEY_CLASS_PUBLIC)
+			continue;
+		/* Several private keys can have the material. The first that moves counts. */
+		private = fingerprints_find(halves, &half->digest, KEY_CLASS_PRIVATE);
+		for (; private && private < halves->items + halves->count &&
+		       memcmp(&private->digest, &half->digest, sizeof(half->digest)) == 0 &&
+		       keys[half->index].private_key == 0;
+		     private ++)
+			follow(planner, &keys[half->index], &keys[private->index]);
+	}
+}

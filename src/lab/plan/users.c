@@ -1,0 +1,194 @@
+/* The route of each user. */
+#include "lab/plan/private.h"
+
+#include "base/guess.h"
+#include "base/secret.h"
+#include "localhsm/api-kms.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FIRST_ADMIN "admin"
+#define BUILT_IN_USERS 2 /* of a new HSM */
+
+static int by_name(const void *name, const void *user)
+{
+	return strcmp(name, ((const struct merged_user *)user)->row.name);
+}
+
+const struct merged_user *plan_find_user(const struct plan_side *side, const char *name)
+{
+	const struct merged_users *users = &side->users;
+
+	return users->count == 0
+		   ? NULL
+		   : bsearch(name, users->users, users->count, sizeof(*users->users), by_name);
+}
+
+bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user)
+{
+	return user->holders == side->n_hsms && user->other_role == ROLE_NONE &&
+	       !user->lock_differs && !twin_gaps_user_is_inconsistent(&side->gaps, user->row.name);
+}
+
+bool plan_has_admin(const struct plan_side *side)
+{
+	for (size_t i = 0; i < side->users.count; i++) {
+		const struct user_row *user = &side->users.users[i].row;
+
+		if (user->role == ROLE_ADMIN && !partition_user_is_locked(user))
+			return true;
+	}
+	return side->hsms == &side->new_hsm;
+}
+
+static size_t decide_existing(
+    struct planner *planner, const struct merged_user *user, const struct merged_user *there)
+{
+	const struct user_copy ours = {.row = user->row}, theirs = {.row = there->row};
+
+	if (!plan_user_is_consistent(&planner->destination, there))
+		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "The HSMs of the destination disagree about the user. Repair that first.");
+	if (there->row.role != user->row.role)
+		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "The destination has this name with another role. Delete that user first.");
+	if (planner->plan->kind == DESTINATION_CLONE && partition_user_equal(&ours, &theirs))
+		return plan_decide(planner, ROUTE_RESTORE, NULL, "The clone has the user already.");
+	return plan_decide(planner, ROUTE_EXISTS, NULL,
+	    "The destination has a user of this name and role, and keeps its password.");
+}
+
+/* Leaves the error in refusal if the destination takes no copy. */
+static int ask_replicate(const struct planner *planner, const struct merged_user *user,
+    struct error *refusal, struct error *err)
+{
+	const struct partition_row *from = &planner->source.hsms[user->first].row;
+	struct user_copy copy = {.row = user->row, .type = from->type};
+	int rc = 0;
+
+	memcpy(copy.lineage, from->lineage, sizeof(copy.lineage));
+	for (size_t i = 0; rc == 0 && i < planner->destination.n_hsms; i++)
+		rc = partition_check_user_insertable(
+		    &planner->destination.hsms[i], &copy, planner->new_users, refusal);
+	secret_wipe(&copy, sizeof(copy));
+	return plan_fault(rc, refusal, err);
+}
+
+/* Whether the destination has enough registered admins for its quorum on users. */
+static bool can_approve_users(const struct plan_side *side)
+{
+	const unsigned needed = side->hsms->row.quorum[QUORUM_USER];
+	unsigned approvers = 0;
+
+	for (size_t i = 0; i < side->users.count; i++)
+		approvers += partition_user_approves(&side->users.users[i].row);
+	return needed < QUORUM_MIN || approvers >= needed;
+}
+
+static int decide_missing(
+    struct planner *planner, const struct merged_user *user, size_t *decision, struct error *err)
+{
+	const bool is_clone = planner->plan->kind == DESTINATION_CLONE;
+	struct error refusal = ERROR_INIT;
+	int rc = partition_check_user_room(planner->destination.hsms, planner->new_users, &refusal);
+
+	if (rc != 0) {
+		*decision =
+		    plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_advice(&refusal));
+		return plan_fault(rc, &refusal, err);
+	}
+	if (is_clone)
+		rc = ask_replicate(planner, user, &refusal, err);
+	planner->new_users++;
+	if (is_clone && refusal.code == ERR_OK && !user->differs)
+		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,
+		    "user replicate copies the user, with password and registrations.");
+	else
+		*decision = plan_decide(planner, ROUTE_CREATE,
+		    refusal.code == ERR_QUORUM_REQUIRED ? guess_text(GUESS_REPLICATE_USER_QUORUM)
+							: NULL,
+		    "%sThe user is created anew, without second factor or registration.",
+		    is_clone ? "The clone takes no copy of this user. " : "");
+	return rc;
+}
+
+static int decide(
+    struct planner *planner, const struct merged_user *user, size_t *decision, struct error *err)
+{
+	const enum destination_kind kind = planner->plan->kind;
+	const struct merged_user *there = plan_find_user(&planner->destination, user->row.name);
+
+	if (kind == DESTINATION_KMS)
+		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
+		    "KMS has no users. Key policies and IAM grant access.");
+	else if (kind != DESTINATION_CLONE && kind != DESTINATION_NEW_CLONE &&
+		 kind != DESTINATION_IN_PLACE && strcmp(user->row.name, KMS_USER) == 0)
+		*decision = plan_decide(
+		    planner, ROUTE_STAYS, NULL, "A key store of KMS can move only to a clone.");
+	else if (!plan_user_is_consistent(&planner->source, user))
+		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "The HSMs of the source disagree about the user. Repair that first.");
+	else if (kind == DESTINATION_IN_PLACE)
+		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user stays as it is.");
+	else if (kind == DESTINATION_NEW_CLONE)
+		*decision = plan_decide(planner, ROUTE_RESTORE, NULL,
+		    "The backup carries the user, with password and registrations.");
+	else if (kind == DESTINATION_NEW_CLUSTER && strcmp(user->row.name, FIRST_ADMIN) == 0 &&
+		 user->row.role == ROLE_ADMIN)
+		*decision = plan_decide(
+		    planner, ROUTE_EXISTS, NULL, "Activating the new cluster makes this user.");
+	else if (there)
+		*decision = decide_existing(planner, user, there);
+	else if (!plan_has_admin(&planner->destination))
+		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "Only an admin can add the user, and all admins of the destination are "
+		    "locked.");
+	else if (!can_approve_users(&planner->destination))
+		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "New users of the destination need approvals, and too few of its admins have "
+		    "registered a public key.");
+	else if (kind == DESTINATION_CLONE && !plan_has_admin(&planner->source))
+		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "Only an admin can replicate the user, and all admins of the source are "
+		    "locked. Create the user on the clone.");
+	else
+		return decide_missing(planner, user, decision, err);
+	return 0;
+}
+
+int plan_users(struct planner *planner, struct error *err)
+{
+	const struct merged_users *users = &planner->source.users;
+	struct plan *plan = planner->plan;
+	int rc = 0;
+
+	plan->users = calloc(users->count + 1, sizeof(*plan->users));
+	planner->is_needed = calloc(users->count + 1, sizeof(*planner->is_needed));
+	if (!plan->users || !planner->is_needed)
+		return error_raise(err, ERR_MEMORY);
+	planner->new_users = plan->kind == DESTINATION_NEW_CLUSTER ? BUILT_IN_USERS : 0;
+	for (; rc == 0 && plan->n_users < users->count; plan->n_users++) {
+		const struct merged_user *user = &users->users[plan->n_users];
+		struct plan_user *row = &plan->users[plan->n_users];
+
+		*row = (struct plan_user){
+		    .role = user->row.role, .mfa = user->row.mfa, .quorum = user->row.quorum};
+		memcpy(row->name, user->row.name, sizeof(row->name));
+		rc = decide(planner, user, &row->decision, err);
+	}
+	return rc;
+}
+
+void plan_drop_unneeded_users(struct planner *planner)
+{
+	struct plan *plan = planner->plan;
+
+	for (size_t i = 0; planner->request->filter->count > 0 && i < plan->n_users; i++) {
+		const enum route route = plan->decisions[plan->users[i].decision].route;
+
+		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
+			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
+			    "The user neither owns nor shares a selected key that moves.");
+	}
+}

@@ -1,0 +1,396 @@
+/* What a plan means for people: method, attendance, losses, downtime and the way back. */
+#include "lab/plan/private.h"
+
+#include "base/guess.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/quorum.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define NAMES_WIDTH 64     /* characters, after which a note names no more users */
+#define MINUTES_PER_HSM 30 /* in place, by AWS's guide */
+
+/* "%zu %s" takes these two arguments. */
+#define KEYS(count) (size_t)(count), ((count) == 1 ? "key" : "keys")
+#define USERS(count) (size_t)(count), ((count) == 1 ? "user" : "users")
+
+static bool is_new(const struct plan *plan)
+{
+	return plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_NEW_CLUSTER;
+}
+
+static bool is_unrelated(const struct plan *plan)
+{
+	return plan->kind == DESTINATION_CLUSTER || plan->kind == DESTINATION_NEW_CLUSTER;
+}
+
+static enum route route_of(const struct plan *plan, const struct plan_user *user)
+{
+	return plan->decisions[user->decision].route;
+}
+
+static size_t count_users(const struct plan *plan, enum route route)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->n_users; i++)
+		count += route_of(plan, &plan->users[i]) == route;
+	return count;
+}
+
+/* Method */
+
+/* Why --to cluster makes no clone. */
+static void note_no_clone(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	if (plan->source.mode != plan->destination.mode) {
+		plan_note(planner, NOTE_METHOD, "It cannot be a clone: a backup keeps its mode.");
+	} else if (estate_check_backup_copy(plan->source.region, plan->destination.region, NULL) !=
+		   0) {
+		plan_note(planner, NOTE_METHOD,
+		    "It cannot be a clone: a backup stays in its partition of AWS.");
+	} else if (!hsm_type_takes_backup(plan->destination.type, plan->source.type)) {
+		plan_note(planner, NOTE_METHOD, "It cannot be a clone: its HSM type is older.");
+	} else {
+		plan_note(planner, NOTE_METHOD,
+		    "It cannot be a clone while the source has 3DES keys, which this type "
+		    "refuses.");
+		planner->rests_on_des3 = true;
+	}
+}
+
+static void note_method(struct planner *planner)
+{
+	static const char *const methods[] = {
+	    [DESTINATION_CLONE] =
+		"The destination is a clone, so whole keys and users are replicated.",
+	    [DESTINATION_CLUSTER] = "The destination is no clone, so each key is wrapped.",
+	    [DESTINATION_NEW_CLONE] = "A new cluster is restored from a fresh backup.",
+	    [DESTINATION_NEW_CLUSTER] = "A new cluster is created, and each key is wrapped.",
+	    [DESTINATION_IN_PLACE] = "AWS replaces one HSM after the other.",
+	    [DESTINATION_KMS] = "Each key is wrapped, and imported into a KMS key of its own.",
+	};
+	const struct plan *plan = planner->plan;
+
+	plan_note(planner, NOTE_METHOD, "%s", methods[plan->kind]);
+	if (plan->kind == DESTINATION_IN_PLACE)
+		plan_note(planner, NOTE_METHOD, "For a clone beside the source, give --region.");
+	if (plan->kind == DESTINATION_NEW_CLUSTER)
+		note_no_clone(planner);
+	if (plan->kind == DESTINATION_NEW_CLONE && planner->could_be_in_place)
+		plan_note(planner, NOTE_METHOD, "It cannot be done in place: %s",
+		    planner->in_place_refusal.text);
+	if ((plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_IN_PLACE) &&
+	    plan->n_keys < plan->total_keys)
+		plan_note(planner, NOTE_METHOD, "This also moves the %zu %s outside the filter.",
+		    KEYS(plan->total_keys - plan->n_keys));
+}
+
+static void note_first(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct estate_quotas *quotas = &planner->quotas;
+
+	if (plan->gaps > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "Close the gaps that 'localhsm twin' reported (%zu), and plan again: keys or "
+		    "users may be missing from this plan.",
+		    plan->gaps);
+	if (plan->kind == DESTINATION_IN_PLACE && planner->source.gaps.is_twin)
+		plan_note(planner, NOTE_FIRST,
+		    "Make sure that no client older than SDK 5.9 has connected for 7 days, or AWS "
+		    "reverts the migration. A twin cannot know that.");
+	if (!is_new(plan))
+		return;
+	if (quotas->clusters_used >= quotas->clusters ||
+	    quotas->hsms_used + plan->destination.n_hsms > quotas->hsms)
+		plan_note(planner, NOTE_FIRST,
+		    "Raise the quotas of %s for one more cluster and %zu more HSMs: here with "
+		    "'localhsm set quota-clusters' and 'localhsm set quota-hsms', on AWS with "
+		    "Service Quotas.",
+		    plan->destination.region, plan->destination.n_hsms);
+	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
+		plan_note(planner, NOTE_FIRST,
+		    "Choose another type for the real migration: AWS creates no more %s clusters.",
+		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
+}
+
+static void note_split(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct plan_tally *tally = &planner->tally;
+	const size_t left = plan->n_keys - plan->n_moving;
+
+	if (!is_unrelated(plan) || tally->left_by_split >= left || tally->indestructible > 0)
+		return;
+	if (tally->refused_by_clone == 0) {
+		plan_note(planner, NOTE_SPLIT,
+		    "A clone in %s mode would leave %zu %s behind instead of %zu. Plan it with "
+		    "--to cluster.",
+		    cluster_mode_name(plan->source.mode), KEYS(tally->left_by_split), left);
+		return;
+	}
+	plan_note(planner, NOTE_SPLIT,
+	    "A split would leave %zu %s behind instead of %zu: wrap or replace the 3DES keys "
+	    "(%zu), delete them from the source, and clone the rest. Begin with --to cluster "
+	    "--mode NON_FIPS --filter attr.key-type=des3.",
+	    KEYS(tally->left_by_split), left, tally->refused_by_clone);
+	planner->rests_on_des3 = true;
+}
+
+/* Attendance */
+
+static bool logs_in(const struct planner *planner UNUSED, const struct plan_user *user)
+{
+	return user->logs_in;
+}
+
+static bool approves(const struct planner *planner UNUSED, const struct plan_user *user)
+{
+	return user->approves;
+}
+
+/* A user whom the destination has already keeps what is registered there. */
+static bool loses_registration(const struct planner *planner, const struct plan_user *user)
+{
+	const enum route route = route_of(planner->plan, user);
+	const struct merged_user *there = plan_find_user(&planner->destination, user->name);
+
+	if (route != ROUTE_CREATE && route != ROUTE_EXISTS)
+		return false;
+	return (user->mfa && !(there && there->row.mfa)) ||
+	       (user->quorum && !(there && there->row.quorum));
+}
+
+/* "<before> alice, bob<after>", unless there are no such users. */
+static void note_users(struct planner *planner, enum note_kind kind, const char *before,
+    bool (*is_named)(const struct planner *, const struct plan_user *), const char *after)
+{
+	const struct plan *plan = planner->plan;
+	struct bytes names = BYTES_INIT;
+	size_t more = 0;
+
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (!is_named(planner, &plan->users[i]))
+			continue;
+		if (names.len < NAMES_WIDTH)
+			bytes_append_format(
+			    &names, "%s%s", names.len > 0 ? ", " : "", plan->users[i].name);
+		else
+			more++;
+	}
+	if (more > 0)
+		bytes_append_format(&names, " and %zu more", more);
+	if (names.len > 0)
+		plan_note(planner, kind, "%s %s%s", before, bytes_text(&names), after);
+	planner->no_memory = planner->no_memory || bytes_failed(&names);
+	bytes_done(&names);
+}
+
+static void note_admins(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const bool replicates =
+	    plan->by_route[ROUTE_REPLICATE] + count_users(plan, ROUTE_REPLICATE) > 0;
+	const bool creates = count_users(plan, ROUTE_CREATE) > 0;
+	const bool on_source = replicates || planner->tally.needs_trust > 0;
+	const bool on_destination = replicates || creates ||
+				    plan->kind == DESTINATION_NEW_CLUSTER ||
+				    (plan->kind != DESTINATION_KMS && planner->tally.trusted > 0);
+
+	if (on_source || on_destination)
+		plan_note(planner, NOTE_PRESENT, "An admin of %s.",
+		    !on_destination ? "the source"
+		    : on_source     ? "each cluster"
+				    : "the destination");
+	if (creates && planner->destination.hsms->row.quorum[QUORUM_USER] >= QUORUM_MIN)
+		plan_note(planner, NOTE_PRESENT,
+		    "%u admins of the destination approve each new user.",
+		    planner->destination.hsms->row.quorum[QUORUM_USER]);
+}
+
+static void note_present(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const size_t before = plan->n_notes;
+
+	note_admins(planner);
+	note_users(planner, NOTE_PRESENT, "Owners who log in:", logs_in, ".");
+	note_users(planner, NOTE_PRESENT, "Approvers, for each key with a quorum:", approves, ".");
+	if (plan->n_notes == before)
+		plan_note(planner, NOTE_PRESENT, "Nobody has to log in%s.",
+		    plan->n_moving > 0 ? ", except the owners to prove their keys" : "");
+}
+
+/* Losses */
+
+static void note_lost_policies(struct planner *planner)
+{
+	const struct partition_row *from = &planner->source.hsms->row,
+				   *to = &planner->destination.hsms->row;
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (from->quorum[i] >= QUORUM_MIN && from->quorum[i] > to->quorum[i])
+			plan_note(planner, NOTE_LOST, "The quorum of %u for the service %s.",
+			    from->quorum[i], quorum_service_name(i));
+	}
+	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
+		plan_note(
+		    planner, NOTE_LOST, "The enforcement of mutual TLS, and its trust anchors.");
+}
+
+static void note_lost_in_cluster(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct plan_tally *tally = &planner->tally;
+	const size_t created = count_users(plan, ROUTE_CREATE);
+
+	if (plan->source.mode == CLUSTER_MODE_FIPS && plan->destination.mode != CLUSTER_MODE_FIPS)
+		plan_note(planner, NOTE_LOST, "FIPS mode.");
+	if (hsm_type_takes_sdk3(plan->source.type) && !hsm_type_takes_sdk3(plan->destination.type))
+		plan_note(planner, NOTE_LOST, "Access by Client SDK 3.");
+	if (is_new(plan))
+		plan_note(planner, NOTE_LOST, "The cluster id and the addresses.");
+	if (plan->kind == DESTINATION_NEW_CLONE)
+		plan_note(planner, NOTE_LOST,
+		    "Changes made after the backup, until they are replicated.");
+	if (tally->remade > 0)
+		plan_note(planner, NOTE_LOST,
+		    "References, local and always-sensitive of %zu %s; reference PEM files must be "
+		    "made again.",
+		    KEYS(tally->remade));
+	if (tally->templates > 0)
+		plan_note(planner, NOTE_LOST, "The templates of %zu %s.", KEYS(tally->templates));
+	if (tally->unlabelled > 0)
+		plan_note(planner, NOTE_LOST,
+		    "The empty label of %zu %s: the old reference becomes the label.",
+		    KEYS(tally->unlabelled));
+	if (created > 0)
+		plan_note(planner, NOTE_LOST, "The passwords of %zu %s: they are set anew.",
+		    USERS(created));
+	note_users(planner, NOTE_LOST, "Second factors and quorum registrations of",
+	    loses_registration, ".");
+	/* A clone does not get what was set after its backup. */
+	if (is_unrelated(plan) || plan->kind == DESTINATION_CLONE)
+		note_lost_policies(planner);
+}
+
+static void note_lost_in_kms(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct plan_tally *tally = &planner->tally;
+
+	if (plan->n_moving == 0)
+		return;
+	if (tally->symmetric > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS cannot read the old ciphertexts of %zu AES %s: re-encrypt that data.",
+		    KEYS(tally->symmetric));
+	plan_note(planner, NOTE_LOST,
+	    "HSMs of your own, with their users, passwords, references and attributes.");
+	if (tally->quorum > 0)
+		plan_note(planner, NOTE_LOST, "The quorum of %zu %s.", KEYS(tally->quorum));
+	if (tally->shared > 0)
+		plan_note(planner, NOTE_LOST, "The sharees of %zu %s.", KEYS(tally->shared));
+	if (tally->narrowed > 0)
+		plan_note(planner, NOTE_LOST, "The second usage of %zu %s.", KEYS(tally->narrowed));
+	if (tally->decrypting > 0)
+		plan_note(planner, NOTE_LOST, "Decryption other than OAEP, for %zu RSA %s.",
+		    KEYS(tally->decrypting));
+}
+
+static void note_lost(struct planner *planner)
+{
+	const size_t before = planner->plan->n_notes;
+
+	if (planner->plan->kind == DESTINATION_KMS)
+		note_lost_in_kms(planner);
+	else
+		note_lost_in_cluster(planner);
+	if (planner->plan->n_notes == before)
+		plan_note(planner, NOTE_LOST, "Nothing.");
+}
+
+static void note_downtime_and_way_back(struct planner *planner)
+{
+	static const char keep_source[] = "The source keeps all its keys.";
+	const struct plan *plan = planner->plan;
+
+	if (plan->kind == DESTINATION_IN_PLACE) {
+		plan_note(planner, NOTE_DOWNTIME,
+		    "Keys stay usable, but users and token keys cannot change for about %zu "
+		    "minutes.",
+		    plan->source.n_hsms * MINUTES_PER_HSM);
+		plan_note(planner, NOTE_WAY_BACK,
+		    "A rollback within 24 hours of the start. It undoes later changes.");
+	} else if (plan->kind == DESTINATION_KMS) {
+		plan_note(planner, NOTE_DOWNTIME,
+		    "None for the source. Applications need new code that calls KMS.");
+		plan_note(planner, NOTE_WAY_BACK, "%s KMS exports none, so keep it, or a backup.",
+		    keep_source);
+	} else {
+		plan_note(planner, NOTE_DOWNTIME,
+		    "None for the source. Clients restart with the new configuration.");
+		plan_note(planner, NOTE_WAY_BACK,
+		    "%s Keys made on the destination must be %s back.", keep_source,
+		    is_unrelated(plan) ? "wrapped" : "replicated");
+	}
+}
+
+/* Doubts */
+
+static void note_guess(struct planner *planner, const char *guess)
+{
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_notes; i++) {
+		if (plan->notes[i].kind == NOTE_GUESS && strstr(plan->notes[i].text, guess + 1))
+			return;
+	}
+	plan_note(planner, NOTE_GUESS, "%c%s.", toupper((unsigned char)*guess), guess + 1);
+}
+
+static void note_doubts(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct plan_tally *tally = &planner->tally;
+
+	if (tally->presumed_hash > 0)
+		plan_note(planner, NOTE_PRESUMED,
+		    "The HMAC hash of %zu %s: which one do your applications use? Give "
+		    "--hmac-hash.",
+		    KEYS(tally->presumed_hash));
+	if (tally->presumed_usage > 0)
+		plan_note(planner, NOTE_PRESUMED,
+		    "Signing, for %zu %s whose attributes allow no usage of KMS. Give --key-usage.",
+		    KEYS(tally->presumed_usage));
+	if (planner->rests_on_des3)
+		note_guess(planner, guess_text(GUESS_DES3_IN_FIPS));
+	for (size_t i = 0; i < plan->n_decisions; i++) {
+		if (plan->decisions[i].guess && plan->decisions[i].n_keys > 0)
+			note_guess(planner, plan->decisions[i].guess);
+	}
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (plan->decisions[plan->users[i].decision].guess)
+			note_guess(planner, plan->decisions[plan->users[i].decision].guess);
+	}
+	plan_note(planner, NOTE_UNCHECKED,
+	    "Session keys and certificate objects are not planned. %s",
+	    planner->source.gaps.is_twin
+		? "Lists show no templates, client versions or mechanisms in use."
+		: "The mechanisms that applications use are not checked.");
+}
+
+void plan_write_verdict(struct planner *planner)
+{
+	note_method(planner);
+	note_first(planner);
+	note_split(planner);
+	note_present(planner);
+	note_lost(planner);
+	note_downtime_and_way_back(planner);
+	note_doubts(planner);
+}

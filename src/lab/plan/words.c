@@ -1,0 +1,51 @@
+/* The summary of a plan, and the names of its parts. */
+#include "lab/plan/words.h"
+
+#include "base/bytes.h"
+#include "localhsm/report.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+const struct note_name plan_note_names[NOTE_KINDS] = {
+    [NOTE_METHOD] = {"method", "Method"},
+    [NOTE_FIRST] = {"first", "Do first"},
+    [NOTE_SPLIT] = {"split", "Better"},
+    [NOTE_PRESENT] = {"present", "Present"},
+    [NOTE_LOST] = {"lost", "Lost"},
+    [NOTE_DOWNTIME] = {"downtime", "Downtime"},
+    [NOTE_WAY_BACK] = {"way-back", "Way back"},
+    [NOTE_PRESUMED] = {"presumed", "Presumed"},
+    [NOTE_GUESS] = {"guesses", "Guesses"},
+    [NOTE_UNCHECKED] = {"not-checked", "Not checked"},
+};
+
+const char *plan_reference_text(uint64_t reference, char buffer[REFERENCE_TEXT_SIZE])
+{
+	(void)snprintf(buffer, REFERENCE_TEXT_SIZE, "0x%016" PRIx64, reference);
+	return buffer;
+}
+
+void report_plan_summary(struct bytes *out, const struct plan *plan)
+{
+	const size_t undecided = plan->by_route[ROUTE_UNDECIDED];
+	const size_t never = plan->n_keys - plan->n_moving - undecided;
+	const bool is_part = plan->n_keys < plan->total_keys;
+
+	if (plan->gaps > 0)
+		bytes_append_text(out, "Incomplete, because the twin has gaps. ");
+	if (plan->n_keys == 0)
+		bytes_append_text(
+		    out, is_part ? "The filter selects no key." : "The source has no keys.");
+	else
+		bytes_append_format(out, "%zu of %zu %s%s%s can move.", plan->n_moving,
+		    plan->n_keys, plan->gaps > 0 ? "known " : "", is_part ? "selected " : "",
+		    plan->n_keys == 1 ? "key" : "keys");
+	if (never > 0)
+		bytes_append_format(out, " %zu cannot.", never);
+	if (undecided > 0)
+		bytes_append_format(
+		    out, " %zu %s undecided.", undecided, undecided == 1 ? "is" : "are");
+	if (is_part)
+		bytes_append_format(out, " The source has %zu in all.", plan->total_keys);
+}

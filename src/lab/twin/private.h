@@ -1,0 +1,177 @@
+/*
+ * What the files that read lists of real clusters share. Their functions do not fail: bad input
+ * becomes a note, and a lack of memory sets no_memory of the twin.
+ */
+#ifndef LOCALHSM_TWIN_PRIVATE_H
+#define LOCALHSM_TWIN_PRIVATE_H
+
+#include "base/attributes.h"
+#include "lab/twin/read/text.h"
+#include "localhsm/twin.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct json;
+
+#define TWIN_BIT(attribute) (UINT64_C(1) << (attribute))
+
+/* One answer of `key list` or findKey that says how many keys the whole list has. */
+struct twin_page {
+	const char *path;
+	char login[USERNAME_MAX + 1]; /* who was logged in, if the file shows it */
+	uint64_t total;
+	uint64_t *references;
+	size_t count;
+	bool is_last, is_verbose, is_filtered;
+	bool is_merged; /* by collect, which names the users in it */
+};
+
+/* What the lists of a cluster have shown, and what remains to be put together. */
+struct twin_evidence {
+	bool is_described; /* by the control plane */
+	bool has_type, has_mode, has_users, has_anchors;
+	size_t described_hsms;
+	unsigned quorum_services; /* a bit for each whose value is known */
+	struct twin_page *pages;
+	size_t n_pages;
+	char **listed_by; /* users whose keys are known to be all there */
+	size_t n_listed_by;
+	char **serials; /* of HSMs */
+	size_t n_serials;
+	char **folders; /* taken for this cluster without having its id */
+	size_t n_folders;
+	struct sdk3_answer *answers;
+	size_t n_answers;
+	const char *numbered_file; /* one whose name was taken for a handle or a user's id */
+	uint64_t sdk3_users;       /* how many the last listUsers found */
+};
+
+/* Answers of one operation of the control plane. */
+struct twin_paging {
+	const char *continued; /* a file with a NextToken, or NULL */
+	bool has_last;
+};
+
+struct twin_reader {
+	struct twin *twin;
+	bool clusters_only; /* the first pass: other lists need to know the clusters */
+	regex_t prefixes;
+	struct twin_paging clusters, backups;
+};
+
+/* A file while it is read. */
+struct twin_source {
+	struct twin_reader *reader;
+	struct twin *twin;
+	const char *path;
+	bool has_list, has_error;
+	struct bytes wrapped; /* output of commands that was found in strings; it is read next */
+	unsigned layer;       /* how often the text at hand was wrapped */
+	struct {
+		size_t count, line;
+	} findings[FINDING_COUNT];
+	/* What the commands in the file have said so far. */
+	char login[USERNAME_MAX + 1];
+	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
+	bool is_filtered, command_continues;
+	struct sdk3_parser *sdk3;
+};
+
+/* twin.c */
+
+/* Each appends a note; a gap makes the twin incomplete. cluster may be NULL. */
+void twin_note(struct twin *twin, const struct twin_cluster *cluster, const char *what,
+    const char *reason, ...) PRINTF_LIKE(4, 5);
+void twin_gap(struct twin *twin, const struct twin_cluster *cluster, const char *what,
+    const char *reason, ...) PRINTF_LIKE(4, 5);
+/* What notes call a key or a user. */
+#define TWIN_NAME_SIZE 80
+const char *twin_key_name(uint64_t reference, char name[TWIN_NAME_SIZE]);
+const char *twin_user_name(const char *username, char name[TWIN_NAME_SIZE]);
+/* Adds an item of zeros to an array, and returns it; NULL if memory runs out. */
+#define TWIN_ADD(twin, items, count) twin_add(twin, (void *)&(items), &(count), sizeof(*(items)))
+void *twin_add(struct twin *twin, void *array, size_t *count, size_t size);
+/* Adds a copy of text to a set. Returns whether it is new. */
+bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *text);
+
+/* file.c */
+void twin_read_file(struct twin_reader *reader, const struct twin_file *file);
+void twin_report(struct twin_source *source, enum twin_finding finding, size_t line);
+
+/* origin.c */
+
+/* Takes the user, the cluster and the filter from a line, if it has a command. */
+void twin_read_command(struct twin_source *source, const char *line);
+/* The cluster of the list at hand, valid until the next call. NULL, with a finding: not known. */
+struct twin_cluster *twin_source_cluster(struct twin_source *source);
+/* The user whom a file or its directory is named after, or NULL. */
+const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, const char *path);
+
+/* answer.c: takes the lists in a value. Returns whether it has anything of use. */
+bool twin_take_value(struct twin_source *source, const struct json *value);
+
+/* json.c: members of lists, whose forms differ between versions of the client */
+
+/* The member's text; "" if there is none, or it is no string. */
+const char *twin_text(const struct json *object, const char *member);
+/* The first element of a member; NULL if there is none. */
+const struct json *twin_first(const struct json *object, const char *member);
+/* true, or "true": older clients write a string. */
+bool twin_truth(const struct json *object, const char *member);
+/* Whether the member is true or false in one of these forms. */
+bool twin_is_bool(const struct json *object, const char *member);
+/* A number, or a string of one, in decimal or 0x…; false if it is neither. */
+MUST_CHECK bool twin_number(const struct json *object, const char *member, uint64_t *number);
+/* Copies text that fits; false if it is too long, and *to stays. */
+bool twin_copy(const char *text, char *to, size_t size);
+/* A time of RFC 3339, or seconds since 1970, to microseconds; 0 if it is neither. */
+int64_t twin_time(const struct json *object, const char *member);
+
+/* key.c, user.c, cluster.c: each takes one object of a list */
+
+/* Returns the new key, or NULL. */
+struct twin_key *twin_add_key(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_cluster(struct twin *twin, const struct json *object);
+void twin_take_backup(struct twin *twin, const struct json *object);
+
+/* A cluster without anything. With the id "" it gets one later. NULL if memory runs out. */
+struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id);
+/* Adds the user under name, or compares it with the one that has the name already. */
+void twin_add_user(struct twin *twin, struct twin_cluster *cluster, const char *name,
+    const struct twin_user *user);
+/* Copies a name as HSMs keep it; false if they refuse it. */
+bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1]);
+void twin_set_quorum(
+    struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value);
+
+/* By its id, or the user's name; NULL: the lists have shown none so far. */
+struct twin_cluster *twin_find_cluster(const struct twin *twin, const char *cluster_id);
+struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char *name);
+
+/* count.c */
+
+/* Begins a page with what the commands of the file have said. NULL if memory runs out. */
+struct twin_page *twin_add_page(
+    struct twin_source *source, struct twin_cluster *cluster, uint64_t total);
+void twin_page_add_key(struct twin *twin, struct twin_page *page, uint64_t reference);
+
+/* The steps after all files are read, in their order */
+
+/* merge.c: leaves one key for each reference, sorted. */
+void twin_merge_keys(struct twin_cluster *cluster);
+/* presume.c: adds and names what a cluster needs and the lists do not show. */
+void twin_presume(struct twin *twin, struct twin_cluster *cluster);
+/* count.c: names lists that lack keys, and users who lack a list. */
+void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster);
+/* merge.c: removes the keys that cannot be made, and names what is presumed of the others. */
+void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster);
+/* match.c: which clusters are clones, and which keys have the same material. */
+void twin_match(struct twin *twin);
+
+#endif

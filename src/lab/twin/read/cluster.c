@@ -1,0 +1,274 @@
+/* Clusters, HSMs and backups, as the control plane describes them. */
+#include "lab/twin/private.h"
+
+#include "json/json.h"
+
+#include <stdlib.h>
+
+/* What happens where a cluster's description lacks a member. */
+static const struct {
+	const char *member;
+	bool is_gap;
+	const char *consequence;
+} expected_members[] = {
+    {"State", true, "it is cut off or filtered, and may lack more"},
+    {"SubnetMapping", false, "the default subnets of the region are presumed"},
+    {"VpcId", false, "the default VPC is presumed"},
+    {"SecurityGroup", false, "a new one was made"},
+};
+
+struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id)
+{
+	struct twin_evidence *evidence = calloc(1, sizeof(*evidence));
+	struct twin_cluster *cluster =
+	    evidence ? TWIN_ADD(twin, twin->clusters, twin->n_clusters) : NULL;
+
+	if (!cluster) {
+		free(evidence);
+		twin->no_memory = true;
+		return NULL;
+	}
+	twin_copy(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
+	cluster->evidence = evidence;
+	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
+	for (size_t i = 0; i < QUORUM_VALUES; i++)
+		cluster->quorum[i] = QUORUM_OFF;
+	return cluster;
+}
+
+struct twin_cluster *twin_find_cluster(const struct twin *twin, const char *cluster_id)
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		if (strcmp(twin->clusters[i].cluster_id, cluster_id) == 0)
+			return &twin->clusters[i];
+	}
+	return NULL;
+}
+
+/* Ids become names of files. */
+static bool is_id(const char *text)
+{
+	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz-" TWIN_DIGITS);
+
+	return len > 0 && len <= RESOURCE_ID_MAX && text[len] == '\0';
+}
+
+static void copy_member(struct twin *twin, const struct twin_cluster *cluster,
+    const struct json *object, const char *member, char *to, size_t size)
+{
+	if (!twin_copy(twin_text(object, member), to, size))
+		twin_gap(twin, cluster, member, "its value is too long, and was left out");
+}
+
+static void take_hsm(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	const char *id = twin_text(object, "HsmId"), *state = twin_text(object, "State");
+	struct twin_hsm *hsm;
+
+	if (strcmp(state, hsm_state_name(HSM_DELETE_IN_PROGRESS)) == 0 ||
+	    strcmp(state, hsm_state_name(HSM_DELETED)) == 0) {
+		twin_note(twin, cluster, id, "it is %s, and was left out", state);
+		return;
+	}
+	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
+		twin_note(twin, cluster, id, "it is %s; here it is ACTIVE", state);
+	hsm = TWIN_ADD(twin, cluster->hsms, cluster->n_hsms);
+	if (!hsm)
+		return;
+	copy_member(twin, cluster, object, "HsmId", hsm->hsm_id, sizeof(hsm->hsm_id));
+	copy_member(twin, cluster, object, "AvailabilityZone", hsm->zone, sizeof(hsm->zone));
+	copy_member(twin, cluster, object, "EniId", hsm->eni_id, sizeof(hsm->eni_id));
+	copy_member(twin, cluster, object, "EniIp", hsm->ip, sizeof(hsm->ip));
+	if (hsm->hsm_id[0] == '\0' || hsm->zone[0] == '\0' || hsm->eni_id[0] == '\0' ||
+	    hsm->ip[0] == '\0')
+		twin_gap(twin, cluster, id[0] != '\0' ? id : "an HSM",
+		    "the list lacks its id, zone, interface or address; it gets a new one");
+}
+
+static void take_subnet(struct twin *twin, struct twin_cluster *cluster, const struct json *member)
+{
+	struct subnet_view subnet = {0}, *added = NULL;
+	const char *zone = json_name(member), *id = json_string(member);
+
+	if (zone && id && twin_copy(zone, subnet.zone, sizeof(subnet.zone)) &&
+	    twin_copy(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
+		added = TWIN_ADD(twin, cluster->subnets, cluster->n_subnets);
+	if (added)
+		*added = subnet;
+	else
+		twin_gap(twin, cluster, "a subnet",
+		    "its zone or id cannot be read, and it was left out");
+}
+
+static void take_tag(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	struct tag tag = {0}, *added = NULL;
+
+	if (twin_copy(twin_text(object, "Key"), tag.key, sizeof(tag.key)) && tag.key[0] != '\0' &&
+	    twin_copy(twin_text(object, "Value"), tag.value, sizeof(tag.value)))
+		added = TWIN_ADD(twin, cluster->tags, cluster->n_tags);
+	if (added)
+		*added = tag;
+	else
+		twin_gap(
+		    twin, cluster, "a tag", "its key or value cannot be read, and it was left out");
+}
+
+/* What the cluster says of itself; those that never served are left out. */
+static bool is_serving(const char *state)
+{
+	static const enum cluster_state without[] = {CLUSTER_CREATE_IN_PROGRESS,
+	    CLUSTER_UNINITIALIZED, CLUSTER_INITIALIZE_IN_PROGRESS, CLUSTER_INITIALIZED,
+	    CLUSTER_DELETE_IN_PROGRESS, CLUSTER_DELETED};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(without); i++) {
+		if (strcmp(state, cluster_state_name(without[i])) == 0)
+			return false;
+	}
+	return true;
+}
+
+static void note_members(
+    struct twin *twin, const struct twin_cluster *cluster, const struct json *object)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(expected_members); i++) {
+		if (!json_member(object, expected_members[i].member))
+			(expected_members[i].is_gap ? twin_gap : twin_note)(twin, cluster,
+			    expected_members[i].member,
+			    "the description of the cluster lacks it; %s",
+			    expected_members[i].consequence);
+	}
+	if (cluster->created == 0)
+		twin_note(twin, cluster, "CreateTimestamp",
+		    "no list shows it; the present time is presumed");
+	if (cluster->retention_days == 0)
+		twin_note(twin, cluster, "BackupRetentionPolicy",
+		    "no list shows it; the default is presumed");
+	if (json_member(object, "State") &&
+	    strcmp(twin_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
+		twin_note(twin, cluster, "State", "the cluster is %s; here it is ACTIVE",
+		    twin_text(object, "State"));
+	if (strcmp(twin_text(object, "NetworkType"), "DUALSTACK") == 0)
+		twin_note(twin, cluster, "NetworkType",
+		    "the cluster is DUALSTACK; here it has only IPv4");
+}
+
+static void fill_cluster(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	struct twin_evidence *evidence = cluster->evidence;
+	uint64_t days = 0;
+
+	evidence->is_described = true;
+	evidence->described_hsms = json_count(json_member(object, "Hsms"));
+	evidence->has_mode = cluster_mode_from_name(twin_text(object, "Mode"), &cluster->mode);
+	evidence->has_type = hsm_type_from_name(twin_text(object, "HsmType"), &cluster->type);
+	if (!evidence->has_type && json_member(object, "HsmType"))
+		twin_gap(twin, cluster, twin_text(object, "HsmType"),
+		    "this version does not know this type of HSM");
+	cluster->created = twin_time(object, "CreateTimestamp");
+	copy_member(twin, cluster, object, "SecurityGroup", cluster->security_group,
+	    sizeof(cluster->security_group));
+	copy_member(twin, cluster, object, "VpcId", cluster->vpc_id, sizeof(cluster->vpc_id));
+	copy_member(twin, cluster, object, "SourceBackupId", cluster->source_backup_id,
+	    sizeof(cluster->source_backup_id));
+	if (twin_number(json_member(object, "BackupRetentionPolicy"), "Value", &days) &&
+	    days <= UINT16_MAX)
+		cluster->retention_days = (unsigned)days;
+	for (const struct json *at = twin_first(object, "Hsms"); at; at = json_next(at))
+		take_hsm(twin, cluster, at);
+	for (const struct json *at = twin_first(object, "SubnetMapping"); at; at = json_next(at))
+		take_subnet(twin, cluster, at);
+	for (const struct json *at = twin_first(object, "TagList"); at; at = json_next(at))
+		take_tag(twin, cluster, at);
+	note_members(twin, cluster, object);
+}
+
+void twin_take_cluster(struct twin *twin, const struct json *object)
+{
+	const char *id = twin_text(object, "ClusterId"), *state = twin_text(object, "State");
+	struct twin_cluster *cluster = twin_find_cluster(twin, id);
+
+	if (!is_id(id)) {
+		twin_gap(
+		    twin, NULL, id, "this is not the id of a cluster; the cluster was left out");
+	} else if (cluster) {
+		if (strcmp(twin_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
+		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
+			twin_gap(twin, cluster, "HSMs",
+			    "the lists disagree about their type or number; the first was taken");
+	} else if (!is_serving(state)) {
+		twin_note(twin, NULL, id, "it is %s: the twin has only clusters that serve", state);
+	} else {
+		cluster = twin_add_cluster(twin, id);
+		if (cluster)
+			fill_cluster(twin, cluster, object);
+	}
+}
+
+static void add_backup(
+    struct twin *twin, struct twin_cluster *cluster, const char *id, const struct json *object)
+{
+	const char *type = twin_text(object, "HsmType");
+	struct twin_backup *backup;
+
+	for (size_t i = 0; i < cluster->n_backups; i++) {
+		if (strcmp(cluster->backups[i].backup_id, id) == 0)
+			return;
+	}
+	backup = TWIN_ADD(twin, cluster->backups, cluster->n_backups);
+	if (!backup)
+		return;
+	twin_copy(id, backup->backup_id, sizeof(backup->backup_id));
+	backup->created = twin_time(object, "CreateTimestamp");
+	backup->never_expires = twin_truth(object, "NeverExpires");
+	if (backup->created == 0)
+		twin_note(twin, cluster, id,
+		    "the list does not show when it was made; the present time is presumed");
+	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
+		twin_note(twin, cluster, id, "it is a backup of %s; here it has the cluster's type",
+		    type);
+}
+
+void twin_take_backup(struct twin *twin, const struct json *object)
+{
+	const char *id = twin_text(object, "BackupId"), *state = twin_text(object, "BackupState");
+	const char *cluster_id = twin_text(object, "ClusterId");
+	struct twin_cluster *cluster = twin_find_cluster(twin, cluster_id);
+
+	if (!is_id(id) || state[0] == '\0')
+		twin_gap(twin, cluster, id[0] != '\0' ? id : "a backup",
+		    "the id or the state of this backup cannot be read; it was left out");
+	else if (strcmp(state, backup_state_name(BACKUP_READY)) != 0)
+		twin_note(
+		    twin, cluster, id, "it is %s: the twin has only backups that are READY", state);
+	else if (!cluster)
+		twin_note(twin, NULL, id,
+		    "it is a backup of the cluster %s, of which there is no list", cluster_id);
+	else
+		add_backup(twin, cluster, id, object);
+}
+
+/* It stands in for what the control plane does not show. */
+void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	struct twin_evidence *evidence = cluster->evidence;
+	const char *state = twin_text(object, "fips-state");
+	const enum cluster_mode mode = state[0] == '0' || strcasestr(state, "non-FIPS")
+					   ? CLUSTER_MODE_NON_FIPS
+					   : CLUSTER_MODE_FIPS;
+
+	if (!twin_add_text(
+		twin, &evidence->serials, &evidence->n_serials, twin_text(object, "serial-number")))
+		return;
+	if (!evidence->has_type && twin_starts_with(twin_text(object, "model"), "NITROX"))
+		cluster->type = HSM_TYPE_HSM1_MEDIUM;
+	evidence->has_type = true;
+	if (state[0] != '0' && state[0] != '2' && !strstr(state, "FIPS"))
+		return;
+	if (!evidence->has_mode)
+		cluster->mode = mode;
+	else if (cluster->mode != mode)
+		twin_gap(twin, cluster, "mode", "the lists disagree about it; %s was taken",
+		    cluster_mode_name(cluster->mode));
+	evidence->has_mode = true;
+}

@@ -1,0 +1,273 @@
+/*
+ * Checks that no key is missing. A crypto user lists the keys that it owns or shares and all public
+ * keys, and each page has their number. So the user's list is whole if that many of the known keys
+ * are visible to the user, whatever the order, overlap and files of the pages.
+ */
+#include "lab/twin/private.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct tally {
+	size_t visible;    /* of all keys, without the public ones */
+	size_t on_page;    /* the same of the page at hand */
+	size_t candidates; /* last pages that may be this user's or another's */
+	size_t rivals;     /* how many users those pages may be from */
+	bool is_listed;
+	uint64_t reported; /* the total of a list that was named as short */
+};
+
+struct census {
+	struct twin *twin;
+	const struct twin_cluster *cluster;
+	struct tally *users; /* in the order of the cluster's */
+	struct tally all;    /* for lists that have the keys of all users */
+	size_t public_keys;
+};
+
+struct twin_page *twin_add_page(
+    struct twin_source *source, struct twin_cluster *cluster, uint64_t total)
+{
+	struct twin_page *page =
+	    TWIN_ADD(source->twin, cluster->evidence->pages, cluster->evidence->n_pages);
+
+	if (page) {
+		*page = (struct twin_page){.path = source->path,
+		    .total = total,
+		    .is_last = true,
+		    .is_filtered = source->is_filtered};
+		memcpy(page->login, source->login, sizeof(page->login));
+	}
+	return page;
+}
+
+void twin_page_add_key(struct twin *twin, struct twin_page *page, uint64_t reference)
+{
+	uint64_t *added = TWIN_ADD(twin, page->references, page->count);
+
+	if (added)
+		*added = reference;
+}
+
+static int compare_reference(const void *reference, const void *key)
+{
+	uint64_t one = *(const uint64_t *)reference,
+		 other = ((const struct twin_key *)key)->view.reference;
+
+	return (one > other) - (one < other);
+}
+
+static const struct key_view *find_key(const struct twin_cluster *cluster, uint64_t reference)
+{
+	const struct twin_key *key = cluster->n_keys == 0
+					 ? NULL
+					 : bsearch(&reference, cluster->keys, cluster->n_keys,
+					       sizeof(*key), compare_reference);
+
+	return key ? &key->view : NULL;
+}
+
+static struct tally *find_tally(const struct census *census, const char *name)
+{
+	const struct twin_user *user = twin_find_user(census->cluster, name);
+
+	return user ? &census->users[user - census->cluster->users] : NULL;
+}
+
+/* Counts a key that is not public for each user who sees it. */
+static void count_key(struct census *census, const struct key_view *key)
+{
+	if (!key || key->class == KEY_CLASS_PUBLIC)
+		return;
+	census->all.on_page++;
+	for (size_t i = 0; i <= key->n_sharees; i++) {
+		struct tally *tally =
+		    find_tally(census, i < key->n_sharees ? key->sharees[i].username : key->owner);
+
+		if (tally)
+			tally->on_page++;
+	}
+}
+
+static void count_visible(struct census *census)
+{
+	const struct twin_cluster *cluster = census->cluster;
+
+	for (size_t i = 0; i < cluster->n_keys; i++)
+		count_key(census, &cluster->keys[i].view);
+	for (size_t i = 0; i < cluster->n_users; i++)
+		census->users[i].visible = census->users[i].on_page;
+	census->all.visible = census->all.on_page;
+	census->public_keys = cluster->n_keys - census->all.visible;
+}
+
+static void count_page(struct census *census, const struct twin_page *page)
+{
+	census->all.on_page = 0;
+	for (size_t i = 0; i < census->cluster->n_users; i++)
+		census->users[i].on_page = 0;
+	for (size_t i = 0; i < page->count; i++)
+		count_key(census, find_key(census->cluster, page->references[i]));
+}
+
+static size_t known_keys(const struct census *census, const struct tally *tally)
+{
+	return tally->visible + census->public_keys;
+}
+
+static bool sees_page(const struct census *census, size_t user)
+{
+	return census->cluster->users[user].role == ROLE_CRYPTO_USER &&
+	       census->users[user].on_page == census->all.on_page;
+}
+
+/* Names the list if keys of it are missing. Returns whether it has just the keys of the tally. */
+static bool check_total(
+    const struct census *census, const struct twin_page *page, struct tally *tally)
+{
+	size_t known = known_keys(census, tally);
+
+	if (page->total > known && page->total != tally->reported) {
+		tally->reported = page->total;
+		twin_gap(census->twin, census->cluster, page->path,
+		    "the files have only %zu of %" PRIu64
+		    " keys that this list counts. List them again with --max-items %" PRIu64
+		    ", or save every page",
+		    known, page->total, page->total);
+	}
+	return page->total == known && !page->is_filtered;
+}
+
+/* The tally of the user whom the login or the path names, if the page can be that user's. */
+static struct tally *named_lister(struct census *census, const struct twin_page *page)
+{
+	const struct twin_cluster *cluster = census->cluster;
+	const struct twin_user *user = twin_find_user(cluster, page->login);
+	size_t index;
+
+	if (!user)
+		user = twin_user_of_path(cluster, page->path);
+	if (!user)
+		return NULL;
+	if (user->role == ROLE_ADMIN)
+		return page->is_verbose ? NULL : &census->all;
+	index = (size_t)(user - cluster->users);
+	return sees_page(census, index) ? &census->users[index] : NULL;
+}
+
+/* No crypto user sees all of the page: it is an admin's, or several lists were merged. */
+static void check_common_page(struct census *census, const struct twin_page *page)
+{
+	if (check_total(census, page, &census->all) && !page->is_verbose && !page->is_merged)
+		census->all.is_listed = true;
+	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
+		return;
+	/* A key that only its owner sees comes from the owner's list. */
+	for (size_t i = 0; i < page->count; i++) {
+		const struct key_view *key = find_key(census->cluster, page->references[i]);
+		struct tally *owner = key ? find_tally(census, key->owner) : NULL;
+
+		if (owner && key->class != KEY_CLASS_PUBLIC && key->n_sharees == 0)
+			owner->is_listed = true;
+	}
+}
+
+static bool fits_page(const struct census *census, const struct twin_page *page, size_t user)
+{
+	return sees_page(census, user) && !page->is_filtered &&
+	       known_keys(census, &census->users[user]) == page->total;
+}
+
+static void check_unnamed_page(struct census *census, const struct twin_page *page)
+{
+	struct tally *richest = NULL;
+	size_t fitting = 0;
+
+	for (size_t i = 0; i < census->cluster->n_users; i++) {
+		fitting += fits_page(census, page, i);
+		if (sees_page(census, i) &&
+		    (!richest || census->users[i].visible > richest->visible))
+			richest = &census->users[i];
+	}
+	if (fitting == 0 && (!richest || !page->is_verbose))
+		check_common_page(census, page);
+	else if (fitting == 0)
+		check_total(census, page, richest);
+	for (size_t i = 0; i < census->cluster->n_users; i++) {
+		struct tally *tally = &census->users[i];
+
+		if (!fits_page(census, page, i))
+			continue;
+		tally->is_listed = tally->is_listed || fitting == 1;
+		tally->candidates += page->is_last;
+		if (page->is_last && fitting > tally->rivals)
+			tally->rivals = fitting;
+	}
+}
+
+static void check_page(struct census *census, const struct twin_page *page)
+{
+	struct tally *lister;
+
+	count_page(census, page);
+	lister = named_lister(census, page);
+	if (page->is_merged)
+		check_common_page(census, page);
+	else if (!lister)
+		check_unnamed_page(census, page);
+	else if (check_total(census, page, lister))
+		lister->is_listed = true;
+}
+
+static void take_listed_by(struct census *census)
+{
+	const struct twin_cluster *cluster = census->cluster;
+
+	for (size_t i = 0; i < cluster->evidence->n_listed_by; i++) {
+		const struct twin_user *user =
+		    twin_find_user(cluster, cluster->evidence->listed_by[i]);
+
+		if (user && user->role == ROLE_ADMIN)
+			census->all.is_listed = true;
+		else if (user)
+			census->users[user - cluster->users].is_listed = true;
+	}
+}
+
+static void check_user(
+    const struct census *census, struct twin_user *user, const struct tally *tally)
+{
+	char name[TWIN_NAME_SIZE];
+
+	if (user->role != ROLE_CRYPTO_USER || tally->is_listed || tally->reported > 0)
+		return;
+	twin_user_name(user->name, name);
+	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
+	if (!user->is_unlisted)
+		twin_note(census->twin, census->cluster, name,
+		    "%zu lists of keys fit several users; one is presumed to be this user's",
+		    tally->candidates);
+	else
+		twin_gap(census->twin, census->cluster, name,
+		    "no list counts all keys of this user, so some may be missing. Save the whole "
+		    "answer of the user's 'key list --verbose', without --filter, as %s.json",
+		    user->name);
+}
+
+void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
+{
+	struct tally *users = calloc(cluster->n_users + 1, sizeof(*users));
+	struct census census = {.twin = twin, .cluster = cluster, .users = users};
+
+	if (!users) {
+		twin->no_memory = true;
+		return;
+	}
+	count_visible(&census);
+	take_listed_by(&census);
+	for (size_t i = 0; i < cluster->evidence->n_pages; i++)
+		check_page(&census, &cluster->evidence->pages[i]);
+	for (size_t i = 0; i < cluster->n_users && !census.all.is_listed; i++)
+		check_user(&census, &cluster->users[i], &users[i]);
+	free(users);
+}

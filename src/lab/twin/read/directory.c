@@ -1,0 +1,144 @@
+/* Loads the files of a directory of lists, and names each entry that it leaves out. */
+#include "lab/twin/private.h"
+
+#include "base/error.h"
+#include "base/files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#define FILE_BYTES_MAX ((size_t)512 << 20)
+#define TOTAL_BYTES_MAX ((size_t)2 << 30)
+#define ENTRIES_MAX 200000
+
+struct loader {
+	struct twin *twin;
+	const char *root;
+	struct twin_file *files;
+	size_t count, entries, bytes;
+};
+
+/* A directory that is being read. */
+struct folder {
+	const char *name; /* relative to the root; NULL for the root itself */
+	struct stat status;
+	const struct folder *parent;
+};
+
+static bool is_loop(const struct folder *folder)
+{
+	for (const struct folder *at = folder->parent; at; at = at->parent) {
+		if (at->status.st_dev == folder->status.st_dev &&
+		    at->status.st_ino == folder->status.st_ino)
+			return true;
+	}
+	return false;
+}
+
+static int load_file(struct loader *loader, const char *path, const char *name, struct error *err)
+{
+	struct twin_file *file = TWIN_ADD(loader->twin, loader->files, loader->count);
+	int rc;
+
+	if (file)
+		file->path = strdup(name);
+	if (!file || !file->path)
+		return error_raise(err, ERR_MEMORY);
+	rc = file_read_regular(path, FILE_BYTES_MAX, &file->data, err);
+	loader->bytes += file->data.len;
+	return rc;
+}
+
+static int is_entry(const struct dirent *entry)
+{
+	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+/* NOLINTBEGIN(misc-no-recursion): the longest path limits it */
+static int load_folder(
+    struct loader *loader, const char *path, const struct folder *folder, struct error *err);
+
+static int load_entry(
+    struct loader *loader, const struct folder *parent, const char *entry, struct error *err)
+{
+	char *name = parent->name ? path_join(parent->name, entry) : strdup(entry);
+	char *path = name ? path_join(loader->root, name) : NULL;
+	struct folder folder = {.name = name, .parent = parent};
+	int rc = 0;
+
+	if (!path)
+		rc = error_raise(err, ERR_MEMORY);
+	else if (++loader->entries > ENTRIES_MAX || loader->bytes > TOTAL_BYTES_MAX)
+		rc = error_raise(err, ERR_FILE_READ, loader->root,
+		    "It holds more than 200000 files or 2 GiB. Give a directory that has only the "
+		    "lists");
+	else if (entry[0] == '.')
+		twin_note(loader->twin, NULL, name, "it is hidden, and was not read");
+	else if (stat(path, &folder.status) != 0)
+		twin_gap(loader->twin, NULL, name, "it cannot be read: %s", strerror(errno));
+	else if (S_ISREG(folder.status.st_mode))
+		rc = load_file(loader, path, name, err);
+	else if (!S_ISDIR(folder.status.st_mode))
+		twin_gap(loader->twin, NULL, name, "it is not a regular file, and was not read");
+	else if (!is_loop(&folder))
+		rc = load_folder(loader, path, &folder, err);
+	free(path);
+	free(name);
+	return rc;
+}
+
+static int load_folder(
+    struct loader *loader, const char *path, const struct folder *folder, struct error *err)
+{
+	struct dirent **entries = NULL;
+	int count = scandir(path, &entries, is_entry, alphasort), rc = 0;
+
+	if (count < 0)
+		return error_raise(err, ERR_FILE_READ, path, strerror(errno));
+	if (count == 0 && folder->name)
+		twin_gap(loader->twin, NULL, folder->name, "this directory is empty");
+	for (int i = 0; i < count; i++) {
+		if (rc == 0)
+			rc = load_entry(loader, folder, entries[i]->d_name, err);
+		free(entries[i]);
+	}
+	free(entries);
+	return rc;
+}
+/* NOLINTEND(misc-no-recursion) */
+
+static int refuse_no_cluster(const char *directory, const struct twin *twin, struct error *err)
+{
+	struct bytes causes = BYTES_INIT;
+	int rc;
+
+	for (size_t i = 0; i < twin->n_notes && i < 3; i++)
+		bytes_append_format(
+		    &causes, ". %s: %s", twin->notes[i].what, twin->notes[i].reason);
+	rc = error_raisef(err, ERR_LAB,
+	    "%s has no list of clusters, such as the answer of 'aws cloudhsmv2 "
+	    "describe-clusters'%s",
+	    directory, bytes_text(&causes));
+	bytes_done(&causes);
+	return rc;
+}
+
+int twin_read(const char *directory, struct twin *twin, struct error *err)
+{
+	struct loader loader = {.twin = twin, .root = directory};
+	struct folder root = {0};
+	int rc = stat(directory, &root.status) == 0
+		     ? load_folder(&loader, directory, &root, err)
+		     : error_raise(err, ERR_FILE_READ, directory, strerror(errno));
+
+	if (rc == 0)
+		rc = twin_read_files(loader.files, loader.count, twin, err);
+	for (size_t i = 0; i < loader.count; i++) {
+		free(loader.files[i].path);
+		bytes_done(&loader.files[i].data);
+	}
+	free(loader.files);
+	return rc == 0 && twin->n_clusters == 0 ? refuse_no_cluster(directory, twin, err) : rc;
+}

@@ -1,0 +1,201 @@
+/* Passes one file through the readers of all formats, and names what they could not use. */
+#include "lab/twin/private.h"
+
+#include "lab/twin/read/sdk3.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+#define LAYERS_MAX 4 /* such as an answer in SSM's, in Ansible's, in a log */
+
+static const struct {
+	bool is_gap;
+	const char *reason;
+} messages[FINDING_NO_MEMORY] = {
+    [FINDING_DAMAGED] = {true,
+	"an answer is cut off or damaged, so entries may be missing. Save it again"},
+    [FINDING_TRUNCATED] = {true,
+	"SSM truncated the output. Take it from S3, or list smaller pages"},
+    [FINDING_TABLE] = {true, "tables of AWS CLI are not read. Save the answer with --output json"},
+    [FINDING_AWS_ERROR] = {true, "AWS CLI reported an error instead of a list"},
+    [FINDING_NO_CLUSTER] = {true,
+	"its lists belong to no cluster that 'describe-clusters' shows, or to one of several. Put "
+	"it in a directory that is named after the id of its cluster"},
+    [FINDING_SHORT_LIST] = {true,
+	"a list has fewer entries than its heading counts. Save it again"},
+    [FINDING_UNKNOWN_JSON] = {false, "JSON that is no known list was skipped"},
+    [FINDING_UNEVEN_WRAP] = {true, "strings are broken across lines of different widths. They were "
+				   "joined, but may have lost spaces or gained other text"},
+    [FINDING_WRAPPED_VALUE] = {false, "a value has several lines; a terminal is presumed to have "
+				      "wrapped it, and they were joined"},
+    [FINDING_MASKED] = {false, "a label has ***, [MASKED] or U+FFFD, so a log may have replaced a "
+			       "part of it; it was taken as it is"},
+    [FINDING_WINDOWS_1252] = {false, "it has text that is not Unicode; Windows-1252 is presumed"},
+    [FINDING_ZONE] = {false,
+	"text output does not show the zone of a subnet without an HSM; the next zone is presumed"},
+};
+
+static const struct {
+	const char *pattern;
+	enum twin_finding finding;
+} marker_lines[] = {
+    {"*| *DescribeClusters *|*", FINDING_TABLE},
+    {"*| *DescribeBackups *|*", FINDING_TABLE},
+    {"*) when calling the Describe[BC]*", FINDING_AWS_ERROR},
+};
+
+static const struct {
+	size_t offset;
+	const char *magic, *name;
+} archives[] = {
+    {0, "\x1f\x8b", "gzip"},
+    {0, "PK\3\4", "zip"},
+    {0, "BZh", "bzip2"},
+    {1, "7zXZ", "xz"},
+    {0, "\x28\xb5\x2f\xfd", "zstd"},
+    {0, "7z\xbc\xaf", "7z"},
+    {257, "ustar", "tar"},
+};
+
+void twin_report(struct twin_source *source, enum twin_finding finding, size_t line)
+{
+	if (finding == FINDING_NO_MEMORY)
+		source->twin->no_memory = true;
+	/* The lines of wrapped output are not those of the file. */
+	if (source->findings[finding].count++ == 0 && source->layer == 0)
+		source->findings[finding].line = line;
+}
+
+static void on_finding(void *source, enum twin_finding finding, size_t line)
+{
+	twin_report(source, finding, line);
+}
+
+static bool on_value(void *source, const struct json *value)
+{
+	return twin_take_value(source, value);
+}
+
+static void on_line(void *context, const char *text, size_t line)
+{
+	struct twin_source *source = context;
+	char first = *twin_skip_blanks(text);
+
+	if (source->reader->clusters_only || sdk3_read_line(source, text, line))
+		return;
+	/* Labels in compact JSON may have any words. */
+	if (first == '{' || first == '"' || strstr(text, "\"key-reference\":"))
+		return;
+	twin_read_command(source, text);
+	for (size_t i = 0; i < ARRAY_LENGTH(marker_lines); i++) {
+		if (fnmatch(marker_lines[i].pattern, text, 0) == 0)
+			twin_report(source, marker_lines[i].finding, line);
+	}
+}
+
+static void read_text(
+    struct twin_source *source, const struct bytes *text, const struct twin_sink *sink)
+{
+	struct sdk3_parser sdk3 = {0};
+	struct twin_lines lines;
+
+	source->sdk3 = &sdk3;
+	if (twin_split_lines(text, &lines)) {
+		twin_strip_prefixes(&lines, &source->reader->prefixes);
+		twin_scan_json(&lines, sink);
+		sdk3_end_answer(source);
+		twin_scan_yaml(&lines, sink);
+		twin_scan_rows(&lines, sink);
+	} else {
+		source->twin->no_memory = true;
+	}
+	source->sdk3 = NULL;
+	twin_lines_done(&lines);
+}
+
+static bool contains(const struct bytes *text, const char *word)
+{
+	return memmem(bytes_text(text), text->len, word, strlen(word)) != NULL;
+}
+
+static void read_layers(struct twin_source *source, const struct bytes *data)
+{
+	const struct twin_sink sink = {on_value, on_line, on_finding, source};
+	struct bytes text = BYTES_INIT;
+
+	twin_decode(data->data, data->len, &text, &sink);
+	/* This spares the first pass the lists of keys, which are the long ones. */
+	if (source->reader->clusters_only && !contains(&text, "Cluster") &&
+	    !contains(&text, "CLUSTERS"))
+		text.len = 0;
+	for (; text.len > 0 && source->layer < LAYERS_MAX; source->layer++) {
+		if (contains(&text, "--Output truncated--") ||
+		    contains(&text, "--output truncated--"))
+			twin_report(source, FINDING_TRUNCATED, 0);
+		read_text(source, &text, &sink);
+		bytes_done(&text);
+		text = source->wrapped;
+		bytes_init(&source->wrapped);
+	}
+	if (text.len > 0)
+		twin_report(source, FINDING_UNKNOWN_JSON, 0);
+	if (bytes_failed(&text))
+		source->twin->no_memory = true;
+	bytes_done(&text);
+}
+
+/* Returns whether one of them is a gap. */
+static bool note_findings(const struct twin_source *source)
+{
+	bool has_gap = false;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(messages); i++) {
+		char place[64] = "";
+
+		if (source->findings[i].count == 0)
+			continue;
+		if (source->findings[i].line > 0)
+			(void)snprintf(place, sizeof(place),
+			    "line %zu%s: ", source->findings[i].line,
+			    source->findings[i].count > 1 ? " and later" : "");
+		(messages[i].is_gap ? twin_gap : twin_note)(
+		    source->twin, NULL, source->path, "%s%s", place, messages[i].reason);
+		has_gap = has_gap || messages[i].is_gap;
+	}
+	return has_gap;
+}
+
+static const char *archive_format(const struct bytes *data)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(archives); i++) {
+		size_t offset = archives[i].offset, len = strlen(archives[i].magic);
+
+		if (data->len >= offset + len &&
+		    memcmp(data->data + offset, archives[i].magic, len) == 0)
+			return archives[i].name;
+	}
+	return NULL;
+}
+
+void twin_read_file(struct twin_reader *reader, const struct twin_file *file)
+{
+	struct twin_source source = {.reader = reader, .twin = reader->twin, .path = file->path};
+	const char *archive = archive_format(&file->data);
+
+	if (!archive)
+		read_layers(&source, &file->data);
+	if (reader->clusters_only || note_findings(&source) || source.has_list)
+		return;
+	if (archive)
+		twin_gap(source.twin, NULL, file->path,
+		    "it is a %s archive. Unpack it, and remove it", archive);
+	else if (file->data.len == 0)
+		twin_gap(source.twin, NULL, file->path, "it is empty. Save the list again");
+	else if (source.has_error)
+		twin_gap(source.twin, NULL, file->path, "it has an error instead of a list");
+	/* In that file collect repeats the keys that only an admin saw. Each has its own gap. */
+	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
+		twin_gap(source.twin, NULL, file->path,
+		    "it has no list in a known form. Save the answer as the command prints it, or "
+		    "remove the file");
+}

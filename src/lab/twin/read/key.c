@@ -1,0 +1,223 @@
+/* Keys, as `key list --verbose` prints them. */
+#include "lab/twin/private.h"
+
+#include "json/json.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/key-numbers.h"
+
+static const char inconsistent[] = "inconsistent";
+
+/* What keeps a key out of the twin; NULL: nothing. */
+typedef const char *refusal;
+
+static refusal read_hex(const struct json *attributes, const char *member, struct bytes *bytes)
+{
+	const char *text = twin_text(attributes, member);
+
+	bytes_clear(bytes);
+	if (strcmp(text, inconsistent) == 0)
+		return NULL;
+	return bytes_from_hex(bytes, text, strlen(text)) ? NULL
+							 : "a value of it is not hexadecimal";
+}
+
+static refusal read_rsa(const struct json *attributes, struct key_view *view)
+{
+	refusal reason = read_hex(attributes, "modulus", &view->modulus);
+	uint64_t bits = 0;
+
+	if (!reason)
+		reason = read_hex(attributes, "public-exponent", &view->public_exponent);
+	if (reason)
+		return reason;
+	if (!twin_number(attributes, "modulus-size-bits", &bits))
+		bits = 8 * view->modulus.len;
+	if (bits > RSA_BITS_MAX)
+		return "HSMs refuse the size of its modulus";
+	view->modulus_size_bits = (uint32_t)bits;
+	return bits ? NULL : "its modulus is not in the list";
+}
+
+static refusal read_ec(const struct json *attributes, struct key_view *view)
+{
+	struct bytes *point = &view->ec_point;
+	refusal reason = read_hex(attributes, "ec-point", point);
+	struct key_number bare;
+
+	if (reason)
+		return reason;
+	if (!key_curve_from_name(twin_text(attributes, "curve"), &view->curve))
+		return "this version does not know its curve";
+	bare = key_bare_point(view->curve, (struct key_number){point->data, point->len});
+	if (bare.len < point->len)
+		memmove(point->data, bare.data, bare.len);
+	point->len = bare.len;
+	return NULL;
+}
+
+static refusal read_kind(const struct json *attributes, struct key_view *view)
+{
+	uint64_t length = 0;
+
+	if (!key_class_from_name(twin_text(attributes, "class"), &view->class))
+		return "its class is not in the list";
+	if (!key_type_from_name(twin_text(attributes, "key-type"), &view->type))
+		return "this version does not know its type";
+	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
+		return "its class does not fit its type";
+	switch (view->type) {
+	case KEY_RSA:
+		return read_rsa(attributes, view);
+	case KEY_EC:
+		return read_ec(attributes, view);
+	case KEY_DSA:
+		view->modulus_size_bits = DSA_BITS;
+		return read_hex(attributes, "modulus", &view->modulus);
+	case KEY_ML_DSA:
+		return mldsa_algorithm_from_name(
+			   twin_text(attributes, "mldsa-algorithm"), &view->mldsa_algorithm)
+			   ? NULL
+			   : "this version does not know its algorithm";
+	case KEY_AES:
+	case KEY_DES3:
+	case KEY_GENERIC_SECRET:
+		break;
+	}
+	if (!twin_number(attributes, "key-length-bytes", &length) || length == 0 ||
+	    length > UINT16_MAX)
+		return "its length is not in the list";
+	view->key_length_bytes = (uint32_t)length;
+	return NULL;
+}
+
+static refusal read_words(const struct json *attributes, struct key_view *view)
+{
+	struct bytes value = BYTES_INIT;
+	refusal reason = NULL;
+
+	if (!twin_copy(twin_text(attributes, "label"), view->label, sizeof(view->label)))
+		return "its label is too long";
+	reason = read_hex(attributes, "id", &value);
+	if (!reason && value.len > sizeof(view->id))
+		reason = "its id is too long";
+	if (!reason && value.len > 0) {
+		memcpy(view->id, value.data, value.len);
+		view->id_len = value.len;
+	}
+	if (!reason)
+		reason = read_hex(attributes, "check-value", &value);
+	view->has_check_value = !reason && value.len == sizeof(view->check_value);
+	if (view->has_check_value)
+		memcpy(view->check_value, value.data, value.len);
+	bytes_done(&value);
+	return reason;
+}
+
+/* Those that the list does not show are as in a new key. */
+static void read_flags(const struct json *attributes, struct twin_key *key)
+{
+	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
+		const char *name = key_attribute_name(attribute);
+
+		if (key_attribute_kind(attribute) != ATTRIBUTE_BOOL)
+			continue;
+		if (twin_truth(attributes, name))
+			key->view.flags |= TWIN_BIT(attribute);
+		else if (!twin_is_bool(attributes, name))
+			key->absent |= TWIN_BIT(attribute);
+	}
+	key->view.flags |= key->absent & key_default_flags(key->view.class);
+	if (!key_view_flag(&key->view, ATTR_EXTRACTABLE) && key_view_flag(&key->view, ATTR_LOCAL))
+		key->view.flags |= key->absent & TWIN_BIT(ATTR_NEVER_EXTRACTABLE);
+}
+
+static void find_absent_values(const struct json *attributes, struct twin_key *key)
+{
+	const struct key_view *view = &key->view;
+
+	if (!json_string(json_member(attributes, "label")))
+		key->absent |= TWIN_BIT(ATTR_LABEL);
+	if (!json_string(json_member(attributes, "id")))
+		key->absent |= TWIN_BIT(ATTR_ID);
+	/* Without these, the halves of a pair do not find each other. */
+	if (view->type == KEY_RSA && view->modulus.len == 0)
+		key->absent |= TWIN_BIT(ATTR_MODULUS);
+	if (view->type == KEY_EC && view->ec_point.len == 0)
+		key->absent |= TWIN_BIT(ATTR_EC_POINT);
+	if (view->type == KEY_RSA && view->public_exponent.len == 0)
+		key->absent |= TWIN_BIT(ATTR_PUBLIC_EXPONENT);
+}
+
+static refusal read_people(struct twin *twin, const struct json *info, struct key_view *view)
+{
+	const struct json *owners = json_member(info, "key-owners"),
+			  *sharees = json_member(info, "shared-users"),
+			  *values = json_member(info, "key-quorum-values");
+	uint64_t manage = 0, use = 0;
+
+	if (json_count(owners) != 1 ||
+	    !twin_copy_username(twin_text(json_first(owners), "username"), view->owner))
+		return "its owner is not in the list";
+	if (json_type_of(sharees) != JSON_ARRAY || json_count(sharees) > HSM_USERS_MAX)
+		return "the list does not show whom it is shared with";
+	for (const struct json *at = json_first(sharees); at; at = json_next(at)) {
+		struct key_sharee *sharee = TWIN_ADD(twin, view->sharees, view->n_sharees);
+
+		if (!sharee || !twin_copy_username(twin_text(at, "username"), sharee->username))
+			return "the lists lack the name of a user whom it is shared with";
+	}
+	/* Clients before 5.14 have no such values. */
+	if (twin_number(values, "manage-key-quorum-value", &manage))
+		view->manage_quorum = (unsigned)manage;
+	if (twin_number(values, "use-key-quorum-value", &use))
+		view->use_quorum = (unsigned)use;
+	return NULL;
+}
+
+static refusal read_key(struct twin *twin, const struct json *object, struct twin_key *key)
+{
+	const struct json *info = json_member(object, "key-info"),
+			  *attributes = json_member(object, "attributes");
+	refusal reason;
+
+	if (!info || !attributes)
+		return "no list shows all of it. Let its owner list it, with --verbose";
+	reason = read_people(twin, info, &key->view);
+	if (!reason)
+		reason = read_kind(attributes, &key->view);
+	if (!reason)
+		reason = read_words(attributes, &key->view);
+	read_flags(attributes, key);
+	find_absent_values(attributes, key);
+	return reason;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
+static bool is_inconsistent(const struct json *value)
+{
+	for (const struct json *at = json_first(value); at; at = json_next(at)) {
+		if (is_inconsistent(at))
+			return true;
+	}
+	return json_string(value) && strcmp(json_string(value), inconsistent) == 0;
+}
+
+struct twin_key *twin_add_key(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	uint64_t reference = 0;
+	struct twin_key *key;
+
+	if (!twin_number(object, "key-reference", &reference)) {
+		twin_gap(twin, cluster, "a key", "its reference '%s' is no number",
+		    twin_text(object, "key-reference"));
+		return NULL;
+	}
+	key = TWIN_ADD(twin, cluster->keys, cluster->n_keys);
+	if (key) {
+		key->view.reference = reference;
+		key->refusal = read_key(twin, object, key);
+		key->is_inconsistent = is_inconsistent(object);
+	}
+	return key;
+}

@@ -1,0 +1,134 @@
+/* Makes one key of what several lists show, and names the keys that are left out or presumed. */
+#include "lab/twin/private.h"
+
+#include <stdlib.h>
+
+/* getAttribute of Client SDK 3 leaves these out when it is asked for all attributes. */
+#define OPTIONAL_ATTRIBUTES                                                                        \
+	(TWIN_BIT(ATTR_ALWAYS_SENSITIVE) | TWIN_BIT(ATTR_NEVER_EXTRACTABLE) |                      \
+	    TWIN_BIT(ATTR_DERIVE) | TWIN_BIT(ATTR_DESTROYABLE) | TWIN_BIT(ATTR_MODIFIABLE) |       \
+	    TWIN_BIT(ATTR_TRUSTED) | TWIN_BIT(ATTR_WRAP_WITH_TRUSTED))
+
+/* The less a list shows of a key, the higher. */
+static int rank(const struct twin_key *key)
+{
+	if (key->refusal)
+		return ATTR_COUNT + (key->view.owner[0] == '\0');
+	return __builtin_popcountll(key->absent);
+}
+
+static int by_reference(const void *a, const void *b)
+{
+	const struct twin_key *one = a, *other = b;
+
+	if (one->view.reference != other->view.reference)
+		return one->view.reference < other->view.reference ? -1 : 1;
+	return rank(one) - rank(other);
+}
+
+static bool has_sharees_of(const struct key_view *key, const struct key_view *other)
+{
+	for (size_t i = 0; i < other->n_sharees; i++) {
+		size_t at = 0;
+
+		while (at < key->n_sharees &&
+		       strcmp(key->sharees[at].username, other->sharees[i].username) != 0)
+			at++;
+		if (at == key->n_sharees)
+			return false;
+	}
+	return key->n_sharees == other->n_sharees;
+}
+
+static bool agree(const struct twin_key *one, const struct twin_key *other)
+{
+	const struct key_view *a = &one->view, *b = &other->view;
+	const uint64_t shown = ~(one->absent | other->absent);
+
+	return a->type == b->type && a->class == b->class && ((a->flags ^ b->flags) & shown) == 0 &&
+	       strcmp(a->owner, b->owner) == 0 && has_sharees_of(a, b) &&
+	       (!(shown & TWIN_BIT(ATTR_LABEL)) || strcmp(a->label, b->label) == 0) &&
+	       (!(shown & TWIN_BIT(ATTR_ID)) || memcmp(a->id, b->id, sizeof(a->id)) == 0) &&
+	       (!a->has_check_value || !b->has_check_value ||
+		   memcmp(a->check_value, b->check_value, sizeof(a->check_value)) == 0);
+}
+
+void twin_merge_keys(struct twin_cluster *cluster)
+{
+	size_t kept = 0;
+
+	if (cluster->n_keys > 1)
+		qsort(cluster->keys, cluster->n_keys, sizeof(*cluster->keys), by_reference);
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		struct twin_key key = cluster->keys[i],
+				*best = kept > 0 ? &cluster->keys[kept - 1] : NULL;
+
+		if (!best || best->view.reference != key.view.reference) {
+			cluster->keys[kept++] = key;
+			continue;
+		}
+		if (!key.refusal && !agree(best, &key))
+			best->has_conflict = true;
+		key_view_done(&key.view);
+	}
+	cluster->n_keys = kept;
+}
+
+/* Returns whether the twin gets the key. */
+static bool check_key(
+    struct twin *twin, const struct twin_cluster *cluster, const struct twin_key *key)
+{
+	char name[TWIN_NAME_SIZE];
+
+	twin_key_name(key->view.reference, name);
+	if (key->refusal) {
+		twin_gap(twin, cluster, name, "%s", key->refusal);
+		return false;
+	}
+	if (!key_view_flag(&key->view, ATTR_TOKEN)) {
+		twin_note(twin, cluster, name, "it is a session key, and was left out");
+		return false;
+	}
+	if (key->has_conflict)
+		twin_gap(twin, cluster, name,
+		    "the lists disagree about it, and one of them was taken. Remove old lists, and "
+		    "those of other clusters");
+	if (key->is_inconsistent)
+		twin_note(twin, cluster, name, "HSMs disagree about it; here they all have it");
+	return true;
+}
+
+static void note_absent(
+    struct twin *twin, const struct twin_cluster *cluster, enum key_attribute attribute)
+{
+	char first[TWIN_NAME_SIZE] = "";
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		if ((cluster->keys[i].absent & TWIN_BIT(attribute)) && count++ == 0)
+			twin_key_name(cluster->keys[i].view.reference, first);
+	}
+	if (count > 0)
+		(OPTIONAL_ATTRIBUTES & TWIN_BIT(attribute) ? twin_note : twin_gap)(twin, cluster,
+		    key_attribute_name(attribute),
+		    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
+		    "the default of a new key is presumed",
+		    count, cluster->n_keys, first);
+}
+
+void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		struct twin_key key = cluster->keys[i];
+
+		if (check_key(twin, cluster, &key))
+			cluster->keys[kept++] = key;
+		else
+			key_view_done(&key.view);
+	}
+	cluster->n_keys = kept;
+	for (unsigned i = 0; i < ATTR_COUNT; i++)
+		note_absent(twin, cluster, (enum key_attribute)i);
+}

@@ -1,0 +1,153 @@
+/* Which cluster and user a list is from. Answers do not say; commands and file names do. */
+#include "lab/twin/private.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#define ID_CHARACTERS_MIN 11 /* after "cluster-" */
+
+static const char cluster_prefix[] = "cluster-";
+
+/* Copies the name that follows option in line; "" for a variable. False if option is not there. */
+static bool copy_argument(const char *line, const char *option, char *to, size_t size)
+{
+	const char *at = strstr(line, option);
+	size_t len = 0;
+
+	if (!at)
+		return false;
+	at += strlen(option);
+	at += strspn(at, " ='\"");
+	for (; len + 1 < size &&
+	       (isalnum((unsigned char)at[len]) || at[len] == '_' || at[len] == '-');
+	     len++)
+		to[len] = at[len];
+	to[len] = '\0';
+	return true;
+}
+
+static bool is_cluster_id(const char *text, size_t len)
+{
+	const size_t start = strlen(cluster_prefix);
+
+	return twin_starts_with(text, cluster_prefix) && len >= start + ID_CHARACTERS_MIN &&
+	       len <= RESOURCE_ID_MAX &&
+	       start + strspn(text + start, "abcdefghijklmnopqrstuvwxyz" TWIN_DIGITS) == len;
+}
+
+/* In the command, or in a line that continues it. */
+static void read_filter(struct twin_source *source, const char *line)
+{
+	const char *options = source->command_continues ? line : strstr(line, "key list");
+
+	if ((options && !source->command_continues) || strstr(line, "findKey"))
+		source->is_filtered = false;
+	if ((options && strstr(options, "--filter")) || strstr(line, "findKey -"))
+		source->is_filtered = true;
+	source->command_continues = options && line[0] != '\0' && line[strlen(line) - 1] == '\\';
+}
+
+void twin_read_command(struct twin_source *source, const char *line)
+{
+	char *id = source->cluster_id;
+
+	copy_argument(line, "CLOUDHSM_PIN", source->login, sizeof(source->login));
+	if (strstr(line, "loginHSM"))
+		copy_argument(line, " -s ", source->login, sizeof(source->login));
+	if (strstr(line, "cloudhsm-cli "))
+		source->session_cluster_id[0] = '\0';
+	if (strstr(line, "cloudhsm-cli ") || strstr(line, "aws-cloudhsm")) {
+		memcpy(id, source->session_cluster_id, sizeof(source->cluster_id));
+		source->is_filtered = false;
+	}
+	if (copy_argument(line, "--cluster-id", id, sizeof(source->cluster_id)) &&
+	    !is_cluster_id(id, strlen(id)))
+		id[0] = '\0';
+	if (strstr(line, " interactive"))
+		memcpy(source->session_cluster_id, id, sizeof(source->cluster_id));
+	read_filter(source, line);
+}
+
+/* Whether path has name, and not as a part of a longer word. */
+static bool has_word(const char *path, const char *name)
+{
+	const size_t len = strlen(name);
+
+	for (const char *at = path; len > 0 && (at = strcasestr(at, name)); at++) {
+		if ((at == path || !isalnum((unsigned char)at[-1])) &&
+		    !isalnum((unsigned char)at[len]))
+			return true;
+	}
+	return false;
+}
+
+const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, const char *path)
+{
+	const struct twin_user *found = NULL;
+
+	/* "app_2" is not "app". Two other names leave it open. */
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		const struct twin_user *user = &cluster->users[i];
+
+		if (!has_word(path, user->name) || (found && strstr(found->name, user->name)))
+			continue;
+		if (found && !strstr(user->name, found->name))
+			return NULL;
+		found = user;
+	}
+	return found;
+}
+
+/* Copies the id of a known cluster that path has, or else a directory's name that is an id. */
+static void find_id(const struct twin *twin, const char *path, char id[RESOURCE_ID_MAX + 1])
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		if (has_word(path, twin->clusters[i].cluster_id)) {
+			memcpy(id, twin->clusters[i].cluster_id, RESOURCE_ID_MAX + 1);
+			return;
+		}
+	}
+	for (const char *end; (end = strchr(path, '/')); path = end + 1) {
+		size_t len = (size_t)(end - path);
+
+		if (is_cluster_id(path, len)) {
+			memcpy(id, path, len);
+			id[len] = '\0';
+		}
+	}
+}
+
+static void keep_folder(struct twin *twin, struct twin_evidence *evidence, const char *path)
+{
+	char *folder = strndup(path, strcspn(path, "/"));
+
+	/* collect names the only cluster of a configuration "cluster". */
+	if (!folder)
+		twin->no_memory = true;
+	else if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0)
+		twin_add_text(twin, &evidence->folders, &evidence->n_folders, folder);
+	free(folder);
+}
+
+struct twin_cluster *twin_source_cluster(struct twin_source *source)
+{
+	struct twin *twin = source->twin;
+	struct twin_cluster *cluster;
+	char id[RESOURCE_ID_MAX + 1];
+
+	source->has_list = true;
+	memcpy(id, source->cluster_id, sizeof(id));
+	if (id[0] == '\0')
+		find_id(twin, source->path, id);
+	cluster =
+	    id[0] == '\0' && twin->n_clusters == 1 ? twin->clusters : twin_find_cluster(twin, id);
+	/* Without an answer of describe-clusters, the lists themselves tell of their clusters. */
+	if (!cluster &&
+	    (!twin->clusters || (id[0] != '\0' && !twin->clusters->evidence->is_described)))
+		cluster = twin_add_cluster(twin, id);
+	if (!cluster)
+		twin_report(source, FINDING_NO_CLUSTER, 0);
+	else if (id[0] == '\0')
+		keep_folder(twin, cluster->evidence, source->path);
+	return cluster;
+}

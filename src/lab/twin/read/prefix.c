@@ -1,0 +1,126 @@
+/* Removes the times and names that logs put before each line. */
+#include "lab/twin/read/text.h"
+
+#include <ctype.h>
+
+#define PREFIX_MAX 200 /* bytes */
+
+#define TIME "[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-][0-9:]+)?"
+#define DATE "([0-9]{4}[-/][0-9]{2}[-/][0-9]{2}[T ]|[A-Z][a-z]{2} [ 0-9][0-9] )"
+#define NAME "[A-Za-z0-9_./-]+"
+#define END "([ \t]|$)"
+
+/* Several may follow each other. */
+static const char *const known_prefixes[] = {
+    DATE "?" TIME END,                                     /* GitHub Actions, docker logs -t, ts */
+    "[^\t\"]+\t[^\t\"]+\t" DATE TIME "( |$)",              /* gh run view --log */
+    DATE TIME " [0-9a-f]{2}[OE]([ +]|$)",                  /* GitLab */
+    "\\[" DATE "?" TIME "]" END,                           /* Jenkins */
+    DATE TIME " std(out|err) [FP]" END,                    /* containerd */
+    "\\[pod/" NAME "]" END,                                /* kubectl logs --prefix */
+    NAME " +\\|" END,                                      /* docker compose */
+    "#[0-9]+ [0-9]+\\.[0-9]+" END,                         /* docker build */
+    DATE TIME " [a-z]" NAME " " NAME "(\\[[0-9]+])?:" END, /* syslog, journalctl */
+    "\\[ *[0-9]+\\.[0-9]+] " NAME "\\[[0-9]+]:" END,       /* cloud-init on the console */
+};
+
+bool twin_compile_prefixes(regex_t *known)
+{
+	struct bytes pattern = BYTES_INIT;
+	bool ok;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(known_prefixes); i++)
+		bytes_append_format(&pattern, "%s%s", i == 0 ? "^(" : "|", known_prefixes[i]);
+	bytes_append_text(&pattern, ")+");
+	ok = !bytes_failed(&pattern) && regcomp(known, bytes_text(&pattern), REG_EXTENDED) == 0;
+	bytes_done(&pattern);
+	return ok;
+}
+
+static size_t known_length(const regex_t *known, const char *line)
+{
+	char head[PREFIX_MAX + 1] = "";
+	regmatch_t match;
+
+	if (line[0] == ' ')
+		return 0;
+	memcpy(head, line, strnlen(line, PREFIX_MAX));
+	return regexec(known, head, 1, &match, 0) == 0 ? (size_t)match.rm_eo : 0;
+}
+
+/* A single line that seems to have a prefix is left alone: it may be a label. */
+static void strip_known(struct twin_lines *lines, const regex_t *known)
+{
+	size_t previous = 0;
+
+	for (size_t i = 0; i < lines->count; i++) {
+		size_t len = known_length(known, lines->items[i]);
+
+		if (len > 0 && (previous > 0 || (i + 1 < lines->count &&
+						    known_length(known, lines->items[i + 1]) > 0)))
+			lines->items[i] += len;
+		previous = len;
+	}
+}
+
+/* What follows a number and the blanks that align it. NULL if text has none at its start. */
+static const char *skip_number(const char *text)
+{
+	text = twin_skip_blanks(text);
+	return isdigit((unsigned char)*text) ? text + strspn(text, TWIN_DIGITS) : NULL;
+}
+
+/* What follows prefix in line, where numbers may differ. NULL if line begins otherwise. */
+static const char *skip_similar(const char *line, const char *prefix)
+{
+	line = twin_skip_blanks(line);
+	while (*prefix != '\0') {
+		const char *prefix_rest = skip_number(prefix);
+		const char *line_rest = prefix_rest ? skip_number(line) : NULL;
+
+		if (line_rest) {
+			prefix = prefix_rest;
+			line = line_rest;
+		} else if (*prefix++ != *line++) {
+			return NULL;
+		}
+	}
+	return line;
+}
+
+/* Text before an opening brace is a prefix if the next line has it before a member. */
+static void learn(const char *line, const char *next, char prefix[PREFIX_MAX])
+{
+	const char *start = twin_skip_blanks(line), *rest;
+	size_t len = strcspn(start, "{\"");
+	char candidate[PREFIX_MAX];
+
+	if (len == 0 || len >= PREFIX_MAX || start[len] != '{' ||
+	    twin_trimmed_length(start + len) > 1)
+		return;
+	memcpy(candidate, start, len);
+	candidate[len] = '\0';
+	rest = skip_similar(next, candidate);
+	if (rest && *twin_skip_blanks(rest) == '"')
+		memcpy(prefix, candidate, len + 1);
+}
+
+static void strip_repeated(struct twin_lines *lines)
+{
+	char prefix[PREFIX_MAX] = "";
+
+	for (size_t i = 0; i < lines->count; i++) {
+		const char *rest = prefix[0] != '\0' ? skip_similar(lines->items[i], prefix) : NULL;
+
+		if (!rest && i + 1 < lines->count)
+			learn(lines->items[i], lines->items[i + 1], prefix);
+		if (rest)
+			lines->items[i] = rest;
+	}
+}
+
+void twin_strip_prefixes(struct twin_lines *lines, const regex_t *known)
+{
+	strip_known(lines, known);
+	strip_repeated(lines);
+}

@@ -1,0 +1,127 @@
+/* Adds what a cluster needs and its lists do not show, each with a note. */
+#include "lab/twin/private.h"
+
+#include "localhsm/hsm-rules.h"
+
+static void presume_user(struct twin *twin, struct twin_cluster *cluster, const char *username,
+    enum user_role role, const char *reason)
+{
+	char name[TWIN_NAME_SIZE];
+
+	if (username[0] == '\0' || twin_find_user(cluster, username))
+		return;
+	twin_add_user(twin, cluster, username, &(struct twin_user){.role = role});
+	twin_gap(twin, cluster, twin_user_name(username, name), "%s", reason);
+}
+
+static void presume_users(struct twin *twin, struct twin_cluster *cluster)
+{
+	static const char has_keys[] =
+	    "no list shows this user, who has keys here; it was made as a crypto user";
+	bool has_admin = false;
+
+	if (!cluster->evidence->has_users)
+		twin_gap(twin, cluster, "users",
+		    "no file has the whole answer of 'user list', so users and their keys may be "
+		    "missing");
+	for (size_t i = 0; i < cluster->n_users; i++)
+		has_admin = has_admin || cluster->users[i].role == ROLE_ADMIN;
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct key_view *key = &cluster->keys[i].view;
+
+		presume_user(twin, cluster, key->owner, ROLE_CRYPTO_USER, has_keys);
+		for (size_t j = 0; j < key->n_sharees; j++)
+			presume_user(
+			    twin, cluster, key->sharees[j].username, ROLE_CRYPTO_USER, has_keys);
+	}
+	if (!has_admin)
+		presume_user(twin, cluster, "admin", ROLE_ADMIN,
+		    "no list shows an admin; this one was made");
+}
+
+static void presume_hardware(struct twin *twin, struct twin_cluster *cluster)
+{
+	const struct twin_evidence *evidence = cluster->evidence;
+
+	if (!evidence->is_described)
+		twin_gap(twin, cluster, "cluster",
+		    "no answer of 'describe-clusters' shows it; its HSMs get new ids and "
+		    "addresses");
+	if (!evidence->has_type)
+		twin_gap(twin, cluster, "HSM type",
+		    "no list shows one that this version knows; %s is presumed",
+		    hsm_type_name(cluster->type));
+	if (!evidence->has_mode && hsm_type_has_mode(cluster->type, CLUSTER_MODE_NON_FIPS))
+		twin_gap(twin, cluster, "mode",
+		    "no list shows one that this version knows; %s is presumed. Save the answer of "
+		    "'cluster hsm-info'",
+		    cluster_mode_name(cluster->mode));
+	if (cluster->n_hsms > 0) {
+		if (evidence->n_serials > cluster->n_hsms)
+			twin_gap(twin, cluster, "HSMs",
+			    "'cluster hsm-info' shows %zu, and 'describe-clusters' only %zu. "
+			    "Remove old lists, and those of other clusters",
+			    evidence->n_serials, cluster->n_hsms);
+		return;
+	}
+	if (evidence->n_serials == 0)
+		twin_gap(twin, cluster, "HSMs", "the lists show none; one was made");
+	else if (evidence->is_described)
+		twin_gap(twin, cluster, "HSMs",
+		    "only 'cluster hsm-info' shows them; they get new ids and addresses");
+	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
+		TWIN_ADD(twin, cluster->hsms, cluster->n_hsms);
+}
+
+/* The region is that of a zone, without its letter. */
+static void find_region(struct twin *twin, struct twin_cluster *cluster)
+{
+	const char *zone = cluster->n_subnets > 0 ? cluster->subnets[0].zone
+			   : cluster->n_hsms > 0  ? cluster->hsms[0].zone
+						  : "";
+	size_t len = strlen(zone);
+
+	if (len > 1 && len - 1 < sizeof(cluster->region)) {
+		memcpy(cluster->region, zone, len - 1);
+		return;
+	}
+	twin_copy(estate_region_at(0), cluster->region, sizeof(cluster->region));
+	twin_note(twin, cluster, "region", "no list shows it; %s is presumed", cluster->region);
+}
+
+static void presume_policies(struct twin *twin, const struct twin_cluster *cluster)
+{
+	const unsigned needed = 1U << QUORUM_USER | 1U << QUORUM_QUORUM;
+	size_t approvers = 0;
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		approvers += cluster->users[i].role == ROLE_ADMIN && cluster->users[i].quorum;
+	if ((cluster->evidence->quorum_services & needed) != needed)
+		(approvers >= QUORUM_MIN ? twin_gap : twin_note)(twin, cluster, "quorum values",
+		    "no file has the answer of 'quorum token-sign list-quorum-values', or of "
+		    "getMValue 3 and 4; a missing quorum is presumed to be off");
+	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)
+		twin_note(twin, cluster, "trust anchors",
+		    "no file has the answer of 'cluster mtls list-trust-anchors'; none are "
+		    "presumed");
+}
+
+void twin_presume(struct twin *twin, struct twin_cluster *cluster)
+{
+	presume_hardware(twin, cluster);
+	find_region(twin, cluster);
+	presume_users(twin, cluster);
+	presume_policies(twin, cluster);
+	if (cluster->n_backups > 0)
+		twin_note(twin, cluster, "backups",
+		    "no list shows what a backup holds; each is presumed to hold the users and "
+		    "keys that the cluster has now");
+	for (size_t i = 0; i < cluster->evidence->n_folders; i++) {
+		const char *folder = cluster->evidence->folders[i];
+
+		if (!twin_user_of_path(cluster, folder))
+			twin_note(twin, cluster, folder,
+			    "this directory is not named after a cluster; its lists are presumed "
+			    "to be of the only one");
+	}
+}

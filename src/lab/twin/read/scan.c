@@ -1,0 +1,284 @@
+/*
+ * Finds JSON among other text. It follows the grammar to tell which lines belong to a JSON text,
+ * and gives those to the parser without their line breaks, which undoes a terminal's wrapping.
+ */
+#include "lab/twin/read/text.h"
+
+#include "base/utf8.h"
+#include "json/json.h"
+
+#include <ctype.h>
+
+#define DEPTH_MAX 32 /* the parser's */
+
+static const char no_break_space[] = "\xc2\xa0";
+
+enum expected { EXPECT_VALUE, EXPECT_NAME, EXPECT_COLON, EXPECT_COMMA };
+
+/* The position in the grammar. A copy of it undoes a line. */
+struct state {
+	char closers[DEPTH_MAX];
+	size_t depth; /* 0: outside of JSON */
+	enum expected expected;
+	bool in_string, in_escape, in_number;
+	const char *literal; /* what is left of true, false or null; or NULL */
+	bool has_member;
+	size_t array_depth; /* of the outermost open array; 0: there is none */
+	/* Where the last whole element of such an array ends, and the depth there. */
+	size_t whole_len, whole_depth;
+};
+
+struct scanner {
+	const struct twin_sink *sink;
+	struct state state;
+	struct bytes text;
+	size_t line, first_line;
+	/* In characters: the widest line, and the narrowest that ends within a string. */
+	size_t widest, narrowest_wrapped;
+};
+
+static void report(const struct scanner *scanner, enum twin_finding finding, size_t line)
+{
+	scanner->sink->finding(scanner->sink->context, finding, line);
+}
+
+/* The grammar. Each function returns whether the character can stand here. */
+
+static bool open_container(struct state *state, char c)
+{
+	if (state->depth == DEPTH_MAX)
+		return false;
+	state->closers[state->depth++] = c == '{' ? '}' : ']';
+	state->expected = c == '{' ? EXPECT_NAME : EXPECT_VALUE;
+	if (c == '[' && state->array_depth == 0)
+		state->array_depth = state->depth;
+	return true;
+}
+
+static bool close_container(struct state *state, char c, size_t len)
+{
+	if (state->depth == 0 || state->closers[state->depth - 1] != c)
+		return false;
+	if (state->depth == state->array_depth)
+		state->array_depth = 0;
+	state->depth--;
+	state->expected = EXPECT_COMMA;
+	if (state->array_depth > 0 && state->depth == state->array_depth) {
+		state->whole_len = len + 1;
+		state->whole_depth = state->depth;
+	}
+	return true;
+}
+
+static bool begin_value(struct state *state, char c)
+{
+	static const char *const literals[] = {"true", "false", "null"};
+
+	if (c == '{' || c == '[')
+		return open_container(state, c);
+	state->expected = EXPECT_COMMA;
+	state->in_string = c == '"';
+	state->in_number = c == '-' || isdigit((unsigned char)c);
+	for (size_t i = 0; i < ARRAY_LENGTH(literals); i++) {
+		if (c == literals[i][0])
+			state->literal = literals[i] + 1;
+	}
+	return state->in_string || state->in_number || state->literal;
+}
+
+static bool begin_token(struct state *state, char c)
+{
+	switch (state->expected) {
+	case EXPECT_NAME:
+		state->expected = EXPECT_COLON;
+		state->in_string = true;
+		return c == '"';
+	case EXPECT_COLON:
+		state->expected = EXPECT_VALUE;
+		state->has_member = state->has_member || c == ':';
+		return c == ':';
+	case EXPECT_COMMA:
+		state->expected =
+		    state->closers[state->depth - 1] == '}' ? EXPECT_NAME : EXPECT_VALUE;
+		return c == ',';
+	case EXPECT_VALUE:
+		break;
+	}
+	return begin_value(state, c);
+}
+
+/* len is that of the text before c. */
+static bool advance(struct state *state, char c, size_t len)
+{
+	if (state->in_string) {
+		state->in_string = state->in_escape || c != '"';
+		state->in_escape = !state->in_escape && c == '\\';
+		return true;
+	}
+	if (state->literal && *state->literal != '\0')
+		return c == *state->literal++;
+	state->literal = NULL;
+	state->in_number = state->in_number && strchr(TWIN_DIGITS ".eE+-", c);
+	if (state->in_number || c == ' ' || c == '\t')
+		return true;
+	return c == '}' || c == ']' ? close_container(state, c, len) : begin_token(state, c);
+}
+
+/* Takes characters up to the end of the line or of the JSON text. False at one that cannot be. */
+static bool feed(struct scanner *scanner, const char **cursor)
+{
+	struct state *state = &scanner->state;
+	const char *start = *cursor, *at = start;
+	bool ok = true;
+
+	do {
+		if (*at == no_break_space[0] && at[1] == no_break_space[1] && !state->in_string) {
+			bytes_append(&scanner->text, start, (size_t)(at - start));
+			at += strlen(no_break_space);
+			start = at;
+		} else if (*at != '\0') {
+			ok = advance(state, *at, scanner->text.len + (size_t)(at - start));
+			at += ok;
+		}
+	} while (ok && *at != '\0' && state->depth > 0);
+	bytes_append(&scanner->text, start, (size_t)(at - start));
+	*cursor = at;
+	return ok;
+}
+
+/* Texts */
+
+static void deliver(const struct scanner *scanner, const void *text, size_t len)
+{
+	char reason[2];
+	struct json *json = json_parse(text, len, reason, sizeof(reason));
+	bool is_used = json && scanner->sink->value(scanner->sink->context, json);
+
+	/* Without a member it is other text, such as "[1]". */
+	if (!is_used && scanner->state.has_member)
+		report(scanner, json ? FINDING_UNKNOWN_JSON : FINDING_DAMAGED, scanner->first_line);
+	json_free(json);
+}
+
+static void keep_whole_elements(struct scanner *scanner)
+{
+	scanner->text.len = scanner->state.whole_len;
+	for (size_t i = 0; i < scanner->state.whole_depth; i++)
+		bytes_append_char(&scanner->text, i == 0 ? ']' : '}');
+}
+
+static void end_text(struct scanner *scanner)
+{
+	const struct state *state = &scanner->state;
+
+	if (state->has_member && state->depth > 0)
+		report(scanner, FINDING_DAMAGED, scanner->line);
+	else if (state->has_member && scanner->narrowest_wrapped < scanner->widest)
+		report(scanner, FINDING_UNEVEN_WRAP, scanner->first_line);
+	if (state->depth > 0 && !bytes_failed(&scanner->text))
+		keep_whole_elements(scanner);
+	if (bytes_failed(&scanner->text))
+		report(scanner, FINDING_NO_MEMORY, 0);
+	else if (scanner->text.len > 0)
+		deliver(scanner, scanner->text.data, scanner->text.len);
+	bytes_clear(&scanner->text);
+	scanner->state = (struct state){0};
+	scanner->widest = 0;
+	scanner->narrowest_wrapped = SIZE_MAX;
+}
+
+/* Lines */
+
+static void measure(struct scanner *scanner, const char *line)
+{
+	size_t len = strlen(line), width;
+
+	if (len <= scanner->widest && !scanner->state.in_string)
+		return;
+	width = utf8_count(line, len);
+	if (width > scanner->widest)
+		scanner->widest = width;
+	if (scanner->state.in_string && width < scanner->narrowest_wrapped)
+		scanner->narrowest_wrapped = width;
+}
+
+/* Whether a line is, or stands for, a part of a JSON text, so that skipping it loses something. */
+static bool is_fragment(const char *line)
+{
+	const char *start = twin_skip_blanks(line);
+
+	return strspn(start, "\"{}]") > 0 || twin_starts_with(start, "...") ||
+	       strstr(start, "\":") || (*start != '\0' && start[strlen(start) - 1] == '{');
+}
+
+/* Returns the rest of the line after the open text; NULL if the line is no part of that. */
+static const char *continue_text(struct scanner *scanner, const char *line)
+{
+	const struct state before = scanner->state;
+	const size_t len = scanner->text.len;
+	const char *at = line;
+
+	if (feed(scanner, &at)) {
+		if (scanner->state.depth == 0)
+			end_text(scanner);
+		return at;
+	}
+	if ((!before.has_member && before.array_depth > 0) || before.in_string ||
+	    is_fragment(line)) {
+		end_text(scanner);
+	} else {
+		scanner->state = before;
+		scanner->text.len = len;
+	}
+	return NULL;
+}
+
+static void find_texts(struct scanner *scanner, const char *at)
+{
+	while (scanner->state.depth == 0 && (at = strpbrk(at, "{["))) {
+		scanner->first_line = scanner->line;
+		if (!feed(scanner, &at) || scanner->state.depth == 0)
+			end_text(scanner);
+	}
+}
+
+/* Whether a line that is outside of JSON is the rest of a text whose beginning is lost. */
+static bool is_orphan(const char *start)
+{
+	if (*start == '"')
+		return twin_starts_with(start + 1 + strcspn(start + 1, "\"\\"), "\":");
+	return strcmp(start, "},") == 0 || strcmp(start, "]") == 0 || strcmp(start, "],") == 0;
+}
+
+/* A string on a line of its own may hold a whole answer. */
+static void check_outside(const struct scanner *scanner, const char *line)
+{
+	const char *start = twin_skip_blanks(line);
+
+	if (is_orphan(start))
+		report(scanner, FINDING_DAMAGED, scanner->line);
+	else if (*start == '"')
+		deliver(scanner, start, strlen(start));
+}
+
+void twin_scan_json(const struct twin_lines *lines, const struct twin_sink *sink)
+{
+	struct scanner scanner = {.sink = sink, .narrowest_wrapped = SIZE_MAX};
+
+	while (scanner.line < lines->count) {
+		const char *line = lines->items[scanner.line++];
+		const char *rest = scanner.state.depth > 0 ? continue_text(&scanner, line) : NULL;
+
+		if (!rest) {
+			sink->line(sink->context, line, scanner.line);
+			if (scanner.state.depth > 0)
+				continue;
+			check_outside(&scanner, line);
+		}
+		find_texts(&scanner, rest ? rest : line);
+		if (scanner.state.depth > 0)
+			measure(&scanner, line);
+	}
+	end_text(&scanner);
+	bytes_done(&scanner.text);
+}

@@ -1,0 +1,336 @@
+/* Joins the answers of Client SDK 3 about each key into the object that `key list` would print. */
+#include "lab/twin/read/sdk3.h"
+
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/sdk3-numbers.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* What the answers say of one key. */
+struct facts {
+	uint64_t handle, owner;
+	const struct sdk3_answer *info; /* of getKeyInfo, or NULL */
+	const char *values[ATTR_COUNT]; /* as they are printed, or NULL */
+	bool has_conflict, is_owner_listed;
+};
+
+/* "" if no user has the id. */
+static const char *user_name(const struct twin_cluster *cluster, uint64_t id)
+{
+	for (size_t i = 0; id > 0 && i < cluster->n_users; i++) {
+		if (cluster->users[i].id == id && cluster->users[i].role == ROLE_CRYPTO_USER)
+			return cluster->users[i].name;
+	}
+	return "";
+}
+
+static void mark_listed(struct twin *twin, const struct twin_cluster *cluster, uint64_t id)
+{
+	twin_add_text(twin, &cluster->evidence->listed_by, &cluster->evidence->n_listed_by,
+	    user_name(cluster, id));
+}
+
+/* Subjects */
+
+static int by_file(const void *a, const void *b)
+{
+	return strcmp(((const struct sdk3_answer *)a)->subject.file,
+	    ((const struct sdk3_answer *)b)->subject.file);
+}
+
+static int by_number(const void *a, const void *b)
+{
+	uint64_t one = ((const struct sdk3_answer *)a)->subject.number,
+		 other = ((const struct sdk3_answer *)b)->subject.number;
+
+	return (one > other) - (one < other);
+}
+
+/* Sorts the answers, and calls visit for each group of equal ones. */
+static void each_group(struct twin *twin, struct twin_cluster *cluster,
+    int (*compare)(const void *, const void *),
+    void (*visit)(struct twin *, struct twin_cluster *, struct sdk3_answer *, size_t))
+{
+	struct sdk3_answer *answers = cluster->evidence->answers;
+	const size_t count = cluster->evidence->n_answers;
+
+	qsort(answers, count, sizeof(*answers), compare);
+	for (size_t first = 0, end = 0; first < count; first = end) {
+		while (end < count && compare(&answers[first], &answers[end]) == 0)
+			end++;
+		visit(twin, cluster, answers + first, end - first);
+	}
+}
+
+/* That of the commands that wrote the file, or else the only number in its name. 0: not known. */
+static uint64_t subject_of_file(const struct sdk3_answer *answers, size_t count, bool *is_by_name)
+{
+	const char *name = answers->subject.file;
+	uint64_t number = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if (answers[i].kind != SDK3_OUTPUT)
+			continue;
+		if (number > 0 && number != answers[i].subject.number)
+			return 0;
+		number = answers[i].subject.number;
+	}
+	*is_by_name = number == 0 && sdk3_count_numbers(name) == 1 && !strcasestr(name, "sdk3") &&
+		      sdk3_next_number(&name, &number);
+	return number;
+}
+
+static void resolve_file(
+    struct twin *twin, struct twin_cluster *cluster, struct sdk3_answer *answers, size_t count)
+{
+	bool is_by_name = false;
+	const uint64_t number = subject_of_file(answers, count, &is_by_name);
+	const char *reported = NULL;
+
+	for (struct sdk3_answer *at = answers; at < answers + count; at++) {
+		if (at->subject.number > 0 || at->kind == SDK3_FOUND_KEYS ||
+		    (at->kind == SDK3_USER_KEYS && at->subject.is_all_users))
+			continue;
+		at->subject.number = number;
+		if (is_by_name)
+			cluster->evidence->numbered_file = at->path;
+		if (number > 0 || at->kind < SDK3_KEY_INFO || at->path == reported)
+			continue;
+		reported = at->path;
+		twin_gap(twin, cluster, at->path,
+		    "it does not show which key getKeyInfo or getAttribute was asked about. Save "
+		    "the commands with their answers, or name a file after each handle");
+	}
+}
+
+/* Adds an answer for each handle of a list, which moves the answers. */
+static void expand_list(
+    struct twin *twin, const struct twin_cluster *cluster, struct sdk3_answer list)
+{
+	const char *at = bytes_text(&list.numbers);
+	const bool is_whole = list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
+
+	/* The owner of a key that is marked (o) tells better than a file name whose list it is. */
+	if (is_whole && !strstr(at, "(o"))
+		mark_listed(twin, cluster, list.subject.number);
+	for (size_t i = 0; is_whole && list.subject.is_all_users && i < cluster->n_users; i++)
+		mark_listed(twin, cluster, cluster->users[i].id);
+	for (uint64_t handle; sdk3_next_number(&at, &handle);) {
+		struct sdk3_answer *entry =
+		    TWIN_ADD(twin, cluster->evidence->answers, cluster->evidence->n_answers);
+
+		if (!entry)
+			return;
+		entry->kind = SDK3_HANDLE;
+		entry->subject.number = handle;
+		entry->is_owner_listed = is_whole && twin_starts_with(at, "(o");
+		entry->owner = twin_starts_with(at, "(o)") ? list.subject.number : 0;
+	}
+}
+
+/* Facts */
+
+/* Values are hexadecimal. UINT64_MAX if this one is absent, or no number. */
+static uint64_t number_of(const char *value)
+{
+	char *end = NULL;
+	uint64_t number = value ? strtoull(value, &end, 16) : 0;
+
+	return end && end > value && *twin_skip_blanks(end) == '\0' ? number : UINT64_MAX;
+}
+
+/* One attribute is printed as 0x00000001, and among all as 0x01. */
+static bool is_same(enum key_attribute attribute, const char *one, const char *other)
+{
+	return strcmp(one, other) == 0 ||
+	       (attribute != ATTR_LABEL && attribute != ATTR_ID && number_of(one) != UINT64_MAX &&
+		   number_of(one) == number_of(other));
+}
+
+static void gather(struct facts *facts, const struct sdk3_answer *answer)
+{
+	const struct sdk3_answer *info = facts->info;
+
+	facts->handle = answer->subject.number;
+	facts->is_owner_listed = facts->is_owner_listed || answer->is_owner_listed;
+	if (answer->owner > 0 && !info)
+		facts->owner = answer->owner;
+	if (answer->kind == SDK3_KEY_INFO && !info)
+		facts->info = answer;
+	else if (answer->kind == SDK3_KEY_INFO &&
+		 (info->owner != answer->owner || info->quorum != answer->quorum ||
+		     strcmp(bytes_text(&info->numbers), bytes_text(&answer->numbers)) != 0))
+		facts->has_conflict = true;
+	for (const struct json *at = json_first(answer->attributes); at; at = json_next(at)) {
+		enum key_attribute attribute = key_attribute_from_name(json_name(at));
+
+		if (!facts->values[attribute])
+			facts->values[attribute] = json_string(at);
+		else if (!is_same(attribute, facts->values[attribute], json_string(at)))
+			facts->has_conflict = true;
+	}
+}
+
+/* The object of `key list`, as text */
+
+static void put_attribute(struct bytes *out, enum key_attribute attribute, const char *value)
+{
+	if (out->len > 0 && out->data[out->len - 1] != '{')
+		bytes_append_char(out, ',');
+	bytes_append_format(out, "\"%s\":", key_attribute_name(attribute));
+	json_print_string(value, out);
+}
+
+/* Appends the bytes of an escape such as \n, \xff or \u{1}, and returns what follows it. */
+static const char *unescape(const char *at, struct bytes *out)
+{
+	static const char letters[] = "ntr\\", characters[] = "\n\t\r\\";
+	const char *letter = at[1] != '\0' ? strchr(letters, at[1]) : NULL;
+	char character[UTF8_LENGTH_MAX], *end = NULL;
+	unsigned long code = twin_starts_with(at, "\\u{") ? strtoul(at + 3, &end, 16) : 0;
+
+	if (end && *end == '}' && code <= 0x10ffff) {
+		bytes_append(out, character, utf8_write((uint32_t)code, character));
+		return end + 1;
+	}
+	if (at[1] == 'x' && strnlen(at, 4) == 4 && bytes_from_hex(out, at + 2, 2))
+		return at + 4;
+	bytes_append(out, letter ? &characters[letter - letters] : at, 1);
+	return at + (letter ? 2 : 1);
+}
+
+static void put_id(struct bytes *out, const char *text)
+{
+	struct bytes id = BYTES_INIT, hex = BYTES_INIT;
+
+	while (*text != '\0') {
+		if (*text == '\\')
+			text = unescape(text, &id);
+		else
+			bytes_append_char(&id, *text++);
+	}
+	bytes_append_hex(&hex, id.data, id.len);
+	put_attribute(out, ATTR_ID, bytes_text(&hex));
+	out->failed = out->failed || bytes_failed(&id) || bytes_failed(&hex);
+	bytes_done(&id);
+	bytes_done(&hex);
+}
+
+/* An EC key has its point as MODULUS, and its curve as MODULUS_BITS. */
+static void put_value(
+    struct bytes *out, enum key_attribute attribute, const char *value, bool is_ec)
+{
+	const uint64_t number = number_of(value);
+	enum key_class class;
+	enum key_type type;
+
+	if (attribute == ATTR_ID)
+		put_id(out, value);
+	else if (attribute == ATTR_CLASS && key_class_from_pkcs11(number, &class))
+		put_attribute(out, attribute, key_class_name(class));
+	else if (attribute == ATTR_KEY_TYPE && key_type_from_pkcs11(number, &type))
+		put_attribute(out, attribute, key_type_name(type));
+	else if (attribute == ATTR_MODULUS_SIZE_BITS && is_ec &&
+		 key_curve_from_nid(number) != CURVE_NONE)
+		put_attribute(out, ATTR_CURVE, key_curve_name(key_curve_from_nid(number)));
+	else if (attribute == ATTR_MODULUS && is_ec)
+		put_attribute(out, ATTR_EC_POINT, value);
+	else if (key_attribute_kind(attribute) == ATTRIBUTE_BOOL && number <= 1)
+		put_attribute(out, attribute, number ? "true" : "false");
+	else
+		put_attribute(out, attribute, value);
+}
+
+static void put_key(
+    struct bytes *out, const struct twin_cluster *cluster, const struct facts *facts)
+{
+	const bool is_ec = number_of(facts->values[ATTR_KEY_TYPE]) == key_type_rows[KEY_EC].pkcs11;
+	const char *sharees = facts->info ? bytes_text(&facts->info->numbers) : "", *comma = "";
+	const uint64_t quorum = facts->info ? facts->info->quorum : 0;
+
+	bytes_append_format(
+	    out, "{\"key-reference\":\"%" PRIu64 "\",\"key-info\":{", facts->handle);
+	bytes_append_format(out, "\"key-owners\":[{\"username\":\"%s\"}],\"shared-users\":[",
+	    user_name(cluster, facts->owner));
+	for (uint64_t id; sdk3_next_number(&sharees, &id); comma = ",")
+		bytes_append_format(out, "%s{\"username\":\"%s\"}", comma, user_name(cluster, id));
+	bytes_append_format(out,
+	    "],\"key-quorum-values\":{\"manage-key-quorum-value\":%" PRIu64
+	    ",\"use-key-quorum-value\":%" PRIu64 "}},\"attributes\":{",
+	    quorum, quorum);
+	for (unsigned i = 0; i < ATTR_COUNT; i++) {
+		if (facts->values[i])
+			put_value(out, (enum key_attribute)i, facts->values[i], is_ec);
+	}
+	bytes_append_text(out, "}}");
+}
+
+static struct twin_key *add_key(
+    struct twin *twin, struct twin_cluster *cluster, const struct facts *facts)
+{
+	struct bytes text = BYTES_INIT;
+	struct twin_key *key = NULL;
+	char reason[2], name[TWIN_NAME_SIZE];
+	struct json *object;
+
+	put_key(&text, cluster, facts);
+	object = json_parse(text.data, text.len, reason, sizeof(reason));
+	if (bytes_failed(&text))
+		twin->no_memory = true;
+	else if (object)
+		key = twin_add_key(twin, cluster, object);
+	else
+		twin_gap(twin, cluster, twin_key_name(facts->handle, name),
+		    "its attributes cannot be read");
+	json_free(object);
+	bytes_done(&text);
+	return key;
+}
+
+static void make_key(
+    struct twin *twin, struct twin_cluster *cluster, struct sdk3_answer *answers, size_t count)
+{
+	struct facts facts = {0};
+	struct twin_key *key;
+
+	for (size_t i = 0; i < count; i++) {
+		if (answers[i].kind >= SDK3_KEY_INFO)
+			gather(&facts, &answers[i]);
+	}
+	key = facts.handle > 0 ? add_key(twin, cluster, &facts) : NULL;
+	if (!key)
+		return;
+	if (facts.is_owner_listed)
+		mark_listed(twin, cluster, facts.owner);
+	key->has_conflict = facts.has_conflict;
+	if (!facts.values[ATTR_KEY_TYPE])
+		key->refusal =
+		    "no file has its attributes. Save the answer of getAttribute with 512";
+	else if (facts.owner == 0)
+		key->refusal = "no file has its owner. Save the answer of getKeyInfo";
+	else if (key->view.owner[0] == '\0')
+		key->refusal =
+		    "no crypto user has the id of its owner. Save the answer of listUsers";
+}
+
+void sdk3_make_keys(struct twin *twin, struct twin_cluster *cluster)
+{
+	const size_t count = cluster->evidence->n_answers;
+
+	if (count == 0)
+		return;
+	each_group(twin, cluster, by_file, resolve_file);
+	if (cluster->evidence->numbered_file)
+		twin_note(twin, cluster, cluster->evidence->numbered_file,
+		    "it shows no command; the number in the name of such a file is presumed to be "
+		    "the key's handle, or the user's id");
+	for (size_t i = 0; i < count; i++) {
+		const struct sdk3_answer *answer = &cluster->evidence->answers[i];
+
+		if (answer->kind == SDK3_FOUND_KEYS || answer->kind == SDK3_USER_KEYS)
+			expand_list(twin, cluster, *answer);
+	}
+	each_group(twin, cluster, by_number, make_key);
+}

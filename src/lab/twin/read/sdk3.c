@@ -1,0 +1,445 @@
+/* Splits the output of the tools of Client SDK 3 into answers, and takes their users. */
+#include "lab/twin/read/sdk3.h"
+
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/sdk3-numbers.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define WORDS_MAX 24
+#define ROW_MAX 512    /* bytes of a command, or of a row of listUsers */
+#define COLUMNS_MIN 30 /* of a terminal */
+#define USER_MANAGEMENT_SERVICE 3
+#define QUORUM_SERVICE 4
+
+struct words {
+	char text[ROW_MAX];
+	const char *items[WORDS_MAX];
+	size_t count;
+};
+
+static void split(const char *line, struct words *words)
+{
+	static const char separators[] = " \t>:\"'";
+	char *rest = NULL;
+
+	words->count = 0;
+	if (!twin_copy(line, words->text, sizeof(words->text)))
+		return;
+	for (const char *word = strtok_r(words->text, separators, &rest);
+	     word && words->count < WORDS_MAX; word = strtok_r(NULL, separators, &rest))
+		words->items[words->count++] = word;
+}
+
+static const char *word_at(const struct words *words, size_t index)
+{
+	return index < words->count ? words->items[index] : "";
+}
+
+static bool consists_of(const char *text, const char *characters)
+{
+	return text[0] != '\0' && text[strspn(text, characters)] == '\0';
+}
+
+static uint64_t number_of(const char *word)
+{
+	return consists_of(word, TWIN_DIGITS) ? strtoull(word, NULL, 10) : 0;
+}
+
+bool sdk3_next_number(const char **at, uint64_t *number)
+{
+	const char *start = strpbrk(*at, TWIN_DIGITS);
+
+	if (!start)
+		return false;
+	*number = strtoull(start, NULL, 10);
+	*at = start + strspn(start, TWIN_DIGITS);
+	return true;
+}
+
+size_t sdk3_count_numbers(const char *text)
+{
+	size_t count = 0;
+
+	for (uint64_t number; sdk3_next_number(&text, &number);)
+		count++;
+	return count;
+}
+
+/* Whether text is heading and then a number. */
+static bool read_heading(const char *text, const char *heading, uint64_t *number)
+{
+	return strncasecmp(text, heading, strlen(heading)) == 0 && sdk3_next_number(&text, number);
+}
+
+static void copy_file_name(const char *path, struct sdk3_subject *subject)
+{
+	const char *slash = strrchr(path, '/');
+
+	twin_copy(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
+}
+
+/* These tools work only with hsm1.medium. */
+static struct twin_cluster *find_cluster(struct twin_source *source)
+{
+	struct twin_cluster *cluster = twin_source_cluster(source);
+
+	if (cluster && !cluster->evidence->has_type) {
+		cluster->type = HSM_TYPE_HSM1_MEDIUM;
+		cluster->evidence->has_type = true;
+	}
+	return cluster;
+}
+
+/* Answers */
+
+static void answer_done(struct sdk3_answer *answer)
+{
+	bytes_done(&answer->numbers);
+	json_free(answer->attributes);
+}
+
+void sdk3_answers_free(struct sdk3_answer *answers, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		answer_done(&answers[i]);
+	free(answers);
+}
+
+static void end_value(struct twin_source *source)
+{
+	struct sdk3_parser *parser = source->sdk3;
+	struct json *attributes = parser->answer.attributes;
+
+	if (parser->attribute && parser->value_lines > 0 &&
+	    (!attributes || bytes_failed(&parser->value) ||
+		!json_set(
+		    attributes, parser->attribute, json_new_string(bytes_text(&parser->value)))))
+		source->twin->no_memory = true;
+	parser->attribute = NULL;
+	parser->value_lines = 0;
+	bytes_done(&parser->value);
+	bytes_done(&parser->overflow);
+}
+
+static void end_users(struct twin *twin, const struct twin_cluster *cluster, uint64_t count)
+{
+	struct twin_evidence *evidence = cluster->evidence;
+
+	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
+		twin_note(twin, cluster, "users",
+		    "HSMs disagree about their number; here each HSM has all of them");
+	evidence->sdk3_users = count;
+	evidence->has_users = true;
+}
+
+/* findKey shows the same keys as `key list`. */
+static void add_page(
+    struct twin_source *source, struct twin_cluster *cluster, const struct sdk3_answer *answer)
+{
+	struct twin_page *page = twin_add_page(source, cluster, answer->count);
+	const char *at = bytes_text(&answer->numbers);
+
+	for (uint64_t handle; page && sdk3_next_number(&at, &handle);)
+		twin_page_add_key(source->twin, page, handle);
+}
+
+void sdk3_end_answer(struct twin_source *source)
+{
+	struct sdk3_parser *parser = source->sdk3;
+	struct sdk3_answer *answer = &parser->answer, *kept = NULL;
+	struct twin_cluster *cluster = answer->kind == SDK3_NONE ? NULL : find_cluster(source);
+
+	end_value(source);
+	if (bytes_failed(&answer->numbers))
+		source->twin->no_memory = true;
+	if (parser->users + sdk3_count_numbers(bytes_text(&answer->numbers)) < answer->count)
+		twin_report(source, FINDING_SHORT_LIST, parser->line);
+	if (cluster && answer->kind == SDK3_FOUND_KEYS)
+		add_page(source, cluster, answer);
+	if (cluster && answer->kind == SDK3_USERS)
+		end_users(source->twin, cluster, answer->count);
+	else if (cluster)
+		kept = TWIN_ADD(
+		    source->twin, cluster->evidence->answers, cluster->evidence->n_answers);
+	if (kept)
+		*kept = *answer;
+	else
+		answer_done(answer);
+	*answer = (struct sdk3_answer){0};
+	parser->users = 0;
+}
+
+static struct sdk3_answer *begin_answer(
+    struct twin_source *source, enum sdk3_kind kind, size_t line)
+{
+	struct sdk3_parser *parser = source->sdk3;
+
+	sdk3_end_answer(source);
+	parser->line = line;
+	parser->answer =
+	    (struct sdk3_answer){.kind = kind, .subject = parser->subject, .path = source->path};
+	if (parser->subject.file[0] == '\0')
+		copy_file_name(source->path, &parser->answer.subject);
+	return &parser->answer;
+}
+
+/* Commands */
+
+static const struct {
+	const char *name;
+	size_t file; /* which positional argument is the output file */
+} commands[] = {{"getKeyInfo", 1}, {"getAttribute", 2}, {"findAllKeys", 2}};
+
+static struct sdk3_subject read_arguments(const struct words *words, size_t at, size_t file)
+{
+	struct sdk3_subject subject = {0};
+
+	for (size_t position = 0; at < words->count; at++) {
+		const char *word = words->items[at];
+
+		if (strcmp(word, "-out") == 0) {
+			copy_file_name(word_at(words, ++at), &subject);
+		} else if (strcmp(word, "-a") == 0) {
+			at++;
+		} else if (word[0] != '-') {
+			if (position == 0) {
+				subject.number = number_of(word);
+				subject.is_all_users = strcmp(word, "0") == 0;
+			}
+			if (position++ == file)
+				copy_file_name(word, &subject);
+		}
+	}
+	return subject;
+}
+
+static void read_command_at(
+    struct twin_source *source, const struct words *words, size_t at, size_t line)
+{
+	struct sdk3_subject *subject = &source->sdk3->subject, shown = {0};
+	const char *next = word_at(words, at + 1);
+
+	if (strcmp(words->items[at], "cat") == 0) {
+		sdk3_end_answer(source);
+		copy_file_name(next, &shown);
+		if (strcmp(shown.file, subject->file) != 0)
+			*subject = shown;
+	}
+	/* "findAllKeys success on server 0" is no command. */
+	for (size_t i = 0; i < ARRAY_LENGTH(commands) && !isalpha((unsigned char)next[0]); i++) {
+		if (strcasecmp(words->items[at], commands[i].name) != 0)
+			continue;
+		sdk3_end_answer(source);
+		*subject = read_arguments(words, at + 1, commands[i].file);
+		if (subject->number > 0 && subject->file[0] != '\0')
+			begin_answer(source, SDK3_OUTPUT, line);
+	}
+}
+
+/* The lines of answers. Each function returns whether it took the line. */
+
+/* [Index] User Id, User Type, User Name, MofnPubKey, LoginFailureCnt, 2FA */
+static bool read_user_row(struct twin_source *source, const char *row)
+{
+	struct twin_cluster *cluster;
+	const char *const *word;
+	struct twin_user user;
+	struct words words;
+
+	split(row, &words);
+	if (words.count != 6 && words.count != 7)
+		return false;
+	word = words.items + words.count - 6;
+	user = (struct twin_user){.id = (unsigned)number_of(word[0]),
+	    .role = strcmp(word[1], "CU") == 0 ? ROLE_CRYPTO_USER : ROLE_ADMIN,
+	    .quorum = strcmp(word[3], "YES") == 0,
+	    .failures = (unsigned)number_of(word[4]),
+	    .mfa = strcmp(word[5], "YES") == 0};
+	if (user.id == 0 || (!user.mfa && strcmp(word[5], "NO") != 0))
+		return false;
+	cluster = find_cluster(source);
+	if (cluster && strcmp(word[1], "AU") != 0)
+		twin_add_user(source->twin, cluster, word[2], &user);
+	source->sdk3->users++;
+	return true;
+}
+
+/* Rows are wider than 80 columns, so a line may be the second half of one. */
+static bool read_user(struct twin_source *source, const char *text)
+{
+	struct bytes *row = &source->sdk3->value;
+	bool is_row;
+
+	bytes_append_text(row, text);
+	is_row = read_user_row(source, text) || read_user_row(source, bytes_text(row));
+	bytes_clear(row);
+	if (!is_row)
+		bytes_append_text(row, text);
+	return is_row;
+}
+
+static bool read_handles(struct twin_source *source, const char *text)
+{
+	struct bytes *handles = &source->sdk3->answer.numbers;
+
+	if (consists_of(text, TWIN_DIGITS TWIN_BLANKS ",(os)")) {
+		bytes_append_text(handles, text);
+		return true;
+	}
+	if (text[0] == '\0' || strcasestr(text, "keys matched") || strstr(text, "matching keys"))
+		bytes_append_char(handles, ',');
+	else
+		sdk3_end_answer(source);
+	return false;
+}
+
+static bool read_key_info(struct sdk3_answer *answer, const char *text)
+{
+	if (answer->count > 0 && consists_of(text, TWIN_DIGITS TWIN_BLANKS ",")) {
+		bytes_append_format(&answer->numbers, ",%s", text);
+		return true;
+	}
+	if (strstr(text, " Users need to approve"))
+		return sdk3_next_number(&text, &answer->quorum);
+	return read_heading(text, "also, shared to following", &answer->count);
+}
+
+/* Whether a line may be the next part of a value that filled all lines before it. */
+static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
+{
+	const size_t width = utf8_count(bytes_text(&parser->value), parser->value.len);
+
+	return width >= COLUMNS_MIN && !strstr(text, "OBJ_ATTR_") &&
+	       utf8_count(text, twin_trimmed_length(text)) <= width &&
+	       parser->overflow.len < ROW_MAX && twin_trimmed_length(text) > 0 &&
+	       utf8_count(bytes_text(&parser->overflow), parser->overflow.len) % width == 0;
+}
+
+/* Only a further attribute of the same answer shows that those lines were no prompt or heading. */
+static void join_overflow(struct twin_source *source, const char *next_attribute, size_t line)
+{
+	struct sdk3_parser *parser = source->sdk3;
+
+	if (bytes_failed(&parser->overflow))
+		source->twin->no_memory = true;
+	if (parser->overflow.len == 0 || strcmp(parser->attribute, next_attribute) == 0 ||
+	    json_member(parser->answer.attributes, next_attribute))
+		return;
+	bytes_append(&parser->value, parser->overflow.data, parser->overflow.len);
+	twin_report(source, FINDING_WRAPPED_VALUE, line - 1);
+}
+
+static bool read_value(struct twin_source *source, const char *text)
+{
+	struct sdk3_parser *parser = source->sdk3;
+	const size_t len = parser->is_padded ? twin_trimmed_length(text) : strlen(text);
+	bool continues = parser->attribute &&
+			 strcmp(parser->attribute, key_attribute_name(ATTR_MODULUS)) == 0 &&
+			 consists_of(text, TWIN_DIGITS "abcdefABCDEF ");
+
+	if (!parser->attribute || (parser->value_lines > 0 && !continues)) {
+		if (parser->attribute && may_be_overflow(parser, text))
+			bytes_append(&parser->overflow, text, len);
+		else
+			end_value(source);
+		return false;
+	}
+	parser->value_lines++;
+	bytes_append(&parser->value, text, len);
+	return true;
+}
+
+static bool read_attribute_name(struct twin_source *source, const char *text, size_t line)
+{
+	static const char prefix[] = "OBJ_ATTR_";
+	struct sdk3_parser *parser = source->sdk3;
+	const struct sdk3_attribute *row;
+	struct words words;
+	const char *name;
+
+	if (!twin_starts_with(text, prefix))
+		return false;
+	split(text + strlen(prefix), &words);
+	row = words.count == 1 ? sdk3_attribute_by_name(words.items[0]) : NULL;
+	if (!row || row->attribute == ATTR_COUNT)
+		return false;
+	name = key_attribute_name(row->attribute);
+	join_overflow(source, name, line);
+	/* The line of an empty value may have been dropped. */
+	parser->value_lines++;
+	end_value(source);
+	if (parser->answer.kind != SDK3_ATTRIBUTES || json_member(parser->answer.attributes, name))
+		begin_answer(source, SDK3_ATTRIBUTES, line)->attributes = json_new_object();
+	parser->attribute = name;
+	parser->is_padded = twin_trimmed_length(text) < strlen(text);
+	return true;
+}
+
+static bool continue_answer(struct twin_source *source, const char *text)
+{
+	switch ((int)source->sdk3->answer.kind) {
+	case SDK3_USERS:
+		return read_user(source, text);
+	case SDK3_FOUND_KEYS:
+	case SDK3_USER_KEYS:
+		return read_handles(source, text);
+	case SDK3_KEY_INFO:
+		return read_key_info(&source->sdk3->answer, twin_skip_blanks(text));
+	case SDK3_ATTRIBUTES:
+		return read_value(source, text);
+	default:
+		return false;
+	}
+}
+
+/* MValue of service 3[USER_MGMT_SVC] on server 0 : [2] */
+static void read_m_value(struct twin_source *source, uint64_t service, const char *text)
+{
+	struct twin_cluster *cluster = find_cluster(source);
+	const char *at = strrchr(text, '[');
+	uint64_t value;
+
+	if (cluster && at && sdk3_next_number(&at, &value) &&
+	    (service == USER_MANAGEMENT_SERVICE || service == QUORUM_SERVICE))
+		twin_set_quorum(source->twin, cluster,
+		    service == QUORUM_SERVICE ? QUORUM_QUORUM : QUORUM_USER, value);
+}
+
+static bool read_first_line(struct twin_source *source, const char *text, size_t line)
+{
+	uint64_t number;
+
+	if (read_heading(text, "Number of users found", &number)) {
+		begin_answer(source, SDK3_USERS, line)->count = number;
+	} else if (read_heading(text, "Number of keys found", &number)) {
+		begin_answer(source, SDK3_USER_KEYS, line)->count = number;
+	} else if (read_heading(text, "Total number of keys present", &number)) {
+		begin_answer(source, SDK3_FOUND_KEYS, line)->count = number;
+	} else if (read_heading(text, "Owned by user", &number)) {
+		begin_answer(source, SDK3_KEY_INFO, line)->owner = number;
+	} else if (read_heading(text, "MValue of service", &number)) {
+		read_m_value(source, number, text);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+bool sdk3_read_line(struct twin_source *source, const char *text, size_t line)
+{
+	const char *start = twin_skip_blanks(text);
+	struct words words;
+
+	if (read_attribute_name(source, start, line) || continue_answer(source, text) ||
+	    read_first_line(source, start, line))
+		return true;
+	split(text, &words);
+	for (size_t i = 0; i < words.count; i++)
+		read_command_at(source, &words, i, line);
+	return false;
+}

@@ -1,0 +1,151 @@
+/* Users, policies and trust anchors, as cloudhsm-cli lists them. */
+#include "lab/twin/private.h"
+
+#include "base/error.h"
+#include "json/json.h"
+#include "localhsm/hsm-rules.h"
+
+#include <strings.h>
+
+static const char inconsistent[] = "inconsistent";
+
+/* Of a strategy: "mfa": [{"strategy": "token-sign", "status": "enabled"}]. */
+static bool has_status(const struct json *object, const char *member, const char *status)
+{
+	for (const struct json *at = twin_first(object, member); at; at = json_next(at)) {
+		if (strcmp(twin_text(at, "status"), status) == 0)
+			return true;
+	}
+	return false;
+}
+
+struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char *name)
+{
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (strcasecmp(cluster->users[i].name, name) == 0)
+			return &cluster->users[i];
+	}
+	return NULL;
+}
+
+bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1])
+{
+	struct error refusal = ERROR_INIT;
+
+	return user_name_normalise(name, to, &refusal) == 0;
+}
+
+/* Returns whether both lists say the same. Only listUsers has ids. */
+static bool merge_user(struct twin_user *known, const struct twin_user *user)
+{
+	if (known->id == 0)
+		known->id = user->id;
+	if (user->failures > known->failures)
+		known->failures = user->failures;
+	known->is_locked = known->is_locked || user->is_locked;
+	return known->role == user->role && known->mfa == user->mfa &&
+	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
+}
+
+void twin_add_user(
+    struct twin *twin, struct twin_cluster *cluster, const char *name, const struct twin_user *user)
+{
+	struct twin_user *known = twin_find_user(cluster, name), named = *user;
+	char what[TWIN_NAME_SIZE];
+
+	twin_user_name(name, what);
+	if (known) {
+		if (!merge_user(known, user))
+			twin_gap(twin, cluster, what,
+			    "the lists disagree about it; the first was taken");
+	} else if (!twin_copy_username(name, named.name)) {
+		twin_gap(twin, cluster, what, "HSMs refuse this name");
+	} else if (cluster->n_users == HSM_USERS_MAX) {
+		twin_gap(twin, cluster, what, "HSMs have no room for more users");
+	} else {
+		known = TWIN_ADD(twin, cluster->users, cluster->n_users);
+		if (known)
+			*known = named;
+	}
+}
+
+static bool is_inconsistent(const struct json *user)
+{
+	return strcmp(twin_text(user, "locked"), inconsistent) == 0 ||
+	       strcmp(twin_text(user, "cluster-coverage"), inconsistent) == 0;
+}
+
+static void note_user(struct twin *twin, const struct twin_cluster *cluster,
+    const struct json *object, const char *what)
+{
+	if (!json_member(object, "locked") || !json_member(object, "mfa"))
+		twin_note(twin, cluster, what,
+		    "the list lacks 'locked' or 'mfa'; what is missing is presumed to be off");
+	if (is_inconsistent(object))
+		twin_note(twin, cluster, what,
+		    "HSMs disagree about it; here they all have it, and it is not locked");
+	if (has_status(object, "mfa", inconsistent) || has_status(object, "quorum", inconsistent))
+		twin_note(twin, cluster, what,
+		    "HSMs disagree about its registration for MFA or quorum; here that is off");
+}
+
+void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	const char *name = twin_text(object, "username"), *role = twin_text(object, "role");
+	const struct twin_user user = {.role = user_role_from_name(role),
+	    .is_locked = twin_truth(object, "locked"),
+	    .is_inconsistent = is_inconsistent(object),
+	    .mfa = has_status(object, "mfa", "enabled"),
+	    .quorum = has_status(object, "quorum", "enabled")};
+	char what[TWIN_NAME_SIZE];
+
+	twin_user_name(name, what);
+	/* Every HSM has its own. A list that still shows it was not filtered. */
+	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
+		cluster->evidence->has_users = true;
+	} else if (user.role == ROLE_NONE) {
+		twin_gap(twin, cluster, what, "the twin has no users of the role %s", role);
+	} else {
+		if (!twin_find_user(cluster, name))
+			note_user(twin, cluster, object, what);
+		twin_add_user(twin, cluster, name, &user);
+	}
+}
+
+void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	cluster->evidence->has_anchors = true;
+	if (twin_add_text(
+		twin, &cluster->anchors, &cluster->n_anchors, twin_text(object, "certificate")) &&
+	    strcmp(twin_text(object, "cluster-coverage"), inconsistent) == 0)
+		twin_note(twin, cluster, "a trust anchor",
+		    "HSMs disagree about it; here they all have it");
+}
+
+void twin_set_quorum(
+    struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value)
+{
+	const unsigned bit = 1U << service;
+
+	if (value < QUORUM_OFF || value > QUORUM_MAX)
+		twin_gap(twin, cluster, quorum_service_name(service),
+		    "HSMs refuse the value of this quorum; it is off");
+	else if (!(cluster->evidence->quorum_services & bit))
+		cluster->quorum[service] = (unsigned)value;
+	else if (cluster->quorum[service] != value)
+		twin_gap(twin, cluster, quorum_service_name(service),
+		    "the lists disagree about this quorum; the first was taken");
+	cluster->evidence->quorum_services |= bit;
+}
+
+void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const char *name = quorum_service_name(service);
+		uint64_t value = 0;
+
+		if (json_member(object, name))
+			twin_set_quorum(
+			    twin, cluster, service, twin_number(object, name, &value) ? value : 0);
+	}
+}

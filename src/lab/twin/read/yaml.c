@@ -1,0 +1,238 @@
+/*
+ * The YAML that AWS CLI writes: block mappings, block sequences, and plain or quoted scalars.
+ * A document begins and ends among other lines, where a full YAML parser would refuse the file.
+ */
+#include "lab/twin/read/text.h"
+
+#include "base/utf8.h"
+#include "json/json.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#define DEPTH_MAX 16
+#define KEY_MAX 64
+#define MEMBERS_MAX 128 /* no answer has more, and each new one is compared with all others */
+
+struct parser {
+	const struct twin_lines *lines;
+	size_t line;
+	const char *at; /* in that line; "" after the last */
+	bool no_memory;
+	bool is_damaged;
+};
+
+static bool at_end(const struct parser *parser)
+{
+	return parser->line >= parser->lines->count;
+}
+
+static size_t column(const struct parser *parser)
+{
+	return at_end(parser) ? 0 : (size_t)(parser->at - parser->lines->items[parser->line]);
+}
+
+/* Goes to the next line that has text. Returns the number of empty lines before it. */
+static size_t next_line(struct parser *parser)
+{
+	for (size_t empty = 0;; empty++) {
+		parser->line++;
+		parser->at =
+		    at_end(parser) ? "" : twin_skip_blanks(parser->lines->items[parser->line]);
+		if (*parser->at != '\0' || at_end(parser))
+			return empty;
+	}
+}
+
+/* The length of the key that text begins with, or 0. */
+static size_t key_length(const char *text)
+{
+	size_t len = 0;
+
+	while (isalnum((unsigned char)text[len]) || text[len] == '-' || text[len] == '_')
+		len++;
+	return len < KEY_MAX && text[len] == ':' && (text[len + 1] == ' ' || text[len + 1] == '\0')
+		   ? len
+		   : 0;
+}
+
+static bool is_item(const char *text)
+{
+	return twin_starts_with(text, "- ");
+}
+
+/* Scalars */
+
+/* at is what follows a backslash. Returns what follows the escape. */
+static const char *unescape(const char *at, struct bytes *out)
+{
+	static const char letters[] = "abtnvfreN_LP";
+	static const uint32_t codes[] = {7, 8, 9, 10, 11, 12, 13, 27, 0x85, 0xa0, 0x2028, 0x2029};
+	const char *letter = strchr(letters, *at);
+	size_t digits = strnlen(at + 1, *at == 'x' ? 2 : *at == 'u' ? 4 : *at == 'U' ? 8 : 0);
+	char hex[9] = "", character[UTF8_LENGTH_MAX];
+	uint32_t code;
+
+	memcpy(hex, at + 1, digits);
+	code = letter ? codes[letter - letters] : (uint32_t)strtoul(hex, NULL, 16);
+	if (code > 0 && code <= 0x10ffff)
+		bytes_append(out, character, utf8_write(code, character));
+	else
+		bytes_append_char(out, *at);
+	return at + 1 + digits;
+}
+
+/* Goes on with a quoted scalar in the next line. False if that line is not indented. */
+static bool fold(struct parser *parser, struct bytes *out)
+{
+	bool is_escaped = *parser->at == '\\';
+	size_t empty = next_line(parser);
+
+	if (empty == 0 && !is_escaped)
+		bytes_append_char(out, ' ');
+	for (size_t i = 0; i < empty; i++)
+		bytes_append_char(out, '\n');
+	return column(parser) > 0;
+}
+
+static bool read_quoted(struct parser *parser, struct bytes *out)
+{
+	const char quote = *parser->at++;
+
+	for (;;) {
+		const char *at = parser->at;
+		bool is_escape = quote == '"' && *at == '\\';
+
+		if (*at == '\0' || (is_escape && at[1] == '\0')) {
+			if (!fold(parser, out))
+				return false;
+		} else if (is_escape) {
+			parser->at = unescape(at + 1, out);
+		} else if (*at != quote || twin_starts_with(at, "''")) {
+			bytes_append_char(out, *at);
+			parser->at += *at == quote ? 2 : 1;
+		} else {
+			next_line(parser);
+			return true;
+		}
+	}
+}
+
+static void read_plain(struct parser *parser, size_t indent, struct bytes *out)
+{
+	do {
+		if (out->len > 0)
+			bytes_append_char(out, ' ');
+		bytes_append(out, parser->at, twin_trimmed_length(parser->at));
+		next_line(parser);
+	} while (column(parser) > indent && key_length(parser->at) == 0);
+}
+
+/* indent is the column of the key or dash that the scalar belongs to. */
+static struct json *read_scalar(struct parser *parser, size_t indent)
+{
+	bool is_plain = *parser->at != '"' && *parser->at != '\'';
+	struct bytes text = BYTES_INIT;
+	struct json *value;
+
+	if (is_plain)
+		read_plain(parser, indent, &text);
+	else if (!read_quoted(parser, &text))
+		parser->is_damaged = true;
+	if (is_plain && strcmp(bytes_text(&text), "[]") == 0)
+		value = json_new_array();
+	else if (is_plain && strcmp(bytes_text(&text), "null") == 0)
+		value = json_new_null();
+	else
+		value = bytes_failed(&text) ? NULL : json_new_string(bytes_text(&text));
+	bytes_done(&text);
+	return value;
+}
+
+/* Collections. Each function returns NULL if memory runs out. */
+
+/* NOLINTBEGIN(misc-no-recursion): DEPTH_MAX limits it */
+static struct json *read_node(struct parser *parser, size_t indent, unsigned depth);
+
+static struct json *read_sequence(struct parser *parser, unsigned depth)
+{
+	const size_t indent = column(parser);
+	struct json *array = json_new_array();
+
+	while (array && !parser->no_memory && column(parser) == indent && is_item(parser->at)) {
+		parser->at = twin_skip_blanks(parser->at + 1);
+		if (!json_append(array, read_node(parser, indent, depth + 1)))
+			parser->no_memory = true;
+	}
+	return array;
+}
+
+static struct json *read_value(struct parser *parser, size_t indent, unsigned depth)
+{
+	if (*parser->at != '\0')
+		return read_scalar(parser, indent);
+	next_line(parser);
+	if (column(parser) > indent || (column(parser) == indent && is_item(parser->at)))
+		return read_node(parser, indent, depth + 1);
+	return json_new_null();
+}
+
+static struct json *read_mapping(struct parser *parser, unsigned depth)
+{
+	const size_t indent = column(parser);
+	struct json *object = json_new_object();
+
+	for (size_t i = 0; object && i < MEMBERS_MAX && column(parser) == indent; i++) {
+		size_t len = key_length(parser->at);
+		char key[KEY_MAX] = "";
+
+		memcpy(key, parser->at, len);
+		/* A key that comes again begins the next answer. */
+		if (len == 0 || json_member(object, key))
+			break;
+		parser->at = twin_skip_blanks(parser->at + len + 1);
+		if (!json_set(object, key, read_value(parser, indent, depth)))
+			parser->no_memory = true;
+	}
+	return object;
+}
+
+static struct json *read_node(struct parser *parser, size_t indent, unsigned depth)
+{
+	if (depth < DEPTH_MAX && is_item(parser->at))
+		return read_sequence(parser, depth);
+	if (depth < DEPTH_MAX && key_length(parser->at) > 0)
+		return read_mapping(parser, depth);
+	return read_scalar(parser, indent);
+}
+/* NOLINTEND(misc-no-recursion) */
+
+static void read_document(struct parser *parser, const struct twin_sink *sink)
+{
+	const size_t indent = column(parser);
+	struct json *document;
+
+	parser->is_damaged = false;
+	document = read_node(parser, indent, 0);
+	if (!document)
+		parser->no_memory = true;
+	else if (sink->value(sink->context, document) &&
+		 (parser->is_damaged || column(parser) > indent))
+		sink->finding(sink->context, FINDING_DAMAGED, parser->line);
+	json_free(document);
+}
+
+void twin_scan_yaml(const struct twin_lines *lines, const struct twin_sink *sink)
+{
+	struct parser parser = {
+	    lines, .at = lines->count > 0 ? twin_skip_blanks(lines->items[0]) : ""};
+
+	while (!at_end(&parser) && !parser.no_memory) {
+		if (key_length(is_item(parser.at) ? parser.at + 2 : parser.at) > 0)
+			read_document(&parser, sink);
+		else
+			next_line(&parser);
+	}
+	if (parser.no_memory)
+		sink->finding(sink->context, FINDING_NO_MEMORY, 0);
+}

@@ -1,0 +1,506 @@
+/* Clusters that are like real ones: written as a whole, with the ids and addresses that lists show.
+ */
+#include "lab/twin/write/private.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "estate/private.h"
+#include "partition/partition.h"
+#include "store/rows/audit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct making {
+	struct estate *estate;
+	struct twin_cluster *shape;
+	const struct twin_materials *materials;
+	const struct twin_refusals *refusals;
+	struct cluster_row row;
+	struct partition partition; /* of the first HSM */
+};
+
+/* The network */
+
+static bool has_subnet(const struct subnet_row *rows, size_t count, const char *subnet_id)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].subnet_id, subnet_id) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Around the address of an HSM in the zone; lists do not show the range of a subnet. */
+static void guess_range(const struct twin_cluster *shape, const char *zone, char cidr[20])
+{
+	const char *ip = "10.0.0.0", *end;
+
+	for (size_t i = 0; i < shape->n_hsms; i++) {
+		if (strcmp(shape->hsms[i].zone, zone) == 0 && shape->hsms[i].ip[0] != '\0')
+			ip = shape->hsms[i].ip;
+	}
+	end = strrchr(ip, '.');
+	(void)snprintf(cidr, 20, "%.*s.0/24", end ? (int)(end - ip) : 0, ip);
+}
+
+static int add_subnets(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	struct store *store = making->estate->store;
+	struct subnet_row *rows = NULL;
+	size_t count = 0;
+	char cidr[20];
+	int rc = store_subnet_list(store, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < shape->n_subnets; i++) {
+		const struct subnet_view *subnet = &shape->subnets[i];
+
+		guess_range(shape, subnet->zone, cidr);
+		if (!has_subnet(rows, count, subnet->subnet_id))
+			rc = store_subnet_put(store, subnet->subnet_id, subnet->zone, cidr, err);
+		if (rc == 0)
+			rc = store_cluster_subnet_put(
+			    store, shape->cluster_id, subnet->subnet_id, err);
+	}
+	free(rows);
+	return rc;
+}
+
+/* The subnet of the zone, or one of the others; the caller has made sure that there is one. */
+static const struct subnet_row *choose_subnet(
+    const struct subnet_row *rows, size_t count, const char *zone, size_t index)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].zone, zone) == 0)
+			return &rows[i];
+	}
+	return &rows[index % count];
+}
+
+/* Users */
+
+static int hash_password(
+    struct making *making, const struct secret *password, struct user_row *row, struct error *err)
+{
+	int rc = partition_password_cost(making->estate->store, &row->verifier.cost, err);
+
+	if (rc == 0)
+		rc = estate_random(
+		    making->estate, row->verifier.salt, sizeof(row->verifier.salt), err);
+	return rc == 0 ? crypto_password_verifier(password, row->verifier.salt, row->verifier.cost,
+			     row->verifier.hash, err)
+		       : rc;
+}
+
+static int make_user(struct making *making, const struct twin_user *user,
+    const struct user_row *before, const struct secret *password_before, struct user_row *row,
+    struct error *err)
+{
+	int rc = 0;
+
+	*row = (struct user_row){.role = user->role,
+	    .mfa = user->mfa,
+	    .quorum = user->quorum,
+	    .failures = user->failures,
+	    .id = user->id};
+	memcpy(row->name, user->name, sizeof(row->name));
+	if (user->material > 0) {
+		const struct bytes *key = &making->materials->items[user->material - 1].public_half;
+
+		if (key->len > sizeof(row->public_key))
+			return error_raise(err, ERR_INTERNAL, "a user's public key is too long");
+		memcpy(row->public_key, key->data, key->len);
+		row->public_key_len = key->len;
+	}
+	/* Hashing is slow on purpose: users of one password share the hash. */
+	if (before && password_before == user->password)
+		row->verifier = before->verifier;
+	else
+		rc = hash_password(making, user->password, row, err);
+	while (user->is_locked && !partition_user_is_locked(row))
+		row->failures++;
+	return rc;
+}
+
+static int fill_users(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	struct user_row *rows = calloc(shape->n_users + 1, sizeof(*rows));
+	int rc = 0;
+
+	if (!rows)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < shape->n_users; i++)
+		rc = make_user(making, &shape->users[i], i > 0 ? &rows[i - 1] : NULL,
+		    i > 0 ? shape->users[i - 1].password : NULL, &rows[i], err);
+	if (rc == 0)
+		rc = partition_fill_users(&making->partition, rows, shape->n_users, err);
+	free(rows);
+	return rc;
+}
+
+/* Keys */
+
+static int make_key(
+    struct making *making, const struct twin_key *from, struct key_object *key, struct error *err)
+{
+	const struct twin_material *material = &making->materials->items[from->material - 1];
+	struct secret secret = SECRET_INIT;
+	struct bytes public_half = BYTES_INIT;
+	int rc = key_view_copy(&key->view, &from->view, err);
+
+	/* What is derived of the new material takes the place of these. */
+	bytes_done(&key->view.ec_point);
+	bytes_done(&key->view.modulus);
+	bytes_done(&key->view.public_exponent);
+	if (rc == 0 && key->view.class != KEY_CLASS_PUBLIC &&
+	    secret_copy(&secret, &material->secret) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_append(&public_half, material->public_half.data, material->public_half.len);
+	if (rc == 0 && bytes_failed(&public_half))
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = key_object_set_material(
+		    key, &secret, key->view.class == KEY_CLASS_SECRET ? NULL : &public_half, err);
+	secret_done(&secret);
+	bytes_done(&public_half);
+	return rc;
+}
+
+/* Hints say more about what is full or not allowed. */
+static const char *reason_of(const struct error *refusal)
+{
+	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
+}
+
+static void refuse_key(struct making *making, const struct twin_key *key, const char *reason)
+{
+	char name[sizeof("key 0x") + 16];
+
+	making->shape->n_refused++;
+	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
+	making->refusals->refuse(making->refusals->to, making->shape, name, reason);
+}
+
+/* A key that the HSMs refuse is left out, and reported. */
+static int fill_key(struct making *making, const struct twin_key *from, struct error *err)
+{
+	const char *refusal = making->materials->items[from->material - 1].refusal;
+	struct error reason = ERROR_INIT;
+	struct key_object key;
+	int rc;
+
+	if (refusal) {
+		refuse_key(making, from, refusal);
+		return 0;
+	}
+	key_object_init(&key);
+	rc = make_key(making, from, &key, &reason);
+	if (rc == 0)
+		rc = partition_fill_key(&making->partition, &key, &reason);
+	key_object_done(&key);
+	if (rc != 0 && !error_is_fault((enum error_code)rc)) {
+		refuse_key(making, from, reason_of(&reason));
+		return 0;
+	}
+	if (rc != 0)
+		*err = reason;
+	return rc;
+}
+
+static int fill_anchors(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < shape->n_anchors; i++) {
+		struct error reason = ERROR_INIT;
+
+		rc = partition_fill_anchor(
+		    &making->partition, (unsigned)i + 1, shape->anchors[i], &reason);
+		if (rc != 0 && !error_is_fault((enum error_code)rc)) {
+			making->refusals->refuse(
+			    making->refusals->to, shape, "a trust anchor", reason_of(&reason));
+			rc = 0;
+		} else if (rc != 0) {
+			*err = reason;
+		}
+	}
+	return rc;
+}
+
+static int fill(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	int rc = partition_create(making->estate->store, making->row.type, making->row.mode,
+	    making->row.lineage, &making->partition, err);
+
+	if (rc == 0)
+		rc = fill_users(making, err);
+	if (rc == 0)
+		rc = partition_fill_quorum(&making->partition, shape->quorum, err);
+	if (rc == 0)
+		rc = fill_anchors(making, err);
+	for (size_t i = 0; rc == 0 && i < shape->n_keys; i++) {
+		ports_progress(
+		    store_ports(making->estate->store), "Writing keys", i, shape->n_keys);
+		rc = fill_key(making, &shape->keys[i], err);
+	}
+	return rc;
+}
+
+/* HSMs */
+
+/* The address of the lists, unless another HSM of the estate has it. */
+static int keep_address(
+    struct making *making, const char *ip, struct hsm_row *row, struct error *err)
+{
+	struct hsm_row other;
+	bool taken = false;
+	int rc =
+	    ip[0] == '\0' ? 0 : store_hsm_by_ip(making->estate->store, ip, &other, &taken, err);
+
+	if (rc == 0 && taken)
+		making->refusals->refuse(making->refusals->to, making->shape, ip,
+		    "another HSM of the estate has this address; the HSM got another one");
+	else if (rc == 0)
+		memcpy(row->ip, ip, sizeof(row->ip));
+	return rc;
+}
+
+static int name_hsm(struct making *making, const struct twin_hsm *shape, struct hsm_row *row,
+    const struct subnet_row *subnet, struct error *err)
+{
+	struct estate *estate = making->estate;
+	int rc = keep_address(making, shape->ip, row, err);
+
+	memcpy(row->hsm_id, shape->hsm_id, sizeof(row->hsm_id));
+	memcpy(row->eni_id, shape->eni_id, sizeof(row->eni_id));
+	if (rc == 0 && row->hsm_id[0] == '\0')
+		rc = estate_new_id(estate, "hsm-", row->hsm_id, err);
+	if (rc == 0 && row->eni_id[0] == '\0')
+		rc = estate_new_ec2_id(estate, "eni-", row->eni_id, err);
+	if (rc == 0 && row->ip[0] == '\0')
+		rc = estate_pick_address(estate, subnet, NULL, row->ip, err);
+	return rc;
+}
+
+static int add_hsm(
+    struct making *making, size_t index, const struct subnet_row *subnet, struct error *err)
+{
+	struct store *store = making->estate->store;
+	struct hsm_row row = {.state = HSM_ACTIVE, .created = making->row.created};
+	struct partition copy = making->partition;
+	int rc = name_hsm(making, &making->shape->hsms[index], &row, subnet, err);
+
+	memcpy(row.cluster_id, making->row.cluster_id, sizeof(row.cluster_id));
+	memcpy(row.zone, subnet->zone, sizeof(row.zone));
+	memcpy(row.subnet_id, subnet->subnet_id, sizeof(row.subnet_id));
+	if (rc == 0 && index > 0)
+		rc = partition_copy(store, making->partition.row.id, making->row.type, &copy, err);
+	row.partition = copy.row.id;
+	if (rc == 0)
+		rc = store_hsm_put(store, &row, err);
+	return rc == 0
+		   ? store_audit_stream_put(store, row.partition, row.cluster_id, row.hsm_id, err)
+		   : rc;
+}
+
+static int add_hsms(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	struct subnet_row *subnets = NULL;
+	size_t count = 0;
+	int rc = store_cluster_subnet_list(
+	    making->estate->store, making->row.cluster_id, &subnets, &count, err);
+
+	if (rc == 0 && count == 0)
+		rc = error_raise(err, ERR_INTERNAL, "a cluster without subnets");
+	for (size_t i = 0; rc == 0 && i < shape->n_hsms; i++)
+		rc = add_hsm(making, i, choose_subnet(subnets, count, shape->hsms[i].zone, i), err);
+	free(subnets);
+	return rc;
+}
+
+/* A time that the estate's clock shows, as rows have it. */
+static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct error *err)
+{
+	return store_stamp(store, shown > 0 ? shown - store_now(store) : 0, monotonic, err);
+}
+
+/* Backups: what they held is not known, so they hold what the cluster does. */
+static int add_backups(struct making *making, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	struct estate *estate = making->estate;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < shape->n_backups; i++) {
+		struct backup_row row = {.state = BACKUP_READY,
+		    .type = making->row.type,
+		    .mode = making->row.mode,
+		    .never_expires = shape->backups[i].never_expires};
+
+		memcpy(row.backup_id, shape->backups[i].backup_id, sizeof(row.backup_id));
+		memcpy(row.cluster_id, making->row.cluster_id, sizeof(row.cluster_id));
+		memcpy(row.region, making->row.region, sizeof(row.region));
+		rc = estate_freeze(
+		    estate, &making->row, making->partition.row.id, &row.partition, err);
+		if (rc == 0)
+			rc = stamp(estate->store, shape->backups[i].created, &row.created, err);
+		if (rc == 0)
+			rc = store_backup_put(estate->store, &row, err);
+		if (rc == 0)
+			rc = estate_presume_backup(estate, row.backup_id, err);
+	}
+	return rc;
+}
+
+/* The cluster itself */
+
+/* The certificate that a customer's CA signs when a cluster is initialised. */
+static int claim(struct estate *estate, struct hsm_identity *identity, struct cluster_row *row,
+    struct error *err)
+{
+	struct bytes anchor = BYTES_INIT, certificate = BYTES_INIT;
+	int rc = estate_sign_csr(estate, bytes_text(&identity->csr), &anchor, &certificate, err);
+
+	if (rc == 0)
+		rc = hsm_identity_give(estate, identity, row, err);
+	if (rc == 0) {
+		row->trust_anchor = bytes_detach(&anchor, NULL);
+		row->cluster_certificate = bytes_detach(&certificate, NULL);
+		if (!row->trust_anchor || !row->cluster_certificate)
+			rc = error_raise(err, ERR_MEMORY);
+	}
+	bytes_done(&anchor);
+	bytes_done(&certificate);
+	return rc;
+}
+
+static int inherit(
+    struct estate *estate, const char *clone_of, struct cluster_row *row, struct error *err)
+{
+	struct cluster_row source;
+	bool found = false;
+	int rc = store_cluster_get(estate->store, clone_of, &source, &found, err);
+
+	if (rc != 0)
+		return rc;
+	if (!found)
+		return error_raise(err, ERR_INTERNAL, "a clone of a cluster that is not there");
+	rc = estate_inherit(&source, row, err);
+	cluster_row_done(&source);
+	return rc;
+}
+
+static int make_row(
+    struct making *making, const char *clone_of, struct hsm_identity *identity, struct error *err)
+{
+	const struct twin_cluster *shape = making->shape;
+	struct estate *estate = making->estate;
+	struct cluster_row *row = &making->row;
+	int rc = clone_of ? inherit(estate, clone_of, row, err)
+			  : estate_random(estate, row->lineage, sizeof(row->lineage), err);
+
+	if (rc == 0 && !clone_of)
+		rc = claim(estate, identity, row, err);
+	memcpy(row->cluster_id, shape->cluster_id, sizeof(row->cluster_id));
+	memcpy(row->source_backup_id, shape->source_backup_id, sizeof(row->source_backup_id));
+	memcpy(row->security_group, shape->security_group, sizeof(row->security_group));
+	memcpy(row->vpc_id, shape->vpc_id, sizeof(row->vpc_id));
+	memcpy(row->region, estate->region, sizeof(row->region));
+	row->type = shape->type;
+	row->mode = shape->mode;
+	row->state = CLUSTER_ACTIVE;
+	if (rc == 0)
+		rc = stamp(estate->store, shape->created, &row->created, err);
+	row->retention_days =
+	    shape->retention_days ? shape->retention_days : RETENTION_DAYS_DEFAULT;
+	if (rc == 0 && row->cluster_id[0] == '\0') {
+		rc = estate_new_id(estate, "cluster-", row->cluster_id, err);
+		memcpy(making->shape->cluster_id, row->cluster_id, sizeof(row->cluster_id));
+	}
+	if (rc == 0 && row->security_group[0] == '\0')
+		rc = estate_new_ec2_id(estate, "sg-", row->security_group, err);
+	if (row->vpc_id[0] == '\0')
+		estate_vpc_id(estate->region, row->vpc_id);
+	return rc;
+}
+
+/* The subnets of the lists, or those of the region where there are none. */
+static int add_network(struct making *making, struct error *err)
+{
+	int rc;
+
+	if (making->shape->n_subnets > 0)
+		return add_subnets(making, err);
+	rc = estate_network_make(making->estate, err);
+	for (unsigned zone = 0; rc == 0 && zone < STANDARD_SUBNETS; zone++) {
+		const struct subnet_row row = estate_standard_subnet(making->estate->region, zone);
+
+		rc = store_cluster_subnet_put(
+		    making->estate->store, making->row.cluster_id, row.subnet_id, err);
+	}
+	return rc;
+}
+
+static int add(
+    struct making *making, const char *clone_of, struct hsm_identity *identity, struct error *err)
+{
+	struct estate *estate = making->estate;
+	struct cluster_row standing;
+	bool found = false;
+	int rc =
+	    store_cluster_get(estate->store, making->shape->cluster_id, &standing, &found, err);
+
+	if (rc == 0 && found) {
+		cluster_row_done(&standing);
+		return error_raisef(err, ERR_LAB, "There is a cluster %s in this estate already",
+		    making->shape->cluster_id);
+	}
+	if (rc == 0)
+		rc = make_row(making, clone_of, identity, err);
+	if (rc == 0)
+		rc = store_cluster_put(estate->store, &making->row, err);
+	if (rc == 0)
+		rc = add_network(making, err);
+	if (rc == 0)
+		rc = estate_put_tags(estate, making->row.cluster_id, making->shape->tags,
+		    making->shape->n_tags, err);
+	if (rc == 0)
+		rc = fill(making, err);
+	if (rc == 0)
+		rc = add_hsms(making, err);
+	if (rc == 0)
+		rc = add_backups(making, err);
+	if (rc == 0)
+		rc = estate_note_change(estate,
+		    &(struct change_note){CHANGE_TWIN, making->row.cluster_id,
+			making->row.cluster_id, making->shape->n_hsms},
+		    err);
+	return rc == 0 ? estate_begin_routine(estate, making->row.cluster_id, err) : rc;
+}
+
+int twin_write_cluster(struct estate *estate, struct twin_cluster *cluster,
+    const struct twin_materials *materials, const char *clone_of,
+    const struct twin_refusals *refusals, struct error *err)
+{
+	struct making making = {
+	    .estate = estate, .shape = cluster, .materials = materials, .refusals = refusals};
+	struct hsm_identity identity = HSM_IDENTITY_INIT;
+	int rc = clone_of ? 0 : hsm_identity_make(estate, cluster->mode, &identity, err);
+
+	if (rc == 0)
+		rc = store_begin(estate->store, STORE_FLUSH, err);
+	if (rc == 0)
+		rc = estate_finish(estate, add(&making, clone_of, &identity, err), err);
+	cluster_row_done(&making.row);
+	hsm_identity_done(&identity);
+	return rc;
+}

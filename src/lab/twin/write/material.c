@@ -1,0 +1,119 @@
+/* New key material for a twin: keys that are one key on the real clusters are one here. */
+#include "lab/twin/write/private.h"
+
+#include "base/error.h"
+#include "base/ports.h"
+#include "crypto/crypto.h"
+#include "estate/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define USER_KEY_BITS 2048
+
+void twin_materials_done(struct twin_materials *materials)
+{
+	for (size_t i = 0; i < materials->count; i++) {
+		secret_done(&materials->items[i].secret);
+		bytes_done(&materials->items[i].public_half);
+		free(materials->items[i].refusal);
+	}
+	free(materials->items);
+	*materials = (struct twin_materials)TWIN_MATERIALS_INIT;
+}
+
+static struct key_spec spec_of(const struct key_view *view)
+{
+	struct key_spec spec = key_view_spec(view);
+
+	if (spec.type == KEY_RSA && spec.public_exponent == 0)
+		spec.public_exponent = RSA_EXPONENT_DEFAULT;
+	return spec;
+}
+
+/* The number that a user of this name has in an earlier cluster, or 0: a person has one key. */
+static size_t find_material(const struct twin *twin, const char *name)
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		const struct twin_cluster *cluster = &twin->clusters[i];
+
+		for (size_t j = 0; j < cluster->n_users; j++) {
+			if (cluster->users[j].material > 0 &&
+			    strcmp(cluster->users[j].name, name) == 0)
+				return cluster->users[j].material;
+		}
+	}
+	return 0;
+}
+
+/* Numbers the keys of users after the others; returns the last number. */
+static size_t number_users(struct twin *twin, size_t last)
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		for (size_t j = 0; j < twin->clusters[i].n_users; j++) {
+			struct twin_user *user = &twin->clusters[i].users[j];
+
+			if (!user->mfa && !user->quorum)
+				continue;
+			user->material = find_material(twin, user->name);
+			if (user->material == 0)
+				user->material = ++last;
+		}
+	}
+	return last;
+}
+
+static size_t last_of_keys(const struct twin *twin)
+{
+	size_t last = 0;
+
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		for (size_t j = 0; j < twin->clusters[i].n_keys; j++) {
+			if (twin->clusters[i].keys[j].material > last)
+				last = twin->clusters[i].keys[j].material;
+		}
+	}
+	return last;
+}
+
+static void fill_jobs(const struct twin *twin, struct crypto_job *jobs, size_t keys, size_t count)
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		for (size_t j = 0; j < twin->clusters[i].n_keys; j++) {
+			const struct twin_key *key = &twin->clusters[i].keys[j];
+
+			jobs[key->material - 1].spec = spec_of(&key->view);
+		}
+	}
+	for (size_t i = keys; i < count; i++)
+		jobs[i].spec = *RSA_SPEC(USER_KEY_BITS, RSA_EXPONENT_DEFAULT);
+}
+
+int twin_make_materials(
+    struct estate *estate, struct twin *twin, struct twin_materials *materials, struct error *err)
+{
+	size_t keys = last_of_keys(twin), count = number_users(twin, keys);
+	struct crypto_job *jobs = calloc(count + 1, sizeof(*jobs));
+	int rc = 0;
+
+	materials->items = calloc(count + 1, sizeof(*materials->items));
+	if (!jobs || !materials->items) {
+		free(jobs);
+		return error_raise(err, ERR_MEMORY);
+	}
+	materials->count = count;
+	fill_jobs(twin, jobs, keys, count);
+	rc = crypto_generate_many(jobs, count, store_ports(estate->store), err);
+	for (size_t i = 0; i < count; i++) {
+		secret_move(&materials->items[i].secret, &jobs[i].material);
+		materials->items[i].public_half = jobs[i].public_material;
+		materials->items[i].refusal = jobs[i].refusal;
+	}
+	free(jobs);
+	return rc;
+}
+
+int twin_material_pem(const struct twin_material *material, struct secret *pem, struct error *err)
+{
+	return crypto_private_to_pem(&material->secret, pem, err);
+}

@@ -1,0 +1,221 @@
+/* Writes a twin into the estate and the configuration of the client host, as one change. */
+#include "lab/twin/write/private.h"
+
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "estate/private.h"
+#include "localhsm/config.h"
+#include "localhsm/lab.h"
+#include "lab/twin/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define KEY_MODE 0600
+
+struct making {
+	const struct lab *lab;
+	struct twin *twin;
+	struct twin_materials materials;
+	const char *keys_directory;
+	char **files; /* written so far, to be removed if a later step fails */
+	size_t n_files;
+};
+
+static void refuse(
+    void *to, const struct twin_cluster *cluster, const char *what, const char *reason)
+{
+	twin_gap(to, cluster, what, "%s", reason);
+}
+
+/* Takes over path. */
+static int keep_file(struct making *making, char *path, struct error *err)
+{
+	char **files = array_add(making->files, &making->n_files, sizeof(*files));
+
+	if (!files) {
+		(void)unlink(path);
+		free(path);
+		return error_raise(err, ERR_MEMORY);
+	}
+	making->files = files;
+	files[making->n_files - 1] = path;
+	return 0;
+}
+
+/* The real estate has the quotas that it needs. */
+static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
+{
+	struct estate_quotas quotas;
+	int rc = estate_quotas(estate, &quotas, err);
+	const struct {
+		const char *name;
+		uint64_t is, needed;
+	} raised[] = {
+	    {"quota-clusters", quotas.clusters, quotas.clusters_used + 1},
+	    {"quota-hsms", quotas.hsms, quotas.hsms_used + hsms},
+	    {"quota-hsms-per-cluster", quotas.hsms_per_cluster, hsms},
+	};
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(raised); i++) {
+		char number[24];
+
+		(void)snprintf(number, sizeof(number), "%" PRIu64, raised[i].needed);
+		if (raised[i].needed > raised[i].is)
+			rc = estate_set(estate, raised[i].name, number, err);
+	}
+	return rc;
+}
+
+static void replace_unknown_region(struct twin *twin, struct twin_cluster *cluster)
+{
+	const char *other = estate_region_at(0);
+
+	if (estate_is_region(cluster->region))
+		return;
+	twin_note(twin, cluster, cluster->region,
+	    "this version does not know this region; the cluster is in %s", other);
+	memcpy(cluster->region, other, strlen(other) + 1);
+}
+
+/* The private keys of users who have one registered, to sign tokens with. */
+static int write_user_key(
+    struct making *making, const char *directory, const struct twin_user *user, struct error *err)
+{
+	struct secret pem = SECRET_INIT;
+	char name[USERNAME_MAX + sizeof(".pem")], *path;
+	int rc;
+
+	(void)snprintf(name, sizeof(name), "%s.pem", user->name);
+	path = path_join(directory, name);
+	if (!path)
+		return error_raise(err, ERR_MEMORY);
+	rc = twin_material_pem(&making->materials.items[user->material - 1], &pem, err);
+	if (rc == 0)
+		rc = file_write(path, pem.data, pem.len, KEY_MODE, making->lab->owner, err);
+	secret_done(&pem);
+	if (rc == 0)
+		return keep_file(making, path, err);
+	free(path);
+	return rc;
+}
+
+static int write_user_keys(
+    struct making *making, const struct twin_cluster *cluster, struct error *err)
+{
+	char *directory = path_join(making->keys_directory, cluster->cluster_id);
+	bool made = false;
+	int rc = directory ? 0 : error_raise(err, ERR_MEMORY);
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
+		if (cluster->users[i].material == 0)
+			continue;
+		if (!made)
+			rc = directory_make(directory, making->lab->owner, err);
+		made = true;
+		if (rc == 0)
+			rc = write_user_key(making, directory, &cluster->users[i], err);
+	}
+	free(directory);
+	return rc;
+}
+
+/* A cluster of the same lineage that has been made; NULL: none. */
+static const char *find_clone(const struct twin *twin, const struct twin_cluster *cluster)
+{
+	for (const struct twin_cluster *at = twin->clusters; at < cluster; at++) {
+		if (at->lineage == cluster->lineage)
+			return at->cluster_id;
+	}
+	return NULL;
+}
+
+static int make_cluster(struct making *making, struct twin_cluster *cluster, struct error *err)
+{
+	const struct twin_refusals refusals = {refuse, making->twin};
+	struct lab lab = *making->lab;
+	char *ca_file = NULL;
+	int rc;
+
+	replace_unknown_region(making->twin, cluster);
+	rc = estate_in_region(making->lab->estate, cluster->region, &lab.estate, err);
+	if (rc == 0)
+		rc = raise_quotas(lab.estate, cluster->n_hsms, err);
+	if (rc == 0)
+		rc = twin_write_cluster(lab.estate, cluster, &making->materials,
+		    find_clone(making->twin, cluster), &refusals, err);
+	if (rc == 0 && making->twin->no_memory)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = twin_write_gaps(
+		    lab.estate, cluster, twin_count_gaps(making->twin, cluster), err);
+	if (rc == 0)
+		rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
+	if (rc == 0 && ca_file)
+		rc = keep_file(making, ca_file, err);
+	return rc == 0 ? write_user_keys(making, cluster, err) : rc;
+}
+
+static int make_all(
+    struct making *making, struct bytes *text, struct file_draft **config, struct error *err)
+{
+	const struct lab *lab = making->lab;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < making->twin->n_clusters; i++) {
+		rc = make_cluster(making, &making->twin->clusters[i], err);
+		if (rc == 0)
+			rc = ports_check_interrupt(lab->ports, err);
+	}
+	return rc == 0 ? config_draft(lab->config, lab->owner, text, config, err) : rc;
+}
+
+static int make_at_once(struct making *making, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	struct file_draft *config = NULL;
+	int rc = estate_bundle_begin(making->lab->estate, err);
+
+	if (rc != 0)
+		return rc;
+	rc = estate_bundle_end(making->lab->estate, make_all(making, &text, &config, err), err);
+	if (rc == 0 && file_draft_place(config, err) != 0) {
+		error_drop_promise(err);
+		rc = error_raisef(err, ERR_LAB,
+		    "%s. The clusters were made, and this client host is not configured for them. "
+		    "Run "
+		    "'configure-cli add-cluster' for each that 'localhsm status' shows",
+		    err->text);
+	} else if (rc != 0) {
+		file_draft_drop(config);
+		/* The twin may exist, and these are the only copies of its users' keys. */
+		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_files; i++)
+			(void)unlink(making->files[i]);
+	}
+	bytes_done(&text);
+	return rc;
+}
+
+int twin_write(
+    const struct lab *lab, struct twin *twin, const char *keys_directory, struct error *err)
+{
+	struct making making = {.lab = lab, .twin = twin, .keys_directory = keys_directory};
+	int rc = lab_check_config(lab->config, err);
+
+	/* The slow part first: nobody else can use the estate during the change. */
+	if (rc == 0)
+		rc = twin_make_materials(lab->estate, twin, &making.materials, err);
+	if (rc == 0)
+		rc = make_at_once(&making, err);
+	for (size_t i = 0; i < making.n_files; i++)
+		free(making.files[i]);
+	free(making.files);
+	twin_materials_done(&making.materials);
+	return rc;
+}

@@ -1,0 +1,288 @@
+/* Makes a cluster ready for use, as one change of the estate. */
+#include "lab/up/private.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/ports.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "localhsm/user.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+int job_describe(const struct job *job, struct cluster_view *cluster, struct error *err)
+{
+	const char *id = job->cluster_id;
+	const struct describe_clusters_request request = {.cluster_ids = &id, .n_cluster_ids = 1};
+	struct cluster_view *clusters = NULL;
+	char *next_token = NULL;
+	size_t count = 0;
+	int rc = estate_describe_clusters(
+	    job->lab->estate, &request, &clusters, &count, &next_token, err);
+
+	if (rc != 0)
+		return rc;
+	free(next_token);
+	if (count == 1) {
+		*cluster = clusters[0];
+		free(clusters);
+		return 0;
+	}
+	cluster_views_free(clusters, count);
+	return error_raise(err, ERR_CLUSTER_ABSENT, id);
+}
+
+/* The steps */
+
+static const char *mode_of_backup(struct estate *estate, const char *id_or_arn)
+{
+	const char *slash = strrchr(id_or_arn, '/');
+	const char *id = slash ? slash + 1 : id_or_arn, *mode = NULL;
+	const struct describe_backups_request request = {.backup_ids = &id, .n_backup_ids = 1};
+	struct backup_view *backups = NULL;
+	struct error ignored = ERROR_INIT;
+	char *next_token = NULL;
+	size_t count = 0;
+
+	/* create-cluster reports what is wrong with the backup. */
+	if (estate_describe_backups(estate, &request, &backups, &count, &next_token, &ignored) != 0)
+		return NULL;
+	if (count == 1)
+		mode = cluster_mode_name(backups[0].mode);
+	backup_views_free(backups, count);
+	free(next_token);
+	return mode;
+}
+
+static int create_cluster(struct job *job, struct error *err)
+{
+	const struct lab_cluster_request *asked = job->request;
+	struct create_cluster_request request = {
+	    .hsm_type = asked->hsm_type,
+	    .mode = asked->mode,
+	    .source_backup_id = asked->source_backup_id,
+	    .n_subnet_ids = STANDARD_SUBNETS,
+	};
+	char ids[STANDARD_SUBNETS][32];
+	const char *subnet_ids[STANDARD_SUBNETS];
+	struct tag name = {.key = "Name"};
+	struct cluster_view cluster;
+	int rc;
+
+	for (unsigned i = 0; i < STANDARD_SUBNETS; i++) {
+		estate_standard_subnet_id(job->lab->estate, i, ids[i]);
+		subnet_ids[i] = ids[i];
+	}
+	request.subnet_ids = subnet_ids;
+	if (asked->name) {
+		(void)snprintf(name.value, sizeof(name.value), "%s", asked->name);
+		request.tags = &name;
+		request.n_tags = 1;
+	}
+	if (!request.mode && asked->source_backup_id)
+		request.mode = mode_of_backup(job->lab->estate, asked->source_backup_id);
+	if (!request.mode)
+		request.mode = cluster_mode_name(CLUSTER_MODE_FIPS);
+	rc = estate_create_cluster(job->lab->estate, &request, &cluster, err);
+	if (rc != 0)
+		return rc;
+	memcpy(job->cluster_id, cluster.cluster_id, sizeof(job->cluster_id));
+	cluster_view_done(&cluster);
+	return 0;
+}
+
+/* Makes the HSMs first to last - 1, in one zone after the other. */
+static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct error *err)
+{
+	uint64_t all = job->request ? job->request->hsms : last;
+	struct cluster_view cluster;
+	int rc = job_describe(job, &cluster, err);
+
+	if (rc != 0)
+		return rc;
+	if (cluster.n_subnets == 0)
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a cluster has no subnet");
+	for (uint64_t i = first; i < last && rc == 0; i++) {
+		const char *zone = cluster.subnets[i % cluster.n_subnets].zone;
+		struct hsm_view hsm;
+
+		ports_progress(job->lab->ports, "Making HSMs", (size_t)i, (size_t)all);
+		rc = ports_check_interrupt(job->lab->ports, err);
+		if (rc == 0)
+			rc = estate_create_hsm(
+			    job->lab->estate, job->cluster_id, zone, NULL, &hsm, err);
+	}
+	cluster_view_done(&cluster);
+	return rc;
+}
+
+/* What an operator does with openssl: makes a CA, and signs the cluster's certificate with it. */
+static int claim(struct job *job, struct error *err)
+{
+	struct bytes ca = BYTES_INIT, certificate = BYTES_INIT;
+	struct cluster_view cluster;
+	enum cluster_state state;
+	char message[301];
+	int rc = job_describe(job, &cluster, err);
+
+	if (rc != 0)
+		return rc;
+	if (cluster.csr)
+		rc = estate_sign_csr(job->lab->estate, cluster.csr, &ca, &certificate, err);
+	else
+		rc = error_raise(err, ERR_INTERNAL, "the new cluster has no CSR");
+	if (rc == 0)
+		rc = estate_initialize_cluster(job->lab->estate, job->cluster_id,
+		    bytes_text(&certificate), bytes_text(&ca), &state, message, err);
+	cluster_view_done(&cluster);
+	bytes_done(&ca);
+	bytes_done(&certificate);
+	return rc;
+}
+
+static int create_users(const struct job *job, struct connection *connection, struct error *err)
+{
+	const struct lab_cluster_request *request = job->request;
+	int rc = client_login(connection, "admin", ROLE_ADMIN, request->password, err);
+
+	for (size_t i = 0; rc == 0 && i < request->n_crypto_users; i++) {
+		const struct lab_user *user = &request->crypto_users[i];
+
+		ports_progress(job->lab->ports, "Making users", i, request->n_crypto_users);
+		rc = ports_check_interrupt(job->lab->ports, err);
+		if (rc == 0)
+			rc = user_create(
+			    connection, user->name, ROLE_CRYPTO_USER, &user->password, NULL, err);
+	}
+	return rc == 0 ? client_logout(connection, err) : rc;
+}
+
+/* With a configuration of its own: that of the client host is written when everything is done. */
+static int activate(struct job *job, struct error *err)
+{
+	struct connection *connection = NULL;
+	struct client *client = NULL;
+	struct config *config = NULL;
+	int rc = config_new(config_client_dir(job->lab->config), &config, err);
+
+	if (rc == 0)
+		rc = job_configure(job, config, true, err);
+	if (rc == 0)
+		rc = client_new(
+		    estate_store(job->lab->estate), config, job->lab->ports, &client, err);
+	if (rc == 0)
+		rc = client_connect(client, NULL, &connection, err);
+	if (rc == 0)
+		rc = client_activate(connection, job->request->password, err);
+	if (rc == 0 && job->request->n_crypto_users > 0)
+		rc = create_users(job, connection, err);
+	client_free(client);
+	config_free(config);
+	return rc;
+}
+
+static int make_new(struct job *job, struct error *err)
+{
+	int rc = claim(job, err);
+
+	if (rc == 0)
+		rc = job_write_ca_file(job, err);
+	return rc == 0 ? activate(job, err) : rc;
+}
+
+/* Everything but the last step: the file of the configuration has yet to take its place. */
+static int make(struct job *job, struct cluster_view *cluster, struct error *err)
+{
+	const struct lab *lab = job->lab;
+	int rc = create_cluster(job, err);
+
+	if (rc == 0)
+		rc = create_hsms(job, 0, 1, err);
+	if (rc == 0)
+		rc = job->request->source_backup_id ? job_write_ca_file(job, err)
+						    : make_new(job, err);
+	if (rc == 0)
+		rc = create_hsms(job, 1, job->request->hsms, err);
+	if (rc == 0)
+		rc = job_configure(job, lab->config, job->is_first, err);
+	if (rc == 0)
+		rc = config_draft(lab->config, lab->owner, &job->config_text, &job->config, err);
+	return rc == 0 ? job_describe(job, cluster, err) : rc;
+}
+
+/* The cluster was made, and only its configuration failed: the user can add that. */
+static int report_unconfigured(const struct job *job, struct error *err)
+{
+	struct bytes command = BYTES_INIT;
+	int rc;
+
+	error_drop_promise(err);
+	job_append_configure_command(job, &command);
+	rc = error_raisef(err, ERR_LAB,
+	    "%s. The cluster %s was made, and this client host is not configured for it. Run '%s'",
+	    err->text, job->cluster_id, bytes_text(&command));
+	bytes_done(&command);
+	return rc;
+}
+
+/*
+ * Makes the cluster, its HSMs and its admin in one change of the estate, without the simulated
+ * delays, and the configuration after that. If anything fails before, there is no cluster.
+ */
+static int make_at_once(struct job *job, struct cluster_view *cluster, struct error *err)
+{
+	int rc = estate_bundle_begin(job->lab->estate, err);
+
+	if (rc != 0)
+		return rc;
+	estate_skip_lag(job->lab->estate);
+	*cluster = (struct cluster_view){.n_hsms = 0};
+	rc = make(job, cluster, err);
+	if (rc == 0)
+		rc = ports_check_interrupt(job->lab->ports, err);
+	rc = estate_bundle_end(job->lab->estate, rc, err);
+	if (rc != 0) {
+		file_draft_drop(job->config);
+		if (job->ca_file)
+			(void)unlink(job->ca_file);
+	} else if (file_draft_place(job->config, err) != 0) {
+		rc = report_unconfigured(job, err);
+	}
+	if (rc != 0)
+		cluster_view_done(cluster);
+	return rc;
+}
+
+int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *request,
+    struct cluster_view *cluster, struct error *err)
+{
+	struct job job = {
+	    .lab = lab, .request = request, .is_first = config_is_template(lab->config)};
+	int rc = lab_check_config(lab->config, err);
+
+	if (rc == 0)
+		rc = lab_check_quotas(lab->estate, request->hsms, err);
+	if (rc == 0)
+		rc = make_at_once(&job, cluster, err);
+	bytes_done(&job.config_text);
+	free(job.ca_file);
+	return rc;
+}
+
+int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present, uint64_t wanted,
+    struct error *err)
+{
+	struct job job = {.lab = lab};
+	int rc;
+
+	estate_skip_lag(lab->estate);
+	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
+	rc = estate_bundle_begin(lab->estate, err);
+	if (rc == 0)
+		rc = estate_bundle_end(lab->estate, create_hsms(&job, present, wanted, err), err);
+	return rc;
+}

@@ -1,0 +1,36 @@
+/* Whether the quotas allow one more cluster, and which command makes them do so. */
+#include "lab/up/private.h"
+
+#include "base/error.h"
+
+#include <inttypes.h>
+
+/* Clusters that an interrupted command left count as well. */
+static int refuse_quota(
+    const char *what, uint64_t most, const char *quota, uint64_t needed, struct error *err)
+{
+	error_raisef(err, ERR_LAB,
+	    "The quota of %s is %" PRIu64 ". Run 'localhsm set %s --number %" PRIu64 "' first",
+	    what, most, quota, needed);
+	error_advise(err, "'localhsm status' names clusters that were begun and never made ready.");
+	return ERR_LAB;
+}
+
+int lab_check_quotas(struct estate *estate, uint64_t hsms, struct error *err)
+{
+	struct estate_quotas quotas;
+	int rc = estate_quotas(estate, &quotas, err);
+
+	if (rc != 0)
+		return rc;
+	if (quotas.clusters_used >= quotas.clusters)
+		return refuse_quota("clusters in a region", quotas.clusters, "quota-clusters",
+		    quotas.clusters_used + 1, err);
+	if (hsms > quotas.hsms_per_cluster)
+		return refuse_quota("HSMs in a cluster", quotas.hsms_per_cluster,
+		    "quota-hsms-per-cluster", hsms, err);
+	if (quotas.hsms_used + hsms > quotas.hsms)
+		return refuse_quota(
+		    "HSMs in a region", quotas.hsms, "quota-hsms", quotas.hsms_used + hsms, err);
+	return 0;
+}
