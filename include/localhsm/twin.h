@@ -11,6 +11,7 @@
 #include "base/secret.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
+#include "localhsm/mtls.h"
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
 
@@ -19,6 +20,7 @@
 #include <stdint.h>
 
 struct error;
+struct key_object;
 struct lab;
 struct store;
 
@@ -34,17 +36,54 @@ struct twin_user {
 	const struct secret *password; /* borrowed; NULL until twin_write */
 };
 
+#define TWIN_FINGERPRINT_LEN 16
+
+/* A key of a real cluster. */
 struct twin_key {
-	/* As the lists show it. Of what depends on the material, sizes, curve and algorithm count.
+	/*
+	 * As the lists show it, with the real check value, modulus and point. A member is a fact
+	 * only if twin_key_shows says so. owner is "" if no list shows the key's users.
 	 */
 	struct key_view view;
-	/* Keys of one number have the same material: halves of a pair, and copies in clones. */
-	size_t material;
-	/* While lists are read: */
-	const char *refusal;  /* what keeps it out of the twin; NULL: nothing */
-	uint64_t absent;      /* bit 1 << ATTR_x for each attribute that the list has no value of */
-	bool is_inconsistent; /* HSMs disagree about it */
-	bool has_conflict;    /* lists do */
+	uint64_t absent;        /* bit 1 << ATTR_x for each attribute whose default is presumed */
+	bool has_quorum_values; /* clients before 5.14 do not list them */
+	bool is_inconsistent;   /* HSMs disagree about it */
+	bool has_conflict;      /* lists do */
+	bool is_omitted;        /* the twin lacks it */
+	/* Of the material that the twin has made up for it; zeros until it has. */
+	unsigned char fingerprint[TWIN_FINGERPRINT_LEN];
+	/* Only in struct twin: */
+	size_t material;     /* keys of one number get the same: halves of a pair, and copies */
+	const char *refusal; /* what keeps it out of the twin; NULL: nothing */
+	bool has_der_point;  /* the list has view.ec_point within an OCTET STRING */
+};
+/* Whether the lists have one value of this attribute, which is then in the key's view. */
+bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute);
+#define TWIN_REFERENCE_SIZE 19
+/* The label that a copy of the key has: a migration names a key without one by its reference. */
+const char *twin_label_of(const struct key_view *key, char reference[TWIN_REFERENCE_SIZE]);
+
+/* A custom key store of KMS that is bound to a cluster. */
+struct twin_key_store {
+	char id[64], name[257];
+};
+
+/* What the lists of a cluster may lack. The twin then has a default, which is no fact. */
+enum twin_shown {
+	TWIN_SHOWN_TYPE = 1U << 0,
+	TWIN_SHOWN_MODE = 1U << 1,
+	TWIN_SHOWN_REGION = 1U << 2,
+	TWIN_SHOWN_HSMS = 1U << 3, /* their number */
+	TWIN_SHOWN_SUBNETS = 1U << 4,
+	TWIN_SHOWN_SECURITY_GROUP = 1U << 5,
+	TWIN_SHOWN_RETENTION = 1U << 6,
+	TWIN_SHOWN_TAGS = 1U << 7,
+	TWIN_SHOWN_USERS = 1U << 8,
+	TWIN_SHOWN_QUORUM = 1U << 9, /* the values of all services that the type has */
+	TWIN_SHOWN_ANCHORS = 1U << 10,
+	TWIN_SHOWN_MTLS = 1U << 11,
+	TWIN_SHOWN_KEY_STORES = 1U << 12,
+	TWIN_SHOWN_CLONES = 1U << 13, /* unless only equal keys suggest that it is a clone */
 };
 
 struct twin_hsm {
@@ -77,12 +116,22 @@ struct twin_cluster {
 	size_t n_users;
 	struct twin_key *keys;
 	size_t n_keys;
-	size_t n_refused; /* of keys: how many the HSMs refused */
+	size_t n_refused;         /* of keys: how many the HSMs refused */
+	struct twin_key *omitted; /* token keys of which the lists show too little, by reference */
+	size_t n_omitted;
 	struct twin_backup *backups;
 	size_t n_backups;
 	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
 	char **anchors;                 /* trust anchors for clients, PEM */
 	size_t n_anchors;
+	enum mtls_level mtls_level;
+	bool has_mtls_level;
+	struct twin_key_store *key_stores;
+	size_t n_key_stores;
+	bool has_key_stores;            /* a list shows them, or that there are none */
+	char *certificate;              /* its PEM text without white space; NULL: not known */
+	int64_t listed_at;              /* when the lists were saved; 0: not known */
+	unsigned shown;                 /* enum twin_shown; set after all files are read */
 	size_t lineage;                 /* clones have the same number */
 	struct twin_evidence *evidence; /* private to the readers of lists */
 };
@@ -177,5 +226,110 @@ bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t refere
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name);
 /* Whether the user's list of keys was missing. */
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
+
+/*
+ * Facts: what the estate keeps of the lists. A twin's own rows cannot tell a fact from a default,
+ * and its key material is made up, so whoever speaks about the real cluster asks here. Facts never
+ * change. Like the cluster's row they outlast DeleteCluster, because backups and other clusters
+ * may still have its keys.
+ */
+
+#define TWIN_SHA256_SIZE 65 /* in hexadecimal, with the final NUL */
+
+/* One cluster that is a twin. */
+struct twin_record {
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	size_t gaps; /* 0: the lists were complete */
+	/* False for a twin that an earlier version made: the members below are then zeros. */
+	bool has_facts;
+	unsigned shown;                            /* enum twin_shown */
+	int64_t listed_at;                         /* microseconds since 1970; 0: not known */
+	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
+	/* Of the real cluster. The twin enforces nothing, so that clients can reach it. */
+	enum mtls_level mtls_level;
+	struct twin_key_store *key_stores; /* the twin has none of them */
+	size_t n_key_stores;
+	/* All token keys of the lists by reference, also the omitted. Points are as listed. */
+	struct twin_key *keys;
+	size_t n_keys;
+};
+
+/* The twins of an estate. Zeros are an estate without any. */
+struct twin_facts {
+	struct twin_record *records;
+	size_t count;
+	/* For the functions below. */
+	struct store *store;
+	const struct twin_key **by_fingerprint;
+	size_t n_fingerprints;
+};
+/* Keeps the facts of a cluster that has been written. */
+MUST_CHECK int twin_write_facts(
+    struct estate *estate, const struct twin_cluster *cluster, struct error *err);
+/* In a transaction of the store. The caller calls twin_facts_done, also on failure. */
+MUST_CHECK int twin_facts_read(struct store *store, struct twin_facts *facts, struct error *err);
+void twin_facts_done(struct twin_facts *facts);
+/* NULL if the cluster is no twin. */
+const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
+/* Whether all of these enum twin_shown are facts. They are if record is NULL. */
+bool twin_record_shows(const struct twin_record *record, unsigned shown);
+/* NULL if the lists have no key of that reference. */
+const struct twin_key *twin_record_key(const struct twin_record *record, uint64_t reference);
+/* Of a PEM text without its white space, in lower case. */
+MUST_CHECK int twin_certificate_sha256(
+    const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
+
+/* Pairing: whether two keys are the same on the real clusters. */
+
+enum key_provenance {
+	PROVENANCE_OWN,        /* made or imported in this estate: all of it is a fact */
+	PROVENANCE_LISTED,     /* a twin made it for a key of the lists */
+	PROVENANCE_COPY,       /* a rehearsal copied it from such a key, in whatever way */
+	PROVENANCE_UNRECORDED, /* it is in a twin without facts, so it may be any of these */
+};
+
+/* What is known of a key's real material. It borrows from the facts, and needs no freeing. */
+struct key_identity {
+	enum key_provenance provenance;
+	/* The key of the lists that it is, or is a copy of; otherwise NULL. */
+	const struct twin_key *listed;
+	/* For the functions below. */
+	bool has_fingerprint, has_shape, has_public, has_check_value, is_generated;
+	unsigned char fingerprint[TWIN_FINGERPRINT_LEN], mark[TWIN_FINGERPRINT_LEN], name[8];
+	unsigned char check_value[3];
+	enum key_class class;
+	enum key_type type;
+	uint32_t size;
+	uint64_t reference;
+};
+/* Of a key that a cluster of the estate holds, twin or not. In a transaction of the store. */
+MUST_CHECK int twin_identify(const struct twin_facts *facts, const char *cluster_id,
+    const struct key_object *key, struct key_identity *identity, struct error *err);
+/* Of a key of the lists, also one that is omitted. It needs no estate. */
+MUST_CHECK int twin_identify_listed(
+    const struct twin_key *key, struct key_identity *identity, struct error *err);
+/*
+ * The key of the lists that has this made-up material, or NULL. *provenance says whether it is the
+ * one that the cluster has under this reference.
+ */
+const struct twin_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
+    uint64_t reference, enum key_class class, const unsigned char fingerprint[TWIN_FINGERPRINT_LEN],
+    enum key_provenance *provenance);
+
+enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
+/*
+ * Whether two keys have the same class and material. An equal modulus or point proves it. A check
+ * value has only 24 bits, so the label or the reference must be equal, too. Nothing proves it of
+ * two listed generic secrets. A rehearsal's copy is the same as its original.
+ *
+ * For MATCH_UNKNOWN, *reason is a static sentence without full stop. reason may be NULL.
+ */
+enum key_match twin_pair(
+    const struct key_identity *a, const struct key_identity *b, const char **reason);
+/*
+ * An order for qsort and bsearch. Keys of one type that are MATCH_SAME compare as equal, and so do
+ * those that have only their check value in common: ask twin_pair about each.
+ */
+int twin_identity_order(const struct key_identity *a, const struct key_identity *b);
 
 #endif

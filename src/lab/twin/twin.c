@@ -131,6 +131,8 @@ static void cluster_done(struct twin_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		key_view_done(&cluster->keys[i].view);
+	for (size_t i = 0; i < cluster->n_omitted; i++)
+		key_view_done(&cluster->omitted[i].view);
 	texts_free(cluster->anchors, cluster->n_anchors);
 	evidence_free(cluster->evidence);
 	free(cluster->subnets);
@@ -138,7 +140,10 @@ static void cluster_done(struct twin_cluster *cluster)
 	free(cluster->hsms);
 	free(cluster->users);
 	free(cluster->keys);
+	free(cluster->omitted);
 	free(cluster->backups);
+	free(cluster->key_stores);
+	free(cluster->certificate);
 }
 
 void twin_done(struct twin *twin)

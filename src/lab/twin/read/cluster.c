@@ -114,6 +114,24 @@ static void take_tag(struct twin *twin, struct twin_cluster *cluster, const stru
 		    twin, cluster, "a tag", "its key or value cannot be read, and it was left out");
 }
 
+/* White space differs between the formats of AWS CLI. Its text format may cut the rest off. */
+static void take_certificate(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	const char *pem = twin_text(json_member(object, "Certificates"), "ClusterCertificate");
+	struct bytes text = BYTES_INIT;
+
+	if (!strstr(pem, "-----BEGIN") || !strstr(pem, "-----END"))
+		return;
+	for (; *pem != '\0'; pem++) {
+		if (!strchr(" \t\n\v\f\r", *pem))
+			bytes_append_char(&text, *pem);
+	}
+	cluster->certificate = bytes_detach(&text, NULL);
+	if (!cluster->certificate)
+		twin->no_memory = true;
+}
+
 /* What the cluster says of itself; those that never served are left out. */
 static bool is_serving(const char *state)
 {
@@ -180,6 +198,7 @@ static void fill_cluster(struct twin *twin, struct twin_cluster *cluster, const 
 		take_subnet(twin, cluster, at);
 	for (const struct json *at = twin_first(object, "TagList"); at; at = json_next(at))
 		take_tag(twin, cluster, at);
+	take_certificate(twin, cluster, object);
 	note_members(twin, cluster, object);
 }
 

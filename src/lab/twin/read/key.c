@@ -38,8 +38,9 @@ static refusal read_rsa(const struct json *attributes, struct key_view *view)
 	return bits ? NULL : "its modulus is not in the list";
 }
 
-static refusal read_ec(const struct json *attributes, struct key_view *view)
+static refusal read_ec(const struct json *attributes, struct twin_key *key)
 {
+	struct key_view *view = &key->view;
 	struct bytes *point = &view->ec_point;
 	refusal reason = read_hex(attributes, "ec-point", point);
 	struct key_number bare;
@@ -49,19 +50,27 @@ static refusal read_ec(const struct json *attributes, struct key_view *view)
 	if (!key_curve_from_name(twin_text(attributes, "curve"), &view->curve))
 		return "this version does not know its curve";
 	bare = key_bare_point(view->curve, (struct key_number){point->data, point->len});
-	if (bare.len < point->len)
+	key->has_der_point = bare.len < point->len;
+	if (key->has_der_point)
 		memmove(point->data, bare.data, bare.len);
 	point->len = bare.len;
 	return NULL;
 }
 
-static refusal read_kind(const struct json *attributes, struct key_view *view)
+static refusal read_kind(const struct json *attributes, struct twin_key *key)
 {
+	struct key_view *view = &key->view;
 	uint64_t length = 0;
 
 	if (!key_class_from_name(twin_text(attributes, "class"), &view->class))
-		return "its class is not in the list";
+		key->absent |= TWIN_BIT(ATTR_CLASS);
 	if (!key_type_from_name(twin_text(attributes, "key-type"), &view->type))
+		key->absent |= TWIN_BIT(ATTR_KEY_TYPE);
+	if (twin_number(attributes, "key-length-bytes", &length) && length <= UINT16_MAX)
+		view->key_length_bytes = (uint32_t)length;
+	if (key->absent & TWIN_BIT(ATTR_CLASS))
+		return "its class is not in the list";
+	if (key->absent & TWIN_BIT(ATTR_KEY_TYPE))
 		return "this version does not know its type";
 	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
 		return "its class does not fit its type";
@@ -69,7 +78,7 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 	case KEY_RSA:
 		return read_rsa(attributes, view);
 	case KEY_EC:
-		return read_ec(attributes, view);
+		return read_ec(attributes, key);
 	case KEY_DSA:
 		view->modulus_size_bits = DSA_BITS;
 		return read_hex(attributes, "modulus", &view->modulus);
@@ -83,11 +92,7 @@ static refusal read_kind(const struct json *attributes, struct key_view *view)
 	case KEY_GENERIC_SECRET:
 		break;
 	}
-	if (!twin_number(attributes, "key-length-bytes", &length) || length == 0 ||
-	    length > UINT16_MAX)
-		return "its length is not in the list";
-	view->key_length_bytes = (uint32_t)length;
-	return NULL;
+	return view->key_length_bytes > 0 ? NULL : "its length is not in the list";
 }
 
 static refusal read_words(const struct json *attributes, struct key_view *view)
@@ -135,6 +140,11 @@ static void find_absent_values(const struct json *attributes, struct twin_key *k
 {
 	const struct key_view *view = &key->view;
 
+	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
+		if (attribute != ATTR_LABEL &&
+		    strcmp(twin_text(attributes, key_attribute_name(attribute)), inconsistent) == 0)
+			key->view.inconsistent |= TWIN_BIT(attribute);
+	}
 	if (!json_string(json_member(attributes, "label")))
 		key->absent |= TWIN_BIT(ATTR_LABEL);
 	if (!json_string(json_member(attributes, "id")))
@@ -148,8 +158,9 @@ static void find_absent_values(const struct json *attributes, struct twin_key *k
 		key->absent |= TWIN_BIT(ATTR_PUBLIC_EXPONENT);
 }
 
-static refusal read_people(struct twin *twin, const struct json *info, struct key_view *view)
+static refusal read_people(struct twin *twin, const struct json *info, struct twin_key *key)
 {
+	struct key_view *view = &key->view;
 	const struct json *owners = json_member(info, "key-owners"),
 			  *sharees = json_member(info, "shared-users"),
 			  *values = json_member(info, "key-quorum-values");
@@ -167,29 +178,34 @@ static refusal read_people(struct twin *twin, const struct json *info, struct ke
 			return "the lists lack the name of a user whom it is shared with";
 	}
 	/* Clients before 5.14 have no such values. */
-	if (twin_number(values, "manage-key-quorum-value", &manage))
-		view->manage_quorum = (unsigned)manage;
-	if (twin_number(values, "use-key-quorum-value", &use))
-		view->use_quorum = (unsigned)use;
+	key->has_quorum_values = twin_number(values, "manage-key-quorum-value", &manage);
+	if (!twin_number(values, "use-key-quorum-value", &use))
+		key->has_quorum_values = false;
+	view->manage_quorum = (unsigned)manage;
+	view->use_quorum = (unsigned)use;
 	return NULL;
 }
 
+/* Reads all that is there: the estate also keeps what is known of a key that the twin lacks. */
 static refusal read_key(struct twin *twin, const struct json *object, struct twin_key *key)
 {
 	const struct json *info = json_member(object, "key-info"),
 			  *attributes = json_member(object, "attributes");
-	refusal reason;
+	refusal people = read_people(twin, info, key);
+	refusal kind = read_kind(attributes, key);
+	refusal words = read_words(attributes, &key->view);
 
-	if (!info || !attributes)
-		return "no list shows all of it. Let its owner list it, with --verbose";
-	reason = read_people(twin, info, &key->view);
-	if (!reason)
-		reason = read_kind(attributes, &key->view);
-	if (!reason)
-		reason = read_words(attributes, &key->view);
 	read_flags(attributes, key);
 	find_absent_values(attributes, key);
-	return reason;
+	if (words)
+		key->absent |= TWIN_BIT(ATTR_ID);
+	if (words && key->view.label[0] == '\0')
+		key->absent |= TWIN_BIT(ATTR_LABEL);
+	if (!info || !attributes)
+		return "no list shows all of it. Let its owner list it, with --verbose";
+	if (people)
+		return people;
+	return kind ? kind : words;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */

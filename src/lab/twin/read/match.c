@@ -72,23 +72,51 @@ static int by_identity(const void *a, const void *b)
 	return by ? by : memcmp(one->check_value, other->check_value, sizeof(one->check_value));
 }
 
-/* Backups are gone after 90 days. What stays is that clones have the same keys under the same
- * references. */
+/* Clones have one cluster certificate. */
+static bool has_certificate_of(const struct twin_cluster *cluster, const struct twin_cluster *other)
+{
+	return cluster->certificate && other->certificate &&
+	       strcmp(cluster->certificate, other->certificate) == 0;
+}
+
+/* A key that was imported into two clusters may have got the same reference by chance. */
+static void presume_clones(struct twin *twin, const struct item *one, const struct item *other)
+{
+	const size_t mine = one->cluster->lineage, yours = other->cluster->lineage;
+
+	if (mine == yours || (one->cluster->certificate && other->cluster->certificate))
+		return;
+	twin_note(twin, other->cluster, "clones",
+	    "no list shows the certificates of this cluster and of %s. They have a key of the same "
+	    "reference and check value, and are presumed to be clones",
+	    one->cluster->cluster_id);
+	unite(twin, mine, yours);
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		if (twin->clusters[i].lineage == mine)
+			twin->clusters[i].shown &= ~(unsigned)TWIN_SHOWN_CLONES;
+	}
+}
+
 static void find_clones(struct twin *twin, struct item *items, size_t count)
 {
-	for (size_t i = 0; i < twin->n_clusters; i++)
-		twin->clusters[i].lineage = i + 1;
+	struct twin_cluster *clusters = twin->clusters;
+
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		clusters[i].lineage = i + 1;
+		clusters[i].shown |= TWIN_SHOWN_CLONES;
+	}
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->n_clusters; j++) {
-			if (i != j && descends(&twin->clusters[i], &twin->clusters[j]))
-				unite(twin, twin->clusters[i].lineage, twin->clusters[j].lineage);
+			if (i != j && (descends(&clusters[i], &clusters[j]) ||
+					  has_certificate_of(&clusters[i], &clusters[j])))
+				unite(twin, clusters[i].lineage, clusters[j].lineage);
 		}
 	}
 	qsort(items, count, sizeof(*items), by_identity);
 	for (size_t i = 1; i < count; i++) {
 		if (items[i].key->view.has_check_value && items[i - 1].key->view.has_check_value &&
 		    by_identity(&items[i - 1], &items[i]) == 0)
-			unite(twin, items[i - 1].cluster->lineage, items[i].cluster->lineage);
+			presume_clones(twin, &items[i - 1], &items[i]);
 	}
 }
 
@@ -100,11 +128,9 @@ static bool is_public(const struct key_view *view)
 	return view->modulus.len > 0 || view->ec_point.len > 0;
 }
 
-/* Keys that compare as equal have the same material. */
-static int by_material(const void *a, const void *b)
+/* By what the lists show of the material. */
+static int by_shown(const struct key_view *mine, const struct key_view *yours)
 {
-	const struct item *one = a, *other = b;
-	const struct key_view *mine = &one->key->view, *yours = &other->key->view;
 	int by = order(mine->type, yours->type);
 
 	if (!by)
@@ -112,7 +138,9 @@ static int by_material(const void *a, const void *b)
 	if (!by)
 		by = order(mine->curve, yours->curve);
 	if (!by)
-		by = order(mine->modulus_size_bits, yours->modulus_size_bits);
+		by = order(mine->mldsa_algorithm, yours->mldsa_algorithm);
+	if (!by)
+		by = order(key_view_spec(mine).size, key_view_spec(yours).size);
 	if (by)
 		return by;
 	if (is_public(mine)) {
@@ -120,25 +148,78 @@ static int by_material(const void *a, const void *b)
 		return by ? by : order_bytes(&mine->ec_point, &yours->ec_point);
 	}
 	by = memcmp(mine->check_value, yours->check_value, sizeof(mine->check_value));
-	if (!by)
-		by = order(mine->has_check_value, yours->has_check_value);
-	if (!by)
-		by = order(one->cluster->lineage, other->cluster->lineage);
+	return by ? by : order(mine->has_check_value, yours->has_check_value);
+}
+
+/* Keys that compare as equal get the same material. */
+static int by_material(const void *a, const void *b)
+{
+	const struct item *one = a, *other = b;
+	const struct key_view *mine = &one->key->view, *yours = &other->key->view;
+	int by = by_shown(mine, yours);
+
+	if (by || is_public(mine))
+		return by;
+	by = order(one->cluster->lineage, other->cluster->lineage);
 	/* Of DSA and ML-DSA keys nothing else is shown that both halves have. */
 	if (!by && (!mine->has_check_value || (mine->type != KEY_ML_DSA && mine->type != KEY_DSA)))
 		by = order(mine->reference, yours->reference);
-	return by ? by : order(mine->mldsa_algorithm, yours->mldsa_algorithm);
+	return by;
 }
 
-static void number_materials(struct item *items, size_t count)
+/* So do these, if they have a check value: twin_pair takes them for the same. */
+static int by_name(const void *a, const void *b)
 {
-	size_t number = 0;
+	const struct key_view *mine = &((const struct item *)a)->key->view,
+			      *yours = &((const struct item *)b)->key->view;
+	char one[TWIN_REFERENCE_SIZE], other[TWIN_REFERENCE_SIZE];
+	int by = by_shown(mine, yours);
 
+	return by ? by : strcmp(twin_label_of(mine, one), twin_label_of(yours, other));
+}
+
+/* leaders has for each number of a material a lower one that is the same, or itself. */
+static size_t find_leader(size_t *leaders, size_t number)
+{
+	while (leaders[number] != number) {
+		leaders[number] = leaders[leaders[number]];
+		number = leaders[number];
+	}
+	return number;
+}
+
+static void join_namesakes(struct item *items, size_t count, size_t *leaders)
+{
+	qsort(items, count, sizeof(*items), by_name);
+	for (size_t i = 1; i < count; i++) {
+		size_t one = find_leader(leaders, items[i - 1].key->material);
+		size_t other = find_leader(leaders, items[i].key->material);
+
+		if (items[i].key->view.has_check_value && by_name(&items[i - 1], &items[i]) == 0)
+			leaders[one > other ? one : other] = one > other ? other : one;
+	}
+}
+
+/* Numbers them from 1, without holes. Returns false if memory runs out. */
+static bool number_materials(struct item *items, size_t count)
+{
+	size_t *leaders = calloc(2 * (count + 1), sizeof(*leaders)), *numbers, n = 0, last = 0;
+
+	if (!leaders)
+		return false;
+	numbers = leaders + count + 1;
 	qsort(items, count, sizeof(*items), by_material);
 	for (size_t i = 0; i < count; i++) {
-		number += i == 0 || by_material(&items[i - 1], &items[i]) != 0;
-		items[i].key->material = number;
+		n += i == 0 || by_material(&items[i - 1], &items[i]) != 0;
+		items[i].key->material = leaders[n] = n;
 	}
+	join_namesakes(items, count, leaders);
+	for (size_t i = 1; i <= n; i++)
+		numbers[i] = leaders[i] == i ? ++last : numbers[leaders[i]];
+	for (size_t i = 0; i < count; i++)
+		items[i].key->material = numbers[items[i].key->material];
+	free(leaders);
+	return true;
 }
 
 void twin_match(struct twin *twin)
@@ -151,6 +232,7 @@ void twin_match(struct twin *twin)
 		return;
 	}
 	find_clones(twin, items, count);
-	number_materials(items, count);
+	if (!number_materials(items, count))
+		twin->no_memory = true;
 	free(items);
 }

@@ -69,6 +69,7 @@ void twin_merge_keys(struct twin_cluster *cluster)
 		}
 		if (!key.refusal && !agree(best, &key))
 			best->has_conflict = true;
+		best->is_inconsistent = best->is_inconsistent || key.is_inconsistent;
 		key_view_done(&key.view);
 	}
 	cluster->n_keys = kept;
@@ -116,6 +117,21 @@ static void note_absent(
 		    count, cluster->n_keys, first);
 }
 
+/* Takes the key over. */
+static void omit_key(struct twin *twin, struct twin_cluster *cluster, struct twin_key *key)
+{
+	const bool is_session_key =
+	    twin_key_shows(key, ATTR_TOKEN) && !key_view_flag(&key->view, ATTR_TOKEN);
+	struct twin_key *omitted =
+	    is_session_key ? NULL : TWIN_ADD(twin, cluster->omitted, cluster->n_omitted);
+
+	key->is_omitted = true;
+	if (omitted)
+		*omitted = *key;
+	else
+		key_view_done(&key->view);
+}
+
 void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster)
 {
 	size_t kept = 0;
@@ -126,7 +142,7 @@ void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster)
 		if (check_key(twin, cluster, &key))
 			cluster->keys[kept++] = key;
 		else
-			key_view_done(&key.view);
+			omit_key(twin, cluster, &key);
 	}
 	cluster->n_keys = kept;
 	for (unsigned i = 0; i < ATTR_COUNT; i++)

@@ -83,6 +83,7 @@ static void find_region(struct twin *twin, struct twin_cluster *cluster)
 
 	if (len > 1 && len - 1 < sizeof(cluster->region)) {
 		memcpy(cluster->region, zone, len - 1);
+		cluster->shown |= TWIN_SHOWN_REGION;
 		return;
 	}
 	twin_copy(estate_region_at(0), cluster->region, sizeof(cluster->region));
@@ -106,8 +107,48 @@ static void presume_policies(struct twin *twin, const struct twin_cluster *clust
 		    "presumed");
 }
 
+static bool shows_quorum(const struct twin_cluster *cluster)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		if (hsm_type_has_quorum(cluster->type, service) &&
+		    !(cluster->evidence->quorum_services & 1U << service))
+			return false;
+	}
+	return true;
+}
+
+/* Before anything is presumed. */
+static void find_shown(struct twin_cluster *cluster)
+{
+	const struct twin_evidence *evidence = cluster->evidence;
+	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
+	const struct {
+		enum twin_shown fact;
+		bool is_shown;
+	} facts[] = {
+	    {TWIN_SHOWN_TYPE, evidence->has_type},
+	    {TWIN_SHOWN_MODE, evidence->has_mode || is_hsm1},
+	    {TWIN_SHOWN_HSMS, cluster->n_hsms > 0 && evidence->n_serials <= cluster->n_hsms},
+	    {TWIN_SHOWN_SUBNETS, cluster->n_subnets > 0},
+	    {TWIN_SHOWN_SECURITY_GROUP, cluster->security_group[0] != '\0'},
+	    {TWIN_SHOWN_RETENTION, cluster->retention_days > 0},
+	    /* AWS leaves TagList out if it is empty, so only a whole description shows that. */
+	    {TWIN_SHOWN_TAGS,
+		cluster->n_tags > 0 || (cluster->created > 0 && cluster->n_subnets > 0)},
+	    {TWIN_SHOWN_USERS, evidence->has_users},
+	    {TWIN_SHOWN_QUORUM, shows_quorum(cluster)},
+	    {TWIN_SHOWN_ANCHORS, evidence->has_anchors || is_hsm1},
+	    {TWIN_SHOWN_MTLS, cluster->has_mtls_level || is_hsm1},
+	    {TWIN_SHOWN_KEY_STORES, cluster->has_key_stores},
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(facts); i++)
+		cluster->shown |= facts[i].is_shown ? facts[i].fact : 0;
+}
+
 void twin_presume(struct twin *twin, struct twin_cluster *cluster)
 {
+	find_shown(cluster);
 	presume_hardware(twin, cluster);
 	find_region(twin, cluster);
 	presume_users(twin, cluster);

@@ -7,6 +7,7 @@
 #include "base/ports.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
+#include "partition/key/trace.h"
 #include "partition/partition.h"
 #include "store/rows/audit.h"
 
@@ -154,6 +155,7 @@ static int make_key(
 	struct bytes public_half = BYTES_INIT;
 	int rc = key_view_copy(&key->view, &from->view, err);
 
+	key->view.inconsistent = 0;
 	/* What is derived of the new material takes the place of these. */
 	bytes_done(&key->view.ec_point);
 	bytes_done(&key->view.modulus);
@@ -178,17 +180,18 @@ static const char *reason_of(const struct error *refusal)
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
-static void refuse_key(struct making *making, const struct twin_key *key, const char *reason)
+static void refuse_key(struct making *making, struct twin_key *key, const char *reason)
 {
 	char name[sizeof("key 0x") + 16];
 
+	key->is_omitted = true;
 	making->shape->n_refused++;
 	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
 	making->refusals->refuse(making->refusals->to, making->shape, name, reason);
 }
 
 /* A key that the HSMs refuse is left out, and reported. */
-static int fill_key(struct making *making, const struct twin_key *from, struct error *err)
+static int fill_key(struct making *making, struct twin_key *from, struct error *err)
 {
 	const char *refusal = making->materials->items[from->material - 1].refusal;
 	struct error reason = ERROR_INIT;
@@ -203,6 +206,8 @@ static int fill_key(struct making *making, const struct twin_key *from, struct e
 	rc = make_key(making, from, &key, &reason);
 	if (rc == 0)
 		rc = partition_fill_key(&making->partition, &key, &reason);
+	if (rc == 0)
+		rc = key_fingerprint(making->estate->store, &key, from->fingerprint, &reason);
 	key_object_done(&key);
 	if (rc != 0 && !error_is_fault((enum error_code)rc)) {
 		refuse_key(making, from, reason_of(&reason));

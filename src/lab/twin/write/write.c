@@ -82,6 +82,7 @@ static void replace_unknown_region(struct twin *twin, struct twin_cluster *clust
 	twin_note(twin, cluster, cluster->region,
 	    "this version does not know this region; the cluster is in %s", other);
 	memcpy(cluster->region, other, strlen(other) + 1);
+	cluster->shown &= ~(unsigned)TWIN_SHOWN_REGION;
 }
 
 /* The private keys of users who have one registered, to sign tokens with. */
@@ -155,6 +156,8 @@ static int make_cluster(struct making *making, struct twin_cluster *cluster, str
 	if (rc == 0)
 		rc = twin_write_gaps(
 		    lab.estate, cluster, twin_count_gaps(making->twin, cluster), err);
+	if (rc == 0)
+		rc = twin_write_facts(lab.estate, cluster, err);
 	if (rc == 0)
 		rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
 	if (rc == 0 && ca_file)
