@@ -157,14 +157,19 @@ static bool close_level(struct reply *reply)
 	return true;
 }
 
+static void pour_if_full(struct reply *reply)
+{
+	if (reply->flows && reply->body.len >= PIECE && !bytes_failed(&reply->body))
+		reply->pour(reply);
+}
+
 void reply_end(struct reply *reply)
 {
 	reply->writer.observe = NULL;
 	if (!close_level(reply))
 		return;
 	json_write_end(&reply->writer);
-	if (reply->flows && reply->body.len >= PIECE && !bytes_failed(&reply->body))
-		reply->pour(reply);
+	pour_if_full(reply);
 }
 
 static void write_text(struct reply *reply, const char *name, const char *text, size_t len)
@@ -269,6 +274,8 @@ static void check_member(void *observer, const char *name, char first)
 	else
 		place(reply, name, first == '"' ? REPLY_STRING : literal, &written);
 	reply->writer.observe = check_member;
+	if (first == 0 && reply->error.code == ERR_OK)
+		pour_if_full(reply);
 }
 
 struct json_writer *reply_members(struct reply *reply)
@@ -276,6 +283,12 @@ struct json_writer *reply_members(struct reply *reply)
 	reply->writer.observe = check_member;
 	reply->writer.observer = reply;
 	return &reply->writer;
+}
+
+struct json_writer *reply_long_members(struct reply *reply)
+{
+	reply->flows = reply->envelope && reply->pour;
+	return reply_members(reply);
 }
 
 void reply_page(struct reply *reply, size_t count, const char *next_token)

@@ -21,6 +21,7 @@ sources = files(
   'manual.c',
   'metrics.c',
   'plan.c',
+  'plan-reply.c',
   'plan-runbook.c',
   'removal.c',
   'report.c',
@@ -88,5 +89,7 @@ sources = files(
 )
 sources += custom_target('migrate-sh.c', input: root / 'scripts/migrate.sh', output: 'migrate-sh.c',
   command: ['sh', files('embed.sh'), 'migrate_sh', '@INPUT@'], capture: true)
+sources += custom_target('collect-sh.c', input: root / 'scripts/collect', output: 'collect-sh.c',
+  command: ['sh', files('embed.sh'), 'collect_sh', '@INPUT@'], capture: true)
 # translate parses by the tables of the old tools.
 uses = [tables['cloudhsm_mgmt_util'], tables['key_mgmt_util']]

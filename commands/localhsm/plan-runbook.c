@@ -1,38 +1,63 @@
-/* The files of a runbook: the script, which is always the same, and the plan that it follows. */
+/* The files of a runbook: the scripts, which are always the same, and the plan that they follow. */
 #include "commands/localhsm/plan-runbook.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
-#include "localhsm/report.h"
+#include "localhsm/plan.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define SCRIPT_MODE 0777
 #define PLAN_MODE 0666
+#define SCRIPT_MAX (1 << 20) /* bytes: no release has a longer one */
 
-/* The build makes these of scripts/migrate.sh. */
-extern const unsigned char migrate_sh[];
-extern const size_t migrate_sh_size;
+/* The build makes these of scripts/migrate.sh and scripts/collect. */
+extern const unsigned char migrate_sh[], collect_sh[];
+extern const size_t migrate_sh_size, collect_sh_size;
 
-static bool is_our_script(const char *path)
+enum contents { ABSENT, CURRENT, RELEASED, FOREIGN };
+
+struct script {
+	char *path;
+	const unsigned char *text;
+	size_t size;
+	enum contents found;
+};
+
+static void look_at(struct script *script)
 {
 	struct bytes text = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
-	bool is_ours = file_read_regular(path, migrate_sh_size, &text, &ignored) == 0 &&
-		       text.len == migrate_sh_size && memcmp(text.data, migrate_sh, text.len) == 0;
+	struct stat status;
 
+	if (lstat(script->path, &status) != 0)
+		script->found = ABSENT;
+	else if (file_read_regular(script->path, SCRIPT_MAX, &text, &ignored) != 0)
+		script->found = FOREIGN;
+	else if (text.len == script->size && memcmp(text.data, script->text, text.len) == 0)
+		script->found = CURRENT;
+	else /* Writing would follow a link, perhaps into an installation. */
+		script->found =
+		    S_ISREG(status.st_mode) && plan_is_released_script(&text) ? RELEASED : FOREIGN;
 	bytes_done(&text);
-	return is_ours;
 }
 
-/* The user may have edited the script, or have other files of these names. */
-static int check_free(const char *script, const char *data, struct error *err)
+/* The user may have edited a script, or have other files of these names. */
+static int check_free(
+    const struct script *migrate, const struct script *collect, const char *plan, struct error *err)
 {
-	const char *taken = file_exists(script) ? script : data;
+	const char *taken = NULL;
 
-	if (!file_exists(taken) || is_our_script(script))
+	if (migrate->found == FOREIGN)
+		taken = migrate->path;
+	else if (migrate->found == ABSENT && file_exists(plan))
+		taken = plan;
+	else if (collect->found == FOREIGN)
+		taken = collect->path;
+	if (!taken)
 		return 0;
 	return error_raisef(err, ERR_PLAN,
 	    "%s exists, and is not a runbook's file as this version writes it. Move it away, or "
@@ -53,17 +78,29 @@ static int make_directory(const char *path, const struct file_owner *owner, stru
 	return rc;
 }
 
-/* The script comes first, so that a run that was killed can be repeated. */
-static int write_both(const char *script, const char *data, const struct bytes *json,
-    const struct file_owner *owner, struct error *err)
+static int write_script(
+    const struct script *script, const struct file_owner *owner, struct error *err)
+{
+	if (script->found == CURRENT)
+		return 0;
+	return file_write(script->path, script->text, script->size, SCRIPT_MODE, owner, err);
+}
+
+/* The scripts come first, so that a run that was killed can be repeated. */
+static int write_all(const struct script *migrate, const struct script *collect, const char *path,
+    const struct plan *plan, const struct file_owner *owner, struct error *err)
 {
 	struct file_draft *draft = NULL;
-	int rc = file_draft_make(data, json->data, json->len, PLAN_MODE, owner, &draft, err);
+	int rc = file_draft_begin(path, PLAN_MODE, owner, &draft, err);
 
 	if (rc == 0)
-		rc = file_write(script, migrate_sh, migrate_sh_size, SCRIPT_MODE, owner, err);
+		rc = plan_write_file(plan, draft, err);
 	if (rc == 0)
-		return file_draft_place(draft, err);
+		rc = write_script(collect, owner, err);
+	if (rc == 0)
+		rc = write_script(migrate, owner, err);
+	if (rc == 0)
+		return file_draft_end(draft, true, err);
 	file_draft_drop(draft);
 	return rc;
 }
@@ -71,20 +108,25 @@ static int write_both(const char *script, const char *data, const struct bytes *
 int runbook_write(const char *directory, const struct plan *plan, const struct file_owner *owner,
     struct error *err)
 {
-	char *script = path_join(directory, RUNBOOK_SCRIPT),
-	     *data = path_join(directory, RUNBOOK_PLAN);
-	struct bytes json = BYTES_INIT;
+	struct script migrate = {path_join(directory, RUNBOOK_SCRIPT), migrate_sh, migrate_sh_size};
+	struct script collect = {
+	    path_join(directory, RUNBOOK_COLLECT), collect_sh, collect_sh_size};
+	char *path = path_join(directory, RUNBOOK_PLAN);
 	int rc;
 
-	report_plan_file(&json, plan);
-	rc = script && data && !bytes_failed(&json) ? check_free(script, data, err)
-						    : error_raise(err, ERR_MEMORY);
+	if (migrate.path && collect.path && path) {
+		look_at(&migrate);
+		look_at(&collect);
+		rc = check_free(&migrate, &collect, path, err);
+	} else {
+		rc = error_raise(err, ERR_MEMORY);
+	}
 	if (rc == 0)
 		rc = make_directory(directory, owner, err);
 	if (rc == 0)
-		rc = write_both(script, data, &json, owner, err);
-	bytes_done(&json);
-	free(script);
-	free(data);
+		rc = write_all(&migrate, &collect, path, plan, owner, err);
+	free(migrate.path);
+	free(collect.path);
+	free(path);
 	return rc;
 }

@@ -9,10 +9,10 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/complete.h"
-#include "commands/common/reply-nodes.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
+#include "commands/localhsm/plan-reply.h"
 #include "commands/localhsm/plan-runbook.h"
 #include "localhsm/config.h"
 #include "localhsm/report.h"
@@ -120,7 +120,8 @@ static const struct option_spec options[] = {
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "Also write " RUNBOOK_PLAN " and the script " RUNBOOK_SCRIPT " to this directory"},
+	.help = "Also write " RUNBOOK_PLAN " and the scripts " RUNBOOK_SCRIPT
+		" and " RUNBOOK_COLLECT " to this directory"},
 };
 
 static const struct example examples[] = {
@@ -131,89 +132,6 @@ static const struct example examples[] = {
 	"plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID> --filter attr.key-type=aes --check"},
 };
-
-#define STRING(member)                                                                             \
-	{                                                                                          \
-		.name = (member), .type = REPLY_STRING                                             \
-	}
-#define NUMBER(member)                                                                             \
-	{                                                                                          \
-		.name = (member), .type = REPLY_NUMBER                                             \
-	}
-#define BOOL(member)                                                                               \
-	{                                                                                          \
-		.name = (member), .type = REPLY_BOOL                                               \
-	}
-#define DECISION STRING("route"), STRING("reason"), OPTIONAL_STRING("guess")
-
-static const struct reply_node text_node = STRING("");
-
-static const struct reply_node source_fields[] = {
-    STRING("cluster-id"), STRING("region"), STRING("hsm-type"), STRING("mode"), NUMBER("hsms")};
-static const struct reply_node destination_fields[] = {
-    STRING("kind"),
-    OPTIONAL_STRING("cluster-id"),
-    STRING("region"),
-    OPTIONAL_STRING("hsm-type"),
-    OPTIONAL_STRING("mode"),
-    {"hsms", REPLY_NUMBER, REPLY_OPTIONAL},
-    {"rehearsal-subnet-ids", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},
-};
-
-static const struct reply_node left_fields[] = {NUMBER("keys"), DECISION};
-static const struct reply_node left_node = OBJECT_NODE("", left_fields);
-static const struct reply_node verdict_fields[] = {
-    STRING("summary"),
-    NUMBER("source-keys"),
-    NUMBER("selected-keys"),
-    NUMBER("moving-keys"),
-    LIST_NODE("left", &left_node),
-    LIST_NODE("method", &text_node),
-    LIST_NODE("first", &text_node),
-    LIST_NODE("split", &text_node),
-    LIST_NODE("present", &text_node),
-    LIST_NODE("lost", &text_node),
-    LIST_NODE("downtime", &text_node),
-    LIST_NODE("way-back", &text_node),
-    LIST_NODE("presumed", &text_node),
-    LIST_NODE("guesses", &text_node),
-    LIST_NODE("not-checked", &text_node),
-};
-
-static const struct reply_node route_fields[] = {STRING("route"), NUMBER("keys")};
-static const struct reply_node route_node = OBJECT_NODE("", route_fields);
-
-static const struct reply_node key_fields[] = {
-    STRING("key-reference"),
-    STRING("label"),
-    STRING("owner"),
-    DECISION,
-    STRING("key-type"),
-    STRING("class"),
-    OPTIONAL_STRING("new-label"),
-    {"approvals", REPLY_NUMBER, REPLY_OPTIONAL},
-    OPTIONAL_STRING("key-spec"),
-    OPTIONAL_STRING("key-usage"),
-    OPTIONAL_STRING("private-key"),
-};
-static const struct reply_node key_node = OBJECT_NODE("", key_fields);
-
-static const struct reply_node user_fields[] = {STRING("username"), STRING("role"), DECISION,
-    BOOL("mfa"), BOOL("quorum"), BOOL("logs-in"), BOOL("approves")};
-static const struct reply_node user_node = OBJECT_NODE("", user_fields);
-
-static const struct reply_node members[] = {
-    NUMBER("format"),
-    BOOL("complete"),
-    BOOL("all-keys-move"),
-    OBJECT_NODE("source", source_fields),
-    OBJECT_NODE("destination", destination_fields),
-    OBJECT_NODE("verdict", verdict_fields),
-    LIST_NODE("routes", &route_node),
-    LIST_NODE("keys", &key_node),
-    LIST_NODE("users", &user_node),
-};
-static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int read_filter(const struct args *args, struct key_filter *filter, struct error *err)
 {
@@ -290,7 +208,7 @@ static void show(const struct plan *plan, enum output output, struct reply *repl
 
 	if (output == OUTPUT_JSON) {
 		reply_object(reply, NULL);
-		report_plan(reply_members(reply), plan);
+		report_plan(reply_long_members(reply), plan);
 		reply_end(reply);
 		return;
 	}
@@ -398,7 +316,7 @@ const struct command command_plan = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &plan_reply,
     .style = ANSWER_CLOUDHSM,
     .progress = "Planning",
     .needs = NEEDS_ESTATE,

@@ -43,6 +43,8 @@ void reply_json(struct reply *reply, const char *name, const struct json *value)
  * checked against the declared tree. The writer is valid until the next reply_* call.
  */
 struct json_writer *reply_members(struct reply *reply);
+/* The same, and the answer may be written as it comes: see reply_long_array. */
+struct json_writer *reply_long_members(struct reply *reply);
 
 /*
  * Of the list that is being filled, count more elements have come with one page of the service, and

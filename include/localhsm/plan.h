@@ -15,8 +15,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct bytes;
 struct config;
 struct error;
+struct file_draft;
 
 enum route {
 	ROUTE_IN_PLACE,
@@ -82,17 +84,42 @@ struct plan_user {
 	bool logs_in, approves;
 };
 
+#define ATTRIBUTE_BIT(attribute) (UINT64_C(1) << (attribute))
+#define PLAN_TAKEN_MAX 10
+
 struct plan_key {
 	uint64_t reference;
-	char *label;
+	char *label;       /* its memory also holds sharees and values */
+	bool is_described; /* otherwise only an admin's list has it, without what follows */
 	char owner[USERNAME_MAX + 1];
 	struct key_spec spec;
 	enum key_class class;
+	const char *sharees; /* sorted, one text after the other; the last is empty */
+	unsigned manage_quorum, use_quorum;
+	/* An ATTRIBUTE_BIT for each true flag, and for each attribute whose value is a fact. */
+	uint64_t flags, shown;
+	const char *values; /* see plan_key_value */
+	uint64_t copy;      /* the reference that it has on the other side; or 0 */
+
+	/* Of keys that the filter selects: */
 	size_t decision;                  /* index */
 	unsigned approvals;               /* that its route takes */
 	bool needs_label;                 /* it has none, and its route cannot make a key without */
+	bool shares_label, shares_id;     /* with another key that will be on the destination */
 	const char *kms_spec, *kms_usage; /* of its KMS key; or NULL */
 	uint64_t private_key;             /* with which a public key goes to KMS; or 0 */
+	/* Keys that only the destination has, and that a user sees under the same label. */
+	uint64_t *label_taken_by;
+	size_t n_label_taken_by; /* up to PLAN_TAKEN_MAX */
+};
+/* Of an attribute that is no flag, as key list prints it. NULL if it is not shown. */
+const char *plan_key_value(const struct plan_key *key, enum key_attribute attribute);
+/* The text that follows the NUL of this one. */
+const char *plan_next_text(const char *text);
+
+struct plan_keys {
+	struct plan_key *rows;
+	size_t count;
 };
 
 /* The statements of a verdict, in the order in which they are shown. */
@@ -107,6 +134,7 @@ enum note_kind {
 	NOTE_PRESUMED,
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
+	NOTE_CUT_OVER, /* what the user must do afterwards */
 	NOTE_KINDS
 };
 struct plan_note {
@@ -120,31 +148,48 @@ struct plan_place {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	size_t n_hsms;
+	bool is_twin;
+	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */
 };
 
 #define PLAN_SUBNETS_MAX 3
 
 struct plan {
+	int64_t date;
 	struct plan_place source, destination;
 	enum destination_kind kind;
 	/* Where a rehearsal can make the new cluster. */
 	char subnets[PLAN_SUBNETS_MAX][32];
 	size_t n_subnets;
+	/* What a new cluster takes over from the source. */
+	unsigned retention_days; /* 0: unknown */
+	struct tag *tags;
+	size_t n_tags;
+	char extra_hsm_zone[32]; /* of the HSM that the source gets, to cause a backup; or "" */
 
 	size_t gaps;       /* of the twins that it is about; 0: the plan is complete */
 	size_t total_keys; /* of the source, selected or not */
 	size_t by_route[ROUTES], n_moving;
+	size_t n_labels_taken;
 
 	struct plan_key *keys; /* those that the filter selects, by reference */
 	size_t n_keys;
 	struct plan_user *users; /* by name */
 	size_t n_users;
+	struct plan_keys other_keys; /* of the source */
+	/* What only an existing destination has. The users have names and roles only. */
+	struct plan_keys destination_keys;
+	struct plan_user *destination_users;
+	size_t n_destination_users;
 	struct plan_decision *decisions;
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
 };
 void plan_done(struct plan *plan);
+bool plan_makes_cluster(const struct plan *plan);
+bool plan_has_cluster(const struct plan *plan); /* as its destination, beside the source */
+bool plan_changes_region(const struct plan *plan);
 
 /*
  * Plans from one consistent state of the estate. The caller calls plan_done, also on failure.
@@ -153,5 +198,11 @@ void plan_done(struct plan *plan);
  */
 MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *request,
     struct plan *plan, struct error *err);
+
+/* Appends the JSON of a plan, without an envelope. ERR_FILE_WRITE, ERR_MEMORY. */
+MUST_CHECK int plan_write_file(
+    const struct plan *plan, struct file_draft *draft, struct error *err);
+/* Whether this is migrate.sh as an earlier release wrote it. */
+bool plan_is_released_script(const struct bytes *script);
 
 #endif

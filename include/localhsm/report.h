@@ -77,7 +77,6 @@ void report_rehearsal_page(
 
 void report_plan(struct json_writer *out, const struct plan *plan);
 /* These append to out, and mark it as failed if memory runs out. */
-void report_plan_file(struct bytes *out, const struct plan *plan); /* JSON, without an envelope */
 void report_plan_page(struct bytes *out, const struct plan *plan, enum page_form form);
 /* A row for each key and user. For a terminal, control characters are shown as escapes. */
 void report_plan_csv(struct bytes *out, const struct plan *plan, bool for_terminal);

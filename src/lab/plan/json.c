@@ -2,12 +2,12 @@
 #include "localhsm/report.h"
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "json/writer.h"
 #include "lab/plan/words.h"
 
 /* migrate.sh refuses any other. */
 #define FORMAT 1
-#define INDENT 2
 
 static void put_optional(struct json_writer *out, const char *name, const char *text)
 {
@@ -26,20 +26,143 @@ static void put_place(struct json_writer *out, const struct plan_place *place)
 	json_write_unsigned(out, "hsms", place->n_hsms);
 }
 
+static void put_reference(struct json_writer *out, const char *name, uint64_t reference)
+{
+	char text[REFERENCE_TEXT_SIZE];
+
+	json_write_text(out, name, plan_reference_text(reference, text));
+}
+
+static void put_attributes(struct json_writer *out, const struct plan_key *key)
+{
+	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+
+	json_write_object(out, "attributes");
+	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
+		const struct key_attribute_row *row = &key_attribute_rows[order[i]];
+
+		if (!(key->shown & ATTRIBUTE_BIT(order[i])))
+			continue;
+		if (row->kind == ATTRIBUTE_BOOL)
+			json_write_bool(out, row->name, key->flags & ATTRIBUTE_BIT(order[i]));
+		else if (row->kind == ATTRIBUTE_NUMBER)
+			json_write_raw(out, row->name, plan_key_value(key, order[i]));
+		else
+			json_write_text(out, row->name, plan_key_value(key, order[i]));
+	}
+	json_write_end(out);
+}
+
+/* What the preflight and verify compare with fresh lists. */
+static void put_listed(struct json_writer *out, const struct plan_key *key)
+{
+	put_attributes(out, key);
+	json_write_array(out, "sharees");
+	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
+		json_write_text(out, NULL, name);
+	json_write_end(out);
+	json_write_unsigned(out, "manage-quorum", key->manage_quorum);
+	json_write_unsigned(out, "use-quorum", key->use_quorum);
+	if (key->copy != 0)
+		put_reference(out, "destination-reference", key->copy);
+}
+
+static void put_other_keys(struct json_writer *out, const struct plan_keys *keys)
+{
+	json_write_array(out, "other-keys");
+	for (size_t i = 0; i < keys->count; i++) {
+		const struct plan_key *key = &keys->rows[i];
+
+		json_write_object(out, NULL);
+		put_reference(out, "key-reference", key->reference);
+		json_write_text(out, "label", key->label);
+		if (key->is_described) {
+			json_write_text(out, "owner", key->owner);
+			json_write_text(out, "key-type", key_type_name(key->spec.type));
+			json_write_text(out, "class", key_class_name(key->class));
+			put_listed(out, key);
+		}
+		json_write_end(out);
+	}
+	json_write_end(out);
+}
+
+static void put_other_users(struct json_writer *out, const struct plan *plan)
+{
+	json_write_array(out, "other-users");
+	for (size_t i = 0; i < plan->n_destination_users; i++) {
+		json_write_object(out, NULL);
+		json_write_text(out, "username", plan->destination_users[i].name);
+		json_write_text(out, "role", user_role_name(plan->destination_users[i].role));
+		json_write_end(out);
+	}
+	json_write_end(out);
+}
+
+static void put_new_cluster(struct json_writer *out, const struct plan *plan)
+{
+	json_write_array(out, "rehearsal-subnet-ids");
+	for (size_t i = 0; i < plan->n_subnets; i++)
+		json_write_text(out, NULL, plan->subnets[i]);
+	json_write_end(out);
+	if (plan->retention_days > 0)
+		json_write_unsigned(out, "backup-retention-days", plan->retention_days);
+	json_write_array(out, "tags");
+	for (size_t i = 0; i < plan->n_tags; i++) {
+		json_write_object(out, NULL);
+		json_write_text(out, "key", plan->tags[i].key);
+		json_write_text(out, "value", plan->tags[i].value);
+		json_write_end(out);
+	}
+	json_write_end(out);
+}
+
+static void put_origin(struct json_writer *out, const struct plan_place *place)
+{
+	json_write_bool(out, "twin", place->is_twin);
+	put_optional(out, "certificate-sha256", place->certificate_sha256);
+}
+
 static void put_places(struct json_writer *out, const struct plan *plan)
 {
 	json_write_object(out, "source");
 	put_place(out, &plan->source);
+	put_origin(out, &plan->source);
 	json_write_end(out);
 	json_write_object(out, "destination");
 	json_write_text(out, "kind", destination_kind_name(plan->kind));
 	put_place(out, &plan->destination);
-	if (plan->n_subnets > 0) {
-		json_write_array(out, "rehearsal-subnet-ids");
-		for (size_t i = 0; i < plan->n_subnets; i++)
-			json_write_text(out, NULL, plan->subnets[i]);
-		json_write_end(out);
+	if (plan_makes_cluster(plan))
+		put_new_cluster(out, plan);
+	if (plan_has_cluster(plan)) {
+		put_origin(out, &plan->destination);
+		put_other_users(out, plan);
+		put_other_keys(out, &plan->destination_keys);
 	}
+	json_write_end(out);
+	if (plan->extra_hsm_zone[0] == '\0')
+		return;
+	json_write_object(out, "extra-hsm");
+	json_write_text(out, "availability-zone", plan->extra_hsm_zone);
+	json_write_end(out);
+}
+
+static void put_action_names(struct json_writer *out, const struct plan *plan, bool optional)
+{
+	const char *action;
+
+	for (size_t at = 0; (action = plan_next_action(plan, optional, &at)) != NULL;)
+		json_write_text(out, NULL, action);
+}
+
+static void put_actions(struct json_writer *out, const struct plan *plan)
+{
+	json_write_array(out, "iam-actions");
+	put_action_names(out, plan, false);
+	put_action_names(out, plan, true);
+	json_write_end(out);
+	json_write_array(out, "optional-iam-actions");
+	put_action_names(out, plan, true);
 	json_write_end(out);
 }
 
@@ -107,24 +230,28 @@ static void put_routes(struct json_writer *out, const struct plan *plan)
 
 static void put_key(struct json_writer *out, const struct plan *plan, const struct plan_key *key)
 {
-	char reference[REFERENCE_TEXT_SIZE];
-
 	json_write_object(out, NULL);
-	json_write_text(out, "key-reference", plan_reference_text(key->reference, reference));
+	put_reference(out, "key-reference", key->reference);
 	json_write_text(out, "label", key->label);
 	json_write_text(out, "owner", key->owner);
 	put_decision(out, &plan->decisions[key->decision]);
 	json_write_text(out, "key-type", key_type_name(key->spec.type));
 	json_write_text(out, "class", key_class_name(key->class));
 	if (key->needs_label)
-		json_write_text(out, "new-label", reference);
+		put_reference(out, "new-label", key->reference);
 	if (key->approvals > 0)
 		json_write_unsigned(out, "approvals", key->approvals);
 	put_optional(out, "key-spec", key->kms_spec);
 	put_optional(out, "key-usage", key->kms_usage);
 	if (key->private_key != 0)
-		json_write_text(
-		    out, "private-key", plan_reference_text(key->private_key, reference));
+		put_reference(out, "private-key", key->private_key);
+	put_listed(out, key);
+	if (key->n_label_taken_by > 0) {
+		json_write_array(out, "label-taken-by");
+		for (size_t i = 0; i < key->n_label_taken_by; i++)
+			put_reference(out, NULL, key->label_taken_by[i]);
+		json_write_end(out);
+	}
 	json_write_end(out);
 }
 
@@ -143,29 +270,23 @@ static void put_user(struct json_writer *out, const struct plan *plan, const str
 
 void report_plan(struct json_writer *out, const struct plan *plan)
 {
+	char date[TIME_TEXT_SIZE];
+
 	json_write_unsigned(out, "format", FORMAT);
+	json_write_text(out, "date", time_format(plan->date, TIME_RFC3339, date));
 	json_write_bool(out, "complete", plan->gaps == 0);
 	json_write_bool(out, "all-keys-move", plan->gaps == 0 && plan->n_moving == plan->n_keys);
 	put_places(out, plan);
+	put_actions(out, plan);
 	put_verdict(out, plan);
 	put_routes(out, plan);
 	json_write_array(out, "keys");
 	for (size_t i = 0; i < plan->n_keys; i++)
 		put_key(out, plan, &plan->keys[i]);
 	json_write_end(out);
+	put_other_keys(out, &plan->other_keys);
 	json_write_array(out, "users");
 	for (size_t i = 0; i < plan->n_users; i++)
 		put_user(out, plan, &plan->users[i]);
 	json_write_end(out);
-}
-
-void report_plan_file(struct bytes *out, const struct plan *plan)
-{
-	struct json_writer writer;
-
-	json_writer_init(&writer, out, INDENT);
-	json_write_object(&writer, NULL);
-	report_plan(&writer, plan);
-	json_write_end(&writer);
-	bytes_append_char(out, '\n');
 }

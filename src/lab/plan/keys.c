@@ -75,29 +75,32 @@ static void note_needs(const struct candidate *candidate)
 	tally->shared += key->view.n_sharees > 0;
 }
 
-static int add_key(struct planner *planner, const struct merged_key *merged,
-    const struct key_object *key, struct error *err)
+static int decide_key(struct candidate *candidate, struct error *err)
 {
-	struct plan *plan = planner->plan;
+	const bool to_kms = candidate->planner->plan->kind == DESTINATION_KMS;
 	plan_step_fn *const steps[] = {
-	    step_consistent, plan->kind == DESTINATION_KMS ? plan_to_kms : plan_to_cluster, NULL};
-	struct candidate candidate = {planner, merged, key, &plan->keys[plan->n_keys++]};
+	    step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
+	int rc = plan_run_steps(candidate, steps, err);
+
+	if (rc == 0)
+		note_needs(candidate);
+	return rc;
+}
+
+static int add_key(struct candidate *candidate, struct error *err)
+{
+	struct plan *plan = candidate->planner->plan;
 	int rc;
 
-	*candidate.row = (struct plan_key){
-	    .reference = merged->handle,
-	    .label = strdup(key->view.label),
-	    .spec = key_view_spec(&key->view),
-	    .class = key->view.class,
-	};
-	memcpy(candidate.row->owner, key->view.owner, sizeof(key->view.owner));
-	if (!candidate.row->label)
-		return error_raise(err, ERR_MEMORY);
-	rc = plan_run_steps(&candidate, steps, err);
-	if (rc != 0)
-		return rc;
-	note_needs(&candidate);
-	return plan_count_split(&candidate, err);
+	candidate->row = candidate->is_selected ? &plan->keys[plan->n_keys++]
+						: &plan->other_keys.rows[plan->other_keys.count++];
+	rc = plan_row_make(
+	    candidate->row, &candidate->key->view, plan->source.is_twin ? MATERIAL_BITS : 0, err);
+	if (rc == 0)
+		rc = plan_find_copy(candidate, err);
+	if (rc == 0 && candidate->is_selected)
+		rc = decide_key(candidate, err);
+	return rc == 0 ? plan_count_split(candidate, err) : rc;
 }
 
 int plan_keys(struct planner *planner, struct error *err)
@@ -106,20 +109,21 @@ int plan_keys(struct planner *planner, struct error *err)
 	struct plan *plan = planner->plan;
 	int rc = 0;
 
+	/* Only the pages of memory that are filled count. */
 	plan->keys = calloc(source->keys.count + 1, sizeof(*plan->keys));
-	if (!plan->keys)
+	plan->other_keys.rows = calloc(source->keys.count + 1, sizeof(*plan->other_keys.rows));
+	if (!plan->keys || !plan->other_keys.rows)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < source->keys.count; i++) {
 		const struct merged_key *merged = &source->keys.keys[i];
 		struct key_object key;
+		struct candidate candidate = {planner, merged, &key};
 
 		rc = partition_inspect_key(&source->hsms[merged->first], merged->handle, &key, err);
 		if (rc != 0)
 			return rc;
-		if (key_filter_matches(planner->request->filter, &key.view))
-			rc = add_key(planner, merged, &key, err);
-		else
-			rc = plan_count_split(&(struct candidate){planner, merged, &key}, err);
+		candidate.is_selected = key_filter_matches(planner->request->filter, &key.view);
+		rc = add_key(&candidate, err);
 		key_object_done(&key);
 	}
 	if (rc == 0 && plan->kind == DESTINATION_KMS)

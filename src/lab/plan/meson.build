@@ -1,14 +1,19 @@
 # The planner: which key and user can take which route, and what that costs.
 
 sources = files(
+  'clashes.c',
   'copies.c',
   'csv.c',
   'export.c',
+  'file.c',
   'fingerprints.c',
+  'iam.c',
   'json.c',
   'keys.c',
   'page.c',
+  'place.c',
   'plan.c',
+  'row.c',
   'side.c',
   'to-cluster.c',
   'to-kms.c',

@@ -48,6 +48,21 @@ const char *destination_kind_name(enum destination_kind kind)
 	return names[kind];
 }
 
+bool plan_makes_cluster(const struct plan *plan)
+{
+	return plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_NEW_CLUSTER;
+}
+
+bool plan_has_cluster(const struct plan *plan)
+{
+	return plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_CLUSTER;
+}
+
+bool plan_changes_region(const struct plan *plan)
+{
+	return strcmp(plan->source.region, plan->destination.region) != 0;
+}
+
 size_t plan_decide(
     struct planner *planner, enum route route, const char *guess, const char *format, ...)
 {
@@ -77,6 +92,13 @@ size_t plan_decide(
 	plan->decisions = grown;
 	grown[plan->n_decisions - 1] = (struct plan_decision){route, copy, guess, 0};
 	return plan->n_decisions - 1;
+}
+
+void plan_add_reason(struct planner *planner, struct plan_key *key, const char *sentence)
+{
+	const struct plan_decision old = planner->plan->decisions[key->decision];
+
+	key->decision = plan_decide(planner, old.route, old.guess, "%s %s", old.reason, sentence);
 }
 
 void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
@@ -110,13 +132,15 @@ int plan_fault(int rc, const struct error *refusal, struct error *err)
 
 void plan_done(struct plan *plan)
 {
-	for (size_t i = 0; i < plan->n_keys; i++)
-		free(plan->keys[i].label);
+	plan_rows_free(plan->keys, plan->n_keys);
+	plan_rows_free(plan->other_keys.rows, plan->other_keys.count);
+	plan_rows_free(plan->destination_keys.rows, plan->destination_keys.count);
 	for (size_t i = 0; i < plan->n_decisions; i++)
 		free(plan->decisions[i].reason);
 	for (size_t i = 0; i < plan->n_notes; i++)
 		free(plan->notes[i].text);
-	free(plan->keys);
+	free(plan->tags);
+	free(plan->destination_users);
 	free(plan->users);
 	free(plan->decisions);
 	free(plan->notes);
@@ -149,9 +173,13 @@ static int decide_all(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
+		rc = plan_read_destination(planner, err);
+	if (rc == 0)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
+	plan_drop_copies(planner);
+	plan_find_clashes(planner);
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
 	plan_write_verdict(planner);
@@ -171,6 +199,7 @@ int plan_make(
 		rc = store_begin_read(store, err);
 	if (rc != 0)
 		return rc;
+	plan->date = estate_now(estate);
 	rc = decide_all(&planner, err);
 	store_end_read(store);
 	plan_side_done(&planner.source);

@@ -1,6 +1,6 @@
 /* What the files of the planner share. */
-#ifndef LOCALHSM_MIGRATION_PRIVATE_H
-#define LOCALHSM_MIGRATION_PRIVATE_H
+#ifndef LOCALHSM_LAB_PLAN_PRIVATE_H
+#define LOCALHSM_LAB_PLAN_PRIVATE_H
 
 #include "base/attributes.h"
 #include "base/error.h"
@@ -21,6 +21,9 @@ struct plan_side {
 	struct partition new_hsm;
 	const struct partition *hsms;
 	size_t n_hsms;
+	unsigned retention_days; /* 0: unknown */
+	char security_group[32]; /* "": unknown */
+	struct bytes key_stores; /* the ids of those that are bound to it, with commas */
 };
 
 /* A key by its material. */
@@ -42,6 +45,7 @@ struct plan_tally {
 	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
 	size_t left_by_split;                    /* of all selected keys */
 	size_t refused_by_clone, indestructible; /* of all keys of the source; of those refused */
+	size_t tags_left;
 };
 
 struct planner {
@@ -72,6 +76,8 @@ struct planner {
 /* The index of the decision, which is added if it is new. */
 size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
     ...) PRINTF_LIKE(4, 5);
+/* Gives the key the same route, with one more sentence as its reason. */
+void plan_add_reason(struct planner *planner, struct plan_key *key, const char *sentence);
 void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
     PRINTF_LIKE(3, 4);
 /* Of a rule's answer: 0 for a refusal, which stays in refusal; otherwise rc, with err filled. */
@@ -88,6 +94,27 @@ void plan_side_done(struct plan_side *side);
 struct partition plan_new_hsm(
     const struct planner *planner, enum hsm_type type, enum cluster_mode mode);
 
+/* NULL if the side has no such key. */
+const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle);
+
+/* place.c */
+
+/* Of a cluster that is open, and whose gaps are read. */
+MUST_CHECK int plan_read_place(
+    struct store *store, struct plan_side *side, struct plan_place *place, struct error *err);
+MUST_CHECK int plan_shape_new_cluster(struct planner *planner, struct error *err);
+
+/* row.c */
+
+#define MATERIAL_BITS                                                                              \
+	(ATTRIBUTE_BIT(ATTR_CHECK_VALUE) | ATTRIBUTE_BIT(ATTR_KEY_LENGTH_BYTES) |                  \
+	    ATTRIBUTE_BIT(ATTR_EC_POINT) | ATTRIBUTE_BIT(ATTR_MODULUS))
+
+/* unknown has an ATTRIBUTE_BIT for each value of the view that is no fact. */
+MUST_CHECK int plan_row_make(
+    struct plan_key *row, const struct key_view *key, uint64_t unknown, struct error *err);
+void plan_rows_free(struct plan_key *rows, size_t count);
+
 /* users.c */
 
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
@@ -103,13 +130,17 @@ bool plan_has_admin(const struct plan_side *side);
 
 MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
 
+/* From worst to best. A copy has the key's owner, label and material. */
+enum copy_state { COPY_NONE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
+
 /* A key of the source, while its route is chosen. */
 struct candidate {
 	struct planner *planner;
 	const struct merged_key *merged;
 	const struct key_object *key;
 	struct plan_key *row;
-	bool is_decided;
+	bool is_selected, is_decided;
+	enum copy_state copy;
 	/* What steps have found. */
 	bool is_consistent, needs_trust, is_present;
 };
@@ -136,11 +167,17 @@ struct fingerprint *fingerprints_next(const struct fingerprints *list, struct fi
 
 /* copies.c */
 
-/* From worst to best. A copy has the key's owner, label and material. */
-enum copy_state { COPY_NONE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
+/* Before the keys of the source. */
+MUST_CHECK int plan_read_destination(struct planner *planner, struct error *err);
 /* A copy that is unfinished or equal stands for this key, and is not found again. */
-MUST_CHECK int plan_find_copy(
-    const struct candidate *candidate, enum copy_state *state, struct error *err);
+MUST_CHECK int plan_find_copy(struct candidate *candidate, struct error *err);
+/* After the keys of the source: keeps of the destination's those that only it has. */
+void plan_drop_copies(struct planner *planner);
+
+/* clashes.c */
+
+/* After plan_drop_copies. */
+void plan_find_clashes(struct planner *planner);
 
 /* export.c: the steps by which a key leaves the source. */
 
@@ -156,7 +193,7 @@ int plan_ask_room(
 plan_step_fn plan_to_cluster, plan_to_kms;
 /*
  * Counts what would be left if all that a clone takes were cloned, and the rest wrapped. A backup
- * also holds the keys outside the filter, whose candidates have no row.
+ * also holds the keys outside the filter, whose candidates have no route.
  */
 MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error *err);
 /* After all keys: public keys follow their private keys. */

@@ -77,10 +77,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	if (rc != 0)
 		return rc;
 	side->hsms = side->open.hsms;
-	side->n_hsms = place->n_hsms = cluster->n_hsms;
-	memcpy(place->cluster_id, cluster->cluster_id, sizeof(place->cluster_id));
-	place->type = cluster->type;
-	place->mode = cluster->mode;
+	side->n_hsms = cluster->n_hsms;
 	find_obstacle(planner, side);
 	rc = merged_users_list(side->hsms, side->n_hsms, &side->users, err);
 	if (rc == 0)
@@ -88,7 +85,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	if (rc == 0)
 		rc = twin_gaps_read(store, id, &side->gaps, err);
 	planner->plan->gaps += side->gaps.count;
-	return rc;
+	return rc == 0 ? plan_read_place(store, side, place, err) : rc;
 }
 
 void plan_side_done(struct plan_side *side)
@@ -97,6 +94,23 @@ void plan_side_done(struct plan_side *side)
 	merged_users_done(&side->users);
 	free(side->keys.keys);
 	twin_gaps_done(&side->gaps);
+	bytes_done(&side->key_stores);
+}
+
+static int by_handle(const void *handle, const void *key)
+{
+	const uint64_t a = *(const uint64_t *)handle, b = ((const struct merged_key *)key)->handle;
+
+	return (a > b) - (a < b);
+}
+
+const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle)
+{
+	const struct merged_keys *keys = &side->keys;
+
+	return keys->count == 0
+		   ? NULL
+		   : bsearch(&handle, keys->keys, keys->count, sizeof(*keys->keys), by_handle);
 }
 
 struct partition plan_new_hsm(
@@ -123,13 +137,7 @@ static int open_destination(struct planner *planner, struct error *err)
 	return rc;
 }
 
-static void add_subnets(const struct estate *estate, struct plan *plan)
-{
-	for (unsigned i = 0; i < STANDARD_SUBNETS && plan->n_subnets < PLAN_SUBNETS_MAX; i++)
-		estate_standard_subnet_id(estate, i, plan->subnets[plan->n_subnets++]);
-}
-
-/* A backup gathers what all HSMs hold. */
+/* The backup may be of any HSM. */
 static int can_restore(const struct planner *planner, bool *can, struct error *err)
 {
 	const struct plan_place *to = &planner->plan->destination;
@@ -181,9 +189,7 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 		return rc;
 	}
 	plan->kind = is_clone ? DESTINATION_NEW_CLONE : DESTINATION_NEW_CLUSTER;
-	if (rc == 0)
-		add_subnets(planner->estate, plan);
-	return rc;
+	return rc == 0 ? plan_shape_new_cluster(planner, err) : rc;
 }
 
 int plan_open_sides(struct planner *planner, struct error *err)

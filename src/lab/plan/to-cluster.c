@@ -5,7 +5,6 @@
 #include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* While keys are wrapped, the destination also holds a transport pair and a witness. */
@@ -140,18 +139,13 @@ static int take_room(struct candidate *candidate, const struct key_counts *besid
 	return 0;
 }
 
-static int step_room(struct candidate *candidate, struct error *err)
+static int step_room(struct candidate *candidate, struct error *err UNUSED)
 {
-	enum copy_state copy;
-	int rc = plan_find_copy(candidate, &copy, err);
-
-	if (rc != 0)
-		return rc;
-	if (copy == COPY_DIFFERENT)
+	if (candidate->copy == COPY_DIFFERENT)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The destination has the key, but with other attributes, sharees or quorum "
 		    "values. Change or delete it there.");
-	candidate->is_present = copy != COPY_NONE;
+	candidate->is_present = candidate->copy != COPY_NONE;
 	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
 }
 
@@ -186,13 +180,6 @@ static int remake(struct candidate *candidate, struct error *err)
 	return plan_run_steps(candidate, steps, err);
 }
 
-static int by_handle(const void *handle, const void *key)
-{
-	const uint64_t a = *(const uint64_t *)handle, b = ((const struct merged_key *)key)->handle;
-
-	return (a > b) - (a < b);
-}
-
 /* Room is asked for by take_room, which knows of the other arrivals. */
 static int ask_replica(const struct partition *hsms, size_t count, const struct key_object *key,
     bool is_free, struct error *refusal)
@@ -208,10 +195,7 @@ static int ask_replica(const struct partition *hsms, size_t count, const struct 
 static int step_replica(struct candidate *candidate, struct error *err)
 {
 	const struct plan_side *clone = &candidate->planner->destination;
-	const struct merged_key *there = clone->keys.count == 0
-					     ? NULL
-					     : bsearch(&candidate->merged->handle, clone->keys.keys,
-						   clone->keys.count, sizeof(*there), by_handle);
+	const struct merged_key *there = plan_find_key(clone, candidate->merged->handle);
 	struct error refusal = ERROR_INIT;
 	int rc = 0;
 
@@ -290,12 +274,12 @@ int plan_count_split(const struct candidate *candidate, struct error *err)
 	hsm = plan_new_hsm(planner, HSM_TYPE_HSM2M_MEDIUM, plan->source.mode);
 	rc = ask_replica(&hsm, 1, candidate->key, true, &refusal);
 	if (rc == 0 || plan_fault(rc, &refusal, err) != 0) {
-		planner->tally.left_by_split += candidate->row && !candidate->is_consistent;
+		planner->tally.left_by_split += candidate->is_selected && !candidate->is_consistent;
 		return rc;
 	}
 	planner->tally.refused_by_clone++;
 	planner->tally.indestructible += is_indestructible(candidate->key);
-	if (!candidate->row)
+	if (!candidate->is_selected)
 		return 0;
 	hsm.row.mode = CLUSTER_MODE_NON_FIPS;
 	rc = plan_ask_wrap(candidate, true, &refusal);

@@ -157,6 +157,28 @@ static int decide(
 	return 0;
 }
 
+static int list_destination_users(struct planner *planner, struct error *err)
+{
+	const struct merged_users *users = &planner->destination.users;
+	struct plan *plan = planner->plan;
+
+	plan->destination_users = calloc(users->count + 1, sizeof(*plan->destination_users));
+	if (!plan->destination_users)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < users->count; i++) {
+		const struct user_row *user = &users->users[i].row;
+		const struct merged_user *ours = plan_find_user(&planner->source, user->name);
+		struct plan_user *row = &plan->destination_users[plan->n_destination_users];
+
+		if (ours && ours->row.role == user->role)
+			continue;
+		row->role = user->role;
+		memcpy(row->name, user->name, sizeof(row->name));
+		plan->n_destination_users++;
+	}
+	return 0;
+}
+
 int plan_users(struct planner *planner, struct error *err)
 {
 	const struct merged_users *users = &planner->source.users;
@@ -177,7 +199,7 @@ int plan_users(struct planner *planner, struct error *err)
 		memcpy(row->name, user->row.name, sizeof(row->name));
 		rc = decide(planner, user, &row->decision, err);
 	}
-	return rc;
+	return rc == 0 ? list_destination_users(planner, err) : rc;
 }
 
 void plan_drop_unneeded_users(struct planner *planner)

@@ -18,6 +18,7 @@ const struct note_name plan_note_names[NOTE_KINDS] = {
     [NOTE_PRESUMED] = {"presumed", "Presumed"},
     [NOTE_GUESS] = {"guesses", "Guesses"},
     [NOTE_UNCHECKED] = {"not-checked", "Not checked"},
+    [NOTE_CUT_OVER] = {"cut-over", "Cut-over"},
 };
 
 const char *plan_reference_text(uint64_t reference, char buffer[REFERENCE_TEXT_SIZE])

@@ -1,6 +1,6 @@
 /* Words that the formats of a plan share. */
-#ifndef LOCALHSM_REPORT_PLAN_WORDS_H
-#define LOCALHSM_REPORT_PLAN_WORDS_H
+#ifndef LOCALHSM_LAB_PLAN_WORDS_H
+#define LOCALHSM_LAB_PLAN_WORDS_H
 
 #include "localhsm/plan.h"
 
@@ -12,5 +12,11 @@ const char *plan_reference_text(uint64_t reference, char buffer[REFERENCE_TEXT_S
 extern const struct note_name {
 	const char *member, *term;
 } plan_note_names[NOTE_KINDS];
+
+/*
+ * iam.c: the actions that the run needs, or those without which it only checks less. *position
+ * begins as 0. NULL after the last.
+ */
+const char *plan_next_action(const struct plan *plan, bool optional, size_t *position);
 
 #endif

@@ -1,0 +1,230 @@
+/* Labels and ids that will name more than one key on the destination. */
+#include "lab/plan/private.h"
+
+#include "base/array.h"
+#include "lab/plan/words.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* In the place of a user: every key has an entry for ANYBODY, and a public key one for ALL. */
+#define ANYBODY ""
+#define ALL "*"
+
+/* A label or an id, and a user who sees a key with it. */
+struct entry {
+	const char *text, *user;
+	const struct plan_key *key;
+};
+
+struct index {
+	struct entry *entries;
+	size_t count;
+	bool no_memory;
+};
+
+/* The first few keys that a search has found. */
+struct matches {
+	uint64_t references[PLAN_TAKEN_MAX];
+	size_t count;
+};
+
+static void add_entry(
+    struct index *index, const char *text, const char *user, const struct plan_key *key)
+{
+	struct entry *grown = array_add(index->entries, &index->count, sizeof(*grown));
+
+	if (!grown) {
+		index->no_memory = true;
+		return;
+	}
+	index->entries = grown;
+	grown[index->count - 1] = (struct entry){text, user, key};
+}
+
+/* A key whose owner no list shows may be anybody's. */
+static bool is_seen_by_all(const struct plan_key *key)
+{
+	return !key->is_described || key->class == KEY_CLASS_PUBLIC;
+}
+
+static void add_label(struct index *index, const struct plan_key *key)
+{
+	if (key->label[0] == '\0')
+		return;
+	add_entry(index, key->label, ANYBODY, key);
+	if (is_seen_by_all(key)) {
+		add_entry(index, key->label, ALL, key);
+		return;
+	}
+	add_entry(index, key->label, key->owner, key);
+	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
+		add_entry(index, key->label, name, key);
+}
+
+/* NULL if it is empty or unknown. */
+static const char *id_of(const struct plan_key *key)
+{
+	const char *id = plan_key_value(key, ATTR_ID);
+
+	return id && strcmp(id, "0x") != 0 ? id : NULL;
+}
+
+static void add_id(struct index *index, const struct plan_key *key)
+{
+	if (id_of(key))
+		add_entry(index, id_of(key), ANYBODY, key);
+}
+
+static int compare_entry(const struct entry *entry, const char *text, const char *user)
+{
+	const int order = strcmp(entry->text, text);
+
+	return order != 0 ? order : strcmp(entry->user, user);
+}
+
+static int by_text(const void *a, const void *b)
+{
+	const struct entry *x = a, *y = b;
+	const int order = compare_entry(x, y->text, y->user);
+
+	return order != 0 ? order
+			  : (x->key->reference > y->key->reference) -
+				(x->key->reference < y->key->reference);
+}
+
+static void sort(struct index *index)
+{
+	if (index->count > 0)
+		qsort(index->entries, index->count, sizeof(*index->entries), by_text);
+}
+
+static void add_match(struct matches *matches, uint64_t reference)
+{
+	for (size_t i = 0; i < matches->count; i++) {
+		if (matches->references[i] == reference)
+			return;
+	}
+	matches->references[matches->count++] = reference;
+}
+
+static void find(const struct index *index, const char *text, const char *user,
+    const struct plan_key *key, struct matches *matches)
+{
+	size_t low = 0;
+
+	for (size_t high = index->count; low < high;) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (compare_entry(&index->entries[middle], text, user) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; low < index->count && matches->count < PLAN_TAKEN_MAX &&
+	       compare_entry(&index->entries[low], text, user) == 0;
+	     low++) {
+		if (index->entries[low].key != key)
+			add_match(matches, index->entries[low].key->reference);
+	}
+}
+
+/* The other keys that some user will see under the label of this one. */
+static struct matches find_label(const struct index *index, const struct plan_key *key)
+{
+	struct matches matches = {.count = 0};
+	char reference[REFERENCE_TEXT_SIZE];
+	const char *label =
+	    key->needs_label ? plan_reference_text(key->reference, reference) : key->label;
+
+	if (is_seen_by_all(key)) {
+		find(index, label, ANYBODY, key, &matches);
+		return matches;
+	}
+	find(index, label, key->owner, key, &matches);
+	find(index, label, ALL, key, &matches);
+	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
+		find(index, label, name, key, &matches);
+	return matches;
+}
+
+static void note_taken(struct planner *planner, struct plan_key *key, const struct matches *matches)
+{
+	const size_t size = matches->count * sizeof(*matches->references);
+
+	key->label_taken_by = malloc(size);
+	if (!key->label_taken_by) {
+		planner->no_memory = true;
+		return;
+	}
+	memcpy(key->label_taken_by, matches->references, size);
+	key->n_label_taken_by = matches->count;
+	planner->plan->n_labels_taken++;
+	plan_add_reason(planner, key, "Its label is taken there by another key.");
+}
+
+static bool is_made(const struct plan *plan, const struct plan_key *key)
+{
+	const enum route route = plan->decisions[key->decision].route;
+
+	return route_moves(route) && route != ROUTE_RESTORE && route != ROUTE_IN_PLACE &&
+	       key->copy == 0;
+}
+
+static void check_key(struct planner *planner, struct plan_key *key, const struct index *theirs,
+    const struct index *ours, const struct index *ids)
+{
+	const struct matches taken = find_label(theirs, key);
+	struct matches same_id = {.count = 0};
+
+	if (taken.count > 0)
+		note_taken(planner, key, &taken);
+	key->shares_label = find_label(ours, key).count > 0;
+	if (id_of(key) && is_made(planner->plan, key))
+		find(ids, id_of(key), ANYBODY, key, &same_id);
+	key->shares_id = same_id.count > 0;
+	if (key->shares_id)
+		plan_add_reason(planner, key, "Another key has its id, which AWS may refuse.");
+}
+
+static bool arrives(const struct plan *plan, const struct plan_key *key)
+{
+	return key->copy != 0 || route_moves(plan->decisions[key->decision].route);
+}
+
+void plan_find_clashes(struct planner *planner)
+{
+	struct index theirs = {.count = 0}, ours = {.count = 0}, ids = {.count = 0};
+	struct plan *plan = planner->plan;
+	const bool takes_all =
+	    plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_IN_PLACE;
+
+	if (plan->kind == DESTINATION_KMS)
+		return;
+	for (size_t i = 0; i < plan->destination_keys.count; i++) {
+		add_label(&theirs, &plan->destination_keys.rows[i]);
+		add_id(&ids, &plan->destination_keys.rows[i]);
+	}
+	for (size_t i = 0; i < plan->n_keys + plan->other_keys.count; i++) {
+		const bool is_selected = i < plan->n_keys;
+		const struct plan_key *key =
+		    is_selected ? &plan->keys[i] : &plan->other_keys.rows[i - plan->n_keys];
+
+		if (is_selected ? arrives(plan, key) : takes_all || key->copy != 0) {
+			add_label(&ours, key);
+			add_id(&ids, key);
+		}
+	}
+	sort(&theirs);
+	sort(&ours);
+	sort(&ids);
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		if (route_moves(plan->decisions[plan->keys[i].decision].route))
+			check_key(planner, &plan->keys[i], &theirs, &ours, &ids);
+	}
+	planner->no_memory =
+	    planner->no_memory || theirs.no_memory || ours.no_memory || ids.no_memory;
+	free(theirs.entries);
+	free(ours.entries);
+	free(ids.entries);
+}

@@ -1,0 +1,134 @@
+/* A key as a plan keeps it. A key_view is several times as large, and a cluster has 16,666. */
+#include "lab/plan/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool add_text(struct bytes *texts, const char *text)
+{
+	bytes_append(texts, text, strlen(text) + 1);
+	return true;
+}
+
+static bool add_hex(struct bytes *texts, const void *data, size_t len)
+{
+	bytes_append_text(texts, "0x");
+	bytes_append_hex(texts, data, len);
+	bytes_append_char(texts, '\0');
+	return true;
+}
+
+static bool add_number(struct bytes *texts, uint32_t number)
+{
+	bytes_append_format(texts, "%u", (unsigned)number);
+	bytes_append_char(texts, '\0');
+	return true;
+}
+
+/* Whether key list shows the attribute of such a key. Appends the value, unless it is a flag. */
+static bool add_value(struct bytes *texts, const struct key_view *key, enum key_attribute attribute)
+{
+	if (attribute == ATTR_ID)
+		return add_hex(texts, key->id, key->id_len);
+	if (attribute == ATTR_CHECK_VALUE && key->has_check_value)
+		return add_hex(texts, key->check_value, sizeof(key->check_value));
+	if (attribute == ATTR_MLDSA_ALGORITHM && key->type == KEY_ML_DSA)
+		return add_text(texts, mldsa_algorithm_name(key->mldsa_algorithm));
+	if (attribute == ATTR_KEY_LENGTH_BYTES)
+		return add_number(texts, key->key_length_bytes);
+	if (attribute == ATTR_EC_POINT && key->type == KEY_EC)
+		return add_hex(texts, key->ec_point.data, key->ec_point.len);
+	if (attribute == ATTR_CURVE && key->type == KEY_EC)
+		return add_text(texts, key_curve_name(key->curve));
+	if (attribute == ATTR_PUBLIC_EXPONENT && key->type == KEY_RSA)
+		return add_hex(texts, key->public_exponent.data, key->public_exponent.len);
+	if (attribute == ATTR_MODULUS && key->type == KEY_RSA)
+		return add_hex(texts, key->modulus.data, key->modulus.len);
+	if (attribute == ATTR_MODULUS_SIZE_BITS && key->type == KEY_RSA)
+		return add_number(texts, key->modulus_size_bits);
+	return key_attribute_kind(attribute) == ATTRIBUTE_BOOL;
+}
+
+static void add_sharees(struct bytes *texts, const struct key_view *key)
+{
+	const char *last = "";
+
+	for (size_t i = 0; i < key->n_sharees; i++) {
+		const char *next = NULL;
+
+		for (size_t j = 0; j < key->n_sharees; j++) {
+			const char *name = key->sharees[j].username;
+
+			if (strcmp(name, last) > 0 && (!next || strcmp(name, next) < 0))
+				next = name;
+		}
+		if (!next)
+			break;
+		add_text(texts, next);
+		last = next;
+	}
+	add_text(texts, "");
+}
+
+int plan_row_make(
+    struct plan_key *row, const struct key_view *key, uint64_t unknown, struct error *err)
+{
+	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+	struct bytes texts = BYTES_INIT;
+	size_t sharees, values;
+
+	*row = (struct plan_key){
+	    .reference = key->reference,
+	    .is_described = true,
+	    .spec = key_view_spec(key),
+	    .class = key->class,
+	    .flags = key->flags,
+	    .manage_quorum = key->manage_quorum,
+	    .use_quorum = key->use_quorum,
+	};
+	memcpy(row->owner, key->owner, sizeof(row->owner));
+	add_text(&texts, key->label);
+	sharees = texts.len;
+	add_sharees(&texts, key);
+	values = texts.len;
+	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
+		if (!(unknown & ATTRIBUTE_BIT(order[i])) && add_value(&texts, key, order[i]))
+			row->shown |= ATTRIBUTE_BIT(order[i]);
+	}
+	row->label = bytes_failed(&texts) ? NULL : malloc(texts.len);
+	if (row->label) {
+		memcpy(row->label, texts.data, texts.len);
+		row->sharees = row->label + sharees;
+		row->values = row->label + values;
+	}
+	bytes_done(&texts);
+	return row->label ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+const char *plan_key_value(const struct plan_key *key, enum key_attribute attribute)
+{
+	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+	const char *value = key->values;
+
+	if (!(key->shown & ATTRIBUTE_BIT(attribute)))
+		return NULL;
+	for (const enum key_attribute *at = order; *at != attribute; at++) {
+		if ((key->shown & ATTRIBUTE_BIT(*at)) && key_attribute_kind(*at) != ATTRIBUTE_BOOL)
+			value = plan_next_text(value);
+	}
+	return value;
+}
+
+const char *plan_next_text(const char *text)
+{
+	return text + strlen(text) + 1;
+}
+
+void plan_rows_free(struct plan_key *rows, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		free(rows[i].label);
+		free(rows[i].label_taken_by);
+	}
+	free(rows);
+}
