@@ -142,6 +142,12 @@ struct twin_note {
 	char *what;                           /* "key 0x0000000000000107" */
 	char *reason;                         /* a sentence without full stop */
 	bool is_gap;                          /* it makes the twin incomplete */
+	/*
+	 * Of a gap that leaves open nothing but keys that one crypto user owns: that user, in lower
+	 * case. Otherwise "". Nobody can list the keys of KMS_USER while a key store is connected,
+	 * so its gaps may be all that whole lists have. In gaps.json this is "keys-of".
+	 */
+	char keys_of[USERNAME_MAX + 1];
 };
 
 struct twin {
@@ -173,11 +179,12 @@ MUST_CHECK int twin_read_files(
 MUST_CHECK int twin_read(const char *directory, struct twin *twin, struct error *err);
 
 /*
- * Passwords of the users, by their names: a file of lines such as "crypto-user alice:secret", as
- * scripts/collect reads it.
+ * Passwords of the users: a file of lines such as "crypto-user alice:secret", in the grammar of
+ * parse_credentials in scripts/collect.
  */
 struct twin_passwords {
 	struct twin_password {
+		enum user_role role;
 		char username[USERNAME_MAX + 1];
 		struct secret password;
 	} * items;

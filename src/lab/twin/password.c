@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define FILE_MAX ((size_t)1 << 20)
+#define UTF8_MARK "\xef\xbb\xbf"
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-" TWIN_DIGITS
 
 void twin_passwords_done(struct twin_passwords *passwords)
 {
@@ -20,67 +22,143 @@ void twin_passwords_done(struct twin_passwords *passwords)
 	*passwords = (struct twin_passwords)TWIN_PASSWORDS_INIT;
 }
 
-/* "ROLE USERNAME:PASSWORD"; the role is not needed here. */
-static int read_person(
-    struct twin_passwords *passwords, const char *line, size_t len, struct error *err)
+static const struct twin_password *find_person(
+    const struct twin_passwords *passwords, enum user_role role, const char *name)
 {
-	const char *name = memchr(line, ' ', len), *colon = memchr(line, ':', len);
-	struct twin_password *items;
-	char given[USERNAME_MAX + 1];
+	for (size_t i = 0; i < passwords->count; i++) {
+		const struct twin_password *item = &passwords->items[i];
 
-	if (!name || !colon || colon < name || (size_t)(colon - name) > sizeof(given))
-		return error_raise(err, ERR_LAB, "It is not of the form 'ROLE USERNAME:PASSWORD'");
+		if ((role == ROLE_NONE || item->role == role) && strcmp(item->username, name) == 0)
+			return item;
+	}
+	return NULL;
+}
+
+static int add_person(struct twin_passwords *passwords, enum user_role role, const char *name,
+    const char *password, struct error *err)
+{
+	struct twin_password person = {.role = role}, *items;
+	const struct twin_password *known;
+
+	/* No cluster has such a user, and a line for an unknown user is no error. */
+	if (!twin_copy_username(name, person.username))
+		return 0;
+	known = find_person(passwords, role, person.username);
+	if (known && strcmp(secret_text(&known->password), password) != 0)
+		return error_raise(err, ERR_LAB, "It gives a user a second password");
+	if (known)
+		return 0;
 	items = array_add(passwords->items, &passwords->count, sizeof(*items));
 	if (!items)
 		return error_raise(err, ERR_MEMORY);
 	passwords->items = items;
 	items += passwords->count - 1;
-	name++;
-	memcpy(given, name, (size_t)(colon - name));
-	given[colon - name] = '\0';
-	if (secret_set(&items->password, colon + 1, len - (size_t)(colon + 1 - line)) != 0)
-		return error_raise(err, ERR_MEMORY);
-	return user_name_normalise(given, items->username, err);
+	*items = person;
+	return secret_set_text(&items->password, password) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-static bool is_blank(const char *line, size_t len)
+/* "ROLE USERNAME:PASSWORD". It cuts line into these. Its messages quote no input. */
+static int read_person(struct twin_passwords *passwords, char *line, struct error *err)
 {
-	size_t blanks = 0;
+	char *after_role = line + strcspn(line, TWIN_BLANKS);
+	char *name = after_role + strspn(after_role, TWIN_BLANKS);
+	char *colon = name + strspn(name, NAME_CHARACTERS);
+	enum user_role role;
 
-	while (blanks < len && (line[blanks] == ' ' || line[blanks] == '\t'))
-		blanks++;
-	return blanks == len || line[blanks] == '#';
+	*after_role = '\0';
+	role = user_role_from_name(line);
+	if ((role != ROLE_ADMIN && role != ROLE_CRYPTO_USER) || colon == name || colon[0] != ':' ||
+	    colon[1] == '\0' || strchr(colon, '\r'))
+		return error_raise(err, ERR_LAB, "It is not of the form 'ROLE USERNAME:PASSWORD'");
+	*colon = '\0';
+	return add_person(passwords, role, name, colon + 1, err);
+}
+
+static bool is_ascii(const char *line)
+{
+	while (*line == '\t' || (*line >= ' ' && *line <= '~'))
+		line++;
+	return *line == '\0';
+}
+
+static int read_line(struct twin_passwords *passwords, char *line, bool is_utf16, struct error *err)
+{
+	size_t len = strlen(line);
+
+	while (len > 0 && line[len - 1] == '\r')
+		line[--len] = '\0';
+	if (twin_starts_with(line, UTF8_MARK))
+		line += strlen(UTF8_MARK);
+	line += strspn(line, TWIN_BLANKS);
+	if (*line == '\0' || *line == '#')
+		return 0;
+	if (is_utf16 && !is_ascii(line))
+		return error_raise(
+		    err, ERR_LAB, "It has characters beyond ASCII. Save the file as UTF-8");
+	return read_person(passwords, line, err);
+}
+
+/* Without its zeros, ASCII in UTF-16 is ASCII. */
+static void remove_zeros(struct secret *file)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < file->len; i++) {
+		if (file->data[i] != '\0')
+			file->data[kept++] = file->data[i];
+	}
+	memset(file->data + kept, 0, file->len - kept);
+}
+
+static int read_lines(
+    struct twin_passwords *passwords, const char *path, struct secret *file, struct error *err)
+{
+	char *rest = (char *)file->data;
+	size_t number = 0;
+	bool is_utf16;
+	int rc = 0;
+
+	remove_zeros(file);
+	is_utf16 = twin_starts_with(rest, "\xff\xfe") || twin_starts_with(rest, "\xfe\xff");
+	rest += is_utf16 ? 2 : 0;
+	for (; rc == 0 && rest; number++)
+		rc = read_line(passwords, strsep(&rest, "\n"), is_utf16, err);
+	if (rc != ERR_LAB)
+		return rc;
+	return error_raisef(err, ERR_LAB, "%s: line %zu: %s", path, number, err->text);
 }
 
 int twin_read_passwords(const char *path, struct twin_passwords *passwords, struct error *err)
 {
 	struct secret file = SECRET_INIT;
 	int rc = file_read_secret_any(path, FILE_MAX, &file, err);
-	const char *text = secret_text(&file);
-	size_t number = 1;
 
-	for (size_t at = 0; rc == 0 && at < file.len; number++) {
-		size_t len = strcspn(text + at, "\r\n");
-
-		if (!is_blank(text + at, len))
-			rc = read_person(passwords, text + at, len, err);
-		at += len;
-		at += text[at] == '\r';
-		at += text[at] == '\n';
-	}
-	if (rc != 0 && rc != ERR_MEMORY && number > 1)
-		rc = error_raisef(err, ERR_LAB, "%s: line %zu: %s", path, number - 1, err->text);
+	if (rc == 0 && file.len > 0)
+		rc = read_lines(passwords, path, &file, err);
 	secret_done(&file);
 	return rc;
 }
 
-static const struct secret *find_password(const struct twin_passwords *passwords, const char *name)
+static const struct secret *find_password(
+    const struct twin_passwords *passwords, const struct twin_user *user)
 {
-	for (size_t i = 0; i < passwords->count; i++) {
-		if (strcmp(passwords->items[i].username, name) == 0)
-			return &passwords->items[i].password;
-	}
+	const struct twin_password *person = find_person(passwords, user->role, user->name);
+
+	if (!person)
+		person = find_person(passwords, ROLE_NONE, user->name);
+	if (person)
+		return &person->password;
 	return passwords->common.len > 0 ? &passwords->common : NULL;
+}
+
+/* Whether it has what other files of settings would strip. */
+static bool looks_decorated(const struct secret *password)
+{
+	const char *text = secret_text(password);
+	const char first = text[0], last = text[password->len - 1];
+
+	return strchr(TWIN_BLANKS, first) || strchr(TWIN_BLANKS, last) || strstr(text, " #") ||
+	       strstr(text, "\t#") || (password->len > 1 && first == last && strchr("\"'", first));
 }
 
 static int give_passwords(
@@ -91,7 +169,7 @@ static int give_passwords(
 	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
 		struct twin_user *user = &cluster->users[i];
 
-		user->password = find_password(passwords, user->name);
+		user->password = find_password(passwords, user);
 		if (!user->password)
 			return error_raisef(err, ERR_LAB,
 			    "There is no password for the user %s. Add the user to the file of "
@@ -109,9 +187,17 @@ static int give_passwords(
 int twin_give_passwords(
     struct twin *twin, const struct twin_passwords *passwords, struct error *err)
 {
+	char name[TWIN_NAME_SIZE];
 	int rc = 0;
 
+	for (size_t i = 0; i < passwords->count; i++) {
+		if (looks_decorated(&passwords->items[i].password))
+			twin_note(twin, NULL, twin_user_name(passwords->items[i].username, name),
+			    "its line of the credentials has blanks, quotes or a comment that "
+			    "count "
+			    "as part of the password");
+	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
 		rc = give_passwords(&twin->clusters[i], passwords, err);
-	return rc;
+	return rc == 0 && twin->no_memory ? error_raise(err, ERR_MEMORY) : rc;
 }

@@ -41,6 +41,9 @@ struct twin_evidence {
 	size_t n_serials;
 	char **folders; /* taken for this cluster without having its id */
 	size_t n_folders;
+	char **described_in; /* the folders of the files that describe it, with their last slash */
+	size_t n_described_in;
+	char only_unlisted[USERNAME_MAX + 1]; /* the crypto user without a list, if there is one */
 	struct sdk3_answer *answers;
 	size_t n_answers;
 	const char *numbered_file; /* one whose name was taken for a handle or a user's id */
@@ -53,8 +56,18 @@ struct twin_paging {
 	bool has_last;
 };
 
+/* A folder of collect whose name is no id. */
+struct twin_folder {
+	const char *path;                     /* of a file in it */
+	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": not known */
+};
+
 struct twin_reader {
 	struct twin *twin;
+	const struct twin_file *files;
+	size_t n_files;
+	struct twin_folder *folders;
+	size_t n_folders;
 	bool clusters_only; /* the first pass: other lists need to know the clusters */
 	regex_t prefixes;
 	struct twin_paging clusters, backups;
@@ -85,6 +98,8 @@ void twin_note(struct twin *twin, const struct twin_cluster *cluster, const char
     const char *reason, ...) PRINTF_LIKE(4, 5);
 void twin_gap(struct twin *twin, const struct twin_cluster *cluster, const char *what,
     const char *reason, ...) PRINTF_LIKE(4, 5);
+/* Says of the last note that it is only about the keys of that user. "" changes nothing. */
+void twin_mark_keys_of(struct twin *twin, const char *username);
 /* What notes call a key or a user. */
 #define TWIN_NAME_SIZE 80
 const char *twin_key_name(uint64_t reference, char name[TWIN_NAME_SIZE]);
@@ -105,11 +120,35 @@ void twin_report(struct twin_source *source, enum twin_finding finding, size_t l
 void twin_read_command(struct twin_source *source, const char *line);
 /* The cluster of the list at hand, valid until the next call. NULL, with a finding: not known. */
 struct twin_cluster *twin_source_cluster(struct twin_source *source);
+bool twin_is_cluster_id(const char *text, size_t len);
+/* Whether path has name, and not as a part of a longer word. */
+bool twin_has_word(const char *path, const char *name);
 /* The user whom a file or its directory is named after, or NULL. */
 const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, const char *path);
 
+/* folder.c */
+
+/* How much of path names its folder, with the last slash. */
+size_t twin_folder_length(const char *path);
+/* In the first pass: the file at hand describes this cluster, or says whose its folder is. */
+void twin_describe_in(struct twin_source *source, const struct twin_cluster *cluster);
+void twin_name_folder(struct twin_source *source, const char *cluster_id);
+/* Whether a file in the folder that is the first len bytes of path describes the cluster. */
+bool twin_is_described_in(const struct twin_cluster *cluster, const char *path, size_t len);
+/* The cluster of a file in collect's folder for a cluster without an id; NULL: not known. */
+struct twin_cluster *twin_cluster_of_folder(struct twin_reader *reader, const char *path);
+/* Whether the file is in collect's folder for the only cluster of a configuration. */
+bool twin_is_in_unnamed_folder(const char *path);
+/* Between the passes: finds the clusters of such folders that do not name theirs. */
+void twin_presume_folders(struct twin_reader *reader);
+
 /* answer.c: takes the lists in a value. Returns whether it has anything of use. */
 bool twin_take_value(struct twin_source *source, const struct json *value);
+
+/* collected.c */
+void twin_take_origin(struct twin_source *source, const struct json *origin);
+void twin_take_collect_gaps(struct twin_source *source, const struct json *object);
+void twin_take_key_stores(struct twin_source *source, const struct json *answer);
 
 /* json.c: members of lists, whose forms differ between versions of the client */
 
@@ -136,6 +175,8 @@ struct twin_key *twin_add_key(
 void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
 void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
 void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+void twin_take_enforcement(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object);
 void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
 void twin_take_cluster(struct twin *twin, const struct json *object);
 void twin_take_backup(struct twin *twin, const struct json *object);

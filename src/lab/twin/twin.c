@@ -83,6 +83,12 @@ void twin_gap(struct twin *twin, const struct twin_cluster *cluster, const char 
 	va_end(arguments);
 }
 
+void twin_mark_keys_of(struct twin *twin, const char *username)
+{
+	if (twin->n_notes > 0 && username[0] != '\0')
+		twin_copy_username(username, twin->notes[twin->n_notes - 1].keys_of);
+}
+
 size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *cluster)
 {
 	size_t count = 0;
@@ -123,6 +129,7 @@ static void evidence_free(struct twin_evidence *evidence)
 	texts_free(evidence->listed_by, evidence->n_listed_by);
 	texts_free(evidence->serials, evidence->n_serials);
 	texts_free(evidence->folders, evidence->n_folders);
+	texts_free(evidence->described_in, evidence->n_described_in);
 	sdk3_answers_free(evidence->answers, evidence->n_answers);
 	free(evidence);
 }

@@ -4,49 +4,39 @@
 import json
 import os
 import pathlib
+import shlex
+import shutil
 
 import lab
+import recipes
 from lab import PASSWORD, LabTest
 
 COLLECT = pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect"
 ALICE, BOB = (f"crypto-user {name}:{PASSWORD}\n" for name in ("alice", "bob"))
 ADMIN = f"admin admin:{PASSWORD}\n"
 GENERATE = "key generate-symmetric aes --key-length-bytes 16 --label"
-SMALL_PAGES = 'set -- $(echo "$*" | sed "s/--max-items 100/--max-items 2/")\n'
+SMALL_PAGES = 'set -- $(echo "$*" | sed "s/--max-items [0-9]*/--max-items 2/")\n'
 NOTE_LOGINS = '[ -z "$CLOUDHSM_PIN" ] || echo "${CLOUDHSM_PIN%%:*}" >>logins\n'
 
 
-class CollectTest(LabTest):
-    """Each test begins with whole lists of a cluster where alice has three keys and bob has one."""
+KMS_USER = "crypto-user kmsuser:kmsPassw0rd\n"
+NO_KMS = '[ "$1" != kms ] || { echo "An error occurred (AccessDeniedException)" >&2; exit 254; }'
 
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.estate = estate = lab.Estate(cls.lab, "real")
-        estate.lab_command("set", "password-cost", "fast")
-        cls.cluster = estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
-        estate.make_users("alice", "bob")
-        estate.session(lab.LOGIN_ALICE, *(f"{GENERATE} payroll{number}" for number in range(3)), "logout",
-                       lab.LOGIN_BOB, f"{GENERATE} 'payroll \"{{[\\'", check=True)
-        estate.shell("mkdir bin tmp")
-        estate.run("sh", str(COLLECT), "--credentials", "/dev/stdin", "lists", stdin=ALICE + BOB, check=True)
-        estate.freeze()
 
-    def setUp(self):
-        self.estate.restore()
-        self.before = self.files()
-
+class Case(LabTest):
     def files(self, directory="lists"):
         return {path: path.read_text() for path in pathlib.Path(self.estate.path(directory)).rglob("*")
-                if path.is_file() and path.name != "gaps.json"}
+                if path.is_file() and path.name not in ("gaps.json", "origin.json")}
 
     def wrap(self, program, script):
         """Runs a script before each call of the program. In it, the program's name means the real one."""
         text = f'#!/bin/sh\nPATH=${{PATH#*:}}\n{script}\nexec {program} "$@"\n'
+        os.makedirs(self.estate.path("bin"), exist_ok=True)
         os.chmod(self.estate.write(f"bin/{program}", text), 0o700)
 
     def collect(self, words="lists", people=ALICE + BOB, shell="sh"):
         self.estate.write("people", people)
+        os.makedirs(self.estate.path("tmp"), exist_ok=True)
         return self.estate.shell(f"(export COLLECT_PID=$BASHPID TMPDIR=$PWD/tmp PATH=$PWD/bin:$PATH\n"
                                  f"exec {shell} '{COLLECT}' --credentials people {words}); exit $?", check=False)
 
@@ -64,6 +54,35 @@ class CollectTest(LabTest):
         self.assertNotEqual(result.status, 0, str(result))
         gaps = self.load(f"{directory}/gaps.json")["collect-gaps"]
         self.assertIn(text, "\n".join(f"{gap['file']}: {gap['reason']}" for gap in gaps))
+
+    def marks(self, directory="lists"):
+        return [gap.get("keys-of") for gap in self.load(f"{directory}/gaps.json")["collect-gaps"]]
+
+    def twin(self, directory="lists", *words):
+        """The answer of localhsm twin."""
+        twin = lab.Estate(self.lab, f"twin-{len(os.listdir(os.path.dirname(self.estate.dir)))}")
+        twin.lab_command("set", "password-cost", "fast")
+        return twin.lab_command("twin", self.estate.path(directory), "--password", PASSWORD, *words).data
+
+
+class CollectTest(Case):
+    """Each test begins with whole lists of a cluster where alice has three keys and bob has one."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.estate = estate = lab.Estate(cls.lab, "real")
+        estate.lab_command("set", "password-cost", "fast")
+        cls.cluster = estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
+        estate.make_users("alice", "bob")
+        estate.session(lab.LOGIN_ALICE, *(f"{GENERATE} payroll{number}" for number in range(3)), "logout",
+                       lab.LOGIN_BOB, f"{GENERATE} 'payroll \"{{[\\'", check=True)
+        estate.run("sh", str(COLLECT), "--credentials", "/dev/stdin", "lists", stdin=ALICE + BOB, check=True)
+        estate.freeze()
+
+    def setUp(self):
+        self.estate.restore()
+        self.before = self.files()
 
     def test_a_busy_cluster_is_asked_again(self):
         self.wrap("sleep", "exit 0")
@@ -119,6 +138,116 @@ class CollectTest(LabTest):
         self.assertGap(self.collect("new", ALICE), "bob is missing", "new")
         self.assertEqual(len(self.keys("new")["matched_keys"]), 2)
 
+    def test_an_admins_list_stands_in_for_no_other(self):
+        self.estate.make_users("carol")
+        for script in (":", '[ "$CLOUDHSM_ROLE $1" != "admin key" ] || set -- "$@" --filter attr.class=public-key'):
+            self.wrap("cloudhsm-cli", script)
+            self.assertGap(self.collect("new", ADMIN + ALICE + BOB), "carol is missing", "new")
+            self.assertEqual(self.marks("new"), ["carol"])
+
+    def test_logins_that_would_be_in_vain(self):
+        for _ in range(14):
+            self.estate.cli("key", "list", as_user={**lab.BOB, "CLOUDHSM_PIN": "bob:mistaken"})
+        self.estate.run("lose-hsm", self.cluster, check=True)
+        self.estate.make_users("carol")
+        self.estate.run("lose-hsm", "--mend", check=True)
+        self.wrap("cloudhsm-cli", NOTE_LOGINS)
+        result = self.collect("new", ALICE + BOB + "crypto-user carol:mistaken\n")
+        self.assertGap(result, "carol failed, and user list shows that some HSMs lack the user", "new")
+        self.assertGap(result, "bob was not asked for, because the user is locked", "new")
+        self.assertNotIn("check the password", result.stderr)
+        self.assertEqual(self.estate.read("logins").split(), [b"alice", b"carol"])
+
+    def test_key_stores_may_be_unknown(self):
+        self.assertEqual(self.load("lists/key-stores.json"), {"CustomKeyStores": []})
+        self.wrap("aws", NO_KMS)
+        result = self.collect()
+        self.assertWhole(result)
+        self.assertIn("The key stores of KMS are unknown", result.stderr)
+        self.assertFalse(os.path.exists(self.estate.path("lists/key-stores.json")))
+
+    def test_two_regions(self):
+        other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
+        self.estate.make_users("alice", "bob", cluster=other)
+        self.estate.newest_backup()
+        first, second = f"--cluster-id {self.cluster} --region us-east-1", f"--cluster-id {other} --region eu-west-1"
+        self.assertWhole(self.collect(f"{first} {second} both"), "both")
+        self.assertWhole(self.collect(f"{first} apart/source"), "apart/source")
+        self.assertWhole(self.collect(f"{second} apart/destination"), "apart/destination")
+        for directory in ("both", "apart"):
+            self.assertEqual({each["cluster-id"]: (each["region"], each["keys"], each["complete"])
+                              for each in self.twin(directory)["clusters"]},
+                             {self.cluster: ("us-east-1", 4, True), other: ("eu-west-1", 0, True)})
+        before = self.estate.read("both/clusters.json")
+        self.wrap("aws", 'case $* in *eu-west-1*) exit 255; esac')
+        self.assertGap(self.collect(f"{first} {second} both"), "describe-clusters in eu-west-1 failed", "both")
+        self.assertEqual(self.estate.read("both/clusters.json"), before)
+
+    def test_a_cluster_without_an_id_among_others(self):
+        address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
+        ca = shutil.copy(self.estate.config()["clusters"][0]["cluster"]["hsm_ca_file"], self.estate.work)
+        other = self.estate.up("other")["cluster-id"]
+        self.assertWhole(self.collect(f"--cluster-id {other} run/destination", ADMIN), "run/destination")
+        os.remove(self.estate.config_path())
+        self.estate.run("configure-cli", "-a", address, "--hsm-ca-cert", ca, check=True)
+        self.assertWhole(self.collect("run/source"), "run/source")
+        self.assertEqual(self.load("run/source/cluster/origin.json")["collect-origin"]["ClusterId"], self.cluster)
+        for is_presumed in (False, True):
+            twin = self.twin("run")
+            self.assertEqual({each["cluster-id"]: (each["keys"], each["complete"]) for each in twin["clusters"]},
+                             {self.cluster: (4, True), other: (0, True)})
+            self.assertEqual("source/cluster/ has no id" in str(twin["differences"]), is_presumed)
+            self.estate.write("run/source/cluster/origin.json", '{"collect-origin": {}}')
+
+    def test_kms_keys(self):
+        def create(*words):
+            return self.estate.lab_command("kms", "create-key", "--region", "eu-west-1", *words).answer["KeyMetadata"]
+
+        self.estate.write("kms.json", json.dumps({"kms": {"keys": [
+            {"aliases": ["alias/signer"], "key-spec": "RSA_2048", "key-usage": "SIGN_VERIFY", "region": "eu-west-1",
+             "description": f"CloudHSM key 0x5 of {self.cluster} ({32 * 'a'}): payroll1", "material":
+             self.estate.shell(f"openssl pkcs8 -topk8 -nocrypt -in '{recipes.KEYS}/alice.key' -outform DER | "
+                               "base64 -w 0").stdout}]}}))
+        self.estate.lab_command("apply", "kms.json")
+        signer = self.estate.lab_command("kms", "get-public-key", "--key-id", "alias/signer", "--region", "eu-west-1")
+        pending, _, hidden = (create("--origin", "EXTERNAL", "--description", "payroll"), create(), create())
+        self.wrap("sleep", "exit 0")
+        self.wrap("aws", f"""echo "$2" >>calls
+            fail() {{ echo "An error occurred ($1) when calling the DescribeKey operation" >&2; exit 254; }}
+            [ "$4" != {hidden["Arn"]} ] || fail AccessDeniedException
+            [ "$4" != {pending["Arn"]} ] || ! mkdir throttled 2>/dev/null || fail ThrottlingException""")
+        self.assertWhole(self.collect("--kms eu-west-1 lists"))
+        saved = self.load("lists/kms-keys.json")["kms-keys"]
+        self.assertEqual({key["KeyMetadata"]["Arn"]: key.get("PublicKey") for key in saved["keys"]},
+                         {pending["Arn"]: None, signer.answer["KeyId"]: signer.answer["PublicKey"]})
+        self.assertEqual((saved["region"], saved["unreadable"]), ("eu-west-1", [hidden["Arn"]]))
+        calls = self.estate.read("calls")
+        self.assertEqual((calls.count(b"describe-key\n"), calls.count(b"get-public-key")), (5, 1))
+        self.assertTrue(self.twin()["complete"])
+        self.assertWhole(self.collect("--kms eu-west-1 --mask masked"), "masked")
+        self.assertNotIn("payroll", "".join(self.files("masked").values()))
+        self.assertIn(f"({32 * 'a'}): label-00002", self.estate.read("masked/kms-keys.json").decode())
+        self.wrap("aws", '[ "$2" != describe-key ] || exit 255')
+        self.assertGap(self.collect("--kms eu-west-1 lists"), "kms-keys.json: not all keys could be read")
+        self.assertEqual(self.load("lists/kms-keys.json")["kms-keys"], saved)
+        self.assertGap(self.collect(), "kms-keys.json: not all keys could be read")
+
+    def test_twin_reads_credentials_alike(self):
+        both = "# ours\r\n\r\n  " + ALICE.replace(" ", " \t") + ALICE.replace("alice", "ALICE") + BOB.rstrip()
+        for text, is_taken in ((both.encode("utf-8-sig"), True), (both.encode("utf-16"), True),
+                               (b"\xfe\xff" + both.encode("utf-16-be"), True), ((both + "é").encode("utf-16"), False),
+                               (f"{both}\nadmin alice:another\nadmin no.such-user:x", True),
+                               (f"{both}\ncrypto-user Bob:another", False), (f"{both}\nuser carol:x", False),
+                               (f"{both}\nadmin admin:", False), (ALICE.replace("\n", "\r") + BOB, False)):
+            with self.subTest(text):
+                by_collect = self.collect("--plan new", text)
+                # The lists are refused after the credentials, and at no cost.
+                by_twin = self.estate.run("localhsm", "twin", "lists", "--credentials", "people")
+                self.assertEqual((by_collect.status == 0, "people: line" not in by_twin.stdout), 2 * (is_taken,))
+        self.estate.write("people", f"admin alice:short\n{ALICE}crypto-user bob:'{PASSWORD}'".encode("utf-16"))
+        self.assertEqual([each["what"] for each in self.twin("lists", "--credentials", self.estate.path("people"))
+                          ["differences"] if "part of the password" in each["reason"]], ["user bob"])
+
     def test_refused_password_is_tried_once(self):
         other = self.estate.lab_command("up", "--source-backup-id", self.estate.newest_backup()).data["cluster-id"]
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
@@ -126,7 +255,7 @@ class CollectTest(LabTest):
                               2 * "crypto-user alice:mistaken\n" + BOB)
         self.assertGap(result, "alice failed: Incorrect authentication credentials", "new")
         self.assertIn("lock the user out", result.stderr)
-        self.assertEqual(self.estate.read("logins").split(), [b"alice", b"bob", b"bob"])
+        self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice was not asked for", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
 
@@ -168,6 +297,73 @@ class CollectTest(LabTest):
     def test_mask_names_files_of_earlier_runs(self):
         self.assertGap(self.collect("--mask lists", ALICE), "cluster/keys.json: this run did not write the file")
         self.assertWhole(self.collect("--mask lists"))
+
+
+class KeyStore(Case):
+    def test_kmsuser_is_not_locked_out(self):
+        self.estate = lab.Estate(self.lab, "store")
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.estate.lab_command("apply", recipes.DECLARED_KMS)
+        self.wrap("cloudhsm-cli", NOTE_LOGINS)
+        for people in (ADMIN, ADMIN + KMS_USER):
+            self.assertGap(self.collect(people=people), "kmsuser was not asked for, because KMS has changed")
+            self.assertEqual(self.marks(), 2 * ["kmsuser"])
+        self.assertEqual(self.load("lists/key-stores.json")["CustomKeyStores"][0]["CustomKeyStoreName"], "store")
+        self.assertIn("only KMS has its password", str(self.twin()["differences"]))
+        self.assertNotIn(b"kmsuser", self.estate.read("logins"))
+        self.wrap("aws", NO_KMS)
+        for _ in range(3):
+            self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed")
+            self.assertEqual(self.marks(), 2 * ["kmsuser"])
+        self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)
+
+
+class SecondFactor(Case):
+    """alice has one, a key, and a password that needs quotes."""
+    PASSWORD = "it's a \\ \"$x\" #1"
+    ALICE = f"crypto-user alice:{PASSWORD}\n"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.estate = estate = cls.lab.estate("hsm2m")
+        estate.ask(*GENERATE.split(), "payroll", as_user=lab.ALICE)
+        recipes.make_user_keys(estate, "alice", "bob")
+        with lab.LiveSession(estate) as session:
+            session.must(lab.LOGIN_ALICE)
+            session.write("user change-mfa token-sign --username alice --role crypto-user --token mfa.token "
+                          f"--change-password {shlex.quote(cls.PASSWORD)}")
+            estate.shell("sign-token mfa.token alice")
+            session.write("")
+            session.must("alice.pub")
+        estate.shell("mkdir keys && cp alice.key keys/alice.pem")
+
+    def setUp(self):
+        self.estate.shell("rm -rf bin lists logins")
+
+    def test_login(self):
+        self.wrap("cloudhsm-cli", 'echo "$*" >>logins')
+        self.wrap("openssl", 'echo "$*" >>logins; cat tmp/*/session/* >>logins; env >>logins')
+        result = self.collect("--signing-keys keys lists", self.ALICE, shell="sh -ax")
+        self.assertGap(result, "bob is missing")
+        self.assertEqual((self.keys()["listed_by"], self.keys()["total_key_count"]), (["alice"], 1))
+        self.assertEqual(self.load("lists/cluster/mtls-enforcement.json")["data"], {"mtls-enforcement-level": "none"})
+        self.assertNotIn("$x", result.stderr + self.estate.read("logins").decode(errors="replace"))
+        self.assertEqual(os.listdir(self.estate.path("tmp")), [])
+
+    def test_key_of_the_old_cluster(self):
+        self.estate.shell("mkdir -p old/cluster-aaaaaaaaaaa && cp alice.key old/cluster-aaaaaaaaaaa/alice.pem")
+        self.assertWhole(self.collect("--signing-keys old lists", self.ALICE + BOB, shell="bash"))
+
+    def test_failures(self):
+        self.estate.shell("mkdir -p wrong broken && cp bob.key wrong/alice.pem && cp bob.pub broken/alice.pem")
+        for words, gap in (("", "--signing-keys has no key"), ("--signing-keys broken", "openssl cannot sign"),
+                           ("--signing-keys wrong", "alice failed: Incorrect authentication credentials")):
+            self.assertGap(self.collect(f"{words} lists", self.ALICE + BOB), gap)
+        self.wrap("sleep", "exit 0")
+        for script, gap in ((f"exec {shutil.which('sleep')} 600", "wrote no token file"), ("exit 1", "alice failed")):
+            self.wrap("cloudhsm-cli", f'[ "$1" != interactive ] || {script}')
+            self.assertGap(self.collect("--signing-keys keys lists", self.ALICE + BOB), gap)
 
 
 if __name__ == "__main__":

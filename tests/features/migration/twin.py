@@ -31,8 +31,8 @@ def shape(directory, cluster_id):
 class RoundTrip(LabTest):
     """From the answers of our own programs."""
 
-    def collect(self, estate, name, *words):
-        estate.write("people", PEOPLE)
+    def collect(self, estate, name, *words, people=PEOPLE):
+        estate.write("people", people)
         estate.run("sh", COLLECT, "--credentials", "people", *words, name, check=True, timeout=300)
         return estate.path(name)
 
@@ -43,14 +43,14 @@ class RoundTrip(LabTest):
         answer = estate.lab_command("twin", directory, "--password", PASSWORD, *words, timeout=300).data
         return estate, answer
 
-    def check_twin(self, recipe, *, clusters=("source",)):
+    def check_twin(self, recipe, *, clusters=("source",), people=PEOPLE):
         estate = self.lab.estate(recipe)
         ids = [estate.clusters[name] for name in clusters]
         words = [word for each in ids for word in ("--cluster-id", each)]
-        collected = self.collect(estate, "lists", *words)
+        collected = self.collect(estate, "lists", *words, people=people)
         twin, answer = self.twin_of(collected, f"{recipe}-twin")
         self.assertEqual({each["cluster-id"] for each in answer["clusters"]}, set(ids))
-        again = self.collect(twin, "again", *words)
+        again = self.collect(twin, "again", *words, people=people)
         estate.lab_command("snapshot", "save", "real.snapshot")
         for cluster_id in ids:
             self.assertEqual(shape(again, cluster_id), shape(collected, cluster_id))
@@ -84,7 +84,7 @@ class RoundTrip(LabTest):
         self.assertTrue(answer["clones"])
 
     def test_registered_users_can_approve(self):
-        _, twin, answer = self.check_twin("quorum")
+        _, twin, answer = self.check_twin("quorum", people=f"{PEOPLE}crypto-user carol:{PASSWORD}\n")
         directory, = os.listdir(answer["user-keys"])
         names = set(os.listdir(os.path.join(answer["user-keys"], directory)))
         self.assertEqual(names, {f"{name}.pem" for name in ("admin", "officer1", "officer2", "alice", "bob")})

@@ -106,7 +106,7 @@ class Lists(LabTest):
             "overlapping": log(*page, self.bob),
             "folders": {**log(), "alice/keys": self.alice, "bob/2026/keys": self.bob},
             "also-filtered": log(filtered, listed(), self.alice, self.bob),
-            "admin-counts": log(saving.LOSSY["jq-keys"][0](self.alice + self.bob), self.admin),
+            "also-admin": log(self.alice, self.admin, self.bob),
             "collect": log(merged(listed_by=["alice", "bob"]), '{"collect-gaps": []}'),
             "old-collect": log(merged()),
         }, {
@@ -114,6 +114,8 @@ class Lists(LabTest):
             "middle-page": (log(page[0], page[0], page[4]), "only 3 of 5 keys"),
             "one-user": (log(self.alice, self.alice), "user bob: no list counts"),
             "admin-sees-more": (log(self.alice, self.admin), "Let its owner list it"),
+            "admin-counts": (log(saving.LOSSY["jq-keys"][0](self.alice + self.bob), self.admin), "user bob"),
+            "collect-admin": (log(merged(listed_by=["admin", "alice"])), "user bob"),
             "not-verbose": (log(listed(), self.bob), "with --verbose"),
             "filtered": (log(filtered, self.bob), "user alice: no list counts"),
             "filter-shown": (log("$ cloudhsm-cli key list -v \\\n> --filter attr.key-type=aes\n", filtered),
@@ -125,6 +127,19 @@ class Lists(LabTest):
         })
         settings = dict(estate.sql("SELECT name, value FROM setting"))
         self.assertEqual([settings["twin-gaps:" + id_of(way)] for way in ("pages", "one-user")], ["0", "1"])
+
+    def test_an_admins_list_is_not_taken_for_that_of_a_user_without_keys(self):
+        def page(*keys):
+            return json.dumps({"data": {"matched_keys": keys, "total_key_count": len(keys)}})
+
+        users = {"data": {"users": [lists.user("admin", "admin"), lists.user("alice", "crypto-user"),
+                                    lists.user("bob", "crypto-user")]}}
+        ways = {"named": {"admin": page()}, "unnamed": {"other": page()}, "both": {"admin": page(), "other": page()}}
+        _, result = self.twin({
+            "clusters.json": {"Clusters": [description(way, number) for number, way in enumerate(ways)]},
+            **{f"{id_of(way)}/{name}": text for way, files in ways.items()
+               for name, text in {**files, "users": users, "alice": page(lists.key("0x7", "own"))}.items()}})
+        self.assertEqual([gaps_of(result.data, way)[:8] for way in ways], ["user bob", "user bob", ""])
 
     def sdk3_session(self, tool, *lines):
         """What a terminal shows: each line after its prompt."""

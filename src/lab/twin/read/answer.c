@@ -30,6 +30,7 @@ static const struct {
     {{"key-reference", "key-reference"}, take_key},
     {{"username", "role"}, twin_take_user},
     {{"certificate-reference", "certificate"}, twin_take_anchor},
+    {{"mtls-enforcement-level", "mtls-enforcement-level"}, twin_take_enforcement},
     {{"serial-number", "model"}, twin_take_hsm_info},
     {{"user", "quorum"}, twin_take_quorum},
 };
@@ -69,8 +70,11 @@ static bool take_resource(struct twin_source *source, const struct json *object)
 		return false;
 	if (is_backup && !source->reader->clusters_only)
 		twin_take_backup(source->twin, object);
-	else if (!is_backup && source->reader->clusters_only)
+	if (!is_backup && source->reader->clusters_only) {
 		twin_take_cluster(source->twin, object);
+		twin_describe_in(
+		    source, twin_find_cluster(source->twin, twin_text(object, "ClusterId")));
+	}
 	source->has_list = true;
 	return true;
 }
@@ -138,17 +142,6 @@ static void take_backup_list(struct twin_source *source, const struct json *answ
 	take_paging(&source->reader->backups, source->path, answer);
 }
 
-static void take_collect_gaps(struct twin_source *source, const struct json *object)
-{
-	for (const struct json *at = twin_first(object, "collect-gaps"); at; at = json_next(at)) {
-		const char *file = twin_text(at, "file");
-
-		twin_gap(source->twin, twin_find_cluster(source->twin, twin_text(at, "cluster-id")),
-		    file[0] != '\0' ? file : source->path, "collect reported: %s",
-		    twin_text(at, "reason"));
-	}
-}
-
 static const struct {
 	const char *member;
 	void (*take)(struct twin_source *source, const struct json *object);
@@ -158,7 +151,8 @@ static const struct {
     {"trust_anchors", take_anchor_list},
     {"Clusters", take_cluster_list},
     {"Backups", take_backup_list},
-    {"collect-gaps", take_collect_gaps},
+    {"CustomKeyStores", twin_take_key_stores},
+    {"collect-gaps", twin_take_collect_gaps},
 };
 
 static bool take_lists(struct twin_source *source, const struct json *object)
@@ -172,6 +166,17 @@ static bool take_lists(struct twin_source *source, const struct json *object)
 		}
 	}
 	return found;
+}
+
+/* Files of collect whose members must not be taken for entries. Keys of KMS are for verify. */
+static bool take_own_file(struct twin_source *source, const struct json *object)
+{
+	if (has(object, "collect-origin"))
+		twin_take_origin(source, json_member(object, "collect-origin"));
+	else if (!has(object, "kms-keys"))
+		return false;
+	source->has_list = true;
+	return true;
 }
 
 /* Errors, logins and logouts of cloudhsm-cli. What an error kept back shows as a gap later. */
@@ -232,7 +237,8 @@ static bool take(struct twin_source *source, const struct json *value, bool is_l
 
 	if (json_string(value))
 		return take_string(source, json_string(value), is_line);
-	if (take_resource(source, value) || take_entry(source, value))
+	if (take_own_file(source, value) || take_resource(source, value) ||
+	    take_entry(source, value))
 		return true;
 	if (!source->reader->clusters_only) {
 		if (take_status(source, value))

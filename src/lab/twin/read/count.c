@@ -2,8 +2,13 @@
  * Checks that no key is missing. A crypto user lists the keys that it owns or shares and all public
  * keys, and each page has their number. So the user's list is whole if that many of the known keys
  * are visible to the user, whatever the order, overlap and files of the pages.
+ *
+ * That an admin lists the keys of all users is a guess: AWS's help promises only the public ones.
+ * So an admin's list can show that keys are missing, and never that none are.
  */
 #include "lab/twin/private.h"
+
+#include "localhsm/api-kms.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -23,6 +28,7 @@ struct census {
 	struct tally *users; /* in the order of the cluster's */
 	struct tally all;    /* for lists that have the keys of all users */
 	size_t public_keys;
+	bool has_admin_list;
 };
 
 struct twin_page *twin_add_page(
@@ -138,15 +144,34 @@ static bool check_total(
 	return page->total == known && !page->is_filtered;
 }
 
-/* The tally of the user whom the login or the path names, if the page can be that user's. */
+/* The user whom the login or the path names, or NULL. */
+static const struct twin_user *named_user(
+    const struct twin_cluster *cluster, const struct twin_page *page)
+{
+	const struct twin_user *user = twin_find_user(cluster, page->login);
+
+	return user ? user : twin_user_of_path(cluster, page->path);
+}
+
+static bool has_admin_list(const struct twin_cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->evidence->n_pages; i++) {
+		const struct twin_page *page = &cluster->evidence->pages[i];
+		const struct twin_user *user = named_user(cluster, page);
+
+		if (user && user->role == ROLE_ADMIN && !page->is_verbose && !page->is_merged)
+			return true;
+	}
+	return false;
+}
+
+/* The tally of that user, if the page can be that user's. */
 static struct tally *named_lister(struct census *census, const struct twin_page *page)
 {
 	const struct twin_cluster *cluster = census->cluster;
-	const struct twin_user *user = twin_find_user(cluster, page->login);
+	const struct twin_user *user = named_user(cluster, page);
 	size_t index;
 
-	if (!user)
-		user = twin_user_of_path(cluster, page->path);
 	if (!user)
 		return NULL;
 	if (user->role == ROLE_ADMIN)
@@ -158,8 +183,7 @@ static struct tally *named_lister(struct census *census, const struct twin_page 
 /* No crypto user sees all of the page: it is an admin's, or several lists were merged. */
 static void check_common_page(struct census *census, const struct twin_page *page)
 {
-	if (check_total(census, page, &census->all) && !page->is_verbose && !page->is_merged)
-		census->all.is_listed = true;
+	check_total(census, page, &census->all);
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/* A key that only its owner sees comes from the owner's list. */
@@ -178,6 +202,12 @@ static bool fits_page(const struct census *census, const struct twin_page *page,
 	       known_keys(census, &census->users[user]) == page->total;
 }
 
+/* Whether an admin who sees only the public keys may have listed it. */
+static bool fits_admin(const struct census *census, const struct twin_page *page)
+{
+	return !census->has_admin_list && !page->is_verbose && page->total == census->public_keys;
+}
+
 static void check_unnamed_page(struct census *census, const struct twin_page *page)
 {
 	struct tally *richest = NULL;
@@ -193,6 +223,7 @@ static void check_unnamed_page(struct census *census, const struct twin_page *pa
 		check_common_page(census, page);
 	else if (fitting == 0)
 		check_total(census, page, richest);
+	fitting += fits_admin(census, page);
 	for (size_t i = 0; i < census->cluster->n_users; i++) {
 		struct tally *tally = &census->users[i];
 
@@ -227,9 +258,7 @@ static void take_listed_by(struct census *census)
 		const struct twin_user *user =
 		    twin_find_user(cluster, cluster->evidence->listed_by[i]);
 
-		if (user && user->role == ROLE_ADMIN)
-			census->all.is_listed = true;
-		else if (user)
+		if (user)
 			census->users[user - cluster->users].is_listed = true;
 	}
 }
@@ -243,15 +272,40 @@ static void check_user(
 		return;
 	twin_user_name(user->name, name);
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
-	if (!user->is_unlisted)
+	if (!user->is_unlisted) {
 		twin_note(census->twin, census->cluster, name,
 		    "%zu lists of keys fit several users; one is presumed to be this user's",
 		    tally->candidates);
+		return;
+	}
+	if (strcmp(user->name, KMS_USER) == 0)
+		twin_gap(census->twin, census->cluster, name,
+		    "no list counts all keys of this user, so some may be missing. While a key "
+		    "store "
+		    "is connected, only KMS has its password");
 	else
 		twin_gap(census->twin, census->cluster, name,
 		    "no list counts all keys of this user, so some may be missing. Save the whole "
 		    "answer of the user's 'key list --verbose', without --filter, as %s.json",
 		    user->name);
+	twin_mark_keys_of(census->twin, user->name);
+}
+
+/* Keys whose owner no list shows must be those of a user who has no whole list. */
+static void find_only_unlisted(const struct census *census)
+{
+	const struct twin_cluster *cluster = census->cluster;
+	const struct twin_user *only = NULL;
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (cluster->users[i].role != ROLE_CRYPTO_USER || census->users[i].is_listed)
+			continue;
+		if (only)
+			return;
+		only = &cluster->users[i];
+	}
+	if (only && cluster->evidence->has_users)
+		memcpy(cluster->evidence->only_unlisted, only->name, sizeof(only->name));
 }
 
 void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
@@ -263,11 +317,13 @@ void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
 		twin->no_memory = true;
 		return;
 	}
+	census.has_admin_list = has_admin_list(cluster);
 	count_visible(&census);
 	take_listed_by(&census);
 	for (size_t i = 0; i < cluster->evidence->n_pages; i++)
 		check_page(&census, &cluster->evidence->pages[i]);
-	for (size_t i = 0; i < cluster->n_users && !census.all.is_listed; i++)
+	for (size_t i = 0; i < cluster->n_users; i++)
 		check_user(&census, &cluster->users[i], &users[i]);
+	find_only_unlisted(&census);
 	free(users);
 }

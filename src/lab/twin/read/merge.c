@@ -84,6 +84,8 @@ static bool check_key(
 	twin_key_name(key->view.reference, name);
 	if (key->refusal) {
 		twin_gap(twin, cluster, name, "%s", key->refusal);
+		if (key->view.owner[0] == '\0')
+			twin_mark_keys_of(twin, cluster->evidence->only_unlisted);
 		return false;
 	}
 	if (!key_view_flag(&key->view, ATTR_TOKEN)) {

@@ -26,7 +26,7 @@ static bool copy_argument(const char *line, const char *option, char *to, size_t
 	return true;
 }
 
-static bool is_cluster_id(const char *text, size_t len)
+bool twin_is_cluster_id(const char *text, size_t len)
 {
 	const size_t start = strlen(cluster_prefix);
 
@@ -61,15 +61,14 @@ void twin_read_command(struct twin_source *source, const char *line)
 		source->is_filtered = false;
 	}
 	if (copy_argument(line, "--cluster-id", id, sizeof(source->cluster_id)) &&
-	    !is_cluster_id(id, strlen(id)))
+	    !twin_is_cluster_id(id, strlen(id)))
 		id[0] = '\0';
 	if (strstr(line, " interactive"))
 		memcpy(source->session_cluster_id, id, sizeof(source->cluster_id));
 	read_filter(source, line);
 }
 
-/* Whether path has name, and not as a part of a longer word. */
-static bool has_word(const char *path, const char *name)
+bool twin_has_word(const char *path, const char *name)
 {
 	const size_t len = strlen(name);
 
@@ -89,7 +88,7 @@ const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, co
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct twin_user *user = &cluster->users[i];
 
-		if (!has_word(path, user->name) || (found && strstr(found->name, user->name)))
+		if (!twin_has_word(path, user->name) || (found && strstr(found->name, user->name)))
 			continue;
 		if (found && !strstr(user->name, found->name))
 			return NULL;
@@ -102,7 +101,7 @@ const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, co
 static void find_id(const struct twin *twin, const char *path, char id[RESOURCE_ID_MAX + 1])
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
-		if (has_word(path, twin->clusters[i].cluster_id)) {
+		if (twin_has_word(path, twin->clusters[i].cluster_id)) {
 			memcpy(id, twin->clusters[i].cluster_id, RESOURCE_ID_MAX + 1);
 			return;
 		}
@@ -110,7 +109,7 @@ static void find_id(const struct twin *twin, const char *path, char id[RESOURCE_
 	for (const char *end; (end = strchr(path, '/')); path = end + 1) {
 		size_t len = (size_t)(end - path);
 
-		if (is_cluster_id(path, len)) {
+		if (twin_is_cluster_id(path, len)) {
 			memcpy(id, path, len);
 			id[len] = '\0';
 		}
@@ -121,10 +120,10 @@ static void keep_folder(struct twin *twin, struct twin_evidence *evidence, const
 {
 	char *folder = strndup(path, strcspn(path, "/"));
 
-	/* collect names the only cluster of a configuration "cluster". */
 	if (!folder)
 		twin->no_memory = true;
-	else if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0)
+	else if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0 &&
+		 !twin_is_in_unnamed_folder(path))
 		twin_add_text(twin, &evidence->folders, &evidence->n_folders, folder);
 	free(folder);
 }
@@ -137,6 +136,9 @@ struct twin_cluster *twin_source_cluster(struct twin_source *source)
 
 	source->has_list = true;
 	memcpy(id, source->cluster_id, sizeof(id));
+	cluster = id[0] == '\0' ? twin_cluster_of_folder(source->reader, source->path) : NULL;
+	if (cluster)
+		return cluster;
 	if (id[0] == '\0')
 		find_id(twin, source->path, id);
 	cluster =

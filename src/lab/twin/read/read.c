@@ -4,6 +4,8 @@
 #include "base/error.h"
 #include "lab/twin/read/sdk3.h"
 
+#include <stdlib.h>
+
 /* A page does not say which token it answers, so only a missing last page is certain. */
 static void check_paging(struct twin *twin, const struct twin_paging *paging, const char *command)
 {
@@ -44,16 +46,19 @@ static void finish(const struct twin_reader *reader)
 int twin_read_files(
     const struct twin_file *files, size_t count, struct twin *twin, struct error *err)
 {
-	struct twin_reader reader = {.twin = twin, .clusters_only = true};
+	struct twin_reader reader = {
+	    .twin = twin, .files = files, .n_files = count, .clusters_only = true};
 
 	if (!twin_compile_prefixes(&reader.prefixes))
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < count; i++)
 		twin_read_file(&reader, &files[i]);
+	twin_presume_folders(&reader);
 	reader.clusters_only = false;
 	for (size_t i = 0; i < count; i++)
 		twin_read_file(&reader, &files[i]);
 	regfree(&reader.prefixes);
+	free(reader.folders);
 	finish(&reader);
 	return twin->no_memory ? error_raise(err, ERR_MEMORY) : 0;
 }

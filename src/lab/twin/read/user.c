@@ -122,6 +122,26 @@ void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const str
 		    "HSMs disagree about it; here they all have it");
 }
 
+void twin_take_enforcement(
+    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+{
+	const char *name = twin_text(object, "mtls-enforcement-level");
+	enum mtls_level level = MTLS_NONE;
+
+	while (level < MTLS_INCONSISTENT && strcmp(name, mtls_level_name(level)) != 0)
+		level++;
+	if (strcmp(name, mtls_level_name(level)) != 0) {
+		twin_gap(twin, cluster, "mutual TLS",
+		    "this version does not know the level '%s' of its enforcement", name);
+	} else if (!cluster->has_mtls_level) {
+		cluster->mtls_level = level;
+		cluster->has_mtls_level = true;
+	} else if (cluster->mtls_level != level) {
+		twin_gap(twin, cluster, "mutual TLS",
+		    "the lists disagree about its enforcement; the first was taken");
+	}
+}
+
 void twin_set_quorum(
     struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value)
 {

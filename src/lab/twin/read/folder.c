@@ -1,0 +1,142 @@
+/*
+ * Which cluster a folder of collect is of, if the client has no id for it. Several runs of collect
+ * may be read together, each with its own descriptions.
+ */
+#include "lab/twin/private.h"
+
+#include <stdlib.h>
+
+static const char unnamed_folder[] = "cluster/";
+
+size_t twin_folder_length(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? (size_t)(slash + 1 - path) : 0;
+}
+
+void twin_describe_in(struct twin_source *source, const struct twin_cluster *cluster)
+{
+	char *folder = cluster ? strndup(source->path, twin_folder_length(source->path)) : NULL;
+
+	if (folder)
+		twin_add_text(source->twin, &cluster->evidence->described_in,
+		    &cluster->evidence->n_described_in, folder);
+	else if (cluster)
+		source->twin->no_memory = true;
+	free(folder);
+}
+
+bool twin_is_described_in(const struct twin_cluster *cluster, const char *path, size_t len)
+{
+	for (size_t i = 0; i < cluster->evidence->n_described_in; i++) {
+		const char *folder = cluster->evidence->described_in[i];
+
+		if (strlen(folder) == len && memcmp(folder, path, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool twin_is_in_unnamed_folder(const char *path)
+{
+	const size_t len = twin_folder_length(path), name_len = strlen(unnamed_folder);
+
+	return len >= name_len && twin_starts_with(path + len - name_len, unnamed_folder) &&
+	       (len == name_len || path[len - name_len - 1] == '/');
+}
+
+void twin_name_folder(struct twin_source *source, const char *cluster_id)
+{
+	struct twin_reader *reader = source->reader;
+	struct twin_folder *folder = NULL;
+
+	if (twin_is_in_unnamed_folder(source->path) &&
+	    twin_is_cluster_id(cluster_id, strlen(cluster_id)))
+		folder = TWIN_ADD(source->twin, reader->folders, reader->n_folders);
+	if (folder) {
+		folder->path = source->path;
+		twin_copy(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
+	}
+}
+
+/* Whether another run of collect has its lists. Those of the same directory may be old ones. */
+static bool is_listed_elsewhere(
+    const struct twin_reader *reader, const char *cluster_id, const char *path, size_t run_len)
+{
+	for (size_t i = 0; i < reader->n_folders; i++) {
+		if (strcmp(reader->folders[i].cluster_id, cluster_id) == 0)
+			return true;
+	}
+	for (size_t i = 0; i < reader->n_files; i++) {
+		const char *other = reader->files[i].path;
+
+		if (strncmp(other, path, run_len) != 0 && twin_has_word(other, cluster_id))
+			return true;
+	}
+	return false;
+}
+
+/* The only cluster that the same run has described, and no other has listed; or NULL. */
+static const struct twin_cluster *find_remaining(const struct twin_reader *reader, const char *path)
+{
+	const size_t run_len = twin_folder_length(path) - strlen(unnamed_folder);
+	const struct twin_cluster *found = NULL;
+
+	for (size_t i = 0; i < reader->twin->n_clusters; i++) {
+		const struct twin_cluster *cluster = &reader->twin->clusters[i];
+
+		if (!twin_is_described_in(cluster, path, run_len) ||
+		    is_listed_elsewhere(reader, cluster->cluster_id, path, run_len))
+			continue;
+		if (found)
+			return NULL;
+		found = cluster;
+	}
+	return found;
+}
+
+struct twin_cluster *twin_cluster_of_folder(struct twin_reader *reader, const char *path)
+{
+	const size_t len = twin_folder_length(path);
+
+	for (size_t i = 0; i < reader->n_folders; i++) {
+		const struct twin_folder *folder = &reader->folders[i];
+
+		if (twin_folder_length(folder->path) == len && memcmp(folder->path, path, len) == 0)
+			return twin_find_cluster(reader->twin, folder->cluster_id);
+	}
+	return NULL;
+}
+
+static void presume_folder(struct twin_reader *reader, const char *path)
+{
+	const struct twin_cluster *cluster = find_remaining(reader, path);
+	struct twin_folder *folder =
+	    cluster ? TWIN_ADD(reader->twin, reader->folders, reader->n_folders) : NULL;
+
+	if (!folder)
+		return;
+	folder->path = path;
+	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
+	twin_note(reader->twin, cluster, "cluster",
+	    "the directory %.*s has no id; its lists are presumed to be of this cluster, the only "
+	    "one without others",
+	    (int)twin_folder_length(path), path);
+}
+
+void twin_presume_folders(struct twin_reader *reader)
+{
+	const char *last = "";
+
+	for (size_t i = 0; i < reader->n_files && reader->twin->n_clusters > 1; i++) {
+		const char *path = reader->files[i].path;
+
+		if (!twin_is_in_unnamed_folder(path) ||
+		    strncmp(path, last, twin_folder_length(path)) == 0)
+			continue;
+		last = path;
+		if (!twin_cluster_of_folder(reader, path))
+			presume_folder(reader, path);
+	}
+}
