@@ -168,7 +168,15 @@ size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *clust
 struct twin_file {
 	char *path; /* within the directory of lists; it may name the cluster and the user */
 	struct bytes data;
+	int64_t modified; /* microseconds since 1970; 0: not known */
 };
+/*
+ * Loads all files under directory, with a note in twin for each entry that it leaves out.
+ * ERR_FILE_READ. The caller calls twin_files_free, also on failure.
+ */
+MUST_CHECK int twin_load_files(const char *directory, struct twin *twin, struct twin_file **files,
+    size_t *count, struct error *err);
+void twin_files_free(struct twin_file *files, size_t count);
 /*
  * Reads the lists in files, and adds what clusters need besides. Everything that is skipped,
  * missing or presumed gets a note. ERR_MEMORY. The caller calls twin_done, also on failure.

@@ -30,6 +30,7 @@ struct twin_page {
 /* What the lists of a cluster have shown, and what remains to be put together. */
 struct twin_evidence {
 	bool is_described; /* by the control plane */
+	bool is_active;    /* by that description */
 	bool has_type, has_mode, has_users, has_anchors;
 	size_t described_hsms;
 	unsigned quorum_services; /* a bit for each whose value is known */

@@ -177,6 +177,8 @@ static void fill_cluster(struct twin *twin, struct twin_cluster *cluster, const 
 	uint64_t days = 0;
 
 	evidence->is_described = true;
+	evidence->is_active =
+	    strcmp(twin_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) == 0;
 	evidence->described_hsms = json_count(json_member(object, "Hsms"));
 	evidence->has_mode = cluster_mode_from_name(twin_text(object, "Mode"), &cluster->mode);
 	evidence->has_type = hsm_type_from_name(twin_text(object, "HsmType"), &cluster->type);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "base/time.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -37,7 +38,8 @@ static bool is_loop(const struct folder *folder)
 	return false;
 }
 
-static int load_file(struct loader *loader, const char *path, const char *name, struct error *err)
+static int load_file(struct loader *loader, const char *path, const char *name,
+    const struct stat *status, struct error *err)
 {
 	struct twin_file *file = TWIN_ADD(loader->twin, loader->files, loader->count);
 	int rc;
@@ -46,6 +48,7 @@ static int load_file(struct loader *loader, const char *path, const char *name, 
 		file->path = strdup(name);
 	if (!file || !file->path)
 		return error_raise(err, ERR_MEMORY);
+	file->modified = status->st_mtime * USEC_PER_SEC;
 	rc = file_read_regular(path, FILE_BYTES_MAX, &file->data, err);
 	loader->bytes += file->data.len;
 	return rc;
@@ -79,7 +82,7 @@ static int load_entry(
 	else if (stat(path, &folder.status) != 0)
 		twin_gap(loader->twin, NULL, name, "it cannot be read: %s", strerror(errno));
 	else if (S_ISREG(folder.status.st_mode))
-		rc = load_file(loader, path, name, err);
+		rc = load_file(loader, path, name, &folder.status, err);
 	else if (!S_ISDIR(folder.status.st_mode))
 		twin_gap(loader->twin, NULL, name, "it is not a regular file, and was not read");
 	else if (!is_loop(&folder))
@@ -125,7 +128,8 @@ static int refuse_no_cluster(const char *directory, const struct twin *twin, str
 	return rc;
 }
 
-int twin_read(const char *directory, struct twin *twin, struct error *err)
+int twin_load_files(const char *directory, struct twin *twin, struct twin_file **files,
+    size_t *count, struct error *err)
 {
 	struct loader loader = {.twin = twin, .root = directory};
 	struct folder root = {0};
@@ -133,12 +137,28 @@ int twin_read(const char *directory, struct twin *twin, struct error *err)
 		     ? load_folder(&loader, directory, &root, err)
 		     : error_raise(err, ERR_FILE_READ, directory, strerror(errno));
 
-	if (rc == 0)
-		rc = twin_read_files(loader.files, loader.count, twin, err);
-	for (size_t i = 0; i < loader.count; i++) {
-		free(loader.files[i].path);
-		bytes_done(&loader.files[i].data);
+	*files = loader.files;
+	*count = loader.count;
+	return rc;
+}
+
+void twin_files_free(struct twin_file *files, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		free(files[i].path);
+		bytes_done(&files[i].data);
 	}
-	free(loader.files);
+	free(files);
+}
+
+int twin_read(const char *directory, struct twin *twin, struct error *err)
+{
+	struct twin_file *files = NULL;
+	size_t count = 0;
+	int rc = twin_load_files(directory, twin, &files, &count, err);
+
+	if (rc == 0)
+		rc = twin_read_files(files, count, twin, err);
+	twin_files_free(files, count);
 	return rc == 0 && twin->n_clusters == 0 ? refuse_no_cluster(directory, twin, err) : rc;
 }
