@@ -85,6 +85,8 @@ static const struct reply_node members[] = {
     {.name = "equal", .type = REPLY_BOOL},
     {.name = "paired-by", .type = REPLY_STRING},
     {.name = "paired-keys", .type = REPLY_NUMBER},
+    {.name = "unknown", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
+    {.name = "passwords-compared", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
     LIST_NODE("differences", &difference_node),
 };
 
@@ -179,7 +181,7 @@ const struct command command_compare = {
 	"needs no login, sees the keys of all users, and writes nothing to an audit log. "
 	"Password records and key material are compared, and never shown. HSM types, modes and "
 	"trust anchors are not compared.\n\n"
-	"Keys of clones and twins are paired by reference. Keys of unrelated clusters are "
+	"Keys of clones are paired by reference. Keys of unrelated clusters are "
 	"paired by class and material, which finds keys that were wrapped or imported; of "
 	"several such keys, those with the same type, label and owner are paired first. "
 	"Wrapping always changes the reference, local, always-sensitive and never-extractable, "
@@ -212,6 +214,13 @@ const struct command command_compare = {
 	"registration is removed if the source has none and the password record differs "
 	"already; only the user can make one. If HSMs of the source have different roles or "
 	"registrations for a user, compare does not know which is right.\n\n"
+	"A twin stands for its real cluster, so only what its lists show counts. Its keys are "
+	"the same if they have one modulus or point, or one check value and also one label or "
+	"reference. What the lists do not settle has the kind unknown, a member that says what "
+	"it is, and a reason; it has no command, and equal is then false. The answer counts "
+	"these in unknown. A key that may be a copy of one in the source is never deleted. If "
+	"the lists have a gap, commands only add users, keys and sharees. Lists show no "
+	"passwords: passwords-compared is false for two twins.\n\n"
 	"With --source-snapshot the source is read from a snapshot, and may be an earlier "
 	"state of the destination. Then no difference has a command. To check a twin, use a "
 	"snapshot of the original's estate. Key material, passwords and public keys of users "

@@ -138,6 +138,7 @@ static const struct reply_node key_fields[] = {
     {.name = "class", .type = REPLY_STRING},
     OPTIONAL_STRING("note"),
     OPTIONAL_STRING("backup-id"),
+    {.name = "backup-presumed", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
     LIST_NODE("copies", &copy_node),
 };
 static const struct reply_node key_node = OBJECT_NODE("", key_fields);
@@ -166,10 +167,18 @@ static const struct reply_node rollback_fields[] = {
     {.name = "way", .type = REPLY_STRING},
     OPTIONAL_STRING("deadline"),
     OPTIONAL_STRING("backup-id"),
+    {.name = "backup-presumed", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
+    {.name = "deadline-presumed", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
     {.name = "keys-gone", .type = REPLY_NUMBER},
     {.name = "keys-in-backups", .type = REPLY_NUMBER},
 };
 static const struct reply_node rollback_node = OBJECT_NODE("", rollback_fields);
+
+static const struct reply_node twin_fields[] = {
+    {.name = "cluster-id", .type = REPLY_STRING},
+    LIST_NODE("unknown", &text_node),
+};
+static const struct reply_node twin_node = OBJECT_NODE("", twin_fields);
 
 static const struct reply_node migration_fields[] = {
     {.name = "verdict", .type = REPLY_STRING},
@@ -180,7 +189,13 @@ static const struct reply_node migration_fields[] = {
     {.name = "moved", .type = REPLY_NUMBER},
     {.name = "arrived", .type = REPLY_NUMBER},
     {.name = "left-over", .type = REPLY_NUMBER},
+    {.name = "unknown", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
     {.name = "temporary", .type = REPLY_NUMBER},
+    {.name = "twins",
+	.type = REPLY_ARRAY,
+	.flags = REPLY_OPTIONAL,
+	.children = &twin_node,
+	.n_children = 1},
     LIST_NODE("flows", &flow_node),
     LIST_NODE("lowered", &lowered_node),
     LIST_NODE("rollback", &rollback_node),
@@ -283,6 +298,9 @@ const struct command command_report = {
 	"The details list every key, the guesses about AWS that the rehearsal relied on, and "
 	"the refusals. The log of commands comes last. A long log is summed up by kind, unless "
 	"you give --all.\n\n"
+	"A twin has made-up key material, so check values and public keys in the log are not "
+	"the real ones. Keys that two twins had already are paired by their lists. Where those "
+	"do not tell, the outcome is unknown. twins names what else the lists did not show.\n\n"
 	"Times are estimates. Operations of the control plane take as long as with set lag "
 	"realistic, one after the other. Any other request to HSMs or to a service takes a "
 	"second, unless you give --calls-per-second. The time that people need is not counted.\n\n"

@@ -41,6 +41,9 @@ enum difference_kind {
 	DIFFERENCE_KEY_QUORUM_VALUE, /* member: "manage-key-quorum-value" or "use-key-quorum-value"
 				      */
 	DIFFERENCE_KEY_COVERAGE,
+
+	/* The lists of a twin do not show it. name: a key, a user or a cluster; member: what */
+	DIFFERENCE_UNKNOWN,
 };
 const char *difference_kind_name(enum difference_kind kind); /* "user-coverage" */
 
@@ -85,6 +88,8 @@ struct comparison {
 	size_t count;
 	bool by_material;   /* keys are paired by their material, and not by their references */
 	size_t paired_keys; /* that both clusters have, with or without differences */
+	bool by_lists;      /* a cluster is a twin, of which only what its lists show counts */
+	bool has_passwords; /* password records were compared */
 };
 void comparison_done(struct comparison *comparison);
 
@@ -112,6 +117,9 @@ void compare_request_configure(struct compare_request *request, const struct con
  * Keys of clones are paired by reference. So are those of a twin and its original in another
  * estate; key material, passwords and public keys of users are then not compared, because a twin
  * has new ones. Keys of unrelated clusters are paired by material.
+ *
+ * Otherwise a twin stands for its real cluster. What it made up or presumed is DIFFERENCE_UNKNOWN,
+ * and no command rests on that.
  */
 MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err);

@@ -22,6 +22,7 @@ enum movement_outcome {
 	OUTCOME_MOVED,
 	OUTCOME_ARRIVED,   /* no cluster had it before */
 	OUTCOME_LEFT_OVER, /* a transport key that is still there */
+	OUTCOME_UNKNOWN,   /* a twin may have had it already: its lists do not tell */
 	OUTCOMES
 };
 
@@ -47,7 +48,21 @@ struct way_back {
 	size_t n_in_backups, n_backups;      /* of those; and how many backups that takes */
 	char backup_id[RESOURCE_ID_MAX + 1]; /* of the backups that this takes, the first to go */
 	int64_t backup_until;                /* 0: it stays until a user deletes it */
+	bool presumes_contents, presumes_retention; /* no list of a twin shows these */
 };
+
+/* What the lists of a twin did not show, and the report depends on. X(constant, name, text) */
+#define EACH_PRESUMPTION(X)                                                                        \
+	X(PRESUMED_ALL, "facts", "what an earlier version presumed")                               \
+	X(PRESUMED_TYPE, "hsm-type", "the HSM type")                                               \
+	X(PRESUMED_MODE, "mode", "the mode")                                                       \
+	X(PRESUMED_REGION, "region", "the region")                                                 \
+	X(PRESUMED_QUORUM, "quorum-values", "quorum values")                                       \
+	X(PRESUMED_MTLS, "mtls", "mTLS enforcement")                                               \
+	X(PRESUMED_USERS, "users", "users' registrations")                                         \
+	X(PRESUMED_ATTRIBUTES, "attributes", "some attributes of keys")                            \
+	X(PRESUMED_TEMPLATES, "templates", "templates of wrapping keys")
+enum presumption { EACH_PRESUMPTION(KEY_ROW_CONSTANT) PRESUMPTIONS };
 
 #define SITE_ID_SIZE (sizeof("KMS in ") + REGION_MAX)
 
@@ -59,8 +74,10 @@ struct movement_site {
 	enum hsm_type type, first_type;
 	enum cluster_mode mode;
 	enum in_place in_place;
-	size_t gaps;   /* of a twin */
-	size_t n_keys; /* its own: moved, left and deleted */
+	bool is_twin;
+	unsigned presumed; /* 1 << PRESUMED_x */
+	size_t gaps;       /* of a twin */
+	size_t n_keys;     /* its own: moved, left and deleted */
 	struct way_back way_back;
 };
 
@@ -72,9 +89,10 @@ struct movement_key {
 	const char *label, *owner;
 	enum key_type type;
 	enum key_class class;
-	const char *note; /* why it may have been left; "" */
+	const char *note; /* why it may have been left, or is unknown; "" */
 	/* Of a deleted key: the newest backup that has it; "": none. */
 	char backup_id[RESOURCE_ID_MAX + 1];
+	bool is_backup_presumed;
 	const struct movement_copy *copies; /* of a key that moved: one for each destination */
 	size_t n_copies;
 };
@@ -89,7 +107,7 @@ struct movement_copy {
 /* The keys with one source, outcome, destination and route. */
 struct movement_flow {
 	const struct movement_site *from; /* NULL: they arrived */
-	const struct movement_site *to;   /* NULL: they were left or deleted */
+	const struct movement_site *to;   /* NULL: they are not known to have moved */
 	enum movement_outcome outcome;
 	enum movement_route route; /* if there is a destination */
 	size_t count;
@@ -130,6 +148,7 @@ enum movement_verdict {
 	VERDICT_ROLLED_BACK,
 	VERDICT_RUNNING,
 	VERDICT_ALL_MOVED,
+	VERDICT_KEYS_UNKNOWN, /* none is known to be left or deleted */
 	VERDICT_KEYS_LEFT,
 	VERDICT_KEYS_DELETED,
 };
@@ -137,16 +156,17 @@ enum movement_verdict {
 struct movement {
 	enum movement_verdict verdict;
 	size_t gaps; /* of the twins that took part: the verdict is incomplete unless this is 0 */
+	unsigned presumed; /* of those twins */
 	size_t counts[OUTCOMES];
 	size_t n_temporary; /* keys that were made and deleted again, and moved nowhere */
 	size_t n_undone;    /* copies that were made and are gone */
 	struct movement_site *sites;
 	size_t n_sites;
-	struct movement_key *keys; /* by outcome, site and reference */
+	struct movement_key *keys; /* by outcome, site and label */
 	size_t n_keys;
 	struct movement_flow *flows; /* by source */
 	size_t n_flows;
-	struct lowering *lowerings; /* by kind, site and detail */
+	struct lowering *lowerings; /* by kind, site, detail and label */
 	size_t n_lowerings;
 	struct survey *survey; /* private: it owns the texts */
 };

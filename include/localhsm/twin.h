@@ -30,6 +30,7 @@ struct twin_user {
 	unsigned id, failures; /* only Client SDK 3 lists them; 0 otherwise */
 	bool is_locked;
 	bool is_inconsistent;          /* HSMs disagree about the user */
+	bool is_presumed;              /* its role, lock or registration is no fact */
 	bool is_unlisted;              /* no list has all keys of the user */
 	bool mfa, quorum;              /* what the public key is registered for */
 	size_t material;               /* of that key pair; 0: there is none */
@@ -227,7 +228,7 @@ struct twin_gaps {
 	/* For the functions below. */
 	uint64_t *keys;
 	size_t n_keys;
-	char *users, *unlisted;
+	char *users, *unlisted, *presumed;
 };
 /* Keeps them with the estate. gaps is their number. */
 MUST_CHECK int twin_write_gaps(
@@ -239,6 +240,8 @@ void twin_gaps_done(struct twin_gaps *gaps);
 /* Whether the real HSMs disagree about the key, or the user. */
 bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t reference);
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name);
+/* Whether the lists lack the user's role, lock or registration, or disagree about one. */
+bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name);
 /* Whether the user's list of keys was missing. */
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
@@ -346,5 +349,20 @@ enum key_match twin_pair(
  * those that have only their check value in common: ask twin_pair about each.
  */
 int twin_identity_order(const struct key_identity *a, const struct key_identity *b);
+
+/* Keys among which to search. Zeros are an empty index. It borrows the identities. */
+struct twin_index {
+	/* First those that only a key of equal twin_identity_order can match, in that order. */
+	const struct key_identity **items;
+	size_t count, n_sorted;
+};
+/* Add all keys, then sort. */
+MUST_CHECK int twin_index_add(
+    struct twin_index *index, const struct key_identity *identity, struct error *err);
+void twin_index_sort(struct twin_index *index);
+void twin_index_done(struct twin_index *index);
+/* A key of which twin_pair says match, which is not MATCH_DIFFERENT; or NULL. */
+const struct key_identity *twin_index_find(const struct twin_index *index,
+    const struct key_identity *key, enum key_match match, const char **reason);
 
 #endif

@@ -57,6 +57,7 @@ sources = files(
   'movement/protection.c',
   'movement/record.c',
   'movement/sites.c',
+  'movement/twins.c',
   'movement/way-back.c',
   'share/invitation.c',
   'share/member.c',

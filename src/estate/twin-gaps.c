@@ -12,14 +12,14 @@
 #include <string.h>
 
 /* The values after FACT_GAPS are lists, with a blank before and after each word. */
-enum fact { FACT_GAPS, FACT_KEYS, FACT_USERS, FACT_UNLISTED, FACTS };
+enum fact { FACT_GAPS, FACT_KEYS, FACT_USERS, FACT_UNLISTED, FACT_PRESUMED, FACTS };
 
 #define NAME_SIZE 64
 
 static void name_fact(enum fact fact, const char *cluster_id, char name[NAME_SIZE])
 {
 	static const char *const names[FACTS] = {"twin-gaps", "twin-inconsistent-keys",
-	    "twin-inconsistent-users", "twin-unlisted-users"};
+	    "twin-inconsistent-users", "twin-unlisted-users", "twin-presumed-users"};
 
 	(void)snprintf(name, NAME_SIZE, "%s:%s", names[fact], cluster_id);
 }
@@ -37,6 +37,8 @@ static void format_facts(const struct twin_cluster *cluster, size_t gaps, struct
 
 		if (user->is_inconsistent)
 			bytes_append_format(&values[FACT_USERS], " %s ", user->name);
+		if (user->is_presumed)
+			bytes_append_format(&values[FACT_PRESUMED], " %s ", user->name);
 		if (user->is_unlisted)
 			bytes_append_format(&values[FACT_UNLISTED], " %s ", user->name);
 	}
@@ -103,6 +105,7 @@ int twin_gaps_read(
 	    .count = values[FACT_GAPS] ? strtoul(values[FACT_GAPS], NULL, 10) : 0,
 	    .users = values[FACT_USERS],
 	    .unlisted = values[FACT_UNLISTED],
+	    .presumed = values[FACT_PRESUMED],
 	};
 	if (rc == 0)
 		rc = read_references(values[FACT_KEYS], gaps, err);
@@ -116,6 +119,7 @@ void twin_gaps_done(struct twin_gaps *gaps)
 	free(gaps->keys);
 	free(gaps->users);
 	free(gaps->unlisted);
+	free(gaps->presumed);
 	*gaps = (struct twin_gaps){.count = 0};
 }
 
@@ -136,6 +140,11 @@ bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t refere
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name)
 {
 	return has_name(gaps->users, name);
+}
+
+bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name)
+{
+	return has_name(gaps->presumed, name);
 }
 
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name)

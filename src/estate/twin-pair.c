@@ -2,6 +2,7 @@
  */
 #include "localhsm/twin.h"
 
+#include "base/array.h"
 #include "base/error.h"
 #include "crypto/crypto.h"
 #include "localhsm/key-numbers.h"
@@ -9,6 +10,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 _Static_assert(TWIN_FINGERPRINT_LEN == FINGERPRINT_LEN, "twins keep the journal's fingerprints");
@@ -278,4 +280,79 @@ int twin_identity_order(const struct key_identity *a, const struct key_identity 
 	int order = memcmp(a->mark, b->mark, sizeof(a->mark));
 
 	return order != 0 ? order : (int)a->class - (int)b->class;
+}
+
+/* Indexes */
+
+/* Whether twin_pair tells it from every other such key by the mark alone. */
+static bool is_marked(const struct key_identity *key)
+{
+	return key->has_shape && key->provenance != PROVENANCE_UNRECORDED &&
+	       (key->has_public || (key->has_check_value && key->type == KEY_AES));
+}
+
+static int by_mark(const void *left, const void *right)
+{
+	const struct key_identity *a = *(const struct key_identity *const *)left;
+	const struct key_identity *b = *(const struct key_identity *const *)right;
+	int order = (int)is_marked(b) - (int)is_marked(a);
+
+	if (order == 0)
+		order = twin_identity_order(a, b);
+	return order != 0 ? order : (a->reference > b->reference) - (a->reference < b->reference);
+}
+
+int twin_index_add(struct twin_index *index, const struct key_identity *identity, struct error *err)
+{
+	const struct key_identity **grown = (const struct key_identity **)array_grow(
+	    (void *)index->items, index->count, sizeof(const struct key_identity *));
+
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	index->items = grown;
+	grown[index->count++] = identity;
+	index->n_sorted += is_marked(identity);
+	return 0;
+}
+
+void twin_index_sort(struct twin_index *index)
+{
+	if (index->count > 1)
+		qsort((void *)index->items, index->count, sizeof(const struct key_identity *),
+		    by_mark);
+}
+
+void twin_index_done(struct twin_index *index)
+{
+	free((void *)index->items);
+	*index = (struct twin_index){.count = 0};
+}
+
+static size_t first_of_mark(const struct twin_index *index, const struct key_identity *key)
+{
+	size_t low = 0, high = index->n_sorted;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (twin_identity_order(index->items[middle], key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct key_identity *twin_index_find(const struct twin_index *index,
+    const struct key_identity *key, enum key_match match, const char **reason)
+{
+	const bool skips = is_marked(key);
+
+	for (size_t i = skips ? first_of_mark(index, key) : 0; i < index->count; i++) {
+		if (skips && i < index->n_sorted && twin_identity_order(index->items[i], key) != 0)
+			i = index->n_sorted;
+		if (i < index->count && twin_pair(key, index->items[i], reason) == match)
+			return index->items[i];
+	}
+	return NULL;
 }

@@ -38,6 +38,15 @@ static int put_difference(struct json_writer *out, const struct difference *diff
 	return rc;
 }
 
+static size_t count_unknown(const struct comparison *comparison)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < comparison->count; i++)
+		count += comparison->differences[i].kind == DIFFERENCE_UNKNOWN;
+	return count;
+}
+
 int report_comparison(struct json_writer *out, const struct comparison *comparison,
     const struct compare_request *request, struct error *err)
 {
@@ -49,6 +58,10 @@ int report_comparison(struct json_writer *out, const struct comparison *comparis
 	json_write_bool(out, "equal", comparison->count == 0);
 	json_write_text(out, "paired-by", comparison->by_material ? "material" : "reference");
 	json_write_unsigned(out, "paired-keys", comparison->paired_keys);
+	if (comparison->by_lists) {
+		json_write_unsigned(out, "unknown", count_unknown(comparison));
+		json_write_bool(out, "passwords-compared", comparison->has_passwords);
+	}
 	json_write_array(out, "differences");
 	for (size_t i = 0; rc == 0 && i < comparison->count; i++)
 		rc = put_difference(out, &comparison->differences[i], request, err);

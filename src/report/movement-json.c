@@ -43,6 +43,8 @@ static void put_key(struct json_writer *out, const struct movement_key *key)
 		json_write_text(out, "note", key->note);
 	if (key->backup_id[0] != '\0')
 		json_write_text(out, "backup-id", key->backup_id);
+	if (key->is_backup_presumed)
+		json_write_bool(out, "backup-presumed", true);
 	json_write_array(out, "copies");
 	for (size_t i = 0; i < key->n_copies; i++)
 		put_copy(out, &key->copies[i]);
@@ -102,6 +104,10 @@ static void put_way_back(struct json_writer *out, const struct movement_site *si
 	}
 	if (back->backup_id[0] != '\0')
 		json_write_text(out, "backup-id", back->backup_id);
+	if (back->presumes_contents)
+		json_write_bool(out, "backup-presumed", true);
+	if (way == WAY_BACKUP && back->presumes_retention)
+		json_write_bool(out, "deadline-presumed", true);
 	json_write_unsigned(out, "keys-gone", back->n_gone);
 	json_write_unsigned(out, "keys-in-backups", back->n_in_backups);
 	json_write_end(out);
@@ -114,6 +120,7 @@ static void put_verdict(struct json_writer *out, const struct movement *movement
 	    [VERDICT_ROLLED_BACK] = "rolled-back",
 	    [VERDICT_RUNNING] = "running",
 	    [VERDICT_ALL_MOVED] = "all-moved",
+	    [VERDICT_KEYS_UNKNOWN] = "unknown",
 	    [VERDICT_KEYS_LEFT] = "keys-left",
 	    [VERDICT_KEYS_DELETED] = "keys-deleted"};
 	struct bytes headline = BYTES_INIT;
@@ -123,17 +130,43 @@ static void put_verdict(struct json_writer *out, const struct movement *movement
 	json_write_text(out, "summary",
 	    bytes_failed(&headline) ? names[movement->verdict] : bytes_text(&headline));
 	bytes_done(&headline);
-	json_write_bool(
-	    out, "complete", movement->gaps == 0 && movement->verdict != VERDICT_UNKNOWN);
-	for (size_t i = 0; i < OUTCOMES; i++)
-		json_write_unsigned(out, outcome_words[i].name, movement->counts[i]);
+	json_write_bool(out, "complete",
+	    movement->gaps == 0 && movement->verdict != VERDICT_UNKNOWN &&
+		movement->counts[OUTCOME_UNKNOWN] == 0);
+	for (size_t i = 0; i < OUTCOMES; i++) {
+		if (i != OUTCOME_UNKNOWN || movement_has_twins(movement))
+			json_write_unsigned(out, outcome_words[i].name, movement->counts[i]);
+	}
 	json_write_unsigned(out, "temporary", movement->n_temporary);
+}
+
+static void put_twins(struct json_writer *out, const struct movement *movement)
+{
+	json_write_array(out, "twins");
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		const struct movement_site *site = &movement->sites[i];
+
+		if (!site->is_twin)
+			continue;
+		json_write_object(out, NULL);
+		json_write_text(out, "cluster-id", site->id);
+		json_write_array(out, "unknown");
+		for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
+			if (site->presumed & 1U << what)
+				json_write_text(out, NULL, presumption_words[what].name);
+		}
+		json_write_end(out);
+		json_write_end(out);
+	}
+	json_write_end(out);
 }
 
 void report_movement(struct json_writer *out, const struct movement *movement)
 {
 	json_write_object(out, "migration");
 	put_verdict(out, movement);
+	if (movement_has_twins(movement))
+		put_twins(out, movement);
 	json_write_array(out, "flows");
 	for (size_t i = 0; i < movement->n_flows; i++)
 		put_flow(out, &movement->flows[i]);

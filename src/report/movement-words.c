@@ -8,6 +8,7 @@ const struct words outcome_words[OUTCOMES] = {
     [OUTCOME_MOVED] = {"moved", "Moved"},
     [OUTCOME_ARRIVED] = {"arrived", "Arrived"},
     [OUTCOME_LEFT_OVER] = {"left-over", "Left over"},
+    [OUTCOME_UNKNOWN] = {"unknown", "Unknown"},
 };
 
 const struct words route_words[MOVEMENT_ROUTES] = {
@@ -24,6 +25,9 @@ const struct words route_words[MOVEMENT_ROUTES] = {
 #define LOWERING_ROW(constant, name, subject, text) [constant] = {name, subject, text},
 const struct lowering_words lowering_words[LOWERING_KINDS] = {EACH_LOWERING(LOWERING_ROW)};
 
+#define PRESUMPTION_ROW(constant, name, text) [constant] = {name, text},
+const struct words presumption_words[PRESUMPTIONS] = {EACH_PRESUMPTION(PRESUMPTION_ROW)};
+
 void say_time(struct page *page, int64_t time)
 {
 	char text[TIME_TEXT_SIZE];
@@ -35,7 +39,16 @@ void say_time(struct page *page, int64_t time)
 size_t movement_total(const struct movement *movement)
 {
 	return movement->counts[OUTCOME_MOVED] + movement->counts[OUTCOME_LEFT] +
-	       movement->counts[OUTCOME_DELETED];
+	       movement->counts[OUTCOME_DELETED] + movement->counts[OUTCOME_UNKNOWN];
+}
+
+bool movement_has_twins(const struct movement *movement)
+{
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		if (movement->sites[i].is_twin)
+			return true;
+	}
+	return false;
 }
 
 static void write_result(const struct movement *movement, struct bytes *out)
@@ -81,6 +94,11 @@ static void write_headline(const struct movement *movement, struct bytes *out)
 	case VERDICT_RUNNING:
 		bytes_append_text(out, "A migration in place, or its rollback, is still running");
 		break;
+	case VERDICT_KEYS_UNKNOWN:
+		bytes_append_format(out, "It is unknown whether a destination has %zu of %zu %s",
+		    movement->counts[OUTCOME_UNKNOWN], movement_total(movement),
+		    plural(movement_total(movement), "key", "keys"));
+		return;
 	case VERDICT_ALL_MOVED:
 	case VERDICT_KEYS_LEFT:
 	case VERDICT_KEYS_DELETED:

@@ -14,6 +14,7 @@
 #define PAGE_ROOM 1800
 #define FLOW_ROOM 180
 #define LOWERING_ROOM 45
+#define PRESUMPTION_ROOM 30
 #define LABELS_ROOM_MIN 200
 #define SHARE_KEYS_MAX 20
 #define COUNTED_KINDS_MAX 8 /* with more kinds, only the details have their numbers */
@@ -119,7 +120,8 @@ static size_t find_room(const struct movement *movement)
 {
 	size_t rows = rehearsal_flow_rows(movement);
 	size_t used = FLOW_ROOM * (rows < FLOW_ROWS_MAX ? rows : FLOW_ROWS_MAX) +
-		      LOWERING_ROOM * count_kinds(movement);
+		      LOWERING_ROOM * count_kinds(movement) +
+		      PRESUMPTION_ROOM * (size_t)__builtin_popcount(movement->presumed);
 
 	return used + LABELS_ROOM_MIN < PAGE_ROOM ? PAGE_ROOM - used : LABELS_ROOM_MIN;
 }
@@ -176,7 +178,16 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 			page_say(page, " in %zu places", places[kind]);
 		page_say(page, ")");
 	}
-	page_say(page, "%s.", movement->n_lowerings > 0 ? "" : "Not lowered");
+	if (movement->n_lowerings == 0)
+		page_say(page, "Not lowered%s", movement->presumed ? ", as far as is known" : "");
+	separator = ". Unknown: ";
+	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
+		if (!(movement->presumed & 1U << what))
+			continue;
+		page_say(page, "%s%s", separator, presumption_words[what].text);
+		separator = "; ";
+	}
+	page_say(page, ".");
 	page_fact(page, "Protection");
 }
 
@@ -202,7 +213,8 @@ static void say_remark(struct page *page, const struct movement_key *key)
 
 	page_say(page, "%s", key->note);
 	if (key->outcome == OUTCOME_DELETED && key->backup_id[0] != '\0')
-		page_say(page, "%sstill in %s", separator, key->backup_id);
+		page_say(page, "%s%s in %s", separator,
+		    key->is_backup_presumed ? "perhaps" : "still", key->backup_id);
 	else if (key->outcome == OUTCOME_DELETED)
 		page_say(page, "%sin no backup", separator);
 	for (size_t i = 0; i < key->n_copies; i++) {
@@ -261,7 +273,8 @@ static void put_outcome(struct page *page, const struct movement *movement,
 	    [OUTCOME_LEFT] = "Keys left behind",
 	    [OUTCOME_MOVED] = "Keys moved",
 	    [OUTCOME_ARRIVED] = "Keys that arrived from outside",
-	    [OUTCOME_LEFT_OVER] = "Transport keys left over"};
+	    [OUTCOME_LEFT_OVER] = "Transport keys left over",
+	    [OUTCOME_UNKNOWN] = "Keys that a destination may have had already"};
 	bool is_well = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
 	size_t count = movement->counts[outcome];
 	const struct movement_key *keys;
@@ -324,6 +337,7 @@ void rehearsal_put_keys(struct page *page, const struct movement *movement, bool
 {
 	put_outcome(page, movement, OUTCOME_DELETED, shows_all);
 	put_outcome(page, movement, OUTCOME_LEFT, shows_all);
+	put_outcome(page, movement, OUTCOME_UNKNOWN, shows_all);
 	put_protection(page, movement);
 	put_outcome(page, movement, OUTCOME_LEFT_OVER, shows_all);
 	put_outcome(page, movement, OUTCOME_MOVED, shows_all);

@@ -288,6 +288,10 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 		page_put(page, PAGE_NOTE,
 		    "The report does not follow what lunash, ckdemo, cmu and cloudhsm change on a "
 		    "Luna.");
+	if (movement_has_twins(&rehearsal->movement))
+		page_put(page, PAGE_NOTE,
+		    "The twin made up its key material. Check values and public keys in these "
+		    "commands are not the real ones.");
 	if (is_summed)
 		put_by_kind(page, report);
 	if (page->form == PAGE_HTML) {

@@ -32,8 +32,9 @@ static struct shortfall find_shortfall(const struct movement *movement)
 
 static enum page_tone find_tone(const struct movement *movement)
 {
-	bool is_clean = movement->gaps == 0 && movement->n_lowerings == 0 &&
-			movement->counts[OUTCOME_LEFT_OVER] == 0 && !find_shortfall(movement).to;
+	bool is_clean = movement->gaps == 0 && movement->presumed == 0 &&
+			movement->n_lowerings == 0 && movement->counts[OUTCOME_LEFT_OVER] == 0 &&
+			!find_shortfall(movement).to;
 
 	switch (movement->verdict) {
 	case VERDICT_KEYS_LEFT:
@@ -41,6 +42,7 @@ static enum page_tone find_tone(const struct movement *movement)
 		return PAGE_BAD;
 	case VERDICT_ALL_MOVED:
 		return is_clean ? PAGE_GOOD : PAGE_WARNING;
+	case VERDICT_KEYS_UNKNOWN:
 	case VERDICT_ROLLED_BACK:
 	case VERDICT_RUNNING:
 		return PAGE_WARNING;
@@ -55,6 +57,7 @@ static void say_result(struct page *page, const struct movement *movement)
 {
 	size_t moved = movement->counts[OUTCOME_MOVED], left = movement->counts[OUTCOME_LEFT];
 	size_t left_over = movement->counts[OUTCOME_LEFT_OVER];
+	size_t unknown = movement->counts[OUTCOME_UNKNOWN];
 	struct shortfall shortfall = find_shortfall(movement);
 
 	if (movement->verdict == VERDICT_ALL_MOVED)
@@ -65,6 +68,9 @@ static void say_result(struct page *page, const struct movement *movement)
 		page_say(page,
 		    " Do not retire the source while applications need the %s left there.",
 		    plural(left, "key", "keys"));
+	if (unknown > 0)
+		page_say(page, " The lists do not show whether a destination had %zu %s already.",
+		    unknown, plural(unknown, "key", "keys"));
 	if (shortfall.to)
 		page_say(page, " The destinations differ: %s has only %zu of the %zu keys of %s.",
 		    shortfall.to->id, shortfall.has, shortfall.from->n_keys, shortfall.from->id);
@@ -97,6 +103,7 @@ static void say_explanation(struct page *page, const struct movement *movement)
 		page_say(page, "Run the report again when the cluster is ACTIVE.");
 		break;
 	case VERDICT_ALL_MOVED:
+	case VERDICT_KEYS_UNKNOWN:
 	case VERDICT_KEYS_LEFT:
 	case VERDICT_KEYS_DELETED:
 		say_result(page, movement);
@@ -133,13 +140,19 @@ static const struct page_flow_edge outcome_edges[] = {
     [OUTCOME_LEFT] = {.label = "left behind", .to = "in no destination", .tone = PAGE_BAD},
     [OUTCOME_MOVED] = {.label = "moved", .to = "see the details", .tone = PAGE_GOOD},
     [OUTCOME_ARRIVED] = {.label = "arrived", .to = "see the details", .tone = PAGE_GOOD},
+    [OUTCOME_UNKNOWN] = {.label = "unknown",
+	.to = "perhaps in a destination",
+	.tone = PAGE_WARNING},
 };
 
 static void describe(const struct movement_site *site, enum hsm_type type, char note[NOTE_SIZE])
 {
 	if (!site->is_kms)
-		(void)snprintf(note, NOTE_SIZE, "%s, %s, %s%s", hsm_type_name(type),
-		    cluster_mode_name(site->mode), site->region,
+		(void)snprintf(note, NOTE_SIZE, "%s, %s, %s%s",
+		    site->presumed & 1U << PRESUMED_TYPE ? "type unknown" : hsm_type_name(type),
+		    site->presumed & 1U << PRESUMED_MODE ? "mode unknown"
+							 : cluster_mode_name(site->mode),
+		    site->presumed & 1U << PRESUMED_REGION ? "region unknown" : site->region,
 		    site->is_deleted ? ", deleted" : "");
 }
 
@@ -189,7 +202,7 @@ static void put_all_flows(struct page *page, const struct movement *movement)
 static void put_sums(struct page *page, const struct movement *movement)
 {
 	static const enum movement_outcome order[] = {
-	    OUTCOME_MOVED, OUTCOME_LEFT, OUTCOME_DELETED, OUTCOME_ARRIVED};
+	    OUTCOME_MOVED, OUTCOME_LEFT, OUTCOME_DELETED, OUTCOME_ARRIVED, OUTCOME_UNKNOWN};
 	struct page_flow_edge edges[ARRAY_LENGTH(order)];
 	char from[NOTE_SIZE];
 	size_t n_sources = 0;
@@ -203,7 +216,7 @@ static void put_sums(struct page *page, const struct movement *movement)
 		edges[i].from = order[i] == OUTCOME_ARRIVED ? "outside" : from;
 		edges[i].count = movement->counts[order[i]];
 	}
-	page_flow(page, edges, ARRAY_LENGTH(order));
+	page_flow(page, edges, ARRAY_LENGTH(order) - (movement->counts[OUTCOME_UNKNOWN] == 0));
 }
 
 size_t rehearsal_flow_rows(const struct movement *movement)

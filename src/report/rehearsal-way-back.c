@@ -26,6 +26,10 @@ static void say_backups(struct page *page, const struct movement_site *site)
 		page_say(page, "which is kept until you delete it");
 	}
 	page_say(page, ".");
+	if (way->presumes_contents)
+		page_say(page, " It is unknown which keys the real backup holds.");
+	if (way->presumes_retention)
+		page_say(page, " Its real retention is unknown.");
 	if (way->n_backups > 1)
 		page_say(page, " Some of the keys are only in other backups.");
 	if (lost > 0)

@@ -20,7 +20,8 @@ struct words {
 	const char *name; /* in JSON */
 	const char *text;
 };
-extern const struct words outcome_words[OUTCOMES], route_words[MOVEMENT_ROUTES];
+extern const struct words outcome_words[OUTCOMES], route_words[MOVEMENT_ROUTES],
+    presumption_words[PRESUMPTIONS];
 extern const struct lowering_words {
 	const char *name, *subject, *text;
 } lowering_words[LOWERING_KINDS];
@@ -29,6 +30,7 @@ extern const struct lowering_words {
 void movement_headline(const struct movement *movement, struct bytes *out);
 /* The keys of all sources, and those that were deleted elsewhere. */
 size_t movement_total(const struct movement *movement);
+bool movement_has_twins(const struct movement *movement);
 
 enum way {
 	WAY_NOT_NEEDED,

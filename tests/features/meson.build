@@ -40,6 +40,7 @@ feature_tests = {
   'migration/runbook_safety': ['long'],
   'migration/runbook_walk': ['long'],
   'migration/twin': ['long'],
+  'migration/twin_facts': [],
   'migration/twin_lists': ['long'],
   'migration/verdict': ['long'],
   'quorum/approval_expiry': [],

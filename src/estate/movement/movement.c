@@ -21,9 +21,11 @@ static void survey_free(struct survey *survey, size_t n_sites)
 	for (size_t i = 0; i < n_sites; i++) {
 		guards_done(&survey->facts[i].first);
 		guards_done(&survey->facts[i].last);
+		twin_index_done(&survey->facts[i].listed);
 	}
 	for (size_t i = 0; i < survey->n_sightings; i++)
 		key_trace_done(&survey->sightings[i].trace);
+	twin_facts_done(&survey->twins);
 	free(survey->facts);
 	free(survey->sightings);
 	free(survey->holdings);
@@ -95,6 +97,8 @@ static enum movement_verdict find_verdict(const struct movement *movement)
 			return VERDICT_KEYS_DELETED;
 		if (movement->counts[OUTCOME_LEFT] > 0)
 			return VERDICT_KEYS_LEFT;
+		if (movement->counts[OUTCOME_UNKNOWN] > 0)
+			return VERDICT_KEYS_UNKNOWN;
 		return has[IN_PLACE_RUNNING] ? VERDICT_RUNNING : VERDICT_ALL_MOVED;
 	}
 	if (has[IN_PLACE_RUNNING])
@@ -102,18 +106,17 @@ static enum movement_verdict find_verdict(const struct movement *movement)
 	return has[IN_PLACE_ROLLED_BACK] ? VERDICT_ROLLED_BACK : VERDICT_NO_MIGRATION;
 }
 
-static size_t count_gaps(const struct movement *movement)
+static void sum_up_twins(struct movement *movement)
 {
-	size_t gaps = 0;
-
 	for (size_t i = 0; i < movement->n_sites; i++) {
 		const struct movement_site *site = &movement->sites[i];
 
-		if (site->is_source || site->is_destination || site->in_place != IN_PLACE_NONE ||
-		    site->n_keys > 0)
-			gaps += site->gaps;
+		if (!site->is_source && !site->is_destination && site->in_place == IN_PLACE_NONE &&
+		    site->n_keys == 0)
+			continue;
+		movement->gaps += site->gaps;
+		movement->presumed |= site->presumed;
 	}
-	return gaps;
 }
 
 /* Sorting. The sites are in one array, in the order of their creation. */
@@ -130,6 +133,8 @@ static int by_outcome(const void *a, const void *b)
 
 	if (order == 0)
 		order = compare_sites(x->site, y->site);
+	if (order == 0)
+		order = strcmp(x->label, y->label);
 	return order != 0 ? order : ORDER(x->reference, y->reference);
 }
 
@@ -154,6 +159,8 @@ static int by_kind(const void *a, const void *b)
 		order = compare_sites(x->site, y->site);
 	if (order == 0)
 		order = strcmp(x->detail, y->detail);
+	if (order == 0 && x->label && y->label)
+		order = strcmp(x->label, y->label);
 	return order != 0 ? order : ORDER(x->reference, y->reference);
 }
 
@@ -166,7 +173,7 @@ static void sum_up(struct movement *movement)
 		qsort(movement->lowerings, movement->n_lowerings, sizeof(*movement->lowerings),
 		    by_kind);
 	movement->verdict = find_verdict(movement);
-	movement->gaps = count_gaps(movement);
+	sum_up_twins(movement);
 }
 
 static int analyse(struct survey *survey, int64_t began, struct error *err)
@@ -180,6 +187,8 @@ static int analyse(struct survey *survey, int64_t began, struct error *err)
 	rc = find_in_place(survey, err);
 	if (rc == 0)
 		rc = survey_find_origins(survey, err);
+	if (rc == 0)
+		rc = survey_identify(survey, err);
 	if (rc == 0)
 		rc = survey_find_outcomes(survey, err);
 	if (rc == 0)

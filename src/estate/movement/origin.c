@@ -62,7 +62,7 @@ static void make_holdings(struct survey *survey)
 			    .site = at->site,
 			    .order = order_of(at),
 			    .is_old =
-				survey->facts[at->site].is_twin && at->trace.event != TRACE_ADDED,
+				survey->facts[at->site].twin && at->trace.event != TRACE_ADDED,
 			    .since = at->trace.event == TRACE_ADDED ? at->at : 0,
 			};
 			survey->materials[survey->n_materials - 1].count++;
@@ -162,7 +162,7 @@ static void link_clones(struct survey *survey)
 		const struct site_facts *facts = &survey->facts[i];
 
 		if (facts->parent != NO_SITE && facts->has_contents && !facts->is_old &&
-		    !facts->is_twin &&
+		    !facts->twin &&
 		    (survey->facts[facts->parent].is_old ||
 			survey->facts[facts->parent].created >= survey->began))
 			add_link(survey, facts->parent, i);

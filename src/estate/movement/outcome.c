@@ -95,7 +95,8 @@ static const struct holding *find_copy(const struct survey *survey, const struct
 		const struct holding *at = &material->holdings[i];
 		unsigned rank;
 
-		if (at->site != site || !at->is_present || !survey_is_copy(survey, key, at))
+		if (at->site != site || !at->is_present || !survey_is_copy(survey, key, at) ||
+		    !survey_is_proved(key, at))
 			continue;
 		rank = 1U + (at->last->reference == key->last->reference) +
 		       2U * (strcmp(at->last->label, key->last->label) == 0) +
@@ -105,7 +106,7 @@ static const struct holding *find_copy(const struct survey *survey, const struct
 			best = rank;
 		}
 	}
-	return copy;
+	return copy ? copy : survey_find_listed(survey, key, site, MATCH_SAME);
 }
 
 static int add_copy(struct survey *survey, const struct holding *key, const struct holding *copy,
@@ -118,6 +119,7 @@ static int add_copy(struct survey *survey, const struct holding *key, const stru
 	if (!grown)
 		return error_raise(err, ERR_MEMORY);
 	survey->copies = grown;
+	survey_note_presumed(survey, key, route);
 	grown[survey->n_copies++] = (struct movement_copy){
 	    to, route, copy->last->reference, to->is_kms ? copy->last->label : NULL};
 	return count_flow(survey->movement, &flow, err);
@@ -153,7 +155,21 @@ static bool exists_anywhere(
 {
 	for (size_t i = 0; i < material->count; i++) {
 		if (material->holdings[i].is_present &&
-		    survey_is_copy(survey, key, &material->holdings[i]))
+		    survey_is_copy(survey, key, &material->holdings[i]) &&
+		    survey_is_proved(key, &material->holdings[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Whether a twin has a key that may be the same: any twin, or a destination of the key's cluster.
+ */
+static bool may_have_copy(const struct survey *survey, const struct holding *key, bool anywhere)
+{
+	for (size_t site = 0; site < survey->movement->n_sites; site++) {
+		if (site != key->site && (anywhere || *survey_link(survey, key->site, site)) &&
+		    (survey_find_listed(survey, key, site, MATCH_UNKNOWN) ||
+			survey_find_listed(survey, key, site, MATCH_SAME)))
 			return true;
 	}
 	return false;
@@ -186,8 +202,13 @@ static int add_unmoved(struct survey *survey, const struct material *material,
     const struct holding *key, enum movement_outcome outcome, struct error *err)
 {
 	const struct movement_flow flow = {.from = site_of(survey, key), .outcome = outcome};
+	const char *note = explain(survey, material, key);
 
-	add_own_key(survey, key, outcome)->note = explain(survey, material, key);
+	if (outcome == OUTCOME_UNKNOWN)
+		note = "a destination had a key that may be the same; the lists do not tell";
+	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
+		note = "another cluster has a key that may be the same";
+	add_own_key(survey, key, outcome)->note = note;
 	return count_flow(survey->movement, &flow, err);
 }
 
@@ -234,7 +255,9 @@ static int judge_own(struct survey *survey, const struct material *material,
 	}
 	if (exists_anywhere(survey, material, key)) {
 		if (site->is_source)
-			return add_unmoved(survey, material, key, OUTCOME_LEFT, err);
+			return add_unmoved(survey, material, key,
+			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT,
+			    err);
 		return has_arrived(material, key) ? add_arrival(survey, key, err) : 0;
 	}
 	if (site->is_kms)

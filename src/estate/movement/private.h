@@ -5,6 +5,7 @@
 #include "base/attributes.h"
 #include "estate/private.h"
 #include "localhsm/movement.h"
+#include "localhsm/twin.h"
 #include "partition/key/trace.h"
 
 #define NO_SITE SIZE_MAX
@@ -22,10 +23,13 @@ struct site_facts {
 	unsigned char lineage[16];
 	struct guards first, last; /* when the journal began, and now or in its last backup */
 	bool is_old;               /* it had contents when the journal began */
-	bool has_contents, is_twin;
-	size_t parent;       /* whose backup it was made from, or NO_SITE */
-	int64_t created;     /* by store_monotonic_now, like the next */
-	int64_t migrated_at; /* when its migration in place began */
+	bool has_contents;
+	const struct twin_record *twin; /* NULL: it is none */
+	bool inherits_mtls;             /* the real cluster enforces it, or would */
+	struct twin_index listed;       /* the keys of its lists that it still has */
+	size_t parent;                  /* whose backup it was made from, or NO_SITE */
+	int64_t created;                /* by store_monotonic_now, like the next */
+	int64_t migrated_at;            /* when its migration in place began */
 };
 
 struct sighting {
@@ -36,6 +40,7 @@ struct sighting {
 
 /* One key in one site, from all its sightings. */
 struct holding {
+	struct key_identity identity; /* it has the material only of a twin's listed key */
 	const struct key_trace *first, *last;
 	size_t site, order;
 	int64_t since;
@@ -53,6 +58,7 @@ struct material {
 struct survey {
 	struct estate *estate;
 	struct movement *movement;
+	struct twin_facts twins;
 	struct site_facts *facts; /* one for each of movement->sites */
 	int64_t began;            /* by store_monotonic_now */
 	bool has_beginning;
@@ -103,6 +109,21 @@ MUST_CHECK int survey_find_origins(struct survey *survey, struct error *err);
 /* Whether copy can stand for key. KMS holds both halves of a pair in one key. */
 bool survey_is_copy(
     const struct survey *survey, const struct holding *key, const struct holding *copy);
+
+/* twins.c: what is a fact about the real clusters. */
+
+/* Of the last site, whose parent is known. */
+MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
+/* After the holdings are made. */
+MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
+/* Whether a holding of equal material is a copy also on the real clusters. */
+bool survey_is_proved(const struct holding *key, const struct holding *copy);
+/* A listed key of the site that is the same (with other made-up material), or may be; or NULL. */
+const struct holding *survey_find_listed(
+    const struct survey *survey, const struct holding *key, size_t site, enum key_match match);
+/* Notes what the comparison of a key with its copy has to presume. */
+void survey_note_presumed(
+    struct survey *survey, const struct holding *key, enum movement_route route);
 
 /* outcome.c: fills the keys and the flows. */
 MUST_CHECK int survey_find_outcomes(struct survey *survey, struct error *err);

@@ -95,6 +95,8 @@ static void describe_quorum(
 /* A key as it is now, and its origin when the journal began and when it was last seen. */
 struct versions {
 	const struct key_trace *first, *last, *now;
+	const struct twin_key
+	    *listed; /* what the lists showed of the origin; NULL: it is no twin's */
 };
 
 static void describe_attributes(
@@ -107,8 +109,10 @@ static void describe_attributes(
 		if (weaker[i].kind == kind && trace_flag(key->now, attribute) == value &&
 		    (trace_flag(key->first, attribute) != value ||
 			trace_flag(key->last, attribute) != value))
-			bytes_append_format(out, "%s%s=%s", comma(out),
-			    key_attribute_name(attribute), value ? "true" : "false");
+			bytes_append_format(out, "%s%s=%s%s", comma(out),
+			    key_attribute_name(attribute), value ? "true" : "false",
+			    key->listed && !twin_key_shows(key->listed, attribute) ? " from unknown"
+										   : "");
 	}
 }
 
@@ -147,7 +151,7 @@ int survey_compare_key(
 {
 	/* A key that was made during the rehearsal may have been set up in several steps. */
 	const struct versions versions = {
-	    key->is_old ? key->first : key->last, key->last, copy->last};
+	    key->is_old ? key->first : key->last, key->last, copy->last, key->identity.listed};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/* KMS has no attributes and no owners. Its keys are listed under the labels that they had.
 	 */
@@ -206,6 +210,13 @@ static void raise_baseline(struct baseline *baseline, const struct guards *guard
 	bytes_append_text(&baseline->registered, guards->registered);
 }
 
+static void mark_presumed(
+    const struct movement_site *site, enum presumption what, struct bytes *detail)
+{
+	if (detail->len > 0 && (site->presumed & (1U << what | 1U << PRESUMED_ALL)))
+		bytes_append_text(detail, "; presumed, the real value is unknown");
+}
+
 static int compare_guards(
     struct survey *survey, size_t site, const struct baseline *baseline, struct error *err)
 {
@@ -216,9 +227,11 @@ static int compare_guards(
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		describe_quorum(
 		    quorum_service_name(i), baseline->quorum[i], 0, now->quorum[i], &detail);
+	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
 	rc = add(survey, LOWERED_SERVICE_QUORUM, site, NULL, &detail, err);
 	if (rc == 0 && baseline->enforces_mtls && !now->enforces_mtls) {
 		bytes_append_text(&detail, "cluster to none");
+		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
 		rc = add(survey, LOWERED_MTLS, site, NULL, &detail, err);
 	}
 	if (rc == 0)
@@ -269,6 +282,8 @@ static int compare_sites(struct survey *survey, size_t source, size_t site, stru
 	if (count == 0)
 		return 0;
 	bytes_append_format(&detail, "from %s", from->id);
+	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
+		bytes_append_text(&detail, ", whose real mode is unknown");
 	rc = add(survey, to->is_kms ? LOWERED_KMS : LOWERED_FIPS, site, NULL, &detail, err);
 	if (rc == 0)
 		movement->lowerings[movement->n_lowerings - 1].count = count;

@@ -3,7 +3,6 @@
 #include "base/error.h"
 #include "estate/movement/private.h"
 #include "kms/kms.h"
-#include "localhsm/twin.h"
 #include "partition/merged/merged.h"
 #include "store/rows/kms.h"
 #include "topology/topology.h"
@@ -184,18 +183,6 @@ static int add_keys(struct survey *survey, const char *cluster_id, const struct 
 	return rc;
 }
 
-static int read_gaps(
-    struct store *store, struct movement_site *site, bool *is_twin, struct error *err)
-{
-	struct twin_gaps gaps;
-	int rc = twin_gaps_read(store, site->id, &gaps, err);
-
-	*is_twin = gaps.is_twin;
-	site->gaps = gaps.count;
-	twin_gaps_done(&gaps);
-	return rc;
-}
-
 /* Clusters are listed in the order of their creation, so the parent is known already. */
 static int find_parent(
     struct survey *survey, const struct cluster_row *row, size_t *parent, struct error *err)
@@ -212,7 +199,7 @@ static int describe(struct survey *survey, const struct cluster_row *row, struct
 {
 	struct movement_site *site = &survey->movement->sites[survey->movement->n_sites - 1];
 	struct site_facts *facts = &survey->facts[survey->movement->n_sites - 1];
-	int rc = read_gaps(survey->estate->store, site, &facts->is_twin, err);
+	int rc = find_parent(survey, row, &facts->parent, err);
 
 	site->type = site->first_type = row->type;
 	site->mode = row->mode;
@@ -222,7 +209,7 @@ static int describe(struct survey *survey, const struct cluster_row *row, struct
 	memcpy(facts->lineage, row->lineage, sizeof(facts->lineage));
 	facts->created = row->created;
 	facts->migrated_at = row->rollback_until != 0 ? row->rollback_until - ROLLBACK_WINDOW : 0;
-	return rc != 0 ? rc : find_parent(survey, row, &facts->parent, err);
+	return rc != 0 ? rc : survey_describe_twin(survey, err);
 }
 
 static int add_cluster(
@@ -238,6 +225,8 @@ static int add_cluster(
 		rc = open_contents(survey->estate->store, row->cluster_id, &contents, err);
 	if (rc == 0 && contents.count > 0)
 		rc = read_guards(&contents, &survey->facts[site].last, err);
+	if (rc == 0 && survey->facts[site].inherits_mtls)
+		survey->facts[site].last.enforces_mtls = true;
 	if (rc == 0 && contents.count > 0 && !survey->movement->sites[site].is_deleted) {
 		survey->facts[site].has_contents = true;
 		rc = add_keys(survey, row->cluster_id, &contents, event, err);
@@ -323,8 +312,10 @@ int survey_estate(struct survey *survey, enum trace_event event, struct error *e
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
-	int rc = store_cluster_list(survey->estate->store, &rows, &count, err);
+	int rc = twin_facts_read(survey->estate->store, &survey->twins, err);
 
+	if (rc == 0)
+		rc = store_cluster_list(survey->estate->store, &rows, &count, err);
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < count; i++)

@@ -40,8 +40,12 @@ static int search_backup(
     struct survey *survey, size_t site, const struct backup_row *backup, struct error *err)
 {
 	struct partition partition;
+	bool is_presumed = false;
 	int rc = partition_open(survey->estate->store, backup->partition, &partition, err);
 
+	if (rc == 0)
+		rc =
+		    estate_backup_is_presumed(survey->estate, backup->backup_id, &is_presumed, err);
 	for (size_t i = 0; rc == 0 && i < survey->n_gone; i++) {
 		struct gone_key *gone = &survey->gone[i];
 
@@ -51,6 +55,8 @@ static int search_backup(
 		if (rc != 0 || !gone->is_backed_up)
 			continue;
 		survey->movement->sites[site].way_back.n_in_backups++;
+		survey->movement->sites[site].way_back.presumes_contents |= is_presumed;
+		survey->movement->keys[gone->key].is_backup_presumed = is_presumed;
 		memcpy(survey->movement->keys[gone->key].backup_id, backup->backup_id,
 		    sizeof(backup->backup_id));
 	}
@@ -85,6 +91,9 @@ static int search_backups(
 		    (way->backup_until == 0 || (end != 0 && end < way->backup_until))) {
 			memcpy(way->backup_id, backup->backup_id, sizeof(way->backup_id));
 			way->backup_until = end;
+			way->presumes_retention =
+			    end != 0 &&
+			    !twin_record_shows(survey->facts[site].twin, TWIN_SHOWN_RETENTION);
 		}
 	}
 	free(rows);

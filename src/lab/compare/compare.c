@@ -32,6 +32,7 @@ const char *difference_kind_name(enum difference_kind kind)
 	    [DIFFERENCE_SHAREE] = "sharee",
 	    [DIFFERENCE_KEY_QUORUM_VALUE] = "key-quorum-value",
 	    [DIFFERENCE_KEY_COVERAGE] = "key-coverage",
+	    [DIFFERENCE_UNKNOWN] = "unknown",
 	};
 
 	return names[kind];
@@ -109,11 +110,14 @@ static void ask_clusters(
     const struct compare *compare, const struct finding *finding, char refusal[REFUSAL_SIZE])
 {
 	const struct topology_hsm *faulty = find_faulty(compare, finding);
+	const char *doubt = compare_doubt_fix(compare, finding->fix);
 
 	refusal[0] = '\0';
 	if (finding->fix == FIX_NONE)
 		return;
-	if (is_limited(&compare->sides[finding->changed]))
+	if (doubt)
+		(void)snprintf(refusal, REFUSAL_SIZE, "%s", doubt);
+	else if (is_limited(&compare->sides[finding->changed]))
 		(void)snprintf(refusal, REFUSAL_SIZE, "%s", error_text(ERR_LIMITED_WRITE));
 	else if (faulty)
 		(void)snprintf(refusal, REFUSAL_SIZE,
@@ -170,7 +174,9 @@ int compare_add(struct compare *compare, const struct finding *finding, struct e
 	if (!compare->is_apart)
 		return add(compare, finding, err);
 	plain.fix = FIX_NONE;
-	plain.owner = plain.reason = NULL;
+	plain.owner = NULL;
+	if (plain.kind != DIFFERENCE_UNKNOWN)
+		plain.reason = NULL;
 	return add(compare, &plain, err);
 }
 
@@ -248,7 +254,8 @@ static int compare_quorum_value(
 	    .changed = SIDE_DESTINATION,
 	};
 
-	if (a == b || (a > b) != is_raised || !has_service(compare, service))
+	if (a == b || (a > b) != is_raised || !has_service(compare, service) ||
+	    !compare_knows_quorum(compare))
 		return 0;
 	(void)snprintf(texts[SIDE_SOURCE], sizeof(texts[SIDE_SOURCE]), "%u", a);
 	(void)snprintf(texts[SIDE_DESTINATION], sizeof(texts[SIDE_DESTINATION]), "%u", b);
@@ -293,6 +300,13 @@ static int compare_all(struct compare *compare, struct error *err)
 	read_quorum_values(compare);
 	if (rc == 0)
 		rc = compare_open_keys(compare, err);
+	/* Each twin hashes its own passwords, and a clone of it has those. */
+	compare->has_passwords =
+	    compare->clones && !(compare->by_lists && compare->listed[SIDE_SOURCE].facts->count > 1);
+	compare->found->has_passwords = compare->has_passwords;
+	compare->found->by_lists = compare->by_lists;
+	if (rc == 0)
+		rc = compare_tell_gaps(compare, err);
 	if (rc == 0)
 		rc = compare_quorum_values(compare, false, err);
 	if (rc == 0)
@@ -308,6 +322,7 @@ static void close_all(struct compare *compare)
 {
 	compare_close_users(compare);
 	compare_close_keys(compare);
+	compare_close_twins(compare);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		compare_close_cluster(&compare->sides[i]);
 	free(compare->keepers);
@@ -321,6 +336,7 @@ int compare_clusters(struct estate *estate, const struct compare_request *reques
 	    request->source_estate ? estate_store(request->source_estate) : store;
 	struct compare compare = {
 	    .store = store,
+	    .source_store = source,
 	    .is_apart = source != store,
 	    .found = comparison,
 	    .deletes_last_copies = request->deletes_last_copies,

@@ -43,6 +43,17 @@ static bool has_same_material(const struct key_object *a, const struct key_objec
 	       (x->len == 0 || memcmp(x->data, y->data, x->len) == 0);
 }
 
+void compare_refuse_copy(uint64_t reference, struct error *refusal)
+{
+	char name[KEY_NAME_SIZE];
+
+	compare_key_name(reference, name);
+	error_raisef(refusal, ERR_LAB,
+	    "The key is a copy of key %s of the source, under another reference. Delete it "
+	    "yourself if no application uses it",
+	    name);
+}
+
 /*
  * One HSM's key of the destination; source: what comes in its place, or NULL. A key that the source
  * has under another reference was moved on purpose, and applications may use it.
@@ -51,20 +62,18 @@ static int ask_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
 {
 	const struct merged_key *original = NULL;
-	char name[KEY_NAME_SIZE];
-	int rc;
+	int rc = 0;
 
 	if (partition_check_deletable(key, refusal) != 0 ||
 	    (source && has_same_material(source, key)))
 		return 0;
-	rc = compare->is_apart ? 0 : compare_find_in_source(compare, key, &original, err);
+	if (compare->by_lists)
+		rc = compare_doubt_deletion(compare, key, refusal, err);
+	else if (!compare->is_apart)
+		rc = compare_find_in_source(compare, key, &original, err);
 	if (original) {
-		compare_key_name(original->handle, name);
-		error_raisef(refusal, ERR_LAB,
-		    "The key is a copy of key %s of the source, under another reference. Delete it "
-		    "yourself if no application uses it",
-		    name);
-	} else if (!compare->deletes_last_copies) {
+		compare_refuse_copy(original->handle, refusal);
+	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
 		    "Only the destination has %s. localhsm compare --delete offers to delete it",
 		    source ? "this key material" : "the key");
@@ -140,6 +149,23 @@ static int report(const struct merged_pair *pair, const struct finding *finding,
 	complete.fix = refusal->code ? FIX_NONE : fix;
 	complete.reason = refusal->code ? compare_reason(refusal) : NULL;
 	return compare_add(pair->compare, &complete, err);
+}
+
+/* A key that one side has, and the other may have. */
+static int report_unknown(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, const struct error *reason, struct error *err)
+{
+	const struct finding finding = {
+	    .kind = DIFFERENCE_UNKNOWN,
+	    .name = name,
+	    .label = key->view.label,
+	    .member = difference_kind_name(DIFFERENCE_KEY),
+	    .source = pair->merged[SIDE_SOURCE] ? "present" : "unknown",
+	    .destination = pair->merged[SIDE_SOURCE] ? "unknown" : "present",
+	};
+	int rc = pair->merged[SIDE_SOURCE] ? 0 : note_keeper(pair->compare, key->view.owner, err);
+
+	return rc == 0 ? report(pair, &finding, FIX_NONE, reason, err) : rc;
 }
 
 static int report_absence(const struct merged_pair *pair, const char *name,
@@ -274,6 +300,12 @@ static int plan_exchange(const struct merged_pair *pair, const struct key_object
 	exchange->is_held = exchange->is_due || pair->merged[SIDE_SOURCE]->differs;
 	if (pair->compare->is_apart)
 		return 0;
+	if (exchange->doubt.reason || exchange->doubt.is_partial) {
+		exchange->is_held = true;
+		error_raisef(&exchange->refusal, ERR_LAB,
+		    "Part of the key is unknown, so it is neither changed nor deleted");
+		return 0;
+	}
 	if (pair->compare->by_material) {
 		refuse_exchange(pair, exchange);
 		return 0;
@@ -300,8 +332,15 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	struct key_exchange exchange = {.refusal = ERROR_INIT};
 	struct finding finding = coverage_of(pair, name, source, SIDE_DESTINATION);
 	bool is_replaced = false;
-	int rc = plan_exchange(pair, source, &exchange, err);
+	int rc = 0;
 
+	if (pair->compare->by_lists) {
+		exchange.doubt =
+		    compare_doubt_keys(pair, (const struct key_object *[]){source, destination});
+		rc = compare_tell_doubt(pair, &exchange.doubt, source->view.label, err);
+	}
+	if (rc == 0)
+		rc = plan_exchange(pair, source, &exchange, err);
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
 		    &side->hsms[pair->merged[SIDE_DESTINATION]->first], source, destination,
@@ -323,17 +362,21 @@ int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 {
 	const struct merged_key *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	char name[KEY_NAME_SIZE];
+	struct error doubt = ERROR_INIT;
 	struct key_object key, other;
 	int rc;
 
-	if (a && b && !pair->compare->is_apart && a->version == b->version &&
-	    is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION))
+	if (a && b && !pair->compare->is_apart && !pair->compare->by_lists &&
+	    a->version == b->version && is_full(pair, SIDE_SOURCE) &&
+	    is_full(pair, SIDE_DESTINATION))
 		return 0;
 	rc = open_key(pair, a ? SIDE_SOURCE : SIDE_DESTINATION, &key, err);
 	if (rc != 0)
 		return rc;
 	compare_key_name(key.view.reference, name);
-	if (!a) {
+	if ((!a || !b) && pair->compare->by_lists && compare_doubt_absence(pair, &doubt)) {
+		rc = report_unknown(pair, name, &key, &doubt, err);
+	} else if (!a) {
 		rc = report_surplus(pair, name, &key, err);
 	} else if (!b) {
 		rc = report_absence(pair, name, &key, err);

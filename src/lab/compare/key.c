@@ -79,6 +79,8 @@ static int compare_material(struct key_pair *pair, struct error *err)
 	bool same = secret_equal(&pair->a->material, &pair->b->material) && a->len == b->len &&
 		    (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
 
+	if (pair->compare->by_lists)
+		same = pair->exchange->doubt.match != MATCH_DIFFERENT;
 	if (same || pair->compare->has_other_keys || pair->compare->by_material)
 		return 0;
 	return tell(pair, &difference, err);
@@ -227,13 +229,23 @@ static int tell_attribute(struct key_pair *pair, enum key_attribute attribute, c
 	return rc == 0 ? tell(pair, &difference, err) : rc;
 }
 
+/* The encoded private key, whose length is shown, may be a byte longer than another. */
+static bool is_of_material(const struct key_view *key, enum key_attribute attribute)
+{
+	return attribute == ATTR_CHECK_VALUE || attribute == ATTR_EC_POINT ||
+	       attribute == ATTR_MODULUS ||
+	       (attribute == ATTR_KEY_LENGTH_BYTES && key->class != KEY_CLASS_SECRET);
+}
+
 static int compare_attribute(struct key_pair *pair, enum key_attribute attribute, struct error *err)
 {
+	const struct key_view *const *listed = pair->exchange->doubt.material;
+	const bool is_listed = pair->compare->by_lists && is_of_material(&pair->a->view, attribute);
 	struct bytes a = BYTES_INIT, b = BYTES_INIT;
 	int rc = 0;
 
-	put_attribute(&pair->a->view, attribute, &a);
-	put_attribute(&pair->b->view, attribute, &b);
+	put_attribute(is_listed ? listed[SIDE_SOURCE] : &pair->a->view, attribute, &a);
+	put_attribute(is_listed ? listed[SIDE_DESTINATION] : &pair->b->view, attribute, &b);
 	if (bytes_failed(&a) || bytes_failed(&b))
 		rc = error_raise(err, ERR_MEMORY);
 	else if (strcmp(bytes_text(&a), bytes_text(&b)) != 0)
@@ -248,16 +260,7 @@ static bool is_printed(enum key_attribute attribute)
 	return attribute != ATTR_WRAP_TEMPLATE && attribute != ATTR_UNWRAP_TEMPLATE;
 }
 
-/* The encoded private key, whose length is shown, may be a byte longer than another. */
-static bool is_of_material(const struct key_view *key, enum key_attribute attribute)
-{
-	return attribute == ATTR_CHECK_VALUE || attribute == ATTR_EC_POINT ||
-	       attribute == ATTR_MODULUS ||
-	       (attribute == ATTR_KEY_LENGTH_BYTES && key->class != KEY_CLASS_SECRET);
-}
-
-/* These tell where a key was made, and no wrapping carries them. */
-static bool is_of_origin(enum key_attribute attribute)
+bool compare_is_of_origin(enum key_attribute attribute)
 {
 	return attribute == ATTR_LOCAL || attribute == ATTR_ALWAYS_SENSITIVE ||
 	       attribute == ATTR_NEVER_EXTRACTABLE;
@@ -266,10 +269,14 @@ static bool is_of_origin(enum key_attribute attribute)
 static bool is_compared(const struct key_pair *pair, enum key_attribute attribute)
 {
 	const struct compare *compare = pair->compare;
+	const struct key_doubt *doubt = &pair->exchange->doubt;
 
+	if (((doubt->presumed[SIDE_SOURCE] | doubt->presumed[SIDE_DESTINATION]) >> attribute) & 1U)
+		return false;
 	if (is_of_material(&pair->a->view, attribute))
-		return !compare->has_other_keys && !compare->by_material;
-	return is_printed(attribute) && !(compare->by_material && is_of_origin(attribute));
+		return !compare->has_other_keys && !compare->by_material &&
+		       (!compare->by_lists || compare_shows_material(doubt, attribute));
+	return is_printed(attribute) && !(compare->by_material && compare_is_of_origin(attribute));
 }
 
 /* In the order of the table; modifiable last, for behind it nothing can be set any more. */
@@ -405,7 +412,8 @@ static int compare_quorum_value(
 	    .fix = FIX_KEY_DELETE,
 	};
 
-	if (a == b)
+	if (a == b || pair->exchange->doubt.lacks_quorum_values[SIDE_SOURCE] ||
+	    pair->exchange->doubt.lacks_quorum_values[SIDE_DESTINATION])
 		return 0;
 	(void)snprintf(source, sizeof(source), "%u", a);
 	(void)snprintf(destination, sizeof(destination), "%u", b);
@@ -471,7 +479,7 @@ int compare_put_settings(const struct key_view *key, struct bytes *text, struct 
 	if (!sharees)
 		return error_raise(err, ERR_MEMORY);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		flags = flags << 1 | (key_view_flag(key, i) && !is_of_origin(i));
+		flags = flags << 1 | (key_view_flag(key, i) && !compare_is_of_origin(i));
 	bytes_append_format(text, "%" PRIx64 " %u %u ", flags, key->manage_quorum, key->use_quorum);
 	bytes_append_hex(text, key->id, key->id_len);
 	for (size_t i = 0; sharees[i]; i++)

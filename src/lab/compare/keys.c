@@ -94,11 +94,16 @@ int compare_open_keys(struct compare *compare, struct error *err)
 		rc = merged_keys_list(compare->sides[i].hsms, compare->sides[i].cluster.n_hsms,
 		    &compare->keys[i], err);
 	if (rc == 0)
+		rc = compare_open_twins(compare, err);
+	if (rc == 0)
 		rc = reserve_pairs(compare, &compare->pairs, err);
 	if (rc != 0)
 		return rc;
 	pair_by_reference(compare, &compare->pairs);
-	return compare->clones ? 0 : pair_unrelated(compare, err);
+	rc = compare->clones ? 0 : pair_unrelated(compare, err);
+	/* Beside its original, a twin stands for itself. */
+	compare->by_lists = compare->by_lists && !compare->has_other_keys;
+	return rc;
 }
 
 void compare_close_keys(struct compare *compare)

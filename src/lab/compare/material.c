@@ -14,6 +14,9 @@ enum trait {
 	TRAIT_LABEL = 1U << 1,
 	TRAIT_OWNER = 1U << 2,
 	TRAIT_SETTINGS = 1U << 3,
+	/* For twins, in place of the material that they made up: */
+	TRAIT_LISTED = 1U << 4, /* what the lists show of it */
+	TRAIT_UNSEEN = 1U << 5, /* nothing */
 };
 
 /* The best matches first. Each round pairs what the earlier ones left. */
@@ -29,12 +32,20 @@ static const unsigned rounds[] = {
     0,
 };
 
+/* Where the lists show nothing of the material, a namesake is the key that may be the same. */
+static const unsigned unseen_rounds[] = {
+    TRAIT_UNSEEN | TRAIT_TYPE | TRAIT_LABEL | TRAIT_OWNER | TRAIT_SETTINGS,
+    TRAIT_UNSEEN | TRAIT_TYPE | TRAIT_LABEL | TRAIT_OWNER,
+    TRAIT_UNSEEN | TRAIT_TYPE | TRAIT_LABEL,
+};
+
 struct material_entry {
 	struct key_digest digest;
 	enum key_class class;
 	char owner[USERNAME_MAX + 1];
 	struct bytes label, settings;
 	const struct merged_key *key;
+	const struct key_identity *identity; /* NULL without twins */
 	unsigned traits; /* those that count in the order: qsort passes no context */
 	bool is_paired;
 };
@@ -44,10 +55,19 @@ static int order_of(uint64_t a, uint64_t b)
 	return (a > b) - (a < b);
 }
 
+static int by_material(const struct material_entry *a, const struct material_entry *b)
+{
+	if (a->traits & TRAIT_LISTED)
+		return twin_identity_order(a->identity, b->identity);
+	return a->traits & TRAIT_UNSEEN
+		   ? 0
+		   : memcmp(a->digest.sha256, b->digest.sha256, sizeof(a->digest.sha256));
+}
+
 static int by_traits(const void *left, const void *right)
 {
 	const struct material_entry *a = left, *b = right;
-	int order = memcmp(a->digest.sha256, b->digest.sha256, sizeof(a->digest.sha256));
+	int order = by_material(a, b);
 
 	if (order == 0)
 		order = order_of(a->class, b->class);
@@ -115,6 +135,8 @@ static int read_index(struct compare *compare, enum side side, struct error *err
 		    store_ports(compare->store), "Reading keys", index->count, keys->count);
 		bytes_init(&entry->label);
 		bytes_init(&entry->settings);
+		if (compare->by_lists)
+			entry->identity = &compare->listed[side].identities[index->count];
 		entry->key = &keys->keys[index->count++];
 		rc = read_entry(&compare->sides[side], entry, err);
 	}
@@ -148,7 +170,9 @@ static void pair_round(struct compare *compare, unsigned traits, struct merged_p
 
 		if (b->is_paired || order > 0) {
 			j++;
-		} else if (order < 0) {
+		} else if (order < 0 ||
+			   ((traits & (TRAIT_LISTED | TRAIT_UNSEEN)) &&
+			       twin_pair(a->identity, b->identity, NULL) == MATCH_DIFFERENT)) {
 			i++;
 		} else {
 			pairs[a->key - compare->keys[SIDE_SOURCE].keys].merged[SIDE_DESTINATION] =
@@ -156,6 +180,16 @@ static void pair_round(struct compare *compare, unsigned traits, struct merged_p
 			a->is_paired = b->is_paired = true;
 		}
 	}
+}
+
+static void pair_by_lists(struct compare *compare, struct merged_pair *pairs)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(rounds); i++)
+		pair_round(compare, TRAIT_LISTED | rounds[i], pairs);
+	for (size_t i = 0; i < ARRAY_LENGTH(unseen_rounds); i++)
+		pair_round(compare, unseen_rounds[i], pairs);
+	for (enum side side = SIDE_SOURCE; side < SIDES; side++)
+		sort_entries(&compare->materials[side], 0);
 }
 
 static int by_destination(const void *left, const void *right)
@@ -180,6 +214,8 @@ int compare_pair_by_material(struct compare *compare, struct key_pairs *pairs, s
 	/* The last round leaves the entries sorted by material. */
 	for (size_t i = 0; i < ARRAY_LENGTH(rounds); i++)
 		pair_round(compare, rounds[i], pairs->items);
+	if (compare->by_lists)
+		pair_by_lists(compare, pairs->items);
 	for (size_t i = 0; i < destination->count; i++) {
 		if (!destination->entries[i].is_paired)
 			pairs->items[pairs->count++] =

@@ -11,6 +11,8 @@ sources = files(
   'material.c',
   'request.c',
   'step.c',
+  'twin-keys.c',
+  'twins.c',
   'user.c',
   'users.c',
 )

@@ -7,6 +7,7 @@
 #include "lab/compare/cluster.h"
 #include "localhsm/compare.h"
 #include "localhsm/quorum.h"
+#include "localhsm/twin.h"
 #include "partition/merged/merged.h"
 #include "partition/partition.h"
 #include "topology/topology.h"
@@ -41,8 +42,19 @@ struct material_index {
 	size_t count;
 };
 
+/* One side, where either is a twin. */
+struct listed_side {
+	const struct twin_facts *facts;
+	const struct twin_record *record; /* NULL: this side is no twin */
+	struct twin_gaps gaps;
+	/* Of its keys, in their order. Those that a twin lacks are among its gaps. */
+	struct key_identity *identities;
+	struct twin_index index;
+};
+
 struct compare {
 	struct store *store; /* that has the destination */
+	struct store *source_store;
 	struct compared_cluster sides[SIDES];
 	struct merged_users users[SIDES];
 	unsigned quorum[SIDES][QUORUM_VALUES];
@@ -50,7 +62,11 @@ struct compare {
 	bool is_apart;       /* the source is in another estate: nothing can be replicated */
 	bool has_other_keys; /* the source is that of a twin: all key material is different */
 	bool by_material;    /* keys are paired by their material, and not by their references */
+	bool by_lists;       /* a side is a twin, and stands for its real cluster */
+	bool has_passwords;  /* password records are compared */
 
+	struct twin_facts facts[SIDES]; /* the source has its own only if it is apart */
+	struct listed_side listed[SIDES];
 	struct merged_keys keys[SIDES];
 	struct material_index materials[SIDES];
 	struct key_pairs pairs;
@@ -86,6 +102,50 @@ struct finding {
 };
 MUST_CHECK int compare_add(
     struct compare *compare, const struct finding *finding, struct error *err);
+
+/* twins.c. Unless by_lists is set, these find no doubt. */
+
+/* After the keys are listed. compare_close_twins frees it all, also after a failure. */
+MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
+void compare_close_twins(struct compare *compare);
+/* Adds what is not known of the clusters as a whole. */
+MUST_CHECK int compare_tell_gaps(struct compare *compare, struct error *err);
+/* Whether the side may have users and keys that its twin lacks. */
+bool compare_has_gaps(const struct compare *compare, enum side side);
+bool compare_knows_quorum(const struct compare *compare);
+/* One is a twin, and the other a clone that was made of it here: they presume the same. */
+bool compare_has_rehearsed_clone(const struct compare *compare);
+/* Why the command would rest on a presumption about the clusters; or NULL. */
+const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
+/* Why what the side has of a user, or that it has no such user, is no fact; or NULL. */
+const char *compare_doubt_user(
+    const struct compare *compare, enum side side, const char *name, bool is_there);
+
+/* twin-keys.c, for by_lists */
+
+/* What is known of two keys that are paired. */
+struct key_doubt {
+	enum key_match match;
+	const char *reason;       /* why no command may change the key; or NULL */
+	uint64_t presumed[SIDES]; /* 1 << ATTR_x */
+	bool lacks_quorum_values[SIDES];
+	bool is_partial; /* an attribute or quorum value of either is presumed */
+	const struct key_identity *identities[SIDES];
+	const struct key_view *material[SIDES]; /* with the real check value, modulus and point */
+};
+/* Whether the keys differ, and both sides have the real value of this attribute of material. */
+bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute attribute);
+/* keys has the pair's two keys. */
+struct key_doubt compare_doubt_keys(
+    const struct merged_pair *pair, const struct key_object *const keys[SIDES]);
+/* Adds a DIFFERENCE_UNKNOWN for each doubt. */
+MUST_CHECK int compare_tell_doubt(const struct merged_pair *pair, const struct key_doubt *doubt,
+    const char *label, struct error *err);
+/* Of a key that one side has: why the other may have it all the same; false if it does not. */
+bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason);
+/* Fills refusal if the destination's key is or may be one of the source, or is partly presumed. */
+MUST_CHECK int compare_doubt_deletion(const struct compare *compare, const struct key_object *key,
+    struct error *refusal, struct error *err);
 
 /* users.c: fills in users, which compare_close_users wipes and frees. */
 MUST_CHECK int compare_open_users(struct compare *compare, struct error *err);
@@ -144,6 +204,8 @@ void material_index_done(struct material_index *index);
 
 /* key-pair.c */
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
+/* Refuses to delete a key whose material the source has under this reference. */
+void compare_refuse_copy(uint64_t reference, struct error *refusal);
 /* Notes a key that the destination lacks, and would take if it had room for it. */
 MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
@@ -165,11 +227,14 @@ struct key_exchange {
 	struct error refusal; /* to delete the destination's, and to replicate the source's again */
 	bool is_due;          /* whatever they differ in */
 	bool is_held;         /* nothing is offered but that */
+	struct key_doubt doubt;
 };
 /* *is_gone: whether key delete is offered, to replicate the source's next. */
 MUST_CHECK int compare_key_objects(struct compare *compare, const struct partition *destination,
     const struct key_object *a, const struct key_object *b, const struct key_exchange *exchange,
     bool *is_gone, struct error *err);
+/* Whether it tells where a key was made, which no wrapping carries. */
+bool compare_is_of_origin(enum key_attribute attribute);
 /* Appends a text that is equal for keys with the same attributes, sharees and quorum values. */
 MUST_CHECK int compare_put_settings(
     const struct key_view *key, struct bytes *text, struct error *err);

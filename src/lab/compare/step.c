@@ -257,7 +257,7 @@ static void step_to_keeper(const struct user_pair *pair, bool is_loose, struct u
 	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	bool unlocks = is_locked(b) && !is_locked(a);
 	bool is_free =
-	    unlocks || is_loose || !pair->compare->clones || !user_pair_has_same_password(pair);
+	    unlocks || is_loose || !pair->compare->has_passwords || !user_pair_has_same_password(pair);
 	enum fix fix =
 	    is_free && !has_same_registration(pair) ? find_deregistration(pair) : FIX_NONE;
 
@@ -272,7 +272,7 @@ static void step_to_keeper(const struct user_pair *pair, bool is_loose, struct u
 
 static bool is_alike(const struct user_pair *pair)
 {
-	return (!pair->compare->clones || user_pair_has_same_password(pair)) &&
+	return (!pair->compare->has_passwords || user_pair_has_same_password(pair)) &&
 	       has_same_registration(pair) &&
 	       is_locked(pair->merged[SIDE_SOURCE]) == is_locked(pair->merged[SIDE_DESTINATION]);
 }
@@ -283,7 +283,8 @@ static void step_to_other(const struct user_pair *pair, bool has_keys, struct us
 	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 	bool is_full = user_pair_is_full(pair, SIDE_DESTINATION);
 	bool is_loose =
-	    pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER && !has_keys;
+	    pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER && !has_keys &&
+	    pair->compare->has_passwords && compare_knows_quorum(pair->compare);
 
 	if (is_full && is_alike(pair))
 		return;

@@ -105,9 +105,25 @@ static int compare_locks(
 static int compare_passwords(
     const struct user_pair *pair, const struct user_step *step, struct error *err)
 {
-	return !pair->compare->clones || user_pair_has_same_password(pair)
+	return !pair->compare->has_passwords || user_pair_has_same_password(pair)
 		   ? 0
 		   : tell(pair, step, DIFFERENCE_PASSWORD, "not shown", "not shown", err);
+}
+
+/* texts has what each side has. */
+static int tell_unknown(const struct user_pair *pair, enum difference_kind kind,
+    const char *const texts[SIDES], const char *reason, struct error *err)
+{
+	const struct finding finding = {
+	    .kind = DIFFERENCE_UNKNOWN,
+	    .name = pair->name,
+	    .member = difference_kind_name(kind),
+	    .source = texts[SIDE_SOURCE],
+	    .destination = texts[SIDE_DESTINATION],
+	    .reason = reason,
+	};
+
+	return compare_add(pair->compare, &finding, err);
 }
 
 static int compare_registration(const struct user_pair *pair, const struct user_step *step,
@@ -118,6 +134,9 @@ static int compare_registration(const struct user_pair *pair, const struct user_
 	bool in_a = kind == DIFFERENCE_MFA ? a->mfa : a->quorum;
 	bool in_b = kind == DIFFERENCE_MFA ? b->mfa : b->quorum;
 
+	if (in_a && in_b && pair->compare->by_lists && !compare_has_rehearsed_clone(pair->compare))
+		return tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
+		    "The lists do not show whether the user has registered the same key", err);
 	if (in_a == in_b &&
 	    (!in_a || pair->compare->has_other_keys || user_pair_has_same_key(pair)))
 		return 0;
@@ -220,10 +239,26 @@ bool compare_is_ready(const struct compare *compare, enum side side, const char 
 	return holder && holder->is_ready[side];
 }
 
+/* Why nothing can be said of the user, or NULL. Fills texts with what each side has. */
+static const char *find_doubt(const struct user_pair *pair, const char *texts[SIDES])
+{
+	const char *reason = NULL;
+
+	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
+		const char *doubt =
+		    compare_doubt_user(pair->compare, i, pair->name, pair->merged[i] != NULL);
+
+		texts[i] = doubt ? "unknown" : role_text(pair->merged[i]);
+		reason = reason ? reason : doubt;
+	}
+	return reason;
+}
+
 static int compare_pair(struct user_pair *pair, struct error *err)
 {
 	struct user_step step = {.fix = FIX_NONE};
-	int rc = pair->compare->is_apart ? 0 : compare_find_step(pair, &step, err);
+	const char *texts[SIDES], *doubt = find_doubt(pair, texts);
+	int rc = pair->compare->is_apart || doubt ? 0 : compare_find_step(pair, &step, err);
 
 	if (rc != 0)
 		return rc;
@@ -231,7 +266,8 @@ static int compare_pair(struct user_pair *pair, struct error *err)
 	    is_made(&step, step.changed) && !pair->merged[step.changed];
 	if (pair->merged[SIDE_SOURCE])
 		note(pair, &step);
-	return tell_all(pair, &step, err);
+	return doubt ? tell_unknown(pair, DIFFERENCE_USER, texts, doubt, err)
+		     : tell_all(pair, &step, err);
 }
 
 /* Both are lists by name. */

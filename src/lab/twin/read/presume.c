@@ -10,7 +10,8 @@ static void presume_user(struct twin *twin, struct twin_cluster *cluster, const 
 
 	if (username[0] == '\0' || twin_find_user(cluster, username))
 		return;
-	twin_add_user(twin, cluster, username, &(struct twin_user){.role = role});
+	twin_add_user(
+	    twin, cluster, username, &(struct twin_user){.role = role, .is_presumed = true});
 	twin_gap(twin, cluster, twin_user_name(username, name), "%s", reason);
 }
 
@@ -107,6 +108,23 @@ static void presume_policies(struct twin *twin, const struct twin_cluster *clust
 		    "presumed");
 }
 
+/* The twin leaves these out, so that a rehearsal needs no real certificate and no key store. */
+static void note_bindings(struct twin *twin, const struct twin_cluster *cluster)
+{
+	if (!(cluster->shown & TWIN_SHOWN_MTLS))
+		twin_note(twin, cluster, "mutual TLS",
+		    "no file has the answer of 'cluster mtls get-enforcement', so it is unknown "
+		    "whether the cluster enforces it");
+	else if (cluster->mtls_level != MTLS_NONE)
+		twin_note(twin, cluster, "mutual TLS",
+		    "%s it; the twin takes clients without a certificate",
+		    cluster->mtls_level == MTLS_CLUSTER ? "the cluster enforces"
+							: "some HSMs enforce");
+	for (size_t i = 0; i < cluster->n_key_stores; i++)
+		twin_note(twin, cluster, cluster->key_stores[i].id,
+		    "this key store of KMS is bound to the cluster; the twin has no key stores");
+}
+
 static bool shows_quorum(const struct twin_cluster *cluster)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
@@ -122,6 +140,8 @@ static void find_shown(struct twin_cluster *cluster)
 {
 	const struct twin_evidence *evidence = cluster->evidence;
 	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
+	/* No client could have listed a cluster that enforces mutual TLS and trusts none. */
+	const bool lacks_anchors = evidence->has_anchors && cluster->n_anchors == 0;
 	const struct {
 		enum twin_shown fact;
 		bool is_shown;
@@ -138,7 +158,7 @@ static void find_shown(struct twin_cluster *cluster)
 	    {TWIN_SHOWN_USERS, evidence->has_users},
 	    {TWIN_SHOWN_QUORUM, shows_quorum(cluster)},
 	    {TWIN_SHOWN_ANCHORS, evidence->has_anchors || is_hsm1},
-	    {TWIN_SHOWN_MTLS, cluster->has_mtls_level || is_hsm1},
+	    {TWIN_SHOWN_MTLS, cluster->has_mtls_level || is_hsm1 || lacks_anchors},
 	    {TWIN_SHOWN_KEY_STORES, cluster->has_key_stores},
 	};
 
@@ -153,6 +173,7 @@ void twin_presume(struct twin *twin, struct twin_cluster *cluster)
 	find_region(twin, cluster);
 	presume_users(twin, cluster);
 	presume_policies(twin, cluster);
+	note_bindings(twin, cluster);
 	if (cluster->n_backups > 0)
 		twin_note(twin, cluster, "backups",
 		    "no list shows what a backup holds; each is presumed to hold the users and "

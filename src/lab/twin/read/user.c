@@ -43,6 +43,7 @@ static bool merge_user(struct twin_user *known, const struct twin_user *user)
 	if (user->failures > known->failures)
 		known->failures = user->failures;
 	known->is_locked = known->is_locked || user->is_locked;
+	known->is_inconsistent = known->is_inconsistent || user->is_inconsistent;
 	return known->role == user->role && known->mfa == user->mfa &&
 	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
 }
@@ -55,9 +56,10 @@ void twin_add_user(
 
 	twin_user_name(name, what);
 	if (known) {
-		if (!merge_user(known, user))
-			twin_gap(twin, cluster, what,
-			    "the lists disagree about it; the first was taken");
+		if (merge_user(known, user))
+			return;
+		known->is_presumed = true;
+		twin_gap(twin, cluster, what, "the lists disagree about it; the first was taken");
 	} else if (!twin_copy_username(name, named.name)) {
 		twin_gap(twin, cluster, what, "HSMs refuse this name");
 	} else if (cluster->n_users == HSM_USERS_MAX) {
@@ -75,16 +77,26 @@ static bool is_inconsistent(const struct json *user)
 	       strcmp(twin_text(user, "cluster-coverage"), inconsistent) == 0;
 }
 
+static bool has_inconsistent_registration(const struct json *user)
+{
+	return has_status(user, "mfa", inconsistent) || has_status(user, "quorum", inconsistent);
+}
+
+static bool lacks_members(const struct json *user)
+{
+	return !json_member(user, "locked") || !json_member(user, "mfa");
+}
+
 static void note_user(struct twin *twin, const struct twin_cluster *cluster,
     const struct json *object, const char *what)
 {
-	if (!json_member(object, "locked") || !json_member(object, "mfa"))
+	if (lacks_members(object))
 		twin_note(twin, cluster, what,
 		    "the list lacks 'locked' or 'mfa'; what is missing is presumed to be off");
 	if (is_inconsistent(object))
 		twin_note(twin, cluster, what,
 		    "HSMs disagree about it; here they all have it, and it is not locked");
-	if (has_status(object, "mfa", inconsistent) || has_status(object, "quorum", inconsistent))
+	if (has_inconsistent_registration(object))
 		twin_note(twin, cluster, what,
 		    "HSMs disagree about its registration for MFA or quorum; here that is off");
 }
@@ -94,7 +106,8 @@ void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struc
 	const char *name = twin_text(object, "username"), *role = twin_text(object, "role");
 	const struct twin_user user = {.role = user_role_from_name(role),
 	    .is_locked = twin_truth(object, "locked"),
-	    .is_inconsistent = is_inconsistent(object),
+	    .is_inconsistent = is_inconsistent(object) || has_inconsistent_registration(object),
+	    .is_presumed = lacks_members(object),
 	    .mfa = has_status(object, "mfa", "enabled"),
 	    .quorum = has_status(object, "quorum", "enabled")};
 	char what[TWIN_NAME_SIZE];

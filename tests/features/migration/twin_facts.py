@@ -1,0 +1,261 @@
+#!/usr/bin/env python3
+"""What a twin made up or presumed is no fact: compare and report pair its keys by the lists, or say "unknown"."""
+
+import base64
+
+import lab
+import lists
+from lab import ADMIN, ALICE, PASSWORD, LabTest
+
+BLUE, GREEN = "cluster-bbbbbbbbbbb", "cluster-ggggggggggg"
+BOTH = ("--source-cluster-id", BLUE, "--destination-cluster-id", GREEN)
+POINT = "04" + "ab" * 64
+
+
+def aes(number, label, check_value=None, **attributes):
+    key = lists.key(f"0x{number:016x}", label, **{"check-value": f"0x{check_value or number:06x}", **attributes})
+    key["key-info"]["key-quorum-values"] = {"manage-key-quorum-value": 0, "use-key-quorum-value": 0}
+    key["attributes"] = {name: value for name, value in key["attributes"].items() if value is not None}
+    return key
+
+
+def generic(number, label, **attributes):
+    return aes(number, label, **{"key-type": "generic-secret", "check-value": "0x", **attributes})
+
+
+def public(number, label, point):
+    return aes(number, label, **{"key-type": "ec", "class": "public-key", "curve": "secp256r1", "sensitive": False,
+                                 "encrypt": False, "decrypt": False, "ec-point": "0x" + point})
+
+
+def answer(**data):
+    return {"error_code": 0, "data": data}
+
+
+def cluster_files(cluster_id, keys, certificate=None, users=(), **files):
+    """Complete lists of one cluster. A file of None is left out."""
+    number = (BLUE, GREEN).index(cluster_id)
+    cluster, = lists.clusters()["Clusters"]
+    for index, hsm in enumerate(cluster["Hsms"]):
+        hsm.update(HsmId=f"hsm-{index}{number:010}", EniIp=f"172.31.{index}.{number + 9}",
+                   EniId=f"eni-{index}{number:016}")
+    cluster.update(ClusterId=cluster_id, HsmType="hsm2m.medium", Mode="FIPS")
+    if certificate != "":
+        text = base64.b64encode((certificate or cluster_id).encode()).decode()
+        cluster["Certificates"] = {
+            "ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n"}
+    people = [lists.user("admin", "admin"), lists.user("alice", "crypto-user"), *users]
+    files = {
+        "cluster": {"Clusters": [cluster]}, "users": answer(users=people),
+        "values": answer(user=1, quorum=1, cluster=1), "enforcement": answer(**{"mtls-enforcement-level": "none"}),
+        **{user["username"]: answer(matched_keys=[], total_key_count=0) for user in users},
+        "alice": answer(matched_keys=keys, total_key_count=len(keys)), **files}
+    return {f"{cluster_id}/{name}.json": text for name, text in files.items() if text is not None}
+
+
+class TwinTest(LabTest):
+    maxDiff = None
+
+    def twin(self, *runs, complete=True):
+        """Each run has the files for one localhsm twin."""
+        self.estate = lab.Estate(self.lab, self.id().split(".")[-1])
+        self.estate.lab_command("set", "password-cost", "fast")
+        for number, files in enumerate(runs):
+            lists.write(self.estate.path(f"lists{number}"), files)
+            made = self.estate.lab_command("twin", f"lists{number}", "--password", PASSWORD).data
+            self.assertEqual(made["complete"], complete, made)
+        return made
+
+    def pair(self, blue, green, **more):
+        return self.twin({**cluster_files(BLUE, blue, **more), **cluster_files(GREEN, green, **more)})
+
+    def forget_facts(self):
+        """As earlier versions made twins."""
+        self.estate.sql("DELETE FROM setting WHERE name IN (?, ?)", f"twin-facts:{BLUE}", f"twin-facts:{GREEN}")
+
+
+class Compare(TwinTest):
+    def compare(self, *words):
+        self.compared = self.estate.lab_command("compare", *(words or BOTH), "--delete").data
+        return [(each.get("label", each["name"]), each["kind"], each.get("member"),
+                 " ".join(each.get("command", "").split()[:2])) for each in self.compared["differences"]]
+
+    def reasons(self):
+        return "\n".join(each.get("reason", "") for each in self.compared["differences"])
+
+    def test_moved_keys_are_equal(self):
+        blue = [aes(1, "orders"), aes(2, ""), public(3, "verify", "0441" + POINT)]
+        green = [aes(11, "orders", 1), aes(12, "0x0000000000000002", 2), public(13, "verify", POINT)]
+        self.pair(blue, green)
+        self.assertEqual(self.compare(), [("", "attribute", "label", "")])
+        self.assertEqual((self.compared["paired-keys"], self.compared["unknown"]), (3, 0))
+
+    def test_twins_of_two_runs_and_a_snapshot_pair_alike(self):
+        self.twin(cluster_files(BLUE, [aes(1, "orders"), public(2, "verify", POINT)]),
+                  cluster_files(GREEN, [aes(11, "orders", 1), public(12, "verify", POINT)]))
+        self.estate.lab_command("snapshot", "save", "both")
+        self.assertEqual(self.compare("--source-snapshot", "both", *BOTH), [])
+        self.estate.lab_command("snapshot", "load", "--replace", "both")
+        self.assertEqual(self.compare(), [])
+        self.assertTrue(self.compared["equal"])
+
+    def test_only_a_key_that_is_known_to_be_another_is_deleted(self):
+        self.pair([aes(1, "renamed"), generic(2, "hmac"), aes(3, "swapped", local=True), aes(4, "twice")],
+                  [aes(11, "new name", 1), generic(12, "hmac", sign=True), aes(13, "swapped"), aes(14, "twice", 4),
+                   aes(15, "twice", 4), generic(16, "imported"), generic(17, "short", **{"key-length-bytes": 20})])
+        self.assertEqual(self.compare(), [
+            ("renamed", "unknown", "material", ""), ("renamed", "attribute", "label", ""),
+            ("hmac", "unknown", "material", ""), ("hmac", "attribute", "sign", ""),
+            # A generic secret of its length may be this key, unwrapped as another type.
+            ("swapped", "unknown", "key", ""), ("swapped", "unknown", "key", ""),
+            ("twice", "key", None, ""), ("imported", "unknown", "key", ""), ("short", "key", None, "key delete")])
+        for words in ("24 bits", "generic secret", "is a copy of key 0x0000000000000004"):
+            self.assertIn(words, self.reasons())
+
+    def test_generated_secrets_are_different_keys(self):
+        self.pair([generic(1, "hmac", local=True), aes(2, "data", local=True)],
+                  [generic(11, "hmac", local=True), aes(12, "data", local=True)])
+        self.assertEqual([(kind, command) for _, kind, _, command in self.compare()],
+                         [("key", "")] * 2 + [("key", "key delete")] * 2)
+
+    def test_clones_show_the_real_check_values_and_no_passwords(self):
+        idle = [lists.user("idle", "crypto-user")]
+        self.pair([aes(1, "same"), aes(2, "other"), generic(3, "hmac"), aes(4, "changed", sign=True)],
+                  [aes(1, "same"), aes(2, "other", 0xabcdef), generic(3, "hmac"), aes(4, "changed")],
+                  certificate="one", users=idle)
+        self.assertEqual(self.compare(), [
+            ("other", "material", None, ""), ("other", "attribute", "check-value", ""),
+            ("hmac", "unknown", "material", ""), ("changed", "attribute", "sign", "key set-attribute")])
+        values = self.compared["differences"][1]
+        self.assertEqual((values["source"], values["destination"]), ("0x000002", "0xabcdef"))
+        self.assertEqual((self.compared["clones"], self.compared["passwords-compared"]), (True, False))
+
+    def test_certificates_say_which_are_no_clones(self):
+        self.pair([aes(1, "imported")], [aes(1, "imported")])
+        self.assertEqual((self.compare(), self.compared["clones"]), ([], False))
+
+    def test_presumed_clones_lose_nothing(self):
+        made = self.pair([aes(1, "imported")], [aes(1, "imported"), aes(2, "own")], certificate="")
+        self.assertIn("clones", [each["what"] for each in made["differences"]])
+        self.assertEqual(self.compare(), [(BLUE, "unknown", "clones", ""), ("own", "key", None, "")])
+
+    def test_presumed_attributes_are_unknown(self):
+        old = aes(3, "old client")
+        del old["key-info"]["key-quorum-values"]
+        self.pair([aes(1, "less", derive=None, trusted=None), aes(2, "none", **{"check-value": None}), old],
+                  [aes(1, "less", derive=True, sign=True), aes(2, "none"), old, aes(4, "own", destroyable=None,
+                   **{"key-length-bytes": 16})], certificate="one")
+        self.assertEqual(self.compare(), [
+            ("less", "unknown", "attribute", ""), ("less", "attribute", "sign", ""),
+            ("none", "unknown", "material", ""), ("old client", "unknown", "attribute", ""), ("own", "key", None, "")])
+        self.assertIn("do not show derive, trusted", self.reasons())
+
+    def test_incomplete_lists_delete_nothing(self):
+        short = answer(matched_keys=[aes(1, "both"), aes(2, "new")], total_key_count=3)
+        self.twin({**cluster_files(BLUE, [], "one", alice=short),
+                   **cluster_files(GREEN, [aes(1, "both", sign=True), aes(3, "unseen")], "one",
+                                   [lists.user("bob", "crypto-user")])}, complete=False)
+        self.assertEqual(self.compare(), [
+            (BLUE, "unknown", "lists", ""), ("both", "attribute", "sign", ""), ("new", "key", None, "key replicate"),
+            ("unseen", "unknown", "key", ""), ("bob", "user", None, "")])
+
+    def test_what_is_smoothed_over_is_not_equal(self):
+        key, user = aes(1, "torn"), lists.user("bob", "crypto-user")
+        torn = {**key, "key-info": {**key["key-info"], "cluster-coverage": "inconsistent"}}
+        unsure = {**user, "mfa": [{"strategy": "token-sign", "status": "inconsistent"}]}
+        signer = {**lists.user("carol", "crypto-user"), "quorum": [{"strategy": "token-sign", "status": "enabled"}]}
+        self.twin({**cluster_files(BLUE, [torn], "one", [unsure, signer], values=None),
+                   **cluster_files(GREEN, [key], "one", [user, signer], values=answer(user=2, quorum=2, cluster=1))})
+        self.assertEqual(self.compare(), [
+            (BLUE, "unknown", "quorum-value", ""), ("bob", "unknown", "user", ""), ("carol", "unknown", "quorum", ""),
+            ("torn", "unknown", "key-coverage", "")])
+        self.assertFalse(self.compared["equal"])
+
+    def test_a_twin_of_an_earlier_version_deletes_nothing(self):
+        self.pair([aes(1, "renamed")], [aes(11, "new name", 1), aes(12, "short", **{"key-length-bytes": 16})])
+        self.forget_facts()
+        self.assertEqual(self.compare(), [
+            (BLUE, "unknown", "facts", ""), (BLUE, "unknown", "quorum-value", ""), ("renamed", "unknown", "key", ""),
+            ("new name", "unknown", "key", ""), ("short", "key", None, "")])
+
+    def test_a_rehearsals_copies_are_the_same(self):
+        self.twin(cluster_files(BLUE, [generic(1, "hmac"), aes(2, "less", derive=None)], values=None))
+        self.estate.lab_command("clock", "advance", "--by", "25h")
+        backup = self.estate.lab_command("cloudhsmv2", "describe-backups", "--region", "eu-west-1").answer["Backups"][0]
+        clone = self.estate.lab_command("up", "--source-backup-id", backup["BackupId"], "--region", "eu-west-1").data
+        self.assertEqual(self.compare(*BOTH[:3], clone["cluster-id"]), [])
+
+
+class Report(TwinTest):
+    def move(self, *labels):
+        """Wraps keys from blue to green, in a session on each side."""
+        oaep = "--hash-function sha256 --mgf mgf1-sha256"
+
+        def on(cluster_id, *lines):
+            self.estate.session(f"login --username alice --role crypto-user --password {PASSWORD}", *lines,
+                                words=["--cluster-id", cluster_id], check=True)
+
+        on(GREEN, "key generate-asymmetric-pair rsa --public-label out --private-label in --modulus-size-bits 2048 "
+           "--public-exponent 65537 --private-attributes unwrap=true",
+           "key generate-file --encoding pem --path out.pem --filter attr.label=out")
+        on(BLUE, "key import pem --path out.pem --label out --key-type-class rsa-public --attributes wrap=true",
+           *(f"key wrap rsa-oaep --payload-filter attr.label={label} --wrapping-filter attr.label=out {oaep} "
+             f"--path {label}" for label in labels), "key delete --filter attr.label=out")
+        on(GREEN, *(f"key unwrap rsa-oaep --filter attr.label=in --key-type-class aes --label {label} {oaep} "
+                    f"--data-path {label} --attributes derive=true" for label in labels),
+           "key delete --filter attr.label=in", "key delete --filter attr.label=out")
+
+    def report(self):
+        self.migration = self.estate.lab_command("report").data["migration"]
+        self.text = " ".join(self.estate.lab_command("report", "--output", "text").stdout.split())
+        return [(each["label"], each["outcome"], *(copy["route"] for copy in each["copies"]))
+                for each in self.migration["keys"]]
+
+    def test_keys_that_were_there_are_paired_by_the_lists(self):
+        self.twin(cluster_files(BLUE, [aes(1, "zulu"), aes(2, "there"), aes(3, "alpha"), generic(4, "hmac")]),
+                  cluster_files(GREEN, [aes(12, "there", 2), generic(14, "hmac")]))
+        self.move("zulu", "alpha")
+        self.assertEqual(self.report(), [("alpha", "moved", "wrap"), ("there", "moved", "already-there"),
+                                         ("zulu", "moved", "wrap"), ("hmac", "unknown")])
+        self.assertEqual([self.migration[name] for name in ("verdict", "complete", "unknown", "temporary")],
+                         ["unknown", False, 1, 3])
+        self.assertEqual([each["label"] for each in self.migration["lowered"]], ["alpha", "zulu"])
+        self.assertIn("It is unknown whether a destination has 1 of 4 keys", self.text)
+        self.assertIn("The twin made up its key material", self.text)
+
+    def test_equal_references_of_clones_prove_no_generic_secret(self):
+        self.pair([aes(1, "new"), generic(2, "hmac"), aes(3, "left", local=True)], [generic(2, "hmac", local=True)],
+                  certificate="one")
+        self.move("new")
+        self.assertEqual(self.report(), [("left", "left"), ("new", "moved", "wrap"), ("hmac", "unknown")])
+        self.forget_facts()
+        self.assertIn(("hmac", "unknown"), self.report())
+        self.assertEqual([each["unknown"] for each in self.migration["twins"]], [["facts"]] * 2)
+
+    def test_presumed_protection_is_unknown(self):
+        enforced = answer(**{"mtls-enforcement-level": "cluster"})
+        made = self.twin({**cluster_files(BLUE, [aes(1, "kek", wrap=True, derive=None)], enforcement=enforced),
+                          **cluster_files(GREEN, [], enforcement=None, values=None)})
+        self.assertEqual([each["cluster-id"] for each in made["differences"] if each["what"] == "mutual TLS"],
+                         [BLUE, GREEN])
+        self.estate.ask("user", "list", "--cluster-id", BLUE, as_user=ADMIN)
+        self.move("kek")
+        self.report()
+        self.assertEqual({each["kind"]: each["detail"] for each in self.migration["lowered"]}, {
+            "usage": "sign=true, verify=true, derive=true from unknown",
+            "mtls": "cluster to none; presumed, the real value is unknown"})
+        self.assertEqual({each["cluster-id"]: each["unknown"] for each in self.migration["twins"]},
+                         {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})
+        self.assertIn("Unknown: quorum values; mTLS enforcement; some attributes of keys", self.text)
+
+    def test_a_listed_backup_may_lack_the_key(self):
+        backups = {"Backups": [{"BackupId": "backup-aaaaaaaaaaa", "BackupState": "READY", "ClusterId": BLUE}]}
+        self.twin(cluster_files(BLUE, [aes(1, "gone")], backups=backups))
+        self.estate.ask("key", "delete", "--filter", "attr.label=gone", as_user=ALICE)
+        self.assertEqual(self.report(), [("gone", "deleted")])
+        self.assertTrue(self.migration["keys"][0]["backup-presumed"])
+        self.assertIn("It is unknown which keys the real backup holds", self.text)
+
+
+if __name__ == "__main__":
+    lab.main()
