@@ -4,6 +4,7 @@
 An archive has a directory for each estate: its files, the same as estate.snapshot, the client's etc as client-etc, the
 operator's files as work, and answers.json with command lines and what the release answered. CLIENT and ESTATE stand for
 directories. The questions are asked in order, on a fresh copy, because some of them change the estate.
+Since schema 10 each estate is also there as a shared one, which shared.py opens.
 """
 
 import glob
@@ -15,9 +16,9 @@ import tarfile
 import time
 
 import auditing
+import clock
 import lab
 import signing
-from clock import clock_of, set_clock, shared_state
 from lab import ADMIN, ALICE, BOB, PASSWORD, Estate, LabTest
 from signing import KeyPair, Member
 
@@ -47,17 +48,15 @@ class ReleasedEstate(Estate):
         super().__init__(laboratory, name)
         with open(os.path.join(stored, "answers.json"), encoding="utf-8") as file:
             released = json.load(file)
-        self.clusters, self.answers = released["clusters"], released["answers"]
-        offset = os.path.join(self.dir, "clock")
+        self.clusters, self.answers = released.get("clusters", {}), released["answers"]
         seconds = released.get("time", THEN) - int(time.time())
-        set_clock(offset, seconds)
-        # The same time for a program of another user, who cannot read that file.
-        self.clock = {"LD_PRELOAD": clock_of(offset)["LD_PRELOAD"], "FAKETIME": f"{seconds:+d}",
-                      "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_SHARED": shared_state()}
-        # A JVM spins unless its timers are left alone.
-        self.variables = {**clock_of(offset), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
-                          "FAKETIME_NO_CACHE": None, "FAKETIME_CACHE_DURATION": "3600", "TZ": "UTC",
-                          "FAKETIME_SHARED": shared_state(), "MODULE": PKCS11, "JAR": JAR,
+        self.clock = {"LD_PRELOAD": clock.library(), "FAKETIME": f"{seconds:+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                      "FAKETIME_SHARED": clock.shared_state()}
+        # A JVM spins unless its timers are left alone. But then libfaketime 0.9.10 adds the offset to the pause of a
+        # client that retries.
+        self.variables = {**self.clock, "FAKETIME_DONT_FAKE_MONOTONIC": "1" if "$JAR" in str(self.answers) else None,
+                          "FAKETIME_FORCE_MONOTONIC_FIX": "0", "FAKETIME_CACHE_DURATION": "3600",
+                          "TZ": "UTC", "MODULE": PKCS11, "JAR": JAR,
                           "OPENSSL_ENGINES": self.link(ENGINE, "engines"),
                           "OPENSSL_MODULES": self.link(PROVIDER, "modules")}
         os.rmdir(self.work)
@@ -149,6 +148,25 @@ class Archive:
 
     def test_snapshots_answer_as_they_did(self):
         self.compare_all(self.of_snapshot)
+
+
+class Schema10Test(Archive, LabTest):
+    """KMS in several regions, and a migration that is half done, with the lists and scripts of then."""
+
+    ARCHIVE = "schema-10.tar.xz"
+    ANSWERS = 22
+
+    def test_its_runbook_finishes_the_migration(self):
+        def material(side):
+            cluster = estate.read(side).decode().strip()
+            keys = estate.ask("key", "list", "--verbose", "--cluster-id", cluster, as_user=ALICE)["matched_keys"]
+            return sorted((key["attributes"]["label"], key["attributes"]["check-value"]) for key in keys)
+
+        estate = self.of_files("migration")
+        # "first" has run already, and finds the progress that it saved.
+        for runbook in "rest", "first":
+            estate.lab_command("run", "--", "bash", f"{runbook}/migrate.sh", "--rehearsal", "--credentials", "people")
+        self.assertEqual(material("green"), [key for key in material("blue") if key[0] != "root"])
 
 
 class Schema9Test(Archive, LabTest):

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Each estate of an earlier release goes to PostgreSQL and back, and gives its recorded answers in both places."""
+"""Each estate of an earlier release goes to PostgreSQL and back, and gives its recorded answers in both places.
+
+Those that were shared already are restored from estate.sql, a dump, and opened with their invitation.json."""
 
 import os
 
@@ -16,11 +18,14 @@ class Shared(released.Archive):
         cls.server = postgres.Server({"fsync": "off"}).__enter__()
         cls.addClassCleanup(cls.server.close)
 
-    def share(self, estate):
+    def set_server_clock(self, estate):
         """A shared estate has the server's time, so the server goes back to the day of the release, too."""
         self.server.stop()
         self.server.variables = estate.clock
         self.server.start()
+
+    def share(self, estate):
+        self.set_server_clock(estate)
         estate.schema = sharing.Schema(self.server.url)
         estate.schema.share(estate)
         return estate
@@ -54,6 +59,26 @@ class Shared(released.Archive):
         if not os.environ.get("LOCALHSM_TEST_FULL_SIZE"):
             self.skipTest("it needs LOCALHSM_TEST_FULL_SIZE=1")
         self.compare_all(self.of_shared_snapshot)
+
+
+class Schema10Test(Shared, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Schema10Test.ARCHIVE, released.Schema10Test.ANSWERS
+
+    def of_dump(self, name):
+        """The invitation names the user lab, a database with the estate's name, and no host."""
+        estate = self.without_estate(name, "dump")
+        self.set_server_clock(estate)
+        self.server.sql(f"CREATE DATABASE {name} OWNER lab")
+        with open(os.path.join(self.stored, name, "estate.sql"), encoding="utf-8") as dump:
+            postgres.psql(f"host={self.server.dir} user=lab dbname={name}", dump.read())
+        estate.variables["PGHOST"] = self.server.dir
+        estate.lab_command("join", os.path.join(self.stored, name, "invitation.json"))
+        self.assertFalse(os.path.exists(estate.database()))
+        return estate
+
+    def test_dumps_answer_as_they_did(self):
+        self.server.sql("CREATE ROLE lab LOGIN")
+        self.compare_all(self.of_dump)
 
 
 class Schema9Test(Shared, lab.LabTest):
