@@ -21,6 +21,7 @@ foreach name : [
   'overview',
   'lab/twin',
   'lab/plan',
+  'lab/verify',
   'report',
   'host',
   'server',

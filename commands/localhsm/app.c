@@ -160,9 +160,9 @@ int app_prepare(struct command_context *context, const struct command *command,
 
 	/*
 	 * run may use another estate, and the programs that it starts write their own entries.
-	 * doctor reports what cannot be found or opened, and writes nothing.
+	 * doctor reports what cannot be found or opened, and writes nothing. verify reads only files.
 	 */
-	if (command == &command_run || command == &command_doctor) {
+	if (command == &command_run || command == &command_doctor || command == &command_verify) {
 		app->is_unrecorded = true;
 		return 0;
 	}

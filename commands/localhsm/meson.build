@@ -37,6 +37,7 @@ sources = files(
   'up-luna.c',
   'up-users.c',
   'upgrade.c',
+  'verify.c',
   'aws/answer.c',
   'aws/call.c',
   'aws/derived-command.c',

@@ -41,6 +41,7 @@ LAYERS = {
     "src/lab/twin": [],
     "src/lab/twin/write": STORAGE + ["src/partition", "src/estate"],
     "src/lab/up": ["src/lab/apply"],
+    "src/lab/verify": ["src/crypto", "src/json", "src/lab/document", "src/lab/twin"],
     "src/overview": WITH_JSON + STORAGE + ["src/partition", "src/topology", "src/kms", "src/estate"],
     "src/report": WITH_JSON + ["src/json", "src/lab/document"],
     "src/host": ENGINE + ["src/crypto"],

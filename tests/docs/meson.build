@@ -14,6 +14,7 @@ foreach page, not_run : {
   'docs/report': 0,
   'docs/troubleshooting': 0,
   'docs/twin': 0,
+  'docs/verify': 0,
   'docs/performance': 1,
   'docs/run': 1,
   'docs/runbook': 1,

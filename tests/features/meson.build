@@ -43,6 +43,7 @@ feature_tests = {
   'migration/twin_facts': [],
   'migration/twin_lists': ['long'],
   'migration/verdict': ['long'],
+  'migration/verify': [],
   'quorum/approval_expiry': [],
   'quorum/bad_approvals': ['long'],
   'quorum/single_admin_walk': ['long'],

@@ -2,8 +2,9 @@
 
 import json
 import os
+import time
 
-CLUSTER = "cluster-abcdefghijk"
+CLUSTER, NEW_CLUSTER = "cluster-abcdefghijk", "cluster-lmnopqrstuv"
 # What depends on key material, which is new in a twin.
 MATERIAL = ("check-value", "ec-point", "modulus")
 FALSE = ("always-sensitive", "derive", "local", "never-extractable", "sign", "trusted", "unwrap", "verify", "wrap",
@@ -54,6 +55,29 @@ def clusters(hsms=2):
         "SecurityGroup": "sg-0123456789abcdef0", "BackupRetentionPolicy": {"Type": "DAYS", "Value": "90"},
         "CreateTimestamp": 1690000000.5, "Hsms": [hsm(number) for number in range(hsms)],
         "SubnetMapping": {hsm(number)["AvailabilityZone"]: hsm(number)["SubnetId"] for number in range(hsms)}}]}
+
+
+def certificate(name):
+    return {"ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{name}\n-----END CERTIFICATE-----\n"}
+
+
+def collected(cluster, users, keys, **description):
+    """What collect would save of a cluster now. Unless description has Certificates, all such clusters are clones."""
+    described = {**clusters()["Clusters"][0], "ClusterId": cluster, "Mode": "FIPS",
+                 "Certificates": certificate("source"), **description}
+    for each in described["Hsms"] if cluster != CLUSTER else []:
+        each.update(HsmId=each["HsmId"][:-1] + cluster[-1], EniId=each["EniId"][:-1] + "0", EniIp=each["EniIp"] + "0")
+    answers = {
+        "users": {"users": users},
+        "keys": {"matched_keys": keys, "total_key_count": len(keys), "listed_by": [each["username"] for each in users]},
+        "hsm-info": {"hsms": [{"serial-number": f"{cluster}-{number}", "model": ""} for number in range(2)]},
+        "quorum-values": {"user": 1, "quorum": 1, "cluster": 1},
+        "trust-anchors": {"trust_anchors": []},
+        "mtls-enforcement": {"mtls-enforcement-level": "none"},
+    }
+    return {"clusters.json": {"Clusters": [described]},
+            f"{cluster}/origin.json": {"collect-origin": {"Date": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}},
+            **{f"{cluster}/{name}.json": {"error_code": 0, "data": data} for name, data in answers.items()}}
 
 
 def write(directory, lists):

@@ -379,6 +379,23 @@ def recipe_listed(estate):
     lists.write(estate.path("lists"), lists.example())
 
 
+def recipe_migrated(estate):
+    """A plan for a new clone in the directory runbook, with the CSV and the lists that its run would leave."""
+    fast(estate)
+    users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
+    keys = [lists.key("0x0000000000040005", "orders"),
+            lists.key("0x0000000000040006", "mac", **{"key-type": "generic-secret", "check-value": "0x"})]
+    source = lists.collected(lists.CLUSTER, users, keys)
+    lists.write(estate.path("lists"), source)
+    estate.lab_command("twin", "lists", "--password", PASSWORD)
+    estate.lab_command("plan", "--to", "cluster", "--region", "eu-west-1", "--runbook", "runbook")
+    lists.write(estate.path("runbook/lists-real/source"), lists.collected(lists.CLUSTER, users, keys))
+    lists.write(estate.path("runbook/lists-real/destination"),
+                lists.collected(lists.NEW_CLUSTER, users, keys, HsmType="hsm2m.medium"))
+    estate.write("runbook/result-real.csv", "old-reference,new-reference,result,proof\n"
+                                            "0x0000000000040006,0x0000000000040006,moved,equal lists\n")
+
+
 def make_user_keys(estate, *names):
     """The key pairs of users, <name>.key and <name>.pub."""
     for name in names:

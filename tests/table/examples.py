@@ -39,6 +39,7 @@ ESTATES = {
     "localhsm plan": "clones",
     "localhsm run": "declared",
     "localhsm twin": "listed",
+    "localhsm verify": "migrated",
     "localhsm report": "rehearsed",
     "localhsm cloudhsmv2 delete-cluster": "bare",
     "localhsm compare": "user_clones",

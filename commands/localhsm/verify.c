@@ -1,0 +1,205 @@
+/* verify: whether a migration is complete, by its plan and by fresh lists of both sides. */
+#include "lab/verify.h"
+
+#include "commands/localhsm/commands.h"
+
+#include "base/bytes.h"
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/reply-nodes.h"
+#include "localhsm/host.h"
+
+#include <unistd.h>
+
+enum option { OPT_PLAN, OPT_LISTS, OPT_RESULTS, OPT_DESTINATION_CLUSTER_ID, OPT_OUTPUT };
+enum output {
+	OUTPUT_TEXT = PAGE_TEXT,
+	OUTPUT_MARKDOWN = PAGE_MARKDOWN,
+	OUTPUT_HTML = PAGE_HTML,
+	OUTPUT_JSON
+};
+
+static const struct option_choice outputs[] = {
+    [OUTPUT_TEXT] = {"text", "For a terminal"},
+    [OUTPUT_MARKDOWN] = {"markdown", "For a ticket"},
+    [OUTPUT_HTML] = {"html", "One page for an auditor"},
+    [OUTPUT_JSON] = {"json", "For a script"},
+};
+
+static const struct option_spec options[] = {
+    [OPT_PLAN] = {.name = "plan",
+	.type = OPTION_PATH,
+	.metavar = "FILE",
+	.flags = OPTION_REQUIRED,
+	.help = "The plan.json of the runbook"},
+    [OPT_LISTS] = {.name = "lists",
+	.type = OPTION_PATH,
+	.metavar = "DIR",
+	.flags = OPTION_REQUIRED,
+	.help = "Directory with the lists that collect saved of both sides after the run"},
+    [OPT_RESULTS] = {.name = "results",
+	.type = OPTION_PATH,
+	.metavar = "FILE",
+	.default_text = "result-real.csv or result-rehearsal.csv beside the plan",
+	.help = "The CSV of the run"},
+    [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.default_text = "the one that the run made",
+	.help = "If the plan has a new cluster: its id"},
+    [OPT_OUTPUT] = {.name = "output",
+	.type = OPTION_ENUM,
+	.choices = outputs,
+	.n_choices = ARRAY_LENGTH(outputs),
+	.default_text = "text on a terminal, otherwise json",
+	.help = "Format of the answer"},
+};
+
+static const struct example examples[] = {
+    {"Check a migration by the lists that its run has saved",
+	"verify --plan runbook/plan.json --lists runbook/lists-real"},
+    {"Write a page for an auditor",
+	"verify --plan runbook/plan.json --lists runbook/lists-real --output html"},
+};
+
+static const struct reply_node text_node = {"", REPLY_STRING};
+
+static const struct reply_node side_fields[] = {
+    OPTIONAL_STRING("kind"), OPTIONAL_STRING("cluster-id"), {"region", REPLY_STRING}};
+
+static const struct reply_node input_fields[] = {
+    {"path", REPLY_STRING}, {"sha256", REPLY_STRING}, OPTIONAL_STRING("date")};
+static const struct reply_node inputs_fields[] = {
+    OBJECT_NODE("plan", input_fields),
+    OBJECT_NODE("lists", input_fields),
+    {"results", REPLY_OBJECT, REPLY_OPTIONAL, input_fields, ARRAY_LENGTH(input_fields)},
+};
+
+static const struct reply_node finding_fields[] = {{"topic", REPLY_STRING}, {"fails", REPLY_BOOL},
+    {"text", REPLY_STRING}, OPTIONAL_STRING("cause")};
+static const struct reply_node finding_node = OBJECT_NODE("", finding_fields);
+
+static const struct reply_node difference_fields[] = {{"name", REPLY_STRING},
+    {"side", REPLY_STRING}, {"expected", REPLY_STRING}, {"actual", REPLY_STRING}};
+static const struct reply_node difference_node = OBJECT_NODE("", difference_fields);
+
+static const struct reply_node claim_fields[] = {{"new-reference", REPLY_STRING},
+    {"result", REPLY_STRING}, {"proof", REPLY_STRING}, {"detail", REPLY_STRING}};
+
+static const struct reply_node key_fields[] = {
+    {"label", REPLY_STRING},
+    {"old-reference", REPLY_STRING},
+    {"new-reference", REPLY_STRING},
+    {"owner", REPLY_STRING},
+    OPTIONAL_STRING("route"),
+    {"result", REPLY_STRING},
+    {"planned", REPLY_BOOL},
+    {"fails", REPLY_BOOL},
+    OPTIONAL_STRING("proof"),
+    OPTIONAL_STRING("detail"),
+    {"differences", REPLY_ARRAY, REPLY_OPTIONAL, &difference_node, 1},
+    {"claim", REPLY_OBJECT, REPLY_OPTIONAL, claim_fields, ARRAY_LENGTH(claim_fields)},
+};
+static const struct reply_node key_node = OBJECT_NODE("", key_fields);
+
+static const struct reply_node left_fields[] = {{"label", REPLY_STRING},
+    {"old-reference", REPLY_STRING}, {"owner", REPLY_STRING}, OPTIONAL_STRING("route"),
+    {"reason", REPLY_STRING}};
+static const struct reply_node left_node = OBJECT_NODE("", left_fields);
+
+static const struct reply_node user_fields[] = {
+    {"username", REPLY_STRING},
+    {"role", REPLY_STRING},
+    OPTIONAL_STRING("route"),
+    {"result", REPLY_STRING},
+    {"planned", REPLY_BOOL},
+    {"fails", REPLY_BOOL},
+    OPTIONAL_STRING("detail"),
+    {"differences", REPLY_ARRAY, REPLY_OPTIONAL, &difference_node, 1},
+};
+static const struct reply_node user_node = OBJECT_NODE("", user_fields);
+
+static const struct reply_node members[] = {
+    {"complete", REPLY_BOOL},
+    {"summary", REPLY_STRING},
+    {"rehearsal", REPLY_BOOL},
+    {"date", REPLY_STRING},
+    OBJECT_NODE("source", side_fields),
+    OBJECT_NODE("destination", side_fields),
+    OBJECT_NODE("inputs", inputs_fields),
+    LIST_NODE("findings", &finding_node),
+    LIST_NODE("not-checked", &text_node),
+    LIST_NODE("keys", &key_node),
+    LIST_NODE("left", &left_node),
+    LIST_NODE("users", &user_node),
+};
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static void show(const struct verification *verification, enum output output, struct reply *reply)
+{
+	struct bytes text = BYTES_INIT;
+
+	if (output == OUTPUT_JSON) {
+		reply_object(reply, NULL);
+		verify_write_json(reply_members(reply), verification);
+		reply_end(reply);
+		return;
+	}
+	verify_write_page(&text, verification, (enum page_form)output);
+	reply_document(reply, &text);
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct verify_request request = {
+	    .plan = args_text(args, OPT_PLAN),
+	    .lists = args_text(args, OPT_LISTS),
+	    .results = args_text(args, OPT_RESULTS),
+	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
+	};
+	struct verification *verification = NULL;
+	int output = args_choice(args, OPT_OUTPUT), rc;
+	struct ports ports = {0};
+
+	machine_ports(&ports);
+	request.now = ports.now(ports.context);
+	rc = verify_migration(&request, &verification, err);
+	if (rc != 0)
+		return rc;
+	if (output < 0)
+		output = isatty(STDOUT_FILENO) ? OUTPUT_TEXT : OUTPUT_JSON;
+	show(verification, (enum output)output, reply);
+	if (!verify_is_complete(verification)) {
+		context_warn_after(context, verify_summary(verification));
+		context_set_status(context, 1);
+	} else if (output == OUTPUT_TEXT) {
+		context_hint_after(context, verify_summary(verification));
+	}
+	verify_free(verification);
+	return 0;
+}
+
+const struct command command_verify = {
+    .path = "verify",
+    .summary = "Check by fresh lists whether a migration is complete",
+    .description =
+	"Compares the lists that collect saved of both sides after a migration with its plan. "
+	"verify needs no estate and no login, and changes nothing. After a migration in place, "
+	"the plan stands for the source. For KMS, give collect the option --kms.\n\n"
+	"Each key gets a result. It is the same if its attributes, sharees and quorum values are "
+	"as planned, every HSM has it, and its check value or public key is equal. It is unproved "
+	"if the lists show nothing of its material, as of generic secrets and the keys of "
+	"kmsuser: the answer then has what the run's CSV claims. The other results are differs, "
+	"missing, and extra for a key that the plan lacks.\n\n"
+	"The exit status is 1 if a planned key or user is missing or differs, if a transport key "
+	"is left, or if the lists are incomplete, older than the plan or of other clusters. Keys "
+	"that are unproved or extra, and what the plan leaves behind or lists as lost, give 0.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .run = run,
+};

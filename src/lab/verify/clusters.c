@@ -1,0 +1,205 @@
+/* Finds both sides in the lists, and checks that they are the clusters of the plan. */
+#include "lab/verify/private.h"
+
+#include "base/error.h"
+#include "lab/twin/private.h"
+
+#include <string.h>
+
+enum identity { IDENTITY_UNKNOWN, IDENTITY_SAME, IDENTITY_OTHER };
+
+/* A twin has the id of its original, and only the certificate tells them apart. */
+static enum identity identify(struct verification *verification, const struct side *side)
+{
+	struct error failure = ERROR_INIT;
+	char listed[TWIN_SHA256_SIZE];
+
+	if (!side->certificate || !side->cluster || !side->cluster->certificate)
+		return IDENTITY_UNKNOWN;
+	if (twin_certificate_sha256(side->cluster->certificate, listed, &failure) != 0) {
+		verification->no_memory = true;
+		return IDENTITY_UNKNOWN;
+	}
+	return strcmp(listed, side->certificate) == 0 ? IDENTITY_SAME : IDENTITY_OTHER;
+}
+
+static void refuse_other_cluster(struct verification *verification, const struct side *side)
+{
+	verify_fail(verification, TOPIC_LISTS,
+	    "%s has another certificate in the lists than in the plan, so they are of another "
+	    "cluster, such as a twin. Run collect on the %s of the plan.",
+	    side->id, side->name);
+}
+
+/* A twin makes up the material of all keys, so one key with the planned material is real. */
+static bool has_planned_material(const struct verification *verification, const struct side *side)
+{
+	for (size_t i = 0; i < verification->plan.n_keys; i++) {
+		const struct key_facts *planned = &verification->plan.keys[i].facts;
+		const struct key_facts *listed =
+		    FIND_REFERENCE(side->keys, side->n_keys, planned->reference);
+
+		if (listed && facts_proof(planned, listed))
+			return true;
+	}
+	return false;
+}
+
+void verify_find_source(struct verification *verification)
+{
+	struct side *source = &verification->source;
+	enum identity identity;
+
+	source->cluster = verify_find_lists(verification, source->id);
+	verify_load_keys(verification, source);
+	identity = identify(verification, source);
+	verification->is_rehearsal = source->is_twin && identity == IDENTITY_OTHER;
+	verification->knows_material =
+	    !source->is_twin || identity == IDENTITY_SAME ||
+	    (identity == IDENTITY_UNKNOWN && has_planned_material(verification, source));
+	if (verification->is_rehearsal)
+		verify_unchecked(verification,
+		    "The real clusters, and the material in the plan: the source's lists have "
+		    "another certificate, so they are of a twin.");
+	else if (identity == IDENTITY_OTHER)
+		refuse_other_cluster(verification, source);
+	else if (!verification->knows_material && source->cluster)
+		verify_warn(verification, TOPIC_PLAN,
+		    "The lists may be of a twin: no certificate says otherwise, and no key has the "
+		    "material in the plan. So that material was not compared.");
+}
+
+static bool has_runbook_tag(const struct twin_cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->n_tags; i++) {
+		if (strcmp(cluster->tags[i].key, RUNBOOK_MARK) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The id of the only cluster besides the source that has lists, or NULL. */
+static const char *find_only_other(const struct verification *verification, bool needs_tag)
+{
+	const char *found = NULL;
+
+	for (size_t i = 0; i < verification->twin.n_clusters; i++) {
+		const struct twin_cluster *cluster = &verification->twin.clusters[i];
+
+		if (!is_plain_word(cluster->cluster_id) ||
+		    cluster == verification->source.cluster || !verify_has_lists(cluster) ||
+		    (needs_tag && !has_runbook_tag(cluster)))
+			continue;
+		if (found)
+			return NULL;
+		found = cluster->cluster_id;
+	}
+	return found;
+}
+
+static void find_new_cluster(struct verification *verification, const char *saved)
+{
+	struct side *side = &verification->destination;
+
+	side->id = verification->request.destination_id;
+	if (!side->id && saved && strcmp(saved, verification->source.id) != 0)
+		side->id = saved;
+	if (!side->id)
+		side->id = find_only_other(verification, true);
+	if (!side->id)
+		side->id = find_only_other(verification, false);
+	if (!side->id)
+		verify_fail(verification, TOPIC_LISTS,
+		    "Nothing says which cluster of the lists is the new one, if any. Save its "
+		    "lists "
+		    "in the same directory with collect, and give --destination-cluster-id.");
+}
+
+static int check_given_id(const struct verification *verification, struct error *err)
+{
+	const char *given = verification->request.destination_id;
+	const char *planned = verification->destination.id;
+
+	if (!given || (planned && strcmp(given, planned) == 0))
+		return 0;
+	if (planned || verification->plan.kind == DESTINATION_KMS)
+		return error_raisef(err, ERR_VERIFY,
+		    "The destination of this plan is %s. Leave out --destination-cluster-id",
+		    planned ? planned : "KMS");
+	if (!is_plain_word(given) || strcmp(given, verification->source.id) == 0)
+		return error_raisef(err, ERR_VERIFY,
+		    "--destination-cluster-id takes the id of the new cluster, which is not the "
+		    "source");
+	return 0;
+}
+
+static void compare_setting(struct verification *verification, enum twin_shown fact,
+    const char *name, const char *planned, const char *listed)
+{
+	if (planned && (verification->destination.cluster->shown & fact) &&
+	    strcmp(planned, listed) != 0)
+		verify_fail(verification, TOPIC_CLUSTER,
+		    "The %s of the destination is %s, and the plan has %s.", name,
+		    is_plain_word(listed) ? listed : "another", planned);
+}
+
+static void check_destination(struct verification *verification)
+{
+	const struct side *side = &verification->destination;
+	const struct twin_cluster *cluster = side->cluster, *source = verification->source.cluster;
+
+	if (!(side->is_twin && verification->is_rehearsal) &&
+	    identify(verification, side) == IDENTITY_OTHER)
+		refuse_other_cluster(verification, side);
+	if (is_clone(&verification->plan) && source && source->certificate &&
+	    cluster->certificate && strcmp(source->certificate, cluster->certificate) != 0)
+		verify_fail(verification, TOPIC_CLUSTER,
+		    "The destination is no clone of the source: their certificates differ.");
+	compare_setting(verification, TWIN_SHOWN_TYPE, "HSM type", side->hsm_type,
+	    hsm_type_name(cluster->type));
+	compare_setting(
+	    verification, TWIN_SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
+	compare_setting(verification, TWIN_SHOWN_REGION, "region", side->region, cluster->region);
+	if (cluster->evidence->is_described && !cluster->evidence->is_active)
+		verify_fail(verification, TOPIC_CLUSTER,
+		    "The destination is not ACTIVE. Wait until it is, and run collect again.");
+	/* The run has an option for their number. */
+	if ((cluster->shown & TWIN_SHOWN_HSMS) && cluster->n_hsms < verification->plan.hsms)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "The destination has %zu %s, and the plan has %zu.",
+		    COUNTED(cluster->n_hsms, "HSM", "HSMs"), (size_t)verification->plan.hsms);
+}
+
+/* The lists are of the cluster after the change, and the plan stands for the one before. */
+static void take_source_as_destination(struct verification *verification)
+{
+	struct side *source = &verification->source, *destination = &verification->destination;
+
+	destination->cluster = source->cluster;
+	destination->keys = source->keys;
+	destination->n_keys = source->n_keys;
+	source->cluster = NULL;
+	source->keys = NULL;
+	source->n_keys = 0;
+}
+
+int verify_find_destination(
+    struct verification *verification, const char *new_cluster, struct error *err)
+{
+	struct side *side = &verification->destination;
+	const int rc = check_given_id(verification, err);
+
+	if (rc != 0 || verification->plan.kind == DESTINATION_KMS)
+		return rc;
+	if (verification->plan.kind == DESTINATION_IN_PLACE) {
+		take_source_as_destination(verification);
+	} else {
+		if (!side->id)
+			find_new_cluster(verification, new_cluster);
+		side->cluster = verify_find_lists(verification, side->id);
+		verify_load_keys(verification, side);
+	}
+	if (side->cluster)
+		check_destination(verification);
+	return 0;
+}

@@ -1,0 +1,190 @@
+/* KMS as the destination: what kms-keys.json shows of each planned key. */
+#include "lab/verify/private.h"
+
+#include "json/json.h"
+#include "lab/twin/private.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *skip_text(const char *text, const char *beginning)
+{
+	return text && strncmp(text, beginning, strlen(beginning)) == 0 ? text + strlen(beginning)
+									: NULL;
+}
+
+/* The runbook describes a key as "CloudHSM key 0xREF of CLUSTER-ID (…): LABEL". */
+static uint64_t described_reference(const struct verification *verification, const char *text)
+{
+	uint64_t reference = 0;
+
+	text = skip_text(text, "CloudHSM key ");
+	text = skip_text(text ? read_reference(text, &reference) : NULL, " of ");
+	return skip_text(skip_text(text, verification->source.id), " (") ? reference : 0;
+}
+
+static void take_key(struct verification *verification, const struct json *object)
+{
+	const struct json *metadata = json_member(object, "KeyMetadata");
+	const char *public_key = twin_text(object, "PublicKey");
+	struct kms_key *key =
+	    VERIFY_ADD(verification, verification->kms_keys, verification->n_kms_keys);
+	struct bytes spki = BYTES_INIT;
+
+	if (!key)
+		return;
+	key->arn = verify_text(verification, "%s", twin_text(metadata, "Arn"));
+	key->description = verify_text(verification, "%s", twin_text(metadata, "Description"));
+	key->state = verify_text(verification, "%s", twin_text(metadata, "KeyState"));
+	key->spec = verify_text(verification, "%s", twin_text(metadata, "KeySpec"));
+	key->usage = verify_text(verification, "%s", twin_text(metadata, "KeyUsage"));
+	key->expires = strcmp(twin_text(metadata, "ExpirationModel"), "KEY_MATERIAL_EXPIRES") == 0;
+	key->facts.reference = described_reference(verification, key->description);
+	if (*key->arn == '\0' || *key->state == '\0' ||
+	    (*public_key != '\0' && !(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
+					facts_from_public_key(verification, &key->facts, &spki))))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The KMS key in line %zu of " KMS_LIST " cannot be read. Save the list again.",
+		    json_line(object));
+	bytes_done(&spki);
+}
+
+void verify_take_kms_keys(struct verification *verification, const struct json *list)
+{
+	const struct json *keys = json_member(list, "keys");
+
+	if (!keys || json_type_of(keys) != JSON_ARRAY ||
+	    strcmp(twin_text(list, "region"), verification->destination.region) != 0)
+		return;
+	if (verification->has_kms_list) {
+		verify_fail(verification, TOPIC_LISTS,
+		    "Several files have the KMS keys, and the first was taken. Remove the old "
+		    "ones.");
+		return;
+	}
+	verification->has_kms_list = true;
+	verification->n_unreadable_kms_keys = json_count(json_member(list, "unreadable"));
+	for (const struct json *at = json_first(keys); at; at = json_next(at))
+		take_key(verification, at);
+}
+
+static bool has_material(const struct kms_key *key)
+{
+	return strcmp(key->state, "PendingDeletion") != 0 &&
+	       strcmp(key->state, "PendingReplicaDeletion") != 0 &&
+	       strcmp(key->state, "PendingImport") != 0;
+}
+
+static bool differs(const char *planned, const char *listed)
+{
+	return planned && strcmp(planned, listed) != 0;
+}
+
+static bool is_claimed(const struct planned_key *key, const struct kms_key *candidate)
+{
+	return key->claim && strcmp(key->claim->new_reference, candidate->arn) == 0;
+}
+
+/* Another plan, or a run after a deletion, makes a second KMS key for one key. */
+static unsigned rank(const struct planned_key *key, const struct kms_key *candidate)
+{
+	const bool fits = !differs(key->kms_spec, candidate->spec) &&
+			  !differs(key->kms_usage, candidate->usage) &&
+			  facts_differing(&key->wanted, &candidate->facts) == 0;
+
+	return 4U * has_material(candidate) + 2U * fits + is_claimed(key, candidate);
+}
+
+static void offer(struct planned_key *key, struct kms_key *candidate)
+{
+	if (key && key->must_arrive && key->private_key == 0 &&
+	    (!key->kms_key || rank(key, candidate) > rank(key, key->kms_key)))
+		key->kms_key = candidate;
+}
+
+static int by_arn(const void *a, const void *b)
+{
+	return strcmp(((const struct kms_key *)a)->arn, ((const struct kms_key *)b)->arn);
+}
+
+/* By its description, or by the CSV if somebody has changed that. */
+void verify_pair_kms_keys(struct verification *verification)
+{
+	const struct migration_plan *plan = &verification->plan;
+	struct kms_key *all = verification->kms_keys;
+	const size_t count = verification->n_kms_keys;
+
+	if (count == 0)
+		return;
+	qsort(all, count, sizeof(*all), by_arn);
+	for (size_t i = 0; i < count; i++)
+		offer(FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		struct planned_key *key = &plan->keys[i];
+		const struct kms_key wanted = {.arn = key->claim ? key->claim->new_reference : ""};
+		struct kms_key *claimed = bsearch(&wanted, all, count, sizeof(*all), by_arn);
+
+		if (claimed && claimed->facts.reference == 0 && !claimed->facts.is_paired)
+			offer(key, claimed);
+		if (key->kms_key)
+			key->kms_key->facts.is_paired = true;
+	}
+}
+
+static void compare(struct verification *verification, struct row *row, const char *name,
+    const char *planned, const char *listed)
+{
+	if (differs(planned, listed))
+		verify_add_difference(
+		    verification, row, &(struct difference){name, planned, listed});
+}
+
+void verify_judge_kms_key(
+    struct verification *verification, const struct planned_key *key, struct row *row)
+{
+	const struct migration_plan *plan = &verification->plan;
+	/* A public key has no KMS key of its own. */
+	const struct planned_key *holder =
+	    key->private_key != 0 ? FIND_REFERENCE(plan->keys, plan->n_keys, key->private_key)
+				  : key;
+	const struct kms_key *copy = holder ? holder->kms_key : NULL;
+
+	row->result = verification->has_kms_list ? RESULT_MISSING : RESULT_UNPROVED;
+	if (!verification->has_kms_list)
+		row->detail = "No list has the keys of KMS, so it may be missing.";
+	else if (!copy && verification->n_unreadable_kms_keys > 0)
+		row->detail = "It may be among the keys that collect was not allowed to describe.";
+	if (!copy)
+		return;
+	row->new_reference = copy->arn;
+	compare(verification, row, "key-state", "Enabled", copy->state);
+	if (!has_material(copy))
+		return;
+	compare(verification, row, "key-spec", holder->kms_spec, copy->spec);
+	compare(verification, row, "key-usage", holder->kms_usage, copy->usage);
+	if (copy->expires)
+		compare(verification, row, "expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE",
+		    "KEY_MATERIAL_EXPIRES");
+	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, &copy->facts);
+	row->proof = facts_proof(&key->wanted, &copy->facts);
+	row->result = row->proof ? RESULT_SAME : RESULT_UNPROVED;
+	if (!facts_proof(&copy->facts, &copy->facts))
+		row->detail = "The list of KMS shows nothing of its material.";
+	else if (!facts_proof(&key->wanted, &key->wanted))
+		row->detail = "Nothing shows the material of the original.";
+}
+
+void verify_add_extra_kms_keys(struct verification *verification)
+{
+	for (size_t i = 0; i < verification->n_kms_keys; i++) {
+		const struct kms_key *key = &verification->kms_keys[i];
+
+		if (!key->facts.is_paired)
+			verify_add_row(verification, &verification->keys,
+			    &(struct row){.name = key->description,
+				.old_reference = "",
+				.new_reference = key->arn,
+				.result = RESULT_EXTRA,
+				.detail = "KMS has this key, and the plan does not put it there."});
+	}
+}

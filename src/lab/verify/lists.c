@@ -1,0 +1,244 @@
+/* Reads the lists as a twin does, and says where they are incomplete or old. */
+#include "lab/verify/private.h"
+
+#include "base/error.h"
+#include "base/time.h"
+#include "json/json.h"
+#include "lab/twin/private.h"
+#include "localhsm/api-kms.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int by_path(const void *a, const void *b)
+{
+	return strcmp(((const struct twin_file *)a)->path, ((const struct twin_file *)b)->path);
+}
+
+/* Of what sha256sum prints for all files, so that an auditor can compute it, too. */
+static const char *digest_files(
+    struct verification *verification, struct twin_file *files, size_t count)
+{
+	struct bytes lines = BYTES_INIT;
+	const char *digest;
+
+	if (count > 1)
+		qsort(files, count, sizeof(*files), by_path);
+	for (size_t i = 0; i < count; i++)
+		bytes_append_format(&lines, "%s  ./%s\n",
+		    verify_sha256(verification, &files[i].data), files[i].path);
+	digest = verify_sha256(verification, &lines);
+	bytes_done(&lines);
+	return digest;
+}
+
+static void read_kms_list(struct verification *verification, const struct twin_file *file)
+{
+	struct json *tree = NULL;
+	char reason[2];
+
+	if (strcmp(file->path + twin_folder_length(file->path), KMS_LIST) == 0)
+		tree = json_parse(bytes_text(&file->data), file->data.len, reason, sizeof(reason));
+	if (tree)
+		verify_take_kms_keys(verification, json_member(tree, "kms-keys"));
+	json_free(tree);
+}
+
+int verify_read_lists(struct verification *verification, struct error *err)
+{
+	struct twin *twin = &verification->twin;
+	struct twin_file *files = NULL;
+	size_t count = 0;
+	int rc = twin_load_files(verification->lists.path, twin, &files, &count, err);
+
+	if (rc == 0) {
+		verification->lists.sha256 = digest_files(verification, files, count);
+		rc = twin_read_files(files, count, twin, err);
+	}
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (i == 0 || files[i].modified < verification->oldest_file)
+			verification->oldest_file = files[i].modified;
+		if (verification->plan.kind == DESTINATION_KMS)
+			read_kms_list(verification, &files[i]);
+	}
+	twin_files_free(files, count);
+	return rc;
+}
+
+/* describe-clusters also shows the other clusters of a region. */
+bool verify_has_lists(const struct twin_cluster *cluster)
+{
+	return cluster->evidence->has_users || cluster->n_keys + cluster->n_omitted > 0;
+}
+
+const struct twin_cluster *verify_find_lists(
+    const struct verification *verification, const char *id)
+{
+	const struct twin_cluster *cluster = id ? twin_find_cluster(&verification->twin, id) : NULL;
+
+	return cluster && verify_has_lists(cluster) ? cluster : NULL;
+}
+
+void verify_load_keys(struct verification *verification, struct side *side)
+{
+	const struct twin_cluster *cluster = side->cluster;
+	const size_t count = cluster ? cluster->n_keys + cluster->n_omitted : 0;
+
+	side->keys = calloc(count + 1, sizeof(*side->keys));
+	verification->no_memory = verification->no_memory || !side->keys;
+	for (size_t i = 0; side->keys && i < count; i++) {
+		struct key_facts *key = &side->keys[side->n_keys++];
+
+		facts_from_list(verification, key,
+		    i < cluster->n_keys ? &cluster->keys[i]
+					: &cluster->omitted[i - cluster->n_keys]);
+		/* All other users have listed their keys, so the rest is this user's. */
+		if (!key->of[FACT_OWNER] && strcmp(cluster->evidence->only_unlisted, KMS_USER) == 0)
+			key->of[FACT_OWNER] = KMS_USER;
+	}
+	sort_by_reference(side->keys, side->n_keys, sizeof(*side->keys));
+}
+
+bool verify_would_show(const struct side *side, const char *owner)
+{
+	const struct twin_cluster *cluster = side->cluster;
+
+	if (!cluster || !(cluster->shown & TWIN_SHOWN_USERS))
+		return false;
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (cluster->users[i].is_unlisted &&
+		    (!owner || strcmp(owner, cluster->users[i].name) == 0))
+			return false;
+	}
+	return true;
+}
+
+static bool is_about(const struct twin_note *note, const struct side *side)
+{
+	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
+}
+
+static void report_gaps(struct verification *verification)
+{
+	struct side *destination = &verification->destination;
+	bool lacks_kms_user = false;
+
+	for (size_t i = 0; i < verification->twin.n_notes; i++) {
+		const struct twin_note *note = &verification->twin.notes[i];
+		const struct side *side = is_about(note, destination) ? destination
+					  : is_about(note, &verification->source)
+					      ? &verification->source
+					      : NULL;
+
+		if (!note->is_gap || (!side && note->cluster_id[0] != '\0'))
+			continue;
+		if (strcmp(note->keys_of, KMS_USER) == 0) {
+			lacks_kms_user = true;
+			continue;
+		}
+		destination->has_gaps = destination->has_gaps || side != &verification->source;
+		verify_add_finding(verification,
+		    &(struct finding){TOPIC_LISTS, true,
+			side ? verify_text(
+				   verification, "The lists of the %s have a gap.", side->name)
+			     : "The lists have a gap.",
+			verify_text(verification, "%s: %s.", note->what, note->reason)});
+	}
+	if (lacks_kms_user)
+		verify_unchecked(verification,
+		    "The keys of " KMS_USER
+		    ", beyond the references and labels that an admin sees.");
+}
+
+/* A plan has the time of its estate, whose clock a rehearsal advances beyond the machine's. */
+static int64_t time_of_plan(const struct verification *verification)
+{
+	const int64_t date = verification->plan_file.date, saved = verification->plan.saved_at;
+
+	return saved > 0 && saved < date ? saved : date;
+}
+
+static void check_age(struct verification *verification, const struct side *side)
+{
+	const int64_t planned = time_of_plan(verification), dated = side->cluster->listed_at;
+	/* Copying makes a file younger, so its time can only show that it is too old. */
+	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
+	char then[TIME_TEXT_SIZE];
+
+	if (dated > 0 && (verification->lists.date == 0 || dated < verification->lists.date))
+		verification->lists.date = dated;
+	if (listed < planned)
+		verify_fail(verification, TOPIC_LISTS,
+		    "The lists of the %s are of %s, and older than the plan. Run collect again.",
+		    side->name, time_format(listed, TIME_RFC3339, then));
+	else if (dated == 0 || planned == 0)
+		verify_unchecked(verification,
+		    verify_text(verification,
+			"Whether the lists of the %s are newer than the plan: %s no date.",
+			side->name, planned == 0 ? "it has" : "they have"));
+}
+
+/* Coverage is "full" if all HSMs have a key that the client has reached. */
+static void check_reach(struct verification *verification, const struct side *side)
+{
+	const size_t reached = side->cluster->evidence->n_serials, all = side->cluster->n_hsms;
+
+	if (reached == 0)
+		verify_unchecked(verification,
+		    verify_text(verification,
+			"Whether the client reached every HSM of the %s: no file has the answer of "
+			"'cluster hsm-info'.",
+			side->name));
+	else if (reached < all)
+		verify_fail(verification, TOPIC_LISTS,
+		    "The lists of the %s are of only %zu of its %zu HSMs. Let the client reach "
+		    "all, "
+		    "and run collect again.",
+		    side->name, reached, all);
+}
+
+static void check_side(struct verification *verification, const struct side *side)
+{
+	if (side->cluster) {
+		check_age(verification, side);
+		check_reach(verification, side);
+	} else if (side->id) {
+		verify_fail(verification, TOPIC_LISTS,
+		    "There are no lists of the %s. Save them in the same directory with 'collect "
+		    "--cluster-id %s --region %s'.",
+		    side->name, side->id, side->region);
+	}
+}
+
+/* A clone looks like its source, and so would the source's lists under the clone's name. */
+static void check_hsms_differ(struct verification *verification)
+{
+	const struct twin_cluster *from = verification->source.cluster,
+				  *to = verification->destination.cluster;
+
+	if (!from || !to || to->evidence->n_serials == 0)
+		return;
+	for (size_t i = 0; i < from->evidence->n_serials; i++) {
+		if (strcmp(from->evidence->serials[i], to->evidence->serials[0]) != 0)
+			continue;
+		verify_fail(verification, TOPIC_LISTS,
+		    "The lists of both sides have the serial number of one HSM, so they are of one "
+		    "cluster. Run collect again, with --cluster-id.");
+		return;
+	}
+}
+
+void verify_check_lists(struct verification *verification)
+{
+	const enum destination_kind kind = verification->plan.kind;
+
+	if (kind != DESTINATION_IN_PLACE)
+		check_side(verification, &verification->source);
+	check_side(verification, &verification->destination);
+	if (kind == DESTINATION_KMS && !verification->has_kms_list)
+		verify_fail(verification, TOPIC_LISTS,
+		    "There is no " KMS_LIST " of %s. Save it with 'collect --kms %s'.",
+		    verification->destination.region, verification->destination.region);
+	check_hsms_differ(verification);
+	report_gaps(verification);
+}

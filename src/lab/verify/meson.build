@@ -1,0 +1,18 @@
+# Judges a migration by its plan and by fresh lists.
+
+sources = files(
+  'clusters.c',
+  'facts.c',
+  'json.c',
+  'keys.c',
+  'kms.c',
+  'lists.c',
+  'page.c',
+  'pair.c',
+  'plan.c',
+  'results.c',
+  'store.c',
+  'users.c',
+  'verify.c',
+)
+verify = static_library('verify', sources, kwargs: layer)

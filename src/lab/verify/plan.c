@@ -1,0 +1,402 @@
+/* Reads plan.json, of this version or of an earlier one with fewer members. */
+#include "lab/verify/private.h"
+
+#include "base/error.h"
+#include "base/files.h"
+#include "base/time.h"
+#include "json/json-object.h"
+#include "localhsm/hsm-rules.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define FORMAT 1
+#define NOT_GIVEN UINT64_MAX
+
+struct reading {
+	struct verification *verification;
+	struct error *err;
+	const struct json *object; /* the one at hand */
+};
+
+static int refuse(const struct reading *reading, const struct json *at, const char *member)
+{
+	return error_raisef(reading->err, ERR_VERIFY,
+	    "%s, line %zu: \"%s\" is missing, or is not as in a plan. Give the plan.json that "
+	    "'localhsm plan --runbook' wrote",
+	    reading->verification->plan_file.path, json_line(at), member);
+}
+
+static int on_fault(void *context, const struct json_fault *fault)
+{
+	const struct reading *reading = context;
+
+	return refuse(reading, fault->value ? fault->value : reading->object,
+	    fault->name ? fault->name : "an entry");
+}
+
+#define READ(reading, object, fields, into)                                                        \
+	read_object(reading, object, fields, ARRAY_LENGTH(fields), into)
+
+static int read_object(struct reading *reading, const struct json *object,
+    const struct json_field *fields, size_t count, void *into)
+{
+	const struct json_reader reader = {on_fault, reading, JSON_NULL_IS_NONE};
+
+	reading->object = object;
+	return json_read_object(&reader, object, fields, count, into);
+}
+
+/* The tree is freed before the lists are read, which are as large. */
+static const char *copy(const struct reading *reading, const char *text)
+{
+	return text ? verify_text(reading->verification, "%s", text) : NULL;
+}
+
+static bool take_word(const struct json *value, void *place)
+{
+	*(const char **)place = json_string(value);
+	return is_plain_word(json_string(value));
+}
+
+static bool take_username(const struct json *value, void *place)
+{
+	struct error refusal = ERROR_INIT;
+
+	return json_string(value) && user_name_normalise(json_string(value), place, &refusal) == 0;
+}
+
+static bool take_reference(const struct json *value, void *place)
+{
+	const char *rest = read_reference(json_string(value), place);
+
+	return rest && *rest == '\0';
+}
+
+static bool take_route(const struct json *value, void *place)
+{
+	enum route route = 0;
+
+	while (route < ROUTES && strcmp(route_name(route), json_string(value)) != 0)
+		route++;
+	*(enum route *)place = route;
+	return route < ROUTES;
+}
+
+static bool take_kind(const struct json *value, void *place)
+{
+	for (enum destination_kind kind = 0; kind <= DESTINATION_KMS; kind++) {
+		*(enum destination_kind *)place = kind;
+		if (strcmp(destination_kind_name(kind), json_string(value)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool take_date(const struct json *value, void *place)
+{
+	const char *rest = time_parse(json_string(value), TIME_RFC3339, place);
+
+	return rest && *rest == '\0';
+}
+
+/* Keys */
+
+struct key_entry {
+	uint64_t reference, private_key, manage_quorum, use_quorum;
+	char owner[USERNAME_MAX + 1];
+	enum route route;
+	const char *reason, *new_label, *kms_spec, *kms_usage;
+	const struct json *attributes, *sharees;
+};
+
+#define IN_KEY(member) offsetof(struct key_entry, member)
+
+static const struct json_field key_fields[] = {
+    {"key-reference", JSON_STRING, JSON_REQUIRED, IN_KEY(reference), .take = take_reference},
+    {"owner", JSON_STRING, 0, IN_KEY(owner), .take = take_username},
+    {"attributes", JSON_OBJECT, 0, IN_KEY(attributes)},
+    {"sharees", JSON_ARRAY, 0, IN_KEY(sharees), .max = HSM_USERS_MAX},
+    {"manage-quorum", JSON_NUMBER, 0, IN_KEY(manage_quorum)},
+    {"use-quorum", JSON_NUMBER, 0, IN_KEY(use_quorum)},
+};
+
+static const struct json_field route_fields[] = {
+    {"label", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},
+    {"route", JSON_STRING, JSON_REQUIRED, IN_KEY(route), .take = take_route},
+    {"reason", JSON_STRING, 0, IN_KEY(reason)},
+    {"new-label", JSON_STRING, 0, IN_KEY(new_label)},
+    {"key-spec", JSON_STRING, 0, IN_KEY(kms_spec)},
+    {"key-usage", JSON_STRING, 0, IN_KEY(kms_usage)},
+    {"private-key", JSON_STRING, 0, IN_KEY(private_key), .take = take_reference},
+};
+
+static int read_sharees(
+    const struct reading *reading, const struct json *names, struct key_facts *facts)
+{
+	struct key_sharee *all = calloc(json_count(names) + 1, sizeof(*all));
+	size_t count = 0;
+	int rc = 0;
+
+	if (!all)
+		return error_raise(reading->err, ERR_MEMORY);
+	for (const struct json *at = json_first(names); rc == 0 && at; at = json_next(at))
+		rc = take_username(at, all[count++].username) ? 0 : refuse(reading, at, "sharees");
+	facts_take_sharees(reading->verification, facts, all, count);
+	free(all);
+	return rc;
+}
+
+static int read_attributes(
+    const struct reading *reading, const struct json *object, struct key_facts *facts)
+{
+	for (const struct json *at = json_first(object); at; at = json_next(at)) {
+		if (!facts_take_attribute(reading->verification, facts, at))
+			return refuse(reading, at, json_name(at));
+	}
+	return 0;
+}
+
+static int read_facts(struct reading *reading, const struct json *object, struct key_entry *entry,
+    struct key_facts *facts)
+{
+	struct verification *verification = reading->verification;
+	int rc;
+
+	*entry = (struct key_entry){
+	    .route = ROUTES, .manage_quorum = NOT_GIVEN, .use_quorum = NOT_GIVEN};
+	rc = READ(reading, object, key_fields, entry);
+	/* Label, type and class stand beside the other attributes. */
+	if (rc == 0)
+		rc = read_attributes(reading, object, facts);
+	if (rc == 0)
+		rc = read_attributes(reading, entry->attributes, facts);
+	if (rc == 0 && entry->sharees)
+		rc = read_sharees(reading, entry->sharees, facts);
+	if (rc != 0)
+		return rc;
+	facts->reference = entry->reference;
+	facts->of[FACT_OWNER] = entry->owner[0] != '\0' ? copy(reading, entry->owner) : NULL;
+	if (entry->manage_quorum != NOT_GIVEN)
+		facts->of[FACT_MANAGE_QUORUM] =
+		    verify_text(verification, "%" PRIu64, entry->manage_quorum);
+	if (entry->use_quorum != NOT_GIVEN)
+		facts->of[FACT_USE_QUORUM] =
+		    verify_text(verification, "%" PRIu64, entry->use_quorum);
+	facts_finish(verification, facts);
+	return 0;
+}
+
+static int read_key(struct reading *reading, const struct json *object, bool has_route)
+{
+	struct migration_plan *plan = &reading->verification->plan;
+	struct planned_key *key = VERIFY_ADD(reading->verification, plan->keys, plan->n_keys);
+	struct key_entry entry;
+	int rc;
+
+	if (!key)
+		return error_raise(reading->err, ERR_MEMORY);
+	rc = read_facts(reading, object, &entry, &key->facts);
+	if (rc == 0 && has_route)
+		rc = READ(reading, object, route_fields, &entry);
+	if (rc != 0)
+		return rc;
+	key->route = entry.route;
+	key->private_key = entry.private_key;
+	key->reason = route_moves(entry.route) ? NULL : copy(reading, entry.reason);
+	key->new_label = copy(reading, entry.new_label);
+	key->kms_spec = copy(reading, entry.kms_spec);
+	key->kms_usage = copy(reading, entry.kms_usage);
+	return 0;
+}
+
+static int read_keys(struct reading *reading, const struct json *keys, const struct json *others)
+{
+	const struct migration_plan *plan = &reading->verification->plan;
+	int rc = 0;
+
+	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at))
+		rc = read_key(reading, at, true);
+	for (const struct json *at = json_first(others); rc == 0 && at; at = json_next(at))
+		rc = read_key(reading, at, false);
+	sort_by_reference(plan->keys, plan->n_keys, sizeof(*plan->keys));
+	for (size_t i = 1; rc == 0 && i < plan->n_keys; i++) {
+		if (plan->keys[i].facts.reference == plan->keys[i - 1].facts.reference)
+			rc = error_raisef(reading->err, ERR_VERIFY,
+			    "%s has the key 0x%016" PRIx64 " twice. Give the plan.json that "
+			    "'localhsm plan --runbook' wrote",
+			    reading->verification->plan_file.path, plan->keys[i].facts.reference);
+	}
+	return rc;
+}
+
+static int read_foreign_keys(struct reading *reading, const struct json *keys)
+{
+	struct migration_plan *plan = &reading->verification->plan;
+	int rc = 0;
+
+	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at)) {
+		struct key_facts *facts =
+		    VERIFY_ADD(reading->verification, plan->foreign_keys, plan->n_foreign_keys);
+		struct key_entry entry;
+
+		rc = facts ? read_facts(reading, at, &entry, facts)
+			   : error_raise(reading->err, ERR_MEMORY);
+	}
+	sort_by_reference(plan->foreign_keys, plan->n_foreign_keys, sizeof(*plan->foreign_keys));
+	return rc;
+}
+
+/* Users and places */
+
+#define IN_USER(member) offsetof(struct planned_user, member)
+
+static const struct json_field user_fields[] = {
+    {"username", JSON_STRING, JSON_REQUIRED, IN_USER(name), .take = take_username},
+    {"role", JSON_STRING, JSON_REQUIRED, IN_USER(role), .take = take_word},
+    {"route", JSON_STRING, JSON_REQUIRED, IN_USER(route), .take = take_route},
+    {"mfa", JSON_BOOL, JSON_REQUIRED, IN_USER(mfa)},
+    {"quorum", JSON_BOOL, JSON_REQUIRED, IN_USER(quorum)},
+};
+
+static int read_users(struct reading *reading, const struct json *users)
+{
+	struct migration_plan *plan = &reading->verification->plan;
+	int rc = 0;
+
+	for (const struct json *at = json_first(users); rc == 0 && at; at = json_next(at)) {
+		struct planned_user *user =
+		    VERIFY_ADD(reading->verification, plan->users, plan->n_users);
+
+		if (!user)
+			return error_raise(reading->err, ERR_MEMORY);
+		rc = READ(reading, at, user_fields, user);
+		user->role = copy(reading, user->role);
+	}
+	return rc;
+}
+
+#define IN_SIDE(member) offsetof(struct side, member)
+
+static const struct json_field side_fields[] = {
+    {"cluster-id", JSON_STRING, 0, IN_SIDE(id), .take = take_word},
+    {"region", JSON_STRING, JSON_REQUIRED, IN_SIDE(region), .take = take_word},
+    {"hsm-type", JSON_STRING, 0, IN_SIDE(hsm_type), .take = take_word},
+    {"mode", JSON_STRING, 0, IN_SIDE(mode), .take = take_word},
+    {"certificate-sha256", JSON_STRING, 0, IN_SIDE(certificate), .take = take_word},
+    {"twin", JSON_BOOL, 0, IN_SIDE(is_twin)},
+};
+
+static int read_side(struct reading *reading, const struct json *object, struct side *side)
+{
+	const int rc = READ(reading, object, side_fields, side);
+
+	side->id = copy(reading, side->id);
+	side->region = copy(reading, side->region);
+	side->hsm_type = copy(reading, side->hsm_type);
+	side->mode = copy(reading, side->mode);
+	side->certificate = copy(reading, side->certificate);
+	return rc;
+}
+
+#define IN_PLAN(member) offsetof(struct migration_plan, member)
+
+static const struct json_field source_fields[] = {
+    {"cluster-id", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},
+};
+
+static const struct json_field destination_fields[] = {
+    {"kind", JSON_STRING, JSON_REQUIRED, IN_PLAN(kind), .take = take_kind},
+    {"hsms", JSON_NUMBER, 0, IN_PLAN(hsms)},
+    {"other-keys", JSON_ARRAY, 0, JSON_NOWHERE},
+};
+
+struct root {
+	uint64_t format;
+	int64_t date;
+	bool is_complete;
+	const struct json *source, *destination, *keys, *other_keys, *users;
+};
+
+#define IN_ROOT(member) offsetof(struct root, member)
+
+static const struct json_field root_fields[] = {
+    {"format", JSON_NUMBER, JSON_REQUIRED, IN_ROOT(format), .min = FORMAT, .max = FORMAT},
+    {"date", JSON_STRING, 0, IN_ROOT(date), .take = take_date},
+    {"complete", JSON_BOOL, JSON_REQUIRED, IN_ROOT(is_complete)},
+    {"source", JSON_OBJECT, JSON_REQUIRED, IN_ROOT(source)},
+    {"destination", JSON_OBJECT, JSON_REQUIRED, IN_ROOT(destination)},
+    {"keys", JSON_ARRAY, JSON_REQUIRED, IN_ROOT(keys)},
+    {"other-keys", JSON_ARRAY, 0, IN_ROOT(other_keys)},
+    {"users", JSON_ARRAY, JSON_REQUIRED, IN_ROOT(users)},
+};
+
+static int read_sides(struct reading *reading, const struct root *root)
+{
+	struct verification *verification = reading->verification;
+	struct migration_plan *plan = &verification->plan;
+	int rc = READ(reading, root->source, source_fields, plan);
+
+	if (rc == 0)
+		rc = READ(reading, root->destination, destination_fields, plan);
+	if (rc == 0)
+		rc = read_side(reading, root->source, &verification->source);
+	if (rc == 0)
+		rc = read_side(reading, root->destination, &verification->destination);
+	if (rc == 0)
+		rc = read_foreign_keys(reading, json_member(root->destination, "other-keys"));
+	if (plan->kind == DESTINATION_IN_PLACE)
+		verification->destination.id = verification->source.id;
+	return rc;
+}
+
+static int read_root(struct reading *reading, const struct json *object)
+{
+	struct verification *verification = reading->verification;
+	struct root root = {0};
+	int rc = READ(reading, object, root_fields, &root);
+
+	if (rc == 0)
+		rc = read_sides(reading, &root);
+	if (rc == 0)
+		rc = read_keys(reading, root.keys, root.other_keys);
+	if (rc == 0)
+		rc = read_users(reading, root.users);
+	verification->plan_file.date = root.date;
+	verification->plan.is_complete = root.is_complete;
+	verification->plan.has_attributes = json_member(root.source, "twin") != NULL;
+	return rc;
+}
+
+int verify_read_plan(struct verification *verification, struct error *err)
+{
+	struct reading reading = {verification, err};
+	const char *path = verification->plan_file.path;
+	struct bytes text = BYTES_INIT;
+	const struct json *answer;
+	struct stat status;
+	struct json *tree;
+	char reason[200];
+	int rc = file_read(path, FILE_SIZE_MAX, &text, err);
+
+	if (rc != 0) {
+		bytes_done(&text);
+		return rc;
+	}
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode))
+		verification->plan.saved_at = status.st_mtime * USEC_PER_SEC;
+	verification->plan_file.sha256 = verify_sha256(verification, &text);
+	tree = json_parse(bytes_text(&text), text.len, reason, sizeof(reason));
+	bytes_done(&text);
+	if (!tree)
+		return error_raisef(err, ERR_VERIFY,
+		    "%s is not JSON: %s. Give the plan.json that 'localhsm plan --runbook' wrote",
+		    path, reason);
+	/* What `localhsm plan` prints has the plan in an envelope. */
+	answer = json_member(tree, "data");
+	rc = read_root(&reading, answer && json_type_of(answer) == JSON_OBJECT ? answer : tree);
+	json_free(tree);
+	return rc;
+}

@@ -1,0 +1,303 @@
+/*
+ * What the files of verify share. All texts belong to the verification. A lack of memory sets its
+ * no_memory, and the steps go on with what there is.
+ */
+#ifndef LOCALHSM_LAB_VERIFY_PRIVATE_H
+#define LOCALHSM_LAB_VERIFY_PRIVATE_H
+
+#include "base/attributes.h"
+#include "lab/verify.h"
+#include "localhsm/key.h"
+#include "localhsm/plan.h"
+#include "localhsm/twin.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct json;
+
+#define FILE_SIZE_MAX ((size_t)512 << 20)
+/* The runbook's tag of a new cluster, and the beginning of its transport keys' labels. */
+#define RUNBOOK_MARK "localhsm-migrate"
+#define KMS_LIST "kms-keys.json"
+/* "%zu %s" takes these two arguments. */
+#define COUNTED(count, one, several) (size_t)(count), ((count) == 1 ? (one) : (several))
+
+/* What can be known of a key: each enum key_attribute, and these. */
+enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, FACTS };
+
+#define FACT(fact) (UINT64_C(1) << (fact))
+#define ALL_FACTS (FACT(FACTS) - 1)
+#define KIND_FACTS (FACT(ATTR_KEY_TYPE) | FACT(ATTR_CLASS))
+#define MATERIAL_FACTS                                                                             \
+	(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_PUBLIC_EXPONENT) |                \
+	    FACT(ATTR_EC_POINT))
+/* A key that is unwrapped or imported cannot keep these. */
+#define ORIGIN_FACTS (FACT(ATTR_LOCAL) | FACT(ATTR_ALWAYS_SENSITIVE) | FACT(ATTR_NEVER_EXTRACTABLE))
+
+struct key_facts {
+	uint64_t reference;
+	const char *of[FACTS]; /* each in one spelling; NULL: not known */
+	/* Of a key in the lists: */
+	bool is_inconsistent; /* HSMs disagree about it */
+	bool is_paired;       /* with a key of the plan */
+};
+
+/* A row of the run's CSV. It helps to find a key, and proves nothing. */
+struct claim {
+	uint64_t reference;
+	const char *new_reference, *result, *proof, *detail;
+};
+
+struct planned_key {
+	struct key_facts facts;
+	enum route route; /* ROUTES: the plan only knows of the key */
+	const char *reason, *new_label, *kms_spec, *kms_usage;
+	uint64_t private_key;
+	bool must_arrive, is_transport_key;
+	struct key_facts wanted; /* of its copy */
+	const struct claim *claim;
+	struct key_facts *on_source, *copy; /* in the lists, or NULL */
+	struct kms_key *kms_key;
+};
+
+struct planned_user {
+	char name[USERNAME_MAX + 1];
+	const char *role;
+	enum route route;
+	bool mfa, quorum;
+};
+
+/* The source or the destination. */
+struct side {
+	const char *name;
+	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
+	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
+	bool is_twin;                              /* the plan was made on a twin of it */
+	const struct twin_cluster *cluster;        /* NULL: there are no lists of it */
+	bool has_gaps;
+	struct key_facts *keys; /* sorted by reference */
+	size_t n_keys;
+};
+
+struct migration_plan {
+	enum destination_kind kind;
+	bool is_complete;
+	bool has_attributes;      /* the first version of plans has only label, type and owner */
+	int64_t saved_at;         /* of the file; 0: not known */
+	uint64_t hsms;            /* of the destination */
+	struct planned_key *keys; /* sorted by reference */
+	size_t n_keys;
+	struct key_facts *foreign_keys; /* that the destination had before; sorted by reference */
+	size_t n_foreign_keys;
+	struct planned_user *users;
+	size_t n_users;
+};
+
+struct kms_key {
+	const char *arn, *description, *state, *spec, *usage;
+	bool expires;
+	struct key_facts facts; /* the public key; reference is that of the source's key, or 0 */
+};
+
+/* The outcome */
+
+enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
+
+struct difference {
+	const char *name, *expected, *actual;
+	bool is_on_source;
+};
+
+/* Of a key or a user. */
+struct row {
+	const char *name; /* label or username */
+	const char *old_reference, *new_reference, *owner, *role, *route;
+	enum result result;
+	bool is_planned, fails;
+	const char *proof;
+	const char *detail; /* sentences without users' text; may be NULL */
+	const struct claim *claim;
+	struct difference *differences;
+	size_t n_differences;
+};
+
+struct rows {
+	struct row *at;
+	size_t count;
+};
+
+enum topic {
+	TOPIC_LISTS,
+	TOPIC_CLUSTER,
+	TOPIC_TRANSPORT_KEY,
+	TOPIC_NEW_KEYS,
+	TOPIC_USERS,
+	TOPIC_QUORUM,
+	TOPIC_MTLS,
+	TOPIC_PLAN,
+	TOPIC_RESULTS,
+};
+
+struct finding {
+	enum topic topic;
+	bool fails;
+	const char *text;  /* without users' text */
+	const char *quote; /* what another reader has said, or NULL */
+};
+
+struct input {
+	const char *path, *sha256; /* path NULL: there is none */
+	int64_t date;              /* 0: not known */
+};
+
+struct verification {
+	struct verify_request request;
+	struct input plan_file, lists, results;
+	int64_t oldest_file; /* of the lists */
+	struct migration_plan plan;
+	struct twin twin;
+	struct side source, destination; /* in place, only the destination has lists */
+	struct claim *claims;            /* sorted by reference */
+	size_t n_claims;
+	struct kms_key *kms_keys;
+	size_t n_kms_keys, n_unreadable_kms_keys;
+	bool has_kms_list;
+	bool is_rehearsal;   /* the lists are of a twin of the planned source */
+	bool knows_material; /* what the plan says of material is of the listed source */
+
+	struct rows keys, left, users;
+	size_t planned[RESULTS]; /* keys that must arrive, by their result */
+	size_t new_keys;         /* of the source, that neither the plan nor a clone has */
+	struct finding *findings;
+	size_t n_findings;
+	const char **unchecked;
+	size_t n_unchecked;
+	const char *headline, *outcome, *summary; /* the summary is both */
+
+	char **texts;
+	size_t n_texts;
+	bool no_memory;
+};
+
+/* store.c */
+
+/* Adds an item of zeros to an array, and returns it; NULL if memory runs out. */
+#define VERIFY_ADD(verification, items, count)                                                     \
+	verify_add(verification, (void *)&(items), &(count), sizeof(*(items)))
+void *verify_add(struct verification *verification, void *array, size_t *count, size_t size);
+/* These return a text that lasts as long as the verification; "" if memory runs out. */
+const char *verify_text(struct verification *verification, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+const char *verify_keep(struct verification *verification, struct bytes *text); /* empties it */
+const char *verify_reference(struct verification *verification, uint64_t reference);
+const char *verify_sha256(struct verification *verification, const struct bytes *data);
+
+/* A finding that makes the migration incomplete, and one that does not. */
+void verify_fail(struct verification *verification, enum topic topic, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+void verify_warn(struct verification *verification, enum topic topic, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+void verify_add_finding(struct verification *verification, const struct finding *finding);
+void verify_unchecked(struct verification *verification, const char *sentence);
+void verify_add_detail(struct verification *verification, struct row *row, const char *sentence);
+void verify_add_difference(
+    struct verification *verification, struct row *row, const struct difference *difference);
+/* Takes the row's differences over. */
+void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
+
+/* facts.c */
+
+const char *fact_name(unsigned fact);
+/* Takes a member of "attributes" of `key list`. False: the value is not of that attribute. */
+MUST_CHECK bool facts_take_attribute(
+    struct verification *verification, struct key_facts *facts, const struct json *member);
+/* Takes names, in any order. */
+void facts_take_sharees(
+    struct verification *verification, struct key_facts *facts, struct key_sharee *all, size_t n);
+void facts_from_list(
+    struct verification *verification, struct key_facts *facts, const struct twin_key *key);
+/* False: spki is no public key. */
+bool facts_from_public_key(
+    struct verification *verification, struct key_facts *facts, const struct bytes *spki);
+/* Forgets what must not be compared, after all facts are taken. */
+void facts_finish(struct verification *verification, struct key_facts *facts);
+void facts_forget(struct key_facts *facts, uint64_t which);
+uint64_t facts_known(const struct key_facts *facts);
+/* Those that are known of both, and differ. */
+uint64_t facts_differing(const struct key_facts *a, const struct key_facts *b);
+/* "check value" or "public key" if both show the material, and it is equal. Otherwise NULL. */
+const char *facts_proof(const struct key_facts *a, const struct key_facts *b);
+bool facts_are_of_transport_key(const struct key_facts *facts);
+bool facts_are_of_kms_user(const struct key_facts *facts);
+
+/* For arrays whose items begin with a reference. */
+void sort_by_reference(void *items, size_t count, size_t size);
+void *find_by_reference(void *items, size_t count, size_t size, uint64_t reference);
+#define FIND_REFERENCE(items, count, reference)                                                    \
+	find_by_reference(items, count, sizeof(*(items)), reference)
+/* "0x" and hexadecimal digits. Returns the rest of text, or NULL. */
+const char *read_reference(const char *text, uint64_t *reference);
+/* Such as an id or a region, which is safe in a sentence. */
+bool is_plain_word(const char *text);
+
+/* The steps, in their order */
+
+MUST_CHECK int verify_read_plan(struct verification *verification, struct error *err);
+MUST_CHECK int verify_read_lists(struct verification *verification, struct error *err);
+/* clusters.c: finds the source in the lists, and whether it is the planned one. */
+void verify_find_source(struct verification *verification);
+/* results.c: the CSV, and the id that the run has saved of a new cluster. */
+MUST_CHECK int verify_read_results(
+    struct verification *verification, const char **new_cluster, struct error *err);
+MUST_CHECK int verify_find_destination(
+    struct verification *verification, const char *new_cluster, struct error *err);
+void verify_check_lists(struct verification *verification);
+void verify_check_keys(struct verification *verification);
+void verify_check_users(struct verification *verification);
+
+/* lists.c */
+bool verify_has_lists(const struct twin_cluster *cluster);
+/* NULL unless there are lists of its users or keys. */
+const struct twin_cluster *verify_find_lists(
+    const struct verification *verification, const char *id);
+void verify_load_keys(struct verification *verification, struct side *side);
+/* Whether the lists would show a key of this owner, who may be NULL. */
+bool verify_would_show(const struct side *side, const char *owner);
+
+/* pair.c */
+
+/* Finds the copy of each key of the plan on a cluster. */
+void verify_pair_keys(struct verification *verification);
+bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
+/* Whether the destination had the key when the plan was made. */
+bool verify_was_there(const struct verification *verification, const struct key_facts *key);
+
+/* kms.c */
+void verify_take_kms_keys(struct verification *verification, const struct json *list);
+void verify_pair_kms_keys(struct verification *verification);
+/* Fills the result of a key that must arrive. */
+void verify_judge_kms_key(
+    struct verification *verification, const struct planned_key *key, struct row *row);
+void verify_add_extra_kms_keys(struct verification *verification);
+
+/* keys.c: adds the facts of which to the row's differences. */
+void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
+    const struct key_facts *expected, const struct key_facts *actual);
+
+/* json.c */
+const char *verify_result_name(enum result result);
+
+static inline bool is_clone(const struct migration_plan *plan)
+{
+	return plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_NEW_CLONE;
+}
+
+/* Whether a key or a user arrives whole, and a key keeps its reference. */
+static inline bool route_copies(enum route route)
+{
+	return route == ROUTE_IN_PLACE || route == ROUTE_RESTORE || route == ROUTE_REPLICATE;
+}
+
+#endif

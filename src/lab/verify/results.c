@@ -1,0 +1,194 @@
+/* What the run has left beside the plan: its CSV, and the id of a new cluster. */
+#include "lab/verify/private.h"
+
+#include "base/encoding.h"
+#include "base/error.h"
+#include "base/files.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ID_FILE_MAX 4096
+
+enum column { OLD_REFERENCE, NEW_REFERENCE, RESULT, PROOF, DETAIL, COLUMNS };
+
+static const char *const heads[COLUMNS] = {
+    "old-reference", "new-reference", "result", "proof", "detail"};
+
+/* RFC 4180, or as a spreadsheet saves it: with other separators, quotes and ends of lines. */
+struct table {
+	const char *at, *end;
+	char separator;
+	size_t places[COLUMNS]; /* counted from 1; 0: the table lacks the column */
+};
+
+static bool skip(struct table *table, char character)
+{
+	if (table->at == table->end || *table->at != character)
+		return false;
+	table->at++;
+	return true;
+}
+
+/* Returns whether the row has another cell. */
+static bool read_cell(struct table *table, struct bytes *cell)
+{
+	bool is_quoted = skip(table, '"');
+
+	bytes_clear(cell);
+	while (table->at < table->end) {
+		if (!is_quoted && skip(table, table->separator))
+			return true;
+		if (!is_quoted && (skip(table, '\r') || skip(table, '\n')))
+			break;
+		if (is_quoted && skip(table, '"')) {
+			is_quoted = skip(table, '"');
+			bytes_append_text(cell, is_quoted ? "\"" : "");
+		} else {
+			bytes_append_char(cell, *table->at++);
+		}
+	}
+	(void)skip(table, '\n');
+	return false;
+}
+
+static bool read_heads(struct table *table)
+{
+	struct bytes cell = BYTES_INIT;
+	const char *separator = table->at;
+	bool goes_on = true;
+
+	while (separator < table->end && !strchr(",;\t", *separator))
+		separator++;
+	table->separator = ',';
+	if (separator < table->end)
+		table->separator = *separator;
+	for (size_t place = 1; goes_on; place++) {
+		goes_on = read_cell(table, &cell);
+		for (enum column column = 0; column < COLUMNS; column++) {
+			if (strcmp(bytes_text(&cell), heads[column]) == 0)
+				table->places[column] = place;
+		}
+	}
+	bytes_done(&cell);
+	return table->places[OLD_REFERENCE] > 0 && table->places[NEW_REFERENCE] > 0 &&
+	       table->places[RESULT] > 0;
+}
+
+static void read_row(struct verification *verification, struct table *table)
+{
+	const char *cells[COLUMNS] = {"", "", "", "", ""};
+	struct bytes cell = BYTES_INIT;
+	struct claim *claim = NULL;
+	uint64_t reference = 0;
+	bool goes_on = true;
+
+	for (size_t place = 1; goes_on; place++) {
+		goes_on = read_cell(table, &cell);
+		for (enum column column = 0; column < COLUMNS; column++) {
+			if (table->places[column] == place && cell.len > 0)
+				cells[column] = verify_keep(verification, &cell);
+		}
+	}
+	bytes_done(&cell);
+	if (read_reference(cells[OLD_REFERENCE], &reference))
+		claim = VERIFY_ADD(verification, verification->claims, verification->n_claims);
+	if (claim)
+		*claim = (struct claim){
+		    reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF], cells[DETAIL]};
+}
+
+static int read_table(struct verification *verification, const char *path, struct error *err)
+{
+	struct bytes data = BYTES_INIT;
+	struct decoded text;
+	struct table table;
+	int rc = file_read(path, FILE_SIZE_MAX, &data, err);
+
+	if (rc != 0) {
+		bytes_done(&data);
+		return rc;
+	}
+	if (decoded_open(&text, bytes_text(&data), data.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	table = (struct table){text.start, text.start + text.len};
+	if (rc == 0 && !read_heads(&table))
+		rc = error_raisef(err, ERR_VERIFY,
+		    "%s lacks the columns old-reference, new-reference and result. Give the CSV "
+		    "that migrate.sh wrote",
+		    path);
+	while (rc == 0 && table.at < table.end)
+		read_row(verification, &table);
+	if (rc == 0)
+		verification->results = (struct input){path, verify_sha256(verification, &data)};
+	sort_by_reference(verification->claims, verification->n_claims, sizeof(struct claim));
+	decoded_done(&text);
+	bytes_done(&data);
+	return rc;
+}
+
+static const char *beside_plan(
+    struct verification *verification, const char *name, const char *mode, const char *extension)
+{
+	const char *plan = verification->plan_file.path, *slash = strrchr(plan, '/');
+
+	return verify_text(verification, "%.*s%s-%s.%s", slash ? (int)(slash + 1 - plan) : 0, plan,
+	    name, mode, extension);
+}
+
+/* NULL if the run has saved none. */
+static const char *read_new_cluster(struct verification *verification, const char *mode)
+{
+	const char *path = beside_plan(verification, "destination", mode, "txt"), *id = "";
+	struct error ignored = ERROR_INIT;
+	struct bytes text = BYTES_INIT;
+
+	if (file_read_regular(path, ID_FILE_MAX, &text, &ignored) == 0)
+		id = verify_text(verification, "%.*s", (int)strcspn(bytes_text(&text), " \r\n"),
+		    bytes_text(&text));
+	bytes_done(&text);
+	return is_plain_word(id) ? id : NULL;
+}
+
+static bool has_name(const char *path, const char *name)
+{
+	const char *at = path ? strstr(path, name) : NULL;
+
+	return at && at[strlen(name) + strspn(at + strlen(name), "/")] == '\0';
+}
+
+/* One directory serves a rehearsal and the real run. The files of the other must not be taken. */
+static const char *choose_mode(struct verification *verification)
+{
+	const struct verify_request *request = &verification->request;
+	const char *rehearsed = read_new_cluster(verification, "rehearsal");
+
+	if (has_name(request->results, "result-real.csv"))
+		return "real";
+	if (has_name(request->results, "result-rehearsal.csv"))
+		return "rehearsal";
+	if (has_name(request->lists, "lists-real"))
+		return "real";
+	if (has_name(request->lists, "lists-rehearsal") || verification->is_rehearsal ||
+	    (rehearsed && verify_find_lists(verification, rehearsed)))
+		return "rehearsal";
+	return file_exists(beside_plan(verification, "result", "real", "csv")) ? "real"
+									       : "rehearsal";
+}
+
+int verify_read_results(
+    struct verification *verification, const char **new_cluster, struct error *err)
+{
+	const char *mode = choose_mode(verification);
+	const char *path = beside_plan(verification, "result", mode, "csv");
+	struct error refusal = ERROR_INIT;
+
+	*new_cluster = read_new_cluster(verification, mode);
+	if (verification->request.results)
+		return read_table(verification, verification->request.results, err);
+	if (file_exists(path) && read_table(verification, path, &refusal) != 0)
+		verify_add_finding(verification,
+		    &(struct finding){TOPIC_RESULTS, false, "The run's CSV was not used:",
+			verify_text(verification, "%s", refusal.text)});
+	return 0;
+}

@@ -1,0 +1,522 @@
+#!/usr/bin/env python3
+"""localhsm verify, on real plans and on lists that are made up as a run and a later change would leave them."""
+
+import base64
+import copy
+import csv
+import io
+import os
+import resource
+import shutil
+
+import lab
+import lists
+import signing
+from lab import PASSWORD, LabTest
+from lists import CLUSTER as SOURCE, NEW_CLUSTER as OTHER
+
+ORIGIN = {"local": True, "always-sensitive": True}
+REGISTERED = [{"strategy": "token-sign", "status": "enabled"}]
+TARGETS = {
+    "cluster": ["--destination-cluster-id", OTHER],
+    "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
+    "new-clone": ["--to", "cluster", "--region", "eu-west-1"],
+    "in-place": ["--to", "cluster"],
+    "kms": ["--to", "kms"],
+    "filtered": ["--to", "cluster", "--filter", "attr.label=orders"],
+}
+CLUSTERS = ("cluster", "new-cluster", "new-clone", "in-place")
+ODD_LABEL = '=<b>"a",\n`|\x1b[31m'
+OLD = {"orders": 0, "mac": 1, "shared": 2, "same": 3, "copy": 5, "": 7, "root": 8, "signer": 9, ODD_LABEL: 11}
+
+
+def reference(number):
+    return f"0x{0x40000 + number:016x}"
+
+
+def new_public_key():
+    """The DER, and the bare point."""
+    private = signing.openssl("genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+    der = signing.openssl("pkey", "-pubout", "-outform", "DER", data=private)
+    return base64.b64encode(der).decode(), der[-65:].hex()
+
+
+PUBLIC_KEY, POINT = new_public_key()
+
+
+def make_key(number, label, owner="alice", sharees=(), quorum=0, **attributes):
+    key = lists.key(reference(number), label, owner, **{
+        "check-value": f"0x{number + 1:06x}", **ORIGIN, **{a.replace("_", "-"): b for a, b in attributes.items()}})
+    key["key-info"]["shared-users"] = [{"username": name, "key-coverage": "full"} for name in sharees]
+    key["key-info"]["key-quorum-values"] = {"manage-key-quorum-value": quorum, "use-key-quorum-value": quorum}
+    return key
+
+
+def secret(number, label, **more):
+    return make_key(number, label, key_type="generic-secret", check_value="0x", **more)
+
+
+def source_keys():
+    pair = {"key_type": "ec", "curve": "secp256r1", "ec_point": "0x" + POINT, "encrypt": False, "decrypt": False}
+    return [make_key(0, "orders", wrap_with_trusted=True), secret(1, "mac"),
+            make_key(2, "shared", "bob", ["alice"], 2), make_key(3, "same"), make_key(4, "same"),
+            make_key(5, "copy"), make_key(6, "copy", check_value="0x000006", sign=True), make_key(7, ""),
+            make_key(8, "root", extractable=False),
+            make_key(9, "signer", sign=True, **pair, **{"class": "private-key"}),
+            make_key(10, "signer", sensitive=False, **pair, **{"class": "public-key"}), secret(11, ODD_LABEL)]
+
+
+def source_users():
+    users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user"), lists.user("bob", "crypto-user")]
+    users[1]["quorum"] = users[2]["quorum"] = REGISTERED
+    return users
+
+
+def transport_key():
+    return make_key(900, "localhsm-migrate-alice", id="0x" + "ab" * 20)
+
+
+def brief(key):
+    """As an admin sees it."""
+    return {"key-reference": key["key-reference"], "attributes": {"label": key["attributes"]["label"]}}
+
+
+class Side:
+    def __init__(self, cluster, keys, **description):
+        self.cluster, self.users, self.keys, self.description = cluster, source_users(), keys, description
+        # Members that replace those of a file's data.
+        self.data, self.files = {}, {}
+
+    def lists(self):
+        files = lists.collected(self.cluster, self.users, self.keys, **self.description)
+        for name, members in self.data.items():
+            files[f"{self.cluster}/{name}.json"]["data"].update(members)
+        return {**files, **self.files}
+
+
+def unrelated(keys):
+    return Side(OTHER, keys, HsmType="hsm2m.medium", Mode="NON_FIPS", Certificates=lists.certificate("other"))
+
+
+class VerifyTest(LabTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.estate = estate = lab.Estate(cls.lab, "estate")
+        cls.foreign = [secret(800, "mac"), make_key(801, "orders", wrap_with_trusted=True)]
+        lists.write(estate.path("before/source"), Side(SOURCE, source_keys()).lists())
+        lists.write(estate.path("before/other"), unrelated(cls.foreign).lists())
+        estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("twin", "before", "--password", PASSWORD)
+        cls.plans = {name: estate.lab_command("plan", "--source-cluster-id", SOURCE, *options).data
+                     for name, options in TARGETS.items()}
+
+    def migrate(self, target):
+        """Sets the plan, both sides and the CSV to what a good run leaves."""
+        self.plan = copy.deepcopy(self.plans[target])
+        kind = self.plan["destination"]["kind"]
+        self.assertEqual(kind, "in-place" if target == "filtered" else target)
+        self.source, self.files = Side(SOURCE, source_keys()), {}
+        self.copies = {key["key-reference"]: key for key in source_keys()}
+        moving = [row for row in self.plan["keys"] if row["route"] not in ("rotate", "stays")]
+        if kind == "kms":
+            self.copies = {row["key-reference"]: self.kms_key(row) for row in moving if "private-key" not in row}
+            self.destination = None
+        elif kind.endswith("cluster"):
+            self.copies = {row["key-reference"]: self.wrapped(row) for row in moving}
+            self.destination = unrelated([*self.copies.values(), *(self.foreign if kind == "cluster" else [])])
+        else:
+            self.destination = Side(SOURCE if kind == "in-place" else OTHER, list(self.copies.values()),
+                                    HsmType="hsm2m.medium")
+            self.source = None if kind == "in-place" else self.source
+        self.rows = [[old, key.get("key-reference") or key["KeyMetadata"]["Arn"], ODD_LABEL, "moved", "witness"]
+                     for old, key in self.copies.items()]
+
+    def wrapped(self, row):
+        """New references have another order than the old ones."""
+        key = self.copies[row["key-reference"]]
+        key["key-reference"] = f"0x{0x90000 - int(row['key-reference'], 16) * 2 + 0x60000:016x}"
+        key["attributes"].update(dict.fromkeys(ORIGIN, False), label=row.get("new-label", row["label"]))
+        if "ec-point" in key["attributes"]:
+            key["attributes"].update({"ec-point": "0x0441" + POINT.upper(), "curve": "prime256v1",
+                                      "check-value": "0x777777", "key-length-bytes": 99})
+        return key
+
+    @staticmethod
+    def kms_key(row):
+        return {"KeyMetadata": {"Arn": f"arn:aws:kms:eu-west-1:111122223333:key/{row['key-reference']}",
+                                "Description": f"CloudHSM key {row['key-reference']} of {SOURCE} ({'0' * 32}): x",
+                                "KeyState": "Enabled", "KeySpec": row["key-spec"], "KeyUsage": row["key-usage"]},
+                **({"PublicKey": PUBLIC_KEY} if row["class"] == "private-key" else {})}
+
+    def copy_of(self, label):
+        return self.copies[reference(OLD[label])]
+
+    def table(self, **dialect):
+        text = io.StringIO()
+        heads = ["old-reference", "new-reference", "label", "result", "proof"]
+        csv.writer(text, **dialect).writerows([heads, *self.rows])
+        return text.getvalue()
+
+    def run_verify(self, *options):
+        """Without an estate."""
+        book = self.estate.path("book")
+        shutil.rmtree(book, ignore_errors=True)
+        files = {"plan.json": self.plan, **({"result-real.csv": self.table()} if self.rows else {})}
+        for name, side in (("source", self.source), ("destination", self.destination)):
+            files.update({f"lists/{name}/{path}": data for path, data in (side.lists() if side else {}).items()})
+        if self.plan["destination"]["kind"] == "kms":
+            files["lists/kms-keys.json"] = {"kms-keys": {"region": "eu-west-1", "keys": list(self.copies.values())}}
+        lists.write(book, {**files, **self.files})
+        nowhere = self.estate.path("nowhere")
+        result = self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", "book/lists", *options,
+                                 env={"LOCALHSM_HOME": nowhere, "LOCALHSM_CLIENT": nowhere})
+        self.assertFalse(os.path.exists(nowhere))
+        return result
+
+    def verify(self, status, *options):
+        result = self.run_verify(*options)
+        self.data = result.data
+        self.assertEqual((result.status, self.data["complete"]), (status, status == 0), str(result))
+        return self.data
+
+    def row(self, label):
+        return next(row for row in self.data["keys"] if row["old-reference"] == reference(OLD[label]))
+
+    def failures(self):
+        """By old reference or username: the result, and the names of the differences."""
+        return {row.get("username") or row["old-reference"] or row["new-reference"]:
+                (row["result"], *(each["name"] for each in row.get("differences", [])))
+                for row in self.data["keys"] + self.data["users"] if row["fails"]}
+
+    def assertFails(self, label, *outcome):
+        self.verify(1)
+        self.assertEqual(self.failures(), {reference(OLD[label]) if label in OLD else label: outcome})
+
+    def assertPaired(self):
+        self.assertEqual({row["old-reference"]: row["new-reference"] for row in self.data["keys"] if row["planned"]},
+                         {old: key["key-reference"] for old, key in self.copies.items()})
+
+    def assertFinding(self, status, topic, text, *options):
+        self.verify(status, *options)
+        self.assertIn((topic, status == 1), [(each["topic"], each["fails"]) for each in self.data["findings"]
+                                             if text in each["text"] + each.get("cause", "")], self.data["findings"])
+
+    def each(self, *targets):
+        """With and without a CSV."""
+        for target in targets:
+            for has_csv in (True, False):
+                self.migrate(target)
+                self.rows = self.rows if has_csv else []
+                yield target
+
+    # Keys
+
+    def test_a_good_run_is_complete(self):
+        for target in self.each(*CLUSTERS):
+            self.verify(0)
+            self.assertEqual(self.data["findings"], [])
+            self.assertPaired()
+            self.assertEqual([row["label"] for row in self.data["keys"] if row["planned"] and row["result"] != "same"],
+                             ["mac", ODD_LABEL])
+            self.assertEqual([row["label"] for row in self.data["left"]], ["root"] * target.endswith("cluster"))
+            self.assertEqual([row["label"] for row in self.data["keys"] if row["result"] == "extra"],
+                             ["mac", "orders"] * (target == "cluster"))
+            self.assertEqual(self.row("mac").get("claim", {}).get("proof"), "witness" if self.rows else None)
+            self.assertEqual({row["result"] for row in self.data["users"]}, {"same"})
+
+    def test_a_deleted_key_is_missing_although_another_has_its_label(self):
+        for label in ("orders", "mac", "same", "copy", "signer", ""):
+            for _ in self.each("cluster", "in-place"):
+                self.destination.keys.remove(self.copy_of(label))
+                self.assertFails(label, "missing")
+
+    def test_each_changed_attribute_is_named(self):
+        flags = [name for name, value in source_keys()[0]["attributes"].items() if isinstance(value, bool)]
+        for name in sorted(set(flags) - {"token"}):
+            self.migrate("new-clone")
+            self.copy_of("same")["attributes"][name] ^= True
+            self.assertFails("same", "differs", name)
+        for name, value in (("extractable", False), ("id", "0x01"), ("label", "renamed")):
+            for _ in self.each("cluster"):
+                self.copy_of("copy")["attributes"][name] = value
+                self.assertFails("copy", "differs", name)
+
+    def test_sharees_quorum_values_and_coverage_count(self):
+        for members, names in (
+                ({"shared-users": []}, ["sharees"]), ({"cluster-coverage": "inconsistent"}, ["coverage"]),
+                ({"key-quorum-values": {"manage-key-quorum-value": 0, "use-key-quorum-value": 0}},
+                 ["manage-quorum", "use-quorum"])):
+            for _ in self.each("new-cluster", "in-place"):
+                self.copy_of("shared")["key-info"].update(members)
+                self.assertFails("shared", "differs", *names)
+
+    def test_the_plan_counts_if_the_original_was_weakened_alike_or_is_gone(self):
+        self.migrate("cluster")
+        for key in (self.copy_of("orders"), self.source.keys[0]):
+            key["attributes"]["wrap-with-trusted"] = False
+        self.assertFails("orders", "differs", "wrap-with-trusted", "wrap-with-trusted")
+        self.assertEqual([each["side"] for each in self.row("orders")["differences"]], ["destination", "source"])
+        del self.source.keys[0]
+        self.assertFails("orders", "differs", "wrap-with-trusted")
+        self.copy_of("orders")["attributes"]["wrap-with-trusted"] = True
+        self.verify(0)
+        self.assertEqual(self.row("orders")["result"], "same")
+
+    def test_a_swapped_key_differs(self):
+        for label, name, value in (("same", "check-value", "0xabcdef"), ("signer", "ec-point", "0x04" + "11" * 64)):
+            for target in self.each(*CLUSTERS):
+                self.copy_of(label)["attributes"][name] = value
+                self.assertFails(label, "differs", name)
+                self.copy_of(label)["key-reference"] = reference(700)
+                self.assertFails(label, "differs", *["key-reference"] * (not target.endswith("cluster")), name)
+
+    def test_the_proof_of_a_replaced_secret_is_not_taken_for_the_new_one(self):
+        self.migrate("cluster")
+        self.copy_of("mac")["key-reference"] = reference(700)
+        self.assertFinding(0, "results", "names another copy")
+        self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
+
+    def test_a_key_that_the_plan_lacks_is_said(self):
+        self.migrate("new-clone")
+        self.source.keys += [make_key(50, "restored"), make_key(51, "new")]
+        self.destination.keys.append(make_key(50, "restored"))
+        self.assertFinding(0, "new-keys", "1 key that the plan lacks")
+        self.assertIn("1 key of the source is not in the plan.", self.data["summary"])
+        self.assertEqual([(row["label"], row["new-reference"], row["result"]) for row in self.data["keys"][-2:]],
+                         [("restored", reference(50), "extra"), ("new", "", "extra")])
+
+    def test_in_place_all_keys_must_stay_whatever_the_filter(self):
+        self.migrate("filtered")
+        self.verify(0)
+        self.destination.keys.remove(self.copy_of("root"))
+        self.assertFails("root", "missing")
+
+    def test_a_transport_key_fails_on_either_side(self):
+        for target, side in (("cluster", "source"), ("cluster", "destination"), ("kms", "source")):
+            self.migrate(target)
+            getattr(self, side).keys.append(make_key(901, "localhsm-migrate-alice"))
+            self.verify(0)
+            getattr(self, side).keys.append(transport_key())
+            self.assertFinding(1, "transport-key", f"{reference(900)} of alice is left on the {side}")
+
+    def test_the_keys_of_kmsuser_are_unproved(self):
+        for target in ("new-clone", "in-place", "new-cluster"):
+            self.migrate(target)
+            for side in filter(None, (self.source, None if target == "new-cluster" else self.destination)):
+                side.data["keys"] = {"listed_by": [user["username"] for user in side.users]}
+                side.users.append(lists.user("kmsuser", "crypto-user"))
+                side.keys.append(brief(make_key(60, "of KMS")))
+                side.files["gaps.json"] = {"collect-gaps": [
+                    {"cluster-id": side.cluster, "file": "keys.json", "keys-of": "kmsuser", "reason": "no login"}]}
+            self.verify(0)
+            self.assertEqual([(row["owner"], row["result"]) for row in self.data["keys"] if row["label"] == "of KMS"],
+                             [("kmsuser", "unproved")])
+
+    # Users and clusters
+
+    def test_users_count(self):
+        for members, outcome in (({"cluster-coverage": "inconsistent"}, "coverage"), ({"locked": "true"}, "locked"),
+                                 ({"quorum": []}, "quorum")):
+            self.migrate("new-clone")
+            self.destination.users[2].update(members)
+            self.assertFails("bob", "differs", outcome)
+        self.migrate("in-place")
+        self.destination.users[0]["username"] = "intruder"
+        self.assertFails("admin", "missing")
+        self.assertEqual(self.data["users"][-1]["result"], "extra")
+
+    def test_what_the_plan_lists_as_lost_is_reported_and_does_not_fail(self):
+        self.migrate("new-cluster")
+        self.destination.users[2]["quorum"] = []
+        self.assertFinding(0, "users", "1 user")
+        self.assertEqual([row["username"] for row in self.data["users"] if row["result"] == "differs"], ["bob"])
+        for target, status in (("new-cluster", 0), ("new-clone", 1)):
+            self.migrate(target)
+            self.source.data = {"quorum-values": {"user": 2}, "mtls-enforcement": {"mtls-enforcement-level": "cluster"}}
+            self.assertFinding(status, "quorum", "--service user --value 2")
+            self.assertFinding(status, "mtls", "enforces")
+
+    def test_the_cluster_must_be_as_planned(self):
+        for target, description, text in (
+                ("in-place", {"HsmType": "hsm1.medium"}, "HSM type"), ("new-cluster", {"Mode": "FIPS"}, "mode"),
+                ("in-place", {"State": "MODIFY_IN_PROGRESS"}, "not ACTIVE"),
+                ("new-clone", {"Certificates": lists.certificate("other")}, "no clone")):
+            self.migrate(target)
+            self.destination.description.update(description)
+            self.assertFinding(1, "cluster", text)
+
+    def test_the_new_cluster_is_found(self):
+        self.migrate("new-clone")
+        third = "cluster-wxyzabcdefg"
+        self.files = {f"lists/third/{name}": data for name, data in Side(third, []).lists().items()}
+        self.assertFinding(1, "lists", "--destination-cluster-id")
+        self.verify(0, "--destination-cluster-id", OTHER)
+        self.destination.description["TagList"] = [{"Key": "localhsm-migrate", "Value": "0" * 32}]
+        self.verify(0)
+        self.files["destination-real.txt"] = third + "\n"
+        self.assertEqual(self.verify(1)["destination"]["cluster-id"], third)
+
+    # Lists
+
+    def test_incomplete_lists_fail_and_call_no_key_missing(self):
+        self.migrate("new-cluster")
+        self.destination.keys.remove(self.copy_of("shared"))
+        self.destination.data["keys"] = {"listed_by": ["alice"]}
+        self.assertFinding(1, "lists", "user bob")
+        self.assertEqual(self.row("shared")["result"], "unproved")
+        for side in ("source", "destination"):
+            self.migrate("cluster")
+            setattr(self, side, None)
+            self.assertFinding(1, "lists", f"no lists of the {side}")
+        self.migrate("cluster")
+        self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
+        self.assertFinding(1, "lists", "only 1 of its 2 HSMs")
+
+    def test_what_the_reader_presumes_is_no_fact(self):
+        self.migrate("new-clone")
+        del self.copy_of("orders")["attributes"]["wrap-with-trusted"]
+        del self.copy_of("shared")["key-info"]["key-quorum-values"]
+        self.assertIn("wrap-with-trusted, manage-quorum, use-quorum", " ".join(self.verify(0)["not-checked"]))
+        self.destination.data["users"] = {"users": []}
+        self.assertEqual({row["result"] for row in self.verify(1)["users"]}, {"unproved"})
+
+    def test_old_lists_and_those_of_other_clusters_fail(self):
+        self.migrate("new-clone")
+        self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
+        self.assertFinding(1, "lists", "older than the plan")
+        self.migrate("new-clone")
+        self.destination.files[f"{OTHER}/hsm-info.json"] = self.source.lists()[f"{SOURCE}/hsm-info.json"]
+        self.assertFinding(1, "lists", "of one cluster")
+        self.migrate("cluster")
+        self.destination.description["Certificates"] = lists.certificate("third")
+        self.assertFinding(1, "lists", "another certificate")
+
+    def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
+        self.migrate("in-place")
+        self.plan["date"] = "2099-01-01T00:00:00Z"
+        self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2098-01-01T00:00:00Z"}}
+        self.verify(0)
+
+    def test_a_rehearsal_has_other_material_than_the_plan(self):
+        self.migrate("new-cluster")
+        self.source.description["Certificates"] = lists.certificate("twin")
+        for key in (self.source.keys[0], self.copy_of("orders")):
+            key["attributes"]["check-value"] = "0xabcdef"
+        self.assertRegex(self.verify(0)["summary"], "^The rehearsal is complete")
+        self.assertEqual(self.row("orders")["result"], "same")
+        self.plan["source"]["twin"] = False
+        self.assertFinding(1, "lists", "another certificate")
+
+    def test_without_a_certificate_the_other_keys_show_that_the_lists_are_real(self):
+        self.migrate("in-place")
+        del self.plan["source"]["certificate-sha256"]
+        self.copy_of("orders")["attributes"]["check-value"] = "0xabcdef"
+        self.assertFails("orders", "differs", "check-value")
+
+    # The plan and the CSV
+
+    def test_a_plan_of_the_first_version(self):
+        for target, result in (("new-cluster", "same"), ("in-place", "unproved")):
+            self.migrate(target)
+            for place in (self.plan, self.plan["source"], *self.plan["keys"]):
+                for name in ("date", "twin", "certificate-sha256", "other-keys", "attributes", "sharees",
+                             "manage-quorum", "use-quorum"):
+                    place.pop(name, None)
+            self.assertIn("earlier version", " ".join(self.verify(0)["not-checked"]))
+            self.assertEqual(self.row("orders")["result"], result)
+            self.destination.keys.remove(self.copy_of("orders"))
+            self.assertFails("orders", "missing")
+
+    def test_a_damaged_plan_is_refused(self):
+        for name, value in (("key-reference", "5"), ("route", "fly"), ("sharees", [1]), ("attributes", {"sign": 1}),
+                            ("key-reference", reference(1))):
+            self.migrate("in-place")
+            self.plan["keys"][0][name] = value
+            result = self.run_verify()
+            self.assertRefused(result)
+            self.assertRegex(result.data, f'^book/plan.json(, line [0-9]+: "({name}|sign)"| has the key .* twice)')
+
+    def test_the_csv_is_only_a_claim(self):
+        self.migrate("cluster")
+        for text in (self.table(quoting=csv.QUOTE_ALL, lineterminator="\n"), "\ufeff" + self.table(delimiter=";"),
+                     self.table(delimiter="\t").encode("utf-16")):
+            self.files = {"result-real.csv": text, "result-rehearsal.csv": "of another run"}
+            self.verify(0)
+            self.assertEqual((self.row(ODD_LABEL)["claim"]["proof"], self.data["findings"]), ("witness", []))
+        self.files = {"result-real.csv": "\0"}
+        self.assertFinding(0, "results", "lacks the columns")
+        self.files = {}
+        self.rows = [[old, self.rows[index - 1][1], "", "failed", ""] for index, (old, *_) in enumerate(self.rows)]
+        self.assertFinding(0, "results", "2 unproved keys")
+        self.assertPaired()
+
+    # KMS
+
+    def test_kms(self):
+        for _ in self.each("kms"):
+            self.verify(0)
+            self.assertEqual({row["label"] for row in self.data["keys"] if row["result"] != "unproved"}, {"signer"})
+            self.assertEqual(self.row("signer")["proof"], "public key")
+        for members, outcome in (({"KeyState": "PendingDeletion"}, ("missing", "key-state")),
+                                 ({"KeyState": "PendingImport"}, ("missing", "key-state")),
+                                 ({"KeyState": "Disabled"}, ("differs", "key-state")),
+                                 ({"KeySpec": "HMAC_512"}, ("differs", "key-spec")),
+                                 ({"ExpirationModel": "KEY_MATERIAL_EXPIRES"}, ("differs", "expiration-model"))):
+            self.migrate("kms")
+            good = copy.deepcopy(self.copy_of("mac"))
+            self.copy_of("mac")["KeyMetadata"].update(members)
+            self.assertFails("mac", *outcome)
+        self.copy_of("mac")["KeyMetadata"]["KeyState"] = "PendingDeletion"
+        good["KeyMetadata"]["Arn"] += "-again"
+        self.copies["again"] = good
+        self.copy_of("orders")["KeyMetadata"]["Description"] = "renamed"
+        self.verify(0)
+        self.copy_of("signer")["PublicKey"] = new_public_key()[0]
+        self.verify(1)
+        self.assertEqual(self.failures(), dict.fromkeys((reference(9), reference(10)), ("differs", "ec-point")))
+        self.files = {"lists/kms-keys.json": {"kms-keys": {"region": "us-east-1", "keys": []}}}
+        self.assertFinding(1, "lists", "--kms eu-west-1")
+
+    # Documents
+
+    def test_documents_show_labels_as_text(self):
+        self.migrate("cluster")
+        self.destination.keys.remove(self.copy_of(ODD_LABEL))
+        self.rows[-1][4] = "<i>\x1b"
+        pages = {form: self.run_verify("--output", form) for form in ("text", "markdown", "html")}
+        for page in pages.values():
+            self.assertEqual(page.status, 1)
+            self.assertIn("The migration is not complete.", page.stdout)
+            self.assertNotIn("\x1b", page.stdout)
+        self.assertNotRegex(pages["html"].stdout, "<[bi]>|<script")
+        self.assertIn("&lt;b&gt;", pages["html"].stdout.split("<details>")[0])
+
+    def test_an_auditor_can_compute_the_digests(self):
+        self.migrate("cluster")
+        inputs = self.verify(0)["inputs"]
+        sums = self.estate.shell("cd book && sha256sum plan.json result-real.csv && cd lists && "
+                                 "find . -type f | LC_ALL=C sort | xargs sha256sum | sha256sum").stdout.split()
+        self.assertEqual([inputs[name]["sha256"] for name in ("plan", "results", "lists")], sums[::2])
+
+    def test_keys_that_look_alike_take_linear_time(self):
+        def seconds(count):
+            self.migrate("new-cluster")
+            row = self.plan["keys"][OLD["mac"]]
+            ids = [f"0x{number:08x}" for number in range(count)]
+            self.plan["keys"] = [
+                {**row, "key-reference": reference(number), "attributes": {**row["attributes"], "id": it}}
+                for number, it in enumerate(ids)]
+            self.source.keys = [secret(number, "mac", id=it) for number, it in enumerate(ids)]
+            self.destination.keys = [secret(number, "mac", id=it, sign=True) for number, it in enumerate(reversed(ids))]
+            self.rows = []
+            before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+            self.verify(1)
+            self.assertEqual(len(self.failures()), count)
+            return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
+
+        self.assertLess(seconds(3200), 30 * seconds(400))
+
+
+if __name__ == "__main__":
+    lab.main()
