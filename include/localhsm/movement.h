@@ -60,6 +60,7 @@ struct way_back {
 	X(PRESUMED_QUORUM, "quorum-values", "quorum values")                                       \
 	X(PRESUMED_MTLS, "mtls", "mTLS enforcement")                                               \
 	X(PRESUMED_USERS, "users", "users' registrations")                                         \
+	X(PRESUMED_COVERAGE, "coverage", "what each HSM has")                                      \
 	X(PRESUMED_ATTRIBUTES, "attributes", "some attributes of keys")                            \
 	X(PRESUMED_TEMPLATES, "templates", "templates of wrapping keys")
 enum presumption { EACH_PRESUMPTION(KEY_ROW_CONSTANT) PRESUMPTIONS };

@@ -350,11 +350,11 @@ enum key_match twin_pair(
  */
 int twin_identity_order(const struct key_identity *a, const struct key_identity *b);
 
+#define TWIN_INDEX_GROUPS 4
 /* Keys among which to search. Zeros are an empty index. It borrows the identities. */
 struct twin_index {
-	/* First those that only a key of equal twin_identity_order can match, in that order. */
 	const struct key_identity **items;
-	size_t count, n_sorted;
+	size_t count, groups[TWIN_INDEX_GROUPS];
 };
 /* Add all keys, then sort. */
 MUST_CHECK int twin_index_add(

@@ -90,7 +90,11 @@ static uint32_t size_of(const struct key_view *key)
 	return key->type == KEY_ML_DSA ? key->mldsa_algorithm : key->modulus_size_bits;
 }
 
-/* After the fingerprint, which stands in for the mark where nothing of the material is shown. */
+/*
+ * The mark is what keys have in common if they are the same. Where nothing of the material is
+ * shown, it is the reference that a generated key keeps, or the fingerprint, which the caller has
+ * set.
+ */
 static int describe(const struct key_view *key, struct key_identity *identity, struct error *err)
 {
 	const struct key_number number = public_number(key);
@@ -110,6 +114,8 @@ static int describe(const struct key_view *key, struct key_identity *identity, s
 		    number.data, number.len, identity->mark, sizeof(identity->mark), err);
 	if (key->has_check_value)
 		memcpy(identity->mark, key->check_value, sizeof(key->check_value));
+	else if (identity->listed && identity->is_generated)
+		memcpy(identity->mark, &key->reference, sizeof(key->reference));
 	else
 		memcpy(identity->mark, identity->fingerprint, sizeof(identity->mark));
 	return rc;
@@ -225,7 +231,8 @@ static bool is_from_here(const struct key_identity *key)
 /* An HSM generates a key once, and replication keeps its reference. */
 static bool were_generated_apart(const struct key_identity *a, const struct key_identity *b)
 {
-	return (a->is_generated && b->is_generated && a->reference != b->reference) ||
+	return (a->is_generated && b->is_generated &&
+		   (a->reference != b->reference || a->type != b->type)) ||
 	       is_from_here(a) || is_from_here(b);
 }
 
@@ -284,18 +291,32 @@ int twin_identity_order(const struct key_identity *a, const struct key_identity 
 
 /* Indexes */
 
-/* Whether twin_pair tells it from every other such key by the mark alone. */
-static bool is_marked(const struct key_identity *key)
+/* Between some groups, twin_pair tells keys apart by the mark alone, so a search can bisect. */
+enum group { GROUP_MARKED, GROUP_MARKED_GENERATED, GROUP_GENERIC_GENERATED, GROUP_REST };
+_Static_assert(GROUP_REST + 1 == TWIN_INDEX_GROUPS, "an index counts the keys of each group");
+
+static enum group group_of(const struct key_identity *key)
 {
-	return key->has_shape && key->provenance != PROVENANCE_UNRECORDED &&
-	       (key->has_public || (key->has_check_value && key->type == KEY_AES));
+	if (!key->has_shape || key->provenance == PROVENANCE_UNRECORDED)
+		return GROUP_REST;
+	if (key->has_public || (key->has_check_value && key->type == KEY_AES))
+		return key->is_generated ? GROUP_MARKED_GENERATED : GROUP_MARKED;
+	return key->is_generated && key->type == KEY_GENERIC_SECRET ? GROUP_GENERIC_GENERATED
+								    : GROUP_REST;
+}
+
+static bool differ_by_mark(enum group a, enum group b)
+{
+	const enum group low = a < b ? a : b, high = a < b ? b : a;
+
+	return high != GROUP_REST && !(low == GROUP_MARKED && high == GROUP_GENERIC_GENERATED);
 }
 
 static int by_mark(const void *left, const void *right)
 {
 	const struct key_identity *a = *(const struct key_identity *const *)left;
 	const struct key_identity *b = *(const struct key_identity *const *)right;
-	int order = (int)is_marked(b) - (int)is_marked(a);
+	int order = (int)group_of(a) - (int)group_of(b);
 
 	if (order == 0)
 		order = twin_identity_order(a, b);
@@ -311,7 +332,7 @@ int twin_index_add(struct twin_index *index, const struct key_identity *identity
 		return error_raise(err, ERR_MEMORY);
 	index->items = grown;
 	grown[index->count++] = identity;
-	index->n_sorted += is_marked(identity);
+	index->groups[group_of(identity)]++;
 	return 0;
 }
 
@@ -328,10 +349,9 @@ void twin_index_done(struct twin_index *index)
 	*index = (struct twin_index){.count = 0};
 }
 
-static size_t first_of_mark(const struct twin_index *index, const struct key_identity *key)
+static size_t first_of_mark(
+    const struct twin_index *index, size_t low, size_t high, const struct key_identity *key)
 {
-	size_t low = 0, high = index->n_sorted;
-
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
@@ -346,13 +366,19 @@ static size_t first_of_mark(const struct twin_index *index, const struct key_ide
 const struct key_identity *twin_index_find(const struct twin_index *index,
     const struct key_identity *key, enum key_match match, const char **reason)
 {
-	const bool skips = is_marked(key);
+	size_t end = 0;
 
-	for (size_t i = skips ? first_of_mark(index, key) : 0; i < index->count; i++) {
-		if (skips && i < index->n_sorted && twin_identity_order(index->items[i], key) != 0)
-			i = index->n_sorted;
-		if (i < index->count && twin_pair(key, index->items[i], reason) == match)
-			return index->items[i];
+	for (enum group group = 0; group <= GROUP_REST; group++) {
+		const bool bisects = match == MATCH_SAME || differ_by_mark(group_of(key), group);
+		size_t i = end;
+
+		end += index->groups[group];
+		for (i = bisects ? first_of_mark(index, i, end, key) : i; i < end; i++) {
+			if (bisects && twin_identity_order(index->items[i], key) != 0)
+				break;
+			if (twin_pair(key, index->items[i], reason) == match)
+				return index->items[i];
+		}
 	}
 	return NULL;
 }

@@ -129,6 +129,10 @@ void rehearsal_put_verdict(struct page *page, const struct movement *movement)
 		    " The twin has %zu %s, so the real cluster may have keys that this report does "
 		    "not count.",
 		    movement->gaps, plural(movement->gaps, "gap", "gaps"));
+	if (movement->presumed & 1U << PRESUMED_COVERAGE)
+		page_say(page,
+		    " The real HSMs disagree about users or keys, and the twin's do not. "
+		    "On AWS, these may be lost.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	page_end_banner(page);
 }

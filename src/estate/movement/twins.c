@@ -26,9 +26,10 @@ static unsigned find_presumed(const struct twin_record *twin, const struct twin_
 		return 1U << PRESUMED_ALL;
 	for (size_t i = 0; i < ARRAY_LENGTH(facts); i++)
 		presumed |= twin_record_shows(twin, facts[i].fact) ? 0 : 1U << facts[i].otherwise;
-	if ((gaps->presumed && gaps->presumed[0] != '\0') ||
-	    (gaps->users && gaps->users[0] != '\0'))
+	if (gaps->presumed && gaps->presumed[0] != '\0')
 		presumed |= 1U << PRESUMED_USERS;
+	if (gaps->n_keys > 0 || (gaps->users && gaps->users[0] != '\0'))
+		presumed |= 1U << PRESUMED_COVERAGE;
 	return presumed;
 }
 
@@ -77,6 +78,7 @@ static int identify(struct survey *survey, struct holding *holding, struct error
 	    .class = trace->class,
 	    .type = trace->type};
 	memcpy(identity->fingerprint, trace->fingerprint, sizeof(identity->fingerprint));
+	memcpy(identity->mark, trace->fingerprint, sizeof(identity->mark));
 	return 0;
 }
 

@@ -248,13 +248,15 @@ class Report(TwinTest):
                          {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})
         self.assertIn("Unknown: quorum values; mTLS enforcement; some attributes of keys", self.text)
 
-    def test_a_listed_backup_may_lack_the_key(self):
+    def test_backups_and_hsms_may_lack_what_the_twin_has(self):
         backups = {"Backups": [{"BackupId": "backup-aaaaaaaaaaa", "BackupState": "READY", "ClusterId": BLUE}]}
-        self.twin(cluster_files(BLUE, [aes(1, "gone")], backups=backups))
+        self.twin(cluster_files(BLUE, [aes(1, "gone")], backups=backups,
+                                users=[{**lists.user("bob", "crypto-user"), "cluster-coverage": "inconsistent"}]))
         self.estate.ask("key", "delete", "--filter", "attr.label=gone", as_user=ALICE)
         self.assertEqual(self.report(), [("gone", "deleted")])
         self.assertTrue(self.migration["keys"][0]["backup-presumed"])
         self.assertIn("It is unknown which keys the real backup holds", self.text)
+        self.assertIn("The real HSMs disagree", self.text)
 
 
 if __name__ == "__main__":
