@@ -21,6 +21,7 @@ sources = files(
   'manual.c',
   'metrics.c',
   'plan.c',
+  'plan-lists.c',
   'plan-reply.c',
   'plan-runbook.c',
   'removal.c',

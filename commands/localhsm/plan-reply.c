@@ -32,8 +32,9 @@ static const struct reply_node attribute_fields[] = {EACH_PRINTED_ATTRIBUTE(ATTR
 #define LISTED(flags)                                                                              \
 	{"attributes", REPLY_OBJECT, (flags), attribute_fields, ARRAY_LENGTH(attribute_fields)},   \
 	    {"sharees", REPLY_ARRAY, (flags), &text_node, 1},                                      \
-	    {"manage-quorum", REPLY_NUMBER, (flags)}, {"use-quorum", REPLY_NUMBER, (flags)},       \
-	    OPTIONAL_STRING("destination-reference")
+	    {"manage-quorum", REPLY_NUMBER, REPLY_OPTIONAL},                                       \
+	    {"use-quorum", REPLY_NUMBER, REPLY_OPTIONAL},                                          \
+	    OPTIONAL_STRING("destination-reference"), OPTIONAL_STRING("may-be-same-as")
 
 static const struct reply_node other_key_fields[] = {
     STRING("key-reference"),
@@ -57,6 +58,8 @@ static const struct reply_node source_fields[] = {
     NUMBER("hsms"),
     BOOL("twin"),
     OPTIONAL_STRING("certificate-sha256"),
+    {"presumed", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},
+    OPTIONAL_STRING("lists-date"),
 };
 static const struct reply_node destination_fields[] = {
     STRING("kind"),
@@ -70,6 +73,7 @@ static const struct reply_node destination_fields[] = {
     {"tags", REPLY_ARRAY, REPLY_OPTIONAL, &tag_node, 1},
     {"twin", REPLY_BOOL, REPLY_OPTIONAL},
     OPTIONAL_STRING("certificate-sha256"),
+    {"presumed", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},
     {"other-users", REPLY_ARRAY, REPLY_OPTIONAL, &other_user_node, 1},
     {"other-keys", REPLY_ARRAY, REPLY_OPTIONAL, &other_key_node, 1},
 };
@@ -84,6 +88,7 @@ static const struct reply_node verdict_fields[] = {
     NUMBER("moving-keys"),
     LIST_NODE("left", &left_node),
     LIST_NODE("method", &text_node),
+    LIST_NODE("destination", &text_node),
     LIST_NODE("first", &text_node),
     LIST_NODE("split", &text_node),
     LIST_NODE("present", &text_node),
@@ -91,10 +96,15 @@ static const struct reply_node verdict_fields[] = {
     LIST_NODE("downtime", &text_node),
     LIST_NODE("way-back", &text_node),
     LIST_NODE("presumed", &text_node),
+    LIST_NODE("unknown", &text_node),
     LIST_NODE("guesses", &text_node),
     LIST_NODE("not-checked", &text_node),
     LIST_NODE("cut-over", &text_node),
 };
+
+static const struct reply_node gap_fields[] = {
+    OPTIONAL_STRING("cluster-id"), STRING("what"), STRING("reason")};
+static const struct reply_node gap_node = OBJECT_NODE("", gap_fields);
 
 static const struct reply_node route_fields[] = {STRING("route"), NUMBER("keys")};
 static const struct reply_node route_node = OBJECT_NODE("", route_fields);
@@ -131,6 +141,8 @@ static const struct reply_node members[] = {
     LIST_NODE("iam-actions", &text_node),
     LIST_NODE("optional-iam-actions", &text_node),
     OBJECT_NODE("verdict", verdict_fields),
+    {"gaps", REPLY_ARRAY, REPLY_OPTIONAL, &gap_node, 1},
+    {"remarks", REPLY_ARRAY, REPLY_OPTIONAL, &gap_node, 1},
     LIST_NODE("routes", &route_node),
     LIST_NODE("keys", &key_node),
     LIST_NODE("other-keys", &other_key_node),

@@ -9,21 +9,25 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/complete.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
+#include "commands/localhsm/plan-lists.h"
 #include "commands/localhsm/plan-reply.h"
 #include "commands/localhsm/plan-runbook.h"
 #include "localhsm/config.h"
 #include "localhsm/report.h"
+#include "localhsm/twin.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 /* A page with more rows has pushed its verdict off the terminal. */
 #define ROWS_IN_SIGHT 10
+#define WARNED_GAPS_MAX 5
 
 enum option {
+	OPT_LISTS,
 	OPT_SOURCE_CLUSTER_ID,
 	OPT_DESTINATION_CLUSTER_ID,
 	OPT_TO,
@@ -69,6 +73,11 @@ static const struct option_choice outputs[] = {
 #define CHOICES(list) .type = OPTION_ENUM, .choices = (list), .n_choices = ARRAY_LENGTH(list)
 
 static const struct option_spec options[] = {
+    [OPT_LISTS] = {.name = "lists",
+	.type = OPTION_PATH,
+	.metavar = "DIR",
+	.help = "Plan for the real clusters whose lists collect has saved in this directory, "
+		"without an estate"},
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.type = OPTION_STRING,
 	.help = "Cluster that has the keys",
@@ -115,8 +124,8 @@ static const struct option_spec options[] = {
 	.help = "Format of the plan"},
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
-	.help = "Exit with status 1 if a key cannot move, the plan is incomplete, or the filter "
-		"selects nothing"},
+	.help = "Exit with status 1 if a key cannot move, the plan is incomplete or needs a repair "
+		"first, or the filter selects nothing"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
@@ -126,6 +135,8 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"See which keys KMS can take", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
+    {"Plan for a real cluster, from the lists that collect has saved",
+	"plan --lists lists --to cluster"},
     {"Plan a clone in another region, and write its runbook",
 	"plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook runbook"},
     {"Check that all AES keys can move to an existing cluster",
@@ -219,13 +230,17 @@ static void show(const struct plan *plan, enum output output, struct reply *repl
 	reply_document(reply, &text);
 }
 
-static void advise_rehearsal(struct command_context *context, const char *directory)
+static void advise_rehearsal(
+    struct command_context *context, const struct plan *plan, const char *directory)
 {
 	struct bytes script = BYTES_INIT, hint = BYTES_INIT;
 
 	bytes_append_format(
 	    &script, "%s%s/" RUNBOOK_SCRIPT, *directory == '-' ? "./" : "", directory);
-	bytes_append_text(&hint, "Rehearse it with: localhsm run -- bash ");
+	bytes_append_text(&hint,
+	    plan->is_from_lists ? "Run 'localhsm twin' on the lists, and then rehearse it with: "
+				: "Rehearse it with: ");
+	bytes_append_text(&hint, "localhsm run -- bash ");
 	quoted_append_word(&hint, bytes_text(&script));
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
@@ -234,13 +249,31 @@ static void advise_rehearsal(struct command_context *context, const char *direct
 	bytes_done(&hint);
 }
 
+static void warn_of_gaps(struct command_context *context, const struct plan *plan)
+{
+	char text[1024];
+
+	for (size_t i = 0, shown = 0; i < plan->n_differences && shown < WARNED_GAPS_MAX; i++) {
+		const struct twin_note *note = &plan->differences[i];
+		const bool names_cluster = plan_has_cluster(plan) && note->cluster_id[0] != '\0';
+
+		if (!note->is_gap)
+			continue;
+		(void)snprintf(text, sizeof(text), "%s%s%s: %s",
+		    names_cluster ? note->cluster_id : "", names_cluster ? ": " : "", note->what,
+		    note->reason);
+		context_warn_after(context, text);
+		shown++;
+	}
+}
+
 static void conclude(
     struct command_context *context, const struct args *args, const struct plan *plan)
 {
 	/* A mistyped filter must not pass a check. */
-	const bool is_doubtful = plan->gaps > 0 || (plan->n_keys == 0 && plan->total_keys > 0);
-	const bool fails =
-	    args_has(args, OPT_CHECK) && (is_doubtful || plan->n_moving < plan->n_keys);
+	const bool is_doubtful =
+	    plan->gaps > 0 || plan->needs_repair || (plan->n_keys == 0 && plan->total_keys > 0);
+	const bool fails = args_has(args, OPT_CHECK) && (is_doubtful || !plan_moves_all(plan));
 	struct bytes summary = BYTES_INIT;
 
 	report_plan_summary(&summary, plan);
@@ -248,11 +281,33 @@ static void conclude(
 		context_warn_after(context, bytes_text(&summary));
 	else if (plan->n_keys + plan->n_users > ROWS_IN_SIGHT)
 		context_hint_after(context, bytes_text(&summary));
+	warn_of_gaps(context, plan);
 	if (args_has(args, OPT_RUNBOOK))
-		advise_rehearsal(context, args_text(args, OPT_RUNBOOK));
+		advise_rehearsal(context, plan, args_text(args, OPT_RUNBOOK));
 	if (fails)
 		context_set_status(context, 1);
 	bytes_done(&summary);
+}
+
+static int plan_in_estate(
+    struct host *host, struct plan_request request, struct plan *plan, struct error *err)
+{
+	struct error ignored = ERROR_INIT;
+	struct cluster_choice choice;
+	int rc = host_open_estate(host, false, err);
+
+	if (rc == 0)
+		rc = cluster_choose(
+		    host->estate, "--source-cluster-id", &choice, &request.source_id, err);
+	if (rc == 0)
+		rc = check_clusters(request.source_id, request.destination_id, err);
+	if (rc != 0)
+		return rc;
+	if (config_load(host->home.client, &host->config, &ignored) != 0)
+		host->config = NULL;
+	request.config = host->config;
+	host_judge_leniencies(host);
+	return plan_make(host->estate, &request, plan, err);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -261,27 +316,19 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct app *app = context->app;
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
-	struct error ignored = ERROR_INIT;
-	struct plan plan;
+	struct twin lists = TWIN_INIT;
+	struct plan plan = {.n_keys = 0};
 	int output = args_choice(args, OPT_OUTPUT);
-	struct cluster_choice choice;
-	int rc = cluster_choose(
-	    app->host.estate, "--source-cluster-id", &choice, &request.source_id, err);
+	int rc = read_filter(args, &filter, err);
 
-	if (rc == 0)
-		rc = check_clusters(request.source_id, request.destination_id, err);
-	if (rc == 0)
-		rc = read_filter(args, &filter, err);
-	if (rc != 0)
-		return rc;
 	if (output < 0)
 		output = isatty(STDOUT_FILENO) ? OUTPUT_TEXT : OUTPUT_JSON;
-	if (config_load(app->host.home.client, &app->host.config, &ignored) != 0)
-		app->host.config = NULL;
 	request.filter = &filter;
-	request.config = app->host.config;
-	host_judge_leniencies(&app->host);
-	rc = plan_make(app->host.estate, &request, &plan, err);
+	if (rc == 0 && args_has(args, OPT_LISTS))
+		rc = plan_from_lists(
+		    args_text(args, OPT_LISTS), &request, &app->host.ports, &lists, &plan, err);
+	else if (rc == 0)
+		rc = plan_in_estate(&app->host, request, &plan, err);
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
 		rc = runbook_write(
 		    args_text(args, OPT_RUNBOOK), &plan, home_owner(&app->host.home), err);
@@ -290,6 +337,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);
+	twin_done(&lists);
 	key_filter_done(&filter);
 	return rc;
 }
@@ -299,9 +347,15 @@ const struct command command_plan = {
     .summary = "Show which keys can move to another cluster or to KMS, and how",
     .description =
 	"Gives each key and user of a cluster a route to the destination, or the reason why there "
-	"is none. The verdict comes first: how many keys move, which do not, who must be present, "
-	"what is lost, the downtime and the way back. plan needs no login and changes nothing. To "
-	"plan for a real cluster, make a twin of it first.\n\n"
+	"is none. The verdict comes first: how many keys move, which do not, what to do first, who "
+	"must be present, what is lost, the downtime and the way back. The cut-over list and the "
+	"IAM actions of the run follow. Of an existing destination it shows the labels that are "
+	"taken, and the users and keys that only it has. plan needs no login and changes "
+	"nothing.\n\n"
+	"To plan for a real cluster, give --lists the directory that collect has written. plan "
+	"then works in a temporary twin, and reports the gaps in the lists. To catch up after a "
+	"migration, collect both clusters again, and add --destination-cluster-id. What the lists "
+	"do not show is called presumed or unknown.\n\n"
 	"Keys move by the routes in-place, restore (with a backup), replicate, wrap, trusted-wrap "
 	"(an admin trusts the wrapping key), pem (public keys) and kms. A key with the route "
 	"rotate must be replaced by a new one, and one with stays has no place on the destination. "
@@ -319,7 +373,6 @@ const struct command command_plan = {
     .reply = &plan_reply,
     .style = ANSWER_CLOUDHSM,
     .progress = "Planning",
-    .needs = NEEDS_ESTATE,
     .check = check,
     .run = run,
 };

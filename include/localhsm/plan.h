@@ -19,6 +19,8 @@ struct bytes;
 struct config;
 struct error;
 struct file_draft;
+struct twin;
+struct twin_note;
 
 enum route {
 	ROUTE_IN_PLACE,
@@ -55,6 +57,7 @@ struct plan_request {
 	const char *region;         /* of these two. NULL: the source's, and it may be in place */
 	const struct key_filter *filter;
 	const struct config *config; /* of the client host; may be NULL */
+	const struct twin *lists; /* if the estate was made of them only for this plan; or NULL */
 
 	/* A new cluster */
 	enum hsm_type type;
@@ -96,10 +99,13 @@ struct plan_key {
 	enum key_class class;
 	const char *sharees; /* sorted, one text after the other; the last is empty */
 	unsigned manage_quorum, use_quorum;
+	bool shows_quorum; /* these two are facts */
 	/* An ATTRIBUTE_BIT for each true flag, and for each attribute whose value is a fact. */
 	uint64_t flags, shown;
-	const char *values; /* see plan_key_value */
-	uint64_t copy;      /* the reference that it has on the other side; or 0 */
+	uint64_t presumed;      /* the attributes that a twin's lists lack */
+	const char *values;     /* see plan_key_value */
+	uint64_t copy;          /* the reference that it has on the other side; or 0 */
+	uint64_t possible_copy; /* the same, if the lists cannot tell whether it is this key */
 
 	/* Of keys that the filter selects: */
 	size_t decision;                  /* index */
@@ -125,6 +131,7 @@ struct plan_keys {
 /* The statements of a verdict, in the order in which they are shown. */
 enum note_kind {
 	NOTE_METHOD,
+	NOTE_DESTINATION,
 	NOTE_FIRST, /* what the user must do before */
 	NOTE_SPLIT, /* another way that leaves fewer keys behind */
 	NOTE_PRESENT,
@@ -132,6 +139,7 @@ enum note_kind {
 	NOTE_DOWNTIME,
 	NOTE_WAY_BACK,
 	NOTE_PRESUMED,
+	NOTE_UNKNOWN, /* because the lists of a twin do not show it */
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
 	NOTE_CUT_OVER, /* what the user must do afterwards */
@@ -139,7 +147,7 @@ enum note_kind {
 };
 struct plan_note {
 	enum note_kind kind;
-	char *text; /* sentences, with no text of users other than usernames */
+	char *text; /* sentences, with no text of users other than plain names */
 };
 
 struct plan_place {
@@ -149,13 +157,14 @@ struct plan_place {
 	enum cluster_mode mode;
 	size_t n_hsms;
 	bool is_twin;
+	unsigned presumed; /* enum twin_shown: what the plan uses, and the lists do not show */
 	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */
 };
 
 #define PLAN_SUBNETS_MAX 3
 
 struct plan {
-	int64_t date;
+	int64_t date, listed_at; /* the second is of the source's lists; 0: unknown */
 	struct plan_place source, destination;
 	enum destination_kind kind;
 	/* Where a rehearsal can make the new cluster. */
@@ -171,6 +180,7 @@ struct plan {
 	size_t total_keys; /* of the source, selected or not */
 	size_t by_route[ROUTES], n_moving;
 	size_t n_labels_taken;
+	bool needs_repair; /* it is in place, and the HSMs disagree */
 
 	struct plan_key *keys; /* those that the filter selects, by reference */
 	size_t n_keys;
@@ -185,11 +195,17 @@ struct plan {
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
+	/* What the lists of the request lack or presume. They own the texts. */
+	bool is_from_lists;
+	struct twin_note *differences;
+	size_t n_differences;
 };
 void plan_done(struct plan *plan);
 bool plan_makes_cluster(const struct plan *plan);
 bool plan_has_cluster(const struct plan *plan); /* as its destination, beside the source */
 bool plan_changes_region(const struct plan *plan);
+/* Whether it is complete, needs no repair first, and moves every selected key. */
+bool plan_moves_all(const struct plan *plan);
 
 /*
  * Plans from one consistent state of the estate. The caller calls plan_done, also on failure.

@@ -156,7 +156,8 @@ struct twin {
 	size_t n_clusters;
 	struct twin_note *notes;
 	size_t n_notes;
-	bool no_memory; /* something could not be added */
+	bool no_memory;     /* something could not be added */
+	bool has_stand_ins; /* nobody will use its keys, so twin_write may skip the slow primes */
 };
 #define TWIN_INIT                                                                                  \
 	{                                                                                          \

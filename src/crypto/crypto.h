@@ -85,6 +85,7 @@ struct crypto_job {
 	struct secret material;
 	struct bytes public_material; /* empty for a secret key */
 	char *refusal;                /* why this key cannot be made; NULL: it was made */
+	bool is_stand_in; /* nobody will use the key, so an RSA key need not work */
 };
 /*
  * Generates all keys, on all processors, and reports progress to the port. The results belong to the caller, also on failure.

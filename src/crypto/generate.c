@@ -25,6 +25,11 @@ static EVP_PKEY *generate(const char *algorithm, const OSSL_PARAM *params)
 	return key;
 }
 
+static bool is_rsa_spec(uint64_t modulus_bits, uint64_t exponent)
+{
+	return modulus_bits >= RSA_BITS_MIN && modulus_bits <= RSA_BITS_MAX && exponent % 2 != 0;
+}
+
 static EVP_PKEY *generate_rsa(uint64_t modulus_bits, uint64_t exponent)
 {
 	size_t bits = (size_t)modulus_bits;
@@ -34,9 +39,7 @@ static EVP_PKEY *generate_rsa(uint64_t modulus_bits, uint64_t exponent)
 	    OSSL_PARAM_construct_end(),
 	};
 
-	if (modulus_bits < RSA_BITS_MIN || modulus_bits > RSA_BITS_MAX || exponent % 2 == 0)
-		return NULL;
-	return generate("RSA", params);
+	return is_rsa_spec(modulus_bits, exponent) ? generate("RSA", params) : NULL;
 }
 
 static EVP_PKEY *generate_ec(enum key_curve curve)
@@ -143,4 +146,16 @@ int crypto_generate(
 		secret_move(material, &generated);
 	secret_done(&generated);
 	return rc;
+}
+
+int crypto_generate_stand_in(
+    const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
+{
+	/* What OpenSSL may refuse is left to it. */
+	if (spec->type != KEY_RSA || !is_rsa_spec(spec->size, spec->public_exponent) ||
+	    spec->public_exponent < RSA_EXPONENT_DEFAULT)
+		return crypto_generate(spec, material, spki, err);
+	crypto_start();
+	return store_pair(crypto_rsa_stand_in((int)spec->size, spec->public_exponent),
+	    "generating an RSA key pair", material, spki, err);
 }

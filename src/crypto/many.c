@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/ports.h"
+#include "crypto/private.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -30,7 +31,8 @@ static bool do_next(struct work *work)
 
 	if (index >= work->count || atomic_load(&work->stop))
 		return false;
-	rc = crypto_generate(&job->spec, &job->material, &job->public_material, &error);
+	rc = (job->is_stand_in ? crypto_generate_stand_in : crypto_generate)(
+	    &job->spec, &job->material, &job->public_material, &error);
 	if (rc != 0 && rc != ERR_MEMORY)
 		job->refusal = strdup(error.text);
 	if (rc == ERR_MEMORY || (rc != 0 && !job->refusal)) {

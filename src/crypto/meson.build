@@ -17,6 +17,7 @@ sources = files(
   'open.c',
   'openssl-config.c',
   'public.c',
+  'stand-in.c',
   'use.c',
   'keyfile/advice.c',
   'keyfile/file.c',

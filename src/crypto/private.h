@@ -215,4 +215,10 @@ MUST_CHECK int crypto_sign_with(const struct sign_parameters *parameters, EVP_PK
 MUST_CHECK int crypto_verify_with(const struct sign_parameters *parameters, EVP_PKEY *key,
     const void *data, size_t len, const void *signature, size_t signature_len, struct error *err);
 
+/* stand-in.c: a pair whose public half passes for an RSA key. NULL if it fails. */
+EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent);
+/* generate.c: like crypto_generate, but an RSA key is such a pair. */
+MUST_CHECK int crypto_generate_stand_in(
+    const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);
+
 #endif

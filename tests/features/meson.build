@@ -33,6 +33,8 @@ feature_tests = {
   'migration/in_place': [],
   'migration/journal': [],
   'migration/plan': [],
+  'migration/plan_change': [],
+  'migration/plan_lists': [],
   'migration/rehearsal': ['long'],
   'migration/runbook': ['long'],
   'migration/runbook_guards': ['long'],

@@ -64,6 +64,7 @@ KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto ve
 SEVERAL = re.compile(r"\A(Warning: There are \d+ clusters in the configuration now\..*\n(  --cluster-id \S+\n){2,})?\Z")
 # The example lists show only the label of one key.
 ONE_GAP = r"\AWarning: The twin is incomplete: it has 1 gap\..*\nWarning: key 0x0000000000040007: .*\n\Z"
+PLANNED_GAP = r"\AWarning: Incomplete, because the lists have gaps\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 # tests/postgres/commands.py runs these.
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
 WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Old clients ignore AWS_ENDPOINT_URL.*\n\Z"}
@@ -192,14 +193,16 @@ class ExampleTest(LabTest):
                     if NEEDS_DATABASE.match(example["command"]):
                         continue
                     with self.subTest(example=f"{name} {example['command']}"):
-                        estate = self.estate_of(command)
+                        is_listed = example["command"].startswith("plan --lists")
+                        estate = self.lab.estate("listed") if is_listed else self.estate_of(command)
                         text = f"{name} {substitute(estate, example['command'])}"
                         # Only root can give files to a group of which it is no member.
                         text = text.replace("www-data", grp.getgrgid(os.getgid()).gr_name)
                         result = estate.shell(text, check=False,
                                               env={"LOCALHSM_ADMIN_PASSWORD": lab.PASSWORD})
                         self.assertEqual(result.status, 0, str(result))
-                        self.assertRegex(result.stderr, WARNINGS.get(command.path, SEVERAL))
+                        warnings = PLANNED_GAP if is_listed else WARNINGS.get(command.path, SEVERAL)
+                        self.assertRegex(result.stderr, warnings)
 
 
 def asks_for_password(command, text):

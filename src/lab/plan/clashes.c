@@ -202,6 +202,9 @@ void plan_find_clashes(struct planner *planner)
 	if (plan->kind == DESTINATION_KMS)
 		return;
 	for (size_t i = 0; i < plan->destination_keys.count; i++) {
+		/* What may be a copy has its own sentence in the verdict. */
+		if (plan->destination_keys.rows[i].possible_copy != 0)
+			continue;
 		add_label(&theirs, &plan->destination_keys.rows[i]);
 		add_id(&ids, &plan->destination_keys.rows[i]);
 	}

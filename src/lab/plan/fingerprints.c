@@ -32,11 +32,11 @@ void fingerprints_sort(struct fingerprints *list)
 		qsort(list->items, list->count, sizeof(*list->items), by_material);
 }
 
-struct fingerprint *fingerprints_find(
+const struct fingerprint *fingerprints_find(
     const struct fingerprints *list, const struct key_digest *digest, enum key_class class)
 {
 	const struct fingerprint wanted = {*digest, class};
-	struct fingerprint *at;
+	const struct fingerprint *at;
 
 	at = list->count > 0 ? bsearch(&wanted, list->items, list->count, sizeof(*at), by_material)
 			     : NULL;
@@ -44,15 +44,5 @@ struct fingerprint *fingerprints_find(
 		return NULL;
 	while (at > list->items && by_material(at - 1, &wanted) == 0)
 		at--;
-	return at->is_taken ? fingerprints_next(list, at) : at;
-}
-
-struct fingerprint *fingerprints_next(const struct fingerprints *list, struct fingerprint *after)
-{
-	for (struct fingerprint *at = after + 1;
-	     at < list->items + list->count && by_material(at, after) == 0; at++) {
-		if (!at->is_taken)
-			return at;
-	}
-	return NULL;
+	return at;
 }

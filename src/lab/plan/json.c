@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "json/writer.h"
 #include "lab/plan/words.h"
+#include "localhsm/twin.h"
 
 /* migrate.sh refuses any other. */
 #define FORMAT 1
@@ -31,6 +32,13 @@ static void put_reference(struct json_writer *out, const char *name, uint64_t re
 	char text[REFERENCE_TEXT_SIZE];
 
 	json_write_text(out, name, plan_reference_text(reference, text));
+}
+
+static void put_date(struct json_writer *out, const char *name, int64_t date)
+{
+	char text[TIME_TEXT_SIZE];
+
+	json_write_text(out, name, time_format(date, TIME_RFC3339, text));
 }
 
 static void put_attributes(struct json_writer *out, const struct plan_key *key)
@@ -61,10 +69,18 @@ static void put_listed(struct json_writer *out, const struct plan_key *key)
 	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
 		json_write_text(out, NULL, name);
 	json_write_end(out);
-	json_write_unsigned(out, "manage-quorum", key->manage_quorum);
-	json_write_unsigned(out, "use-quorum", key->use_quorum);
+	if (key->shows_quorum) {
+		json_write_unsigned(out, "manage-quorum", key->manage_quorum);
+		json_write_unsigned(out, "use-quorum", key->use_quorum);
+	}
+}
+
+static void put_copy(struct json_writer *out, const struct plan_key *key)
+{
 	if (key->copy != 0)
 		put_reference(out, "destination-reference", key->copy);
+	if (key->possible_copy != 0)
+		put_reference(out, "may-be-same-as", key->possible_copy);
 }
 
 static void put_other_keys(struct json_writer *out, const struct plan_keys *keys)
@@ -82,6 +98,7 @@ static void put_other_keys(struct json_writer *out, const struct plan_keys *keys
 			json_write_text(out, "class", key_class_name(key->class));
 			put_listed(out, key);
 		}
+		put_copy(out, key);
 		json_write_end(out);
 	}
 	json_write_end(out);
@@ -107,6 +124,8 @@ static void put_new_cluster(struct json_writer *out, const struct plan *plan)
 	json_write_end(out);
 	if (plan->retention_days > 0)
 		json_write_unsigned(out, "backup-retention-days", plan->retention_days);
+	if (plan->source.presumed & TWIN_SHOWN_TAGS)
+		return;
 	json_write_array(out, "tags");
 	for (size_t i = 0; i < plan->n_tags; i++) {
 		json_write_object(out, NULL);
@@ -121,6 +140,14 @@ static void put_origin(struct json_writer *out, const struct plan_place *place)
 {
 	json_write_bool(out, "twin", place->is_twin);
 	put_optional(out, "certificate-sha256", place->certificate_sha256);
+	if (!place->is_twin)
+		return;
+	json_write_array(out, "presumed");
+	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++) {
+		if (place->presumed & fact->shown)
+			json_write_text(out, NULL, fact->member);
+	}
+	json_write_end(out);
 }
 
 static void put_places(struct json_writer *out, const struct plan *plan)
@@ -128,6 +155,8 @@ static void put_places(struct json_writer *out, const struct plan *plan)
 	json_write_object(out, "source");
 	put_place(out, &plan->source);
 	put_origin(out, &plan->source);
+	if (plan->listed_at != 0)
+		put_date(out, "lists-date", plan->listed_at);
 	json_write_end(out);
 	json_write_object(out, "destination");
 	json_write_text(out, "kind", destination_kind_name(plan->kind));
@@ -246,6 +275,7 @@ static void put_key(struct json_writer *out, const struct plan *plan, const stru
 	if (key->private_key != 0)
 		put_reference(out, "private-key", key->private_key);
 	put_listed(out, key);
+	put_copy(out, key);
 	if (key->n_label_taken_by > 0) {
 		json_write_array(out, "label-taken-by");
 		for (size_t i = 0; i < key->n_label_taken_by; i++)
@@ -268,17 +298,36 @@ static void put_user(struct json_writer *out, const struct plan *plan, const str
 	json_write_end(out);
 }
 
+static void put_differences(struct json_writer *out, const struct plan *plan, bool gaps)
+{
+	json_write_array(out, gaps ? "gaps" : "remarks");
+	for (size_t i = 0; i < plan->n_differences; i++) {
+		const struct twin_note *note = &plan->differences[i];
+
+		if (note->is_gap != gaps)
+			continue;
+		json_write_object(out, NULL);
+		put_optional(out, "cluster-id", note->cluster_id);
+		json_write_text(out, "what", note->what);
+		json_write_text(out, "reason", note->reason);
+		json_write_end(out);
+	}
+	json_write_end(out);
+}
+
 void report_plan(struct json_writer *out, const struct plan *plan)
 {
-	char date[TIME_TEXT_SIZE];
-
 	json_write_unsigned(out, "format", FORMAT);
-	json_write_text(out, "date", time_format(plan->date, TIME_RFC3339, date));
+	put_date(out, "date", plan->date);
 	json_write_bool(out, "complete", plan->gaps == 0);
-	json_write_bool(out, "all-keys-move", plan->gaps == 0 && plan->n_moving == plan->n_keys);
+	json_write_bool(out, "all-keys-move", plan_moves_all(plan));
 	put_places(out, plan);
 	put_actions(out, plan);
 	put_verdict(out, plan);
+	if (plan->is_from_lists) {
+		put_differences(out, plan, true);
+		put_differences(out, plan, false);
+	}
 	put_routes(out, plan);
 	json_write_array(out, "keys");
 	for (size_t i = 0; i < plan->n_keys; i++)

@@ -1,8 +1,8 @@
 /* Goes through the keys of the source, and notes what the moving ones need. */
 #include "lab/plan/private.h"
 
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, struct error *err)
 {
@@ -15,11 +15,8 @@ int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, stru
 
 static int step_consistent(struct candidate *candidate, struct error *err UNUSED)
 {
-	const struct plan_side *source = &candidate->planner->source;
-	const struct merged_key *merged = candidate->merged;
-
-	candidate->is_consistent = merged->holders == source->n_hsms && !merged->differs &&
-				   !twin_gaps_key_is_inconsistent(&source->gaps, merged->handle);
+	candidate->is_consistent =
+	    plan_key_is_consistent(&candidate->planner->source, candidate->merged);
 	if (candidate->is_consistent)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
@@ -70,9 +67,52 @@ static void note_needs(const struct candidate *candidate)
 	tally->unlabelled += candidate->row->needs_label;
 	tally->needs_trust += candidate->needs_trust;
 	tally->trusted += key_view_flag(&key->view, ATTR_TRUSTED);
+	tally->trusted_templates +=
+	    key_view_flag(&key->view, ATTR_TRUSTED) && key->unwrap_template.len > 0;
 	tally->templates += key->wrap_template.len > 0 || key->unwrap_template.len > 0;
 	tally->quorum += key->view.manage_quorum > 0;
 	tally->shared += key->view.n_sharees > 0;
+}
+
+/* The attribute that would give the key another route, if it is not as presumed; or ATTR_COUNT. */
+static enum key_attribute find_decisive_presumption(const struct candidate *candidate)
+{
+	static const enum key_attribute of_wrapping[] = {
+	    ATTR_EXTRACTABLE, ATTR_WRAP_WITH_TRUSTED, ATTR_COUNT};
+	static const enum key_attribute of_halves[] = {ATTR_MODULUS, ATTR_EC_POINT, ATTR_COUNT};
+	const struct plan *plan = candidate->planner->plan;
+	const enum route route = plan->decisions[candidate->row->decision].route;
+	const enum key_attribute *at = of_wrapping;
+
+	if (plan->kind == DESTINATION_KMS && candidate->row->class == KEY_CLASS_PUBLIC)
+		at = of_halves;
+	else if (route != ROUTE_WRAP && route != ROUTE_TRUSTED_WRAP && route != ROUTE_KMS)
+		return ATTR_COUNT;
+	while (*at != ATTR_COUNT && !(candidate->row->presumed & ATTRIBUTE_BIT(*at)))
+		at++;
+	return *at;
+}
+
+/* What a twin has made up must not read as a fact. */
+static void add_doubts(struct candidate *candidate)
+{
+	const enum key_attribute presumed = find_decisive_presumption(candidate);
+	struct planner *planner = candidate->planner;
+	char sentence[ERROR_TEXT_MAX];
+
+	if (presumed != ATTR_COUNT) {
+		(void)snprintf(sentence, sizeof(sentence),
+		    "The route is presumed: the lists do not show %s.",
+		    key_attribute_name(presumed));
+		plan_add_reason(planner, candidate->row, sentence);
+	}
+	if (candidate->copy == COPY_NONE || !candidate->doubt)
+		return;
+	(void)snprintf(sentence, sizeof(sentence), "Whether %s is unknown. %s.",
+	    candidate->copy == COPY_POSSIBLE ? "the destination's key of this label is a copy"
+					     : "its material is the same there",
+	    candidate->doubt);
+	plan_add_reason(planner, candidate->row, sentence);
 }
 
 static int decide_key(struct candidate *candidate, struct error *err)
@@ -82,12 +122,15 @@ static int decide_key(struct candidate *candidate, struct error *err)
 	    step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
 	int rc = plan_run_steps(candidate, steps, err);
 
-	if (rc == 0)
-		note_needs(candidate);
-	return rc;
+	if (rc != 0)
+		return rc;
+	note_needs(candidate);
+	add_doubts(candidate);
+	candidate->planner->tally.present += candidate->copy > COPY_DIFFERENT;
+	return 0;
 }
 
-static int add_key(struct candidate *candidate, struct error *err)
+static int add_row(struct candidate *candidate, const struct key_view *view, struct error *err)
 {
 	struct plan *plan = candidate->planner->plan;
 	int rc;
@@ -95,12 +138,55 @@ static int add_key(struct candidate *candidate, struct error *err)
 	candidate->row = candidate->is_selected ? &plan->keys[plan->n_keys++]
 						: &plan->other_keys.rows[plan->other_keys.count++];
 	rc = plan_row_make(
-	    candidate->row, &candidate->key->view, plan->source.is_twin ? MATERIAL_BITS : 0, err);
+	    candidate->row, &candidate->planner->source, view, &candidate->identity, err);
 	if (rc == 0)
-		rc = plan_find_copy(candidate, err);
+		plan_find_copy(candidate);
+	return rc;
+}
+
+/* It takes a digest of the material, which only twins and copies call for. */
+static int identify(struct candidate *candidate, struct error *err)
+{
+	const struct planner *planner = candidate->planner;
+	const struct plan *plan = planner->plan;
+
+	candidate->identity = (struct key_identity){PROVENANCE_OWN, .has_shape = true};
+	if (!plan->source.is_twin && plan->destination_keys.count == 0)
+		return 0;
+	return twin_identify(
+	    &planner->facts, plan->source.cluster_id, candidate->key, &candidate->identity, err);
+}
+
+static int add_key(struct candidate *candidate, struct error *err)
+{
+	const struct planner *planner = candidate->planner;
+	struct key_view real;
+	int rc = identify(candidate, err);
+
+	if (rc != 0)
+		return rc;
+	real = plan_real_view(&planner->source, &candidate->key->view, &candidate->identity);
+	candidate->is_selected = key_filter_matches(planner->request->filter, &real);
+	rc = add_row(candidate, &candidate->key->view, err);
 	if (rc == 0 && candidate->is_selected)
 		rc = decide_key(candidate, err);
 	return rc == 0 ? plan_count_split(candidate, err) : rc;
+}
+
+static int add_omitted_keys(struct planner *planner, struct error *err)
+{
+	const struct twin_key *key;
+	int rc = 0;
+
+	for (size_t at = 0;
+	     rc == 0 && (key = plan_next_omitted_key(&planner->source, &at)) != NULL;) {
+		struct candidate candidate = {planner};
+
+		rc = twin_identify_listed(key, &candidate.identity, err);
+		if (rc == 0)
+			rc = add_row(&candidate, &key->view, err);
+	}
+	return rc;
 }
 
 int plan_keys(struct planner *planner, struct error *err)
@@ -111,22 +197,20 @@ int plan_keys(struct planner *planner, struct error *err)
 
 	/* Only the pages of memory that are filled count. */
 	plan->keys = calloc(source->keys.count + 1, sizeof(*plan->keys));
-	plan->other_keys.rows = calloc(source->keys.count + 1, sizeof(*plan->other_keys.rows));
+	plan->other_keys.rows = calloc(plan_count_known_keys(source) + 1, sizeof(*plan->keys));
 	if (!plan->keys || !plan->other_keys.rows)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < source->keys.count; i++) {
 		const struct merged_key *merged = &source->keys.keys[i];
 		struct key_object key;
-		struct candidate candidate = {planner, merged, &key};
 
 		rc = partition_inspect_key(&source->hsms[merged->first], merged->handle, &key, err);
 		if (rc != 0)
 			return rc;
-		candidate.is_selected = key_filter_matches(planner->request->filter, &key.view);
-		rc = add_key(&candidate, err);
+		rc = add_key(&(struct candidate){planner, merged, &key}, err);
 		key_object_done(&key);
 	}
 	if (rc == 0 && plan->kind == DESTINATION_KMS)
 		plan_pair_public_keys(planner);
-	return rc;
+	return rc == 0 ? add_omitted_keys(planner, err) : rc;
 }

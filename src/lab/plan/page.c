@@ -1,7 +1,7 @@
 /* A plan as a document: the verdict on one page, then a row for each key and user. */
-#include "localhsm/report.h"
+#include "lab/plan/page.h"
 
-#include "lab/document/page.h"
+#include "base/time.h"
 #include "lab/plan/words.h"
 
 #include <stdio.h>
@@ -35,13 +35,13 @@ static const char *describe(const struct plan_place *place, char text[PLACE_SIZE
 static void put_banner(struct page *page, const struct plan *plan)
 {
 	const size_t left = plan->n_keys - plan->n_moving;
-	char from[PLACE_SIZE], to[PLACE_SIZE];
+	char from[PLACE_SIZE], to[PLACE_SIZE], date[TIME_TEXT_SIZE];
 	struct bytes summary = BYTES_INIT;
 	enum page_tone tone = plan->n_keys > 0 ? PAGE_GOOD : PAGE_NEUTRAL;
 
-	if (left > plan->by_route[ROUTE_UNDECIDED])
+	if (left > plan->by_route[ROUTE_UNDECIDED] || plan->needs_repair)
 		tone = PAGE_BAD;
-	else if (left > 0 || plan->gaps > 0)
+	else if (left > 0 || plan->gaps > 0 || plan->n_labels_taken > 0)
 		tone = PAGE_WARNING;
 	report_plan_summary(&summary, plan);
 	page->out->failed = page->out->failed || bytes_failed(&summary);
@@ -50,6 +50,11 @@ static void put_banner(struct page *page, const struct plan *plan)
 	page_put(page, PAGE_PARAGRAPH, "From %s (%s) to %s (%s).", plan->source.cluster_id,
 	    describe(&plan->source, from), destination_name(plan),
 	    describe(&plan->destination, to));
+	page_say(page, "Planned at %s", time_format(plan->date, TIME_RFC3339, date));
+	if (plan->listed_at != 0)
+		page_say(
+		    page, ", from lists of %s", time_format(plan->listed_at, TIME_RFC3339, date));
+	page_put(page, PAGE_PARAGRAPH, ".");
 	page_end_banner(page);
 	bytes_done(&summary);
 }
@@ -167,11 +172,30 @@ static void put_left(struct page *page, const struct plan *plan)
 		page_put(page, PAGE_ITEM, "%zu more, for the other reasons under Keys.", left);
 }
 
+void plan_put_note_list(
+    struct page *page, const struct plan *plan, enum note_kind kind, enum page_block heading)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->n_notes; i++) {
+		if (plan->notes[i].kind != kind)
+			continue;
+		if (count++ == 0)
+			page_put(page, heading, "%s", plan_note_names[kind].term);
+		page_put(page, PAGE_ITEM, "%s", plan->notes[i].text);
+	}
+}
+
+/* What the user has to do stands in lists of its own. */
 static void put_notes(struct page *page, const struct plan *plan)
 {
+	if (page->last == PAGE_ITEM)
+		page_put(page, PAGE_SUBHEADING, "What happens");
 	for (enum note_kind kind = 0; kind < NOTE_KINDS; kind++) {
 		size_t count = 0;
 
+		if (kind == NOTE_FIRST || kind == NOTE_CUT_OVER)
+			continue;
 		for (size_t i = 0; i < plan->n_notes; i++) {
 			if (plan->notes[i].kind == kind)
 				page_say(page, "%s%s", count++ > 0 ? " " : "", plan->notes[i].text);
@@ -181,7 +205,7 @@ static void put_notes(struct page *page, const struct plan *plan)
 	}
 }
 
-static void put_quoted_cell(struct page *page, const char *text)
+void plan_put_quoted_cell(struct page *page, const char *text)
 {
 	page_quote(page, text);
 	page_end_block(page, PAGE_CELL);
@@ -206,19 +230,27 @@ static void say_type(struct page *page, const struct plan_key *key)
 		page_say(page, key->class == KEY_CLASS_PUBLIC ? ", public" : ", private");
 }
 
+void plan_put_type_cell(struct page *page, const struct plan_key *key)
+{
+	if (key->is_described)
+		say_type(page, key);
+	else
+		page_say(page, "unknown");
+	page_end_block(page, PAGE_CELL);
+}
+
 static void put_key(struct page *page, const struct plan_key *key, enum route route)
 {
 	char reference[REFERENCE_TEXT_SIZE];
 
-	put_quoted_cell(page, plan_reference_text(key->reference, reference));
+	plan_put_quoted_cell(page, plan_reference_text(key->reference, reference));
 	page_put(page, PAGE_CELL, "%s", route_name(route));
-	put_quoted_cell(page, key->owner);
-	say_type(page, key);
-	page_end_block(page, PAGE_CELL);
+	plan_put_quoted_cell(page, key->owner);
+	plan_put_type_cell(page, key);
 	if (key->approvals > 0)
 		page_say(page, "%u", key->approvals);
 	page_end_block(page, PAGE_CELL);
-	put_quoted_cell(page, key->label);
+	plan_put_quoted_cell(page, key->label);
 }
 
 static void put_group(struct page *page, const struct plan *plan, size_t index)
@@ -267,7 +299,7 @@ static void put_users(struct page *page, const struct plan *plan)
 		const struct plan_user *user = &plan->users[i];
 		const struct plan_decision *decision = &plan->decisions[user->decision];
 
-		put_quoted_cell(page, user->name);
+		plan_put_quoted_cell(page, user->name);
 		page_put(page, PAGE_CELL, "%s", user_role_name(user->role));
 		page_put(page, PAGE_CELL, "%s", route_name(decision->route));
 		page_put(page, PAGE_CELL, "%s", needs[user->logs_in][user->approves]);
@@ -284,9 +316,12 @@ void report_plan_page(struct bytes *out, const struct plan *plan, enum page_form
 	put_banner(&page, plan);
 	put_flow(&page, plan);
 	put_left(&page, plan);
+	plan_put_note_list(&page, plan, NOTE_FIRST, PAGE_SUBHEADING);
 	put_notes(&page, plan);
 	page_break(&page);
+	plan_put_details(&page, plan);
 	put_keys(&page, plan);
 	put_users(&page, plan);
+	plan_put_destination(&page, plan);
 	page_end(&page);
 }

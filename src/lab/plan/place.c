@@ -1,43 +1,26 @@
 /* What the control plane knows of a cluster, and what a new cluster takes over from the source. */
 #include "lab/plan/private.h"
 
-#include "crypto/crypto.h"
 #include "kms/kms.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/resource.h"
 #include "store/rows/estate.h"
 
-#include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #define HSMS_MIN 2                     /* the client uses only keys that are on two */
 #define RUNBOOK_TAG "localhsm-migrate" /* by which a run finds its cluster again */
 
-/* Without white space, which tools and terminals change. */
-static int digest_certificate(const char *pem, struct plan_place *place, struct error *err)
+static void add_key_store(struct plan_side *side, const char *id, const char *name)
 {
-	unsigned char digest[CRYPTO_SHA256_LEN];
-	struct bytes text = BYTES_INIT;
-	int rc;
+	char text[96];
 
-	for (; *pem != '\0'; pem++) {
-		if (!isspace((unsigned char)*pem))
-			bytes_append_char(&text, *pem);
-	}
-	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY)
-				 : crypto_sha256(text.data, text.len, digest, err);
-	for (size_t i = 0; rc == 0 && i < sizeof(digest); i++)
-		(void)snprintf(place->certificate_sha256 + 2 * i, 3, "%02x", digest[i]);
-	bytes_done(&text);
-	return rc;
-}
-
-static int add_key_store(struct plan_side *side, const char *id, struct error *err)
-{
-	bytes_append_format(&side->key_stores, "%s%s", side->key_stores.len > 0 ? ", " : "", id);
-	return bytes_failed(&side->key_stores) ? error_raise(err, ERR_MEMORY) : 0;
+	if (!name_is_plain(id))
+		id = "of an unknown id";
+	(void)snprintf(text, sizeof(text), "%.40s (%.40s)", id, name);
+	name_list_add(&side->key_stores, name_is_plain(name) ? text : id);
 }
 
 static int find_key_stores(
@@ -49,10 +32,28 @@ static int find_key_stores(
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (strcmp(rows[i].cluster_id, place->cluster_id) == 0)
-			rc = add_key_store(side, rows[i].id, err);
+			add_key_store(side, rows[i].id, rows[i].name);
 	}
 	key_stores_free(rows, count);
 	return rc;
+}
+
+/* Replaces what the twin has made up. */
+static void take_facts(struct plan_side *side, struct plan_place *place)
+{
+	const struct twin_record *record = side->record;
+
+	place->is_twin = true;
+	memcpy(place->certificate_sha256, record->certificate_sha256, TWIN_SHA256_SIZE);
+	if (!twin_record_shows(record, TWIN_SHOWN_RETENTION))
+		side->retention_days = 0;
+	if (!twin_record_shows(record, TWIN_SHOWN_SECURITY_GROUP) ||
+	    !name_is_plain(side->security_group))
+		side->security_group[0] = '\0';
+	if (side->mtls_level == MTLS_NONE)
+		side->mtls_level = record->mtls_level;
+	for (size_t i = 0; i < record->n_key_stores; i++)
+		add_key_store(side, record->key_stores[i].id, record->key_stores[i].name);
 }
 
 int plan_read_place(
@@ -69,13 +70,45 @@ int plan_read_place(
 	place->type = cluster->type;
 	place->mode = cluster->mode;
 	place->n_hsms = cluster->n_hsms;
-	place->is_twin = side->gaps.is_twin;
 	side->retention_days = row.retention_days;
+	side->mtls_level = side->hsms->row.mtls_level;
 	memcpy(side->security_group, row.security_group, sizeof(side->security_group));
-	if (row.cluster_certificate && !place->is_twin)
-		rc = digest_certificate(row.cluster_certificate, place, err);
+	if (side->record)
+		take_facts(side, place);
+	else if (row.cluster_certificate)
+		rc = twin_certificate_sha256(
+		    row.cluster_certificate, place->certificate_sha256, err);
 	cluster_row_done(&row);
 	return rc == 0 ? find_key_stores(store, side, place, err) : rc;
+}
+
+bool plan_may_have_key_store(const struct plan_side *side)
+{
+	if (side->key_stores.count > 0)
+		return true;
+	return !twin_record_shows(side->record, TWIN_SHOWN_KEY_STORES) &&
+	       (plan_find_user(side, KMS_USER) ||
+		   !twin_record_shows(side->record, TWIN_SHOWN_USERS));
+}
+
+void plan_find_presumed(struct planner *planner)
+{
+	const unsigned of_both = TWIN_SHOWN_TYPE | TWIN_SHOWN_MODE | TWIN_SHOWN_REGION |
+				 TWIN_SHOWN_HSMS | TWIN_SHOWN_USERS | TWIN_SHOWN_QUORUM |
+				 TWIN_SHOWN_MTLS;
+	struct plan *plan = planner->plan;
+	unsigned of_source = of_both | TWIN_SHOWN_KEY_STORES, of_destination = of_both;
+
+	if (plan_makes_cluster(plan))
+		of_source |= TWIN_SHOWN_RETENTION | (plan->n_tags == 0 ? TWIN_SHOWN_TAGS : 0);
+	if (plan->kind == DESTINATION_NEW_CLONE)
+		of_source |= TWIN_SHOWN_SUBNETS;
+	if (plan->kind == DESTINATION_CLONE)
+		of_destination |= TWIN_SHOWN_CLONES;
+	if (planner->source.record)
+		plan->source.presumed = of_source & ~planner->source.record->shown;
+	if (planner->destination.record)
+		plan->destination.presumed = of_destination & ~planner->destination.record->shown;
 }
 
 /* AWS's own tags cannot be set. One place is kept for the runbook's tag. */

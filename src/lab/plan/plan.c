@@ -58,6 +58,16 @@ bool plan_has_cluster(const struct plan *plan)
 	return plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_CLUSTER;
 }
 
+bool plan_is_unrelated(const struct plan *plan)
+{
+	return plan->kind == DESTINATION_CLUSTER || plan->kind == DESTINATION_NEW_CLUSTER;
+}
+
+bool plan_moves_all(const struct plan *plan)
+{
+	return plan->gaps == 0 && !plan->needs_repair && plan->n_moving == plan->n_keys;
+}
+
 bool plan_changes_region(const struct plan *plan)
 {
 	return strcmp(plan->source.region, plan->destination.region) != 0;
@@ -140,6 +150,7 @@ void plan_done(struct plan *plan)
 	for (size_t i = 0; i < plan->n_notes; i++)
 		free(plan->notes[i].text);
 	free(plan->tags);
+	free(plan->differences);
 	free(plan->destination_users);
 	free(plan->users);
 	free(plan->decisions);
@@ -163,6 +174,29 @@ static int check_memory(const struct planner *planner, int rc, struct error *err
 	return rc == 0 && planner->no_memory ? error_raise(err, ERR_MEMORY) : rc;
 }
 
+/* Those of the plan's clusters, and those that may concern any. */
+static int take_differences(struct plan *plan, const struct twin *lists, struct error *err)
+{
+	plan->is_from_lists = true;
+	plan->gaps = 0;
+	plan->differences = calloc(lists->n_notes + 1, sizeof(*plan->differences));
+	if (!plan->differences)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < lists->n_notes; i++) {
+		const char *id = lists->notes[i].cluster_id;
+
+		if (id[0] != '\0' && strcmp(id, plan->source.cluster_id) != 0 &&
+		    strcmp(id, plan->destination.cluster_id) != 0)
+			continue;
+		/* No plan looks into a backup. */
+		if (!lists->notes[i].is_gap && strcmp(lists->notes[i].what, "backups") == 0)
+			continue;
+		plan->differences[plan->n_differences++] = lists->notes[i];
+		plan->gaps += lists->notes[i].is_gap;
+	}
+	return 0;
+}
+
 static int decide_all(struct planner *planner, struct error *err)
 {
 	int rc = plan_open_sides(planner, err);
@@ -170,6 +204,8 @@ static int decide_all(struct planner *planner, struct error *err)
 	/* Decision 0 stands in for those that memory did not suffice for. */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
 	rc = check_memory(planner, rc, err);
+	if (rc == 0 && planner->request->lists)
+		rc = take_differences(planner->plan, planner->request->lists, err);
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
@@ -178,6 +214,7 @@ static int decide_all(struct planner *planner, struct error *err)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
+	plan_find_presumed(planner);
 	plan_drop_copies(planner);
 	plan_find_clashes(planner);
 	plan_drop_unneeded_users(planner);
@@ -205,6 +242,9 @@ int plan_make(
 	plan_side_done(&planner.source);
 	plan_side_done(&planner.destination);
 	free(planner.is_needed);
-	free(planner.present.items);
+	twin_facts_done(&planner.facts);
+	free(planner.present);
+	free((void *)planner.by_label);
+	free(planner.halves.items);
 	return rc;
 }

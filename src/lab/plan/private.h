@@ -12,26 +12,41 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* "%zu %s" takes these two arguments. */
+#define KEYS(count) (size_t)(count), ((count) == 1 ? "key" : "keys")
+#define USERS(count) (size_t)(count), ((count) == 1 ? "user" : "users")
+
+/* "alice, bob and 7 more" */
+struct name_list {
+	char text[192];
+	size_t len, named, count;
+};
+#define NAME_LIST_INIT                                                                             \
+	{                                                                                          \
+		.count = 0                                                                         \
+	}
+
 /* A cluster as it is now. One that is yet to be made has a single, empty HSM without a row. */
 struct plan_side {
 	struct compared_cluster open;
 	struct merged_users users;
 	struct merged_keys keys;
 	struct twin_gaps gaps;
+	const struct twin_record *record; /* NULL: it is no twin */
 	struct partition new_hsm;
 	const struct partition *hsms;
 	size_t n_hsms;
-	unsigned retention_days; /* 0: unknown */
-	char security_group[32]; /* "": unknown */
-	struct bytes key_stores; /* the ids of those that are bound to it, with commas */
+	unsigned retention_days;     /* 0: unknown */
+	char security_group[32];     /* "": unknown */
+	struct name_list key_stores; /* that are bound to it */
+	enum mtls_level mtls_level;  /* of the real cluster */
 };
 
 /* A key by its material. */
 struct fingerprint {
 	struct key_digest digest;
 	enum key_class class;
-	size_t index; /* of the key in the destination; for KMS, in the plan */
-	bool is_taken;
+	size_t index; /* of the key in the plan */
 };
 struct fingerprints {
 	struct fingerprint *items;
@@ -40,12 +55,12 @@ struct fingerprints {
 
 /* How many of the moving keys the verdict has to mention. */
 struct plan_tally {
-	size_t needs_trust, trusted, templates, quorum, shared;
+	size_t needs_trust, trusted, templates, trusted_templates, quorum, shared;
 	size_t remade, unlabelled; /* by wrapping or PEM */
 	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
 	size_t left_by_split;                    /* of all selected keys */
 	size_t refused_by_clone, indestructible; /* of all keys of the source; of those refused */
-	size_t tags_left;
+	size_t tags_left, present;
 };
 
 struct planner {
@@ -53,10 +68,11 @@ struct planner {
 	const struct plan_request *request;
 	struct plan *plan;
 	struct plan_side source, destination;
+	struct twin_facts facts;
 	/* Why no client can move a key now; "" if it can. */
 	char obstacle[ERROR_TEXT_MAX];
 	/* Of a new cluster: */
-	struct estate_quotas quotas;
+	struct estate_quotas quotas, source_quotas; /* of the two regions */
 	struct error in_place_refusal;
 	bool could_be_in_place; /* by type, mode and region */
 	bool rests_on_des3;     /* the verdict does, on GUESS_DES3_IN_FIPS */
@@ -64,12 +80,23 @@ struct planner {
 	bool *is_needed; /* for each user: a moving key names it */
 	int64_t new_users;
 	struct key_counts arrivals; /* keys that the destination will have more */
-	struct fingerprints
-	    present; /* the keys of the destination; for KMS, the pairs of the source */
+	/* The keys of the destination: first those that it holds, by reference. See copies.c. */
+	struct present_key *present, **by_label;
+	size_t n_held;
+	struct fingerprints halves;     /* for KMS: of the source's pairs */
 	signed char imports[KEY_TYPES]; /* whether PEM files can bring the type; 0: not asked yet */
 	struct plan_tally tally;
 	bool no_memory;
 };
+
+/* names.c */
+
+/* Whether a text of users can stand in a sentence as it is, in any format. */
+bool name_is_plain(const char *name);
+void name_list_add(struct name_list *list, const char *name);
+/* By its label if that is plain, otherwise by its reference. */
+void name_list_add_key(struct name_list *list, const struct plan_key *key);
+const char *name_list_text(struct name_list *list);
 
 /* plan.c. These set no_memory if they fail. */
 
@@ -82,6 +109,7 @@ void plan_note(struct planner *planner, enum note_kind kind, const char *format,
     PRINTF_LIKE(3, 4);
 /* Of a rule's answer: 0 for a refusal, which stays in refusal; otherwise rc, with err filled. */
 MUST_CHECK int plan_fault(int rc, const struct error *refusal, struct error *err);
+bool plan_is_unrelated(const struct plan *plan); /* its destination is a cluster, and no clone */
 
 /* side.c */
 
@@ -96,6 +124,11 @@ struct partition plan_new_hsm(
 
 /* NULL if the side has no such key. */
 const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle);
+bool plan_key_is_consistent(const struct plan_side *side, const struct merged_key *key);
+/* The keys that the lists show and the twin lacks. *position begins as 0. NULL after the last. */
+const struct twin_key *plan_next_omitted_key(const struct plan_side *side, size_t *position);
+size_t plan_count_known_keys(const struct plan_side *side); /* with those */
+const char *plan_side_name(const struct planner *planner, const struct plan_side *side);
 
 /* place.c */
 
@@ -103,16 +136,18 @@ const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t ha
 MUST_CHECK int plan_read_place(
     struct store *store, struct plan_side *side, struct plan_place *place, struct error *err);
 MUST_CHECK int plan_shape_new_cluster(struct planner *planner, struct error *err);
+/* Once the kind of destination is known. */
+void plan_find_presumed(struct planner *planner);
+/* Also true if that is unknown, unless the cluster lacks the user that a key store needs. */
+bool plan_may_have_key_store(const struct plan_side *side);
 
 /* row.c */
 
-#define MATERIAL_BITS                                                                              \
-	(ATTRIBUTE_BIT(ATTR_CHECK_VALUE) | ATTRIBUTE_BIT(ATTR_KEY_LENGTH_BYTES) |                  \
-	    ATTRIBUTE_BIT(ATTR_EC_POINT) | ATTRIBUTE_BIT(ATTR_MODULUS))
-
-/* unknown has an ATTRIBUTE_BIT for each value of the view that is no fact. */
-MUST_CHECK int plan_row_make(
-    struct plan_key *row, const struct key_view *key, uint64_t unknown, struct error *err);
+/* The key with the material that the lists show, if it is a twin's. It borrows from both. */
+struct key_view plan_real_view(
+    const struct plan_side *side, const struct key_view *key, const struct key_identity *identity);
+MUST_CHECK int plan_row_make(struct plan_key *row, const struct plan_side *side,
+    const struct key_view *key, const struct key_identity *identity, struct error *err);
 void plan_rows_free(struct plan_key *rows, size_t count);
 
 /* users.c */
@@ -131,7 +166,7 @@ bool plan_has_admin(const struct plan_side *side);
 MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
 
 /* From worst to best. A copy has the key's owner, label and material. */
-enum copy_state { COPY_NONE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
+enum copy_state { COPY_NONE, COPY_POSSIBLE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
 
 /* A key of the source, while its route is chosen. */
 struct candidate {
@@ -140,7 +175,9 @@ struct candidate {
 	const struct key_object *key;
 	struct plan_key *row;
 	bool is_selected, is_decided;
+	struct key_identity identity;
 	enum copy_state copy;
+	const char *doubt; /* why the copy's material may be another; or NULL */
 	/* What steps have found. */
 	bool is_consistent, needs_trust, is_present;
 };
@@ -159,18 +196,16 @@ MUST_CHECK int plan_run_steps(
 MUST_CHECK int fingerprints_add(
     struct fingerprints *list, const struct key_object *key, size_t index, struct error *err);
 void fingerprints_sort(struct fingerprints *list);
-/* In a sorted list, one of that material and class that is not taken; or NULL. */
-struct fingerprint *fingerprints_find(
+/* In a sorted list, the first of that material and class; or NULL. */
+const struct fingerprint *fingerprints_find(
     const struct fingerprints *list, const struct key_digest *digest, enum key_class class);
-/* The next one of that material and class that is not taken; or NULL. */
-struct fingerprint *fingerprints_next(const struct fingerprints *list, struct fingerprint *after);
 
 /* copies.c */
 
 /* Before the keys of the source. */
 MUST_CHECK int plan_read_destination(struct planner *planner, struct error *err);
 /* A copy that is unfinished or equal stands for this key, and is not found again. */
-MUST_CHECK int plan_find_copy(struct candidate *candidate, struct error *err);
+void plan_find_copy(struct candidate *candidate);
 /* After the keys of the source: keeps of the destination's those that only it has. */
 void plan_drop_copies(struct planner *planner);
 
@@ -199,8 +234,11 @@ MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error 
 /* After all keys: public keys follow their private keys. */
 void plan_pair_public_keys(struct planner *planner);
 
-/* verdict.c */
+/* verdict.c, which calls first.c, cut-over.c and doubts.c */
 
 void plan_write_verdict(struct planner *planner);
+void plan_note_first(struct planner *planner);
+void plan_note_cut_over(struct planner *planner);
+void plan_note_doubts(struct planner *planner);
 
 #endif

@@ -70,29 +70,73 @@ static void add_sharees(struct bytes *texts, const struct key_view *key)
 	add_text(texts, "");
 }
 
-int plan_row_make(
-    struct plan_key *row, const struct key_view *key, uint64_t unknown, struct error *err)
+struct key_view plan_real_view(
+    const struct plan_side *side, const struct key_view *key, const struct key_identity *identity)
 {
-	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
-	struct bytes texts = BYTES_INIT;
-	size_t sharees, values;
+	struct key_view real = *key;
+	const struct key_view *listed;
 
-	*row = (struct plan_key){
+	if (!side->record || identity->provenance != PROVENANCE_LISTED)
+		return real;
+	listed = &identity->listed->view;
+	real.has_check_value = listed->has_check_value;
+	memcpy(real.check_value, listed->check_value, sizeof(real.check_value));
+	real.key_length_bytes = listed->key_length_bytes;
+	real.ec_point = listed->ec_point;
+	real.public_exponent = listed->public_exponent;
+	real.modulus = listed->modulus;
+	return real;
+}
+
+/* Whether the real key has this value, as far as anybody knows. */
+static bool is_fact(
+    const struct plan_side *side, const struct key_identity *identity, enum key_attribute attribute)
+{
+	if (!side->record || identity->provenance == PROVENANCE_OWN)
+		return true;
+	if (identity->provenance == PROVENANCE_LISTED)
+		return twin_key_shows(identity->listed, attribute);
+	return identity->provenance == PROVENANCE_COPY &&
+	       (attribute == ATTR_ID || key_attribute_kind(attribute) == ATTRIBUTE_BOOL);
+}
+
+static struct plan_key describe(
+    const struct plan_side *side, const struct key_view *key, const struct key_identity *identity)
+{
+	struct plan_key row = {
 	    .reference = key->reference,
-	    .is_described = true,
+	    .is_described = identity->has_shape && key->owner[0] != '\0',
 	    .spec = key_view_spec(key),
 	    .class = key->class,
 	    .flags = key->flags,
 	    .manage_quorum = key->manage_quorum,
 	    .use_quorum = key->use_quorum,
+	    .shows_quorum = identity->provenance != PROVENANCE_UNRECORDED,
 	};
+
+	if (side->record && identity->provenance == PROVENANCE_LISTED) {
+		row.presumed = identity->listed->absent;
+		row.shows_quorum = identity->listed->has_quorum_values;
+	}
+	return row;
+}
+
+int plan_row_make(struct plan_key *row, const struct plan_side *side, const struct key_view *key,
+    const struct key_identity *identity, struct error *err)
+{
+	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+	const struct key_view real = plan_real_view(side, key, identity);
+	struct bytes texts = BYTES_INIT;
+	size_t sharees, values;
+
+	*row = describe(side, key, identity);
 	memcpy(row->owner, key->owner, sizeof(row->owner));
 	add_text(&texts, key->label);
 	sharees = texts.len;
 	add_sharees(&texts, key);
 	values = texts.len;
 	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
-		if (!(unknown & ATTRIBUTE_BIT(order[i])) && add_value(&texts, key, order[i]))
+		if (is_fact(side, identity, order[i]) && add_value(&texts, &real, order[i]))
 			row->shown |= ATTRIBUTE_BIT(order[i]);
 	}
 	row->label = bytes_failed(&texts) ? NULL : malloc(texts.len);

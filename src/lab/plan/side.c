@@ -11,6 +11,7 @@ int plan_locate(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
 	struct plan_place *source = &planner->plan->source, *to = &planner->plan->destination;
+	struct estate *at_source = NULL;
 	int rc = estate_settle(planner->estate, err);
 
 	if (rc == 0)
@@ -28,6 +29,10 @@ int plan_locate(struct planner *planner, struct error *err)
 	if (request->to_kms)
 		return 0;
 	rc = estate_quotas(planner->estate, &planner->quotas, err);
+	if (rc == 0)
+		rc = estate_in_region(planner->estate, source->region, &at_source, err);
+	if (rc == 0)
+		rc = estate_quotas(at_source, &planner->source_quotas, err);
 	return rc != 0 ? rc
 		       : estate_check_migration(
 			     planner->estate, request->source_id, &planner->in_place_refusal, err);
@@ -76,6 +81,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 
 	if (rc != 0)
 		return rc;
+	side->record = twin_record_of(&planner->facts, id);
 	side->hsms = side->open.hsms;
 	side->n_hsms = cluster->n_hsms;
 	find_obstacle(planner, side);
@@ -94,7 +100,6 @@ void plan_side_done(struct plan_side *side)
 	merged_users_done(&side->users);
 	free(side->keys.keys);
 	twin_gaps_done(&side->gaps);
-	bytes_done(&side->key_stores);
 }
 
 static int by_handle(const void *handle, const void *key)
@@ -111,6 +116,37 @@ const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t ha
 	return keys->count == 0
 		   ? NULL
 		   : bsearch(&handle, keys->keys, keys->count, sizeof(*keys->keys), by_handle);
+}
+
+bool plan_key_is_consistent(const struct plan_side *side, const struct merged_key *key)
+{
+	return key->holders == side->n_hsms && !key->differs &&
+	       !twin_gaps_key_is_inconsistent(&side->gaps, key->handle);
+}
+
+const struct twin_key *plan_next_omitted_key(const struct plan_side *side, size_t *position)
+{
+	while (side->record && *position < side->record->n_keys) {
+		const struct twin_key *key = &side->record->keys[(*position)++];
+
+		if (key->is_omitted && !plan_find_key(side, key->view.reference))
+			return key;
+	}
+	return NULL;
+}
+
+size_t plan_count_known_keys(const struct plan_side *side)
+{
+	size_t count = side->keys.count;
+
+	for (size_t at = 0; plan_next_omitted_key(side, &at);)
+		count++;
+	return count;
+}
+
+const char *plan_side_name(const struct planner *planner, const struct plan_side *side)
+{
+	return side == &planner->source ? "source" : "destination";
 }
 
 struct partition plan_new_hsm(
@@ -195,9 +231,13 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 int plan_open_sides(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
-	int rc =
-	    open_side(planner, request->source_id, &planner->source, &planner->plan->source, err);
+	int rc = twin_facts_read(estate_store(planner->estate), &planner->facts, err);
 
+	if (rc == 0)
+		rc = open_side(
+		    planner, request->source_id, &planner->source, &planner->plan->source, err);
+	if (planner->source.record)
+		planner->plan->listed_at = planner->source.record->listed_at;
 	planner->plan->total_keys = planner->source.keys.count;
 	planner->plan->kind = DESTINATION_KMS;
 	if (rc != 0 || request->to_kms)

@@ -145,7 +145,7 @@ static int step_room(struct candidate *candidate, struct error *err UNUSED)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The destination has the key, but with other attributes, sharees or quorum "
 		    "values. Change or delete it there.");
-	candidate->is_present = candidate->copy != COPY_NONE;
+	candidate->is_present = candidate->copy > COPY_DIFFERENT;
 	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
 }
 
@@ -213,7 +213,9 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	candidate->is_present = there != NULL;
 	if (there && there->holders == clone->n_hsms &&
 	    !twin_gaps_key_is_inconsistent(&clone->gaps, there->handle))
-		return DECIDE(candidate, ROUTE_RESTORE, NULL, "The clone has the key already.");
+		return DECIDE(candidate, ROUTE_RESTORE, NULL,
+		    candidate->doubt ? "The clone has a key of this reference and these attributes."
+				     : "The clone has the key already.");
 	return 0;
 }
 

@@ -39,7 +39,7 @@ static int step_public(struct candidate *candidate, struct error *err)
 	int rc = 0;
 
 	if (key->view.class != KEY_CLASS_SECRET)
-		rc = fingerprints_add(&planner->present, key, planner->plan->n_keys - 1, err);
+		rc = fingerprints_add(&planner->halves, key, planner->plan->n_keys - 1, err);
 	if (rc != 0 || key->view.class != KEY_CLASS_PUBLIC)
 		return rc;
 	/* What cannot be wrapped for its type has to be replaced, with both halves. */
@@ -164,10 +164,10 @@ static void follow(struct planner *planner, struct plan_key *public, const struc
 
 void plan_pair_public_keys(struct planner *planner)
 {
-	const struct fingerprints *halves = &planner->present;
+	const struct fingerprints *halves = &planner->halves;
 	struct plan_key *keys = planner->plan->keys;
 
-	fingerprints_sort(&planner->present);
+	fingerprints_sort(&planner->halves);
 	for (size_t i = 0; i < halves->count; i++) {
 		const struct fingerprint *half = &halves->items[i], *private;
 

@@ -1,29 +1,10 @@
 /* What a plan means for people: method, attendance, losses, downtime and the way back. */
 #include "lab/plan/private.h"
 
-#include "base/guess.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/quorum.h"
 
-#include <ctype.h>
-#include <string.h>
-
-#define NAMES_WIDTH 64     /* characters, after which a note names no more users */
 #define MINUTES_PER_HSM 30 /* in place, by AWS's guide */
-
-/* "%zu %s" takes these two arguments. */
-#define KEYS(count) (size_t)(count), ((count) == 1 ? "key" : "keys")
-#define USERS(count) (size_t)(count), ((count) == 1 ? "user" : "users")
-
-static bool is_new(const struct plan *plan)
-{
-	return plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_NEW_CLUSTER;
-}
-
-static bool is_unrelated(const struct plan *plan)
-{
-	return plan->kind == DESTINATION_CLUSTER || plan->kind == DESTINATION_NEW_CLUSTER;
-}
 
 static enum route route_of(const struct plan *plan, const struct plan_user *user)
 {
@@ -74,10 +55,17 @@ static void note_method(struct planner *planner)
 	    [DESTINATION_KMS] = "Each key is wrapped, and imported into a KMS key of its own.",
 	};
 	const struct plan *plan = planner->plan;
+	const bool names_zone =
+	    !(plan->source.presumed & TWIN_SHOWN_SUBNETS) && name_is_plain(plan->extra_hsm_zone);
 
 	plan_note(planner, NOTE_METHOD, "%s", methods[plan->kind]);
 	if (plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_METHOD, "For a clone beside the source, give --region.");
+	if (plan->kind == DESTINATION_NEW_CLONE)
+		plan_note(planner, NOTE_METHOD,
+		    "To cause it, the run adds an extra HSM to the source%s%s, and removes it. An "
+		    "older backup (--backup-id) would bring back deleted users and keys.",
+		    names_zone ? " in " : "", names_zone ? plan->extra_hsm_zone : "");
 	if (plan->kind == DESTINATION_NEW_CLUSTER)
 		note_no_clone(planner);
 	if (plan->kind == DESTINATION_NEW_CLONE && planner->could_be_in_place)
@@ -89,33 +77,56 @@ static void note_method(struct planner *planner)
 		    KEYS(plan->total_keys - plan->n_keys));
 }
 
-static void note_first(struct planner *planner)
+/* The destination */
+
+static void note_new_destination(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
-	const struct estate_quotas *quotas = &planner->quotas;
 
-	if (plan->gaps > 0)
-		plan_note(planner, NOTE_FIRST,
-		    "Close the gaps that 'localhsm twin' reported (%zu), and plan again: keys or "
-		    "users may be missing from this plan.",
-		    plan->gaps);
-	if (plan->kind == DESTINATION_IN_PLACE && planner->source.gaps.is_twin)
-		plan_note(planner, NOTE_FIRST,
-		    "Make sure that no client older than SDK 5.9 has connected for 7 days, or AWS "
-		    "reverts the migration. A twin cannot know that.");
-	if (!is_new(plan))
-		return;
-	if (quotas->clusters_used >= quotas->clusters ||
-	    quotas->hsms_used + plan->destination.n_hsms > quotas->hsms)
-		plan_note(planner, NOTE_FIRST,
-		    "Raise the quotas of %s for one more cluster and %zu more HSMs: here with "
-		    "'localhsm set quota-clusters' and 'localhsm set quota-hsms', on AWS with "
-		    "Service Quotas.",
-		    plan->destination.region, plan->destination.n_hsms);
-	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
-		plan_note(planner, NOTE_FIRST,
-		    "Choose another type for the real migration: AWS creates no more %s clusters.",
-		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
+	plan_note(planner, NOTE_DESTINATION, "It gets %zu HSMs%s.", plan->destination.n_hsms,
+	    plan->source.presumed & TWIN_SHOWN_HSMS ? "; how many the source has is presumed"
+	    : plan->destination.n_hsms > plan->source.n_hsms
+		? ", because clients use only keys that are on two"
+		: ", like the source");
+	if (plan->retention_days > 0)
+		plan_note(planner, NOTE_DESTINATION, "Its backup retention is %u days.",
+		    plan->retention_days);
+	else
+		plan_note(planner, NOTE_DESTINATION,
+		    "Its backup retention is AWS's default, because the source's is unknown.");
+	if (plan->n_tags > 0)
+		plan_note(planner, NOTE_DESTINATION, "It gets %zu %s of the source%s.",
+		    plan->n_tags, plan->n_tags == 1 ? "tag" : "tags",
+		    planner->tally.tags_left > 0 ? ", and the run's own in the place of the last"
+						 : "");
+}
+
+static void note_existing_destination(struct planner *planner)
+{
+	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_destination_users; i++)
+		name_list_add(&users, plan->destination_users[i].name);
+	for (size_t i = 0; i < plan->destination_keys.count; i++) {
+		if (plan->destination_keys.rows[i].possible_copy == 0)
+			name_list_add_key(&keys, &plan->destination_keys.rows[i]);
+	}
+	if (planner->tally.present > 0)
+		plan_note(planner, NOTE_DESTINATION, "It has %zu of the keys already.",
+		    planner->tally.present);
+	if (users.count > 0)
+		plan_note(planner, NOTE_DESTINATION, "It has %zu %s that the source lacks: %s.",
+		    USERS(users.count), name_list_text(&users));
+	if (keys.count > 0)
+		plan_note(planner, NOTE_DESTINATION, "It has %zu %s that the source %s: %s.",
+		    KEYS(keys.count), plan->gaps > 0 ? "is not known to have" : "lacks",
+		    name_list_text(&keys));
+	if (users.count + keys.count > 0)
+		plan_note(planner, NOTE_DESTINATION, "The run changes none of that.%s",
+		    plan->kind == DESTINATION_CLONE ? " Check it: users and keys that were deleted "
+						      "on the source return with an older backup."
+						    : "");
 }
 
 static void note_split(struct planner *planner)
@@ -124,7 +135,7 @@ static void note_split(struct planner *planner)
 	const struct plan_tally *tally = &planner->tally;
 	const size_t left = plan->n_keys - plan->n_moving;
 
-	if (!is_unrelated(plan) || tally->left_by_split >= left || tally->indestructible > 0)
+	if (!plan_is_unrelated(plan) || tally->left_by_split >= left || tally->indestructible > 0)
 		return;
 	if (tally->refused_by_clone == 0) {
 		plan_note(planner, NOTE_SPLIT,
@@ -170,24 +181,14 @@ static void note_users(struct planner *planner, enum note_kind kind, const char 
     bool (*is_named)(const struct planner *, const struct plan_user *), const char *after)
 {
 	const struct plan *plan = planner->plan;
-	struct bytes names = BYTES_INIT;
-	size_t more = 0;
+	struct name_list names = NAME_LIST_INIT;
 
 	for (size_t i = 0; i < plan->n_users; i++) {
-		if (!is_named(planner, &plan->users[i]))
-			continue;
-		if (names.len < NAMES_WIDTH)
-			bytes_append_format(
-			    &names, "%s%s", names.len > 0 ? ", " : "", plan->users[i].name);
-		else
-			more++;
+		if (is_named(planner, &plan->users[i]))
+			name_list_add(&names, plan->users[i].name);
 	}
-	if (more > 0)
-		bytes_append_format(&names, " and %zu more", more);
-	if (names.len > 0)
-		plan_note(planner, kind, "%s %s%s", before, bytes_text(&names), after);
-	planner->no_memory = planner->no_memory || bytes_failed(&names);
-	bytes_done(&names);
+	if (names.count > 0)
+		plan_note(planner, kind, "%s %s%s", before, name_list_text(&names), after);
 }
 
 static void note_admins(struct planner *planner)
@@ -237,7 +238,8 @@ static void note_lost_policies(struct planner *planner)
 			plan_note(planner, NOTE_LOST, "The quorum of %u for the service %s.",
 			    from->quorum[i], quorum_service_name(i));
 	}
-	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
+	if (planner->source.mtls_level == MTLS_CLUSTER &&
+	    planner->destination.mtls_level != MTLS_CLUSTER)
 		plan_note(
 		    planner, NOTE_LOST, "The enforcement of mutual TLS, and its trust anchors.");
 }
@@ -252,7 +254,7 @@ static void note_lost_in_cluster(struct planner *planner)
 		plan_note(planner, NOTE_LOST, "FIPS mode.");
 	if (hsm_type_takes_sdk3(plan->source.type) && !hsm_type_takes_sdk3(plan->destination.type))
 		plan_note(planner, NOTE_LOST, "Access by Client SDK 3.");
-	if (is_new(plan))
+	if (plan_makes_cluster(plan))
 		plan_note(planner, NOTE_LOST, "The cluster id and the addresses.");
 	if (plan->kind == DESTINATION_NEW_CLONE)
 		plan_note(planner, NOTE_LOST,
@@ -264,6 +266,16 @@ static void note_lost_in_cluster(struct planner *planner)
 		    KEYS(tally->remade));
 	if (tally->templates > 0)
 		plan_note(planner, NOTE_LOST, "The templates of %zu %s.", KEYS(tally->templates));
+	if (tally->trusted_templates > 0)
+		plan_note(planner, NOTE_LOST,
+		    "The unwrap template of %zu trusted %s: the run trusts the copy without it.",
+		    KEYS(tally->trusted_templates));
+	else if (tally->trusted > 0 && plan->source.is_twin)
+		plan_note(planner, NOTE_LOST,
+		    "Any unwrap template of %zu trusted %s, which no list shows: the run trusts "
+		    "the "
+		    "copy without it.",
+		    KEYS(tally->trusted));
 	if (tally->unlabelled > 0)
 		plan_note(planner, NOTE_LOST,
 		    "The empty label of %zu %s: the old reference becomes the label.",
@@ -274,7 +286,7 @@ static void note_lost_in_cluster(struct planner *planner)
 	note_users(planner, NOTE_LOST, "Second factors and quorum registrations of",
 	    loses_registration, ".");
 	/* A clone does not get what was set after its backup. */
-	if (is_unrelated(plan) || plan->kind == DESTINATION_CLONE)
+	if (plan_is_unrelated(plan) || plan->kind == DESTINATION_CLONE)
 		note_lost_policies(planner);
 }
 
@@ -314,83 +326,61 @@ static void note_lost(struct planner *planner)
 		plan_note(planner, NOTE_LOST, "Nothing.");
 }
 
-static void note_downtime_and_way_back(struct planner *planner)
+static void note_downtime(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const enum destination_kind kind = plan->kind;
+
+	if (kind == DESTINATION_IN_PLACE)
+		plan_note(planner, NOTE_DOWNTIME,
+		    "Users and token keys cannot change for about %zu minutes. Keys stay usable, "
+		    "but operations can fail while AWS makes a backup.",
+		    plan->source.n_hsms * MINUTES_PER_HSM);
+	else if (kind == DESTINATION_KMS)
+		plan_note(planner, NOTE_DOWNTIME,
+		    "None for the source. Applications need new code that calls KMS.");
+	else
+		plan_note(planner, NOTE_DOWNTIME, "%s Clients restart with the new configuration.",
+		    kind == DESTINATION_NEW_CLONE
+			? "Operations on the source can fail while the backup is made."
+			: "None for the source.");
+	if ((kind == DESTINATION_CLONE || kind == DESTINATION_NEW_CLONE) &&
+	    plan_may_have_key_store(&planner->source))
+		plan_note(planner, NOTE_DOWNTIME,
+		    "The keys of a KMS key store cannot be used while it moves to the clone.");
+}
+
+static void note_way_back(struct planner *planner)
 {
 	static const char keep_source[] = "The source keeps all its keys.";
 	const struct plan *plan = planner->plan;
 
-	if (plan->kind == DESTINATION_IN_PLACE) {
-		plan_note(planner, NOTE_DOWNTIME,
-		    "Keys stay usable, but users and token keys cannot change for about %zu "
-		    "minutes.",
-		    plan->source.n_hsms * MINUTES_PER_HSM);
+	if (plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_WAY_BACK,
-		    "A rollback within 24 hours of the start. It undoes later changes.");
-	} else if (plan->kind == DESTINATION_KMS) {
-		plan_note(planner, NOTE_DOWNTIME,
-		    "None for the source. Applications need new code that calls KMS.");
+		    "A rollback within 24 hours of the start. It restores an older backup: later "
+		    "changes are undone, and deleted users and keys return.");
+	else if (plan->kind == DESTINATION_KMS)
 		plan_note(planner, NOTE_WAY_BACK, "%s KMS exports none, so keep it, or a backup.",
 		    keep_source);
-	} else {
-		plan_note(planner, NOTE_DOWNTIME,
-		    "None for the source. Clients restart with the new configuration.");
+	else
 		plan_note(planner, NOTE_WAY_BACK,
 		    "%s Keys made on the destination must be %s back.", keep_source,
-		    is_unrelated(plan) ? "wrapped" : "replicated");
-	}
-}
-
-/* Doubts */
-
-static void note_guess(struct planner *planner, const char *guess)
-{
-	const struct plan *plan = planner->plan;
-
-	for (size_t i = 0; i < plan->n_notes; i++) {
-		if (plan->notes[i].kind == NOTE_GUESS && strstr(plan->notes[i].text, guess + 1))
-			return;
-	}
-	plan_note(planner, NOTE_GUESS, "%c%s.", toupper((unsigned char)*guess), guess + 1);
-}
-
-static void note_doubts(struct planner *planner)
-{
-	const struct plan *plan = planner->plan;
-	const struct plan_tally *tally = &planner->tally;
-
-	if (tally->presumed_hash > 0)
-		plan_note(planner, NOTE_PRESUMED,
-		    "The HMAC hash of %zu %s: which one do your applications use? Give "
-		    "--hmac-hash.",
-		    KEYS(tally->presumed_hash));
-	if (tally->presumed_usage > 0)
-		plan_note(planner, NOTE_PRESUMED,
-		    "Signing, for %zu %s whose attributes allow no usage of KMS. Give --key-usage.",
-		    KEYS(tally->presumed_usage));
-	if (planner->rests_on_des3)
-		note_guess(planner, guess_text(GUESS_DES3_IN_FIPS));
-	for (size_t i = 0; i < plan->n_decisions; i++) {
-		if (plan->decisions[i].guess && plan->decisions[i].n_keys > 0)
-			note_guess(planner, plan->decisions[i].guess);
-	}
-	for (size_t i = 0; i < plan->n_users; i++) {
-		if (plan->decisions[plan->users[i].decision].guess)
-			note_guess(planner, plan->decisions[plan->users[i].decision].guess);
-	}
-	plan_note(planner, NOTE_UNCHECKED,
-	    "Session keys and certificate objects are not planned. %s",
-	    planner->source.gaps.is_twin
-		? "Lists show no templates, client versions or mechanisms in use."
-		: "The mechanisms that applications use are not checked.");
+		    plan_is_unrelated(plan) ? "wrapped" : "replicated");
 }
 
 void plan_write_verdict(struct planner *planner)
 {
 	note_method(planner);
-	note_first(planner);
+	if (plan_makes_cluster(planner->plan))
+		note_new_destination(planner);
+	else
+		note_existing_destination(planner);
+	plan_note_first(planner);
 	note_split(planner);
 	note_present(planner);
 	note_lost(planner);
-	note_downtime_and_way_back(planner);
-	note_doubts(planner);
+	note_downtime(planner);
+	note_way_back(planner);
+	plan_note_doubts(planner);
+	plan_note_cut_over(planner);
 }

@@ -3,12 +3,14 @@
 
 #include "base/bytes.h"
 #include "localhsm/report.h"
+#include "localhsm/twin.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 const struct note_name plan_note_names[NOTE_KINDS] = {
     [NOTE_METHOD] = {"method", "Method"},
+    [NOTE_DESTINATION] = {"destination", "Destination"},
     [NOTE_FIRST] = {"first", "Do first"},
     [NOTE_SPLIT] = {"split", "Better"},
     [NOTE_PRESENT] = {"present", "Present"},
@@ -16,9 +18,26 @@ const struct note_name plan_note_names[NOTE_KINDS] = {
     [NOTE_DOWNTIME] = {"downtime", "Downtime"},
     [NOTE_WAY_BACK] = {"way-back", "Way back"},
     [NOTE_PRESUMED] = {"presumed", "Presumed"},
+    [NOTE_UNKNOWN] = {"unknown", "Unknown"},
     [NOTE_GUESS] = {"guesses", "Guesses"},
     [NOTE_UNCHECKED] = {"not-checked", "Not checked"},
     [NOTE_CUT_OVER] = {"cut-over", "Cut-over"},
+};
+
+const struct fact_name plan_fact_names[] = {
+    {TWIN_SHOWN_REGION, "region", "the region"},
+    {TWIN_SHOWN_TYPE, "hsm-type", "the HSM type"},
+    {TWIN_SHOWN_MODE, "mode", "the mode"},
+    {TWIN_SHOWN_HSMS, "hsms", "the number of HSMs"},
+    {TWIN_SHOWN_SUBNETS, "availability-zones", "the availability zones"},
+    {TWIN_SHOWN_RETENTION, "backup-retention-days", "the backup retention"},
+    {TWIN_SHOWN_TAGS, "tags", "the tags"},
+    {TWIN_SHOWN_USERS, "users", "the users"},
+    {TWIN_SHOWN_QUORUM, "quorum-values", "the quorum values"},
+    {TWIN_SHOWN_MTLS, "mtls-enforcement", "the enforcement of mutual TLS"},
+    {TWIN_SHOWN_KEY_STORES, "key-stores", "KMS key stores"},
+    {TWIN_SHOWN_CLONES, "clone", "that it is a clone"},
+    {0, NULL, NULL},
 };
 
 const char *plan_reference_text(uint64_t reference, char buffer[REFERENCE_TEXT_SIZE])
@@ -34,7 +53,10 @@ void report_plan_summary(struct bytes *out, const struct plan *plan)
 	const bool is_part = plan->n_keys < plan->total_keys;
 
 	if (plan->gaps > 0)
-		bytes_append_text(out, "Incomplete, because the twin has gaps. ");
+		bytes_append_format(out, "Incomplete, because the %s gaps. ",
+		    plan->is_from_lists ? "lists have" : "twin has");
+	if (plan->needs_repair)
+		bytes_append_text(out, "Repair first: the HSMs disagree. ");
 	if (plan->n_keys == 0)
 		bytes_append_text(
 		    out, is_part ? "The filter selects no key." : "The source has no keys.");
@@ -47,6 +69,9 @@ void report_plan_summary(struct bytes *out, const struct plan *plan)
 	if (undecided > 0)
 		bytes_append_format(
 		    out, " %zu %s undecided.", undecided, undecided == 1 ? "is" : "are");
+	if (plan->n_labels_taken > 0)
+		bytes_append_format(out, " %zu %s taken.", plan->n_labels_taken,
+		    plan->n_labels_taken == 1 ? "label is" : "labels are");
 	if (is_part)
 		bytes_append_format(out, " The source has %zu in all.", plan->total_keys);
 }

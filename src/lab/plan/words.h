@@ -13,6 +13,12 @@ extern const struct note_name {
 	const char *member, *term;
 } plan_note_names[NOTE_KINDS];
 
+/* What the lists of a twin may lack, in JSON and in a sentence. The last has no member. */
+extern const struct fact_name {
+	unsigned shown; /* enum twin_shown */
+	const char *member, *words;
+} plan_fact_names[];
+
 /*
  * iam.c: the actions that the run needs, or those without which it only checks less. *position
  * begins as 0. NULL after the last.

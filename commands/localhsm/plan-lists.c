@@ -1,0 +1,156 @@
+/* Plans in a throw-away twin. */
+#include "commands/localhsm/plan-lists.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/ports.h"
+#include "cli/interrupt.h"
+#include "commands/localhsm/run/scratch.h"
+#include "localhsm/host.h"
+#include "localhsm/lab.h"
+#include "localhsm/plan.h"
+#include "localhsm/twin.h"
+
+#include <string.h>
+
+/* Nobody logs in. */
+#define PASSWORD "Thrown-away-1"
+/* More would not fit in an error. */
+#define LISTED_MAX 12
+
+static const char *list_clusters(const struct twin *lists, struct bytes *ids)
+{
+	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
+		const char *id = lists->clusters[i].cluster_id;
+
+		bytes_append_format(ids, "%s%s", i > 0 ? ", " : "", *id ? id : "one without an id");
+	}
+	bytes_append_text(ids, lists->n_clusters > LISTED_MAX ? " and more" : "");
+	return bytes_text(ids);
+}
+
+static int check_is_listed(const struct twin *lists, const char *id, struct error *err)
+{
+	struct bytes ids = BYTES_INIT;
+	int rc;
+
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (!id || strcmp(lists->clusters[i].cluster_id, id) == 0)
+			return 0;
+	}
+	rc = error_raisef(err, ERR_PLAN,
+	    "The lists show no cluster %s, only %s. Collect it too, with --cluster-id", id,
+	    list_clusters(lists, &ids));
+	bytes_done(&ids);
+	return rc;
+}
+
+/* describe-clusters shows all clusters of a region, also those that nobody has collected. */
+static bool is_collected(const struct twin_cluster *cluster)
+{
+	return (cluster->shown & TWIN_SHOWN_USERS) || cluster->n_keys + cluster->n_omitted > 0;
+}
+
+/* The only collected cluster that is not the destination. */
+static int choose_source(const struct twin *lists, struct plan_request *request, struct error *err)
+{
+	const char *destination = request->destination_id;
+	struct bytes ids = BYTES_INIT;
+	size_t count = 0;
+	int rc = 0;
+
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		const struct twin_cluster *cluster = &lists->clusters[i];
+
+		if (!is_collected(cluster) ||
+		    (destination && strcmp(cluster->cluster_id, destination) == 0))
+			continue;
+		request->source_id = cluster->cluster_id;
+		count++;
+	}
+	if (count == 0)
+		rc = error_raisef(err, ERR_PLAN,
+		    "The lists show no users or keys of a source. Run collect for it, with "
+		    "--cluster-id. They name %s",
+		    list_clusters(lists, &ids));
+	else if (count > 1)
+		rc = error_raisef(err, ERR_USAGE,
+		    "the lists show %zu clusters, so --source-cluster-id must name one: %s",
+		    lists->n_clusters, list_clusters(lists, &ids));
+	bytes_done(&ids);
+	return rc;
+}
+
+static int read_lists(
+    const char *directory, struct plan_request *request, struct twin *lists, struct error *err)
+{
+	int rc = twin_read(directory, lists, err);
+
+	if (rc == 0)
+		rc = check_is_listed(lists, request->source_id, err);
+	if (rc == 0)
+		rc = check_is_listed(lists, request->destination_id, err);
+	return rc == 0 && !request->source_id ? choose_source(lists, request, err) : rc;
+}
+
+static int make_twin(
+    struct host *host, const struct scratch *scratch, struct twin *lists, struct error *err)
+{
+	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
+	char path[PATH_MAX];
+	int rc = host_choose(host, scratch_path(scratch, "estate", path), err);
+
+	/* No plan looks into a backup or uses a key, and making them takes most of a twin's time.
+	 */
+	lists->has_stand_ins = true;
+	for (size_t i = 0; i < lists->n_clusters; i++)
+		lists->clusters[i].n_backups = 0;
+	if (rc == 0 && secret_set_text(&passwords.common, PASSWORD) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = twin_give_passwords(lists, &passwords, err);
+	if (rc == 0)
+		rc = host_open_estate(host, true, err);
+	if (rc == 0)
+		rc = estate_set(host->estate, "password-cost", "fast", err);
+	if (rc == 0)
+		rc = host_edit_config(host, err);
+	if (rc == 0)
+		rc = twin_write(
+		    &(const struct lab){
+			.estate = host->estate, .config = host->config, .ports = &host->ports},
+		    lists, scratch_path(scratch, "user-keys", path), err);
+	twin_passwords_done(&passwords);
+	return rc;
+}
+
+int plan_from_lists(const char *directory, const struct plan_request *request, struct ports *ports,
+    struct twin *lists, struct plan *plan, struct error *err)
+{
+	struct plan_request ours = *request;
+	struct scratch scratch = {.fd = -1};
+	struct error removal = ERROR_INIT;
+	struct host host;
+	int rc = read_lists(directory, &ours, lists, err);
+
+	if (rc != 0)
+		return rc;
+	/* The twin's client is configured to fit, which says nothing about the user's. */
+	ours.config = NULL;
+	ours.lists = lists;
+	/* Until here Ctrl-C ends the command at once, because there is nothing to remove. */
+	interrupt_hold(ports);
+	host_init(&host, NULL);
+	host.ports = *ports;
+	rc = scratch_make(&scratch, err);
+	if (rc == 0)
+		rc = make_twin(&host, &scratch, lists, err);
+	if (rc == 0)
+		rc = plan_make(host.estate, &ours, plan, err);
+	host_close(&host);
+	if (scratch_remove(&scratch, &removal) != 0 && rc == 0) {
+		*err = removal;
+		rc = (int)removal.code;
+	}
+	return rc == 0 ? ports_check_interrupt(ports, err) : rc;
+}

@@ -1,0 +1,155 @@
+/* What a plan presumes, does not know, guesses of AWS, and has not checked. */
+#include "lab/plan/private.h"
+
+#include "base/guess.h"
+#include "lab/plan/words.h"
+#include "localhsm/api-kms.h"
+
+#include <ctype.h>
+#include <string.h>
+
+static void note_presumed(struct planner *planner)
+{
+	const struct plan_tally *tally = &planner->tally;
+
+	if (tally->presumed_hash > 0)
+		plan_note(planner, NOTE_PRESUMED,
+		    "The HMAC hash of %zu %s: which one do your applications use? Give "
+		    "--hmac-hash.",
+		    KEYS(tally->presumed_hash));
+	if (tally->presumed_usage > 0)
+		plan_note(planner, NOTE_PRESUMED,
+		    "Signing, for %zu %s whose attributes allow no usage of KMS. Give --key-usage.",
+		    KEYS(tally->presumed_usage));
+}
+
+/* What the lists of a twin did not show */
+
+static void note_unknown_facts(
+    struct planner *planner, const struct plan_side *side, const struct plan_place *place)
+{
+	struct bytes facts = BYTES_INIT;
+
+	if (side->record && !side->record->has_facts) {
+		plan_note(planner, NOTE_UNKNOWN,
+		    "An earlier version made the twin of the %s, and kept no record of what its "
+		    "lists showed. Its attributes, HSMs, retention, quorum values, mutual TLS and "
+		    "key stores are presumed. Plan with --lists instead.",
+		    plan_side_name(planner, side));
+		return;
+	}
+	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++) {
+		if (place->presumed & fact->shown)
+			bytes_append_format(&facts, "%s%s", facts.len > 0 ? ", " : "", fact->words);
+	}
+	if (facts.len > 0)
+		plan_note(planner, NOTE_UNKNOWN,
+		    "The lists of the %s do not show these, so defaults are presumed: %s.",
+		    plan_side_name(planner, side), bytes_text(&facts));
+	planner->no_memory = planner->no_memory || bytes_failed(&facts);
+	bytes_done(&facts);
+}
+
+static void note_unknown_of_keys(struct planner *planner)
+{
+	struct name_list attributes = NAME_LIST_INIT, possible = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+	const struct twin_record *record = planner->source.record;
+	size_t lacking = 0, without_quorum = 0;
+	uint64_t presumed = 0;
+
+	for (const struct plan_key *key = plan->keys; key < plan->keys + plan->n_keys; key++) {
+		presumed |= key->presumed;
+		lacking += key->presumed != 0;
+		without_quorum += !key->shows_quorum;
+		if (key->possible_copy != 0)
+			name_list_add_key(&possible, key);
+	}
+	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
+		if (presumed & ATTRIBUTE_BIT(attribute))
+			name_list_add(&attributes, key_attribute_name(attribute));
+	}
+	if (lacking > 0)
+		plan_note(planner, NOTE_UNKNOWN,
+		    "The lists lack attributes of %zu %s, so defaults are presumed: %s.",
+		    KEYS(lacking), name_list_text(&attributes));
+	if (without_quorum > 0 && record && record->has_facts)
+		plan_note(planner, NOTE_UNKNOWN,
+		    "The lists show no quorum values of %zu %s, so none are presumed.",
+		    KEYS(without_quorum));
+	if (possible.count > 0)
+		plan_note(planner, NOTE_UNKNOWN,
+		    "Whether the destination has %zu %s already (%s) is unknown: it has a key of "
+		    "that label, and the lists cannot tell them apart. The run compares them. If "
+		    "they differ, the label is taken.",
+		    KEYS(possible.count), name_list_text(&possible));
+}
+
+static void note_unknown(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	note_unknown_facts(planner, &planner->source, &plan->source);
+	note_unknown_facts(planner, &planner->destination, &plan->destination);
+	if (plan->kind == DESTINATION_CLUSTER && plan->source.is_twin &&
+	    plan->destination.is_twin &&
+	    (!*plan->source.certificate_sha256 || !*plan->destination.certificate_sha256))
+		plan_note(planner, NOTE_UNKNOWN,
+		    "The lists lack a cluster certificate, so it is presumed that the destination "
+		    "is no clone.");
+	note_unknown_of_keys(planner);
+	if (plan->source.is_twin && plan_makes_cluster(plan))
+		plan_note(planner, NOTE_UNKNOWN,
+		    "No list shows the account's quotas, or clusters that were not collected.");
+}
+
+/* Guesses */
+
+static void note_guess(struct planner *planner, const char *guess)
+{
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_notes; i++) {
+		if (plan->notes[i].kind == NOTE_GUESS && strstr(plan->notes[i].text, guess + 1))
+			return;
+	}
+	plan_note(planner, NOTE_GUESS, "%c%s.", toupper((unsigned char)*guess), guess + 1);
+}
+
+static void note_guesses(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	if (planner->rests_on_des3)
+		note_guess(planner, guess_text(GUESS_DES3_IN_FIPS));
+	for (size_t i = 0; i < plan->n_decisions; i++) {
+		if (plan->decisions[i].guess && plan->decisions[i].n_keys > 0)
+			note_guess(planner, plan->decisions[i].guess);
+	}
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (plan->decisions[plan->users[i].decision].guess)
+			note_guess(planner, plan->decisions[plan->users[i].decision].guess);
+	}
+}
+
+static void note_unchecked(struct planner *planner)
+{
+	plan_note(planner, NOTE_UNCHECKED,
+	    "Session keys and certificate objects are not planned. %s",
+	    planner->source.record
+		? "Lists show no templates, client versions or mechanisms in use."
+		: "The mechanisms that applications use are not checked.");
+	if (plan_find_user(&planner->source, KMS_USER))
+		plan_note(planner, NOTE_UNCHECKED,
+		    "While a key store is connected, only KMS has the password of " KMS_USER
+		    ". Its keys then cannot be listed in full or proved, and leave a gap in a "
+		    "twin.");
+}
+
+void plan_note_doubts(struct planner *planner)
+{
+	note_presumed(planner);
+	note_unknown(planner);
+	note_guesses(planner);
+	note_unchecked(planner);
+}

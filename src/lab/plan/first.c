@@ -1,0 +1,241 @@
+/* What the user must do before a run. */
+#include "lab/plan/private.h"
+
+#include "localhsm/mtls.h"
+
+/* AWS's quotas of a region. */
+#define DEFAULT_CLUSTERS 4
+#define DEFAULT_HSMS 6
+
+static void note_gaps(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	if (plan->gaps > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "Close the gaps %s (%zu), and plan again: keys or users may be missing from "
+		    "this plan.",
+		    plan->is_from_lists ? "in the lists" : "that 'localhsm twin' reported",
+		    plan->gaps);
+}
+
+/* HSMs that disagree */
+
+static bool is_torn(const struct plan_side *side, const struct merged_user *user)
+{
+	return !plan_user_is_consistent(side, user) || user->differs;
+}
+
+static bool policies_differ(const struct plan_side *side)
+{
+	const struct partition_row *first = &side->hsms->row;
+	bool differ = side->mtls_level == MTLS_INCONSISTENT;
+
+	for (size_t i = 1; i < side->n_hsms; i++) {
+		differ = differ || side->hsms[i].row.mtls_level != first->mtls_level;
+		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
+			differ =
+			    differ || side->hsms[i].row.quorum[service] != first->quorum[service];
+	}
+	return differ;
+}
+
+/* "1 user (carol) and 2 keys", of all that the cluster has. Nothing if its HSMs agree. */
+static void say_disagreement(const struct plan_side *side, struct bytes *out)
+{
+	struct name_list users = NAME_LIST_INIT;
+	const struct twin_key *omitted;
+	size_t keys = 0;
+
+	for (size_t i = 0; i < side->users.count; i++) {
+		if (is_torn(side, &side->users.users[i]))
+			name_list_add(&users, side->users.users[i].row.name);
+	}
+	for (size_t i = 0; i < side->keys.count; i++)
+		keys += !plan_key_is_consistent(side, &side->keys.keys[i]);
+	for (size_t at = 0; (omitted = plan_next_omitted_key(side, &at)) != NULL;)
+		keys += omitted->is_inconsistent;
+	if (users.count > 0)
+		bytes_append_format(out, "%zu %s (%s)", USERS(users.count), name_list_text(&users));
+	if (keys > 0)
+		bytes_append_format(out, "%s%zu %s", out->len > 0 ? " and " : "", KEYS(keys));
+	if (policies_differ(side))
+		bytes_append_format(
+		    out, "%squorum values or mutual TLS", out->len > 0 ? ", and about " : "");
+}
+
+static void note_disagreement(struct planner *planner, const struct plan_side *side)
+{
+	struct plan *plan = planner->plan;
+	struct bytes what = BYTES_INIT;
+	const char *why = "AWS synchronizes keys later, but never users or policies.";
+
+	say_disagreement(side, &what);
+	if (plan->kind == DESTINATION_IN_PLACE) {
+		why = "AWS fills each new HSM from the backup of one, and can lose what that one "
+		      "lacks. The run will not start.";
+		plan->needs_repair = what.len > 0;
+	} else if (plan->kind == DESTINATION_NEW_CLONE) {
+		why = "The backup is of one HSM, and the clone gets only what that one has.";
+	}
+	if (what.len > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "The HSMs of the %s disagree about %s, so repair first. %s",
+		    plan_side_name(planner, side), bytes_text(&what), why);
+	planner->no_memory = planner->no_memory || bytes_failed(&what);
+	bytes_done(&what);
+}
+
+/* Labels and ids */
+
+static void note_clashes(struct planner *planner)
+{
+	struct name_list taken = NAME_LIST_INIT, same_id = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		if (plan->keys[i].n_label_taken_by > 0)
+			name_list_add_key(&taken, &plan->keys[i]);
+		if (plan->keys[i].shares_id)
+			name_list_add_key(&same_id, &plan->keys[i]);
+	}
+	if (taken.count > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "The label of %zu %s (%s) is taken on the destination. Rename one key of each "
+		    "such label: a look-up by label will find two, and Java's KeyStore then fails.",
+		    KEYS(taken.count), name_list_text(&taken));
+	if (same_id.count > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "The id of %zu %s (%s) is not unique. AWS says that ids must be unique, and "
+		    "may "
+		    "refuse the second key; that is unknown for hsm2m.medium and for the halves of "
+		    "a pair. Change the ids, or try one such key first.",
+		    KEYS(same_id.count), name_list_text(&same_id));
+}
+
+/* The host that runs the script */
+
+/* A twin's client host is configured to fit, which says nothing about the real one. */
+static void note_client(struct planner *planner, const struct plan_side *side)
+{
+	if (!side->record)
+		return;
+	if (side->n_hsms == 1 && twin_record_shows(side->record, TWIN_SHOWN_HSMS))
+		plan_note(planner, NOTE_FIRST,
+		    "The %s has one HSM, and the client uses only keys that are on two. Add an "
+		    "HSM, "
+		    "or make sure that the client has --disable-key-availability-check.",
+		    plan_side_name(planner, side));
+	if (side->mtls_level == MTLS_CLUSTER)
+		plan_note(planner, NOTE_FIRST,
+		    "The %s enforces mutual TLS. Make sure that the client has a certificate for "
+		    "it.",
+		    plan_side_name(planner, side));
+}
+
+/* In place */
+
+static void note_in_place(struct planner *planner)
+{
+	plan_note(planner, NOTE_FIRST,
+	    "Make sure that a client has connected in the last 7 days, and that all that did have "
+	    "SDK 5.9 or later; 5.13 if they verify ECDSA signatures. Otherwise AWS may refuse or "
+	    "revert the migration.");
+}
+
+/* A new cluster */
+
+/* A twin's quotas were raised until its clusters fitted, in all regions. They are no facts. */
+static uint64_t limit_of(const struct planner *planner, uint64_t quota, uint64_t by_default)
+{
+	return planner->source.record && quota > by_default ? by_default : quota;
+}
+
+/* Asks for so many more in the region. */
+static void note_quota(struct planner *planner, const struct estate_quotas *quotas,
+    const char *region, unsigned clusters, size_t hsms)
+{
+	const uint64_t most_clusters = limit_of(planner, quotas->clusters, DEFAULT_CLUSTERS);
+	const char *what = clusters > 0 ? "one more cluster and" : "the source's extra HSM:";
+	const char *unit = hsms == 1 ? "HSM" : "HSMs";
+
+	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
+	    quotas->hsms_used + hsms <= limit_of(planner, quotas->hsms, DEFAULT_HSMS))
+		return;
+	if (!planner->source.record)
+		plan_note(planner, NOTE_FIRST,
+		    "Raise the quotas of %s for %s %zu more %s: here with %s'localhsm set "
+		    "quota-hsms', on AWS with Service Quotas.",
+		    region, what, hsms, unit,
+		    clusters > 0 ? "'localhsm set quota-clusters' and " : "");
+	else
+		plan_note(planner, NOTE_FIRST,
+		    "Check in Service Quotas that %s has room for %s %zu more %s. The real quotas "
+		    "are unknown; AWS's defaults are %d clusters and %d HSMs. For a rehearsal, "
+		    "raise "
+		    "those of the twin with 'localhsm set'.",
+		    region, what, hsms, unit, DEFAULT_CLUSTERS, DEFAULT_HSMS);
+}
+
+static void note_quotas(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const bool has_extra_hsm = plan->kind == DESTINATION_NEW_CLONE;
+	const size_t most = plan->source.n_hsms + has_extra_hsm;
+
+	note_quota(
+	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
+	/* The extra HSM is gone before the new cluster gets its first. */
+	if (has_extra_hsm && plan_changes_region(plan))
+		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
+	if (most > planner->quotas.hsms_per_cluster)
+		plan_note(planner, NOTE_FIRST,
+		    "The quota of HSMs in a cluster leaves no room for %zu. %s", most,
+		    has_extra_hsm ? "Give the run a recent backup with --backup-id."
+				  : "Raise it with 'localhsm set quota-hsms-per-cluster'.");
+}
+
+static void note_new_cluster(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	note_quotas(planner);
+	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
+		plan_note(planner, NOTE_FIRST,
+		    "Choose another type for the real migration: AWS creates no more %s clusters.",
+		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
+	if (plan->kind == DESTINATION_NEW_CLONE) {
+		plan_note(planner, NOTE_FIRST,
+		    "Get the right to cloudhsm:DeleteHsm, which AWS's power-user policy lacks. "
+		    "Without it the extra HSM stays, and is billed.");
+		plan_note(planner, NOTE_FIRST,
+		    "Keep the source's CA certificate (customerCA.crt) at hand: the clone works "
+		    "with no other.");
+	}
+	if (plan_changes_region(plan))
+		plan_note(planner, NOTE_FIRST,
+		    "Prepare subnets in %s, and a network route to them from the host that runs "
+		    "the script. The new cluster's security group must admit that host.",
+		    plan->destination.region);
+	else
+		plan_note(planner, NOTE_FIRST,
+		    "Be ready to attach the new cluster's security group to the host that runs the "
+		    "script. Until then the network does not let it reach the new HSMs.");
+}
+
+void plan_note_first(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	note_disagreement(planner, &planner->source);
+	if (plan_has_cluster(plan))
+		note_disagreement(planner, &planner->destination);
+	note_gaps(planner);
+	note_clashes(planner);
+	note_client(planner, &planner->source);
+	note_client(planner, &planner->destination);
+	if (plan->kind == DESTINATION_IN_PLACE)
+		note_in_place(planner);
+	if (plan_makes_cluster(plan))
+		note_new_cluster(planner);
+}

@@ -1,0 +1,237 @@
+#!/usr/bin/env python3
+"""localhsm plan tells the whole change: what the runbook and verify read, the destination, and what people ran into."""
+
+import hashlib
+import json
+import os
+
+import lab
+from lab import ADMIN, ALICE, PASSWORD
+from plan import SCRIPT, PlanCase, Texts, routes, said
+
+AES = "key generate-symmetric aes --key-length-bytes 32 --label"
+PAIR = "key generate-asymmetric-pair ec --curve secp256r1"
+
+
+def login(name):
+    return f"login --username {name} --role crypto-user --password {PASSWORD}"
+
+
+def by_label(keys):
+    return {key["label"]: key for key in keys}
+
+
+class ChangeCase(PlanCase):
+    def start(self, *options):
+        self.estate = lab.Estate(self.lab, self._testMethodName)
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.source = self.cluster("source", *options)
+
+    def cluster(self, name, *options):
+        cluster = self.estate.up(name, *options)["cluster-id"]
+        if "--source-backup-id" not in options:
+            self.estate.make_users("alice", "bob", cluster=cluster)
+        return cluster
+
+    def make(self, cluster, *lines, user="alice"):
+        answers = self.estate.session(login(user), *lines, words=["--cluster-id", cluster]).answers
+        self.assertEqual([answer["error_code"] for answer in answers], [0] * (len(lines) + 1), answers)
+        return [answer["data"] for answer in answers[1:]]
+
+    def aws(self, *words):
+        return self.estate.lab_command("cloudhsmv2", *words).answer
+
+    def to(self, *words):
+        return self.plan(self.estate, *(words if words[0].startswith("-") else ("--to", *words)))
+
+
+class Description(ChangeCase):
+    def test_keys_are_described_as_lists_show_them(self):
+        self.start()
+        self.make(self.source, f"{AES} shared --attributes id=0x0a0b --share-crypto-users bob",
+                  f"{PAIR} --public-label pub --private-label priv",
+                  "key generate-symmetric generic-secret --key-length-bytes 40 --label hmac",
+                  "key generate-asymmetric-pair rsa --public-label rsa-pub --private-label rsa-priv "
+                  "--modulus-size-bits 2048 --public-exponent 65537")
+        plan = self.to("kms", "--filter", "attr.class=secret-key")
+        self.assertEqual(sorted(by_label(plan["other-keys"])), ["priv", "pub", "rsa-priv", "rsa-pub"])
+        rows = by_label(plan["keys"] + plan["other-keys"])
+        for key in self.estate.ask("key", "list", "--verbose", as_user=ALICE)["matched_keys"]:
+            row = rows[key["attributes"]["label"]]
+            self.assertEqual({**row["attributes"], **{name: row[name] for name in ("label", "key-type", "class")}},
+                             key["attributes"])
+            self.assertEqual(row["sharees"], [user["username"] for user in key["key-info"]["shared-users"]])
+        certificate = self.aws("describe-clusters")["Clusters"][0]["Certificates"]["ClusterCertificate"]
+        self.assertEqual(plan["source"]["certificate-sha256"],
+                         hashlib.sha256("".join(certificate.split()).encode()).hexdigest())
+        self.estate.lab_command("clock", "set", "--time", "2031-02-03T04:05:00Z")
+        self.assertRegex(self.to("kms")["date"], r"^2031-02-03T04:\d\d:\d\dZ$")
+
+    def test_a_new_cluster_is_like_the_source(self):
+        self.start("--hsms", "3")
+        self.aws("modify-cluster", "--cluster-id", self.source, "--backup-retention-policy", "Type=DAYS,Value=365")
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.source, "--tag-list",
+                                "Key=team,Value=pay ments", "Key=localhsm-migrate,Value=0")
+        plan = self.to("cluster", "--region", "eu-west-1")
+        self.assertEqual([plan["destination"][name] for name in ("hsms", "backup-retention-days", "tags")],
+                         [3, 365, [{"key": "team", "value": "pay ments"}]])
+        zone = self.aws("describe-clusters")["Clusters"][0]["Hsms"][0]["AvailabilityZone"]
+        self.assertEqual(plan["extra-hsm"], {"availability-zone": zone})
+        for form in "text", "markdown", "html":
+            page = self.run_plan(self.estate, "--to", "cluster", "--region", "eu-west-1", "--output", form).stdout
+            page = " ".join((" ".join(Texts(page).texts) if form == "html" else page).split())
+            for words in ("3 HSMs", "retention is 365 days", "pay ments", zone, "cloudhsm:CopyBackupToRegion",
+                          "Cut-over", "Client versions", plan["date"][:4]):
+                self.assertIn(words, page, form)
+        self.assertNotIn("extra-hsm", self.to("cluster", "--mode", "NON_FIPS"))
+
+    def test_actions_and_quotas_follow_the_route(self):
+        def actions(*words):
+            return {name.split(":")[1] for name in self.to(*words)["iam-actions"] if name.startswith("cloudhsm:")} - {
+                "DescribeClusters", "DescribeBackups", "ListTags"}
+
+        self.start("--hsm-type", "hsm1.medium", "--hsms", "1")
+        new = {"CreateCluster", "TagResource", "CreateHsm"}
+        self.assertEqual(actions("cluster"), {"ModifyCluster"})
+        self.assertEqual(actions("cluster", "--region", "us-east-1"), new | {"DeleteHsm"})
+        self.assertEqual(actions("cluster", "--region", "eu-west-1"), new | {"DeleteHsm", "CopyBackupToRegion"})
+        self.assertEqual(actions("cluster", "--mode", "NON_FIPS"), new | {"InitializeCluster"})
+        self.assertEqual(actions("kms"), set())
+        plan = self.to("cluster", "--region", "eu-west-1")
+        self.assertEqual(plan["destination"]["hsms"], 2)
+        self.assertNotIn("quota", said(plan, "first"))
+        self.estate.lab_command("set", "quota-hsms", "--number", "2")
+        self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1b")
+        first = said(self.to("cluster", "--region", "eu-west-1"), "first")
+        self.assertIn("quotas of us-east-1 for the source's extra HSM", first)
+        self.assertNotIn("quotas of eu-west-1", first)
+
+    def test_a_runbook_takes_no_file_of_the_user(self):
+        self.start()
+        with open(os.path.join(os.path.dirname(SCRIPT), "collect"), "rb") as file:
+            collect = file.read()
+        os.mkdir(self.estate.path("book"))
+        self.estate.write("book/collect", "mine")
+        self.assertIn("book/collect exists", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
+        self.assertEqual((os.listdir(self.estate.path("book")), self.estate.read("book/collect")),
+                         (["collect"], b"mine"))
+        os.remove(self.estate.path("book/collect"))
+        for _ in range(2):
+            self.to("kms", "--runbook", "book")
+            self.assertEqual(self.estate.read("book/collect"), collect)
+
+    def test_a_long_plan_is_whole(self):
+        self.start()
+        self.make(self.source, *(f"{AES} k{number}" for number in range(200)))
+        plan = self.to("kms", "--runbook", "book")
+        self.assertEqual((len(plan["keys"]), json.loads(self.estate.read("book/plan.json"))), (200, plan))
+
+
+class Destination(ChangeCase):
+    def test_labels_and_ids_that_name_two_keys(self):
+        self.start()
+        other = self.cluster("other")
+        self.make(self.source, f"{AES} master", f"{AES} free", f"{AES} lent --share-crypto-users bob",
+                  f"{AES} of-bob", f"{AES} twice", f"{AES} twice", f"{AES} '<b>\x7f'",
+                  f"{PAIR} --public-label open --private-label closed", f"{AES} one --attributes id=0x01",
+                  f"{AES} two --attributes id=0x01", f"{AES} three --attributes id=0x03")
+        master, *_ = self.make(other, f"{AES} master", f"{AES} '<b>\x7f'", f"{AES} theirs --attributes id=0x03")
+        self.make(other, f"{AES} lent", f"{AES} of-bob", f"{AES} open", user="bob")
+        self.estate.make_users("carol", cluster=other)
+        plan = self.to("--destination-cluster-id", other)
+        taken = {key["label"]: key for key in plan["keys"] if "label-taken-by" in key}
+        self.assertEqual(sorted(taken), ["<b>\x7f", "lent", "master", "open"])
+        self.assertEqual(taken["master"]["label-taken-by"], [master["key"]["key-reference"]])
+        self.assertIn("label is taken", taken["master"]["reason"])
+        self.assertIn("4 labels are taken", plan["verdict"]["summary"])
+        self.assertRegex(said(plan, "first"), r"label of 4 keys \(.*master.*\) is taken.*Java's KeyStore")
+        self.assertNotIn("<b>", json.dumps(plan["verdict"]))
+        self.assertRegex(said(plan, "cut-over"), r"label of 2 keys \(twice\) is not unique.*Java's KeyStore")
+        self.assertEqual(sorted(key["label"] for key in plan["keys"] if "has its id" in key["reason"]),
+                         ["one", "three", "two"])
+        self.assertIn("ids must be unique", said(plan, "first"))
+        self.assertEqual(plan["destination"]["other-users"], [{"username": "carol", "role": "crypto-user"}])
+        self.assertEqual(len(plan["destination"]["other-keys"]), 6)
+        self.assertNotIn("unique", json.dumps(self.to("--destination-cluster-id", other, "--filter",
+                                                      "attr.label=one")["verdict"]))
+
+    def test_a_clone_has_what_was_deleted_since_its_backup(self):
+        self.start()
+        self.make(self.source, f"{AES} kept", f"{AES} renewed", f"{AES} renamed")
+        self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1a")
+        clone = self.cluster("clone", "--source-backup-id", self.estate.newest_backup())
+        self.make(self.source, "key delete --filter attr.label=renewed", f"{AES} renewed",
+                  "key set-attribute --filter attr.label=renamed --name label --value new-name")
+        self.estate.ask("user", "delete", "--username", "bob", "--role", "crypto-user", "--cluster-id", self.source,
+                        as_user=ADMIN)
+        plan = self.to("--destination-cluster-id", clone)
+        self.assertEqual(routes(plan), {"kept": "restore", "renewed": "replicate", "new-name": "undecided"})
+        old, = plan["destination"]["other-keys"]
+        self.assertEqual(by_label(plan["keys"])["renewed"]["label-taken-by"], [old["key-reference"]])
+        self.assertRegex(said(plan, "destination"), "lacks: bob.*lacks: renewed.*return with an older backup")
+        self.assertIn("older backup", said(self.to("cluster"), "method"))
+
+
+class Situations(ChangeCase):
+    """Those of labels, ids and older backups are above."""
+
+    def test_each_route_has_its_warnings(self):
+        self.start("--hsm-type", "hsm1.medium")
+        self.make(self.source, f"{AES} k")
+        plans = {"in place": self.to("cluster"), "clone": self.to("cluster", "--region", "eu-west-1"),
+                 "unrelated": self.to("cluster", "--mode", "NON_FIPS"), "kms": self.to("kms")}
+        for part, words, expected in (
+                ("first", "source's CA certificate", ["clone"]),
+                ("cut-over", "keep the source's CA certificate", ["clone"]),
+                ("cut-over", "the destination's CA certificate", ["unrelated"]),
+                ("first", "security group", ["clone", "unrelated"]),
+                ("first", "subnets in eu-west-1, and a network route", ["clone"]),
+                ("cut-over", "Security group: attach", ["clone", "unrelated"]),
+                ("cut-over", "Client files: ", ["clone", "unrelated"]),
+                ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 if they verify ECDSA", ["in place"]),
+                ("cut-over", r"needs SDK 5\.9", ["in place", "clone", "unrelated"]),
+                ("downtime", "can fail while .*backup", ["in place", "clone"]),
+                ("downtime", "None", ["unrelated", "kms"]),
+                ("first", "DeleteHsm, which AWS's power-user policy lacks", ["clone"]),
+                ("cut-over", r"reference files of Windows \(KSP\) again", ["in place", "clone", "unrelated"]),
+                ("way-back", "deleted users and keys return", ["in place"]),
+                ("way-back", "KMS exports none", ["kms"]),
+                ("cut-over", "key store", []),
+                ("first", "disagree", [])):
+            for name, plan in plans.items():
+                with self.subTest(words=words, plan=name):
+                    (self.assertRegex if name in expected else self.assertNotRegex)(said(plan, part), words)
+
+    def test_a_key_store_stays_with_the_source(self):
+        self.estate = lab.Estate(self.lab, "store")
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.estate.clusters["source"] = self.estate.lab_command("apply", "-", stdin=json.dumps({
+            "clusters": [{"name": "vault", "admin-password": PASSWORD}],
+            "kms": {"key-stores": [{"name": "store", "cluster": "vault", "password": "kmsPassw0rd"}]},
+        })).data["clusters"][0]["cluster-id"]
+        plan = self.to("cluster")
+        self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) is bound to the source.*disconnect")
+        self.assertIn("key store cannot be used", said(plan, "downtime"))
+        self.assertIn("only KMS has the password of kmsuser", said(plan, "not-checked"))
+        self.assertIn("only to a clone", said(self.to("cluster", "--mode", "NON_FIPS"), "cut-over"))
+
+    def test_hsms_that_disagree_outside_the_filter(self):
+        self.start("--hsm-type", "hsm1.medium", "--hsms", "3")
+        self.make(self.source, f"{AES} whole")
+        words = "--to", "cluster", "--filter", "attr.label=whole", "--check"
+        self.assertEqual(self.run_plan(self.estate, *words).status, 0)
+        hsm = "--hsm-id", self.aws("describe-clusters")["Clusters"][0]["Hsms"][0]["HsmId"]
+        self.estate.lab_command("fault", "set", *hsm, "--kind", "unreachable")
+        self.make(self.source, f"{AES} partial")
+        self.estate.cli("user", "change-password", "--username", "bob", "--role", "crypto-user", "--password",
+                        "An0ther-one", as_user=ADMIN)
+        self.estate.lab_command("fault", "clear", *hsm)
+        result = self.run_plan(self.estate, *words)
+        self.assertEqual((result.status, result.data["all-keys-move"]), (1, False))
+        self.assertIn("Repair first", result.stderr)
+        self.assertIn("disagree about 1 user (bob) and 1 key, so repair first", said(result.data, "first"))
+        self.assertIn("The backup is of one HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
+
+
+if __name__ == "__main__":
+    lab.main()

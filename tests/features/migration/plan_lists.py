@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+"""localhsm plan --lists, and that no plan states as a fact what a twin has made up."""
+
+import copy
+import json
+import os
+import signal
+import subprocess
+
+import lab
+import lists
+from lab import PASSWORD, LabTest
+from lists import CLUSTER
+from plan import TABLE, half, keys_of, routes, rsa, said
+
+OTHER = "cluster-zyxwvutsrqp"
+POINT = "0x04" + "ab" * 64
+
+
+def answer(**data):
+    return {"error_code": 0, "data": data}
+
+
+def key(number, label, *absent, owner="alice", **attributes):
+    made = lists.key(f"0x{number:016x}", label, owner, **{"check-value": f"0x{number:06x}", **attributes})
+    made["key-info"]["key-quorum-values"] = {"manage-key-quorum-value": 0, "use-key-quorum-value": 0}
+    for name in absent:
+        del made["attributes"][name]
+    return made
+
+
+def hmac(number, label, **attributes):
+    return key(number, label, "check-value", **{"key-type": "generic-secret"}, **attributes)
+
+
+def cluster_files(keys, cluster=CLUSTER, users=("alice",), **description):
+    """What collect saves of a cluster of hsm2m.medium. A member of its description that is None is left out."""
+    described = {**lists.clusters()["Clusters"][0], "ClusterId": cluster, "HsmType": "hsm2m.medium", "Mode": "FIPS",
+                 "Certificates": {"ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{cluster[8:]}=\n"
+                                                        "-----END CERTIFICATE-----\n"}, **description}
+    if cluster != CLUSTER:
+        described["Hsms"] = [{**hsm, "HsmId": f"hsm-zzzzzzzzzz{'yz'[at]}", "EniIp": f"172.31.{at}.77"}
+                             for at, hsm in enumerate(described["Hsms"])]
+    return {f"{cluster}/clusters.json": {"Clusters": [{name: value for name, value in described.items() if value}]},
+            f"{cluster}/users.json": answer(users=[lists.user("admin", "admin"),
+                                                   *(lists.user(name, "crypto-user") for name in users)]),
+            f"{cluster}/alice.json": answer(matched_keys=keys, total_key_count=len(keys)),
+            f"{cluster}/quorum-values.json": answer(user=1, quorum=1, cluster=1),
+            f"{cluster}/mtls-enforcement.json": answer(**{"mtls-enforcement-level": "none"}),
+            "key-stores.json": {"CustomKeyStores": []}}
+
+
+def by_label(keys):
+    return {row["label"]: row for row in keys}
+
+
+class ListsCase(LabTest):
+    def setUp(self):
+        self.estate = lab.Estate(self.lab, self._testMethodName)
+        self.temporary = self.estate.path("tmp")
+        os.mkdir(self.temporary)
+        self.count = 0
+
+    def save(self, files):
+        self.count += 1
+        lists.write(self.estate.path(f"lists{self.count}"), files)
+        return f"lists{self.count}"
+
+    def run_plan(self, files, *words):
+        result = self.estate.run("localhsm", "plan", "--lists", self.save(files), *words,
+                                 env={"TMPDIR": self.temporary})
+        self.assertEqual(os.listdir(self.temporary), [])
+        return result
+
+    def plan(self, files, *words):
+        result = self.run_plan(files, *words)
+        self.assertEqual(result.status, 0, str(result))
+        return result.data
+
+
+class ThrowAway(ListsCase):
+    def test_it_gives_the_routes_of_a_twin_and_makes_no_estate(self):
+        table = {**TABLE, "rsa-public": (rsa(1, **{"class": "public-key", "sensitive": False}), "pem", "pem", "kms")}
+        files = cluster_files(keys_of(table), Mode="NON_FIPS")
+        for column, words in (2, ["cluster", "--mode", "FIPS"]), (3, ["kms"]):
+            plan = self.plan(files, "--to", *words, "--runbook", "book")
+            self.assertEqual(routes(plan), {label: row[column] for label, row in table.items()})
+            self.assertEqual(json.loads(self.estate.read("book/plan.json")), plan)
+        self.assertFalse(os.path.exists(self.estate.home) or os.path.exists(self.estate.client))
+
+    def test_errors_name_the_clusters_of_the_lists(self):
+        both = {**cluster_files([]), **cluster_files([], OTHER)}
+        self.assertUsage(self.run_plan(both, "--to", "kms"), "--source-cluster-id", CLUSTER, OTHER)
+        self.assertIn(f"no cluster {OTHER}, only {CLUSTER}",
+                      self.run_plan(cluster_files([]), "--destination-cluster-id", OTHER).data)
+        self.assertIn("no users or keys of a source",
+                      self.run_plan(cluster_files([]), "--destination-cluster-id", CLUSTER).data)
+        self.assertIn("mars-1", self.run_plan(cluster_files([]), "--to", "kms", "--region", "mars-1").data)
+
+    def test_ctrl_c_leaves_nothing(self):
+        many = [key(number, f"k{number}") for number in range(1, 3000)]
+        words = ["plan", "--lists", self.save(cluster_files(many)), "--to", "kms", "--runbook", "book"]
+        with subprocess.Popen([self.lab.program("localhsm"), *words], cwd=self.estate.work, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, env=self.estate.environment({"TMPDIR": self.temporary}),
+                              preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+            while not os.listdir(self.temporary) and process.poll() is None:
+                os.sched_yield()
+            process.send_signal(signal.SIGINT)
+            process.communicate()
+        self.assertEqual((process.returncode, os.listdir(self.temporary)), (-signal.SIGINT, []))
+        self.assertFalse(os.path.exists(self.estate.path("book")))
+
+    def test_gaps_are_reported(self):
+        unseen = {"key-reference": "0x0000000000000009", "attributes": {"label": "payroll"}}
+        files = cluster_files([key(1, "orders"), unseen], users=("alice", "bob"))
+        result = self.run_plan(files, "--to", "kms", "--check")
+        self.assertEqual((result.status, result.data["complete"]), (1, False))
+        self.assertEqual(result.data["other-keys"], [{"key-reference": unseen["key-reference"], "label": "payroll"}])
+        self.assertIn("user bob", [gap["what"] for gap in result.data["gaps"]])
+        self.assertIn("user bob", result.stderr)
+        self.assertRegex(self.run_plan(files, "--to", "kms", "--output", "text").stdout,
+                         r"(?s)Gaps in the lists.*user bob")
+
+
+class Facts(ListsCase):
+    def test_material_is_that_of_the_lists(self):
+        keys = [key(1, "aes"), key(2, "ec", **{**half(1, "private-key"), "ec-point": POINT}), key(3, "rsa", **rsa(1)),
+                key(4, "vague", "extractable", "check-value")]
+        del keys[3]["key-info"]["key-quorum-values"]
+        plan = self.plan(cluster_files(keys), "--to", "cluster", "--mode", "NON_FIPS")
+        rows = by_label(plan["keys"])
+        for listed in keys:
+            row = rows[listed["attributes"]["label"]]
+            self.assertEqual({**row["attributes"], **{name: row[name] for name in ("label", "key-type", "class")}},
+                             listed["attributes"])
+        self.assertEqual(["use-quorum" in rows[label] for label in ("aes", "vague")], [True, False])
+        self.assertIn("The route is presumed: the lists do not show extractable", rows["vague"]["reason"])
+        self.assertRegex(said(plan, "unknown"), "attributes of 1 key, so defaults are presumed: extractable")
+        self.assertEqual((plan["source"]["twin"], plan["source"]["presumed"]), (True, []))
+        self.assertEqual(list(routes(self.plan(cluster_files(keys), "--to", "kms", "--filter",
+                                               "attr.check-value=0x000001"))), ["aes"])
+
+    def test_what_the_lists_lack_is_unknown(self):
+        files = cluster_files([key(1, "k")], users=("alice", "kmsuser"), Hsms=None, BackupRetentionPolicy=None,
+                              Certificates=None)
+        for name in f"{CLUSTER}/quorum-values.json", f"{CLUSTER}/mtls-enforcement.json", "key-stores.json":
+            del files[name]
+        plan = self.plan(files, "--to", "cluster")
+        self.assertEqual(plan["source"]["presumed"],
+                         ["hsms", "backup-retention-days", "quorum-values", "mtls-enforcement", "key-stores"])
+        self.assertNotIn("backup-retention-days", plan["destination"])
+        self.assertNotIn("certificate-sha256", plan["source"])
+        self.assertIn("the enforcement of mutual TLS", said(plan, "unknown"))
+        self.assertIn("whether a KMS key store is bound to the source is unknown", said(plan, "cut-over"))
+        self.assertNotIn("has one HSM", said(plan, "first"))
+
+    def test_what_the_lists_show_is_planned_for(self):
+        files = cluster_files([key(1, "k", trusted=True, wrap=True)], Hsms=[lists.hsm(0)])
+        files[f"{CLUSTER}/mtls-enforcement.json"] = answer(**{"mtls-enforcement-level": "cluster"})
+        files["key-stores.json"] = {"CustomKeyStores": [{
+            "CustomKeyStoreId": "cks-1234567890abcdef0", "CustomKeyStoreName": "\x1b[2J",
+            "CloudHsmClusterId": CLUSTER}]}
+        plan = self.plan(files, "--to", "cluster", "--mode", "NON_FIPS")
+        self.assertEqual(routes(plan), {"k": "wrap"})
+        self.assertRegex(said(plan, "first"), "source has one HSM.*source enforces mutual TLS")
+        self.assertRegex(said(plan, "lost"), "Any unwrap template of 1 trusted key.*enforcement of mutual TLS")
+        self.assertIn("key store cks-1234567890abcdef0 is bound", said(plan, "cut-over"))
+
+    def test_quotas_are_not_those_of_the_twin(self):
+        hsms = [{**lists.hsm(0), "HsmId": f"hsm-{letter * 11}", "EniIp": f"172.31.0.{ord(letter)}"}
+                for letter in "abcdefg"]
+        plan = self.plan(cluster_files([], Hsms=hsms), "--to", "cluster", "--region", "us-west-2")
+        self.assertRegex(said(plan, "first"),
+                         "us-west-2 has room.*eu-west-1 has room for the source's extra HSM.*unknown")
+
+
+class CatchingUp(ListsCase):
+    SOURCE = [key(1, "moved"), key(2, "new"), key(3, "taken"), key(4, "weakened", extractable=True, sign=True),
+              key(5, "ec", **{**half(1, "private-key"), "ec-point": POINT}), hmac(6, "hmac", local=True),
+              hmac(7, "own-hmac", local=True), key(8, "unseen")]
+
+    def destination(self):
+        moved, _, taken, weakened, pair, *_ = keys = copy.deepcopy(self.SOURCE)
+        for number, each in enumerate(keys, 0x101):
+            each["key-reference"] = f"0x{number:016x}"
+        taken["attributes"]["check-value"] = "0xffffff"
+        weakened["attributes"]["wrap"] = True
+        return [moved, taken, weakened, pair, hmac(0x106, "hmac"), hmac(0x107, "own-hmac", local=True),
+                {"key-reference": "0x0000000000000108", "attributes": {"label": "unseen"}}]
+
+    def check(self, plan):
+        rows = by_label(plan["keys"])
+        self.assertEqual({label for label, row in rows.items() if "has the key already" in row["reason"]},
+                         {"moved", "ec"})
+        self.assertEqual(rows["moved"]["destination-reference"], "0x0000000000000101")
+        self.assertEqual({label for label, row in rows.items() if "label-taken-by" in row}, {"taken", "own-hmac"})
+        self.assertEqual({label for label, row in rows.items() if "is unknown" in row["reason"]}, {"hmac", "unseen"})
+        self.assertEqual({label for label, row in rows.items() if row["route"] != "wrap"}, {"weakened"})
+        self.assertIn("Whether the destination has 2 keys already (hmac, unseen) is unknown", said(plan, "unknown"))
+        self.assertEqual(sorted(by_label(plan["destination"]["other-keys"])), ["hmac", "own-hmac", "taken", "unseen"])
+
+    def test_keys_are_paired_by_what_the_lists_show(self):
+        files = {**cluster_files(self.SOURCE), **cluster_files(self.destination(), OTHER)}
+        self.check(self.plan(files, "--destination-cluster-id", OTHER))
+        self.estate.lab_command("twin", self.save(files), "--password", PASSWORD)
+        self.check(self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id",
+                                           OTHER).data)
+
+    def test_clones_are_paired_by_reference(self):
+        source = cluster_files([key(1, "old"), hmac(2, "hmac"), key(3, "new"), key(4, "swapped")])
+        certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
+        clone = cluster_files([key(1, "old"), hmac(2, "hmac"), key(4, "swapped", **{"check-value": "0xffffff"})], OTHER,
+                              Certificates=certificates)
+        plan = self.plan({**source, **clone}, "--destination-cluster-id", OTHER)
+        self.assertEqual(routes(plan),
+                         {"old": "restore", "hmac": "restore", "new": "replicate", "swapped": "undecided"})
+        self.assertEqual([row["label"] for row in plan["keys"] if "is unknown" in row["reason"]], ["hmac"])
+
+
+if __name__ == "__main__":
+    lab.main()
