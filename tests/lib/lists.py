@@ -61,8 +61,9 @@ def certificate(name):
     return {"ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{name}\n-----END CERTIFICATE-----\n"}
 
 
-def collected(cluster, users, keys, **description):
-    """What collect would save of a cluster now. Unless description has Certificates, all such clusters are clones."""
+def collected(cluster, users, keys, date=None, **description):
+    """What collect saves of a cluster, by default now. Without Certificates in description, all are clones."""
+    date = date or time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     described = {**clusters()["Clusters"][0], "ClusterId": cluster, "Mode": "FIPS",
                  "Certificates": certificate("source"), **description}
     for each in described["Hsms"] if cluster != CLUSTER else []:
@@ -76,7 +77,7 @@ def collected(cluster, users, keys, **description):
         "mtls-enforcement": {"mtls-enforcement-level": "none"},
     }
     return {"clusters.json": {"Clusters": [described]},
-            f"{cluster}/origin.json": {"collect-origin": {"Date": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}},
+            f"{cluster}/origin.json": {"collect-origin": {"Date": date}},
             **{f"{cluster}/{name}.json": {"error_code": 0, "data": data} for name, data in answers.items()}}
 
 

@@ -380,20 +380,24 @@ def recipe_listed(estate):
 
 
 def recipe_migrated(estate):
-    """A plan for a new clone in the directory runbook, with the CSV and the lists that its run would leave."""
-    fast(estate)
+    """No estate. The directory runbook has a short plan for a new clone, and the CSV and the lists of its run."""
     users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
     keys = [lists.key("0x0000000000040005", "orders"),
             lists.key("0x0000000000040006", "mac", **{"key-type": "generic-secret", "check-value": "0x"})]
-    source = lists.collected(lists.CLUSTER, users, keys)
-    lists.write(estate.path("lists"), source)
-    estate.lab_command("twin", "lists", "--password", PASSWORD)
-    estate.lab_command("plan", "--to", "cluster", "--region", "eu-west-1", "--runbook", "runbook")
-    lists.write(estate.path("runbook/lists-real/source"), lists.collected(lists.CLUSTER, users, keys))
-    lists.write(estate.path("runbook/lists-real/destination"),
-                lists.collected(lists.NEW_CLUSTER, users, keys, HsmType="hsm2m.medium"))
-    estate.write("runbook/result-real.csv", "old-reference,new-reference,result,proof\n"
-                                            "0x0000000000040006,0x0000000000040006,moved,equal lists\n")
+    lists.write(estate.path("runbook"), {
+        "plan.json": {
+            "format": 1, "date": "2025-03-01T09:00:00Z", "complete": True,
+            "source": {"cluster-id": lists.CLUSTER, "region": "eu-west-1", "twin": False},
+            "destination": {"kind": "new-clone", "region": "eu-west-1", "hsm-type": "hsm2m.medium"},
+            "keys": [{"key-reference": key["key-reference"], "label": key["attributes"]["label"], "owner": "alice",
+                      "route": "restore", "attributes": key["attributes"]} for key in keys],
+            "users": [{**user, "route": "restore", "mfa": False, "quorum": False} for user in users]},
+        "result-real.csv": "old-reference,new-reference,result,proof\n"
+                           "0x0000000000040006,0x0000000000040006,moved,equal lists\n"})
+    for side, cluster, hsm_type in (("source", lists.CLUSTER, "hsm1.medium"),
+                                    ("destination", lists.NEW_CLUSTER, "hsm2m.medium")):
+        lists.write(estate.path("runbook/lists-real", side),
+                    lists.collected(cluster, users, keys, "2025-03-01T11:00:00Z", HsmType=hsm_type))
 
 
 def make_user_keys(estate, *names):

@@ -84,7 +84,7 @@ static void say_outcome(struct page *page, const struct row *row)
 	}
 	if (row->detail) {
 		begin_sentence(page);
-		say_foreign(page, row->detail);
+		page_say(page, "%s", row->detail);
 	}
 	if (row->claim && (row->result == RESULT_UNPROVED || row->result == RESULT_MISSING) &&
 	    row->is_planned)
@@ -178,6 +178,7 @@ static void put_scope(struct page *page, const struct verification *verification
 {
 	const enum destination_kind kind = verification->plan.kind;
 
+	page_put(page, PAGE_SUBHEADING, "What was verified");
 	say_counts(page, &verification->keys);
 	page_fact(page, "Keys");
 	if (kind != DESTINATION_KMS) {

@@ -117,7 +117,7 @@ struct row {
 	enum result result;
 	bool is_planned, fails;
 	const char *proof;
-	const char *detail; /* sentences without users' text; may be NULL */
+	const char *detail; /* our own sentences, or NULL; of a left key, the plan's */
 	const struct claim *claim;
 	struct difference *differences;
 	size_t n_differences;
