@@ -226,9 +226,12 @@ class CollectTest(Case):
         self.assertTrue(self.twin()["complete"])
         self.assertWhole(self.collect("--kms eu-west-1 --mask masked"), "masked")
         self.assertNotIn("payroll", "".join(self.files("masked").values()))
-        self.assertIn(f"({32 * 'a'}): label-00002", self.estate.read("masked/kms-keys.json").decode())
-        self.wrap("aws", '[ "$2" != describe-key ] || exit 255')
-        self.assertGap(self.collect("--kms eu-west-1 lists"), "kms-keys.json: not all keys could be read")
+        labels = [[key["attributes"]["label"] for key in self.keys(name)["matched_keys"]]
+                  for name in ("lists", "masked")]
+        self.assertIn(f"({32 * 'a'}): {dict(zip(*labels))['payroll1']}", str(self.load("masked/kms-keys.json")))
+        for message in ("AccessDeniedException in DescribeKey", "no route"):
+            self.wrap("aws", f'[ "$2" != describe-key ] || {{ echo {message} >&2; exit 255; }}')
+            self.assertGap(self.collect("--kms eu-west-1 lists"), "kms-keys.json: not all keys could be read")
         self.assertEqual(self.load("lists/kms-keys.json")["kms-keys"], saved)
         self.assertGap(self.collect(), "kms-keys.json: not all keys could be read")
 
@@ -315,6 +318,8 @@ class KeyStore(Case):
         for _ in range(3):
             self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed")
             self.assertEqual(self.marks(), 2 * ["kmsuser"])
+        self.wrap("aws", "export AWS_REGION=eu-west-1")
+        self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed in an earlier run")
         self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)
 
 
