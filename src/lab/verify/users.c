@@ -169,8 +169,7 @@ static void check_quorum(struct verification *verification, bool is_carried)
 			verify_text(verification,
 			    "The quorum of the service %s is %u on the source, and %u on the "
 			    "destination. Set it with 'quorum token-sign set-quorum-value "
-			    "--service %s "
-			    "--value %u'.",
+			    "--service %s --value %u'.",
 			    name, wanted, listed, name, wanted)});
 	}
 }
