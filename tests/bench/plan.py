@@ -4,10 +4,13 @@
 usage: plan.py [ROUNDS]
 """
 
+import os
 import sys
 
 import bench
 import lab
+
+COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../scripts/collect")
 
 # Room for the transport keys, so that every key gets as far as a route.
 KEYS = bench.FULL - 3
@@ -27,6 +30,10 @@ def main(rounds="7"):
                    "An unrelated cluster": ["--destination-cluster-id", other]}
         plans = {**targets, **{f"The same as {form}": [*targets["An unrelated cluster"], "--output", form]
                                for form in ("text", "html", "csv")}}
+        estate.write("people", "".join(f"{user}:{lab.PASSWORD}\n"
+                                       for user in ("admin admin", "crypto-user alice", "crypto-user bob")))
+        estate.lab_command("run", "--", "sh", COLLECT, "--cluster-id", source, "--credentials", "people", "lists")
+        plans["KMS, with `--lists`"] = ["--lists", "lists", *targets["KMS"]]
         bench.title(f"Plan for {KEYS:,} keys", "Time", "`key list --verbose`", "Ratio", "Memory")
         for name, words in plans.items():
             costs = [(side.cost("localhsm", "plan", "--source-cluster-id", source, *words),

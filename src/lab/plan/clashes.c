@@ -174,9 +174,14 @@ static bool is_made(const struct plan *plan, const struct plan_key *key)
 static void check_key(struct planner *planner, struct plan_key *key, const struct index *theirs,
     const struct index *ours, const struct index *ids)
 {
-	const struct matches taken = find_label(theirs, key);
+	const enum route route = planner->plan->decisions[key->decision].route;
+	struct matches taken = find_label(theirs, key);
 	struct matches same_id = {.count = 0};
 
+	/* A replica does not replace a copy that was wrapped into the clone. */
+	if (route == ROUTE_REPLICATE && key->copy != 0 && key->copy != key->reference &&
+	    taken.count < PLAN_TAKEN_MAX)
+		add_match(&taken, key->copy);
 	if (taken.count > 0)
 		note_taken(planner, key, &taken);
 	key->shares_label = find_label(ours, key).count > 0;

@@ -159,6 +159,11 @@ static enum copy_state compare_settings(const struct plan_key *copy, const struc
 	return differing != 0 ? COPY_UNFINISHED : COPY_EQUAL;
 }
 
+static bool is_claimed(const struct plan_key *copy)
+{
+	return copy->copy != 0 || copy->possible_copy != 0;
+}
+
 static enum copy_state compare_copy(
     const struct candidate *candidate, const struct present_key *present, const char **doubt)
 {
@@ -178,10 +183,11 @@ static enum copy_state compare_copy(
 	/* Clones know a key by its reference. */
 	if (are_described && (match == MATCH_SAME || is_replica))
 		return compare_settings(copy, key);
-	return copy->copy == 0 && copy->possible_copy == 0 ? COPY_POSSIBLE : COPY_NONE;
+	return is_claimed(copy) ? COPY_NONE : COPY_POSSIBLE;
 }
 
-/* Looks among the keys of the label: all of them, or those that seem to have this material. */
+/* Looks among the keys of the label that seem to have this material. Without identity it takes the
+ * first that the lists cannot tell from the key. */
 static void search(
     struct candidate *candidate, const struct key_identity *identity, struct present_key **best)
 {
@@ -189,11 +195,10 @@ static void search(
 	const size_t count = candidate->planner->plan->destination_keys.count;
 	const struct plan_key *row = candidate->row;
 	char reference[REFERENCE_TEXT_SIZE];
-	/* A key without a label gets its old reference as one, unless it is replicated. */
+	/* A key without a label gets its old reference as one. */
 	const char *label =
-	    row->label[0] != '\0' || candidate->planner->plan->kind == DESTINATION_CLONE
-		? row->label
-		: plan_reference_text(row->reference, reference);
+	    row->label[0] != '\0' ? row->label : plan_reference_text(row->reference, reference);
+	const enum copy_state enough = identity ? COPY_EQUAL : COPY_POSSIBLE;
 	size_t low = 0;
 
 	for (size_t high = count; low < high;) {
@@ -204,12 +209,15 @@ static void search(
 		else
 			high = middle;
 	}
-	for (; low < count && candidate->copy != COPY_EQUAL &&
+	for (; low < count && candidate->copy != enough &&
 	       compare_present(keys[low], label, identity) == 0;
 	     low++) {
 		const char *doubt = NULL;
-		const enum copy_state found = compare_copy(candidate, keys[low], &doubt);
+		enum copy_state found;
 
+		if (!identity && is_claimed(keys[low]->row))
+			continue;
+		found = compare_copy(candidate, keys[low], &doubt);
 		if (found > candidate->copy) {
 			candidate->copy = found;
 			candidate->doubt = doubt;

@@ -74,33 +74,39 @@ static void note_needs(const struct candidate *candidate)
 	tally->shared += key->view.n_sharees > 0;
 }
 
-/* The attribute that would give the key another route, if it is not as presumed; or ATTR_COUNT. */
-static enum key_attribute find_decisive_presumption(const struct candidate *candidate)
+/* The attributes that could give the key another route. */
+static uint64_t decisive_attributes(const struct candidate *candidate)
 {
-	static const enum key_attribute of_wrapping[] = {
-	    ATTR_EXTRACTABLE, ATTR_WRAP_WITH_TRUSTED, ATTR_COUNT};
-	static const enum key_attribute of_halves[] = {ATTR_MODULUS, ATTR_EC_POINT, ATTR_COUNT};
+	const uint64_t of_wrapping =
+	    ATTRIBUTE_BIT(ATTR_EXTRACTABLE) | ATTRIBUTE_BIT(ATTR_WRAP_WITH_TRUSTED);
+	const uint64_t of_usage =
+	    ATTRIBUTE_BIT(ATTR_SIGN) | ATTRIBUTE_BIT(ATTR_DECRYPT) | ATTRIBUTE_BIT(ATTR_DERIVE);
 	const struct plan *plan = candidate->planner->plan;
 	const enum route route = plan->decisions[candidate->row->decision].route;
-	const enum key_attribute *at = of_wrapping;
+	const enum key_class class = candidate->row->class;
 
-	if (plan->kind == DESTINATION_KMS && candidate->row->class == KEY_CLASS_PUBLIC)
-		at = of_halves;
-	else if (route != ROUTE_WRAP && route != ROUTE_TRUSTED_WRAP && route != ROUTE_KMS)
-		return ATTR_COUNT;
-	while (*at != ATTR_COUNT && !(candidate->row->presumed & ATTRIBUTE_BIT(*at)))
-		at++;
-	return *at;
+	if (plan->kind == DESTINATION_KMS && class == KEY_CLASS_PUBLIC)
+		return ATTRIBUTE_BIT(ATTR_MODULUS) | ATTRIBUTE_BIT(ATTR_EC_POINT);
+	if (route == ROUTE_KMS)
+		return of_wrapping | (class == KEY_CLASS_PRIVATE ? of_usage : 0);
+	/* A clone compares all of them. */
+	if (plan->kind == DESTINATION_CLONE && candidate->row->copy == candidate->row->reference)
+		return UINT64_MAX;
+	return route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP ? of_wrapping : 0;
 }
 
 /* What a twin has made up must not read as a fact. */
 static void add_doubts(struct candidate *candidate)
 {
-	const enum key_attribute presumed = find_decisive_presumption(candidate);
+	const uint64_t decisive = candidate->row->presumed & decisive_attributes(candidate);
 	struct planner *planner = candidate->planner;
 	char sentence[ERROR_TEXT_MAX];
 
-	if (presumed != ATTR_COUNT) {
+	if (decisive != 0) {
+		enum key_attribute presumed = 0;
+
+		while (!(decisive & ATTRIBUTE_BIT(presumed)))
+			presumed++;
 		(void)snprintf(sentence, sizeof(sentence),
 		    "The route is presumed: the lists do not show %s.",
 		    key_attribute_name(presumed));

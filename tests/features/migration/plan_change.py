@@ -4,11 +4,13 @@
 import hashlib
 import json
 import os
+import tarfile
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD
 from plan import SCRIPT, PlanCase, Texts, routes, said
 
+RELEASED = os.path.join(os.path.dirname(SCRIPT), "../tests/released/schema-10.tar.xz")
 AES = "key generate-symmetric aes --key-length-bytes 32 --label"
 PAIR = "key generate-asymmetric-pair ec --curve secp256r1"
 
@@ -119,6 +121,20 @@ class Description(ChangeCase):
         for _ in range(2):
             self.to("kms", "--runbook", "book")
             self.assertEqual(self.estate.read("book/collect"), collect)
+
+    def test_a_released_runbook_is_replaced_unless_it_was_edited(self):
+        self.start()
+        with tarfile.open(RELEASED) as archive:
+            released = archive.extractfile("migration/work/first/migrate.sh").read()
+        os.mkdir(self.estate.path("book"))
+        self.estate.write("book/plan.json", "{}")
+        self.estate.write("book/migrate.sh", released + b"# mine\n")
+        self.assertIn("Move it away", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
+        self.estate.write("book/migrate.sh", released)
+        plan = self.to("kms", "--runbook", "book")
+        with open(SCRIPT, "rb") as file:
+            self.assertEqual(self.estate.read("book/migrate.sh"), file.read())
+        self.assertEqual(json.loads(self.estate.read("book/plan.json")), plan)
 
     def test_a_long_plan_is_whole(self):
         self.start()

@@ -206,6 +206,22 @@ class CatchingUp(ListsCase):
         self.check(self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id",
                                            OTHER).data)
 
+    def test_a_twin_of_an_earlier_version_has_no_facts(self):
+        files = {**cluster_files([key(1, "k")]), **cluster_files([key(2, "k")], OTHER)}
+        self.estate.lab_command("twin", self.save(files), "--password", PASSWORD)
+        self.estate.sql("DELETE FROM setting WHERE name LIKE 'twin-facts:%'")
+        plan = self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
+        row, = plan["keys"]
+        self.assertEqual((row["attributes"], row["may-be-same-as"]), ({}, "0x0000000000000002"))
+        self.assertIn("An earlier version made the twin of the source", said(plan, "unknown"))
+
+    def test_a_wrapped_copy_takes_the_label_of_a_replica(self):
+        source = cluster_files([key(1, "k")])
+        certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
+        clone = cluster_files([key(2, "k", **{"check-value": "0x000001"})], OTHER, Certificates=certificates)
+        row, = self.plan({**source, **clone}, "--destination-cluster-id", OTHER)["keys"]
+        self.assertEqual((row["route"], row["label-taken-by"]), ("replicate", ["0x0000000000000002"]))
+
     def test_clones_are_paired_by_reference(self):
         source = cluster_files([key(1, "old"), hmac(2, "hmac"), key(3, "new"), key(4, "swapped")])
         certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
