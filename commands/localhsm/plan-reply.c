@@ -50,12 +50,15 @@ static const struct reply_node other_user_node = OBJECT_NODE("", other_user_fiel
 static const struct reply_node tag_fields[] = {STRING("key"), STRING("value")};
 static const struct reply_node tag_node = OBJECT_NODE("", tag_fields);
 
+static const struct reply_node quorum_fields[] = {
+    NUMBER("user"), NUMBER("quorum"), NUMBER("cluster")};
 static const struct reply_node source_fields[] = {
     STRING("cluster-id"),
     STRING("region"),
     STRING("hsm-type"),
     STRING("mode"),
     NUMBER("hsms"),
+    {"quorum-values", REPLY_OBJECT, REPLY_OPTIONAL, quorum_fields, ARRAY_LENGTH(quorum_fields)},
     BOOL("twin"),
     OPTIONAL_STRING("certificate-sha256"),
     {"presumed", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},
@@ -71,6 +74,7 @@ static const struct reply_node destination_fields[] = {
     {"rehearsal-subnet-ids", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},
     {"backup-retention-days", REPLY_NUMBER, REPLY_OPTIONAL},
     {"tags", REPLY_ARRAY, REPLY_OPTIONAL, &tag_node, 1},
+    {"quorum-values", REPLY_OBJECT, REPLY_OPTIONAL, quorum_fields, ARRAY_LENGTH(quorum_fields)},
     {"twin", REPLY_BOOL, REPLY_OPTIONAL},
     OPTIONAL_STRING("certificate-sha256"),
     {"presumed", REPLY_ARRAY, REPLY_OPTIONAL, &text_node, 1},

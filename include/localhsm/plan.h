@@ -9,6 +9,7 @@
 #include "base/attributes.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
+#include "localhsm/quorum.h"
 #include "localhsm/user.h"
 
 #include <stdbool.h>
@@ -156,6 +157,7 @@ struct plan_place {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	size_t n_hsms;
+	unsigned quorum[QUORUM_VALUES]; /* of the services of an existing cluster */
 	bool is_twin;
 	unsigned presumed; /* enum twin_shown: what the plan uses, and the lists do not show */
 	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */

@@ -138,6 +138,13 @@ static void put_new_cluster(struct json_writer *out, const struct plan *plan)
 
 static void put_origin(struct json_writer *out, const struct plan_place *place)
 {
+	if (!(place->presumed & TWIN_SHOWN_QUORUM)) {
+		json_write_object(out, "quorum-values");
+		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
+			json_write_unsigned(
+			    out, quorum_service_name(service), place->quorum[service]);
+		json_write_end(out);
+	}
 	json_write_bool(out, "twin", place->is_twin);
 	put_optional(out, "certificate-sha256", place->certificate_sha256);
 	if (!place->is_twin)

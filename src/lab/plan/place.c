@@ -70,6 +70,8 @@ int plan_read_place(
 	place->type = cluster->type;
 	place->mode = cluster->mode;
 	place->n_hsms = cluster->n_hsms;
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
+		place->quorum[service] = side->hsms->row.quorum[service];
 	side->retention_days = row.retention_days;
 	side->mtls_level = side->hsms->row.mtls_level;
 	memcpy(side->security_group, row.security_group, sizeof(side->security_group));

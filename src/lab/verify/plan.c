@@ -289,6 +289,17 @@ static const struct json_field side_fields[] = {
     {"twin", JSON_BOOL, 0, IN_SIDE(is_twin)},
 };
 
+static int read_quorum(const struct reading *reading, const struct json *values, struct side *side)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const struct json *value = json_member(values, quorum_service_name(service));
+
+		if (value && !json_uint(value, &side->quorum[service]))
+			return refuse(reading, value, "quorum-values");
+	}
+	return 0;
+}
+
 static int read_side(struct reading *reading, const struct json *object, struct side *side)
 {
 	const int rc = READ(reading, object, side_fields, side);
@@ -298,7 +309,7 @@ static int read_side(struct reading *reading, const struct json *object, struct 
 	side->hsm_type = copy(reading, side->hsm_type);
 	side->mode = copy(reading, side->mode);
 	side->certificate = copy(reading, side->certificate);
-	return rc;
+	return rc == 0 ? read_quorum(reading, json_member(object, "quorum-values"), side) : rc;
 }
 
 #define IN_PLAN(member) offsetof(struct migration_plan, member)

@@ -77,7 +77,8 @@ struct side {
 	bool is_twin;                              /* the plan was made on a twin of it */
 	const struct twin_cluster *cluster;        /* NULL: there are no lists of it */
 	bool has_gaps;
-	struct key_facts *keys; /* sorted by reference */
+	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
+	struct key_facts *keys;         /* sorted by reference */
 	size_t n_keys;
 };
 

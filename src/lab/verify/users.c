@@ -4,6 +4,7 @@
  */
 #include "lab/verify/private.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 static const char *truth(bool value)
@@ -153,25 +154,31 @@ static void add_extra_users(struct verification *verification, const struct side
 	}
 }
 
-static void check_quorum(struct verification *verification, bool is_carried)
+/* Returns whether there is anything to compare. */
+static bool check_quorum(struct verification *verification, enum quorum_service service)
 {
-	const struct twin_cluster *from = verification->source.cluster,
-				  *to = verification->destination.cluster;
+	const struct side *from = &verification->source, *to = &verification->destination;
+	const enum destination_kind kind = verification->plan.kind;
+	const bool is_carried = kind == DESTINATION_NEW_CLONE || kind == DESTINATION_IN_PLACE;
+	const char *name = quorum_service_name(service);
+	uint64_t wanted = from->quorum[service], listed;
 
-	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
-		const unsigned wanted = from->quorum[service], listed = to->quorum[service];
-		const char *name = quorum_service_name(service);
-
-		if (listed >= wanted)
-			continue;
+	if (shows(from, TWIN_SHOWN_QUORUM) && from->cluster->quorum[service] > wanted)
+		wanted = from->cluster->quorum[service];
+	if (wanted == 0 || !shows(to, TWIN_SHOWN_QUORUM))
+		return false;
+	listed = to->cluster->quorum[service];
+	/* The plan lists as lost only what the destination lacked then. */
+	if (listed < wanted)
 		verify_add_finding(verification,
-		    &(struct finding){TOPIC_QUORUM, is_carried,
+		    &(struct finding){TOPIC_QUORUM, is_carried || listed < to->quorum[service],
 			verify_text(verification,
-			    "The quorum of the service %s is %u on the source, and %u on the "
-			    "destination. Set it with 'quorum token-sign set-quorum-value "
-			    "--service %s --value %u'.",
-			    name, wanted, listed, name, wanted)});
-	}
+			    "The quorum of the service %s is %" PRIu64
+			    ", and the source's is %" PRIu64
+			    ". Set it with 'quorum token-sign set-quorum-value --service %s "
+			    "--value %" PRIu64 "'.",
+			    name, listed, wanted, name, wanted)});
+	return true;
 }
 
 static void check_mtls(struct verification *verification, bool is_carried)
@@ -197,20 +204,15 @@ static void check_mtls(struct verification *verification, bool is_carried)
 
 static void check_policies(struct verification *verification)
 {
-	const bool is_carried = verification->plan.kind == DESTINATION_NEW_CLONE;
+	bool is_checked = true;
 
-	if (verification->plan.kind == DESTINATION_IN_PLACE) {
-		verify_unchecked(
-		    verification, "The quorum values of services: the plan does not have them.");
-		return;
-	}
-	if (shows(&verification->source, TWIN_SHOWN_QUORUM) &&
-	    shows(&verification->destination, TWIN_SHOWN_QUORUM))
-		check_quorum(verification, is_carried);
-	else
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
+		is_checked = check_quorum(verification, service) && is_checked;
+	if (!is_checked)
 		verify_unchecked(verification,
-		    "The quorum values of services: the lists do not show them for both sides.");
-	check_mtls(verification, is_carried);
+		    "The quorum values of services: they are not known of both sides.");
+	if (verification->plan.kind != DESTINATION_IN_PLACE)
+		check_mtls(verification, verification->plan.kind == DESTINATION_NEW_CLONE);
 }
 
 void verify_check_users(struct verification *verification)

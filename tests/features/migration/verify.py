@@ -337,6 +337,14 @@ class VerifyTest(LabTest):
             self.assertFinding(status, "quorum", "--service user --value 2")
             self.assertFinding(status, "mtls", "enforces")
 
+    def test_the_plan_has_the_quorum_values_from_before(self):
+        for target, sides, status in (("in-place", ["source"], 1), ("new-clone", ["source"], 1),
+                                      ("cluster", ["source"], 0), ("cluster", ["source", "destination"], 1)):
+            self.migrate(target)
+            for side in sides:
+                self.plan[side]["quorum-values"]["user"] += 1
+            self.assertFinding(status, "quorum", "--service user --value 2")
+
     def test_the_cluster_must_be_as_planned(self):
         for target, description, text in (
                 ("in-place", {"HsmType": "hsm1.medium"}, "HSM type"), ("new-cluster", {"Mode": "FIPS"}, "mode"),
