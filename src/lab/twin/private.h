@@ -25,6 +25,7 @@ struct twin_page {
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
 	bool is_merged; /* by collect, which names the users in it */
+	bool is_admins; /* and has seen that an admin's list has all these keys */
 };
 
 /* What the lists of a cluster have shown, and what remains to be put together. */
@@ -38,7 +39,8 @@ struct twin_evidence {
 	size_t n_pages;
 	char **listed_by; /* users whose keys are known to be all there */
 	size_t n_listed_by;
-	char **serials; /* of HSMs */
+	bool relies_on_admin; /* for the keys of a user without a list */
+	char **serials;       /* of HSMs */
 	size_t n_serials;
 	char **folders; /* taken for this cluster without having its id */
 	size_t n_folders;

@@ -202,6 +202,13 @@ static void check_side(struct verification *verification, const struct side *sid
 	if (side->cluster) {
 		check_age(verification, side);
 		check_reach(verification, side);
+		if (side->cluster->evidence->relies_on_admin)
+			verify_unchecked(
+			    verification, verify_text(verification,
+					      "Whether users of the %s without a list own keys "
+					      "that an admin does "
+					      "not see. Its list has all keys of the other users.",
+					      side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,
 		    "There are no lists of the %s. Save them in the same directory with 'collect "

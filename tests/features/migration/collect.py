@@ -38,6 +38,7 @@ class Case(LabTest):
         self.estate.write("people", people)
         os.makedirs(self.estate.path("tmp"), exist_ok=True)
         return self.estate.shell(f"(export COLLECT_PID=$BASHPID TMPDIR=$PWD/tmp PATH=$PWD/bin:$PATH\n"
+                                 "export XDG_STATE_HOME=$PWD/state\n"
                                  f"exec {shell} '{COLLECT}' --credentials people {words}); exit $?", check=False)
 
     def load(self, name):
@@ -138,12 +139,34 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", ALICE), "bob is missing", "new")
         self.assertEqual(len(self.keys("new")["matched_keys"]), 2)
 
-    def test_an_admins_list_stands_in_for_no_other(self):
+    def test_an_admins_list_stands_in_if_it_shows_its_width(self):
         self.estate.make_users("carol")
-        for script in (":", '[ "$CLOUDHSM_ROLE $1" != "admin key" ] || set -- "$@" --filter attr.class=public-key'):
-            self.wrap("cloudhsm-cli", script)
-            self.assertGap(self.collect("new", ADMIN + ALICE + BOB), "carol is missing", "new")
-            self.assertEqual(self.marks("new"), ["carol"])
+        self.estate.ask(*"key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv"
+                        .split(), as_user=lab.ALICE)
+        result = self.collect(people=ALICE + BOB + ADMIN)
+        self.assertWhole(result)
+        self.assertIn("note: carol has no line", result.stderr)
+        twin = self.twin()
+        self.assertTrue(twin["complete"])
+        self.assertEqual([each["what"] for each in twin["differences"] if "an admin's list" in each["reason"]],
+                         ["user carol"])
+        for number, (lister, only) in enumerate((("admin", "class=public-key"), ("admin", "class=secret-key"),
+                                                 ("*", "class=public-key"), ("*", "label=none"))):
+            self.wrap("cloudhsm-cli", f'case $CLOUDHSM_ROLE-$1 in {lister}-key) set -- "$@" --filter attr.{only}; esac')
+            self.assertGap(self.collect(f"new{number}", ADMIN + ALICE + BOB), "carol is missing", f"new{number}")
+            self.assertEqual(self.marks(f"new{number}"), ["carol"])
+            self.assertIs(self.keys(f"new{number}")["admin_list_is_whole"], False)
+
+    def test_a_large_page_follows_a_login_that_worked(self):
+        small = "100 20000" + 4 * " 100"
+        for refusal, sizes in ((":", "100 20000 100"), ("echo error: invalid value >&2; exit 2", small),
+                               ('set -- "$@" --filter attr.label=none', small)):
+            self.wrap("cloudhsm-cli", f"""echo "$*" | sed -n 's/.*--max-items \\([0-9]*\\).*/\\1/p' >>sizes
+                case $* in *20000*) {refusal};; *) {SMALL_PAGES} esac""")
+            self.estate.write("sizes", "")
+            self.assertWhole(self.collect())
+            self.assertEqual(self.files(), self.before)
+            self.assertEqual(self.estate.read("sizes").decode().split(), sizes.split())
 
     def test_logins_that_would_be_in_vain(self):
         for _ in range(14):
@@ -165,6 +188,18 @@ class CollectTest(Case):
         self.assertWhole(result)
         self.assertIn("The key stores of KMS are unknown", result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("lists/key-stores.json")))
+
+    def test_kmsuser_without_a_key_store_logs_in_each_time(self):
+        self.estate.make_users("kmsuser")
+        self.wrap("aws", NO_KMS)
+        people = ALICE + BOB + f"crypto-user kmsuser:{PASSWORD}"
+        self.assertWhole(self.collect(people=people))
+        self.assertEqual(os.listdir(self.estate.path("state/localhsm-collect")), [])
+        shutil.rmtree(self.estate.path("state"))
+        self.estate.write("state", "")
+        result = self.collect(people=people)
+        self.assertWhole(result)
+        self.assertIn("would try kmsuser again", result.stderr)
 
     def test_two_regions(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
@@ -315,9 +350,12 @@ class KeyStore(Case):
         self.assertIn("only KMS has its password", str(self.twin()["differences"]))
         self.assertNotIn(b"kmsuser", self.estate.read("logins"))
         self.wrap("aws", NO_KMS)
-        for _ in range(3):
-            self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed")
-            self.assertEqual(self.marks(), 2 * ["kmsuser"])
+        for number, directory in enumerate(("lists", "lists", "other")):
+            result = self.collect(directory, ADMIN + KMS_USER)
+            self.assertGap(result, "kmsuser failed", directory)
+            self.assertEqual(self.marks(directory), 2 * ["kmsuser"])
+            self.assertEqual("lock KMS out" in result.stderr.partition("kmsuser failed")[0], number == 0)
+        shutil.rmtree(self.estate.path("state"))
         self.wrap("aws", "export AWS_REGION=eu-west-1")
         self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed in an earlier run")
         self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)

@@ -100,6 +100,9 @@ class Lists(LabTest):
 
         page = [listed("-v", "--max-items", "2", "--starting-token", str(start)) for start in range(5)]
         filtered = listed("-v", "--filter", "attr.key-type=aes")
+        uncounted = saving.LOSSY["jq-keys"][0](self.alice + self.bob)
+        narrow, *admin_pages = (self.real.cli("key", "list", *words.split(), as_user=ADMIN).stdout for words in (
+            "--filter attr.class=public-key", "--max-items 3", "--max-items 3 --starting-token 3"))
         gap = {"cluster-id": id_of("collect-gap"), "reason": "The list moved"}
         estate = self.check_ways({
             "pages": log(page[4], self.bob, page[0], page[2]),
@@ -109,12 +112,18 @@ class Lists(LabTest):
             "also-admin": log(self.alice, self.admin, self.bob),
             "collect": log(merged(listed_by=["alice", "bob"]), '{"collect-gaps": []}'),
             "old-collect": log(merged()),
+            "admin-counts": log(uncounted, self.admin),
+            "admin-pages": {**log(uncounted), "admin": "".join(admin_pages)},
+            "collect-wide": log(merged(listed_by=["admin", "alice"], admin_list_is_whole=True)),
+            "admin-added": log(merged(listed_by=["admin", "alice"]), self.admin),
         }, {
             "first-page": (log(page[0]), "only 2 of 5 keys"),
             "middle-page": (log(page[0], page[0], page[4]), "only 3 of 5 keys"),
             "one-user": (log(self.alice, self.alice), "user bob: no list counts"),
             "admin-sees-more": (log(self.alice, self.admin), "Let its owner list it"),
-            "admin-counts": (log(saving.LOSSY["jq-keys"][0](self.alice + self.bob), self.admin), "user bob"),
+            "admin-lacks-keys": (log(uncounted, narrow), "user bob"),
+            "admin-first-page": (log(uncounted, admin_pages[0]), "user bob"),
+            "collect-narrow": (log(merged(listed_by=["admin", "alice"], admin_list_is_whole=False)), "user bob"),
             "collect-admin": (log(merged(listed_by=["admin", "alice"])), "user bob"),
             "not-verbose": (log(listed(), self.bob), "with --verbose"),
             "filtered": (log(filtered, self.bob), "user alice: no list counts"),
@@ -140,6 +149,19 @@ class Lists(LabTest):
             **{f"{id_of(way)}/{name}": text for way, files in ways.items()
                for name, text in {**files, "users": users, "alice": page(lists.key("0x7", "own"))}.items()}})
         self.assertEqual([gaps_of(result.data, way)[:8] for way in ways], ["user bob", "user bob", ""])
+
+    def test_public_keys_do_not_show_the_width_of_an_admins_list(self):
+        files = {"clusters.json": {"Clusters": [description("public", 0), description("private", 1)]}}
+        users = [lists.user("admin", "admin"), *(lists.user(name, "crypto-user") for name in ("alice", "carol"))]
+        for way in ("public", "private"):
+            key, = (key for key in json.loads(self.alice)["data"]["matched_keys"]
+                    if key["attributes"]["class"] == f"{way}-key")
+            files[f"{id_of(way)}/users"] = {"data": {"users": users}}
+            for name, shown in (("alice", key), ("admin", {"key-reference": key["key-reference"], "attributes": {
+                    "label": key["attributes"]["label"]}})):
+                files[f"{id_of(way)}/{name}"] = {"data": {"matched_keys": [shown], "total_key_count": 1}}
+        _, result = self.twin(files)
+        self.assertEqual([gaps_of(result.data, way)[:10] for way in ("public", "private")], ["user carol", ""])
 
     def sdk3_session(self, tool, *lines):
         """What a terminal shows: each line after its prompt."""

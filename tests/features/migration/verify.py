@@ -381,6 +381,14 @@ class VerifyTest(LabTest):
         self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
         self.assertFinding(1, "lists", "only 1 of its 2 HSMs")
 
+    def test_an_admins_list_may_stand_in(self):
+        self.migrate("new-clone")
+        self.destination.users.append(lists.user("carol", "crypto-user"))
+        self.destination.data["keys"] = {"listed_by": ["admin", "alice", "bob"], "admin_list_is_whole": True}
+        self.assertIn("users of the destination without a list", " ".join(self.verify(0)["not-checked"]))
+        self.destination.data["keys"]["admin_list_is_whole"] = False
+        self.assertFinding(1, "lists", "user carol")
+
     def test_what_the_reader_presumes_is_no_fact(self):
         self.migrate("new-clone")
         del self.copy_of("orders")["attributes"]["wrap-with-trusted"]

@@ -93,6 +93,7 @@ static void take_key_list(struct twin_source *source, const struct json *data)
 		return;
 	page->is_last = !twin_number(data, "next_token", &number);
 	page->is_merged = has(data, "listed_by");
+	page->is_admins = page->is_merged && twin_truth(data, "admin_list_is_whole");
 	for (const struct json *at = twin_first(data, "matched_keys"); at; at = json_next(at)) {
 		page->is_verbose = page->is_verbose || has(at, "key-info");
 		if (twin_number(at, "key-reference", &number))

@@ -4,7 +4,7 @@
  * are visible to the user, whatever the order, overlap and files of the pages.
  *
  * That an admin lists the keys of all users is a guess: AWS's help promises only the public ones.
- * So an admin's list can show that keys are missing, and never that none are.
+ * So its list stands in for a user's only if it has all known keys, and one is secret or private.
  */
 #include "lab/twin/private.h"
 
@@ -29,6 +29,8 @@ struct census {
 	struct tally all;    /* for lists that have the keys of all users */
 	size_t public_keys;
 	bool has_admin_list;
+	bool *admin_saw; /* for each key: it is in a list of an admin that counts all known keys */
+	bool is_admin_whole;
 };
 
 struct twin_page *twin_add_page(
@@ -63,12 +65,17 @@ static int compare_reference(const void *reference, const void *key)
 	return (one > other) - (one < other);
 }
 
+static const struct twin_key *search_key(const struct twin_cluster *cluster, uint64_t reference)
+{
+	if (cluster->n_keys == 0)
+		return NULL;
+	return bsearch(
+	    &reference, cluster->keys, cluster->n_keys, sizeof(*cluster->keys), compare_reference);
+}
+
 static const struct key_view *find_key(const struct twin_cluster *cluster, uint64_t reference)
 {
-	const struct twin_key *key = cluster->n_keys == 0
-					 ? NULL
-					 : bsearch(&reference, cluster->keys, cluster->n_keys,
-					       sizeof(*key), compare_reference);
+	const struct twin_key *key = search_key(cluster, reference);
 
 	return key ? &key->view : NULL;
 }
@@ -180,10 +187,39 @@ static struct tally *named_lister(struct census *census, const struct twin_page 
 	return sees_page(census, index) ? &census->users[index] : NULL;
 }
 
+static void take_admin_page(struct census *census, const struct twin_page *page)
+{
+	for (size_t i = 0; i < page->count; i++) {
+		const struct twin_key *key = search_key(census->cluster, page->references[i]);
+
+		if (key)
+			census->admin_saw[key - census->cluster->keys] = true;
+	}
+}
+
+/* A key without an owner may belong to any user who lacks a list. */
+static bool is_admin_whole(const struct census *census)
+{
+	bool is_wide = false;
+
+	for (size_t i = 0; i < census->cluster->n_keys; i++) {
+		const struct twin_key *key = &census->cluster->keys[i];
+
+		if (!census->admin_saw[i] || key->view.owner[0] == '\0')
+			return false;
+		if (twin_key_shows(key, ATTR_CLASS) &&
+		    (key->view.class == KEY_CLASS_SECRET || key->view.class == KEY_CLASS_PRIVATE))
+			is_wide = true;
+	}
+	return is_wide;
+}
+
 /* No crypto user sees all of the page: it is an admin's, or several lists were merged. */
 static void check_common_page(struct census *census, const struct twin_page *page)
 {
-	check_total(census, page, &census->all);
+	if (check_total(census, page, &census->all) &&
+	    (page->is_merged ? page->is_admins : !page->is_verbose))
+		take_admin_page(census, page);
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/* A key that only its owner sees comes from the owner's list. */
@@ -242,7 +278,7 @@ static void check_page(struct census *census, const struct twin_page *page)
 
 	count_page(census, page);
 	lister = named_lister(census, page);
-	if (page->is_merged)
+	if (page->is_merged || lister == &census->all)
 		check_common_page(census, page);
 	else if (!lister)
 		check_unnamed_page(census, page);
@@ -271,6 +307,14 @@ static void check_user(
 	if (user->role != ROLE_CRYPTO_USER || tally->is_listed || tally->reported > 0)
 		return;
 	twin_user_name(user->name, name);
+	if (census->is_admin_whole) {
+		census->cluster->evidence->relies_on_admin = true;
+		twin_note(census->twin, census->cluster, name,
+		    "no list is known to be this user's, who is presumed to own no other keys: an "
+		    "admin's list has just the keys that the crypto users listed, secret or "
+		    "private ones among them");
+		return;
+	}
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
 	if (!user->is_unlisted) {
 		twin_note(census->twin, census->cluster, name,
@@ -281,8 +325,7 @@ static void check_user(
 	if (strcmp(user->name, KMS_USER) == 0)
 		twin_gap(census->twin, census->cluster, name,
 		    "no list counts all keys of this user, so some may be missing. While a key "
-		    "store "
-		    "is connected, only KMS has its password");
+		    "store is connected, only KMS has its password");
 	else
 		twin_gap(census->twin, census->cluster, name,
 		    "no list counts all keys of this user, so some may be missing. Save the whole "
@@ -311,9 +354,13 @@ static void find_only_unlisted(const struct census *census)
 void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
 {
 	struct tally *users = calloc(cluster->n_users + 1, sizeof(*users));
-	struct census census = {.twin = twin, .cluster = cluster, .users = users};
+	bool *admin_saw = calloc(cluster->n_keys + 1, sizeof(*admin_saw));
+	struct census census = {
+	    .twin = twin, .cluster = cluster, .users = users, .admin_saw = admin_saw};
 
-	if (!users) {
+	if (!users || !admin_saw) {
+		free(users);
+		free(admin_saw);
 		twin->no_memory = true;
 		return;
 	}
@@ -322,8 +369,10 @@ void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
 	take_listed_by(&census);
 	for (size_t i = 0; i < cluster->evidence->n_pages; i++)
 		check_page(&census, &cluster->evidence->pages[i]);
+	census.is_admin_whole = is_admin_whole(&census);
 	for (size_t i = 0; i < cluster->n_users; i++)
 		check_user(&census, &cluster->users[i], &users[i]);
 	find_only_unlisted(&census);
+	free(admin_saw);
 	free(users);
 }
