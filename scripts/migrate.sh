@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Moves the users and keys of an AWS CloudHSM cluster as plan.json in this directory says, and proves each key.
-# `localhsm plan --runbook DIR` writes both files. This script is the same for every plan.
+# `localhsm plan --runbook DIR` writes both files, and collect. This script is the same for every plan.
 #
 # It has run only against the simulation, never against AWS. Read it, and rehearse it, before you use --real.
 #
@@ -10,72 +10,86 @@
 #   --real                          work on AWS
 #   --credentials FILE              who logs in, one user a line: ROLE USERNAME:PASSWORD. It can be /dev/stdin
 #   --destination-credentials FILE  the passwords that differ on the destination, also those of new users
+#   --preflight                     only compare the clusters with the plan, as every run does first
 #   --dry-run                       log in and list, but only print the commands that change something
+#   --allow-new-keys                go on although the source has keys that the plan lacks, and list them
+#   --skip-iam-check                do not ask IAM's policy simulator about the rights that the run needs
+#   --single-commands               send no password to cloudhsm-cli on a pipe. Each command then logs in
 #   --signing-keys DIR              sign quorum and MFA tokens with DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem
-#   --approval-timeout SECONDS      how long to wait for other signatures. Default: 1800; 30 in an unattended rehearsal
+#   --approval-timeout SECONDS      how long to wait for people. Default: 1800; 30 in an unattended rehearsal
 #   --rsa-bits 2048|3072|4096       the size of the transport keys. Default: 4096; 2048 in a rehearsal
 #
 # If the plan has a new cluster:
 #   --destination-cluster-id ID     use this active cluster, and create none
 #   --subnet-ids ID,ID...           its subnets. Default: those of the source. --real needs them in another region
-#   --hsms NUMBER                   its HSMs. Default: 2
+#   --hsms NUMBER                   its HSMs. Default: as planned
 #   --backup-id ID                  restore this backup of the source, and make no fresh one
 #   --ca-cert FILE                  the certificate of the CA: for a clone, that of the source
 #   --ca-key FILE                   the CA's key, to sign an unrelated cluster's certificate. Default: a new CA
 #
-# It needs bash 4.2, coreutils, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
+# It needs bash 4.2, coreutils, grep, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
 #
 # result-rehearsal.csv or result-real.csv lists each key with its old and new reference. The exit status is 0 if every
-# key that the plan moves was moved and proved, 2 for wrong usage, and 1 otherwise. After a failure or an interruption,
-# run the same command again: it finds what exists already, and makes nothing twice.
+# key that the plan moves was proved and seen on every HSM, 2 for wrong usage, and 1 otherwise. After a failure or an
+# interruption, run the same command again: it finds what exists already, and makes nothing twice.
 #
-# It deletes only what it has made: temporary keys, and the HSM that it adds to the source to cause a backup.
+# It deletes only what it has made: its own files, temporary keys, and the HSM that it adds to cause a backup.
 #
 # Passwords stay in variables, pipes and the environment of cloudhsm-cli. Do not put them into arguments, which all
-# users can read, or into here-documents and here-strings, which may be temporary files. Whether AWS's client keeps a
-# history of a piped session is unknown.
+# users can read, or into here-documents and here-strings, which may be temporary files.
 #
-# Conventions: SIDE is "source" or "destination". A function that fails returns 1 and leaves the reason in $cause.
-# Only functions whose names end in _change, and those that call them, change anything on a cluster or in AWS.
+# Conventions: SIDE is "source" or "destination". LOGIN is "SIDE USER", or two of those with a comma between them.
+# A function that fails returns 1 and leaves the reason in $cause. Only submit, the functions whose names end in
+# _change, and those that call them, change anything on a cluster or in AWS.
 
 # shellcheck disable=SC2016 # programs of jq, and queries of aws
+# shellcheck disable=SC2015 # A && B || C means: if either fails
+# shellcheck disable=SC2046,SC2086,SC2206 # lists are split into words, and no word is a pattern: see set -f
 
 # No -e, because one failed key must not stop the others. No -u, because bash 4.2 takes an empty array for unset.
-set +aeuvx -o pipefail
+set +aeuvx -f -o pipefail
 umask 077
 export LC_ALL=C AWS_PAGER='' AWS_CLI_AUTO_PROMPT=off
-unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN CDPATH
+unset DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN CDPATH
 
 if ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] < 402)); then
 	echo 'migrate.sh: this script needs bash 4.2 or later' >&2
 	exit 1
 fi
 
-readonly PAGE_SIZE=500
+readonly PAGE_SIZE=500 BATCH_SIZE=200
 readonly ANSWER_TIMEOUT=180 # seconds; the client itself retries for 87
 readonly TOKEN_LIFETIME=600
 readonly SIMULATED_ACCOUNT=111122223333 SIMULATED_USER=AIDACKCEVSQ6C2EXAMPLE
-readonly TAG=localhsm-migrate
+readonly TAG=localhsm-migrate PLAN_AGAIN='Run collect and localhsm plan --lists again'
 readonly OAEP=(--hash-function sha256 --mgf mgf1-sha256)
+readonly CSV_HEADER='"old-reference","new-reference","label","owner","route","result","proof","detail"'
 
 # By SIDE
-declare -A cluster_id region admin admin_obstacle
-# By "SIDE FIELD": what describe-clusters says
-declare -A cluster
-# By "SIDE USERNAME", in lower case
-declare -A password password_role role has_mfa is_registered is_whole is_locked logs_in obstacle is_imagined
-# By "SIDE REFERENCE": what key list says. Labels are percent-encoded
-declare -A key_kind key_label key_material key_settings key_origin witnessed
-# By "SIDE NAME": the references of the current owner's temporary keys. By "SIDE REFERENCE": which of them are trusted
-declare -A temporary is_trusted
+declare -A cluster_id cluster_option region admin admin_obstacle usernames
+# By "SIDE FIELD": what describe-clusters says. By FIELD: what the plan says of the whole migration
+declare -A cluster planned
+# By "SIDE USERNAME ROLE", in lower case
+declare -A password
+# By "SIDE USERNAME"
+declare -A role has_mfa is_registered is_whole is_disputed is_locked login_style obstacle is_imagined leftovers
+# By "SIDE REFERENCE": what key list says. An admin's list has the side "SIDE-admin". Labels are percent-encoded
+declare -A key_kind key_label key_material key_settings key_origin key_state witnessed is_trusted
+# By the arguments of list_keys
+declare -A list_digest list_references
+# By "SIDE NAME": the references of the current owner's temporary keys
+declare -A temporary
 # By reference on the source: the plan, the saved progress, and the outcome
-declare -A route planned_kind planned_label shown_label new_label kms_spec kms_usage private_half
-declare -A saved_reference saved_proof new_reference result proof detail kms_state
+declare -A route planned_key planned_settings planned_origin shown_label new_label kms_spec kms_usage private_half
+declare -A csv_cells drift saved_reference saved_proof exported doubt new_reference result proof detail kms_state
 # By reference on the destination: the source key that it stands for
 declare -A claimed_by
 # By username, in lower case
-declare -A keys_of user_route user_role user_spelling
-references=() owners=() users=() notes=() mtls_options=()
+declare -A keys_of all_keys_of user_route user_role user_spelling user_protection user_failure
+# By the slot of a session
+declare -A session_pid session_input session_output session_login
+declare -A is_found finding_subjects
+references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=() queue=() callbacks=() queued_keys=()
 
 ### Messages
 
@@ -147,8 +161,9 @@ set_option() {
 }
 
 read_options() {
-	mode='' dry_run=false credentials='' destination_credentials='' signing_keys='' approval_timeout='' rsa_bits=''
-	given_cluster='' subnets='' hsm_count=2 given_backup='' ca_cert='' ca_key=''
+	mode='' dry_run=false is_preflight=false allows_new_keys=false checks_iam=true allows_pipe=true
+	credentials='' destination_credentials='' signing_keys='' approval_timeout='' rsa_bits=''
+	given_cluster='' subnets='' hsm_count='' given_backup='' ca_cert='' ca_key=''
 	while (($# > 0)); do
 		case $1 in
 		-h | --help) usage && exit ;;
@@ -156,7 +171,11 @@ read_options() {
 			[[ ! $mode || $mode == "${1#--}" ]] || usage_error 'give only one of --rehearsal and --real'
 			mode=${1#--}
 			;;
+		--preflight) is_preflight=true ;;
 		--dry-run) dry_run=true ;;
+		--allow-new-keys) allows_new_keys=true ;;
+		--skip-iam-check) checks_iam=false ;;
+		--single-commands) allows_pipe=false ;;
 		--*=*) set_option "${1%%=*}" "${1#*=}" ;;
 		--*) set_option "$1" "$2" && shift ;;
 		*) usage_error 'an argument is not an option' ;;
@@ -166,13 +185,15 @@ read_options() {
 }
 
 check_options() {
+	if $is_preflight || $dry_run; then reads_only=true; else reads_only=false; fi
+	if $is_preflight && [[ $LOCALHSM_RUN ]]; then : "${mode:=rehearsal}"; elif $is_preflight; then : "${mode:=real}"; fi
 	[[ $mode ]] || usage_error 'give --rehearsal or --real'
-	[[ $credentials ]] || usage_error 'give --credentials FILE'
+	[[ $credentials || $CLOUDHSM_PIN ]] || usage_error 'give --credentials FILE'
 	if [[ $mode == rehearsal && ! -t 1 ]]; then : "${approval_timeout:=30}"; else : "${approval_timeout:=1800}"; fi
 	if [[ $mode == rehearsal ]]; then : "${rsa_bits:=2048}"; else : "${rsa_bits:=4096}"; fi
 	[[ $approval_timeout =~ ^(0|[1-9][0-9]{0,5})$ ]] || usage_error '--approval-timeout takes a number of seconds'
 	[[ $rsa_bits =~ ^(2048|3072|4096)$ ]] || usage_error '--rsa-bits takes 2048, 3072 or 4096'
-	[[ $hsm_count =~ ^([2-9]|1[0-9]|2[0-8])$ ]] || usage_error '--hsms takes 2 to 28: a key must be on two HSMs'
+	[[ $hsm_count =~ ^([2-9]|1[0-9]|2[0-8])?$ ]] || usage_error '--hsms takes 2 to 28: a key must be on two HSMs'
 	[[ $given_cluster =~ ^(cluster-[a-zA-Z0-9]+)?$ ]] || usage_error '--destination-cluster-id takes a cluster id'
 	[[ $given_backup =~ ^(backup-[a-zA-Z0-9]+)?$ ]] || usage_error '--backup-id takes a backup id'
 	[[ $subnets =~ ^(subnet-[a-f0-9]+ ?)*$ ]] || usage_error '--subnet-ids takes subnet ids, separated by commas'
@@ -183,67 +204,125 @@ check_options() {
 		usage_error '--destination-cluster-id excludes --subnet-ids, --backup-id and --ca-key'
 }
 
+# What a key and its copy have in common, from attributes in the form of key list. The plan has the same form, and
+# lacks what it does not know: that reads "null".
+readonly KEY_FORMS='
+	def text: tojson | .[1:-1];
+	def number: if type == "string" then try tonumber catch "inconsistent" else . end;
+	# hsm1.medium prints the bare point, and hsm2m.medium puts a DER header before it.
+	def point: ({secp224r1: 57, secp384r1: 97, secp521r1: 133, ed25519: 32}[.curve] // 65) as $bytes
+		| "\(."ec-point"[-2 * $bytes:]) \(if .curve == "secp256r1" then "prime256v1" else .curve end)";
+	def material: if .modulus then "\(.modulus) \(."public-exponent")" elif ."ec-point" then point
+		else "\(."check-value" // "none") \(."key-length-bytes")" end | text;
+	def settings($sharees; $manage; $use): "encrypt=\(.encrypt) decrypt=\(.decrypt) sign=\(.sign) verify=\(.verify)"
+		+ " wrap=\(.wrap) unwrap=\(.unwrap) derive=\(.derive) extractable=\(.extractable) private=\(.private)"
+		+ " sensitive=\(.sensitive) wrap-with-trusted=\(."wrap-with-trusted") trusted=\(.trusted)"
+		+ " destroyable=\(.destroyable) modifiable=\(.modifiable) sharees=\($sharees | if . then join(",") else . end)"
+		+ " manage-quorum=\($manage | number) use-quorum=\($use | number) id=\(.id | ltrimstr("0x"))" | text;
+	def origin: "local=\(.local) always-sensitive=\(."always-sensitive") never-extractable=\(."never-extractable")"
+		| text;'
+
 # Prints the plan as lines of fields. Every field is checked or encoded, so that no label can become a word of its own.
-readonly PLAN_LINES='
+# A cell of the CSV that begins like a formula gets an apostrophe, so that a spreadsheet shows it as text.
+readonly PLAN_LINES=$KEY_FORMS'
 	def word: (. // "") | tostring | if @uri == . then . else error("unexpected value \(tojson)") end;
+	def words: [.[]? | split(":") | map(word) | join(":")] | join(" ");
 	def printable: explode | map(if . >= 127 and . < 160 or . >= 8232 and . < 8239 or . >= 8294 and . < 8298
 		then 65533 else . end) | implode | tojson;
+	def cells: map(. // "" | if [.[0:1]] - ["=", "+", "-", "@", "\t", "\r"] == [] then "\u0027" + . else . end) | @csv;
+	def moves: .route and .route != "rotate" and .route != "stays" and .route != "undecided";
 	if .format != 1 then error("it is not a plan of format 1") else . end
-	| ([(.source | ."cluster-id", .region), (.destination | .kind, ."cluster-id", .region, ."hsm-type", .mode),
-		.complete] | map(word)) + [.destination."rehearsal-subnet-ids" // [] | map(word) | join(" ")],
-	(.users[] | ["user", .username, .role, .route] | map(word)),
-	(.keys[] | (["key", ."key-reference", .owner, .route, ."key-type", .class, ."key-spec", ."key-usage",
-		."private-key"] | map(word)) + [(.label, ."new-label" // "" | @uri), (.label | printable)])
+	| (.keys + ."other-keys") as $keys
+	| ({complete: (.complete | word), ready: (."all-keys-move" | word),
+		zone: (if .date then ."extra-hsm"."availability-zone" | word else "any" end),
+		actions: ((."iam-actions" // []) - (."optional-iam-actions" // []) | words)}
+		+ (.source | {"source id": ."cluster-id", "source region": .region, "source type": ."hsm-type",
+			"source mode": .mode, "source hsms": .hsms, twin, certificate: ."certificate-sha256"} | map_values(word))
+		+ (.destination | ({kind, "destination id": ."cluster-id", "destination region": .region, hsms,
+			"destination type": ."hsm-type", "destination mode": .mode, days: ."backup-retention-days"}
+			| map_values(word))
+			+ {subnets: (."rehearsal-subnet-ids" | words), users: ([."other-users"[]?.username] | words),
+				tags: ([.tags[]? | {Key: .key, Value: .value}] | tojson | @uri)})
+		| to_entries[] | ["fact", .key, .value]),
+	(.destination."other-keys"[]? | ["fact", "key \(."key-reference" | word)", "true"]),
+	(.users[] | ["user", .username, .role, .route, (.mfa, .quorum | tostring)] | map(word)),
+	($keys | group_by(.owner)[] | ["owner", (.[0].owner | word),
+		(map(select(moves)), . | map(."key-reference") | join(" ") | text)]),
+	($keys[] | . as $key | (.attributes // {}) as $known
+		| (["key", ."key-reference", .route, ."key-spec", ."key-usage", ."private-key"] | map(word))
+		+ [(."new-label" // "" | @uri), "\(."key-type" | word) \(.class | word)", (.label // "" | @uri),
+			(if .class == "secret-key" or $known.modulus or $known."ec-point" then $known | material else "" end),
+			($known | origin, settings($key.sharees; $key."manage-quorum"; $key."use-quorum")),
+			([.label, .owner, .route] | cells | @uri),
+			(if moves then "" else .reason // "" | text | split("|") | join("/") end),
+			(.label // "" | if @uri == . then tojson else printable | split("|") | join("\\u007c") end)])
 	| join("|")'
+
+add_planned_fact() {
+	planned[$1]=$2
+}
 
 add_planned_user() {
 	local name=${1,,}
 	users+=("$name")
-	user_spelling[$name]=$1 user_role[$name]=$2 user_route[$name]=$3
+	user_spelling[$name]=$1 user_role[$name]=$2 user_route[$name]=$3 user_protection[$name]="$4 $5"
+}
+
+# add_planned_owner NAME MOVING_KEYS ALL_KEYS: "-" owns the keys that only an admin has seen.
+add_planned_owner() {
+	local name=${1,,}
+	[[ $name || ! $2 ]] || die "$plan names no owner of the keys $2"
+	[[ ! $2 ]] || owners+=("$name") keys_of[$name]=$2
+	all_keys_of[${name:--}]=$3
 }
 
 add_planned_key() {
-	local ref=$1 owner=${2,,}
-	[[ $ref =~ ^0x[0-9a-f]+$ && ! ${route[$ref]} ]] || die "$plan has a wrong or repeated key reference: $ref"
+	local ref=$1
+	[[ $ref == 0x+([0-9a-f]) && ! ${planned_key[$ref]} ]] || die "$plan has a wrong or repeated key reference: $ref"
+	planned_key[$ref]="$7|$8|$9" planned_settings[$ref]=${11} planned_origin[$ref]=${10} shown_label[$ref]=${14}
+	[[ $2 ]] || return 0 # It is outside the filter.
 	references+=("$ref")
-	route[$ref]=$3 planned_kind[$ref]="$4 $5" kms_spec[$ref]=$6 kms_usage[$ref]=$7 private_half[$ref]=$8
-	planned_label[$ref]=$9 new_label[$ref]=${10} shown_label[$ref]=${11}
-	case $kind:$3 in
-	*:rotate | *:stays | *:undecided) result[$ref]=left ;;
+	route[$ref]=$2 csv_cells[$ref]=${12}
+	[[ ! $3$5 ]] || kms_spec[$ref]=$3 kms_usage[$ref]=$4 private_half[$ref]=$5
+	[[ ! $6 ]] || new_label[$ref]=$6
+	if looks_temporary "$8" "${11}"; then
+		result[$ref]=left detail[$ref]='a temporary key of a runbook' # The plan was made after a killed run.
+		return
+	fi
+	case ${planned[kind]}:$2 in
+	*:rotate | *:stays | *:undecided) result[$ref]=left detail[$ref]=${13} ;;
 	in-place:in-place | *clone:restore | *clone:replicate | *cl*:wrap | *cl*:trusted-wrap | *cl*:pem | kms:kms)
-		[[ $owner ]] || die "$plan names no owner of key $ref"
-		[[ ${keys_of[$owner]} ]] || owners+=("$owner")
-		keys_of[$owner]+=" $ref" result[$ref]=pending
+		result[$ref]=pending planned[has $2]=true moving_keys=$((moving_keys + 1))
 		;;
-	*) die "$plan has the route '$3' for a destination of the kind '$kind'. Run localhsm plan again" ;;
+	*) die "$plan has the route '$2' for a destination of the kind '${planned[kind]}'. Run localhsm plan again" ;;
 	esac
 }
 
 read_plan() {
-	local lines what a b c d e f g h i j k
-	lines=$(jq -r "$PLAN_LINES" "$plan") || lines=''
-	[[ $lines ]] || die "cannot read $plan. Run localhsm plan --runbook again"
-	{
-		IFS='|' read -r a b kind c d hsm_type hsm_mode is_complete rehearsal_subnets
-		cluster_id=([source]=$a [destination]=$c) region=([source]=$b [destination]=${d:-$b})
-		while IFS='|' read -r what a b c d e f g h i j k; do
-			"add_planned_$what" "$a" "$b" "$c" "$d" "$e" "$f" "$g" "$h" "$i" "$j" "$k"
-		done
-	} < <(printf '%s\n' "$lines")
-	has_word 'clone cluster new-clone new-cluster in-place kms' "$kind" ||
+	local fields
+	jq -r "$PLAN_LINES" "$plan" >"$work/plan" && [[ -s $work/plan ]] ||
+		die "cannot read $plan. Run localhsm plan --runbook again"
+	while IFS='|' read -r -a fields; do
+		"add_planned_${fields[0]}" "${fields[@]:1}"
+	done <"$work/plan"
+	kind=${planned[kind]} hsm_type=${planned[destination type]} hsm_mode=${planned[destination mode]}
+	cluster_id=([source]=${planned[source id]} [destination]=${planned[destination id]})
+	region=([source]=${planned[source region]} [destination]=${planned[destination region]})
+	: "${hsm_count:=${planned[hsms]:-0}}"
+	{ has_word 'clone cluster new-clone new-cluster in-place kms' "$kind" && [[ $hsm_count =~ ^[0-9]+$ ]]; } ||
 		die "$plan has an unknown kind of destination"
 	[[ $kind == new-* || ! $given_cluster$subnets ]] ||
 		usage_error '--destination-cluster-id and --subnet-ids are for a plan with a new cluster'
 	[[ $kind == new-clone || ! $given_backup ]] || usage_error '--backup-id is for a plan with a new clone'
 	[[ $kind == new-cluster || ! $ca_key ]] || usage_error '--ca-key is for a plan with a new, unrelated cluster'
-	[[ $is_complete == true ]] || note 'The plan was made from incomplete lists. It may lack keys and users.'
+	[[ ${planned[complete]} == true ]] || note 'The plan was made from incomplete lists. It may lack keys and users.'
 }
 
 ### Guards: a twin has the ids of the real clusters, so the two must never be confused
 
 find_tools() {
 	local tool
-	for tool in aws jq openssl; do
+	for tool in aws grep jq openssl timeout; do
 		command -v "$tool" >/dev/null || die "$tool is not on the PATH. Install it"
 	done
 	cli=$(command -v cloudhsm-cli || echo /opt/cloudhsm/bin/cloudhsm-cli)
@@ -311,72 +390,88 @@ guard_real() {
 	endpoint=() client_config=${CLOUDHSM_CONFIG_FILENAME:-/opt/cloudhsm/etc/cloudhsm-cli.cfg}
 }
 
+# Sets $caller to the ARN of the user or role.
 check_account() {
-	call_aws source sts get-caller-identity --query Account || die "aws cannot say which account it uses: $cause"
-	[[ $answer != "$SIMULATED_ACCOUNT" ]] || die "--real refuses the account $answer: the simulation has answered"
-	local account=$answer
+	local account user
+	call_aws source sts get-caller-identity --query '[Account, UserId, Arn]' ||
+		die "aws cannot say which account it uses: $cause"
+	read -r account user caller < <(echo "$answer")
 	# The simulation's account can be set, and its user cannot.
-	call_aws source sts get-caller-identity --query UserId || die "aws cannot say which user it is: $cause"
-	[[ $answer != "$SIMULATED_USER" ]] || die "--real refuses the account $account: the simulation has answered"
+	[[ $account != "$SIMULATED_ACCOUNT" && $user != "$SIMULATED_USER" ]] ||
+		die "--real refuses the account $account: the simulation has answered"
 	say "AWS account $account"
 }
 
-### Credentials
+### Credentials: the same grammar as in collect
 
-# add_credential SIDE LINE: its messages quote no input.
+# add_credential SIDE LINE: its messages quote no input. If it succeeds, $cause may hold a warning.
 add_credential() {
-	local name
-	[[ $2 =~ ^(crypto-user|admin)[[:blank:]]+([A-Za-z0-9_.-]+):(.+)$ ]] || refuse 'is not ROLE USERNAME:PASSWORD' ||
-		return
-	name="$1 ${BASH_REMATCH[2],,}"
-	[[ ! ${password[$name]} || ${password[$name]} == "${BASH_REMATCH[3]}" ]] ||
+	local +x name secret
+	cause=''
+	[[ $2 =~ ^(crypto-user|admin)[[:blank:]]+([A-Za-z0-9_.-]+):(.+)$ && $2 != *$'\r'* ]] ||
+		refuse 'is not ROLE USERNAME:PASSWORD' || return
+	name="$1 ${BASH_REMATCH[2],,} ${BASH_REMATCH[1]}" secret=${BASH_REMATCH[3]}
+	[[ ! ${password[$name]} || ${password[$name]} == "$secret" ]] ||
 		refuse 'gives a user a second password: use --destination-credentials' || return
-	password_role[$name]=${BASH_REMATCH[1]} password[$name]=${BASH_REMATCH[3]}
+	password[$name]=$secret
+	case $secret in
+	[[:blank:]]* | *[[:blank:]] | *[[:blank:]]'#'* | \"*\" | \'*\')
+		cause='has blanks, quotes or a comment that count as part of the password'
+		;;
+	esac
 }
 
-# read_credentials SIDE FILE: takes byte order marks, CR LF and UTF-16, as collect does.
+# read_credentials SIDE FILE: takes byte order marks, CR LF and UTF-16.
 read_credentials() {
 	local +x line
-	local number=0
+	local number=0 is_utf16=false
 	[[ -r $2 && ! -d $2 ]] || die "cannot read $2"
 	while IFS= read -r line || [[ $line ]]; do
 		number=$((number + 1))
-		line=${line#$'\xef\xbb\xbf'} line=${line#$'\xff\xfe'} line=${line#$'\xfe\xff'}
-		line=${line#"${line%%[![:blank:]]*}"}
-		[[ ! $line || $line == '#'* ]] || add_credential "$1" "$line" ||
+		[[ $number != 1 || $line != @($'\xff\xfe'|$'\xfe\xff')* ]] || is_utf16=true line=${line:2}
+		line=${line#$'\xef\xbb\xbf'} line=${line%"${line##*[!$'\r']}"} line=${line#"${line%%[![:blank:]]*}"}
+		[[ $line && $line != '#'* ]] || continue
+		{ ! $is_utf16 || [[ $line != *[![:blank:][:print:]]* ]] ||
+			refuse 'has characters beyond ASCII: save the file as UTF-8'; } && add_credential "$1" "$line" ||
 			die "line $number of $2 $cause. No user has logged in"
-	done < <(tr -d '\000\r' <"$2")
+		[[ ! $cause ]] || warn "line $number of $2 $cause"
+	done < <(tr -d '\000' <"$2")
 }
 
 # The destination has the passwords of the source, unless the user gives others.
-default_destination_credentials() {
-	local name other
+read_all_credentials() {
+	local name
+	[[ $credentials ]] || add_credential source "$CLOUDHSM_ROLE $CLOUDHSM_PIN" ||
+		die 'check CLOUDHSM_ROLE and CLOUDHSM_PIN'
+	unset CLOUDHSM_ROLE CLOUDHSM_PIN
+	[[ ! $credentials ]] || read_credentials source "$credentials"
+	[[ ! $destination_credentials ]] || read_credentials destination "$destination_credentials"
 	for name in "${!password[@]}"; do
-		other="destination ${name#* }"
-		[[ ${password[$other]} ]] ||
-			password[$other]=${password[$name]} password_role[$other]=${password_role[$name]}
+		: "${password[destination ${name#* }]:=${password[$name]}}"
 	done
 }
 
-### The lock, and saved progress
+### Files: the lock, and saved progress
 
 # Each runner holds a FIFO open, and so do the commands that it has started. Opening a FIFO for writing without
-# blocking fails once all of them have ended, however they ended.
+# blocking fails once all of them have ended, however they ended. The FIFO is named after its runner's $work.
 is_alone() {
 	local other
-	for other in "$directory"/state/lock.*; do
-		[[ $other != "$lock" && -p $other ]] || continue
+	while IFS= read -r other; do
+		other=$directory/state/$other
+		[[ $other == */lock.* && $other != "$lock" && -p $other ]] || continue
 		! dd if=/dev/null of="$other" oflag=nonblock conv=nocreat,notrunc 2>/dev/null || return 1
+		[[ ! -O ${work%.*}.${other##*.} ]] || rm -rf "${work%.*}.${other##*.}"
 		rm -f "$other"
-	done
+	done < <(ls "$directory/state")
 }
 
 take_lock() {
-	local name=$$.$RANDOM try
-	lock=$directory/state/lock.$name
-	{ mkdir -p "$directory/state" && mkfifo "$directory/state/new.$name" && exec 9<>"$directory/state/new.$name" &&
-		mv "$directory/state/new.$name" "$lock"; } || die "cannot make a lock in $directory/state"
-	# The last command of a killed run may still be at work.
+	local new=$directory/state/new.${work##*.} try
+	lock=$directory/state/lock.${work##*.}
+	{ mkdir -p "$directory/state" && mkfifo "$new" && exec 9<>"$new" && mv "$new" "$lock"; } ||
+		die "cannot make a lock in $directory/state"
+	# The last commands of a killed run may still be at work.
 	for try in 1 2 3 4 5; do
 		! is_alone || return 0
 		sleep "0.$((try * 2 - 1))"
@@ -384,14 +479,13 @@ take_lock() {
 	die "another run of $directory/migrate.sh is at work. Wait until it ends"
 }
 
-make_work_directory() {
-	if $dry_run; then
-		work=$(mktemp -d) || die 'cannot make a temporary directory'
-	else
-		take_lock
-		work=$directory/state/work
-		{ rm -rf "$work" && mkdir "$work"; } || die "cannot make $work"
-	fi
+# choose_directory NAME: sets $value to NAME, NAME-2 and so on: the first that is free, or has the script's mark.
+choose_directory() {
+	local number=1
+	value=$directory/$1
+	while [[ ( -e $value || -L $value ) && ! -f $value/.$TAG ]]; do
+		number=$((number + 1)) value=$directory/$1-$number
+	done
 }
 
 digest() {
@@ -405,7 +499,7 @@ find_progress() {
 	marker=$(digest "$source_identity" "$kind" "${cluster_id[destination]}" "${region[destination]}" \
 		"$hsm_type" "$hsm_mode")
 	state=$directory/state/$mode-$marker
-	$dry_run || mkdir -p "$state" || die "cannot make $state"
+	$reads_only || mkdir -p "$state" || die "cannot make $state"
 }
 
 # Another cluster uses the same references for other keys, so each destination has its own file.
@@ -414,13 +508,13 @@ load_saved_keys() {
 	saved_keys=$state/keys-${cluster_id[destination]:-kms}
 	[[ -f $saved_keys ]] || return 0
 	while read -r old new how; do
-		[[ $old == 0x* ]] && saved_reference[$old]=$new saved_proof[$old]=$how
+		[[ $old == 0x* ]] && saved_reference[$old]=$new saved_proof[$old]=$how planned[key $new]=true
 	done <"$saved_keys"
 }
 
 # save NAME TEXT
 save() {
-	$dry_run || { printf '%s\n' "$2" >"$state/$1.new" && mv "$state/$1.new" "$state/$1"; } ||
+	$reads_only || { printf '%s\n' "$2" >"$state/$1.new" && mv "$state/$1.new" "$state/$1"; } ||
 		die "cannot write to $state"
 }
 
@@ -430,7 +524,7 @@ saved() {
 }
 
 forget() {
-	$dry_run || rm -f "$state/$1"
+	$reads_only || rm -f "$state/$1"
 }
 
 # save_key REF [PROOF]: only a hint for the next run, which checks it against the destination.
@@ -520,26 +614,46 @@ wait_until() {
 	die "gave up after $2 minutes of waiting until $1. Run the script again to wait longer"
 }
 
+# until_seen TEXT COMMAND...: repeats a command that looks at the HSMs, and repairs what it can, for up to 10 minutes.
+until_seen() {
+	local try
+	for ((try = 0; try < repair_tries; try++)); do
+		((try != 2)) || say "Waiting until $1: $cause"
+		((try < 2)) || pause 30
+		is_hopeless=false
+		if "${@:2}" || $dry_run; then return 0; elif $is_hopeless; then return 1; fi
+	done
+	((repair_tries < 3)) || repair_tries=3 # The fault lasts, so do not wait as long again.
+	return 1
+}
+
 ### Running cloudhsm-cli
 
-# member NAME: sets $value to the first string of that name in $answer. It is much faster than jq.
+# member PATTERN: sets $value to the first string of that name in $answer. It is much faster than jq.
+# shellcheck disable=SC2295 # a pattern
 member() {
-	local pattern="\"$1\": *\"(([^\"\\\\]|\\\\.)*)\""
-	[[ $answer =~ $pattern ]] && value=${BASH_REMATCH[1]}
+	[[ $answer == *\"$1\":* ]] && value=${answer#*\"$1\":*\"} && value=${value%%\"*}
 }
 
 # The client may report an error and still exit with 0.
 check_answer() {
+	[[ $answer != *'"error_code": 0'* ]] || return 0
+	local pattern='"data": *"(([^"\\]|\\.)*)"'
 	[[ ! $answer =~ \"error_code\":\ *0 ]] || return 0
-	if member data; then refuse "${value//[^[:print:]]/?}"; else explain_failure; fi
+	if [[ $answer =~ $pattern ]]; then refuse "${BASH_REMATCH[1]//[^[:print:]]/?}"; else explain_failure; fi
 }
 
-# while_throttled COMMAND...: a busy HSM has not begun the request, so it is repeated after the client has given up.
+# Only this number tells a busy HSM from one that refuses.
+is_throttled() {
+	[[ $cause == *'Response Code: 187'* ]]
+}
+
+# while_throttled COMMAND...: repeats it after the client has given up, unless it makes a copy of a key.
 while_throttled() {
 	local seconds
 	for seconds in 1 2 4 8; do
 		! "$@" || return 0
-		[[ $cause == *'Response Code: 187'* ]] || return 1
+		! $makes_copy && is_throttled || return 1
 		pause "$seconds"
 	done
 	"$@"
@@ -550,27 +664,57 @@ run_cli_once() {
 	check_answer
 }
 
+# run_cli SIDE WORD...: a command that needs no login.
 run_cli() {
-	while_throttled run_cli_once "$@"
+	while_throttled run_cli_once "${@:2}" ${cluster_option[$1]}
 }
 
-# A session is one login that lasts for several commands. There is at most one, on the descriptors 7 and 8.
+# run_single LOGIN WORD...: a process and a login for one command.
+run_single() {
+	local from=${1%,*} to=${1#*,}
+	local -x CLOUDHSM_ROLE=${role[$from]} CLOUDHSM_PIN=${from#* }:${password[$from ${role[$from]}]}
+	if [[ $1 == *,* ]]; then
+		local -x DESTINATION_CLOUDHSM_ROLE=${role[$to]} DESTINATION_CLOUDHSM_PIN=${to#* }:${password[$to ${role[$to]}]}
+		while_throttled run_cli_once "${@:2}"
+	else
+		run_cli "${1% *}" "${@:2}"
+	fi
+}
+
+# is_plain WORD...: whether a session takes them without quotes.
+is_plain() {
+	local IFS=''
+	[[ "$*" != *[^A-Za-z0-9_=./:,+@%!-]* ]]
+}
+
+# session_start SLOT SIDE: a session is one login that lasts for many commands. $slot names the current one.
 session_start() {
+	local input output
+	slot=$1
 	session_close
-	coproc CLIENT { exec "$cli" interactive --cluster-id "${cluster_id[$1]}" 2>&1; }
-	session_pid=$!
-	exec 7<&"${CLIENT[0]}" 8>&"${CLIENT[1]}"
+	mkfifo "$work/answers" || die "cannot write to $work"
+	exec {input}> >(exec "$cli" interactive ${cluster_option[$2]} >"$work/answers" 2>&1)
+	session_pid[$slot]=$!
+	exec {output}<"$work/answers"
+	rm -f "$work/answers"
+	session_input[$slot]=$input session_output[$slot]=$output
 }
 
+# session_close [SECONDS]: kills the client if it does not end in that time.
 session_close() {
-	local line
-	[[ $session_pid ]] || return 0
-	printf 'quit\n' 2>/dev/null >&8
-	while read -r -t 5 line <&7; do :; done
-	exec 7<&- 8>&-
-	kill "$session_pid" 2>/dev/null
-	wait "$session_pid" 2>/dev/null
-	session_pid='' session_login=''
+	local input=${session_input[$slot]} output=${session_output[$slot]}
+	[[ $input ]] || return 0
+	(printf 'quit\n' >&"$input" &) 2>/dev/null
+	exec {input}>&-
+	timeout "${1:-5}" cat <&"$output" >/dev/null || kill "${session_pid[$slot]}" 2>/dev/null
+	exec {output}<&-
+	session_input[$slot]='' session_login[$slot]=''
+}
+
+close_sessions() {
+	for slot in "${!session_input[@]}"; do
+		session_close
+	done
 }
 
 # session_send WORD...: printf is a builtin, so no process gets a password as an argument.
@@ -578,28 +722,35 @@ session_send() {
 	local +x word line=''
 	local quote="'" escaped_quote="'\\''"
 	for word; do
-		[[ $word != *[[:cntrl:]]* ]] ||
-			refuse 'a session cannot take a label or password with a control character' || return
-		[[ $word =~ ^[A-Za-z0-9_=./-]+$ ]] || word=$quote${word//$quote/"$escaped_quote"}$quote
+		if ! is_plain "$word"; then
+			$reads_quotes && [[ $word != *[[:cntrl:]]* ]] ||
+				refuse 'a session cannot take the special characters of a label, a path or a password' || return
+			word=$quote${word//$quote/"$escaped_quote"}$quote
+		fi
 		line+="$word "
 	done
-	printf '%s\n' "${line% }" 2>/dev/null >&8 || refuse 'the session of cloudhsm-cli has ended'
+	{ printf '%s\n' "${line% }" >&"${session_input[$slot]}"; } 2>/dev/null ||
+		{ session_close; refuse 'the session of cloudhsm-cli has ended'; }
 }
 
-# An answer ends at a line "}". A prompt may precede it. A usage error is no answer, and may quote a password.
+# session_read COUNT SECONDS: prints that many answers. An answer ends at a line "}", and a prompt may precede it.
+# A usage error has a line "error:" instead, which may quote a password. bash would read the pipe byte by byte.
+session_read() {
+	timeout "$2" grep -a -i -m "$1" -B 99999999 -E '^}|^([^ ]+ > )?error:' <&"${session_output[$slot]}"
+}
+
+# session_receive [SECONDS]: sets $answer.
 session_receive() {
-	local line
-	answer=''
-	while IFS= read -r -t "$ANSWER_TIMEOUT" line <&7 && [[ ${line,,} != error:* ]]; do
-		line=${line%$'\r'}
-		if [[ $answer ]]; then answer+=$line$'\n'; elif [[ $line == *'{' ]]; then answer='{'; fi
-		if [[ $answer && $line == '}' ]]; then
-			check_answer
-			return
-		fi
-	done
-	session_close
-	refuse 'the session of cloudhsm-cli gave no answer'
+	local start=$'{\n'
+	answer=$(session_read 1 "${1:-$ANSWER_TIMEOUT}")
+	[[ ${answer: -1} != $'\r' ]] || answer=$(printf '%s\n' "$answer" | tr -d '\r')
+	if [[ ${answer: -2} != $'\n}' ]]; then
+		session_close 0.1
+		refuse 'the session of cloudhsm-cli gave no answer'
+	else
+		[[ ${answer:0:2} == "$start" ]] || answer=$start${answer#*"$start"}
+		check_answer
+	fi
 }
 
 session_ask_once() {
@@ -612,104 +763,184 @@ session_ask() {
 
 # session_log_in SIDE USER
 session_log_in() {
-	local key file=$work/mfa.json try
-	local login=(login --cluster-id "${cluster_id[$1]}" --username "$2"
-		--role "${role[$1 $2]}" "--password=${password[$1 $2]}")
+	local key file=$work/mfa.json try as=${role[$1 $2]}
+	local words=(login ${cluster_option[$1]} --username "$2" --role "$as" "--password=${password[$1 $2 $as]}")
 	if [[ ${has_mfa[$1 $2]} != true ]]; then
-		session_ask "${login[@]}"
+		session_ask "${words[@]}"
 		return
 	fi
 	rm -f "$file"
-	find_signing_key "$1" "$2" && session_send "${login[@]}" mfa-token-sign --token "$file" || return
+	find_signing_key "$1" "$2" && session_send "${words[@]}" mfa-token-sign --token "$file" || return
 	for ((try = 0; try < 300; try++)); do
 		[[ ! -s $file ]] || break
 		sleep 0.1
 	done
 	# The client then asks for the signed file. An empty line means the same one.
-	[[ ! -s $file ]] || sign_challenges "$file" "$key" || { session_close; return 1; }
+	[[ ! -s $file ]] || sign_challenges "$file" "$key" || return
 	session_send && session_receive
 }
 
-# session_open SIDE USER [SIDE USER]: any failed login bars that user.
+# session_open LOGIN: each side has a slot for an admin and one for an owner. A failed login bars that user.
 session_open() {
-	local wanted=$*
-	[[ $session_login != "$wanted" ]] || return 0
-	session_start "$1"
-	while (($# > 0)); do
-		if ! can_log_in "$1" "$2" || ! session_log_in "$1" "$2"; then
-			session_close
-			bar "$1" "$2"
-			return 1
-		fi
-		shift 2
+	local from=${1%,*} name
+	if [[ $1 == *,* ]]; then slot=both; else slot="${1% *} ${role[$1]}"; fi
+	[[ ${session_login[$slot]} != "$1" ]] || return 0
+	$has_sessions || refuse "it takes a session, and $no_sessions" || return
+	session_start "$slot" "${from% *}"
+	for name in "$from" ${1//[^,]/}; do
+		[[ $name != , ]] || name=${1#*,}
+		session_log_in $name || { session_close; bar $name; return 1; }
 	done
-	session_login=$wanted
+	session_login[$slot]=$1
 }
 
 # can_log_in SIDE USER
 can_log_in() {
+	[[ ! $2 || ! ${login_style[$1 $2]} ]] || return 0
+	is_hopeless=true
 	[[ $2 ]] || refuse "no admin can log in to the $1${admin_obstacle[$1]:+: ${admin_obstacle[$1]}}" || return
-	[[ ${logs_in[$1 $2]} ]] || refuse "$2 cannot log in to the $1: ${obstacle[$1 $2]:-there is no such user}"
+	refuse "$2 cannot log in to the $1: ${obstacle[$1 $2]:-there is no such user}"
 }
 
-# bar SIDE USER: repeated failures would lock the user out, and its applications too.
+# bar SIDE USER: repeated failures would lock the user out, and its applications too. The service has several texts for
+# a refused login, so the list of users tells why it failed.
 bar() {
-	local advice=''
-	[[ ${logs_in[$1 $2]} ]] || return 0
-	logs_in[$1 $2]='' obstacle[$1 $2]="the login failed ($cause), and is not tried again"
-	[[ $1 == source ]] || advice=' in --destination-credentials'
-	warn "$2 on the $1: ${obstacle[$1 $2]}. Give the right password$advice before the next run"
-}
-
-# bar_if_refused SIDE USER: the service has several texts for a refused login.
-bar_if_refused() {
-	[[ ! ${cause,,} =~ authenticat|credential|password|locked|log\ ?in|mfa ]] || bar "$1" "$2"
-	return 1
-}
-
-# hsm SIDE USER WORD...: runs a command as that user, and sets $answer.
-hsm() {
-	can_log_in "$1" "$2" || return
-	if [[ ${has_mfa[$1 $2]} == true ]]; then
-		session_open "$1" "$2" && session_ask "${@:3}"
+	local failure="the login failed ($cause), and is not tried again"
+	if ! list_users "$1"; then
+		failure+=". The cluster does not answer, so the password may be right"
+	elif [[ ${is_disputed[$1 $2]} == true ]]; then
+		failure+=". The HSMs disagree about the user, so the password may be right"
+	elif [[ $1 == source ]]; then
+		failure+='. Give the right password before the next run'
 	else
-		CLOUDHSM_ROLE=${role[$1 $2]} CLOUDHSM_PIN=$2:${password[$1 $2]} \
-			run_cli "${@:3}" --cluster-id "${cluster_id[$1]}" || bar_if_refused "$1" "$2"
+		failure+='. Give the right password in --destination-credentials before the next run'
+	fi
+	login_style[$1 $2]='' obstacle[$1 $2]=$failure
+	can_log_in "$1" "$2"
+}
+
+# try_login SIDE USER: any failure counts as a refusal.
+try_login() {
+	if [[ ${login_style[$1 $2]} != single ]]; then
+		session_open "$1 $2"
+	else
+		run_single "$1 $2" key list --max-items 1 || bar "$1" "$2"
 	fi
 }
 
-# show_hsm SIDE USER WORD...: prints a command of a dry run, and makes up its answer.
-show_hsm() {
-	local words=("${@:3}")
-	printf '%s  # as %s\n' "$(show cloudhsm-cli "${words[@]/#--password=*/--password=PASSWORD}" \
-		--cluster-id "${cluster_id[$1]}")" "$2"
-	answer='"key-reference": "NEW-KEY", "private_key": {"key-reference": "NEW-PRIVATE-KEY"}'
+# in_session LOGIN WORD...: a second factor needs a session. Otherwise words that need quotes go as a single command.
+in_session() {
+	local styles="${login_style[${1%,*}]} ${login_style[${1#*,}]}"
+	[[ $styles == *mfa* ]] || { [[ $styles == 'session session' ]] && is_plain "${@:2}"; }
 }
 
+# run_as LOGIN WORD...: sets $answer. A single command does not show whether it or its login has failed: a list does.
+run_as() {
+	local failure
+	can_log_in ${1%,*} && can_log_in ${1#*,} || return
+	if in_session "$@"; then
+		session_open "$1" && session_ask "${@:2}"
+	elif ! run_single "$@"; then
+		failure=$cause
+		is_throttled || { try_login ${1%,*} && { [[ $1 != *,* ]] || try_login ${1#*,}; }; } || return
+		refuse "$failure"
+	fi
+}
+
+# show_change LOGIN WORD...: prints a command of a dry run, and makes up its answer.
+show_change() {
+	local words=("${@:2}")
+	[[ $1 == *,* ]] || words+=(${cluster_option[${1% *}]})
+	printf '%s  # as %s\n' "$(show cloudhsm-cli "${words[@]/#--password=*/--password=PASSWORD}")" "${1##* }"
+	answer='"key-reference": "NEW-KEY", "private_key": {"key-reference": "NEW-PRIVATE"}, "wrapped_key_data": "DATA"'
+}
+
+# hsm_change LOGIN WORD...
 hsm_change() {
-	if $dry_run; then can_log_in "$1" "$2" && show_hsm "$@"; else hsm "$@"; fi
+	if $dry_run; then can_log_in ${1%,*} && can_log_in ${1#*,} && show_change "$@"; else run_as "$@"; fi
 }
 
-# The same in a session, for a command with a password or a token.
+# The same in a session, for a command with a token.
 session_change() {
-	if $dry_run; then can_log_in "$1" "$2" && show_hsm "$@"; else session_open "$1" "$2" && session_ask "${@:3}"; fi
+	can_log_in $1 && if $dry_run; then show_change "$@"; else session_open "$1" && session_ask "${@:2}"; fi
 }
 
-# replicate_change SOURCE_USER DESTINATION_USER WORD...: a command with a login on each side.
-replicate_change() {
-	local from="source $1" to="destination $2"
-	local words=("${@:3}" --source-cluster-id "${cluster_id[source]}"
-		--destination-cluster-id "${cluster_id[destination]}")
-	can_log_in source "$1" && can_log_in destination "$2" || return
+# password_change LOGIN PASSWORD WORD...: a command with a new password. LOGIN may be "SIDE nobody". A client that
+# holds its answers back gets the whole session at once, and the next list of users shows the outcome.
+password_change() {
+	local side=${1% *} user=${1#* }
 	if $dry_run; then
-		printf '%s  # as %s\n' "$(show cloudhsm-cli "${words[@]}")" "$1"
-	elif [[ ${has_mfa[$from]} == true || ${has_mfa[$to]} == true ]]; then
-		session_open source "$1" destination "$2" && session_ask "${words[@]}"
+		show_change "$1" "${@:3}" --password=
+	elif $has_sessions; then
+		if [[ ${role[$1]} ]]; then session_open "$1"; else session_start nobody "$side"; fi &&
+			session_ask "${@:3}" "--password=$2"
+	elif $allows_pipe && is_plain "$2" "${password[$1 admin]}"; then
+		printf '%s\n' ${role[$1]:+"login --username $user --role admin --password=${password[$1 admin]}"} \
+			"${*:3} --password=$2" quit | timeout "$ANSWER_TIMEOUT" "$cli" interactive ${cluster_option[$side]} \
+			>/dev/null 2>&1
+		return 0
 	else
-		CLOUDHSM_ROLE=${role[$from]} CLOUDHSM_PIN=$1:${password[$from]} \
-			DESTINATION_CLOUDHSM_ROLE=${role[$to]} DESTINATION_CLOUDHSM_PIN=$2:${password[$to]} \
-			run_cli "${words[@]}" || bar_if_refused source "$1" || bar_if_refused destination "$2"
+		say "cloudhsm-cli ${*:3} now asks for the new password. Type the one from the credentials"
+		answer=$([[ ! ${role[$1]} ]] || export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=$user:${password[$1 admin]}
+			"$cli" "${@:3}" ${cluster_option[$side]} </dev/tty)
+		check_answer
 	fi
+}
+
+### Batches
+
+# submit CALLBACK REF LOGIN WORD...: runs a command for a key now, or with the next batch, and then CALLBACK REF STATUS.
+# A session goes on after an error. No command of a batch may therefore depend on another one in it.
+submit() {
+	local callback=$1 ref=$2 login=$3 makes_copy=false
+	shift 3
+	if ! $dry_run && in_session "$login" && is_plain "$@"; then
+		[[ $login == "$queue_login" ]] || flush
+		queue_login=$login queue+=("$*") callbacks+=("$callback") queued_keys+=("$ref")
+		((${#queue[@]} < BATCH_SIZE)) || flush
+	else
+		[[ $callback != take_copy ]] || makes_copy=true
+		hsm_change "$login" "$@"
+		$callback "$ref" $? || record_failure "$ref"
+	fi
+	return 0
+}
+
+# exchange COMMAND...: sets $answers to the members that the callbacks read. It has fewer if the session fails.
+exchange() {
+	local line answer='' is_in_step=true
+	answers=()
+	can_log_in ${queue_login%,*} && can_log_in ${queue_login#*,} && session_open "$queue_login" || return
+	{ printf '%s\n' "$@" >&"${session_input[$slot]}"; } 2>/dev/null &
+	session_read $# $((ANSWER_TIMEOUT + 2 * $#)) | grep -a -i -o -E -e '^}|^([^ ]+ > )?error:' \
+		-e '^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {].*' >"$work/batch"
+	while read -r line; do
+		[[ $line != '"'* ]] || { answer+=$line; continue; }
+		[[ $line == '}' ]] || answer='"data": "cloudhsm-cli took the command for a usage error"' is_in_step=false
+		answers+=("$answer") answer=''
+	done <"$work/batch"
+	$is_in_step && ((${#answers[@]} == $#)) || session_close 0.1
+	refuse 'the session of cloudhsm-cli gave no answer'
+}
+
+flush() {
+	local commands=("${queue[@]}") to_call=("${callbacks[@]}") keys=("${queued_keys[@]}") answers failure i status
+	((${#commands[@]} > 0)) || return 0
+	queue=() callbacks=() queued_keys=()
+	exchange "${commands[@]}"
+	failure=$cause
+	for i in "${!commands[@]}"; do
+		answer=${answers[i]:-'"data": "'$failure\"}
+		check_answer || { [[ ${to_call[i]} != take_copy ]] && is_throttled && run_as "$queue_login" ${commands[i]}; }
+		status=$?
+		${to_call[i]} "${keys[i]}" "$status" || record_failure "${keys[i]}"
+	done
+}
+
+# The callback of a change that may have happened although it failed. The next list tells.
+take_doubt() {
+	doubt[$1]=''
+	(($2 == 0)) || doubt[$1]=$cause
 }
 
 ### Signatures and approvals
@@ -799,19 +1030,32 @@ await_signatures() {
 	done
 }
 
-# approve SIDE USER COUNT PURPOSE GENERATE_OPTION...: has $approvers sign a new token, as $approval/signed.json.
+# clear_approval: the folder is the script's own, but approvers may have put other files there.
+clear_approval() {
+	local name
+	[[ -f $approval/.$TAG ]] || return 0
+	for name in "${!role[@]}"; do
+		[[ ! -e $approval/${name#* }.sig ]] || rm -f "$approval/${name#* }.sig"
+	done
+	rm -f "$approval"/{token.json,token.bin,".$TAG"}
+	rmdir "$approval" 2>/dev/null || : >"$approval/.$TAG"
+}
+
+# approve SIDE USER COUNT PURPOSE GENERATE_OPTION...: has $approvers sign a new token, as $work/approved.json.
 # The token serves once, and only in the session that has made it.
 approve() {
 	local deadline=$((SECONDS + approval_timeout)) signatures
 	while :; do
-		rm -rf "$approval"
-		$dry_run || mkdir "$approval"
-		session_change "$1" "$2" quorum token-sign generate --token "$approval/token.json" "${@:5}" || return
+		session_change "$1 $2" quorum token-sign generate --token "$work/token.json" "${@:5}" || return
 		if $dry_run; then
 			say "Wait until $3 of ${approvers[*]} have signed the token"
 			return
 		fi
-		answer=$(<"$approval/token.json")
+		choose_directory approval
+		approval=$value answer=$(<"$work/token.json")
+		clear_approval
+		mkdir -p "$approval" && : >"$approval/.$TAG" && cp "$work/token.json" "$approval" ||
+			refuse "cannot write to $approval" || return
 		member token && decode "$value" "$approval/token.bin" && sign_with_own_keys "$1" "$3" || return
 		! await_signatures "$1" "$3" "$4" "$deadline" || break
 		session_close
@@ -823,32 +1067,44 @@ approve() {
 		fi
 		say 'The token has expired. A new one follows, which all approvers must sign again.'
 	done
-	jq ".signatures = [$signatures]" "$approval/token.json" >"$approval/signed.json" ||
-		refuse 'cannot write the token'
+	jq ".signatures = [$signatures]" "$work/token.json" >"$work/approved.json" || refuse 'cannot write the token'
 }
 
 ### Users
 
-readonly USER_LINES='.data.users[] | [(.username | ascii_downcase), .role, .locked, (.mfa | length > 0),
-	(.quorum | length > 0), ."cluster-coverage" == "full"] | map(tostring | @uri) | join(" ")'
+readonly USER_LINES='def is_split: any(..; . == "inconsistent");
+	.data.users[] | [(.username | ascii_downcase), .role, .locked, (.mfa | length > 0),
+		(.quorum | length > 0 and (is_split | not)), ."cluster-coverage" == "full",
+		(."cluster-coverage" != "full" or (del(.username) | is_split))] | map(tostring | @uri) | join(" ")'
 
 # list_users SIDE
 list_users() {
-	local name its_role locked mfa registered whole
-	run_cli user list --cluster-id "${cluster_id[$1]}" || return
-	while read -r name its_role locked mfa registered whole; do
-		name="$1 $name"
+	local answer name its_role locked mfa registered whole disputed
+	run_cli "$1" user list || return
+	from_answer "$USER_LINES" >"$work/users" 2>"$work/errors" || explain_failure || return
+	for name in ${usernames[$1]}; do
+		role[$1 $name]='' is_whole[$1 $name]='' is_disputed[$1 $name]=''
+	done
+	usernames[$1]=''
+	while read -r name its_role locked mfa registered whole disputed; do
+		usernames[$1]+=" $name" name="$1 $name"
 		role[$name]=$its_role is_locked[$name]=$locked has_mfa[$name]=$mfa is_registered[$name]=$registered
-		is_whole[$name]=$whole
-	done < <(from_answer "$USER_LINES")
+		is_whole[$name]=$whole is_disputed[$name]=$disputed
+	done <"$work/users"
 }
 
-# admins_of SIDE
-admins_of() {
+# users_of SIDE ROLE
+users_of() {
 	local name
-	for name in "${!role[@]}"; do
-		[[ $name != "$1 "* || ${role[$name]} != admin ]] || echo "${name#* }"
-	done | sort
+	for name in ${usernames[$1]}; do
+		[[ ${role[$1 $name]} != "$2" ]] || echo "$name"
+	done
+}
+
+# KMS changes the password of kmsuser while a key store is connected. A lock-out would stop KMS.
+has_idle_key_store() {
+	call_aws "$1" kms describe-custom-key-stores --query 'CustomKeyStores[].ConnectionState' &&
+		[[ ${answer//DISCONNECTED/} != *[A-Z]* ]]
 }
 
 # find_obstacle SIDE USER: fails if a login would be in vain.
@@ -856,29 +1112,40 @@ find_obstacle() {
 	local name="$1 $2" key
 	if [[ ! ${role[$name]} ]]; then
 		refuse 'there is no such user'
-	elif [[ ${password_role[$name]} != "${role[$name]}" ]]; then
+	elif [[ $2 == kmsuser ]] && { [[ ! ${password[$name crypto-user]} ]] || ! has_idle_key_store "$1"; }; then
+		refuse 'KMS has the password while a key store is connected. Disconnect it, and add the user to the credentials'
+	elif [[ ! ${password[$name ${role[$name]}]} ]]; then
 		refuse "the credentials have no line '${role[$name]} $2:PASSWORD'"
-	elif [[ ${is_locked[$name]} == true ]]; then
+	elif [[ ${is_whole[$name]} != true ]]; then
+		refuse 'the user is not on every HSM, so the password was not tried'
+	elif [[ ${is_locked[$name]} != false ]]; then
 		refuse 'the user is locked. An admin unlocks it with user change-password'
-	elif [[ $1 == destination ]] && has_refused_password "$2"; then
+	elif [[ $1 == destination ]] && has_refused_password "$2" "${role[$name]}"; then
 		refuse 'the source has refused the same password'
-	elif [[ ${has_mfa[$name]} == true ]] && ! find_signing_key "$1" "$2"; then
-		refuse "the user has a second factor. Give its private key as $2.pem in --signing-keys," \
-			"or turn MFA off for the migration"
+	elif [[ ${has_mfa[$name]} == true ]] && ! { find_signing_key "$1" "$2" && $has_sessions; }; then
+		refuse "the user has a second factor, which takes a session and its private key as $2.pem in --signing-keys." \
+			'Give both, or turn MFA off for the migration'
 	fi
 }
 
+# has_refused_password USER ROLE
 has_refused_password() {
-	[[ ${obstacle[source $1]} == 'the login failed'* && ${password[source $1]} == "${password[destination $1]}" ]]
+	[[ ${obstacle[source $1]} == 'the login failed'* && ${password[source $1 $2]} == "${password[destination $1 $2]}" ]]
 }
 
-# check_login SIDE USER: the only login that is tried with an unproved password. Any failure counts as a refusal.
+# check_login SIDE USER: the only login that is tried with an unproved password.
 check_login() {
 	local name="$1 $2"
-	if [[ ! ${logs_in[$name]} && ${obstacle[$name]} != 'the login failed'* ]]; then
+	if [[ ! ${login_style[$name]} && ${obstacle[$name]} != 'the login failed'* ]]; then
 		if find_obstacle "$1" "$2"; then
-			logs_in[$name]=true
-			[[ ${is_imagined[$name]} ]] || hsm "$1" "$2" key list --max-items 1 || bar "$1" "$2"
+			login_style[$name]=single
+			if [[ ${has_mfa[$name]} == true ]]; then
+				login_style[$name]=mfa
+			elif $has_sessions && [[ ${password[$name ${role[$name]}]} != *[[:cntrl:]]* ]] &&
+				{ $reads_quotes || is_plain "${password[$name ${role[$name]}]}"; }; then
+				login_style[$name]=session
+			fi
+			[[ ${is_imagined[$name]} ]] || try_login "$1" "$2"
 		else
 			obstacle[$name]=$cause
 		fi
@@ -886,43 +1153,54 @@ check_login() {
 	can_log_in "$1" "$2"
 }
 
-# check_logins SIDE: finds an admin, and tries each owner who exists there.
-check_logins() {
+# find_admin SIDE
+find_admin() {
 	local user
-	for user in $(admins_of "$1"); do
+	for user in ${admin[$1]} $(users_of "$1" admin); do
 		if check_login "$1" "$user"; then
 			admin[$1]=$user
-			break
+			return
 		fi
-		[[ ${admin_obstacle[$1]} && ! ${password[$1 $user]} ]] ||
+		[[ ${admin_obstacle[$1]} && ! ${password[$1 $user admin]} ]] ||
 			admin_obstacle[$1]="$user: ${obstacle[$1 $user]}"
 	done
-	can_log_in "$1" "${admin[$1]}" || warn "$cause. What needs one will fail"
-	for user in "${owners[@]}"; do
-		[[ $1 == destination && ! ${role[$1 $user]} ]] || check_login "$1" "$user" || warn "$cause"
-	done
+	admin[$1]=''
+	can_log_in "$1" ''
 }
 
-# The users whom the plan puts on the destination, and who are not there yet.
-missing_users() {
-	local user
-	for user in "${users[@]}"; do
-		has_word 'create replicate restore' "${user_route[$user]}" &&
-			[[ ${is_whole[destination $user]} != true ]] && echo "$user"
+# reaches_every_hsm SIDE [USER]: a list says nothing of an HSM that does not answer. A user asks in its own session.
+reaches_every_hsm() {
+	local answer reached active age
+	[[ ! ${is_imagined[$1 $2]} ]] || return 0
+	if [[ $2 ]]; then run_as "$1 $2" cluster hsm-info; else run_cli "$1" cluster hsm-info; fi || return
+	reached=$(printf '%s\n' "$answer" | grep -c '"serial-number"')
+	for age in cached fresh; do
+		active=${cluster[$1 hsms]//,ACTIVE,/$'\n'} active=${active//[^$'\n']/}
+		((reached < ${#active})) || return 0
+		[[ $age == fresh ]] || describe "$1"
 	done
+	close_sessions
+	refuse "the client reaches $reached of the ${#active} HSMs of the $1"
 }
 
-# can_create USER
+# is_missing USER: the plan puts the user on the destination, and not every HSM there has it yet.
+is_missing() {
+	[[ ${user_route[$1]} == @(create|replicate|restore) && ${is_whole[destination $1]} != true ]]
+}
+
+# can_create USER ROLE
 can_create() {
-	local name="destination $1"
-	if [[ ${password_role[$name]} != "${user_role[$1]}" ]]; then
-		refuse "the credentials have no line '${user_role[$1]} $1:PASSWORD'"
-	elif [[ ! ${password[$name]} =~ ^[^:]{8,}$ ]] ||
-		(($(printf '%s' "${password[$name]}" | tr -d '\200-\277' | wc -c) > 32)); then
+	local +x secret=${password[destination $1 $2]}
+	if [[ ! $secret ]]; then
+		refuse "the credentials have no line '$2 $1:PASSWORD'"
+	elif [[ ! $secret =~ ^[^:]{8,}$ ]] || (($(printf '%s' "$secret" | tr -d '\200-\277' | wc -c) > 32)); then
 		refuse 'a new password must have 8 to 32 characters, and no colon.' \
 			'Give another in --destination-credentials'
-	elif has_refused_password "$1"; then
+	elif has_refused_password "$1" "$2"; then
 		refuse 'the source has refused the password'
+	elif ! $has_sessions && ! { $allows_pipe && is_plain "$secret"; } && ! (: </dev/tty) 2>/dev/null; then
+		refuse "cloudhsm-cli must ask for the new password on a terminal, because $no_sessions." \
+			'Run the script on one'
 	fi
 }
 
@@ -930,86 +1208,93 @@ can_create() {
 service_quorum() {
 	value=1
 	[[ ! ${is_imagined[$1 admin]} ]] || return 0
-	run_cli quorum token-sign list-quorum-values --cluster-id "${cluster_id[$1]}" ||
-		die "cannot read the $1: $cause"
+	run_cli "$1" quorum token-sign list-quorum-values || die "cannot read the $1: $cause"
 	[[ ! $answer =~ \"$2\":\ *([0-9]+) ]] || value=${BASH_REMATCH[1]}
 }
 
-# create_user USER QUORUM
-create_user() {
-	local admins option=()
-	can_create "$1" && can_log_in destination "${admin[destination]}" || return
-	if (($2 > 1)); then
-		mapfile -t admins < <(admins_of destination)
-		find_approvers destination "$2" "${admins[@]}" &&
-			approve destination "${admin[destination]}" "$2" "create the user $1" --service user || return
-		option=(--approval "$approval/signed.json")
-	fi
-	session_change destination "${admin[destination]}" user create --username "${user_spelling[$1]}" \
-		--role "${user_role[$1]}" "--password=${password[destination $1]}" "${option[@]}"
+# A replicated user keeps password and registration. But user replicate takes no approval, so a quorum rules it out.
+is_replicated() {
+	[[ $kind == *clone && ${user_route[$1]} != create ]] && ((user_quorum < 2))
 }
 
-# A replicated user keeps password and registration. But user replicate takes no approval, so a quorum rules it out.
+# can_bring USER: what can be known before the destination exists.
+can_bring() {
+	[[ ${role[source $1]} ]] || refuse 'the source has no such user' || return
+	if is_replicated "$1"; then can_log_in source "${admin[source]}"; else can_create "$1" "${user_role[$1]}"; fi
+}
+
 bring_user() {
-	if [[ $kind == *clone && ${user_route[$1]} != create ]] && (($2 < 2)); then
-		replicate_change "${admin[source]}" "${admin[destination]}" \
-			user replicate --username "${user_spelling[$1]}" --role "${user_role[$1]}"
-	else
-		create_user "$@"
+	local login="destination ${admin[destination]}" option=()
+	local who=(--username "${user_spelling[$1]}" --role "${user_role[$1]}")
+	if is_replicated "$1"; then
+		hsm_change "source ${admin[source]},$login" user replicate "${who[@]}" "${both_clusters[@]}"
+		return
+	elif ((user_quorum > 1)); then
+		find_approvers destination "$user_quorum" $(users_of destination admin) &&
+			approve $login "$user_quorum" "create the user $1" --service user || return
+		option=(--approval "$work/approved.json")
 	fi
+	password_change "$login" "${password[destination $1 ${user_role[$1]}]}" user create "${who[@]}" "${option[@]}"
 }
 
 imagine_user() {
-	role[destination $1]=$2 is_whole[destination $1]=true is_imagined[destination $1]=true
-}
-
-bring_users() {
-	local user quorum
-	service_quorum destination user
-	quorum=$value
-	for user in $(missing_users); do
-		if ! bring_user "$user" "$quorum"; then
-			warn "the user $user was not made: $cause"
-			note "The user $user is not on the destination: $cause."
-		elif $dry_run; then
-			imagine_user "$user" "${user_role[$user]}"
-		else
-			say "Made the user $user"
-		fi
-	done
-	session_close
-	$dry_run || list_users destination || die "cannot list the users of the destination: $cause"
-	for user in "${owners[@]}"; do
-		check_login destination "$user"
-	done
+	usernames[destination]+=" $1" role[destination $1]=$2 is_whole[destination $1]=true
+	is_locked[destination $1]=false is_imagined[destination $1]=true
 }
 
 # register_user USER KEY
 register_user() {
 	local token=$work/registration.json
 	check_login destination "$1" &&
-		session_change destination "$1" quorum token-sign generate --service registration --token "$token" ||
-		return
-	$dry_run || { run_openssl pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } ||
-		return
-	session_change destination "$1" user change-quorum token-sign register --public-key "$work/user.pub" \
+		session_change "destination $1" quorum token-sign generate --service registration --token "$token" || return
+	$dry_run || { run_openssl pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } || return
+	session_change "destination $1" user change-quorum token-sign register --public-key "$work/user.pub" \
 		--signed-token "$token"
 }
 
-# Registers for quorum on the destination who is registered on the source, if the private key is at hand.
-register_users() {
-	local user key
+# needs_registration USER: whom the source has registered for quorum, the destination should too.
+needs_registration() {
+	[[ ${is_registered[source $1]} == true && ${is_whole[destination $1]} == true &&
+		${is_registered[destination $1]} != true && ${user_route[$1]} != @(stays|undecided) ]]
+}
+
+# change_users create|register: fails while it finds work. A change that only some HSMs have taken is repeated.
+change_users() {
+	local user key busy=''
+	$dry_run || { reaches_every_hsm destination && list_users destination; } || return
 	for user in "${users[@]}"; do
-		[[ ${is_registered[source $user]} == true && ${role[destination $user]} &&
-			${is_registered[destination $user]} != true ]] || continue
-		if find_signing_key destination "$user" && register_user "$user" "$key"; then
-			is_registered[destination $user]=true
+		[[ ! ${user_failure[$1 $user]} || ${is_disputed[destination $user]} == true ]] || continue
+		if [[ $1 == create ]]; then
+			is_missing "$user" || continue
+			can_bring "$user" && can_log_in destination "${admin[destination]}" && busy+=" $user" &&
+				was_attempted+=" $user" && bring_user "$user"
 		else
-			note "$user must register for quorum on the destination with user change-quorum token-sign" \
-				"register ($cause)."
+			needs_registration "$user" || continue
+			find_signing_key destination "$user" && busy+=" $user" && register_user "$user" "$key"
+		fi && cause='the destination does not list the change'
+		user_failure[$1 $user]=$cause
+		! $dry_run || [[ $1 != create || $busy != *" $user" ]] || imagine_user "$user" "${user_role[$user]}"
+	done
+	[[ ! $busy ]] || refuse "not every HSM has the change of$busy"
+}
+
+provide_users() {
+	local user step was_attempted=''
+	service_quorum destination user
+	user_quorum=$value
+	for step in create register; do
+		until_seen 'every HSM has the users' change_users "$step" || fail_run "The users are not ready: $cause."
+	done
+	for user in "${users[@]}"; do
+		if is_missing "$user"; then
+			note "The user $user is not on the destination, or not on every HSM: ${user_failure[create $user]}."
+			! has_word "$was_attempted" "$user" || has_failed=true
+		elif ! $dry_run; then
+			! has_word "$was_attempted" "$user" || say "Made the user $user"
+			! needs_registration "$user" || note "$user must register for quorum on the destination with" \
+				"user change-quorum token-sign register (${user_failure[register $user]})."
 		fi
 	done
-	session_close
 }
 
 # What only the users themselves can restore, or what would have stood in the way of the migration.
@@ -1021,8 +1306,7 @@ note_missing_protection() {
 			note "$user has no second factor on the destination. Set it with user change-mfa token-sign."
 	done
 	if [[ $kind == *cluster && ${cluster[source type]} != hsm1.medium ]] &&
-		run_cli cluster mtls list-trust-anchors --cluster-id "${cluster_id[source]}" &&
-		[[ $answer == *certificate-reference* ]]; then
+		run_cli source cluster mtls list-trust-anchors && [[ $answer == *certificate-reference* ]]; then
 		note 'The source has trust anchors for mTLS. Register them on the destination, and set the enforcement.'
 	fi
 	for service in user quorum cluster; do
@@ -1037,129 +1321,124 @@ note_missing_protection() {
 ### Lists of keys
 
 # Prints a line for each key of $owner, or for each key that an admin sees. It fails if the pages do not add up.
-readonly KEY_LINES='
-	def pairs($names): . as $all | [$names[] | "\(.)=\($all[.] | tostring | @uri)"];
-	# hsm1.medium prints the bare point, and hsm2m.medium puts a DER header before it.
-	def point: ({secp224r1: 57, secp384r1: 97, secp521r1: 133, ed25519: 32}[.curve] // 65) as $bytes
-		| "\(."ec-point"[-2 * $bytes:]) \(if .curve == "secp256r1" then "prime256v1" else .curve end)";
-	([.[].data.matched_keys[]] | unique_by(."key-reference")) as $keys
-	| if any(.[]; .data.total_key_count != ($keys | length))
-		then error("the list changed while it was read") else $keys[] end
-	| ."key-info" as $info | .attributes as $key
-	| select($owner == "" or any($info."key-owners"[]?; .username | ascii_downcase == $owner))
-	| [."key-reference", "\($key."key-type") \($key.class)", ($key.label // "" | @uri),
-		($key | if .modulus then "\(.modulus) \(."public-exponent")" elif ."ec-point" then point
-			else "\(."check-value" // "none") \(."key-length-bytes")" end),
-		($key | pairs(["encrypt", "decrypt", "sign", "verify", "wrap", "unwrap", "derive", "extractable",
-			"private", "sensitive", "wrap-with-trusted", "trusted", "destroyable", "modifiable"]) + [
-			"id=\(.id // "" | ltrimstr("0x") | @uri)",
-			"sharees=\([$info."shared-users"[]?.username | ascii_downcase | @uri] | sort | join(","))",
-			"manage-quorum=\($info."key-quorum-values"."manage-key-quorum-value" // 0 | tonumber)",
-			"use-quorum=\($info."key-quorum-values"."use-key-quorum-value" // 0 | tonumber)",
-			"coverage=\($info."cluster-coverage" | tostring | @uri)"] | join(" ")),
-		($key | pairs(["local", "always-sensitive", "never-extractable"]) | join(" "))]
-	| join("|")'
+# A key is "partial" if an HSM lacks it, and "split" if the HSMs disagree about its attributes or users.
+readonly KEY_LINES=$KEY_FORMS'
+	def line: ."key-reference" as $ref | ."key-info" as $info | .attributes
+		| if $owner == "" then "\($ref)||\(.label // "" | @uri)"
+		elif any($info."key-owners"[]?; .username | ascii_downcase == $owner) | not then empty
+		else (if .id then . else .id = "" end | settings([$info."shared-users"[]?.username | ascii_downcase] | sort;
+				$info."key-quorum-values"."manage-key-quorum-value" // 0;
+				$info."key-quorum-values"."use-key-quorum-value" // 0)) as $settings
+			| (if $info."cluster-coverage" != "full" then "partial"
+				elif ($settings | contains("=inconsistent"))
+					or any($info."key-owners"[], $info."shared-users"[]?; ."key-coverage" == "inconsistent")
+				then "split" else "whole" end) as $state
+			| "\($ref)|\(."key-type") \(.class)|\(.label // "" | @uri)|\(material)|\($settings)|\(origin)|\($state)"
+		end;
+	[inputs.data | {total: .total_key_count, refs: [.matched_keys[]."key-reference"], lines: [.matched_keys[] | line]}]
+	| ([.[].refs[]] | [length, (unique | length)]) as $counts
+	| if any(.[]; [.total, .total] != $counts) then error("the list changed while it was read") else .[].lines[] end'
 
-# fetch_keys SIDE USER FILE: a list that fails is not an empty list.
-fetch_keys() {
-	local page=() verbose=(--verbose) owner=$2
-	[[ ${role[$1 $2]} != admin ]] || verbose=() owner=''
+# fetch_pages SIDE USER OPTION...: a list that fails is not an empty list.
+fetch_pages() {
+	local page=()
 	can_log_in "$1" "$2" && : >"$work/pages" || return
 	while [[ ! ${is_imagined[$1 $2]} ]]; do
-		hsm "$1" "$2" key list "${verbose[@]}" --max-items "$PAGE_SIZE" "${page[@]}" ||
+		run_as "$1 $2" key list "${@:3}" --max-items "$PAGE_SIZE" "${page[@]}" ||
 			refuse "cannot list the keys of $2 on the $1: $cause" || return
-		printf '%s\n' "$answer" >>"$work/pages"
-		member next_token || break
-		[[ $value != "${page[1]}" ]] || break
-		page=(--starting-token "$value")
+		[[ ! ${page[*]} && ${answer:0:200} =~ \"total_key_count\":\ *0 ]] || printf '%s\n' "$answer" >>"$work/pages" ||
+			refuse "cannot write to $work" || return
+		((${#answer} < 400)) || answer=${answer: -400}
+		[[ $answer =~ \"next_token\":\ *\"([^\"]+) && ${BASH_REMATCH[1]} != "${page[1]}" ]] || break
+		page=(--starting-token "${BASH_REMATCH[1]}")
 	done
-	jq -rs --arg owner "$owner" "$KEY_LINES" "$work/pages" >"$3" 2>"$work/errors" || explain_failure
 }
 
-# load_keys SIDE FILE: also sets $listed to the references.
-load_keys() {
-	local ref its_kind label material settings origin
-	listed=()
-	while IFS='|' read -r ref its_kind label material settings origin; do
-		listed+=("$ref")
-		ref="$1 $ref"
-		key_kind[$ref]=$its_kind key_label[$ref]=$label key_material[$ref]=$material \
-			key_settings[$ref]=$settings
-		key_origin[$ref]=$origin
-	done <"$2"
-}
-
-# list_keys SIDE USER
+# list_keys SIDE USER [FILTER]: sets $listed to the references. It reads no list again that is the same as before.
 list_keys() {
-	fetch_keys "$1" "$2" "$work/keys" && load_keys "$1" "$work/keys"
+	local name=$* view=$1 owner=$2 sum ref its_kind label material settings origin its_state
+	[[ ${role[$1 $2]} != admin ]] || view+=-admin owner=''
+	fetch_pages "$1" "$2" ${owner:+--verbose} ${3:+--filter "$3"} || return
+	sum=$(sha256sum <"$work/pages") listed=(${list_references[$name]})
+	[[ $sum != "${list_digest[$name]}" ]] || return 0
+	{ [[ ! -s $work/pages ]] || jq -rn --arg owner "$owner" "$KEY_LINES" "$work/pages"; } >"$work/keys" \
+		2>"$work/errors" || explain_failure || return
+	for ref in "${listed[@]}"; do
+		key_kind[$view $ref]=''
+	done
+	listed=()
+	while IFS='|' read -r ref its_kind label material settings origin its_state; do
+		listed+=("$ref")
+		ref="$view $ref"
+		key_kind[$ref]=${its_kind:-unknown} key_label[$ref]=$label
+		[[ ! $owner ]] || key_material[$ref]=$material key_settings[$ref]=$settings key_origin[$ref]=$origin \
+			key_state[$ref]=$its_state
+		[[ $label != "$TAG"* ]] || ! is_temporary $ref || : "${leftovers[$1 $2]:=an earlier run has left them}"
+	done <"$work/keys"
+	list_digest[$name]=$sum list_references[$name]=${listed[*]}
 }
 
 # setting SIDE REF NAME: sets $value.
 setting() {
-	value=" ${key_settings[$1 $2]}"
-	value=${value#*" $3="}
-	value=${value%% *}
+	[[ ${key_settings[$1 $2]} =~ \ $3=([^ ]*) ]] && value=${BASH_REMATCH[1]}
 }
 
 # has_setting SIDE REF NAME=VALUE
 has_setting() {
-	has_word "${key_settings[$1 $2]}" "$3"
+	[[ " ${key_settings[$1 $2]} " == *" $3 "* ]]
 }
 
-# find_differences WANTED ACTUAL: sets $differences to the names of the settings that differ.
+# find_differences WANTED ACTUAL: sets $differences to the names of the settings that are known, and differ.
 find_differences() {
 	local pair
 	differences=''
+	[[ $1 != "$2" ]] || return 0
 	for pair in $1; do
-		has_word "$2" "$pair" || differences+="${differences:+ }${pair%%=*}"
+		[[ " $2 " == *" $pair "* || $pair == *=null ]] || differences+="${differences:+ }${pair%%=*}"
 	done
 }
 
-# is_as_planned REF: a reference can name another key by now.
-is_as_planned() {
-	if [[ ! ${key_kind[source $1]} ]]; then
-		refuse "$owner has no such key on the source. Run localhsm plan again"
-	elif [[ ${key_kind[source $1]} != "${planned_kind[$1]}" ||
-		${key_label[source $1]} != "${planned_label[$1]}" ]]; then
-		refuse 'the key has another type or label than in the plan. Run localhsm plan again'
-	elif ! has_setting source "$1" coverage=full; then
-		refuse 'the key is not on every HSM of the source'
-	fi
+list_destination() {
+	list_keys destination "$owner" && reaches_every_hsm destination "$owner"
 }
 
-note_unplanned_keys() {
-	local ref count=0
+# The service copies token keys to the HSMs that lack them, within minutes.
+has_keys_everywhere() {
+	local ref
+	list_destination || return
 	for ref in "${listed[@]}"; do
-		[[ ${route[$ref]} ]] || count=$((count + 1))
+		[[ ${key_state[destination $ref]} != partial ]] || is_temporary destination "$ref" ||
+			refuse "key $ref is not on every HSM of the destination" || return
 	done
-	((count == 0)) || note "The plan lacks $count of the keys of $owner: it has a filter, or they are newer."
+}
+
+# Lists the destination. A key that stays on some HSMs only fails by itself, later.
+await_keys() {
+	until_seen 'the service has copied the keys' has_keys_everywhere || list_destination
+}
+
+# is_everywhere NEW_REF
+is_everywhere() {
+	[[ ${key_kind[destination $1]} ]] || refuse "the destination lacks key $1" || return
+	[[ ${key_state[destination $1]} != partial ]] ||
+		refuse "$1 is not on every HSM of the destination. Run the script again when all of them answer"
 }
 
 ### Results
 
 # record REF RESULT [DETAIL]
 record() {
-	result[$1]=$2 detail[$1]=${3:-${detail[$1]}}
+	result[$1]=$2
+	[[ ! $3 ]] || detail[$1]=$3
 	if [[ $2 != moved ]]; then
 		warn "$1 ${shown_label[$1]}: $2: $3"
 	elif ! $dry_run; then
-		say "  $1 -> ${new_reference[$1]} ${shown_label[$1]}: ${proof[$1]}"
+		printf '%s\n' "  $1 -> ${new_reference[$1]} ${shown_label[$1]}: ${proof[$1]}"
 	fi
 }
 
-# each_key COMMAND [ARGUMENT...]: runs COMMAND REF for each pending key of $batch. A key for which it fails is done.
-each_key() {
-	local ref position=0 last_sign=$SECONDS
-	for ref in $batch; do
-		[[ ${result[$ref]} != pending ]] || "$1" "$ref" "${@:2}" || record_failure "$ref"
-		position=$((position + 1))
-		((SECONDS - last_sign >= 15)) || continue
-		last_sign=$SECONDS
-		say "  ${1//_/ }: $position done"
-	done
-}
-
 record_failure() {
+	[[ ${result[$1]} == pending ]] || return 0
 	if [[ ${new_reference[$1]} && $kind != kms && ! ${proof[$1]} ]]; then
 		record "$1" unproved "$cause"
 	else
@@ -1167,23 +1446,50 @@ record_failure() {
 	fi
 }
 
-# A cell that begins like a formula gets an apostrophe, so that a spreadsheet shows it as text.
-readonly RESULT_TABLE='
-	def cell: if [.[0:1]] - ["=", "+", "-", "@", "\t", "\r"] == [] then "\u0027" + . else . end;
-	["old-reference", "new-reference", "label", "owner", "route", "result", "proof", "detail"],
-	([inputs | split("\t")] as $rows | $plan[0].keys | to_entries[] | $rows[.key] as $row | .value
-		| [."key-reference", $row[0], .label, .owner, .route, $row[1], $row[2],
-			if $row[1] == "left" and $row[3] == "" then .reason else $row[3] end])
-	| map(. // "" | cell) | @csv'
-
-write_results() {
-	local ref
-	for ref in "${references[@]}"; do
-		printf '%s\t%s\t%s\t%s\n' "${new_reference[$ref]}" "${result[$ref]}" "${proof[$ref]}" "${detail[$ref]}"
-	done | jq -Rrn --slurpfile plan "$plan" "$RESULT_TABLE" >"$work/result.csv" && mv "$work/result.csv" "$csv"
+# Something other than a key that keeps the run from ending with 0.
+fail_run() {
+	note "$@"
+	has_failed=true
 }
 
-# Fails unless every key that the plan moves has arrived.
+# each_key COMMAND [ARGUMENT...]: runs COMMAND REF for each pending key of $batch. A key for which it fails is done.
+each_key() {
+	local ref
+	for ref in "${batch[@]}"; do
+		[[ ${result[$ref]} != pending ]] || "$1" "$ref" "${@:2}" || record_failure "$ref"
+	done
+	flush
+}
+
+# in_parts PERCENT COMMAND...: runs it for a part of $batch at a time. PERCENT is its share of the work on a key.
+in_parts() {
+	local all=("${batch[@]}") batch first size=$BATCH_SIZE left
+	$has_sessions && [[ $kind != kms ]] || size=10
+	for ((first = 0; first < ${#all[@]}; first += size)); do
+		batch=("${all[@]:first:size}")
+		"${@:2}"
+		progress=$((progress + $1 * ${#batch[@]}))
+		! $dry_run && ((SECONDS - last_progress >= 5)) || continue
+		last_progress=$SECONDS left=$(((SECONDS - started) * (100 * moving_keys - progress) / progress))
+		if ((left < 120)); then left+=' s'; else left="$((left / 60)) min"; fi
+		say "Progress: $((progress / moving_keys))% of $moving_keys keys, about $left left"
+	done
+}
+
+write_results() {
+	local ref text
+	{
+		echo "$CSV_HEADER"
+		for ref in "${references[@]}" "${new_keys[@]}"; do
+			text=${detail[$ref]//\"/\"\"}
+			[[ $text != [=+@-]* ]] || text=\'$text
+			printf '"%s","%s",%b,"%s","%s","%s"\n' "$ref" "${new_reference[$ref]}" "${csv_cells[$ref]//%/\\x}" \
+				"${result[$ref]}" "${proof[$ref]}" "$text"
+		done
+	} >"$state/result.new" && mv "$state/result.new" "$csv" && last_results=$SECONDS
+}
+
+# Fails unless every key that the plan moves has arrived, and nothing else is wrong.
 summarize() {
 	local ref text
 	local -A count=([moved]=0 [left]=0 [failed]=0 [unproved]=0 [pending]=0 [partly]=0)
@@ -1192,6 +1498,15 @@ summarize() {
 		[[ ${proof[$ref]} != *' only' ]] || count[partly]=$((count[partly] + 1))
 	done
 	((count[partly] == 0)) || note "${count[partly]} of the moved keys were checked by reference and label only."
+	for ref in "${new_keys[@]}"; do
+		note "Key $ref ${shown_label[$ref]} is not in the plan, so the script has neither moved nor checked it."
+	done
+	for text in "${!leftovers[@]}"; do
+		[[ ! ${leftovers[$text]} ]] ||
+			fail_run "Temporary keys with the label $TAG-${text#* } may be left on the ${text% *}:" \
+				"${leftovers[$text]}. Run the script again. To delete a key that only one HSM has, it needs" \
+				"the option disable_key_availability_check for that cluster in $client_config."
+	done
 	say ''
 	if $dry_run; then
 		say "Dry run: nothing was changed. ${count[failed]} keys would fail," \
@@ -1203,153 +1518,194 @@ summarize() {
 	for text in "${notes[@]}"; do
 		say "- $text"
 	done
+	[[ ! $lists ]] || say "To prove the migration: $(show localhsm verify --plan "$plan" --lists "$lists")"
 	! $dry_run || count[pending]=0
-	((count[failed] + count[unproved] + count[pending] == 0)) && ! $has_leftovers
+	((count[failed] + count[unproved] + count[pending] == 0)) && ! $has_failed
+}
+
+# collect gets only the passwords that have worked.
+collect_side() {
+	local user key options=(${cluster_option[$1]} --region "${region[$1]}" --credentials /dev/stdin)
+	[[ $kind != kms ]] || options+=(--kms "${region[destination]}")
+	mkdir "$work/$1" || return
+	for user in ${usernames[$1]}; do
+		[[ ${login_style[$1 $user]} ]] || continue
+		printf '%s\n' "${role[$1 $user]} $user:${password[$1 $user ${role[$1 $user]}]}"
+		! find_signing_key "$1" "$user" || ln -s "$(realpath -- "$key")" "$work/$1/$user.pem"
+	done | sh "$directory/collect" "${options[@]}" --signing-keys "$work/$1" "$lists/$1" >"$work/$1.log" 2>&1
+}
+
+# The lists of each run go to a new directory.
+save_lists() {
+	local side
+	local -A process
+	close_sessions
+	choose_directory "lists-$mode"
+	lists=$value
+	say "Saving the lists of both sides in $lists"
+	for side in source $other_side; do
+		collect_side "$side" &
+		process[$side]=$!
+	done
+	for side in source $other_side; do
+		wait "${process[$side]}" || note "The lists of the $side have gaps:" \
+			"$(tail -n 1 "$work/$side.log" | tr -cd '[:print:]')"
+	done
 }
 
 ### Temporary keys
 
-# All temporary keys of an owner have this label, and $marker as their id. No key with only one of the two is deleted.
-temporary_label() {
-	echo "$TAG-$owner"
+# looks_temporary LABEL SETTINGS: of any runbook.
+looks_temporary() {
+	[[ $1 == "$TAG"-* && $2 =~ \ id=[0-9a-f]{32} ]]
+}
+
+# is_temporary SIDE REF: this runbook's have the label $TAG-OWNER, and an id that begins with $marker.
+is_temporary() {
+	[[ ${key_label[$1 $2]} == "$TAG-$owner" && ${key_settings[$1 $2]} == *" id=$marker"* ]]
+}
+
+# Sets $id to one that no other key has.
+new_id() {
+	printf -v id 'id=0x%s%s%08x' "$marker" "$run_id" $((++made_keys))
 }
 
 # new_key_reference [MEMBER]: sets $value to the reference of the key that a command has made.
 new_key_reference() {
-	local answer=${answer#*"${1:+\"$1\"}"}
+	local answer=$answer
+	[[ ! $1 ]] || answer=${answer#*\""$1"\"}
 	member key-reference || refuse 'the answer names no key'
+}
+
+# has_temporary_key SIDE REF [NAME]: whether every HSM has the key, and has set that attribute. It makes that change.
+has_temporary_key() {
+	local user=$owner
+	$dry_run || list_keys "$1" "$owner" "attr.label=$TAG-$owner" || return
+	$dry_run || [[ ${key_kind[$1 $2]} && ${key_state[$1 $2]} != partial ]] ||
+		refuse "the temporary key $2 is not on every HSM of the $1" || return
+	[[ $3 ]] && ! has_setting "$1" "$2" "$3=true" || return 0
+	if [[ ${doubt[$*]} ]] && ! has_setting "$1" "$2" "$3=inconsistent"; then
+		is_hopeless=true
+		refuse "${doubt[$*]}" || return
+	fi
+	[[ $3 != trusted ]] || user=${admin[$1]}
+	hsm_change "$1 $user" key set-attribute --filter "key-reference=$2" --name "$3" --value true
+	take_doubt "$*" $?
+	refuse "the temporary key $2 is not $3 on every HSM of the $1"
+}
+
+# make_temporary_key SIDE WORD...: sets $value to the reference of the new key, or of its private half.
+make_temporary_key() {
+	local ref
+	leftovers[$1 $owner]='the run has ended early'
+	hsm_change "$1 $owner" "${@:2}" || return
+	if [[ $3 == *pair ]]; then new_key_reference public_key && public=$value && new_key_reference private_key; else
+		new_key_reference
+	fi || return
+	ref=$value key_state[$1 $value]='' key_settings[$1 $value]='' is_trusted[$1 $value]=''
+	[[ $answer != *inconsistent* ]] || until_seen 'the service has copied a key' has_temporary_key "$1" "$ref" || return
+	value=$ref
 }
 
 # import_wrapping_key FILE: sets $value to its reference on the source.
 import_wrapping_key() {
-	hsm_change source "$owner" key import pem --path "$1" --label "$(temporary_label)" --key-type-class rsa-public \
-		--attributes wrap=true "id=0x$marker" && new_key_reference
+	local id
+	new_id
+	make_temporary_key source key import pem --path "$1" --label "$TAG-$owner" --key-type-class rsa-public \
+		--attributes wrap=true "$id"
+}
+
+# once NAME COMMAND: an owner's temporary key is made at the first need. A failure counts for all keys that need it.
+once() {
+	[[ ${temporary[$1]} ]] || { "$2" && temporary[$1]=made; } || temporary[$1]=$cause
+	[[ ${temporary[$1]} == made ]] || refuse "${temporary[$1]}"
 }
 
 # The private half never leaves the destination.
 make_transport_pair() {
-	local public
-	[[ ! ${temporary[source transport]} ]] || return 0
-	hsm_change destination "$owner" key generate-asymmetric-pair rsa --modulus-size-bits "$rsa_bits" \
-		--public-exponent 65537 \
-		--public-label "$(temporary_label)" --public-attributes "id=0x$marker" \
-		--private-label "$(temporary_label)" \
-		--private-attributes unwrap=true extractable=false "id=0x$marker" || return
-	new_key_reference public_key && public=$value && new_key_reference private_key || return
+	local public id public_id
+	new_id && public_id=$id && new_id
+	make_temporary_key destination key generate-asymmetric-pair rsa --modulus-size-bits "$rsa_bits" \
+		--public-exponent 65537 --public-label "$TAG-$owner" --public-attributes "$public_id" \
+		--private-label "$TAG-$owner" --private-attributes unwrap=true extractable=false "$id" || return
 	temporary[destination transport]=$value
-	hsm_change destination "$owner" key generate-file --encoding pem --path "$work/transport.pem" \
-		--filter "key-reference=$public" && import_wrapping_key "$work/transport.pem" || return
-	temporary[source transport]=$value
+	hsm_change "destination $owner" key generate-file --encoding pem --path "$work/transport.pem" \
+		--filter "key-reference=$public" && import_wrapping_key "$work/transport.pem" &&
+		temporary[source transport]=$value
 }
 
 # The witness is one AES key on both sides. aes-zero-pad is deterministic, so equal secrets wrap to equal bytes.
 make_witness() {
-	local witness
-	[[ ! ${temporary[source witness]} ]] || return 0
-	make_transport_pair && hsm_change source "$owner" key generate-symmetric aes --key-length-bytes 32 \
-		--label "$(temporary_label)" --attributes wrap=true "id=0x$marker" && new_key_reference || return
-	witness=$value
-	hsm_change source "$owner" key wrap rsa-aes "${OAEP[@]}" --payload-filter "key-reference=$witness" \
-		--wrapping-filter "key-reference=${temporary[source transport]}" --path "$work/witness" || return
-	hsm_change destination "$owner" key unwrap rsa-aes "${OAEP[@]}" --data-path "$work/witness" \
-		--key-type-class aes \
-		--filter "key-reference=${temporary[destination transport]}" --label "$(temporary_label)" \
-		--attributes wrap=true unwrap=true extractable=false "id=0x$marker" && new_key_reference || return
+	local id
+	once transport make_transport_pair && new_id && make_temporary_key source key generate-symmetric aes \
+		--key-length-bytes 32 --label "$TAG-$owner" --attributes wrap=true "$id" || return
+	temporary[source witness]=$value
+	hsm_change "source $owner" key wrap rsa-aes "${OAEP[@]}" --payload-filter "key-reference=$value" \
+		--wrapping-filter "key-reference=${temporary[source transport]}" && wrapped_data "$value" &&
+		new_id && make_temporary_key destination key unwrap rsa-aes "${OAEP[@]}" --data "$value" --key-type-class aes \
+		--filter "key-reference=${temporary[destination transport]}" --label "$TAG-$owner" \
+		--attributes wrap=true unwrap=true extractable=false "$id" || return
 	temporary[destination witness]=$value
 	# From now on it is guarded as well as any key that it wraps.
-	hsm_change source "$owner" key set-attribute --filter "key-reference=$witness" --name wrap-with-trusted \
-		--value true &&
-		temporary[source witness]=$witness
+	until_seen 'the witness is guarded' has_temporary_key source "${temporary[source witness]}" wrap-with-trusted
 }
 
-# set_trusted SIDE REF true|false
-set_trusted() {
-	hsm_change "$1" "${admin[$1]}" key set-attribute --filter "key-reference=$2" --name trusted --value "$3"
-}
-
-# delete_temporary_key SIDE REF
+# delete_temporary_key SIDE REF: while an HSM is away, a deletion would leave the key there alone, beyond repair.
 delete_temporary_key() {
-	[[ ! ${is_trusted[$1 $2]} ]] || set_trusted "$1" "$2" false
+	if [[ ${is_trusted[$1 $2]} ]] || [[ ${key_settings[$1 $2]} == *' trusted='[ti]* ]]; then
+		hsm_change "$1 ${admin[$1]}" key set-attribute --filter "key-reference=$2" --name trusted --value false
+	fi
 	is_trusted[$1 $2]=''
-	hsm_change "$1" "$owner" key delete --filter "key-reference=$2"
+	{ $dry_run || reaches_every_hsm "$1" "$owner"; } && hsm_change "$1 $owner" key delete --filter "key-reference=$2"
 }
 
-# sweep SIDE: deletes the temporary keys of $owner, also those of a killed run.
+# sweep SIDE: deletes the temporary keys of $owner, also those of a killed run. It succeeds if every HSM shows none.
 sweep() {
-	local found ref
-	[[ ! ${is_imagined[$1 $owner]} ]] || return 0
-	hsm "$1" "$owner" key list --filter "attr.label=$(temporary_label)" "attr.id=0x$marker" \
-		--max-items "$PAGE_SIZE" || return
-	found=$answer
-	while [[ $found =~ \"key-reference\":\ *\"(0x[0-9a-f]+)\"(.*) ]]; do
-		ref=${BASH_REMATCH[1]} found=${BASH_REMATCH[2]}
-		delete_temporary_key "$1" "$ref" || return
-		# A plan that was made after a killed run lists them.
-		[[ $1 != source || ! ${route[$ref]} ]] || result[$ref]=left detail[$ref]='a temporary key, now deleted'
-	done
-}
-
-# A killed run of another plan has left these. They must not move, and may belong to a run that is still at work.
-find_foreign_temporary_keys() {
-	local ref label
-	label=$(temporary_label)
+	local ref listed failure=''
+	list_keys "$1" "$owner" "attr.label=$TAG-$owner" || return
 	for ref in "${listed[@]}"; do
-		setting source "$ref" id
-		[[ ${key_label[source $ref]} == "$label" && $value =~ ^[0-9a-f]{32}$ && $value != "$marker" ]] ||
-			continue
-		[[ ! ${route[$ref]} ]] || result[$ref]=left detail[$ref]='a temporary key of another runbook'
-		note "Key $ref of $owner on the source is a temporary key of another runbook, and may be trusted." \
-			'Delete it, unless that runbook is at work.'
+		is_temporary "$1" "$ref" || continue
+		delete_temporary_key "$1" "$ref" && cause='it is still listed'
+		failure="key $ref: $cause"
 	done
+	[[ ! $failure ]] || refuse "$failure" || return
+	reaches_every_hsm "$1" "$owner"
 }
 
 remove_temporary_keys() {
-	local side
-	for side in $swept_sides; do
-		if $dry_run; then
-			show_hsm "$side" "$owner" key delete --filter key-reference=EACH-TEMPORARY-KEY
-		elif ! sweep "$side"; then
-			has_leftovers=true
-			note "Temporary keys with the label $(temporary_label) may be left on the $side ($cause)." \
-				"Run the script again."
-		fi
+	local name owner
+	for name in "${!leftovers[@]}"; do
+		[[ ${leftovers[$name]} ]] || continue
+		owner=${name#* }
+		if $dry_run; then show_change "$name" key delete --filter key-reference=EACH-TEMPORARY-KEY; else
+			until_seen 'the temporary keys are gone' sweep "${name% *}"
+		fi && cause=''
+		leftovers[$name]=$cause
 	done
-	session_close
-	swept_sides='' temporary=()
-}
-
-# begin_owner SIDE...: removes what a killed run has left, and reads the source.
-begin_owner() {
-	local side
-	for side; do
-		can_log_in "$side" "$owner" && sweep "$side" || return
-	done
-	swept_sides=$*
-	list_keys source "$owner" && note_unplanned_keys && find_foreign_temporary_keys
+	temporary=()
 }
 
 ### Wrapping
 
 # find_key_approvers SIDE REF: sets $quorum, and $approvers if there is one.
 find_key_approvers() {
-	local sharees
 	setting "$1" "$2" manage-quorum
-	quorum=$value
+	quorum=${value//[^0-9]/}
 	setting "$1" "$2" sharees
-	IFS=, read -r -a sharees < <(echo "$value")
-	((quorum < 2)) || find_approvers "$1" "$quorum" "$owner" "${sharees[@]}"
+	((quorum < 2)) || find_approvers "$1" "$quorum" "$owner" ${value//,/ }
 }
 
-# manage_key SIDE REF APPROVAL_OPTION WORD...: a command that the key's quorum guards, if it has one.
+# manage_key CALLBACK REF SIDE KEY APPROVAL_OPTION WORD...: submits a command that the quorum of KEY guards, if any.
 manage_key() {
 	local quorum
-	if has_setting "$1" "$2" manage-quorum=0 || has_setting "$1" "$2" manage-quorum=1; then
-		hsm_change "$1" "$owner" "${@:4}"
+	if [[ ${key_settings[$3 $4]} == *' manage-quorum='[01]' '* ]]; then
+		submit "$1" "$2" "$3 $owner" "${@:6}"
 	else
-		find_key_approvers "$1" "$2" &&
-			approve "$1" "$owner" "$quorum" "run '$4 $5' on key $2 of $owner" --service key-management \
-			--filter "key-reference=$2" &&
-			session_change "$1" "$owner" "${@:4}" "$3" "$approval/signed.json"
+		find_key_approvers "$3" "$4" &&
+			approve "$3" "$owner" "$quorum" "run '$6 $7' on key $4 of $owner" --service key-management \
+				--filter "key-reference=$4" || return
+		session_change "$3 $owner" "${@:6}" "$5" "$work/approved.json"
+		$1 "$2" $?
 	fi
 }
 
@@ -1362,23 +1718,38 @@ can_wrap() {
 	has_setting source "$1" manage-quorum=0 || find_key_approvers source "$1"
 }
 
-# wrap_key SIDE REF WRAPPING_KEY FILE MECHANISM [OPTION...]
-wrap_key() {
-	if has_setting "$1" "$2" wrap-with-trusted=true && [[ ! ${is_trusted[$1 $3]} ]]; then
-		set_trusted "$1" "$3" true || return
-		is_trusted[$1 $3]=true
-	fi
-	rm -f "$4"
-	manage_key "$1" "$2" --payload-approval key wrap "${@:5}" --payload-filter "key-reference=$2" \
-		--wrapping-filter "key-reference=$3" --path "$4"
+# An earlier run has proved the key, so its approvers need not come again.
+was_proved_with_approvals() {
+	[[ ${saved_reference[$1]} == "${new_reference[$1]}" && ${saved_proof[$1]} ]] &&
+		! has_setting source "$1" manage-quorum=0
 }
 
-# witness SIDE REF: wraps a secret key under the witness, once.
+# wrapped_data KEY: sets $value from the answer of key wrap, which must not be that for another key.
+wrapped_data() {
+	! member 'payload?key?reference' || [[ $value == "$1" ]] || refuse 'the answer is that for another key' || return
+	member 'wrapped?key?data' || refuse 'the answer has no wrapped key'
+}
+
+# take_wrapped SIDE KEY MECHANISM REF STATUS
+take_wrapped() {
+	(($5 == 0)) && wrapped_data "$2" || return
+	if [[ $3 == aes-zero-pad ]]; then witnessed[$1 $2]=$value; else exported[$4]=$value; fi
+}
+
+# wrap_key REF SIDE KEY WRAPPING_KEY MECHANISM [OPTION...]
+wrap_key() {
+	if has_setting "$2" "$3" wrap-with-trusted=true && [[ ! ${is_trusted[$2 $4]} ]]; then
+		can_log_in "$2" "${admin[$2]}" &&
+			until_seen 'the wrapping key is trusted' has_temporary_key "$2" "$4" trusted || return
+		is_trusted[$2 $4]=true
+	fi
+	manage_key "take_wrapped $2 $3 $5" "$1" "$2" "$3" --payload-approval key wrap "${@:5}" \
+		--payload-filter "key-reference=$3" --wrapping-filter "key-reference=$4"
+}
+
+# witness REF SIDE KEY: wraps a secret key under the witness, once.
 witness() {
-	[[ ! ${witnessed[$1 $2]} ]] || return 0
-	make_witness && wrap_key "$1" "$2" "${temporary[$1 witness]}" "$work/wrapped" aes-zero-pad || return
-	if $dry_run; then witnessed[$1 $2]=WRAPPED; else witnessed[$1 $2]=$(base64 -w 0 "$work/wrapped"); fi
-	[[ ${witnessed[$1 $2]} ]] || refuse 'key wrap wrote no file'
+	[[ ${witnessed[$2 $3]} ]] || { once witness make_witness && wrap_key "$@" "${temporary[$2 witness]}" aes-zero-pad; }
 }
 
 # write_public_key REF FILE: the DER of the public key that the source shows for an RSA or EC key.
@@ -1401,10 +1772,10 @@ write_public_key() {
 can_copy() {
 	local user
 	is_as_planned "$1" || return
-	setting source "$1" sharees
+	! has_setting source "$1" sharees= && setting source "$1" sharees || return 0
 	for user in ${value//,/ }; do
-		[[ ${role[destination $user]} == crypto-user ]] ||
-			refuse "it is shared with $user, who is not on the destination." \
+		[[ ${role[destination $user]} == crypto-user && ${is_whole[destination $user]} == true ]] ||
+			refuse "it is shared with $user, who is not on every HSM of the destination." \
 				"Add that user to the credentials" || return
 	done
 }
@@ -1429,9 +1800,11 @@ claim() {
 	new_reference[$1]=$2 claimed_by[$2]=$1
 }
 
+# The material is left to the proof: a copy that shows it in another way must not be made twice.
 recognize_by_progress() {
 	local new=${saved_reference[$1]}
-	[[ ! $new || ${claimed_by[$new]} ]] || ! looks_like "$1" "$new" || claim "$1" "$new"
+	[[ $new && ! ${claimed_by[$new]}${new_reference[$1]} ]] && identify source "$1" || return 0
+	[[ $value != "${key_kind[destination $new]}|${key_label[destination $new]}|"* ]] || claim "$1" "$new"
 }
 
 # recognize REF TOLERATED: looks for a copy whose settings differ at most in those that match the pattern.
@@ -1444,12 +1817,13 @@ recognize() {
 		[[ ! ${claimed_by[$candidate]} ]] || continue
 		find_differences "${key_settings[source $1]}" "${key_settings[destination $candidate]}"
 		[[ $differences =~ ^($2| )*$ ]] || continue
-		if [[ ${planned_kind[$1]} == *secret-key ]] &&
-			has_setting destination "$candidate" extractable=true; then
-			{ witness source "$1" && witness destination "$candidate"; } ||
+		if [[ ${key_kind[source $1]} == *secret-key ]] && has_setting destination "$candidate" extractable=true; then
+			{ witness "$1" source "$1" && witness "$1" destination "$candidate"; } ||
 				refuse "cannot tell whether $candidate on the destination is this key: $cause" || return
+			flush
+			[[ ${result[$1]} == pending ]] || return 0
 			[[ ${witnessed[source $1]} == "${witnessed[destination $candidate]}" ]] || continue
-		elif [[ ${planned_kind[$1]} == generic-secret* ]]; then
+		elif [[ ${key_kind[source $1]} == generic-secret* ]]; then
 			[[ $2 == '.' ]] || continue
 			refuse "cannot tell whether $candidate on the destination is this key: it is not extractable." \
 				'If it is another key, give it another label'
@@ -1468,90 +1842,128 @@ recognize() {
 recognize_keys() {
 	local -A lookalikes
 	local ref
-	for ref in "${listed[@]}"; do
-		identify destination "$ref"
-		lookalikes[$value]+=" $ref"
-	done
 	each_key recognize_by_progress
+	for ref in "${listed[@]}"; do
+		[[ ${claimed_by[$ref]} ]] || is_temporary destination "$ref" ||
+			{ identify destination "$ref" && lookalikes[$value]+=" $ref"; }
+	done
+	((${#lookalikes[@]} > 0)) || return 0
 	each_key recognize ' '
 	each_key recognize 'trusted|destroyable|modifiable'
 	each_key recognize '.'
 }
 
-# creation_options REF: sets $options. What is left out takes its default, and a quorum is then lost silently.
+# creation_options REF: sets $options, except label and id. What is left out takes its default, and a quorum is then
+# lost silently. Most keys are like the one before.
 creation_options() {
-	local pair label attributes=() sharees=() quorum=() is_guarded=true
-	printf -v label '%b' "${key_label[source $1]//%/\\x}"
-	[[ $label ]] || printf -v label '%b' "${new_label[$1]//%/\\x}"
+	local pair class=${key_kind[source $1]#* } settings=${key_settings[source $1]% id=*}
+	[[ $options_of != "$class $settings" ]] || return 0
+	local attributes=() sharees=() quorum=() is_guarded=true
 	! has_setting source "$1" manage-quorum=0 || is_guarded=false
-	for pair in ${key_settings[source $1]}; do
+	for pair in $settings; do
 		case $pair in
-		id= | sharees= | *-quorum=0 | coverage=* | trusted=* | sensitive=true) ;;
-		sharees=*) IFS=, read -r -a sharees < <(echo "--share-crypto-users,${pair#*=}") ;;
+		sharees= | *-quorum=0 | trusted=* | sensitive=true | *=null) ;;
+		sharees=*) pair=${pair#*=} && sharees=(--share-crypto-users ${pair//,/ }) ;;
 		*-quorum=*) quorum+=("--${pair%-quorum=*}-key-quorum-value" "${pair#*=}") ;;
-		id=*) attributes+=("id=0x${pair#*=}") ;;
-		sensitive=false) [[ ${planned_kind[$1]} != *private-key ]] || attributes+=("$pair") ;;
+		sensitive=false) [[ $class != private-key ]] || attributes+=("$pair") ;;
 		# These two would make a mistake permanent. They follow the proof, unless that would take approvals.
 		destroyable=false) ! $is_guarded || attributes+=("$pair") ;;
 		modifiable=false) ! $is_guarded || has_setting source "$1" trusted=true || attributes+=("$pair") ;;
-		sign=* | verify=*) [[ $pair == *false && ${planned_kind[$1]} != *secret-key ]] ||
-			attributes+=("$pair") ;;
+		sign=* | verify=*) [[ $pair == *false && $class != secret-key ]] || attributes+=("$pair") ;;
 		destroyable=true | modifiable=true | extractable=true | private=true) ;;
 		*=true | extractable=false | private=false) attributes+=("$pair") ;;
 		esac
 	done
-	options=("--label=$label" ${attributes[0]:+--attributes} "${attributes[@]}" "${sharees[@]}" "${quorum[@]}")
+	options_of="$class $settings" options=("${sharees[@]}" "${quorum[@]}" --attributes "${attributes[@]}")
+}
+
+take_status() {
+	return "$2"
+}
+
+export_key() {
+	[[ ! ${new_reference[$1]} ]] || return 0
+	has_setting source "$1" trusted=false || can_log_in destination "${admin[destination]}" || return
+	case ${key_kind[source $1]} in
+	*public-key)
+		submit take_status "$1" "source $owner" key generate-file --encoding pem --path "$work/$1.pem" \
+			--filter "key-reference=$1"
+		;;
+	# The proof needs this wrap anyway, and one wrap takes fewer approvals than two.
+	generic-secret*) can_wrap "$1" && witness "$1" source "$1" ;;
+	*)
+		[[ ${exported[$1]} ]] || { can_wrap "$1" && once transport make_transport_pair &&
+			wrap_key "$1" source "$1" "${temporary[source transport]}" rsa-aes "${OAEP[@]}"; }
+		;;
+	esac
 }
 
 # A wrong --key-type-class can succeed, so it comes from the key itself.
-copy_key() {
-	local options type=${planned_kind[$1]% *} class=${planned_kind[$1]#* }
+import_key() {
+	local words type=${key_kind[source $1]% *} label=${key_label[source $1]:-${new_label[$1]}}
+	local id=${key_settings[source $1]##* id=}
 	[[ ! ${new_reference[$1]} ]] || return 0
-	has_setting source "$1" trusted=false || can_log_in destination "${admin[destination]}" || return
+	printf -v label '%b' "${label//%/\\x}"
 	creation_options "$1"
-	if [[ $class == public-key ]]; then
-		hsm_change source "$owner" key generate-file --encoding pem --path "$work/public.pem" \
-			--filter "key-reference=$1" &&
-			hsm_change destination "$owner" key import pem --path "$work/public.pem" \
-			--key-type-class "$type-public" "${options[@]}"
-	elif [[ $type == generic-secret ]]; then
-		# The proof needs this wrap anyway, and one wrap takes fewer approvals than two.
-		can_wrap "$1" && witness source "$1" && { $dry_run ||
-			decode "${witnessed[source $1]}" "$work/wrapped"; } &&
-			hsm_change destination "$owner" key unwrap aes-zero-pad --data-path "$work/wrapped" \
-			--key-type-class "$type" \
-				--filter "key-reference=${temporary[destination witness]}" "${options[@]}"
-	else
-		[[ $class == secret-key ]] || type+=-private
-		can_wrap "$1" && make_transport_pair &&
-			wrap_key source "$1" "${temporary[source transport]}" "$work/wrapped" rsa-aes "${OAEP[@]}" &&
-			hsm_change destination "$owner" key unwrap rsa-aes "${OAEP[@]}" --data-path "$work/wrapped" \
-			--key-type-class "$type" \
-				--filter "key-reference=${temporary[destination transport]}" "${options[@]}"
-	fi && new_key_reference || return
-	claim "$1" "$value"
-	save_key "$1"
+	case ${key_kind[source $1]} in
+	*public-key) words=(import pem --path "$work/$1.pem") type+=-public ;;
+	generic-secret*)
+		words=(unwrap aes-zero-pad --data "${witnessed[source $1]}"
+			--filter "key-reference=${temporary[destination witness]}")
+		;;
+	*private-key) type+=-private ;&
+	*)
+		words=(unwrap rsa-aes "${OAEP[@]}" --data "${exported[$1]}"
+			--filter "key-reference=${temporary[destination transport]}")
+		;;
+	esac
+	words+=(--key-type-class "$type" "--label=$label" "${options[@]}" ${id:+"id=0x$id"})
+	[[ ${words[*]: -1} != --attributes ]] || unset "words[${#words[@]} - 1]"
+	submit take_copy "$1" "destination $owner" key "${words[@]}"
 }
 
-# prove_by_signature REF: signs on the destination, if the key may, and verifies with the public key of the source.
-prove_by_signature() {
-	local mechanism=ecdsa
-	[[ ${planned_kind[$1]} == *private-key && ${key_material[source $1]} != *ed25519 ]] &&
-		has_setting source "$1" sign=true && has_setting source "$1" use-quorum=0 || return 0
-	[[ ${planned_kind[$1]} != rsa* ]] || mechanism=rsa-pkcs
-	printf 'Proof of a key migration, %s\n' "$marker" >"$work/message"
-	if ! hsm destination "$owner" crypto sign "$mechanism" --key-filter "key-reference=${new_reference[$1]}" \
-		--hash-function sha512 --data-path "$work/message"; then
+take_copy() {
+	if (($2 == 0)) && new_key_reference; then
+		claim "$1" "$value"
+		save_key "$1"
+		exported[$1]=''
+	else
+		doubt[$1]=$cause has_doubts=true
+	fi
+}
+
+# A command that failed may have made its key all the same. It is repeated only if the HSM was busy and has no such key.
+settle_doubt() {
+	cause=${doubt[$1]}
+	[[ ${new_reference[$1]} ]] || { (($2 < 16)) && is_throttled; }
+}
+
+copy_keys() {
+	local has_doubts seconds
+	for seconds in 1 2 4 8 16; do
+		has_doubts=false
+		each_key export_key
+		each_key import_key
+		$has_doubts || return 0
+		pause "$seconds"
+		await_keys || each_key settle_doubt 16
+		recognize_keys
+		each_key settle_doubt "$seconds"
+	done
+}
+
+# take_signature REF STATUS: verifies it with the public key of the source.
+take_signature() {
+	if (($2 != 0)); then
 		detail[$1]="the destination did not sign with it: $cause"
 		note "Key $1 has arrived, but the destination did not sign with it: $cause."
 		return 0
 	fi
 	member signature && decode "$value" "$work/signature" && write_public_key "$1" "$work/public.der" || return
-	[[ $mechanism == rsa-pkcs ]] || encode_ecdsa_signature "$work/signature" || return
+	[[ ${key_kind[source $1]} == rsa* ]] || encode_ecdsa_signature "$work/signature" || return
 	run_openssl dgst -sha512 -verify "$work/public.der" -keyform DER -signature "$work/signature" -out /dev/null \
-		"$work/message" ||
-		refuse 'its signature does not verify with the public key of the source' || return
-	how+=' and signature'
+		"$work/message" || refuse 'its signature does not verify with the public key of the source' || return
+	proof[$1]='public key and signature'
 }
 
 # encode_ecdsa_signature FILE: the client gives r and s side by side, and openssl takes DER.
@@ -1563,143 +1975,164 @@ encode_ecdsa_signature() {
 	run_openssl asn1parse -genconf "$work/pair.conf" -noout -out "$1"
 }
 
-prove_material() {
-	local new=${new_reference[$1]} how
+# Asks for what the lists do not show: a signature, if the key may sign, or the witness.
+ask_for_proof() {
+	local new=${new_reference[$1]} mechanism=ecdsa
+	is_everywhere "$new" || return
 	looks_like "$1" "$new" || refuse "$new on the destination has another type, label or material" || return
-	if [[ ${planned_kind[$1]} != *secret-key ]]; then
-		how='public key'
-		prove_by_signature "$1" || return
-	elif [[ ${planned_kind[$1]} != generic-secret* ]]; then
-		how='check value'
-		[[ ${key_material[source $1]} != none* ]] || refuse 'the key has no check value' || return
-	elif [[ ${saved_reference[$1]} == "$new" && ${saved_proof[$1]} ]] &&
-		! has_setting source "$1" manage-quorum=0; then
-		how='witness in an earlier run' # The approvers need not come again.
-	else
-		how=witness
-		witness source "$1" && witness destination "$new" || return
-		[[ ${witnessed[source $1]} == "${witnessed[destination $new]}" ]] ||
-			refuse "$new on the destination has other material" || return
-	fi
-	proof[$1]=$how
-	save_key "$1" "$how"
+	case ${key_kind[source $1]} in
+	*private-key)
+		[[ ${key_material[source $1]} != *ed25519 ]] && has_setting source "$1" sign=true &&
+			has_setting source "$1" use-quorum=0 || return 0
+		[[ ${key_kind[source $1]} != rsa* ]] || mechanism=rsa-pkcs
+		submit take_signature "$1" "destination $owner" crypto sign "$mechanism" --key-filter "key-reference=$new" \
+			--hash-function sha512 --data-path "$work/message"
+		;;
+	generic-secret*)
+		if was_proved_with_approvals "$1"; then
+			proof[$1]='witness in an earlier run'
+		else
+			witness "$1" source "$1" && witness "$1" destination "$new"
+		fi
+		;;
+	esac
 }
 
-# modifiable=false comes last, because nothing can be changed after it.
+prove_material() {
+	local new=${new_reference[$1]}
+	case ${proof[$1]:-${key_kind[source $1]}} in
+	*private-key | *public-key) proof[$1]='public key' ;;
+	generic-secret*)
+		[[ ${witnessed[source $1]} == "${witnessed[destination $new]}" ]] ||
+			refuse "$new on the destination has other material" || return
+		proof[$1]=witness
+		;;
+	*secret-key)
+		[[ ${key_material[source $1]} != none* ]] || refuse 'the key has no check value' || return
+		proof[$1]='check value'
+		;;
+	esac
+	doubt[$1]=''
+	save_key "$1" "${proof[$1]}"
+}
+
+prove_keys() {
+	each_key ask_for_proof
+	each_key prove_material
+}
+
+# lock_down REF NAME VALUE [LAST]: sets the attribute unless every HSM shows it. A refusal by all is final.
 lock_down() {
-	local new=${new_reference[$1]} name
-	if has_setting source "$1" trusted=true && ! has_setting destination "$new" trusted=true; then
-		set_trusted destination "$new" true || return
+	local new=${new_reference[$1]} words
+	has_setting source "$1" "$2=$3" && ! has_setting destination "$new" "$2=$3" || { doubt[$1]='' && return; }
+	[[ ! $4 ]] || refuse "not every HSM of the destination shows $2=$3 for $new. Run the script again" || return
+	[[ ! ${doubt[$1]} ]] || has_setting destination "$new" "$2=inconsistent" || refuse "${doubt[$1]}" || return
+	unfinished=$1 words=(key set-attribute --filter "key-reference=$new" --name "$2" --value "$3")
+	if [[ $2 == trusted ]]; then
+		submit take_doubt "$1" "destination ${admin[destination]}" "${words[@]}"
+	else
+		manage_key take_doubt "$1" destination "$new" --approval "${words[@]}"
 	fi
-	for name in destroyable modifiable; do
-		if has_setting source "$1" "$name=false" && ! has_setting destination "$new" "$name=false"; then
-			manage_key destination "$new" --approval key set-attribute --filter "key-reference=$new" \
-				--name "$name" --value false || return
-		fi
-	done
+}
+
+# lock_down_keys NAME VALUE: fails while it finds work.
+lock_down_keys() {
+	$dry_run || [[ ! $unfinished ]] || list_destination || return
+	unfinished=''
+	each_key lock_down "$@"
+	[[ ! $unfinished ]] || refuse "key $unfinished is not $1=$2 on every HSM"
 }
 
 compare_settings() {
-	local differences
-	find_differences "${key_settings[source $1]}" "${key_settings[destination ${new_reference[$1]}]}"
-	[[ ! $differences ]] || refuse "${new_reference[$1]} on the destination differs in: $differences" || return
+	local new=${new_reference[$1]} differences
+	is_everywhere "$new" || return
+	find_differences "${key_settings[source $1]} whole" \
+		"${key_settings[destination $new]} ${key_state[destination $new]}"
+	[[ ! $differences ]] || refuse "$new on the destination differs in: ${differences/%whole/coverage}" || return
+	has_setting source "$1" trusted=false || planned[has trusted]=true
 	record "$1" moved
 }
 
 # A dry run has no new key to read, so it presumes one as creation_options makes it.
-show_lock_down() {
-	local options settings=${key_settings[source $1]/ trusted=true/} name
-	if [[ ${new_reference[$1]} == NEW-KEY ]]; then
-		creation_options "$1"
-		for name in destroyable modifiable; do
-			has_word "${options[*]:1}" "$name=false" || settings=${settings/ $name=false/}
-		done
-		key_settings[destination NEW-KEY]=$settings
-	fi
-	lock_down "$1"
+imagine_copy() {
+	local settings=${key_settings[source $1]/ trusted=true/} name
+	[[ ${new_reference[$1]} == NEW-KEY ]] || return 0
+	creation_options "$1"
+	for name in destroyable modifiable; do
+		has_word "${options[*]}" "$name=false" || settings=${settings/ $name=false/}
+	done
+	new_reference[$1]=COPY-OF-$1 key_settings[destination COPY-OF-$1]=$settings
 }
 
 wrap_keys_of_owner() {
-	begin_owner source destination && list_keys destination "$owner" || return
+	local step unfinished='' options options_of=''
+	check_keys_of "$owner" && check_login destination "$owner" && await_keys || return
 	each_key can_copy
 	recognize_keys
-	each_key copy_key
-	if $dry_run; then
-		each_key show_lock_down
-		return
-	fi
-	list_keys destination "$owner" || return
-	each_key prove_material
-	each_key lock_down
-	list_keys destination "$owner" && each_key compare_settings
+	in_parts 70 copy_keys
+	if $dry_run; then each_key imagine_copy; else await_keys && in_parts 30 prove_keys; fi || return
+	# Nothing can be changed after modifiable=false, so every HSM must show each step before the next.
+	for step in 'trusted true' 'destroyable false' 'modifiable false'; do
+		until_seen "every HSM has set ${step% *}" lock_down_keys $step || each_key lock_down $step last
+	done
+	$dry_run || each_key compare_settings
 }
 
 ### To a clone, or in place: keys keep their references
 
-# replicate_key REF SOURCE_USER DESTINATION_USER
+# replicate_key REF LOGIN VIEW: an admin's list does not show whether every HSM has the key.
 replicate_key() {
-	# An admin's list does not show whether every HSM has the key. Replicating it again does no harm.
-	! has_setting destination "$1" coverage=full || return 0
-	[[ ${route[$1]} == replicate || ! ${key_kind[destination $1]} || $2 == "$owner" ]] || return 0
-	[[ ${key_kind[source $1]} ]] || is_as_planned "$1" || return
-	replicate_change "$2" "$3" key replicate --filter "key-reference=$1"
+	[[ ${key_kind[source$3 $1]} && ! ${drift[$1]} ]] || is_as_planned "$1" || return
+	[[ ! ${key_kind[destination$3 $1]} || ${key_state[destination$3 $1]} == partial ||
+		( $3 && ${route[$1]} == replicate ) ]] || return 0
+	submit take_doubt "$1" "$2" key replicate --filter "key-reference=$1" "${both_clusters[@]}"
 }
 
 # The owner's lists must be equal in everything.
 prove_clone() {
 	local old="source $1" new="destination $1" differences
 	is_as_planned "$1" || return
-	[[ ${key_kind[$new]} ]] || refuse 'the destination lacks the key' || return
-	find_differences "${key_settings[$old]} ${key_origin[$old]}" "${key_settings[$new]} ${key_origin[$new]}"
+	[[ ${key_kind[$new]} || ! ${doubt[$1]} ]] || refuse "${doubt[$1]}" || return
+	is_everywhere "$1" || return
+	find_differences "${key_settings[$old]} ${key_origin[$old]} whole" \
+		"${key_settings[$new]} ${key_origin[$new]} ${key_state[$new]}"
 	looks_like "$1" "$1" || differences+="${differences:+ }type, label or material"
-	[[ ! $differences ]] ||
-		refuse "the key differs on the destination, and replication carries no changes: $differences" || return
+	[[ ! $differences ]] || refuse "the key differs on the destination, and replication carries no changes:" \
+		"${differences/whole/coverage}" || return
 	new_reference[$1]=$1 proof[$1]='equal lists'
+	! $is_resumed_in_place || [[ ${planned_settings[$1]} != encrypt=null* ]] || proof[$1]='reference and label only'
 	record "$1" moved
 }
 
 # prove_presence REF WHY: all that an admin can see.
 prove_presence() {
-	[[ ${key_kind[destination $1]} && ${key_label[destination $1]} == "${planned_label[$1]}" ]] ||
+	[[ ! ${doubt[$1]} ]] || refuse "${doubt[$1]}" || return
+	[[ ${key_kind[destination-admin $1]} && ${planned_key[$1]} == *"|${key_label[destination-admin $1]}|"* ]] ||
 		refuse 'the destination has no key with this reference and label' || return
 	new_reference[$1]=$1 proof[$1]='reference and label only'
 	record "$1" moved "$2"
 }
 
 clone_keys_of_owner() {
-	local from=$owner to=$owner why=''
-	if ! can_log_in source "$owner" || ! can_log_in destination "$owner"; then
-		from=${admin[source]} to=${admin[destination]} why=$cause
-	fi
-	{ list_keys source "$from" && { [[ $why ]] || note_unplanned_keys; } && list_keys destination "$to"; } ||
-		refuse "${why:+$why, and }$cause" || return
-	each_key replicate_key "$from" "$to"
-	! $dry_run || return 0
-	list_keys destination "$to" || return
-	if [[ $why ]]; then each_key prove_presence "$why"; else each_key prove_clone; fi
-}
-
-save_lists() {
-	local owner
-	for owner in "${owners[@]}"; do
-		forget "before-$owner"
-		can_log_in source "$owner" || continue
-		fetch_keys source "$owner" "$work/keys" || die "$cause. The cluster was not changed"
-		save "before-$owner" "$(<"$work/keys")"
-	done
-}
-
-prove_keys_in_place() {
-	local why='no list from before the migration was saved'
-	! $dry_run || return 0
-	if ! can_log_in destination "$owner"; then
-		why=$cause
-		list_keys destination "${admin[destination]}" && each_key prove_presence "$why"
-	elif [[ -f $state/before-$owner ]]; then
-		load_keys source "$state/before-$owner" && list_keys destination "$owner" && each_key prove_clone
+	local why login="source ${admin[source]},destination ${admin[destination]}"
+	if can_log_in source "$owner" && check_login destination "$owner"; then
+		check_keys_of "$owner" && list_keys destination "$owner" || return
+		in_parts 100 each_key replicate_key "source $owner,destination $owner" ''
+		$dry_run || { await_keys && each_key prove_clone; }
 	else
-		list_keys destination "$owner" && each_key prove_presence "$why"
+		why=$cause
+		{ list_keys source "${admin[source]}" && list_keys destination "${admin[destination]}"; } ||
+			refuse "$why, and $cause" || return
+		in_parts 100 each_key replicate_key "$login" -admin
+		$dry_run || { list_keys destination "${admin[destination]}" && reaches_every_hsm destination &&
+			each_key prove_presence "$why"; }
 	fi
+}
+
+# The lists of the preflight stand for the source. After an interruption only the plan does.
+prove_keys_in_place() {
+	$dry_run || { can_log_in source "$owner" && check_login destination "$owner" && await_keys &&
+		in_parts 100 each_key prove_clone; }
 }
 
 ### To KMS
@@ -1764,12 +2197,16 @@ find_kms_keys() {
 		'The script presumes that no earlier run has made them.'
 }
 
+# KMS takes 5 of these calls a second, and a throttled one makes no key.
 create_kms_key() {
-	aws_change destination kms create-key --origin EXTERNAL --key-spec "${kms_spec[$1]}" \
-		--key-usage "${kms_usage[$1]}" \
-		--description "$(kms_description "$1"): ${key_label[source $1]//%20/ }" --query KeyMetadata.Arn \
-		--tags "TagKey=cloudhsm-cluster-id,TagValue=${cluster_id[source]}" \
-		"TagKey=cloudhsm-key-reference,TagValue=$1" || return
+	local seconds
+	for seconds in 1 2 4 8 16 0; do
+		! aws_change destination kms create-key --origin EXTERNAL --key-spec "${kms_spec[$1]}" \
+			--key-usage "${kms_usage[$1]}" --description "$(kms_description "$1"): ${key_label[source $1]//%20/ }" \
+			--query KeyMetadata.Arn --tags "TagKey=cloudhsm-cluster-id,TagValue=${cluster_id[source]}" \
+			"TagKey=cloudhsm-key-reference,TagValue=$1" || break
+		[[ $seconds != 0 && $cause == *'(ThrottlingException)'* ]] && pause "$seconds" || return
+	done
 	new_reference[$1]=$answer kms_state[$1]=PendingImport
 	save last-kms-key "$answer"
 	save_key "$1"
@@ -1791,16 +2228,18 @@ fetch_kms_wrapping_key() {
 # import_material REF TIMES
 import_material() {
 	local algorithm=RSA_AES_KEY_WRAP_SHA_256 mechanism=rsa-aes wrapping_key left failure
-	[[ ${planned_kind[$1]} != *secret-key ]] || algorithm=RSAES_OAEP_SHA_256 mechanism=rsa-oaep
+	[[ ${key_kind[source $1]} != *secret-key ]] || algorithm=RSAES_OAEP_SHA_256 mechanism=rsa-oaep
 	fetch_kms_wrapping_key "$1" "$algorithm" || return
 	wrapping_key=$value
 	for ((left = $2; left > 0; left--)); do
-		wrap_key source "$1" "$wrapping_key" "$work/wrapped" "$mechanism" "${OAEP[@]}" || break
-		retry_kms aws_change destination kms import-key-material --key-id "${new_reference[$1]}" \
-			--encrypted-key-material "fileb://$work/wrapped" --import-token "fileb://$work/import-token" \
-			--expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE || break
+		exported[$1]=''
+		wrap_key "$1" source "$1" "$wrapping_key" "$mechanism" "${OAEP[@]}" && flush && [[ ${exported[$1]} ]] || break
+		{ $dry_run || decode "${exported[$1]}" "$work/wrapped"; } &&
+			retry_kms aws_change destination kms import-key-material --key-id "${new_reference[$1]}" \
+				--encrypted-key-material "fileb://$work/wrapped" --import-token "fileb://$work/import-token" \
+				--expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE || break
 	done
-	failure=$cause
+	failure=$cause exported[$1]=''
 	delete_temporary_key source "$wrapping_key" # If this fails, the last sweep tries again.
 	((left == 0)) || refuse "$failure"
 }
@@ -1810,9 +2249,8 @@ move_secret_to_kms() {
 	local how='second import'
 	if [[ ${kms_state[$1]} == PendingImport ]]; then
 		import_material "$1" 2
-	elif [[ ${saved_reference[$1]} == "${new_reference[$1]}" && ${saved_proof[$1]} ]] &&
-		! has_setting source "$1" manage-quorum=0; then
-		how+=' in an earlier run' # The approvers need not come again.
+	elif was_proved_with_approvals "$1"; then
+		how+=' in an earlier run'
 	else
 		import_material "$1" 1
 	fi && proof[$1]=$how
@@ -1832,7 +2270,7 @@ move_key_to_kms() {
 	is_as_planned "$1" || return
 	[[ ! ${private_half[$1]} ]] || return 0
 	[[ ${new_reference[$1]} ]] || { can_wrap "$1" && create_kms_key "$1"; } || return
-	case ${planned_kind[$1]} in
+	case ${key_kind[source $1]} in
 	*secret-key) move_secret_to_kms "$1" || return ;;
 	*) move_private_key_to_kms "$1" || return ;;
 	esac
@@ -1841,7 +2279,7 @@ move_key_to_kms() {
 }
 
 import_keys_of_owner() {
-	begin_owner source && each_key move_key_to_kms
+	check_keys_of "$owner" && in_parts 100 each_key move_key_to_kms
 }
 
 # A public key has no KMS key of its own.
@@ -1856,25 +2294,28 @@ follow_private_key() {
 
 ### Clusters, HSMs and backups
 
-readonly CLUSTER_LINES='.Clusters[0] // empty | "state \(.State)", "type \(.HsmType)", "mode \(.Mode // "FIPS")",
+readonly CLUSTER_LINES='.Clusters[0] // empty | "state \(.State)", "type \(.HsmType)", "mode \(.Mode // "")",
 	(.StateMessage // empty | "message \(tojson)"),
-	"rollback \(.HsmTypeRollbackExpiration // "")",
+	"rollback \(.HsmTypeRollbackExpiration // "")", "group \(.SecurityGroup)",
 	"zones \(.SubnetMapping | keys | join(" "))", "subnets \([.SubnetMapping[]] | join(" "))",
 	"hsms \([.Hsms[]? | select(.State != "DELETED")
 		| "\(.HsmId),\(.State),\(.AvailabilityZone),\(.EniIp)"] | join(" "))",
 	"certificate \(.Certificates.ClusterCertificate // "" | @base64)",
 	"request \(.Certificates.ClusterCsr // "" | @base64)"'
 
-# describe SIDE
-describe() {
-	local name text
-	call_aws_for_json "$1" cloudhsmv2 describe-clusters --filters "clusterIds=${cluster_id[$1]}" ||
-		die "cannot describe the $1: $cause"
+# try_describe SIDE
+try_describe() {
+	local answer name text
+	call_aws_for_json "$1" cloudhsmv2 describe-clusters --filters "clusterIds=${cluster_id[$1]}" || return
 	cluster[$1 state]=''
 	while read -r name text; do
 		cluster[$1 $name]=$text
 	done < <(from_answer "$CLUSTER_LINES")
-	[[ ${cluster[$1 state]} ]] || die "${region[$1]} has no ${cluster_id[$1]}. Check the AWS account"
+	[[ ${cluster[$1 state]} ]] || refuse "${region[$1]} has no ${cluster_id[$1]}"
+}
+
+describe() {
+	try_describe "$1" || die "cannot describe the $1: $cause"
 }
 
 # is_settled SIDE: neither the cluster nor one of its HSMs is changing.
@@ -1896,9 +2337,8 @@ has_hsm() {
 
 # add_hsms COUNT: fills the destination up, zone by zone.
 add_hsms() {
-	local hsms zones
-	read -r -a zones < <(echo "${cluster[destination zones]:-ZONE}")
-	while read -r -a hsms < <(echo "${cluster[destination hsms]}") && ((${#hsms[@]} < $1)); do
+	local hsms zones=(${cluster[destination zones]:-ZONE})
+	while hsms=(${cluster[destination hsms]}) && ((${#hsms[@]} < $1)); do
 		aws_change destination cloudhsmv2 create-hsm --cluster-id "${cluster_id[destination]}" \
 			--availability-zone "${zones[${#hsms[@]} % ${#zones[@]}]}" --query Hsm.HsmId ||
 			die "cannot add an HSM to ${cluster_id[destination]}: $cause. Fix that," \
@@ -1921,8 +2361,9 @@ find_extra_hsm() {
 
 # A subnet has at least 16 addresses, so the block of 16 around an HSM's address is in its subnet.
 add_extra_hsm() {
-	local zone neighbour address last
-	IFS=, read -r _ _ zone neighbour < <(echo "${cluster[source hsms]%% *}")
+	local zone neighbour address last pattern=",(${planned[zone]/any/[a-z0-9-]+}),([0-9.]+)"
+	[[ ${cluster[source hsms]} =~ $pattern ]] || die "the source has no HSM in ${planned[zone]}. Plan again"
+	zone=${BASH_REMATCH[1]} neighbour=${BASH_REMATCH[2]}
 	for last in 14 13 12 11 10 9 8; do
 		address=${neighbour%.*}.$((${neighbour##*.} / 16 * 16 + last))
 		[[ "${cluster[source hsms]} " != *",$address "* ]] || continue
@@ -1937,7 +2378,8 @@ add_extra_hsm() {
 		fi
 		[[ $cause == *CloudHsm*Exception* ]] || break
 		forget extra-hsm
-		[[ ${cause,,} == *address* ]] || break
+		# The address may be in use. Any refusal of the request is worth another one, because it has made nothing.
+		[[ $cause == *'(CloudHsmInvalidRequestException)'* ]] || break
 	done
 	die "cannot add an HSM to the source, which would cause a backup: $cause. Fix that, or give --backup-id"
 }
@@ -2020,31 +2462,31 @@ provide_backup() {
 	backup=${copy:-NEW-COPY}
 }
 
-# Looks for the cluster of an earlier run by its tag, and warns of AWS's default quotas.
+# Looks for the cluster of an earlier run by its tag. Sets $clusters and $hsms of its region, and $own_hsms.
 find_new_cluster() {
-	local found clusters hsms
-	call_aws_for_json destination cloudhsmv2 describe-clusters || die "cannot list the clusters: $cause"
-	read -r clusters hsms found < <(from_answer --arg tag "$TAG" --arg marker "$marker" '
+	local found
+	call_aws_for_json destination cloudhsmv2 describe-clusters || return
+	read -r clusters hsms own_hsms found < <(from_answer --arg tag "$TAG" --arg marker "$marker" '
 		[.Clusters[] | select(.State | startswith("DELETE") | not)]
-		| map(select(any(.TagList[]?; .Key == $tag and .Value == $marker)).ClusterId) as $ours
-		| "\(length) \([.[].Hsms[]?] | length) \($ours | join(" "))"')
+		| map(select(any(.TagList[]?; .Key == $tag and .Value == $marker))) as $ours
+		| "\(length) \([.[].Hsms[]?] | length) \([$ours[].Hsms[]?] | length) \($ours | map(.ClusterId) | join(" "))"')
 	[[ $found != *' '* ]] ||
-		die "several clusters have the tag $TAG=$marker: $found. Choose one with --destination-cluster-id"
-	cluster_id[destination]=$found
-	[[ $found ]] || ((clusters < 4 && hsms + hsm_count <= 6)) ||
-		warn "${region[destination]} has $clusters clusters and $hsms HSMs. The default quotas are 4 and 6:" \
-			"they may be too low"
+		refuse "several have the tag $TAG=$marker: $found. Choose one with --destination-cluster-id" || return
+	cluster_id[destination]=$found cluster_option[destination]="--cluster-id $found"
 }
 
 create_cluster() {
-	local backup='' options
+	local backup='' options tags
 	[[ $kind != new-clone ]] || provide_backup
 	say "Creating a cluster${backup:+ from $backup}"
-	read -r -a options < <(echo "--subnet-ids $subnets ${backup:+--source-backup-id $backup}")
+	printf -v tags '%b' "${planned[tags]//%/\\x}"
+	[[ $tags == '[]' ]] || tags=${tags%]},]
+	options=(--subnet-ids $subnets ${backup:+--source-backup-id $backup}
+		${planned[days]:+--backup-retention-policy Type=DAYS,Value=${planned[days]}})
 	[[ $hsm_type == hsm1.medium ]] || options+=(--mode "$hsm_mode")
-	aws_change destination cloudhsmv2 create-cluster --hsm-type "$hsm_type" "${options[@]}" \
-		--tag-list "Key=$TAG,Value=$marker" --query Cluster.ClusterId || die "cannot create the cluster: $cause"
-	cluster_id[destination]=$answer
+	aws_change destination cloudhsmv2 create-cluster --hsm-type "$hsm_type" "${options[@]}" --query Cluster.ClusterId \
+		--tag-list "${tags%]}{\"Key\":\"$TAG\",\"Value\":\"$marker\"}]" || die "cannot create the cluster: $cause"
+	cluster_id[destination]=$answer cluster_option[destination]="--cluster-id $answer"
 	forget old-backups
 	if $dry_run; then is_cluster_imagined=true; else say "Created $answer in ${region[destination]}"; fi
 }
@@ -2059,10 +2501,10 @@ make_ca() {
 	note "The cluster's CA is in $folder. Every client needs customerCA.crt. Move customerCA.key to a safe place," \
 		"and keep it."
 	! $dry_run && [[ ! -f $ca_cert ]] || return 0
-	{ mkdir -p "$folder" && run_openssl req -x509 -newkey "rsa:$rsa_bits" -nodes -sha256 -days 3652 \
-		-subj "/CN=CloudHSM customer CA" -keyout "$ca_key" -out "$work/ca.crt" &&
-		mv "$work/ca.crt" "$ca_cert"; } ||
-		die "cannot make a CA: $cause"
+	mkdir -p "$folder" && { [[ -e $ca_key ]] ||
+		{ run_openssl genrsa -out "$state/ca.key" "$rsa_bits" && mv "$state/ca.key" "$ca_key"; }; } &&
+		run_openssl req -x509 -new -key "$ca_key" -sha256 -days 3652 -subj "/CN=CloudHSM customer CA" \
+			-out "$state/ca.crt" && mv "$state/ca.crt" "$ca_cert" || die "cannot make a CA in $folder: $cause"
 }
 
 initialize_cluster() {
@@ -2081,13 +2523,11 @@ initialize_cluster() {
 }
 
 activate_cluster() {
-	local words=(cluster activate "--password=${password[destination admin]}")
-	if $dry_run; then
-		[[ ${cluster[destination state]} == ACTIVE ]] || show_hsm destination nobody "${words[@]}"
-	elif [[ ${role[destination admin]} != admin ]]; then
-		session_start destination
-		session_ask "${words[@]}" || die "cannot activate the cluster: $cause"
-		session_close
+	if [[ ${role[destination admin]} != admin && ${cluster[destination state]} != ACTIVE ]]; then
+		password_change 'destination nobody' "${password[destination admin admin]}" cluster activate ||
+			{ local failure=$cause && list_users destination && [[ ${role[destination admin]} == admin ]]; } ||
+			die "cannot activate the cluster: $failure"
+		close_sessions
 	fi
 	[[ ${cluster[destination state]} == ACTIVE ]] ||
 		wait_until 'the cluster is active' 60 has_state destination ACTIVE
@@ -2095,32 +2535,61 @@ activate_cluster() {
 
 # client_option SIDE NAME: prints what the client's configuration has for that cluster.
 client_option() {
-	[[ ! -r $client_config ]] || jq -r --arg id "${cluster_id[$1]}" --arg name "$2" \
-		'first(.clusters[]?.cluster | select(.cluster_id == $id)[$name]) // empty' "$client_config"
+	[[ ! -r $client_config ]] || jq -r --arg id "${cluster_option[$1]#* }" --arg name "$2" \
+		'first(.clusters[]?.cluster | select((.cluster_id // "") == $id)[$name]) // empty' "$client_config"
 }
 
 # It does not try a cluster that the configuration plainly lacks: a report would list that as a refused command.
 reaches_destination() {
-	[[ $(client_option destination cluster_id) || ! $(client_option source cluster_id) ]] && list_users destination
+	[[ $(client_option destination cluster_id) || ! $(client_option source servers) ]] && list_users destination
 }
 
-# Adds the destination to the client's configuration, unless the client reaches it already.
-configure_change() {
-	local words=("$configure" add-cluster --cluster-id "${cluster_id[destination]}"
-		--region "${region[destination]}" "${mtls_options[@]}")
-	! reaches_destination || return 0
-	[[ ! $ca_cert ]] || words+=(--hsm-ca-cert "$(realpath -m -- "$ca_cert")")
-	if $dry_run; then
-		show "${words[@]}"
-		is_cluster_imagined=true
-		return
+# --groups replaces the instance's groups, so the command names the present ones too.
+network_advice() {
+	local group=${cluster[destination group]} where="--region ${region[source]} --instance-id INSTANCE_ID"
+	printf '%s' "Attach its security group to this host:"$'\n'"    aws ec2 modify-instance-attribute $where" \
+		" --groups $group \$(aws ec2 describe-instance-attribute $where --attribute groupSet" \
+		" --query 'Groups[].GroupId' --output text)"$'\n  From another VPC, add a route, and admit this host:\n' \
+		"    aws ec2 authorize-security-group-ingress --region ${region[destination]} --group-id $group" \
+		$' --protocol tcp --port 2223-2225 --cidr HOST_ADDRESS/32\n'"  Also check hsm_ca_file in $client_config."
+}
+
+# configure WORD...: other users of the host must still be able to read the configuration.
+configure() {
+	if $dry_run; then show "$configure" "$@"; else
+		(umask 022 && exec "$configure" "$@" >/dev/null 2>"$work/errors" </dev/null) || explain_failure
 	fi
-	"${words[@]}" >/dev/null 2>"$work/errors" </dev/null || explain_failure ||
-		warn "configure-cli add-cluster: $cause"
-	list_users destination || die "cloudhsm-cli cannot reach ${cluster_id[destination]}: $cause." \
-		"Check --ca-cert, the route to its HSMs, and that its security group admits this host." \
-		"Then run the script again"
-	note "The client now knows ${cluster_id[destination]} too, so its commands need --cluster-id."
+}
+
+# Adds the destination to the client's configuration, and waits until the client reaches it.
+configure_change() {
+	local deadline=$((SECONDS + approval_timeout)) copy=${client_config%/*}/customerCA-${cluster_id[destination]}.crt
+	! reaches_destination || return 0
+	if [[ ! $(client_option destination cluster_id) ]]; then
+		# A cluster from configure-cli -a has no id, and cannot have another beside it.
+		[[ ${cluster_option[source]} ]] || configure --cluster-id "${cluster_id[source]}" \
+			--region "${region[source]}" || die "configure-cli cannot give the source its id: $cause"
+		$dry_run || cluster_option[source]="--cluster-id ${cluster_id[source]}"
+		# The client must not depend on this directory.
+		if ! $dry_run && [[ $ca_cert && $(realpath -- "$ca_cert") == "$directory"/* ]]; then
+			[[ -e $copy ]] || install -m 644 -- "$ca_cert" "$copy" 2>/dev/null
+			if [[ -r $copy && $(<"$copy") == "$(<"$ca_cert")" ]]; then local ca_cert=$copy; else
+				note "The client reads $ca_cert. Do not move that file."
+			fi
+		fi
+		configure add-cluster --cluster-id "${cluster_id[destination]}" --region "${region[destination]}" \
+			"${mtls_options[@]}" ${ca_cert:+--hsm-ca-cert "$(realpath -m -- "$ca_cert")"} ||
+			die "configure-cli add-cluster has failed: $cause"
+		note "The client now knows ${cluster_id[destination]} too, so its commands need --cluster-id."
+	fi
+	if $dry_run; then is_cluster_imagined=true; elif ! list_users destination; then
+		say "cloudhsm-cli cannot reach ${cluster_id[destination]}: $cause. $(network_advice)"
+		say "Waiting for up to $approval_timeout seconds"
+		until sleep 2 9>&- && list_users destination; do
+			((SECONDS < deadline)) || die "cloudhsm-cli still cannot reach ${cluster_id[destination]}: $cause." \
+				'AWS charges for its HSMs. Open the network, and run the script again'
+		done
+	fi
 }
 
 # A clone has the CA of its source, and its trust anchors for mTLS.
@@ -2132,7 +2601,7 @@ find_source_certificates() {
 }
 
 provide_cluster() {
-	[[ ${cluster_id[destination]} ]] || create_cluster
+	note "${cluster_id[destination]} in ${region[destination]} is new. AWS charges for its HSMs by the hour."
 	wait_until "${cluster_id[destination]} is ready" 30 is_settled destination
 	$is_cluster_imagined || ! $dry_run || describe destination
 	if [[ $kind == new-cluster ]]; then
@@ -2146,7 +2615,7 @@ provide_cluster() {
 	add_hsms "$hsm_count"
 	[[ $kind != new-clone ]] || configure_change
 	$dry_run || list_users destination || die "cannot list the users of the destination: $cause"
-	note "${cluster_id[destination]} in ${region[destination]} is new. AWS charges for its HSMs by the hour."
+	[[ $hsm_count == "${planned[hsms]}" ]] || note "It has $hsm_count HSMs by --hsms, not ${planned[hsms]}."
 }
 
 await_migration() {
@@ -2159,126 +2628,497 @@ await_migration() {
 }
 
 migrate_in_place() {
-	if [[ ${cluster[source state]} == ACTIVE && ${cluster[source type]} != "$hsm_type" ]]; then
-		save_lists
-		session_close
-		aws_change source cloudhsmv2 modify-cluster --cluster-id "${cluster_id[source]}" \
-			--hsm-type "$hsm_type" ||
+	is_resumed_in_place=$has_migrated
+	if ! $has_migrated; then
+		close_sessions
+		aws_change source cloudhsmv2 modify-cluster --cluster-id "${cluster_id[source]}" --hsm-type "$hsm_type" ||
 			die "the migration was refused: $cause"
 		$dry_run || pause 30
 		await_migration
+		has_migrated=true
 	fi
 	! $dry_run || return 0
+	cluster_option[destination]=${cluster_option[source]} cluster[destination hsms]=${cluster[source hsms]}
 	list_users destination || die "cloudhsm-cli cannot reach the migrated cluster: $cause"
-	check_logins destination
 	note "A rollback is possible until ${cluster[source rollback]:-24 hours after the start}." \
 		"It loses later changes."
 }
 
-### Checks before the first change
+### The preflight: it only reads
 
-check_source() {
-	describe source
-	case $kind:${cluster[source state]} in
-	*:ACTIVE) ;;
-	# A killed run can leave these.
-	in-place:MODIFY_IN_PROGRESS | in-place:*ROLLBACK*) await_migration ;;
-	new-clone:UPDATE_IN_PROGRESS) ;;
-	*) die "the source is ${cluster[source state]}, not ACTIVE" ;;
-	esac
-	list_users source || die "cloudhsm-cli cannot reach ${cluster_id[source]}: $cause." \
-		'The client must know the cluster by its id: see configure-cli add-cluster'
-	check_logins source
+# finding LEVEL TEXT [SUBJECT]: TEXT ends with the next step. LEVEL is Stop, Warning or "Not checked".
+finding() {
+	local name="$1: $2"
+	[[ ! ${is_found[$name $3]} ]] || return 0
+	is_found[$name $3]=true
+	[[ ${finding_subjects[$name]} ]] || findings+=("$name") finding_subjects[$name]=$'\n'
+	[[ ! $3 ]] || finding_subjects[$name]+="    $3"$'\n'
 }
 
-check_somebody_logs_in() {
-	local user
-	[[ ${#owners[@]} != 0 && ! ( $kind == @(*clone|in-place) && ${admin[source]} ) ]] || return 0
-	for user in "${owners[@]}"; do
-		! can_log_in source "$user" || return 0
+# Prints the findings since the last call, the worst first. It fails if one of them has a level that matches a pattern.
+report_findings() {
+	local level name status=0
+	for level in Stop Warning 'Not checked'; do
+		for name in "${findings[@]}"; do
+			[[ $name == "$level: "* ]] || continue
+			printf '%s' "$name${finding_subjects[$name]}"
+			[[ ! $level =~ ^($1) ]] || status=1
+		done
 	done
-	die 'no owner of a key can log in to the source. Nothing was changed'
+	findings=() finding_subjects=()
+	return "$status"
 }
 
-check_existing_destination() {
-	describe destination
-	[[ ${cluster_id[destination]} != "${cluster_id[source]}" ]] || die 'the destination is the source'
-	[[ ${cluster[destination state]} == ACTIVE ]] ||
-		die "the destination is ${cluster[destination state]}, not ACTIVE"
-	[[ ${cluster[destination hsms]} != *_IN_PROGRESS* ]] ||
-		die 'an HSM joins or leaves the destination. Wait until it is done'
-	[[ $kind != clone || ${cluster[destination certificate]} == "${cluster[source certificate]}" ]] ||
-		die "${cluster_id[destination]} is not a clone of the source: their certificates differ"
-	[[ ! $given_cluster ||
-		"${cluster[destination type]} ${cluster[destination mode]}" == "$hsm_type $hsm_mode" ]] ||
-		die "the plan is for $hsm_type in $hsm_mode mode, and $given_cluster is not." \
-			"Run localhsm plan for that cluster"
-	configure_change
-	check_logins destination
+# is_as_planned REF: a reference can name another key by now.
+is_as_planned() {
+	[[ ! ${drift[$1]} ]] || refuse "${drift[$1]}" || return
+	[[ ${key_kind[source $1]} ]] || refuse 'the source has no such key. Run localhsm plan again'
+}
+
+# key_finding REF WHAT: a key of the plan is gone or has changed.
+key_finding() {
+	local label=${planned_key[$1]#*|}
+	! looks_temporary "$label" "${planned_settings[$1]}" || return 0
+	drift[$1]="the key $2. Run localhsm plan again"
+	finding Warning "These keys are not as in the plan, and do not move. $PLAN_AGAIN." \
+		"$1 ${shown_label[$1]} $2"
+}
+
+# new_key REF LABEL [OWNER]
+new_key() {
+	local level=Stop step='or give --allow-new-keys'
+	! $has_migrated && [[ ! ${result[$1]} ]] || return 0
+	if [[ $kind == in-place ]]; then step='so that the plan stands for the source'; elif $allows_new_keys; then
+		level=Warning step='to move them later'
+	fi
+	new_keys+=("$1")
+	result[$1]=left detail[$1]='not in the plan' shown_label[$1]=\"${2//%20/ }\"
+	csv_cells[$1]="\"${2//%22/%22%22}\",\"$3\",\"\""
+	[[ $2 != @(%3D|%2B|-|%40|%09|%0D)* ]] || csv_cells[$1]=\"\'${csv_cells[$1]:1}
+	finding "$level" "The source has new keys that are not in the plan. $PLAN_AGAIN, $step." \
+		"$1 ${shown_label[$1]}${3:+ of $3}"
+}
+
+# disagreement SIDE SUBJECT
+disagreement() {
+	finding Stop "The HSMs of the $1 disagree. Wait for new keys to be copied, and repeat other changes." "$2"
+}
+
+# check_key REF: compares a key of $owner on the source with the plan. What the plan does not know reads none or null.
+check_key() {
+	local name="source $1" plan_kind=${planned_key[$1]%%|*} material=${planned_key[$1]##*|} differences
+	if looks_temporary "${key_label[$name]}" "${key_settings[$name]}"; then
+		is_temporary source "$1" || finding Warning \
+			'These are temporary keys of another runbook, and may be trusted. Delete them, unless it is at work.' \
+			"$1 of $owner"
+		return
+	fi
+	if [[ ${key_state[$name]} != whole ||
+		( ${key_label[$name]} == inconsistent && ${planned_key[$1]} != *'|inconsistent|'* ) ]]; then
+		disagreement source "key $1 \"${key_label[$name]//%20/ }\" of $owner"
+		drift[$1]='the HSMs of the source disagree about the key'
+	fi
+	[[ ${planned_key[$1]} ]] || { new_key "$1" "${key_label[$name]}" "$owner"; return; }
+	find_differences "${planned_settings[$1]} ${planned_origin[$1]}" "${key_settings[$name]} ${key_origin[$name]}"
+	[[ $plan_kind == @(' '|"${key_kind[$name]}") ]] || differences+=' type'
+	[[ ${planned_key[$1]} == *"|${key_label[$name]}|"* ]] || differences+=' label'
+	material=${material/#none/*}
+	# shellcheck disable=SC2053 # a pattern
+	! $compares_material || [[ ! $material || ${key_material[$name]} == ${material/%null/*} ]] ||
+		differences+=' material'
+	[[ ! $differences ]] || key_finding "$1" "has changed in: ${differences# }"
+}
+
+# check_keys_of USER: lists the user's keys on the source, and compares them with the plan.
+check_keys_of() {
+	local owner=$1 ref known=${list_digest[source $1]}
+	list_keys source "$1" || return
+	[[ ${list_digest[source $1]} != "$known" ]] || return 0
+	for ref in "${listed[@]}"; do
+		check_key "$ref"
+	done
+	for ref in ${all_keys_of[$1]}; do
+		[[ ${key_kind[source $ref]} ]] || key_finding "$ref" 'is gone'
+	done
+}
+
+# check_unlisted_keys USER...: that an admin's list has every key is a guess, so it never counts as a check.
+check_unlisted_keys() {
+	local user ref is_narrow=false
+	[[ ${admin[source]} ]] || return 0
+	list_keys source "${admin[source]}" || { finding 'Not checked' "$cause. Try again."; return; }
+	for ref in "${listed[@]}"; do
+		[[ ${key_kind[source $ref]} || ${planned_key[$ref]} ]] || new_key "$ref" "${key_label[source-admin $ref]}"
+	done
+	for user in ${usernames[source]}; do
+		for ref in ${list_references[source $user]}; do
+			[[ ${key_kind[source-admin $ref]} ]] || is_narrow=true
+		done
+	done
+	for user in "$@" -; do
+		for ref in ${all_keys_of[$user]}; do
+			if [[ ${key_kind[source $ref]} ]]; then
+				continue
+			elif [[ ! ${key_kind[source-admin $ref]} ]]; then
+				$is_narrow || key_finding "$ref" 'is gone'
+			elif [[ ${planned_key[$ref]} != *"|${key_label[source-admin $ref]}|"* ]]; then
+				key_finding "$ref" 'has changed in: label'
+			fi
+		done
+	done
+}
+
+# check_agreement SIDE: the script's own unfinished users are no finding, because it repeats those changes.
+check_agreement() {
+	local user key words
+	reaches_every_hsm "$1" || finding Stop "Not every HSM answers: $cause. Check their state and the route to them."
+	for user in ${usernames[$1]}; do
+		[[ ${is_disputed[$1 $user]} == true ]] || continue
+		[[ $1 == source ]] || $has_begun || { [[ ${user_route[$user]} != @(create|replicate) ]] &&
+			! { needs_registration "$user" && find_signing_key "$1" "$user"; }; } || continue
+		disagreement "$1" "the user $user"
+	done
+	for words in 'quorum token-sign list-quorum-values' 'cluster mtls list-trust-anchors'; do
+		[[ $words != cluster* || ${cluster[$1 type]} != hsm1.medium ]] || continue
+		run_cli "$1" $words || { finding 'Not checked' "$words failed on the $1: $cause. Try again."; continue; }
+		[[ $answer != *'"inconsistent"'* ]] || disagreement "$1" "what $words shows"
+	done
+}
+
+check_source_users() {
+	local user text="These users are not as in the plan. $PLAN_AGAIN."
+	for user in $(users_of source admin) $(users_of source crypto-user); do
+		[[ ${user_role[$user]} ]] || finding Warning "$text" "$user is new"
+	done
+	for user in "${users[@]}"; do
+		if [[ ${role[source $user]} != "${user_role[$user]}" ]]; then
+			finding Warning "$text" "the ${user_role[$user]} $user is gone"
+		elif [[ ${user_protection[$user]} != "${has_mfa[source $user]} ${is_registered[source $user]}" ]]; then
+			finding Warning "$text" "$user has changed the second factor or the registration for quorum"
+		fi
+	done
+}
+
+# login_finding SIDE USER: a refused password is a finding, and so is a missing one that keys need.
+login_finding() {
+	if [[ ${keys_of[$2]} && $2 != kmsuser || ${obstacle[$1 $2]} == 'the login failed'* ]]; then
+		finding Warning 'These users cannot log in, so their keys cannot move or cannot be proved.' "$cause"
+	else
+		finding 'Not checked' 'The keys of these users. Without a login, new and changed keys may be missed.' "$cause"
+	fi
+}
+
+# check_admin SIDE IS_NEEDED
+check_admin() {
+	find_admin "$1" || [[ ! $2 && ${admin_obstacle[$1]} != *'the login failed'* ]] ||
+		finding Warning "What needs an admin will fail: $cause."
+}
+
+# It runs before the first change, and again after the last.
+check_source_contents() {
+	local user unlisted=()
+	list_users source || { finding Stop "cloudhsm-cli cannot reach the source: $cause. Check the client."; return 1; }
+	check_agreement source
+	check_source_users
+	for user in $(users_of source crypto-user); do
+		if ! check_login source "$user"; then
+			login_finding source "$user"
+		elif ! check_keys_of "$user"; then
+			finding Stop "A list has failed: $cause. Stop all changes of keys, and try again."
+		else
+			continue
+		fi
+		unlisted+=("$user")
+	done
+	check_admin source "${planned[has trusted-wrap]}"
+	check_unlisted_keys "${unlisted[@]}"
+}
+
+# A key that looks like one of the source is the work of an earlier run. It counts down $incoming.
+check_destination_keys() {
+	local owner=$1 ref
+	local -A expected
+	list_keys destination "$owner" || { finding 'Not checked' "$cause. Try again."; return; }
+	for ref in ${list_references[source $owner]}; do
+		identify source "$ref" && expected[$value]=true
+	done
+	for ref in "${listed[@]}"; do
+		identify destination "$ref"
+		if is_temporary destination "$ref"; then
+			continue
+		elif [[ ${expected[$value]} || ( $kind == *clone && ${planned_key[$ref]} ) ]]; then
+			incoming=$((incoming - 1))
+		elif [[ ${key_state[destination $ref]} != whole ]]; then
+			disagreement destination "key $ref of $owner"
+		elif [[ ! ${planned[key $ref]} ]]; then
+			finding Warning 'The destination has keys that are not in the plan. Check that they take no label.' \
+				"$ref \"${key_label[destination $ref]//%20/ }\" of $owner"
+		fi
+	done
+}
+
+check_destination_contents() {
+	local user needs_admin='' incoming=$((moving_keys + 3)) capacity=16666
+	check_agreement destination
+	service_quorum destination user
+	user_quorum=$value
+	for user in "${users[@]}"; do
+		[[ ${user_route[$user]} != exists || ${role[destination $user]} == "${user_role[$user]}" ]] ||
+			finding Warning 'These users have left the destination. Run localhsm plan again.' "$user"
+		! is_missing "$user" || needs_admin=true
+	done
+	for user in $(users_of destination crypto-user); do
+		[[ ${user_role[$user]} ]] || has_word "${planned[users]}" "$user" ||
+			finding Warning 'The destination has users that are not in the plan. Run localhsm plan again.' "$user"
+		if check_login destination "$user"; then
+			check_destination_keys "$user"
+		elif ! is_missing "$user" && [[ ${keys_of[$user]}${password[destination $user crypto-user]} ]]; then
+			login_finding destination "$user"
+		fi
+	done
+	check_admin destination "$needs_admin"
+	[[ ${cluster[destination type]} != hsm1.medium ]] || capacity=3300
+	! list_keys destination "${admin[destination]}" || ((incoming <= 3 || ${#listed[@]} + incoming <= capacity)) ||
+		finding Warning "The destination has ${#listed[@]} keys, and no room for $incoming more. Delete some."
+}
+
+# check_cluster SIDE: the control plane's view.
+check_cluster() {
+	local id=${cluster_id[$1]}
+	try_describe "$1" || { finding Stop "Cannot describe the $1: $cause. Check account and rights."; return 1; }
+	if [[ $1 == source ]] && ! $is_preflight; then
+		# A killed run can leave these.
+		[[ $kind:${cluster[source state]} != in-place:@(MODIFY_IN_PROGRESS|*ROLLBACK*) ]] || await_migration
+		find_progress
+		[[ ! $(saved extra-hsm) ]] || wait_until 'the HSMs of the source are ready' 60 is_settled source
+	fi
+	[[ $kind:${cluster[source type]} != "in-place:$hsm_type" ]] || has_migrated=true
+	[[ ${cluster[$1 state]} == ACTIVE && ${cluster[$1 hsms]} != *_IN_PROGRESS* ]] ||
+		finding Stop "$id is ${cluster[$1 state]}, or one of its HSMs joins or leaves. Wait until all are ACTIVE."
+	# An old aws shows no mode.
+	$has_migrated || [[ "${planned[$1 type]} ${planned[$1 mode]}" == "${cluster[$1 type]} ${cluster[$1 mode]}"* ]] ||
+		finding Stop "The plan is for ${planned[$1 type]} in ${planned[$1 mode]} mode, and $id is not. Plan again."
+}
+
+# A twin has another certificate than its original, and other key material.
+check_source_identity() {
+	local certificate hsms=(${cluster[source hsms]})
+	certificate=$(printf '%s' "${cluster[source certificate]}" | base64 -d | tr -d '[:space:]' | sha256sum)
+	if [[ ${certificate%% *} == "${planned[certificate]}" ]]; then
+		:
+	elif [[ $mode == rehearsal && ${planned[certificate]}${planned[twin]} ]]; then
+		compares_material=false
+		say 'The source is a twin, so the material of its keys is not compared with the plan'
+	elif [[ ${planned[certificate]} ]]; then
+		finding Stop "The source has another cluster certificate than the plan. $PLAN_AGAIN."
+	fi
+	[[ ${#hsms[@]} == "${planned[source hsms]}" || $(saved extra-hsm) ]] ||
+		finding Warning "The source has ${#hsms[@]} HSMs, and ${planned[source hsms]} in the plan. $PLAN_AGAIN."
+}
+
+# After configure-cli -a the configuration has one cluster without an id. Its addresses show which one it is.
+check_client() {
+	local address
+	cluster_option[source]="--cluster-id ${cluster_id[source]}"
+	cluster_option[destination]="--cluster-id ${cluster_id[destination]}"
+	[[ -r $client_config ]] || return 0
+	for address in $(jq -r 'select(.clusters | length == 1) | .clusters[0].cluster | select(.cluster_id | not)
+		| .servers[]?.hostname' "$client_config" 2>/dev/null); do
+		[[ "${cluster[source hsms]} " != *",$address "* ]] || cluster_option[source]=''
+	done
+	[[ ! ${cluster_option[source]} || $(client_option source servers) ]] || list_users source ||
+		finding Stop "$client_config does not have the source. Add it with configure-cli add-cluster."
+}
+
+# Whether the client answers at once on a pipe, and reads quotes there. Neither command needs a login.
+check_sessions() {
+	local began=$SECONDS
+	no_sessions='--single-commands forbids sessions'
+	$allows_pipe && no_sessions='cloudhsm-cli does not answer on a pipe' || return 0
+	run_cli source user list # Its time sets the limit.
+	session_start probe source
+	reads_quotes=true
+	session_send user list && { session_receive $((5 + 3 * (SECONDS - began))) || [[ $answer == *error_code* ]]; } &&
+		has_sessions=true && echo "user 'list'" >&"${session_input[$slot]}" && session_receive || reads_quotes=false
+	session_close
+	$has_sessions || say "cloudhsm-cli does not answer on a pipe, so each command logs in by itself. That is slower"
+}
+
+# check_quota SIDE NAME DEFAULT NEEDED: NAME is clusters or hsms, and NEEDED includes those that exist.
+check_quota() {
+	local level=Stop quota
+	if [[ $mode == rehearsal ]]; then
+		quota=$(localhsm status </dev/null | jq -r ".data.settings.\"quota-$2\" // $3")
+	elif call_aws_for_json "$1" service-quotas list-service-quotas --service-code cloudhsm; then
+		quota=$(from_answer ".Quotas[] | select(.QuotaName | ascii_downcase | startswith(\"$2 per aws region\")).Value")
+	fi
+	[[ ${quota%.*} =~ ^[0-9]+$ ]] || level=Warning quota=$3
+	(($4 <= ${quota%.*})) || finding "$level" "${region[$1]} needs a quota of $4 ${2/hsms/HSMs}, and has $quota$(
+		[[ $level == Stop ]] || echo ' by default'). Raise it with Service Quotas, or here with localhsm set quota-$2."
 }
 
 # The first admin of every cluster is called admin.
 check_first_admin() {
-	if [[ ! ${password[destination admin]} && ${admin[source]} ]]; then
-		password[destination admin]=${password[destination ${admin[source]}]}
-		password_role[destination admin]='admin'
+	if [[ ! ${password[destination admin admin]} && ${admin[source]} ]]; then
+		password[destination admin admin]=${password[destination ${admin[source]} admin]}
 		note "The user admin of the new cluster has the password of ${admin[source]}."
 	fi
-	user_role[admin]='admin'
-	can_create admin || die "the new cluster cannot be activated: $cause"
+	can_create admin admin || finding Stop "The new cluster cannot be activated: $cause."
 }
 
 # Without this, a wrong file would show only after the cluster and its first HSM were made.
 check_ca() {
 	[[ $ca_cert ]] || return 0
 	[[ $ca_key ]] || usage_error 'a new cluster needs --ca-key with --ca-cert'
-	run_openssl x509 -in "$ca_cert" -noout -pubkey >"$work/ca-cert.pub" || die "cannot read --ca-cert: $cause"
-	run_openssl pkey -in "$ca_key" -pubout >"$work/ca-key.pub" || die "cannot read --ca-key: $cause"
-	[[ $(<"$work/ca-cert.pub") == "$(<"$work/ca-key.pub")" ]] || die '--ca-key is not the key of --ca-cert'
+	[[ $(openssl x509 -in "$ca_cert" -noout -pubkey 2>&1) == "$(openssl pkey -in "$ca_key" -pubout)" ]] ||
+		finding Stop '--ca-key is not the key of --ca-cert. Give the two PEM files of one CA.'
+}
+
+# check_client_for SIDE: the run will add the destination to the client, with the CA that has signed this side.
+check_client_for() {
+	local ca=${ca_cert:-${client_config%/*}/customerCA.crt} level=${ca_cert:+Warning}
+	[[ $configure && ( ! -e $client_config || -w $client_config ) ]] ||
+		finding Stop "configure-cli must add the destination to $client_config. Run as a user who can write that file."
+	[[ $kind != new-cluster && ${cluster[$1 certificate]} && ( $ca_cert || -r $client_config ) ]] || return 0
+	{ decode "${cluster[$1 certificate]}" "$work/cluster.crt" &&
+		openssl verify -CAfile "$ca" "$work/cluster.crt" >/dev/null 2>&1; } ||
+		finding "${level:-Stop}" "$ca has not signed the $1's certificate, or has expired. Give its CA with --ca-cert."
 }
 
 check_new_destination() {
-	[[ $configure ]] || die 'configure-cli is missing. It comes with cloudhsm-cli'
-	find_new_cluster
-	[[ ${cluster_id[destination]} || ! -e $client_config || -w $client_config ]] ||
-		die "configure-cli must add the new cluster to $client_config." \
-			"Run the script as a user who can write that file"
-	[[ $subnets || $mode == real ]] || subnets=$rehearsal_subnets
+	local clusters hsms own_hsms extra=0
+	find_new_cluster || { finding Stop "Cannot list the clusters in ${region[destination]}: $cause."; return; }
+	[[ $subnets || $mode == real ]] || subnets=${planned[subnets]}
 	[[ $subnets || ${region[destination]} != "${region[source]}" ]] || subnets=${cluster[source subnets]}
-	[[ $subnets || ${cluster_id[destination]} ]] ||
-		usage_error "give --subnet-ids: the new cluster is in ${region[destination]}"
+	if [[ ! $subnets && ! ${cluster_id[destination]} ]]; then
+		$is_preflight || usage_error "give --subnet-ids: the new cluster is in ${region[destination]}"
+		finding Stop "The new cluster is in ${region[destination]}. Give --subnet-ids."
+	fi
+	((hsm_count >= 2)) || finding Stop 'The plan has fewer than two HSMs, but a key must be on two. Give --hsms.'
+	[[ ${cluster_id[destination]} ]] || check_quota destination clusters 4 $((clusters + 1))
+	[[ $(saved extra-hsm) && ${region[source]} == "${region[destination]}" ]] && find_extra_hsm && extra=1
+	((own_hsms >= hsm_count)) || check_quota destination hsms 6 $((hsms - extra - own_hsms + hsm_count))
 	if [[ $kind == new-cluster ]]; then
 		check_ca
 		check_first_admin
-	elif [[ $given_backup && ! ${cluster_id[destination]} ]]; then
-		list_source_backups
-		has_word "$backups" "$given_backup,READY" || die "$given_backup is not a ready backup of the source"
+	fi
+	[[ ${cluster_id[destination]} && $(client_option destination cluster_id) ]] || check_client_for source
+	if [[ ${cluster_id[destination]} ]]; then
+		load_saved_keys
+		! { try_describe destination && [[ ${cluster[destination state]} == ACTIVE &&
+			${cluster[destination hsms]} != *_IN_PROGRESS* ]] && reaches_destination; } || check_destination_contents
+	elif [[ $kind == new-cluster ]]; then
+		return
+	elif [[ $given_backup ]]; then
+		call_aws source cloudhsmv2 describe-backups --filters "clusterIds=${cluster_id[source]},states=READY" \
+			--query 'Backups[].BackupId' && has_word "${answer//[[:space:]]/ }" "$given_backup" ||
+			finding Stop "$given_backup is not a ready backup of the source. Give another."
+	elif [[ ! ${planned[zone]} ]]; then
+		finding Stop 'The plan adds no HSM to the source, so nothing causes a backup. Give --backup-id.'
+	elif [[ ! -f $state/old-backups ]] &&
+		call_aws source cloudhsmv2 describe-clusters --query 'length(Clusters[].Hsms[])'; then
+		check_quota source hsms 6 $((${answer//[^0-9]/} + 1))
 	fi
 }
 
-warn_of_missing_users() {
-	local user
-	for user in $(missing_users); do
-		[[ $user == admin ]] || can_create "$user" ||
-			warn "the user $user cannot be made: $cause." \
-				"Keys that $user owns or shares will wait for a later run"
-	done
+check_existing_destination() {
+	[[ ${cluster_id[destination]} != "${cluster_id[source]}" ]] || usage_error 'the destination is the source'
+	check_cluster destination || return
+	[[ $kind != clone || ${cluster[destination certificate]} == "${cluster[source certificate]}" ]] ||
+		finding Stop "${cluster_id[destination]} is not a clone of the source: their certificates differ. Give another."
+	load_saved_keys
+	if reaches_destination; then
+		check_destination_contents
+	elif [[ $(client_option destination cluster_id) ]]; then
+		finding Stop "cloudhsm-cli cannot reach the destination: $cause. $(network_advice)"
+	else
+		finding 'Not checked' 'The users and keys of the destination. A run adds it to the client, and checks them.'
+		check_client_for destination
+	fi
 }
 
-check_everything() {
+# Reading calls show some rights. IAM's simulator, where the caller may use it, shows the others.
+check_rights() {
+	local side arn=$caller
+	for side in source $other_side; do
+		[[ $kind == new-clone ]] || break
+		call_aws "$side" cloudhsmv2 describe-backups --query 'length(Backups)' ||
+			finding Stop "Cannot list the backups in ${region[$side]}: $cause. Grant cloudhsm:DescribeBackups."
+	done
+	# Without this right, a later run would not see the tag of the new cluster, and would make a second one.
+	[[ $kind != new-* || ! ${cluster[source state]} ]] ||
+		call_aws source cloudhsmv2 list-tags --resource-id "${cluster_id[source]}" ||
+		finding Stop "Cannot list tags: $cause. Grant cloudhsm:ListTags."
+	[[ $kind != kms ]] || call_aws destination kms list-keys --max-items 1 ||
+		finding Stop "Cannot list the KMS keys: $cause. Grant kms:ListKeys."
+	$checks_iam && [[ $mode == real && ${planned[actions]} ]] || return 0
+	[[ ! $arn =~ ^(arn:[^:]+):sts::([0-9]+):assumed-role/([^/]+) ]] ||
+		arn=${BASH_REMATCH[1]}:iam::${BASH_REMATCH[2]}:role/${BASH_REMATCH[3]}
+	if ! call_aws source iam simulate-principal-policy --policy-source-arn "$arn" --action-names ${planned[actions]} \
+		--query "EvaluationResults[?EvalDecision != 'allowed'].EvalActionName"; then
+		# In place, the only change is one call, whose refusal does no harm.
+		[[ $kind == in-place ]] || finding 'Not checked' "The rights for changes: $cause. See the plan's iam-actions."
+	elif [[ $answer == *:* ]]; then
+		finding Stop 'IAM denies these actions. Grant them, or give --skip-iam-check if a condition allows them.' \
+			"${answer//[^[:graph:]]/ }"
+	fi
+}
+
+check_planned_work() {
+	local user ref text='These keys have a quorum. Their approvals take a session, and'
+	for user in "${users[@]}"; do
+		[[ $kind == new-cluster && $user != admin || $kind == @(clone|cluster) && ${usernames[destination]} ]] &&
+			is_missing "$user" || continue
+		can_bring "$user" || finding Warning 'These users cannot be made. The keys that they own or share will fail.' \
+			"$user: $cause"
+	done
+	$has_sessions || for ref in "${references[@]}"; do
+		[[ ${route[$ref]} != @(*wrap|kms) || ${key_settings[source $ref]} != *manage-quorum=[2-9]* ]] ||
+			finding Warning "$text $no_sessions. Move them in a run with sessions." "$ref ${shown_label[$ref]}"
+	done
+	[[ $kind != in-place || ${planned[ready]} == true ]] || $has_migrated ||
+		finding Warning 'The plan is incomplete, or asks for a repair. Do what it says first, and plan again.'
+	$reads_only || [[ ! -e $csv || $(head -n 1 "$csv") == *old-reference* ]] ||
+		finding Stop "$csv is not a result of this script. Move it away."
+	[[ -f $directory/collect ]] || finding Warning "$directory lacks collect. Run localhsm plan --runbook again."
+}
+
+preflight() {
 	[[ $mode == rehearsal ]] || check_account
 	[[ $kind != @(new-*|in-place) ]] || teach_aws
-	check_source
-	check_somebody_logs_in
+	check_cluster source
 	find_progress
+	[[ ! ${cluster[source state]} ]] || check_source_identity
 	[[ ! $given_cluster ]] || kind=${kind#new-} cluster_id[destination]=$given_cluster
+	[[ $kind == @(kms|in-place) ]] || other_side=destination
+	check_client
+	check_sessions
+	check_source_contents
 	[[ $kind != *clone ]] || find_source_certificates
 	case $kind in
 	clone | cluster) check_existing_destination ;;
 	new-*) check_new_destination ;;
-	kms) find_kms_keys ;;
 	esac
-	[[ $kind != *cluster ]] || warn_of_missing_users
+	check_rights
+	check_planned_work
+}
+
+# A migration in place leaves no source, so everything stops it. Once it has happened, the last check tells the rest.
+judge_findings() {
+	local levels=Stop user
+	! $is_preflight || levels='Stop|Warning'
+	[[ $kind != in-place ]] || levels=.
+	if $is_preflight; then
+		report_findings "$levels" || die 'the preflight has findings. It has changed nothing'
+		say 'The preflight has no findings in what it has checked.'
+		exit 0
+	fi
+	$has_migrated || report_findings "$levels" >&2 || die 'the preflight has stopped the run. No cluster was changed'
+	[[ ${#owners[@]} != 0 && ! ( $kind == *clone && ${admin[source]} ) ]] || return 0
+	for user in "${owners[@]}"; do
+		! can_log_in source "$user" || return 0
+	done
+	die 'no owner of a key can log in to the source. Nothing was changed'
 }
 
 ### The migration
@@ -2288,21 +3128,27 @@ check_everything() {
 each_owner() {
 	local ref
 	for owner in "${owners[@]}"; do
-		batch=''
+		batch=()
 		for ref in ${keys_of[$owner]}; do
-			! has_word "$1" "${route[$ref]}" || batch+=" $ref"
+			[[ " $1 " != *" ${route[$ref]} "* || ${result[$ref]} != pending ]] || batch+=("$ref")
 		done
-		[[ $batch ]] || continue
+		((${#batch[@]} > 0)) || continue
 		say "Keys of $owner"
+		: "${started:=$SECONDS}"
 		"$2" || each_key false
 		remove_temporary_keys
-		$dry_run || write_results
+		$dry_run || ((SECONDS - last_results < 60)) || write_results
 	done
 }
 
 prepare_destination() {
+	local file=$directory/destination-$mode.txt
+	[[ ${cluster_id[destination]} ]] || create_cluster
+	$dry_run || [[ ${planned[kind]} != new-* || ( -e $file && ! $(<"$file") =~ ^cluster-[a-z0-9]+$ ) ]] ||
+		echo "${cluster_id[destination]}" >"$file"
 	[[ $kind != new-* ]] || provide_cluster
 	[[ ! $given_cluster || ! $(saved extra-hsm) ]] || remove_extra_hsm # of a killed run
+	both_clusters=(--source-cluster-id "${cluster_id[source]}" --destination-cluster-id "${cluster_id[destination]}")
 	load_saved_keys
 	if $is_cluster_imagined; then
 		if [[ $kind == *clone ]]; then
@@ -2312,21 +3158,41 @@ prepare_destination() {
 		fi
 		imagine_user admin admin
 	fi
-	if [[ $kind == new-* ]] || $is_cluster_imagined; then check_logins destination; fi
-	bring_users
-	register_users
+	find_admin destination
+	provide_users
 	note_missing_protection
 }
 
+# Keys may have come or changed during the run, and an HSM may have missed something.
+check_end_state() {
+	local ref user levels=Stop
+	[[ $kind != in-place ]] || levels=.
+	check_source_contents
+	if [[ $other_side ]]; then
+		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause."
+		check_agreement destination
+		for user in $(users_of destination crypto-user); do
+			check_login destination "$user" # for collect
+		done
+	fi
+	for ref in "${!drift[@]}"; do
+		[[ ${result[$ref]} != moved ]] || record "$ref" failed "after it was copied, ${drift[$ref]}"
+	done
+	report_findings "$levels" >&2 || fail_run 'The last check has findings, which are listed above.'
+}
+
 migrate() {
+	printf 'Proof of a key migration, %s\n' "$marker" >"$work/message"
+	remove_temporary_keys # of a killed run
 	case $kind in
 	in-place)
 		migrate_in_place
 		each_owner in-place prove_keys_in_place
 		;;
 	kms)
+		find_kms_keys
 		each_owner kms import_keys_of_owner
-		batch=${references[*]}
+		batch=("${references[@]}")
 		each_key follow_private_key
 		note 'KMS cannot export the keys, nor read what the cluster has encrypted with AES. Keep the source.'
 		;;
@@ -2334,52 +3200,65 @@ migrate() {
 		prepare_destination
 		each_owner 'restore replicate' clone_keys_of_owner
 		each_owner 'wrap trusted-wrap pem' wrap_keys_of_owner
+		[[ ! ${planned[has trusted]} ]] ||
+			note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
 		;;
 	esac
+	$dry_run || { check_end_state; remove_temporary_keys; write_results; save_lists; }
 }
 
 # Runs at every exit except kill -9.
 finish() {
-	local status=$?
+	local status=$? IFS=$' \t\n'
 	trap '' INT TERM HUP
-	session_close
+	close_sessions
+	report_findings . >&2
 	if $has_begun; then
-		remove_temporary_keys
+		queue=() callbacks=() queued_keys=() repair_tries=2 makes_copy=false
+		[[ $lists ]] || remove_temporary_keys
+		close_sessions
 		[[ ! $(saved extra-hsm) ]] ||
 			note "The source may still have the HSM that this script has added ($(saved extra-hsm))." \
 				"The next run removes it."
 		$dry_run || write_results || { warn "cannot write $csv"; status=1; }
 		summarize || ((status != 0)) || status=1
 	fi
-	[[ ! $work ]] || rm -rf "$work" "$approval"
+	clear_approval
+	[[ ! $work ]] || rm -rf "$work"
 	[[ ! $lock ]] || rm -f "$lock"
 	exit "$status"
 }
 
 main() {
-	work='' lock='' session_pid='' session_login='' extra_hsm='' swept_sides='' aws_output=''
-	has_begun=false has_leftovers=false is_cluster_imagined=false
+	work='' lock='' approval='' lists='' owner='' slot='' queue_login='' extra_hsm='' other_side='' aws_output=''
+	has_begun=false has_failed=false has_migrated=false has_sessions=false reads_quotes=false
+	is_cluster_imagined=false is_resumed_in_place=false compares_material=true makes_copy=false
+	repair_tries=22 user_quorum=1 moving_keys=0 made_keys=0 progress=0 started='' last_progress=-5 last_results=0
 	read_options "$@"
 	check_options
 	directory=$(dirname -- "$(realpath -- "${BASH_SOURCE[0]}")")
 	plan=$directory/plan.json csv=$directory/result-$mode.csv
+	read_all_credentials
 	find_tools
 	"guard_$mode"
 	check_client_version
-	read_plan
-	read_credentials source "$credentials"
-	[[ ! $destination_credentials ]] || read_credentials destination "$destination_credentials"
-	default_destination_credentials
 
 	trap finish EXIT
 	trap 'exit 130' INT TERM HUP
 	trap : PIPE
-	make_work_directory
-	if $dry_run; then approval=$work/approval; else approval=$directory/approval; fi
-	check_everything
+	work=$(mktemp -d -t "$TAG.XXXXXXXXXX") && run_id=$(openssl rand -hex 4) || die 'cannot make a temporary directory'
+	read_plan
+	$reads_only || take_lock
+	preflight
+	judge_findings
+	if [[ $kind == @(clone|cluster) && ! ${usernames[destination]} ]]; then
+		configure_change
+		$dry_run || { check_destination_contents; check_planned_work; judge_findings; }
+	fi
+	close_sessions
+	has_begun=true
 
 	say "${mode^} run: from ${cluster_id[source]} to ${cluster_id[destination]:-$kind} in ${region[destination]}"
-	has_begun=true
 	$dry_run || write_results || die "cannot write $csv"
 	migrate
 }

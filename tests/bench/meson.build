@@ -34,6 +34,7 @@ if tests_java
     timeout: 900)
 endif
 benchmark('migrate', python, args: files('migrate.py'), depends: tested, env: test_env, timeout: 900)
+benchmark('runbook', python, args: files('runbook.py'), depends: tested, env: test_env, timeout: 1800)
 benchmark('refusals', python, args: files('refusals.py'), depends: [programs, evp, softhsm], env: interop_env,
   timeout: 900)
 if 'engine' in openssl_modules

@@ -9,7 +9,7 @@ import random
 
 import lab
 import runbook_case
-from runbook_case import MOVING, ROOT, SOURCE, Inventory, RunbookTest
+from runbook_case import MOVING, ROOT, SOURCE, Inventory, RunbookTest, login, owner_of
 
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 
@@ -26,6 +26,8 @@ def inventory(hsm_type, mode):
     made.add("same", **secret, wrap_with_trusted=True, modifiable=False, **guarded)
     made.add_pair("$(x)\n'y'", "secp384r1", "user1", destroyable=False)
     made.add_pair("-rsa", None, "user1")
+    for label in "deleted", "weakened", "swapped":
+        made.add(label)
     made.fill(400 if IS_FULL_SIZE else 0)
     return made
 
@@ -33,12 +35,14 @@ def inventory(hsm_type, mode):
 class TwinTest(RunbookTest):
     strict = "on"
 
-    def rehearse_and_migrate(self, *options, source=("hsm1.medium", "FIPS")):
-        original = self.make_estate(inventory(*source))
+    def rehearse_and_migrate(self, *options, source=("hsm1.medium", "FIPS"), has_des3=True):
+        made = inventory(*source)
+        made.keys = [key for key in made.keys if has_des3 or key["attributes"]["key-type"] != "des3"]
+        original = self.make_estate(made)
         original.run("sh", str(ROOT / "scripts" / "collect"), "--cluster-id", SOURCE, "--region", runbook_case.REGION,
                      "--credentials", "/dev/stdin", "collected", stdin=self.credentials, check=True)
         self.make_estate(directory=original.path("collected"))
-        self.make_plan(*options)
+        self.make_plan("--lists", original.path("collected"), *options)
         self.assertTrue(self.plan["complete"])
         rehearsed = self.before
         self.migrate_and_judge()
@@ -48,10 +52,13 @@ class TwinTest(RunbookTest):
         self.assertEqual(set(self.before), set(rehearsed))
         self.assertNotEqual(self.before, rehearsed)
         self.migrate_and_judge()
+        self.assertEqual(self.verified - {"unproved"}, {"same"})
 
     def migrate_and_judge(self):
-        self.migrate()
+        self.migrate("--preflight")
+        output = self.migrate()
         self.assertMigrated()
+        self.verified = {key["result"] for key in self.verify(output)["keys"]}
         self.assertEqual({reference: (row["route"], row["result"]) for reference, row in self.rows().items()},
                          {row["key-reference"]: (row["route"], "moved" if row["route"] in MOVING else "left")
                           for row in self.plan["keys"]})
@@ -69,11 +76,36 @@ class TwinTest(RunbookTest):
                              self.before[row["key-reference"]]["attributes"].get("check-value"))
         self.assertEqual({row["proof"] for row in self.rows().values()},
                          {"", "check value", "witness", "public key", "public key and signature"})
+        self.spoil_and_verify(there)
+
+    def spoil_and_verify(self, there):
+        """verify names a key that is deleted, one that is weakened, and one that is swapped afterwards."""
+        cluster = self.new_cluster()
+
+        def change(label, *words):
+            key, = (key for key in there.values() if key["attributes"]["label"] == label)
+            self.estate.ask(*words, "--cluster-id", cluster, as_user=login(owner_of(key)))
+
+        change("deleted", "key", "delete", "--filter", "attr.label=deleted")
+        change("weakened", "key", "set-attribute", "--filter", "attr.label=weakened", "--name", "wrap", "--value",
+               "true")
+        change("swapped", "key", "delete", "--filter", "attr.label=swapped")
+        change("swapped", "key", "generate-symmetric", "aes", "--label", "swapped", "--key-length-bytes", "32",
+               "--attributes", "encrypt=true", "decrypt=true", "sign=false", "verify=false")
+        self.estate.run("sh", str(self.book / "collect"), "--cluster-id", SOURCE, "--cluster-id", cluster, "--region",
+                        runbook_case.REGION, "--credentials", "/dev/stdin", "later", stdin=self.credentials, check=True)
+        result = self.estate.run("localhsm", "verify", "--plan", str(self.book / "plan.json"), "--lists", "later")
+        self.assertEqual((result.status, {key["label"]: key["result"] for key in result.data["keys"] if key["fails"]}),
+                         (1, {"deleted": "missing", "weakened": "differs", "swapped": "differs"}))
 
     def test_to_a_clone_in_another_region(self):
         self.rehearse_and_migrate("--to", "cluster", "--region", "us-west-2", source=("hsm2m.medium", "NON_FIPS"))
         self.assertEqual(self.plan["destination"]["kind"], "new-clone")
         self.assertEqual({row["proof"] for row in self.rows().values()}, {"equal lists"})
+
+    def test_in_place(self):
+        self.rehearse_and_migrate("--to", "cluster", has_des3=False)
+        self.assertEqual(self.plan["destination"]["kind"], "in-place")
 
     def test_to_kms(self):
         self.rehearse_and_migrate("--to", "kms")

@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 
 import lab
@@ -30,16 +31,7 @@ REGISTERED = [{"strategy": "token-sign", "status": "enabled"}]
 # What a key that is made anew cannot keep.
 ORIGIN = ("local", "always-sensitive", "never-extractable")
 OAEP = "--hash-function sha256 --mgf mgf1-sha256"
-# Counts the calls of aws and cloudhsm-cli, and kills the script before or after one of them.
-SHIM = """#!/bin/sh
-PATH=${PATH#*:}
-echo "${0##*/} $*" | tr -d '\\n' | sed 's/$/\\n/' >>"$CALLS"
-case $(grep -c -E -e "${KILL_PATTERN:-.}" "$CALLS") in
-"$KILL_BEFORE") kill -9 "$RUNBOOK"; exit 1 ;;
-"$KILL_AFTER") "${0##*/}" "$@" >/dev/null 2>&1 </dev/null; kill -9 "$RUNBOOK"; exit 1 ;;
-esac
-exec "${0##*/}" "$@"
-"""
+SHIM = ROOT / "tests" / "features" / "migration" / "runbook-shim.sh"
 
 
 class Inventory:
@@ -135,7 +127,7 @@ class RunbookTest(LabTest):
         estate.lab_command("twin", directory or "lists", "--password", PASSWORD)
         os.mkdir(estate.path("shims"))
         for program in ("aws", "cloudhsm-cli"):
-            os.chmod(estate.write(f"shims/{program}", SHIM), 0o700)
+            os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
         return estate
 
     def add_cluster(self, *options):
@@ -150,7 +142,7 @@ class RunbookTest(LabTest):
         self.before = self.keys(SOURCE)
 
     def migrate(self, *options, status=0, credentials=None, env=None, wrapper=""):
-        """Runs the script under localhsm run. self.calls are then its calls of aws and cloudhsm-cli."""
+        """Runs the script under localhsm run. self.calls are then its commands: see runbook-shim.sh."""
         calls = self.estate.write("calls", "")
         script = f'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec {wrapper} bash "$@"'
         # The outer shell turns a kill into an exit status.
@@ -162,6 +154,16 @@ class RunbookTest(LabTest):
         if status is not None:
             self.assertEqual(result.status, status, str(result))
         return result
+
+    def verify(self, output, status=0):
+        """Runs the command that a run has printed."""
+        command = re.search("^To prove the migration: (.*)", output.stdout, re.M)[1]
+        result = self.estate.shell(command, check=False)
+        self.assertEqual(result.status, status, str(result))
+        return result.data
+
+    def count_calls(self, text):
+        return sum(text in call for call in self.calls)
 
     def rows(self):
         with open(self.book / "result-rehearsal.csv", encoding="utf-8", newline="") as file:
@@ -357,6 +359,3 @@ class SmallEstate(RunbookTest):
 
     def on_other(self, user, *words):
         return self.estate.ask(*words, "--cluster-id", self.other, as_user=login(user))
-
-    def count_calls(self, text):
-        return sum(text in call for call in self.calls)

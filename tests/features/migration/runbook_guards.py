@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """migrate.sh keeps rehearsal and production apart, changes nothing in a dry run, and works with an old AWS CLI."""
 
+import json
 import os
 import subprocess
 
@@ -18,11 +19,13 @@ class GuardTest(SmallEstate):
         os.makedirs(self.estate.path("stubs"), exist_ok=True)
         os.chmod(self.estate.write(f"stubs/{name}", f'#!/bin/sh\necho "{name} $*" >>called\n{text}\n'), 0o700)
 
-    def disguise(self, account="444455556666", user="AIDAOTHER"):
+    def disguise(self, account="444455556666", user="AIDAOTHER", hsms=6):
+        quotas = json.dumps({"Quotas": [{"QuotaName": "HSMs per AWS Region and AWS account", "Value": float(hsms)}]})
         self.stub("cloudhsm-cli",
                   f'[ "$1" != --version ] || exec echo cloudhsm-cli 5.18.1\nexec {self.lab.bin}/cloudhsm-cli "$@"')
-        self.stub("aws", f'case $* in --version) exec echo aws-cli/2.30.0 ;; sts*UserId*) exec echo {user} ;;\n'
-                         f'sts*) exec echo {account} ;; esac\n'
+        self.stub("aws", f'case $* in --version) exec echo aws-cli/2.30.0 ;; \n'
+                         f'sts*) exec echo {account} {user} arn:aws:sts::{account}:assumed-role/Mover/x ;;\n'
+                         f'iam*) exec echo "$DENIED" ;; service-quotas*) exec echo \'{quotas}\' ;; esac\n'
                          'exec localhsm "$@"')
 
     def start(self, *options, **variables):
@@ -39,7 +42,7 @@ class GuardTest(SmallEstate):
         self.assertIn(text, result.stderr)
         self.assertEqual([call for call in self.estate.read("called").decode().splitlines() if "--version" not in call],
                          [])
-        self.assertEqual(sorted(os.listdir(self.book)), ["migrate.sh", "plan.json"])
+        self.assertEqual(sorted(os.listdir(self.book)), ["collect", "migrate.sh", "plan.json"])
 
     def test_rehearsal_needs_localhsm_run_and_our_client(self):
         self.plan_to_other()
@@ -71,8 +74,18 @@ class GuardTest(SmallEstate):
 
     def test_real_run_on_disguised_programs(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
-        self.disguise()
+        self.disguise(hsms=2)
         self.assertIn("give --subnet-ids", self.start("--real").stderr)
+        output = self.start("--preflight", DENIED="cloudhsm:DeleteHsm").stdout
+        self.assertRegex(output, r"Stop: IAM denies .*\n +cloudhsm:DeleteHsm")
+        self.assertIn("Stop: eu-west-1 needs a quota of 5 HSMs, and has 2", output)
+        self.assertIn("has changed in: material", output)
+        self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())
+        self.disguise()
+        # The twin now stands for the real cluster.
+        for key in self.plan["keys"]:
+            key["attributes"] = self.before[key["key-reference"]]["attributes"]
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
         result = self.start("--real", "--subnet-ids", ",".join(self.plan["destination"]["rehearsal-subnet-ids"]))
         self.assertEqual(result.status, 0, str(result))
         self.assertMigrated()
@@ -117,7 +130,9 @@ class AwsCliTest(SmallEstate):
         path = self.estate.environment()["PATH"].replace(f"{lab.TOOLS}:", "")
         self.migrate(env={"PATH": path})
         self.assertMigrated()
-        self.assertEqual([call for call in self.calls if call.startswith("aws") and "--endpoint-url" not in call], [])
+        # collect comes last, and relies on localhsm run.
+        own = self.calls[:max(number for number, call in enumerate(self.calls) if "--endpoint-url" in call)]
+        self.assertEqual([call for call in own if call.startswith("aws") and "--endpoint-url" not in call], [])
 
     def test_clone(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")

@@ -33,10 +33,10 @@ class PasswordTest(SmallEstate):
 
     def test_a_wrong_password_is_tried_once_and_a_later_run_finishes(self):
         self.plan_to_other()
-        self.estate.write("shims/cloudhsm-cli",
-                          '#!/bin/sh\nPATH=${PATH#*:}\necho "$CLOUDHSM_PIN" >>"$CALLS"\nexec cloudhsm-cli "$@"')
-        result = self.migrate(status=1, credentials=self.credentials.replace(f"user2:{PASSWORD}", "user2:Wr0ng-pass"))
-        self.assertEqual(self.count_calls("user2:"), 1)
+        for options in ["--single-commands", "--preflight"], []:
+            result = self.migrate(*options, status=1,
+                                  credentials=self.credentials.replace(f"user2:{PASSWORD}", "user2:Wr0ng-pass"))
+            self.assertEqual(self.count_calls("--username user2 ") + self.count_calls("# as user2"), 1)
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "failed"})
         self.assertIn("shared with user2", result.stderr)
         self.migrate()
@@ -46,7 +46,8 @@ class PasswordTest(SmallEstate):
         self.on_other("admin", "user", "change-password", "--username", "admin", "--role", "admin", "--password",
                       "0ther-pass")
         self.plan_to_other("data")
-        self.assertEqual(self.migrate(status=1).stderr.count("password in --destination-credentials"), 1)
+        self.assertIn("password in --destination-credentials", self.migrate(status=1).stderr)
+        self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username admin"), 1)
         self.estate.write("new", "admin admin:0ther-pass\n")
         self.migrate("--destination-credentials", "new", credentials=f"crypto-user user0:{PASSWORD}\n")
         self.assertEqual(self.results(), {"data": "moved"})
@@ -140,7 +141,7 @@ class ResumeTest(SmallEstate):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
-        self.assertIn("temporary key of another runbook, and may be trusted", self.migrate().stdout)
+        self.assertIn("temporary keys of another runbook, and may be trusted", self.migrate().stderr)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
 
     def test_progress_does_not_outlive_a_snapshot(self):

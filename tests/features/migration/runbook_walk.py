@@ -14,7 +14,7 @@ TARGETS = ("new cluster", "cluster", "new clone", "clone", "kms", "in place")
 KMS_SPECS = {"aes": ("SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT"), "des3": ("SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT"),
              "generic-secret": ("HMAC_224", "GENERATE_VERIFY_MAC"), "ec": ("ECC_NIST_P256", "SIGN_VERIFY"),
              "rsa": ("RSA_2048", "SIGN_VERIFY")}
-CHANGES = " (create-|delete-hsm|copy-|initialize|modify|import|unwrap|generate-[as]|set-attr|replicate|interactive)"
+CHANGES = " (create-|delete-hsm|copy-|initialize|modify|import|unwrap|generate-[as]|set-attr|replicate|create |key delete|key wrap|activate)"
 
 
 class WalkTest(RunbookTest):

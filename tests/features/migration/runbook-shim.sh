@@ -1,0 +1,70 @@
+#!/bin/bash
+# Stands in for aws and cloudhsm-cli. It appends each command to $CALLS, also those of a session, without passwords.
+#
+# It counts the commands that match $KILL_PATTERN, and kills $RUNBOOK before number $KILL_BEFORE or after $KILL_AFTER.
+# It runs the shell commands $BEFORE and $AFTER around the first $HOOK_TIMES commands that match $HOOK_PATTERN.
+# $PIPE says how sessions behave: "holds" their answers until the end, or takes quotes "literally".
+set +x
+PATH=${PATH#*:}
+program=${0##*/}
+
+# is_among PATTERN FIRST LAST: whether the current command matches, and has such a number among those that do.
+is_among() {
+	local count
+	[[ $1 && $2 && $call =~ $1 ]] && count=$(grep -c -E -e "$1" "$CALLS") && ((count >= $2 && count <= $3))
+}
+
+# observe TEXT COMMAND...
+observe() {
+	local call="$program ${1//$'\n'/}" status hooked=false
+	printf '%s\n' "${call%%--password*}" >>"$CALLS"
+	! is_among "${KILL_PATTERN:-.}" "$KILL_BEFORE" "$KILL_BEFORE" || { kill -9 "$RUNBOOK"; exit 1; }
+	! is_among "$HOOK_PATTERN" 1 "${HOOK_TIMES:-1}" || hooked=true
+	! $hooked || bash -c "$BEFORE" >/dev/null 2>&1 </dev/null
+	if is_among "${KILL_PATTERN:-.}" "$KILL_AFTER" "$KILL_AFTER"; then
+		"${@:2}" >/dev/null 2>&1
+		kill -9 "$RUNBOOK"
+		exit 1
+	fi
+	if ! $hooked; then
+		"${@:2}"
+		return
+	fi
+	output=$("${@:2}")
+	status=$?
+	bash -c "$AFTER" >/dev/null 2>&1 </dev/null
+	printf '%s\n' "$output"
+	return "$status"
+}
+
+# relay LINE: without hooks, nobody waits for the answer.
+relay() {
+	local answer
+	printf '%s\n' "$1" >&7
+	[[ $KILL_PATTERN$HOOK_PATTERN && $1 != quit ]] || return 0
+	while IFS= read -r answer <&8; do
+		printf '%s\n' "$answer"
+		[[ $answer != '}' && $answer != error:* ]] || break
+	done
+}
+
+if [[ $1 != interactive ]]; then
+	observe "$*${CLOUDHSM_PIN:+ # as ${CLOUDHSM_PIN%%:*}}" "$program" "$@"
+	exit
+fi
+echo "$program $*" >>"$CALLS"
+if [[ $PIPE == holds ]]; then
+	output=$("$program" "$@")
+	printf '%s\n' "$output"
+	exit
+elif [[ $KILL_PATTERN$HOOK_PATTERN ]]; then
+	coproc "$program" "$@" 2>&1
+	exec 7>&"${COPROC[1]}" 8<&"${COPROC[0]}"
+else
+	exec 7> >("$program" "$@")
+fi
+while IFS= read -r line; do
+	[[ $PIPE != literally ]] || line=${line//\'/\\\'}
+	observe "$line" relay "$line"
+	[[ $line != quit ]] || break
+done

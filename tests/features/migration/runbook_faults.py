@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""migrate.sh ends with 0 only after every HSM has shown the end state, in sessions and with single commands."""
+
+import random
+
+import lab
+from lab import PASSWORD
+from runbook_case import SOURCE, Inventory, RunbookTest, login
+
+CLEAR = "localhsm fault clear"
+
+
+class Estate(RunbookTest):
+    """A source with one owner, and an unrelated cluster of three HSMs."""
+
+    frozen = None
+
+    def setUp(self):
+        if not self.frozen:
+            inventory = Inventory(random.Random(9), 1, "hsm2m.medium")
+            inventory.add("root", trusted=True, wrap=True, destroyable=False, modifiable=False)
+            inventory.add("two words")
+            for number in range(5):
+                inventory.add(f"key-{number}")
+            self.make_estate(inventory)
+            other = self.add_cluster("--hsms", "3")
+            self.estate.freeze()
+            type(self).frozen = self.estate, other, self.credentials
+        self.estate, self.other, self.credentials = self.frozen
+        self.estate.restore()
+        self.make_plan("--destination-cluster-id", self.other)
+
+
+class FaultTest(Estate):
+    def migrate_with(self, pattern, kind, *, lasts=False, status=0):
+        """One HSM of the destination has the fault during the first command that matches."""
+        hsm = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.other}", "--query",
+                       "Clusters[0].Hsms[0].HsmId")
+        return self.migrate(status=status, env={"HOOK_PATTERN": pattern, "AFTER": ":" if lasts else CLEAR,
+                                                "BEFORE": f"localhsm fault set --hsm-id {hsm} --kind {kind}"})
+
+    def test_a_change_that_misses_an_hsm_is_repeated(self):
+        for pattern, kind in (("user create", "unreachable"), ("token-sign register", "lost-write"),
+                              ("--name trusted", "lost-write"), ("--name destroyable", "lost-answer")):
+            with self.subTest(pattern=pattern):
+                self.setUp()
+                self.verify(self.migrate_with(pattern, kind))
+                self.assertMigrated()
+                self.assertEqual(self.count_calls(pattern), 1 if kind == "lost-answer" else 2)
+
+    def test_no_key_is_made_twice(self):
+        for kind in "lost-write", "lost-answer", "throttled":
+            with self.subTest(kind=kind):
+                self.setUp()
+                self.migrate_with("key unwrap.*key-2", kind)
+                self.assertMigrated()
+                self.assertEqual(self.count_calls("--label=key-2"), 2 if kind == "throttled" else 1)
+
+    def test_a_transport_key_on_one_hsm_is_a_failure(self):
+        result = self.migrate_with("key delete", "lost-write", lasts=True, status=1)
+        self.assertIn("may be left on the destination", result.stdout)
+        self.verify(result, status=1)
+
+    def test_nothing_is_proved_or_deleted_while_an_hsm_is_away(self):
+        result = self.migrate_with("key unwrap.*key-2", "unreachable", lasts=True, status=1)
+        self.assertEqual((self.count_calls("--name modifiable"), result.stdout.count(" -> ")), (0, 0))
+        self.estate.lab_command("fault", "clear")
+        self.migrate()
+        self.assertMigrated()
+
+
+class SessionTest(Estate):
+    def single_commands(self):
+        return [call.split()[2] for call in self.calls if "# as " in call and " key list " not in call and
+                "mtls" not in call]
+
+    def test_only_a_label_with_quotes_takes_a_process(self):
+        self.migrate()
+        self.assertMigrated()
+        self.assertEqual(self.single_commands(), ["unwrap"])
+        ids = [word for call in self.calls for word in call.split() if word.startswith("id=0x")]
+        self.assertEqual((len(ids), len(set(ids))), (3, 3))
+
+    def test_a_client_that_holds_its_answers_back(self):
+        self.assertIn("does not answer on a pipe", self.migrate(env={"PIPE": "holds"}).stdout)
+        self.assertMigrated()
+        self.assertEqual(self.single_commands().count("unwrap"), 7)
+
+    def test_a_client_that_reads_no_quotes_gets_no_quoted_password(self):
+        self.estate.make_users("user0", cluster=self.other)
+        self.estate.ask("user", "change-password", "--username", "user0", "--role", "crypto-user", "--password",
+                        "two words", "--cluster-id", SOURCE, as_user=login("admin"))
+        self.estate.write("there", f"crypto-user user0:{PASSWORD}\n")
+        self.migrate("--destination-credentials", "there", env={"PIPE": "literally"},
+                     credentials=self.credentials.replace(f"user0:{PASSWORD}", "user0:two words"))
+        self.assertEqual(self.single_commands().count("wrap"), 7)
+
+    def test_the_option_keeps_passwords_off_the_pipe(self):
+        self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
+        self.estate.make_users("user0", cluster=self.other)
+        self.migrate("--single-commands")
+        self.assertMigrated()
+        self.assertEqual(self.count_calls("interactive"), 0)
+
+
+if __name__ == "__main__":
+    lab.main()

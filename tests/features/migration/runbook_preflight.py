@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+"""migrate.sh compares the clusters with the plan before it changes anything, and takes the whole change from the plan."""
+
+import json
+import os
+import random
+import shutil
+
+import lab
+import lists
+from lab import PASSWORD
+from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, SmallEstate, login
+
+HSM = lists.hsm(1)["HsmId"]
+NEW_KEY = "key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"
+CHANGES = "create-", "create ", "modify-cluster --cluster-id", "generate-as", "import", "replicate"
+
+
+class DriftTest(SmallEstate):
+    def on_source(self, user, *words):
+        return self.estate.ask(*words, "--cluster-id", SOURCE, as_user=login(user))
+
+    def assertUnchanged(self):
+        self.assertEqual([text for text in CHANGES if self.count_calls(text)], [])
+
+    def test_all_findings_come_at_once_and_nothing_is_written(self):
+        self.plan_to_other("data")
+        self.assertIn("no findings", self.migrate("--preflight").stdout)
+        self.on_source("user2", *NEW_KEY, "late\x1b[0m")
+        self.on_source("user1", "key", "delete", "--filter", "attr.label=shared")
+        self.on_source("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "sign", "--value",
+                       "true")
+        self.estate.make_users("late", cluster=SOURCE)
+        self.on_source("late", *NEW_KEY, "unlisted")
+        self.estate.make_users("user0", cluster=self.other)
+        self.on_other("user0", *NEW_KEY, "data")
+        output = self.migrate("--preflight", status=1).stdout
+        for text in ('"late%1B%5B0m" of user2', '"unlisted"', '"shared" is gone', '"data" has changed in: sign',
+                     "late is new", "Not checked: The keys of these users", "destination has keys that are not"):
+            self.assertIn(text, output)
+        self.assertEqual(sorted(os.listdir(self.book)), ["collect", "migrate.sh", "plan.json"])
+        self.assertUnchanged()
+
+    def test_new_keys_stop_a_run_and_changed_keys_fail_alone(self):
+        self.plan_to_other()
+        self.on_source("user1", *NEW_KEY, "=late")
+        self.assertIn("--allow-new-keys", self.migrate(status=1).stderr)
+        self.assertUnchanged()
+        self.on_source("user1", "key", "unshare", "--filter", "attr.label=shared", "--username", "user2", "--role",
+                       "crypto-user")
+        self.assertIn('"%3Dlate" is not in the plan', self.migrate("--allow-new-keys", status=1).stdout)
+        self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "moved",
+                                          "'=late": "left"})
+
+    def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
+        self.plan_to_other("data")
+        make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "key unwrap", "AFTER": f"{make} --cluster-id {SOURCE}"})
+        self.assertIn('"meanwhile" of user1', result.stderr)
+        self.verify(self.migrate("--allow-new-keys"))
+
+    def test_hsms_that_disagree_stop_it_and_no_password_is_blamed(self):
+        self.plan_to_other("data")
+        self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "unreachable")
+        self.assertIn("reaches 1 of the 2 HSMs", self.migrate(status=1).stderr)
+        self.estate.make_users("half", cluster=SOURCE)
+        self.estate.lab_command("fault", "clear")
+        errors = self.migrate(status=1, credentials=f"{self.credentials}crypto-user half:{PASSWORD}\n").stderr
+        self.assertRegex(errors, r"Stop: The HSMs of the source disagree.*\n +the user half")
+        self.assertIn("not on every HSM, so the password was not tried", errors)
+        self.assertEqual(self.count_calls("--username half"), 0)
+        self.assertUnchanged()
+
+    def test_another_cluster_with_the_same_id_is_refused(self):
+        self.plan_to_other("data")
+        self.plan["source"]["mode"] = "NON_FIPS"
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
+        self.assertIn("The plan is for hsm2m.medium in NON_FIPS mode", self.migrate(status=1).stderr)
+
+    def test_quotas_and_rights_are_checked_before_the_first_hsm(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.estate.lab_command("set", "quota-hsms", "--number", "4")
+        self.estate.write("shims/aws", '#!/bin/sh\nPATH=${PATH#*:}\necho "aws $*" >>"$CALLS"\n'
+                          '[ "$2" != list-tags ] || { echo "An error occurred (AccessDenied)" >&2; exit 254; }\n'
+                          'exec aws "$@"\n')
+        errors = self.migrate(status=1).stderr
+        self.assertIn("eu-west-1 needs a quota of 5 HSMs, and has 4", errors)
+        self.assertIn("Grant cloudhsm:ListTags", errors)
+        self.assertUnchanged()
+
+
+class InPlaceTest(RunbookTest):
+    def test_everything_stops_it_and_a_resumed_run_proves_by_the_plan(self):
+        inventory = Inventory(random.Random(7), users=2)
+        inventory.add("data")
+        inventory.add("other", "user1")
+        self.make_estate(inventory)
+        self.make_plan("--to", "cluster", "--filter", "attr.label=data")
+        self.estate.run("configure-cli", "-a", lists.hsm(0)["EniIp"], check=True)
+        lacking = self.credentials.replace(f"crypto-user user1:{PASSWORD}\n", "")
+        self.assertIn("Not checked", self.migrate(status=1, credentials=lacking).stderr)
+        change = "key", "set-attribute", "--filter", "attr.label=other", "--name", "sign", "--value"
+        self.estate.ask(*change, "true", as_user=login("user1"))
+        self.assertIn('"other" has changed', self.migrate("--allow-new-keys", status=1).stderr)
+        self.assertEqual(self.count_calls("modify-cluster --cluster-id"), 0)
+        self.estate.ask(*change, "false", as_user=login("user1"))
+        self.migrate(status=137, env={"KILL_PATTERN": "modify-cluster --cluster-id", "KILL_AFTER": "1"})
+        self.forget_progress()
+        self.verify(self.migrate())
+        self.assertEqual([row["proof"] for row in self.rows().values()], ["equal lists"])
+
+
+class NewClusterTest(RunbookTest):
+    def test_it_is_as_planned_on_a_host_without_ids(self):
+        inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
+        inventory.add("data")
+        self.strict = "on"
+        self.make_estate(inventory)
+        tags = [{"Key": "team", "Value": "a b/c=d"}]
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", SOURCE, "--tag-list", json.dumps(tags),
+                                "--region", REGION)
+        self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--backup-retention-policy",
+                 "Type=DAYS,Value=365")
+        self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS")
+        self.estate.run("configure-cli", "-a", lists.hsm(0)["EniIp"], check=True)
+        cut_off = "localhsm fault set --kind unreachable --cluster-id $(cat \"$BOOK\"/destination-*.txt)"
+        env = {"BOOK": str(self.book), "HOOK_PATTERN": "initialize-cluster", "AFTER": cut_off}
+        output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
+        cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
+        self.assertRegex(output, f"aws ec2 modify-instance-attribute .* --groups {cluster['SecurityGroup']} ")
+        # The network opens while the script waits.
+        self.verify(self.migrate(env={"HOOK_PATTERN": f"user list --cluster-id {cluster['ClusterId']}",
+                                      "HOOK_TIMES": "2", "AFTER": "[ ! -e once ] || localhsm fault clear; touch once"}))
+        cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
+        self.assertEqual((len(cluster["Hsms"]), cluster["BackupRetentionPolicy"]["Value"],
+                          [tag for tag in cluster["TagList"] if tag["Key"] != "localhsm-migrate"]), (3, "365", tags))
+        shutil.rmtree(self.book)
+        self.assertEqual(len(self.keys(cluster["ClusterId"])), 1)
+
+
+class FileTest(SmallEstate):
+    def test_the_users_files_stay(self):
+        self.plan_to_other("guarded")
+        names = ["approval/user0.sig", "approval/token.json", "state/work/notes", "lists-rehearsal/source/gaps.json"]
+        for name in names + ["result-rehearsal.csv"]:
+            (self.book / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.book / name).write_text("mine\n")
+        self.assertIn("Move it away", self.migrate(status=1).stderr)
+        (self.book / "result-rehearsal.csv").unlink()
+        self.verify(self.migrate())
+        self.assertEqual({(self.book / name).read_text() for name in names}, {"mine\n"})
+        self.assertFalse((self.book / "approval-2").exists())
+
+    def test_collect_reads_credentials_alike(self):
+        self.plan_to_other("data")
+        line = f"crypto-user user0:{PASSWORD}"
+        for data in (f"\ufeff# who\r\n \t{line}\r\r\n".encode(), f"{line}\n".encode("utf-16"),
+                     f"{line}é\n".encode("utf-16"), f"{line} # note\n".encode(), f"{line}\r{line}\r".encode(),
+                     f"{line}\nadmin user0:0ther-pass\n".encode(), f"{line}\n{line.upper()}\n".encode(),
+                     f"{line}\ncrypto-user USER0:0ther-pass\n".encode()):
+            with self.subTest(data=data):
+                self.estate.write("people", data)
+                outputs = (self.estate.run("sh", str(ROOT / "scripts" / "collect"), "--plan", "--credentials",
+                                           "people", "lists").stderr,
+                           self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
+                                           "people").stderr)
+                self.assertEqual(*([text for text in ("line 1", "line 2", "beyond ASCII", "is not ROLE", "has blanks",
+                                                      "second password") if text in output] for output in outputs))
+
+
+if __name__ == "__main__":
+    lab.main()
