@@ -27,7 +27,7 @@
 #   --ca-cert FILE                  the certificate of the CA: for a clone, that of the source
 #   --ca-key FILE                   the CA's key, to sign an unrelated cluster's certificate. Default: a new CA
 #
-# It needs bash 4.2, coreutils, grep, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
+# It needs bash 4.2, coreutils, GNU grep and sed, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
 #
 # result-rehearsal.csv or result-real.csv lists each key with its old and new reference. The exit status is 0 if every
 # key that the plan moves was proved and seen on every HSM, 2 for wrong usage, and 1 otherwise. After a failure or an
@@ -57,7 +57,7 @@ if ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] < 402)); then
 	exit 1
 fi
 
-readonly PAGE_SIZE=500 BATCH_SIZE=200
+readonly PAGE_SIZE=500 BATCH_SIZE=100
 readonly ANSWER_TIMEOUT=180 # seconds; the client itself retries for 87
 readonly TOKEN_LIFETIME=600
 readonly SIMULATED_ACCOUNT=111122223333 SIMULATED_USER=AIDACKCEVSQ6C2EXAMPLE
@@ -89,7 +89,7 @@ declare -A keys_of all_keys_of user_route user_role user_spelling user_protectio
 # By the slot of a session
 declare -A session_pid session_input session_output session_login
 declare -A is_found finding_subjects
-references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=() queue=() callbacks=() queued_keys=()
+references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=() queue=() callbacks=() sent=() sent_callbacks=()
 
 ### Messages
 
@@ -225,11 +225,11 @@ readonly KEY_FORMS='
 # Prints the plan as lines of fields. Every field is checked or encoded, so that no label can become a word of its own.
 # A cell of the CSV that begins like a formula gets an apostrophe, so that a spreadsheet shows it as text.
 readonly PLAN_LINES=$KEY_FORMS'
-	def word: (. // "") | tostring | if @uri == . then . else error("unexpected value \(tojson)") end;
+	def word: if . then tostring | if @uri == . then . else error("unexpected value \(tojson)") end else "" end;
 	def words: [.[]? | split(":") | map(word) | join(":")] | join(" ");
 	def printable: explode | map(if . >= 127 and . < 160 or . >= 8232 and . < 8239 or . >= 8294 and . < 8298
 		then 65533 else . end) | implode | tojson;
-	def cells: map(. // "" | if [.[0:1]] - ["=", "+", "-", "@", "\t", "\r"] == [] then "\u0027" + . else . end) | @csv;
+	def cell: . // "" | if {"=": 1, "+": 1, "-": 1, "@": 1, "\t": 1, "\r": 1}[.[0:1]] then "\u0027" + . else . end;
 	def moves: .route and .route != "rotate" and .route != "stays" and .route != "undecided";
 	if .format != 1 then error("it is not a plan of format 1") else . end
 	| (.keys + ."other-keys") as $keys
@@ -253,7 +253,7 @@ readonly PLAN_LINES=$KEY_FORMS'
 		+ [(."new-label" // "" | @uri), "\(."key-type" | word) \(.class | word)", (.label // "" | @uri),
 			(if .class == "secret-key" or $known.modulus or $known."ec-point" then $known | material else "" end),
 			($known | origin, settings($key.sharees; $key."manage-quorum"; $key."use-quorum")),
-			([.label, .owner, .route] | cells | @uri),
+			([(.label, .owner | cell), .route] | @csv | @uri),
 			(if moves then "" else .reason // "" | text | split("|") | join("/") end),
 			(.label // "" | if @uri == . then tojson else printable | split("|") | join("\\u007c") end)])
 	| join("|")'
@@ -322,7 +322,7 @@ read_plan() {
 
 find_tools() {
 	local tool
-	for tool in aws grep jq openssl timeout; do
+	for tool in aws grep jq openssl sed timeout; do
 		command -v "$tool" >/dev/null || die "$tool is not on the PATH. Install it"
 	done
 	cli=$(command -v cloudhsm-cli || echo /opt/cloudhsm/bin/cloudhsm-cli)
@@ -659,8 +659,13 @@ while_throttled() {
 	"$@"
 }
 
+# capture COMMAND...: sets $answer. If $page names a file, that gets the output, and $answer only the outer members.
+capture() {
+	if [[ $page ]]; then "$@" >"$page"; answer=$(grep -a -v '^     ' "$page"); else answer=$("$@"); fi
+}
+
 run_cli_once() {
-	answer=$("$cli" "$@" 2>"$work/errors" </dev/null)
+	capture "$cli" "$@" 2>"$work/errors" </dev/null
 	check_answer
 }
 
@@ -704,6 +709,7 @@ session_start() {
 session_close() {
 	local input=${session_input[$slot]} output=${session_output[$slot]}
 	[[ $input ]] || return 0
+	await_batch
 	(printf 'quit\n' >&"$input" &) 2>/dev/null
 	exec {input}>&-
 	timeout "${1:-5}" cat <&"$output" >/dev/null || kill "${session_pid[$slot]}" 2>/dev/null
@@ -742,13 +748,13 @@ session_read() {
 # session_receive [SECONDS]: sets $answer.
 session_receive() {
 	local start=$'{\n'
-	answer=$(session_read 1 "${1:-$ANSWER_TIMEOUT}")
-	[[ ${answer: -1} != $'\r' ]] || answer=$(printf '%s\n' "$answer" | tr -d '\r')
+	capture session_read 1 "${1:-$ANSWER_TIMEOUT}"
+	answer=${answer//$'\r'/}
 	if [[ ${answer: -2} != $'\n}' ]]; then
 		session_close 0.1
 		refuse 'the session of cloudhsm-cli gave no answer'
 	else
-		[[ ${answer:0:2} == "$start" ]] || answer=$start${answer#*"$start"}
+		answer=$start${answer#*"$start"}
 		check_answer
 	fi
 }
@@ -782,7 +788,8 @@ session_log_in() {
 
 # session_open LOGIN: each side has a slot for an admin and one for an owner. A failed login bars that user.
 session_open() {
-	local from=${1%,*} name
+	local from=${1%,*} name page='' # The answer to a login goes to no file.
+	await_batch
 	if [[ $1 == *,* ]]; then slot=both; else slot="${1% *} ${role[$1]}"; fi
 	[[ ${session_login[$slot]} != "$1" ]] || return 0
 	$has_sessions || refuse "it takes a session, and $no_sessions" || return
@@ -895,9 +902,9 @@ submit() {
 	local callback=$1 ref=$2 login=$3 makes_copy=false
 	shift 3
 	if ! $dry_run && in_session "$login" && is_plain "$@"; then
-		[[ $login == "$queue_login" ]] || flush
-		queue_login=$login queue+=("$*") callbacks+=("$callback") queued_keys+=("$ref")
-		((${#queue[@]} < BATCH_SIZE)) || flush
+		[[ $login == "$queue_login" ]] || send_batch
+		queue_login=$login queue+=("$*") callbacks+=("$callback $ref")
+		((${#queue[@]} < BATCH_SIZE)) || send_batch
 	else
 		[[ $callback != take_copy ]] || makes_copy=true
 		hsm_change "$login" "$@"
@@ -906,34 +913,52 @@ submit() {
 	return 0
 }
 
-# exchange COMMAND...: sets $answers to the members that the callbacks read. It has fewer if the session fails.
+# exchange COMMAND...: prints the members of their answers that the callbacks read.
 exchange() {
-	local line answer='' is_in_step=true
-	answers=()
-	can_log_in ${queue_login%,*} && can_log_in ${queue_login#*,} && session_open "$queue_login" || return
 	{ printf '%s\n' "$@" >&"${session_input[$slot]}"; } 2>/dev/null &
 	session_read $# $((ANSWER_TIMEOUT + 2 * $#)) | grep -a -i -o -E -e '^}|^([^ ]+ > )?error:' \
-		-e '^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {].*' >"$work/batch"
+		-e '"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {].*'
+}
+
+await_batch() {
+	[[ ! $batch_process ]] || wait "$batch_process"
+	batch_process=''
+}
+
+# Sets $answers to those of the last batch. A session that has lost step with its commands is not used again.
+read_batch() {
+	local line answer='' is_in_step=true slot=$sent_slot
+	await_batch
 	while read -r line; do
 		[[ $line != '"'* ]] || { answer+=$line; continue; }
 		[[ $line == '}' ]] || answer='"data": "cloudhsm-cli took the command for a usage error"' is_in_step=false
 		answers+=("$answer") answer=''
 	done <"$work/batch"
-	$is_in_step && ((${#answers[@]} == $#)) || session_close 0.1
-	refuse 'the session of cloudhsm-cli gave no answer'
+	$is_in_step && ((${#answers[@]} == ${#sent[@]})) || session_close 0.1
 }
 
-flush() {
-	local commands=("${queue[@]}") to_call=("${callbacks[@]}") keys=("${queued_keys[@]}") answers failure i status
-	((${#commands[@]} > 0)) || return 0
-	queue=() callbacks=() queued_keys=()
-	exchange "${commands[@]}"
-	failure=$cause
+# Sends the queue, and calls the callbacks of the batch before while the HSMs work.
+send_batch() {
+	local commands=("${sent[@]}") to_call=("${sent_callbacks[@]}") login=$sent_login failure=$sent_failure answers=() i
+	[[ ! $sent_slot ]] || read_batch
+	sent=("${queue[@]}") sent_callbacks=("${callbacks[@]}") sent_login=$queue_login sent_slot='' queue=() callbacks=()
+	if ((${#sent[@]} > 0)) && can_log_in ${sent_login%,*} && can_log_in ${sent_login#*,} && session_open "$sent_login"
+	then
+		exchange "${sent[@]}" >"$work/batch" &
+		batch_process=$! sent_slot=$slot cause='the session of cloudhsm-cli gave no answer'
+	fi
+	sent_failure=$cause
 	for i in "${!commands[@]}"; do
 		answer=${answers[i]:-'"data": "'$failure\"}
-		check_answer || { [[ ${to_call[i]} != take_copy ]] && is_throttled && run_as "$queue_login" ${commands[i]}; }
-		status=$?
-		${to_call[i]} "${keys[i]}" "$status" || record_failure "${keys[i]}"
+		check_answer || { [[ ${to_call[i]} != take_copy* ]] && is_throttled && run_as "$login" ${commands[i]}; }
+		${to_call[i]} $? || record_failure "${to_call[i]##* }"
+	done
+}
+
+# Afterwards every callback has run.
+flush() {
+	while ((${#queue[@]} + ${#sent[@]} > 0)); do
+		send_batch
 	done
 }
 
@@ -1079,7 +1104,7 @@ readonly USER_LINES='def is_split: any(..; . == "inconsistent");
 
 # list_users SIDE
 list_users() {
-	local answer name its_role locked mfa registered whole disputed
+	local answer page='' name its_role locked mfa registered whole disputed
 	run_cli "$1" user list || return
 	from_answer "$USER_LINES" >"$work/users" 2>"$work/errors" || explain_failure || return
 	for name in ${usernames[$1]}; do
@@ -1173,14 +1198,14 @@ reaches_every_hsm() {
 	local answer reached active age
 	[[ ! ${is_imagined[$1 $2]} ]] || return 0
 	if [[ $2 ]]; then run_as "$1 $2" cluster hsm-info; else run_cli "$1" cluster hsm-info; fi || return
-	reached=$(printf '%s\n' "$answer" | grep -c '"serial-number"')
+	reached=${answer//\"serial-number\"/$'\a'} reached=${reached//[^$'\a']/}
 	for age in cached fresh; do
-		active=${cluster[$1 hsms]//,ACTIVE,/$'\n'} active=${active//[^$'\n']/}
-		((reached < ${#active})) || return 0
+		active=${cluster[$1 hsms]//,ACTIVE,/$'\a'} active=${active//[^$'\a']/}
+		((${#reached} < ${#active})) || return 0
 		[[ $age == fresh ]] || describe "$1"
 	done
 	close_sessions
-	refuse "the client reaches $reached of the ${#active} HSMs of the $1"
+	refuse "the client reaches ${#reached} of the ${#active} HSMs of the $1"
 }
 
 # is_missing USER: the plan puts the user on the destination, and not every HSM there has it yet.
@@ -1341,16 +1366,14 @@ readonly KEY_LINES=$KEY_FORMS'
 
 # fetch_pages SIDE USER OPTION...: a list that fails is not an empty list.
 fetch_pages() {
-	local page=()
+	local page=$work/page token=''
 	can_log_in "$1" "$2" && : >"$work/pages" || return
 	while [[ ! ${is_imagined[$1 $2]} ]]; do
-		run_as "$1 $2" key list "${@:3}" --max-items "$PAGE_SIZE" "${page[@]}" ||
+		run_as "$1 $2" key list "${@:3}" --max-items "$PAGE_SIZE" ${token:+--starting-token "$token"} ||
 			refuse "cannot list the keys of $2 on the $1: $cause" || return
-		[[ ! ${page[*]} && ${answer:0:200} =~ \"total_key_count\":\ *0 ]] || printf '%s\n' "$answer" >>"$work/pages" ||
+		[[ ! $token && $answer =~ \"total_key_count\":\ *0 ]] || sed '0,/{/{/{/!d; s/^[^{]*//}' "$page" >>"$work/pages" ||
 			refuse "cannot write to $work" || return
-		((${#answer} < 400)) || answer=${answer: -400}
-		[[ $answer =~ \"next_token\":\ *\"([^\"]+) && ${BASH_REMATCH[1]} != "${page[1]}" ]] || break
-		page=(--starting-token "${BASH_REMATCH[1]}")
+		member next_token && [[ $value != "$token" ]] && token=$value || break
 	done
 }
 
@@ -1383,9 +1406,9 @@ setting() {
 	[[ ${key_settings[$1 $2]} =~ \ $3=([^ ]*) ]] && value=${BASH_REMATCH[1]}
 }
 
-# has_setting SIDE REF NAME=VALUE
+# has_setting SIDE REF NAME=VALUE: any setting except encrypt and id, which are at the ends.
 has_setting() {
-	[[ " ${key_settings[$1 $2]} " == *" $3 "* ]]
+	[[ ${key_settings[$1 $2]} == *\ $3\ * ]]
 }
 
 # find_differences WANTED ACTUAL: sets $differences to the names of the settings that are known, and differ.
@@ -1463,7 +1486,7 @@ each_key() {
 
 # in_parts PERCENT COMMAND...: runs it for a part of $batch at a time. PERCENT is its share of the work on a key.
 in_parts() {
-	local all=("${batch[@]}") batch first size=$BATCH_SIZE left
+	local all=("${batch[@]}") batch first size=$((10 * BATCH_SIZE)) left
 	$has_sessions && [[ $kind != kms ]] || size=10
 	for ((first = 0; first < ${#all[@]}; first += size)); do
 		batch=("${all[@]:first:size}")
@@ -2023,8 +2046,9 @@ prove_keys() {
 
 # lock_down REF NAME VALUE [LAST]: sets the attribute unless every HSM shows it. A refusal by all is final.
 lock_down() {
+	[[ ${key_settings[source $1]} == *" $2=$3 "* ]] || return 0
 	local new=${new_reference[$1]} words
-	has_setting source "$1" "$2=$3" && ! has_setting destination "$new" "$2=$3" || { doubt[$1]='' && return; }
+	! has_setting destination "$new" "$2=$3" || { doubt[$1]='' && return; }
 	[[ ! $4 ]] || refuse "not every HSM of the destination shows $2=$3 for $new. Run the script again" || return
 	[[ ! ${doubt[$1]} ]] || has_setting destination "$new" "$2=inconsistent" || refuse "${doubt[$1]}" || return
 	unfinished=$1 words=(key set-attribute --filter "key-reference=$new" --name "$2" --value "$3")
@@ -2066,7 +2090,7 @@ imagine_copy() {
 
 wrap_keys_of_owner() {
 	local step unfinished='' options options_of=''
-	check_keys_of "$owner" && check_login destination "$owner" && await_keys || return
+	refresh_keys && check_login destination "$owner" && await_keys || return
 	each_key can_copy
 	recognize_keys
 	in_parts 70 copy_keys
@@ -2116,7 +2140,7 @@ prove_presence() {
 clone_keys_of_owner() {
 	local why login="source ${admin[source]},destination ${admin[destination]}"
 	if can_log_in source "$owner" && check_login destination "$owner"; then
-		check_keys_of "$owner" && list_keys destination "$owner" || return
+		refresh_keys && list_keys destination "$owner" || return
 		in_parts 100 each_key replicate_key "source $owner,destination $owner" ''
 		$dry_run || { await_keys && each_key prove_clone; }
 	else
@@ -2279,7 +2303,7 @@ move_key_to_kms() {
 }
 
 import_keys_of_owner() {
-	check_keys_of "$owner" && in_parts 100 each_key move_key_to_kms
+	refresh_keys && in_parts 100 each_key move_key_to_kms
 }
 
 # A public key has no KMS key of its own.
@@ -2742,14 +2766,20 @@ check_keys_of() {
 	done
 }
 
+# The lists of the preflight serve for a minute.
+refresh_keys() {
+	{ ((SECONDS < 60)) && [[ ${list_digest[source $owner]} ]]; } || check_keys_of "$owner"
+}
+
 # check_unlisted_keys USER...: that an admin's list has every key is a guess, so it never counts as a check.
 check_unlisted_keys() {
 	local user ref is_narrow=false
-	[[ ${admin[source]} ]] || return 0
+	[[ ${admin[source]} ]] && { [[ $* ]] || ! $has_begun; } || return 0
 	list_keys source "${admin[source]}" || { finding 'Not checked' "$cause. Try again."; return; }
 	for ref in "${listed[@]}"; do
 		[[ ${key_kind[source $ref]} || ${planned_key[$ref]} ]] || new_key "$ref" "${key_label[source-admin $ref]}"
 	done
+	[[ $* || ${all_keys_of[-]} ]] || return 0
 	for user in ${usernames[source]}; do
 		for ref in ${list_references[source $user]}; do
 			[[ ${key_kind[source-admin $ref]} ]] || is_narrow=true
@@ -3214,7 +3244,7 @@ finish() {
 	close_sessions
 	report_findings . >&2
 	if $has_begun; then
-		queue=() callbacks=() queued_keys=() repair_tries=2 makes_copy=false
+		repair_tries=2 makes_copy=false page=''
 		[[ $lists ]] || remove_temporary_keys
 		close_sessions
 		[[ ! $(saved extra-hsm) ]] ||
@@ -3230,7 +3260,8 @@ finish() {
 }
 
 main() {
-	work='' lock='' approval='' lists='' owner='' slot='' queue_login='' extra_hsm='' other_side='' aws_output=''
+	work='' lock='' approval='' lists='' owner='' slot='' page='' extra_hsm='' other_side='' aws_output=''
+	queue_login='' sent_slot='' batch_process=''
 	has_begun=false has_failed=false has_migrated=false has_sessions=false reads_quotes=false
 	is_cluster_imagined=false is_resumed_in_place=false compares_material=true makes_copy=false
 	repair_tries=22 user_quorum=1 moving_keys=0 made_keys=0 progress=0 started='' last_progress=-5 last_results=0

@@ -3,8 +3,8 @@
 
 usage: runbook.py [ROUNDS [KEYS...]]
 
-The keys are AES keys of 10 users. The run includes its preflight, proofs and final lists. The bare sessions have one
-login each, and their transport key exists already. Memory is the greatest sum of the proportional set sizes of all
+The keys are AES keys of 10 users. The run includes its preflight, proofs and final lists. The bare sessions make the
+same transport pair for each user, and check nothing. Memory is the greatest sum of the proportional set sizes of all
 processes of the run. Measure a build without sanitizers, on an idle machine.
 """
 
@@ -52,7 +52,8 @@ def prepare(made, keys):
 
 
 def bare(estate, source, destination, references):
-    seconds = 0.0
+    """Seconds."""
+    begin = time.perf_counter()
     for user in USERS:
         session(estate, destination, user, [
             "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --public-label "
@@ -60,15 +61,13 @@ def bare(estate, source, destination, references):
             f"key generate-file --encoding pem --path out.pem --filter attr.label=out-{user}"])
         session(estate, source, user, [
             f"key import pem --path out.pem --label out-{user} --key-type-class rsa-public --attributes wrap=true"])
-        begin = time.perf_counter()
         wrapped = re.findall(r'"wrapped.key.data": "(.+)"', session(estate, source, user, [
             f"key wrap rsa-aes {OAEP} --payload-filter key-reference={reference} "
             f"--wrapping-filter attr.label=out-{user}" for reference in references[user]]))
         session(estate, destination, user, [
             f"key unwrap rsa-aes {OAEP} --filter attr.label=in --key-type-class aes --label {user}-{number} "
             f"--data {data}" for number, data in enumerate(wrapped)])
-        seconds += time.perf_counter() - begin
-    return seconds
+    return time.perf_counter() - begin
 
 
 def kilobytes(pid):
