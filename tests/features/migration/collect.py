@@ -209,7 +209,9 @@ class CollectTest(Case):
         self.assertWhole(self.collect(f"{first} {second} both"), "both")
         self.assertWhole(self.collect(f"{first} apart/source"), "apart/source")
         self.assertWhole(self.collect(f"{second} apart/destination"), "apart/destination")
-        for directory in ("both", "apart"):
+        self.assertWhole(self.collect(f"{first} twice"), "twice")
+        self.assertWhole(self.collect(f"{second} twice"), "twice")
+        for directory in ("both", "apart", "twice"):
             self.assertEqual({each["cluster-id"]: (each["region"], each["keys"], each["complete"])
                               for each in self.twin(directory)["clusters"]},
                              {self.cluster: ("us-east-1", 4, True), other: ("eu-west-1", 0, True)})
@@ -217,6 +219,11 @@ class CollectTest(Case):
         self.wrap("aws", 'case $* in *eu-west-1*) exit 255; esac')
         self.assertGap(self.collect(f"{first} {second} both"), "describe-clusters in eu-west-1 failed", "both")
         self.assertEqual(self.estate.read("both/clusters.json"), before)
+
+    def test_lists_with_an_id_replace_those_without(self):
+        self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
+        self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
+        self.assertEqual([(each["keys"], each["complete"]) for each in self.twin()["clusters"]], [(3, True)])
 
     def test_a_cluster_without_an_id_among_others(self):
         address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
