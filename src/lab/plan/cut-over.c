@@ -1,6 +1,7 @@
 /* What the user must do after a run, before applications use the destination. */
 #include "lab/plan/private.h"
 
+#include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 
 static void note_key_stores(struct planner *planner)
@@ -11,8 +12,9 @@ static void note_key_stores(struct planner *planner)
 			   "in use, or re-encrypt their data.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
-		fate = "It stays connected, but KMS cannot create or delete its keys during the "
-		       "migration.";
+		fate =
+		    "Give it the password of " KMS_USER " with 'aws kms update-custom-key-store', "
+		    "and connect it again.";
 	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
 		fate =
 		    "It stays there until you disconnect it, give it the clone's id with 'aws kms "

@@ -1,6 +1,7 @@
 /* What the user must do before a run. */
 #include "lab/plan/private.h"
 
+#include "localhsm/api-kms.h"
 #include "localhsm/mtls.h"
 
 /* AWS's quotas of a region. */
@@ -141,6 +142,11 @@ static void note_in_place(struct planner *planner)
 	    "Make sure that a client has connected in the last 7 days, and that all that did have "
 	    "SDK 5.9 or later; 5.13 if they verify ECDSA signatures. Otherwise AWS may refuse or "
 	    "revert the migration.");
+	if (plan_may_have_key_store(&planner->source))
+		plan_note(planner, NOTE_FIRST,
+		    "If a KMS key store is connected, disconnect it, and have an admin set the "
+		    "password of " KMS_USER ". The run does not start unless it can check all "
+		    "keys. KMS cannot use the keys of the store meanwhile.");
 }
 
 /* A new cluster */

@@ -221,6 +221,9 @@ static void note_present(struct planner *planner)
 	note_admins(planner);
 	note_users(planner, NOTE_PRESENT, "Owners who log in:", logs_in, ".");
 	note_users(planner, NOTE_PRESENT, "Approvers, for each key with a quorum:", approves, ".");
+	if (plan->kind == DESTINATION_IN_PLACE)
+		plan_note(planner, NOTE_PRESENT,
+		    "Every crypto user logs in, so that the run can check all keys first.");
 	if (plan->n_notes == before)
 		plan_note(planner, NOTE_PRESENT, "Nobody has to log in%s.",
 		    plan->n_moving > 0 ? ", except the owners to prove their keys" : "");

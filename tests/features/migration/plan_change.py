@@ -222,10 +222,14 @@ class Situations(ChangeCase):
         self.estate = lab.Estate(self.lab, "store")
         self.estate.lab_command("set", "password-cost", "fast")
         self.estate.clusters["source"] = self.estate.lab_command("apply", "-", stdin=json.dumps({
-            "clusters": [{"name": "vault", "admin-password": PASSWORD}],
+            "clusters": [{"name": "vault", "admin-password": PASSWORD, "hsm-type": "hsm1.medium"}],
             "kms": {"key-stores": [{"name": "store", "cluster": "vault", "password": "kmsPassw0rd"}]},
         })).data["clusters"][0]["cluster-id"]
         plan = self.to("cluster")
+        self.assertIn("disconnect it", said(plan, "first"))
+        self.assertIn("Every crypto user logs in", said(plan, "present"))
+        self.assertIn("connect it again", said(plan, "cut-over"))
+        plan = self.to("cluster", "--region", "eu-west-1")
         self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) is bound to the source.*disconnect")
         self.assertIn("key store cannot be used", said(plan, "downtime"))
         self.assertIn("only KMS has the password of kmsuser", said(plan, "not-checked"))
