@@ -228,11 +228,21 @@ static bool is_from_here(const struct key_identity *key)
 	return key->provenance == PROVENANCE_OWN && key->is_generated;
 }
 
+static bool was_never_wrapped(const struct key_identity *key)
+{
+	return key->is_generated && key->listed &&
+	       twin_key_shows(key->listed, ATTR_NEVER_EXTRACTABLE) &&
+	       key_view_flag(&key->listed->view, ATTR_NEVER_EXTRACTABLE) &&
+	       key->class != KEY_CLASS_PUBLIC;
+}
+
 /* An HSM generates a key once, and replication keeps its reference. */
 static bool were_generated_apart(const struct key_identity *a, const struct key_identity *b)
 {
-	return (a->is_generated && b->is_generated &&
-		   (a->reference != b->reference || a->type != b->type)) ||
+	const bool would_be_replicas =
+	    (a->is_generated && b->is_generated) || was_never_wrapped(a) || was_never_wrapped(b);
+
+	return (would_be_replicas && (a->reference != b->reference || a->type != b->type)) ||
 	       is_from_here(a) || is_from_here(b);
 }
 

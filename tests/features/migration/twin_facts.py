@@ -118,6 +118,10 @@ class Compare(TwinTest):
         self.assertEqual([(kind, command) for _, kind, _, command in self.compare()],
                          [("key", "")] * 2 + [("key", "key delete")] * 2)
 
+    def test_a_key_that_never_left_its_hsm_has_no_unwrapped_copy(self):
+        self.pair([aes(1, "root", local=True, extractable=False, **{"never-extractable": True})], [generic(11, "hmac")])
+        self.assertEqual([row[:2] for row in self.compare()], [("root", "key"), ("hmac", "key")])
+
     def test_clones_show_the_real_check_values_and_no_passwords(self):
         idle = [lists.user("idle", "crypto-user")]
         self.pair([aes(1, "same"), aes(2, "other"), generic(3, "hmac"), aes(4, "changed", sign=True)],
