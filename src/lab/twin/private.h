@@ -24,8 +24,9 @@ struct twin_page {
 	uint64_t *references;
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
-	bool is_merged; /* by collect, which names the users in it */
-	bool is_admins; /* and has seen that an admin's list has all these keys */
+	bool is_merged;                 /* by collect, which names the users in it */
+	bool is_admins;                 /* and has seen that an admin's list has all these keys */
+	size_t first_lister, n_listers; /* those users, in listed_by of the evidence */
 };
 
 /* What the lists of a cluster have shown, and what remains to be put together. */

@@ -281,13 +281,18 @@ const char *facts_proof(const struct key_facts *a, const struct key_facts *b)
 	return shown & FACT(ATTR_CHECK_VALUE) ? "check value" : NULL;
 }
 
-bool facts_are_of_transport_key(const struct key_facts *facts)
+bool facts_have_transport_label(const struct key_facts *facts)
 {
 	static const char prefix[] = RUNBOOK_MARK "-";
 	const char *label = facts->of[ATTR_LABEL];
 
 	return label && strncmp(label, prefix, strlen(prefix)) == 0 &&
-	       is(facts, FACT_OWNER, label + strlen(prefix)) && facts->of[ATTR_ID] &&
+	       is(facts, FACT_OWNER, label + strlen(prefix));
+}
+
+bool facts_are_of_transport_key(const struct key_facts *facts)
+{
+	return facts_have_transport_label(facts) && facts->of[ATTR_ID] &&
 	       strlen(facts->of[ATTR_ID]) >= strlen("0x") + TRANSPORT_ID_DIGITS;
 }
 

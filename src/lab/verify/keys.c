@@ -222,27 +222,39 @@ static struct row begin_extra_row(const struct key_facts *key)
 	    .result = RESULT_EXTRA};
 }
 
+/* The label suffices if the key is newer than the plan. Early plans do not have all keys. */
+static bool may_be_transport_key(
+    const struct verification *verification, const struct key_facts *key)
+{
+	return verification->plan.has_attributes && !key->is_paired &&
+	       facts_have_transport_label(key) && !verify_was_there(verification, key);
+}
+
 static void add_transport_keys(struct verification *verification, const struct side *side)
 {
 	for (size_t i = 0; i < side->n_keys; i++) {
 		struct key_facts *key = &side->keys[i];
 		struct row row = begin_extra_row(key);
+		const bool is_certain = facts_are_of_transport_key(key);
 		const char *reference;
 
-		if (!facts_are_of_transport_key(key))
+		if (!is_certain && !may_be_transport_key(verification, key))
 			continue;
 		key->is_paired = true;
 		reference = verify_reference(verification, key->reference);
 		*(side == &verification->source ? &row.old_reference : &row.new_reference) =
 		    reference;
 		row.fails = true;
-		row.detail = "It is a transport key of a runbook.";
+		row.detail = is_certain
+				 ? "It is a transport key of a runbook."
+				 : "It has the label of a transport key, and the plan lacks it.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
-		    "The transport key %s of %s is left on the %s%s. Run migrate.sh again, or "
-		    "delete "
-		    "the key.",
-		    reference, row.owner, side->name, key->is_inconsistent ? ", on some HSMs" : "");
+		    "The transport key %s of %s is left on the %s%s. %s", reference, row.owner,
+		    side->name, key->is_inconsistent ? ", on some HSMs" : "",
+		    is_certain
+			? "Run migrate.sh again, or delete the key."
+			: "Its id is not a runbook's: if the key is yours, change its label.");
 	}
 }
 

@@ -118,6 +118,12 @@ static bool is_about(const struct twin_note *note, const struct side *side)
 	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
 }
 
+/* A reason may end with the words of the client. */
+static bool ends_sentence(const char *text)
+{
+	return text[0] != '\0' && text[strlen(text) - 1] == '.';
+}
+
 static void report_gaps(struct verification *verification)
 {
 	struct side *destination = &verification->destination;
@@ -142,7 +148,8 @@ static void report_gaps(struct verification *verification)
 			side ? verify_text(
 				   verification, "The lists of the %s have a gap.", side->name)
 			     : "The lists have a gap.",
-			verify_text(verification, "%s: %s.", note->what, note->reason)});
+			verify_text(verification, "%s: %s%s", note->what, note->reason,
+			    ends_sentence(note->reason) ? "" : ".")});
 	}
 	if (lacks_kms_user)
 		verify_unchecked(verification,
@@ -150,12 +157,15 @@ static void report_gaps(struct verification *verification)
 		    ", beyond the references and labels that an admin sees.");
 }
 
-/* A plan has the time of its estate, whose clock a rehearsal advances beyond the machine's. */
+/*
+ * A plan has the time of its estate, whose clock a rehearsal advances beyond the machine's. The
+ * time of the file cannot stand in, because that may be a copy. 0 if it is unknown.
+ */
 static int64_t time_of_plan(const struct verification *verification)
 {
 	const int64_t date = verification->plan_file.date, saved = verification->plan.saved_at;
 
-	return saved > 0 && saved < date ? saved : date;
+	return saved > 0 && saved + USEC_PER_SEC < date ? 0 : date;
 }
 
 static void check_age(struct verification *verification, const struct side *side)
@@ -174,8 +184,9 @@ static void check_age(struct verification *verification, const struct side *side
 	else if (dated == 0 || planned == 0)
 		verify_unchecked(verification,
 		    verify_text(verification,
-			"Whether the lists of the %s are newer than the plan: %s no date.",
-			side->name, planned == 0 ? "it has" : "they have"));
+			"Whether the lists of the %s are newer than the plan: %s.", side->name,
+			planned > 0 ? "they have no date"
+				    : "it has no date, or that of an advanced clock"));
 }
 
 /* Coverage is "full" if all HSMs have a key that the client has reached. */

@@ -83,6 +83,17 @@ static bool shows_material(const struct key_facts *facts)
 	return facts_proof(facts, facts) != NULL;
 }
 
+/* The run has compared such a key with the original, and only its CSV tells what it found. */
+static bool may_be_earlier_copy(
+    const struct verification *verification, const struct key_facts *key)
+{
+	const struct migration_plan *plan = &verification->plan;
+	const struct key_facts *before =
+	    FIND_REFERENCE(plan->foreign_keys, plan->n_foreign_keys, key->reference);
+
+	return before && before->may_be_copy && verification->n_claims == 0;
+}
+
 static bool is_candidate(
     const struct verification *verification, const struct round *round, const struct key_facts *key)
 {
@@ -92,7 +103,8 @@ static bool is_candidate(
 	    (round->among == WITH_MATERIAL && !is_by_material) ||
 	    (round->among == BRIEF_KEY && key->of[ATTR_KEY_TYPE]))
 		return false;
-	return is_by_material || !verify_was_there(verification, key);
+	return is_by_material || !verify_was_there(verification, key) ||
+	       may_be_earlier_copy(verification, key);
 }
 
 static bool lacks_copy(const struct planned_key *key)

@@ -244,6 +244,8 @@ static int read_foreign_keys(struct reading *reading, const struct json *keys)
 
 		rc = facts ? read_facts(reading, at, &entry, facts)
 			   : error_raise(reading->err, ERR_MEMORY);
+		if (rc == 0)
+			facts->may_be_copy = json_member(at, "may-be-same-as") != NULL;
 	}
 	sort_by_reference(plan->foreign_keys, plan->n_foreign_keys, sizeof(*plan->foreign_keys));
 	return rc;

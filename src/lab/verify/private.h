@@ -39,6 +39,7 @@ enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORU
 struct key_facts {
 	uint64_t reference;
 	const char *of[FACTS]; /* each in one spelling; NULL: not known */
+	bool may_be_copy; /* the destination had it, and the plan could not tell it from its own */
 	/* Of a key in the lists: */
 	bool is_inconsistent; /* HSMs disagree about it */
 	bool is_paired;       /* with a key of the plan */
@@ -230,6 +231,7 @@ uint64_t facts_known(const struct key_facts *facts);
 uint64_t facts_differing(const struct key_facts *a, const struct key_facts *b);
 /* "check value" or "public key" if both show the material, and it is equal. Otherwise NULL. */
 const char *facts_proof(const struct key_facts *a, const struct key_facts *b);
+bool facts_have_transport_label(const struct key_facts *facts);
 bool facts_are_of_transport_key(const struct key_facts *facts);
 bool facts_are_of_kms_user(const struct key_facts *facts);
 

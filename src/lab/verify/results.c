@@ -150,11 +150,12 @@ static const char *read_new_cluster(struct verification *verification, const cha
 	return is_plain_word(id) ? id : NULL;
 }
 
+/* Later runs number their lists: lists-real-2. */
 static bool has_name(const char *path, const char *name)
 {
 	const char *at = path ? strstr(path, name) : NULL;
 
-	return at && at[strlen(name) + strspn(at + strlen(name), "/")] == '\0';
+	return at && at[strlen(name) + strspn(at + strlen(name), "-0123456789/")] == '\0';
 }
 
 /* One directory serves a rehearsal and the real run. The files of the other must not be taken. */

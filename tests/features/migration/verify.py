@@ -277,6 +277,14 @@ class VerifyTest(LabTest):
         self.assertFinding(0, "results", "names another copy")
         self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
 
+    def test_a_secret_that_an_earlier_run_has_moved(self):
+        for _ in self.each("cluster"):
+            earlier = {"key-reference": self.copy_of("mac")["key-reference"], "label": "mac"}
+            self.plan["destination"]["other-keys"].append({**earlier, "may-be-same-as": reference(OLD["mac"])})
+            self.verify(0)
+            self.assertPaired()
+            self.assertEqual(self.row("mac")["result"], "unproved")
+
     def test_a_key_that_the_plan_lacks_is_said(self):
         self.migrate("new-clone")
         self.source.keys += [make_key(50, "restored"), make_key(51, "new")]
@@ -296,6 +304,9 @@ class VerifyTest(LabTest):
         for target, side in (("cluster", "source"), ("cluster", "destination"), ("kms", "source")):
             self.migrate(target)
             getattr(self, side).keys.append(make_key(901, "localhsm-migrate-alice"))
+            self.assertFinding(1, "transport-key", "if the key is yours")
+            known = self.plan if side == "source" else self.plan[side]
+            known["other-keys"].append({"key-reference": reference(901), "label": "localhsm-migrate-alice"})
             self.verify(0)
             getattr(self, side).keys.append(transport_key())
             self.assertFinding(1, "transport-key", f"{reference(900)} of alice is left on the {side}")
@@ -411,8 +422,16 @@ class VerifyTest(LabTest):
     def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
         self.migrate("in-place")
         self.plan["date"] = "2099-01-01T00:00:00Z"
-        self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2098-01-01T00:00:00Z"}}
-        self.verify(0)
+        self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
+        self.assertIn("advanced clock", " ".join(self.verify(0)["not-checked"]))
+
+    def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
+        for label, index in (("orders", 0), ("signer", 10)):
+            self.migrate("in-place")
+            self.files = {f"lists/old/{name}": copy.deepcopy(data) for name, data in self.destination.lists().items()}
+            self.verify(0)
+            self.assertEqual(self.destination.keys.pop(index)["attributes"]["label"], label)
+            self.assertFinding(1, "lists", "of different times")
 
     def test_a_rehearsal_has_other_material_than_the_plan(self):
         self.migrate("new-cluster")

@@ -99,11 +99,13 @@ static void take_key_list(struct twin_source *source, const struct json *data)
 		if (twin_number(at, "key-reference", &number))
 			twin_page_add_key(source->twin, page, number);
 	}
+	page->first_lister = cluster->evidence->n_listed_by;
 	for (const struct json *at = twin_first(data, "listed_by"); at; at = json_next(at)) {
 		if (json_string(at))
 			twin_add_text(source->twin, &cluster->evidence->listed_by,
 			    &cluster->evidence->n_listed_by, json_string(at));
 	}
+	page->n_listers = cluster->evidence->n_listed_by - page->first_lister;
 }
 
 static void take_user_list(struct twin_source *source, const struct json *data)

@@ -272,11 +272,36 @@ static void check_unnamed_page(struct census *census, const struct twin_page *pa
 	}
 }
 
+/* Lists of several times add up, so a key that was deleted would still seem to be there. */
+static void check_listers(const struct census *census, const struct twin_page *page)
+{
+	const struct twin_cluster *cluster = census->cluster;
+	const bool lacks_public_key = page->count - census->all.on_page < census->public_keys;
+
+	if (page->count < page->total)
+		return;
+	for (size_t i = 0; i < page->n_listers; i++) {
+		const struct twin_user *user =
+		    twin_find_user(cluster, cluster->evidence->listed_by[page->first_lister + i]);
+		const struct tally *tally = user ? find_tally(census, user->name) : NULL;
+
+		if (!tally || user->role != ROLE_CRYPTO_USER ||
+		    (tally->on_page >= tally->visible && !lacks_public_key))
+			continue;
+		twin_gap(census->twin, cluster, page->path,
+		    "another file has keys that %s did not list here, so the lists are of "
+		    "different times. Remove the old ones",
+		    user->name);
+		return;
+	}
+}
+
 static void check_page(struct census *census, const struct twin_page *page)
 {
 	struct tally *lister;
 
 	count_page(census, page);
+	check_listers(census, page);
 	lister = named_lister(census, page);
 	if (page->is_merged || lister == &census->all)
 		check_common_page(census, page);

@@ -20,7 +20,8 @@ static const struct {
     [FINDING_AWS_ERROR] = {true, "AWS CLI reported an error instead of a list"},
     [FINDING_NO_CLUSTER] = {true,
 	"its lists belong to no cluster that 'describe-clusters' shows, or to one of several. Put "
-	"it in a directory that is named after the id of its cluster"},
+	"it in a directory that is named after the id of its cluster, and save that answer of its "
+	"region"},
     [FINDING_SHORT_LIST] = {true,
 	"a list has fewer entries than its heading counts. Save it again"},
     [FINDING_UNKNOWN_JSON] = {false, "JSON that is no known list was skipped"},
