@@ -16,6 +16,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The runbook's tag of a new cluster, and the beginning of its transport keys' labels. */
+#define RUNBOOK_MARK "localhsm-migrate"
+
 struct bytes;
 struct config;
 struct error;

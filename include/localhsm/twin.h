@@ -345,6 +345,8 @@ enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
  */
 enum key_match twin_pair(
     const struct key_identity *a, const struct key_identity *b, const char **reason);
+/* Whether it is a key of the real cluster, and not one that was made or copied here. */
+bool twin_is_from_lists(const struct key_identity *key);
 /*
  * An order for qsort and bsearch. Keys of one type that are MATCH_SAME compare as equal, and so do
  * those that have only their check value in common: ask twin_pair about each.

@@ -218,7 +218,7 @@ static bool may_fit(const struct key_identity *a, const struct key_identity *b)
 	       (a->size == b->size || a->size == 0 || b->size == 0);
 }
 
-static bool is_from_lists(const struct key_identity *key)
+bool twin_is_from_lists(const struct key_identity *key)
 {
 	return key->provenance == PROVENANCE_LISTED || key->provenance == PROVENANCE_UNRECORDED;
 }
@@ -280,8 +280,8 @@ enum key_match twin_pair(
 	/* A twin gives clones equal material under one reference, even if the lists show none. */
 	if (a->has_fingerprint && b->has_fingerprint &&
 	    memcmp(a->fingerprint, b->fingerprint, sizeof(a->fingerprint)) == 0 &&
-	    (!is_from_lists(a) || !is_from_lists(b) || a->has_public || a->has_check_value ||
-		(a->listed && a->listed == b->listed)))
+	    (!twin_is_from_lists(a) || !twin_is_from_lists(b) || a->has_public ||
+		a->has_check_value || (a->listed && a->listed == b->listed)))
 		return MATCH_SAME;
 	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
 		return unknown(reason,

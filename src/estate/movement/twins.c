@@ -84,8 +84,7 @@ static int identify(struct survey *survey, struct holding *holding, struct error
 
 static bool is_from_lists(const struct holding *holding)
 {
-	return holding->identity.provenance == PROVENANCE_LISTED ||
-	       holding->identity.provenance == PROVENANCE_UNRECORDED;
+	return twin_is_from_lists(&holding->identity);
 }
 
 int survey_identify(struct survey *survey, struct error *err)

@@ -10,8 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define HSMS_MIN 2                     /* the client uses only keys that are on two */
-#define RUNBOOK_TAG "localhsm-migrate" /* by which a run finds its cluster again */
+#define HSMS_MIN 2 /* the client uses only keys that are on two */
 
 static void add_key_store(struct plan_side *side, const char *id, const char *name)
 {
@@ -124,7 +123,7 @@ static int take_tags(struct planner *planner, struct error *err)
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		const char *key = plan->tags[i].key;
 
-		if (strncasecmp(key, "aws:", strlen("aws:")) == 0 || strcmp(key, RUNBOOK_TAG) == 0)
+		if (strncasecmp(key, "aws:", strlen("aws:")) == 0 || strcmp(key, RUNBOOK_MARK) == 0)
 			continue;
 		if (plan->n_tags < RESOURCE_TAGS_MAX - 1)
 			plan->tags[plan->n_tags++] = plan->tags[i];

@@ -23,11 +23,6 @@ const char *fact_name(unsigned fact)
 				 : names[fact - FACT_OWNER];
 }
 
-static const char *truth(bool value)
-{
-	return value ? "true" : "false";
-}
-
 static const char *number(struct verification *verification, uint64_t value)
 {
 	return value == 0 ? "0" : verify_text(verification, "%" PRIu64, value);

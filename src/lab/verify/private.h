@@ -18,11 +18,14 @@
 struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
-/* The runbook's tag of a new cluster, and the beginning of its transport keys' labels. */
-#define RUNBOOK_MARK "localhsm-migrate"
 #define KMS_LIST "kms-keys.json"
 /* "%zu %s" takes these two arguments. */
 #define COUNTED(count, one, several) (size_t)(count), ((count) == 1 ? (one) : (several))
+
+static inline const char *truth(bool value)
+{
+	return value ? "true" : "false";
+}
 
 /* What can be known of a key: each enum key_attribute, and these. */
 enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, FACTS };

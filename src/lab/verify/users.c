@@ -7,11 +7,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-static const char *truth(bool value)
-{
-	return value ? "true" : "false";
-}
-
 static bool shows(const struct side *side, unsigned what)
 {
 	return side->cluster && (side->cluster->shown & what) == what;
