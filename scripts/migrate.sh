@@ -2166,7 +2166,7 @@ retry_kms() {
 	local try
 	for try in 1 2 3 4 5 6; do
 		! "$@" || return 0
-		[[ $try != 6 && $cause =~ NotFoundException|pending\ import|PendingImport|Throttling ]] || return 1
+		[[ $try != 6 && $cause =~ \((NotFound|KMSInvalidState|Throttling)Exception\) ]] || return 1
 		pause $((try * 2))
 	done
 }

@@ -111,6 +111,13 @@ class KmsTest(SmallEstate):
         self.assertEqual(self.count_calls("import-key-material"), 4)
         self.assertMigrated()
 
+    def test_a_throttled_create_key_is_repeated(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate_with_failures("create-key", "KMSInternalException", 1, status=1)
+        self.assertEqual(self.count_calls("create-key"), 1)
+        self.migrate_with_failures("create-key", "ThrottlingException", 2)
+        self.assertMigrated()
+
     def test_a_key_with_another_spec_is_not_adopted(self):
         for name in "sha256", "sha224":
             self.make_plan("--to", "kms", "--filter", "attr.label=mac", "--hmac-hash", name)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""migrate.sh compares the clusters with the plan before it changes anything, and takes the whole change from the plan."""
+"""migrate.sh compares the clusters with the plan before it changes anything, and takes the change from the plan."""
 
 import json
 import os

@@ -14,7 +14,8 @@ TARGETS = ("new cluster", "cluster", "new clone", "clone", "kms", "in place")
 KMS_SPECS = {"aes": ("SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT"), "des3": ("SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT"),
              "generic-secret": ("HMAC_224", "GENERATE_VERIFY_MAC"), "ec": ("ECC_NIST_P256", "SIGN_VERIFY"),
              "rsa": ("RSA_2048", "SIGN_VERIFY")}
-CHANGES = " (create-|delete-hsm|copy-|initialize|modify|import|unwrap|generate-[as]|set-attr|replicate|create |key delete|key wrap|activate)"
+CHANGES = (" (create|delete|copy-|initialize|modify|import|unwrap|wrap |generate-[as]|set-attr|replicate|activate"
+           "|register)")
 
 
 class WalkTest(RunbookTest):
@@ -36,7 +37,7 @@ class WalkTest(RunbookTest):
         self.make_plan(*self.choose_destination(chance, target, kind[1]))
         self.estate.lab_command("set", "lag", chance.choice(["none", "realistic"]))
         for _ in range(chance.randint(0, 4)):
-            when = {chance.choice(["KILL_BEFORE", "KILL_AFTER", "KILL_AFTER"]): str(chance.randint(1, 9))}
+            when = {chance.choice(["KILL_BEFORE", "KILL_AFTER", "KILL_AFTER"]): str(chance.randint(1, 14))}
             result = self.migrate(status=None, env={"KILL_PATTERN": CHANGES, **when})
             self.assertIn(result.status, (0, 137), str(result))
             # Only the saved progress tells the script's HSM from the user's.
