@@ -72,8 +72,9 @@ declare -A cluster planned
 # By "SIDE USERNAME ROLE", in lower case
 declare -A password
 # By "SIDE USERNAME"
-declare -A role has_mfa is_registered is_whole is_disputed is_locked login_style obstacle is_imagined leftovers
-# By "SIDE REFERENCE": what key list says. An admin's list has the side "SIDE-admin". Labels are percent-encoded
+declare -A role has_mfa is_registered is_whole is_disputed is_locked login_style has_logged_in obstacle
+declare -A is_imagined leftovers
+# By "SIDE REFERENCE": what key list says. A list without details has "SIDE-brief". Labels are percent-encoded
 declare -A key_kind key_label key_material key_settings key_origin key_state witnessed is_trusted
 # By the arguments of list_keys
 declare -A list_digest list_references
@@ -89,7 +90,8 @@ declare -A keys_of all_keys_of user_route user_role user_spelling user_protectio
 # By the slot of a session
 declare -A session_pid session_input session_output session_login
 declare -A is_found finding_subjects
-references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=() queue=() callbacks=() sent=() sent_callbacks=()
+references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=()
+queue=() callbacks=() sent=() sent_callbacks=()
 
 ### Messages
 
@@ -108,7 +110,7 @@ die() {
 
 # Something that the user has to know or do. The summary lists it.
 note() {
-	notes+=("$*")
+	[[ ${is_found[$*]} ]] || notes+=("$*") is_found[$*]=true
 }
 
 refuse() {
@@ -292,7 +294,11 @@ add_planned_key() {
 	case ${planned[kind]}:$2 in
 	*:rotate | *:stays | *:undecided) result[$ref]=left detail[$ref]=${13} ;;
 	in-place:in-place | *clone:restore | *clone:replicate | *cl*:wrap | *cl*:trusted-wrap | *cl*:pem | kms:kms)
-		result[$ref]=pending planned[has $2]=true moving_keys=$((moving_keys + 1))
+		result[$ref]=pending moving_keys=$((moving_keys + 1))
+		[[ $2 == @(*wrap|pem|kms) && ${11} == *trusted=true* ]] || return 0
+		[[ ${11} != *-trusted=true* ]] || planned[source admin]=needed
+		[[ $2 == kms || ${11} != *' trusted=true'* ]] || planned[destination admin]=needed planned[has trusted]=true
+		[[ $2 == kms || $7${11} != generic-secret*-trusted=true* ]] || planned[destination admin]=needed
 		;;
 	*) die "$plan has the route '$2' for a destination of the kind '${planned[kind]}'. Run localhsm plan again" ;;
 	esac
@@ -494,12 +500,15 @@ digest() {
 
 # A twin shares ids and references with its original, but not the cluster certificate. $marker therefore tells this
 # migration from every other: it names the saved progress, and marks what the script makes. No option changes it.
+# shellcheck disable=SC2012 # only names of this form count
 find_progress() {
 	source_identity=$(digest "${cluster_id[source]}" "${cluster[source certificate]}")
 	marker=$(digest "$source_identity" "$kind" "${cluster_id[destination]}" "${region[destination]}" \
 		"$hsm_type" "$hsm_mode")
 	state=$directory/state/$mode-$marker
 	$reads_only || mkdir -p "$state" || die "cannot make $state"
+	# Earlier plans in this directory had other markers.
+	own_markers=$marker$(ls "$directory/state" 2>/dev/null | sed -n "s/^$mode-\([0-9a-f]\{32\}\)$/|\1/p" | tr -d '\n')
 }
 
 # Another cluster uses the same references for other keys, so each destination has its own file.
@@ -752,7 +761,9 @@ session_receive() {
 	answer=${answer//$'\r'/}
 	if [[ ${answer: -2} != $'\n}' ]]; then
 		session_close 0.1
-		refuse 'the session of cloudhsm-cli gave no answer'
+		[[ $answer == *'Error: '* ]] && answer=${answer##*Error: } ||
+			answer='the session of cloudhsm-cli gave no answer'
+		refuse "${answer//[^[:print:]]/?}"
 	else
 		answer=$start${answer#*"$start"}
 		check_answer
@@ -796,7 +807,7 @@ session_open() {
 	session_start "$slot" "${from% *}"
 	for name in "$from" ${1//[^,]/}; do
 		[[ $name != , ]] || name=${1#*,}
-		session_log_in $name || { session_close; bar $name; return 1; }
+		session_log_in $name || { session_close; bar $name && session_open "$1"; return; }
 	done
 	session_login[$slot]=$1
 }
@@ -810,10 +821,11 @@ can_log_in() {
 }
 
 # bar SIDE USER: repeated failures would lock the user out, and its applications too. The service has several texts for
-# a refused login, so the list of users tells why it failed.
+# a refused login, so the list of users tells why it failed. It succeeds if an outage was the cause, and has ended.
 bar() {
 	local failure="the login failed ($cause), and is not tried again"
 	if ! list_users "$1"; then
+		[[ ! ${has_logged_in[$1 $2]} ]] || ! until_seen "the $1 answers" list_users "$1" || return 0
 		failure+=". The cluster does not answer, so the password may be right"
 	elif [[ ${is_disputed[$1 $2]} == true ]]; then
 		failure+=". The HSMs disagree about the user, so the password may be right"
@@ -925,16 +937,15 @@ await_batch() {
 	batch_process=''
 }
 
-# Sets $answers to those of the last batch. A session that has lost step with its commands is not used again.
+# Sets $answers to those of the last batch. After a line "error:" they may be out of step, so none is believed.
 read_batch() {
-	local line answer='' is_in_step=true slot=$sent_slot
+	local line answer='' slot=$sent_slot
 	await_batch
-	while read -r line; do
-		[[ $line != '"'* ]] || { answer+=$line; continue; }
-		[[ $line == '}' ]] || answer='"data": "cloudhsm-cli took the command for a usage error"' is_in_step=false
-		answers+=("$answer") answer=''
+	while read -r line && [[ $line == [\"\}]* ]]; do
+		[[ $line == '}' ]] && answers+=("$answer") answer='' || answer+=$line
 	done <"$work/batch"
-	$is_in_step && ((${#answers[@]} == ${#sent[@]})) || session_close 0.1
+	[[ ! $line ]] || failure=''
+	((${#answers[@]} == ${#sent[@]})) || session_close 0.1
 }
 
 # Sends the queue, and calls the callbacks of the batch before while the HSMs work.
@@ -949,8 +960,9 @@ send_batch() {
 	fi
 	sent_failure=$cause
 	for i in "${!commands[@]}"; do
-		answer=${answers[i]:-'"data": "'$failure\"}
-		check_answer || { [[ ${to_call[i]} != take_copy* ]] && is_throttled && run_as "$login" ${commands[i]}; }
+		answer=${answers[i]:-'"data": "'${failure:-the session has lost step}\"}
+		check_answer || { [[ ${to_call[i]} != take_copy* ]] && { is_throttled || [[ ! ${answers[i]}$failure ]]; } &&
+			run_as "$login" ${commands[i]}; }
 		${to_call[i]} $? || record_failure "${to_call[i]##* }"
 	done
 }
@@ -1128,7 +1140,8 @@ users_of() {
 
 # KMS changes the password of kmsuser while a key store is connected. A lock-out would stop KMS.
 has_idle_key_store() {
-	call_aws "$1" kms describe-custom-key-stores --query 'CustomKeyStores[].ConnectionState' &&
+	call_aws "$1" kms describe-custom-key-stores \
+		--query "CustomKeyStores[?CloudHsmClusterId == '${cluster_id[$1]}'].ConnectionState" &&
 		[[ ${answer//DISCONNECTED/} != *[A-Z]* ]]
 }
 
@@ -1170,7 +1183,7 @@ check_login() {
 				{ $reads_quotes || is_plain "${password[$name ${role[$name]}]}"; }; then
 				login_style[$name]=session
 			fi
-			[[ ${is_imagined[$name]} ]] || try_login "$1" "$2"
+			[[ ${is_imagined[$name]} ]] || { try_login "$1" "$2" && has_logged_in[$name]=true; }
 		else
 			obstacle[$name]=$cause
 		fi
@@ -1210,7 +1223,8 @@ reaches_every_hsm() {
 
 # is_missing USER: the plan puts the user on the destination, and not every HSM there has it yet.
 is_missing() {
-	[[ ${user_route[$1]} == @(create|replicate|restore) && ${is_whole[destination $1]} != true ]]
+	[[ ${user_route[$1]} == @(create|replicate|restore) &&
+		"${is_whole[destination $1]} ${role[destination $1]}" != "true ${user_role[$1]}" ]]
 }
 
 # can_create USER ROLE
@@ -1218,8 +1232,8 @@ can_create() {
 	local +x secret=${password[destination $1 $2]}
 	if [[ ! $secret ]]; then
 		refuse "the credentials have no line '$2 $1:PASSWORD'"
-	elif [[ ! $secret =~ ^[^:]{8,}$ ]] || (($(printf '%s' "$secret" | tr -d '\200-\277' | wc -c) > 32)); then
-		refuse 'a new password must have 8 to 32 characters, and no colon.' \
+	elif [[ ! $secret =~ ^[^:[:cntrl:]]{8,}$ ]] || (($(printf '%s' "$secret" | tr -d '\200-\277' | wc -c) > 32)); then
+		refuse 'a new password must have 8 to 32 characters, and no colon or tab.' \
 			'Give another in --destination-credentials'
 	elif has_refused_password "$1" "$2"; then
 		refuse 'the source has refused the password'
@@ -1245,6 +1259,8 @@ is_replicated() {
 # can_bring USER: what can be known before the destination exists.
 can_bring() {
 	[[ ${role[source $1]} ]] || refuse 'the source has no such user' || return
+	[[ ${role[destination $1]:-${user_role[$1]}} == "${user_role[$1]}" ]] ||
+		refuse 'the destination has a user of that name with another role' || return
 	if is_replicated "$1"; then can_log_in source "${admin[source]}"; else can_create "$1" "${user_role[$1]}"; fi
 }
 
@@ -1270,8 +1286,7 @@ imagine_user() {
 # register_user USER KEY
 register_user() {
 	local token=$work/registration.json
-	check_login destination "$1" &&
-		session_change "destination $1" quorum token-sign generate --service registration --token "$token" || return
+	session_change "destination $1" quorum token-sign generate --service registration --token "$token" || return
 	$dry_run || { run_openssl pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } || return
 	session_change "destination $1" user change-quorum token-sign register --public-key "$work/user.pub" \
 		--signed-token "$token"
@@ -1291,14 +1306,18 @@ change_users() {
 		[[ ! ${user_failure[$1 $user]} || ${is_disputed[destination $user]} == true ]] || continue
 		if [[ $1 == create ]]; then
 			is_missing "$user" || continue
-			can_bring "$user" && can_log_in destination "${admin[destination]}" && busy+=" $user" &&
-				was_attempted+=" $user" && bring_user "$user"
+			can_bring "$user" && can_log_in destination "${admin[destination]}"
 		else
 			needs_registration "$user" || continue
-			find_signing_key destination "$user" && busy+=" $user" && register_user "$user" "$key"
-		fi && cause='the destination does not list the change'
+			find_signing_key destination "$user" && check_login destination "$user" &&
+				{ $has_sessions || refuse "$no_sessions"; }
+		fi || { user_failure[$1 $user]=$cause && continue; }
+		busy+=" $user" was_attempted+=" $1:$user"
+		save "user-$user" "$1"
+		if [[ $1 == create ]]; then bring_user "$user"; else register_user "$user" "$key"; fi &&
+			cause='the destination does not list the change'
 		user_failure[$1 $user]=$cause
-		! $dry_run || [[ $1 != create || $busy != *" $user" ]] || imagine_user "$user" "${user_role[$user]}"
+		! $dry_run || imagine_user "$user" "${user_role[$user]}"
 	done
 	[[ ! $busy ]] || refuse "not every HSM has the change of$busy"
 }
@@ -1313,11 +1332,14 @@ provide_users() {
 	for user in "${users[@]}"; do
 		if is_missing "$user"; then
 			note "The user $user is not on the destination, or not on every HSM: ${user_failure[create $user]}."
-			! has_word "$was_attempted" "$user" || has_failed=true
+			[[ ${user_failure[create $user]} == *@(have no line|has no such user)* ]] || has_failed=true
 		elif ! $dry_run; then
-			! has_word "$was_attempted" "$user" || say "Made the user $user"
-			! needs_registration "$user" || note "$user must register for quorum on the destination with" \
-				"user change-quorum token-sign register (${user_failure[register $user]})."
+			user_failure[create $user]=''
+			! has_word "$was_attempted" "create:$user" || say "Made the user $user"
+			needs_registration "$user" || continue
+			note "$user must register for quorum on the destination with user change-quorum token-sign register" \
+				"(${user_failure[register $user]})."
+			! has_word "$was_attempted" "register:$user" || has_failed=true
 		fi
 	done
 }
@@ -1345,7 +1367,7 @@ note_missing_protection() {
 
 ### Lists of keys
 
-# Prints a line for each key of $owner, or for each key that an admin sees. It fails if the pages do not add up.
+# Prints a line for each key of $owner, or without $owner for each key. It fails if the pages do not add up.
 # A key is "partial" if an HSM lacks it, and "split" if the HSMs disagree about its attributes or users.
 readonly KEY_LINES=$KEY_FORMS'
 	def line: ."key-reference" as $ref | ."key-info" as $info | .attributes
@@ -1371,17 +1393,17 @@ fetch_pages() {
 	while [[ ! ${is_imagined[$1 $2]} ]]; do
 		run_as "$1 $2" key list "${@:3}" --max-items "$PAGE_SIZE" ${token:+--starting-token "$token"} ||
 			refuse "cannot list the keys of $2 on the $1: $cause" || return
-		[[ ! $token && $answer =~ \"total_key_count\":\ *0 ]] || sed '0,/{/{/{/!d; s/^[^{]*//}' "$page" >>"$work/pages" ||
-			refuse "cannot write to $work" || return
+		[[ ! $token && $answer =~ \"total_key_count\":\ *0 ]] ||
+			sed '0,/{/{/{/!d; s/^[^{]*//}' "$page" >>"$work/pages" || refuse "cannot write to $work" || return
 		member next_token && [[ $value != "$token" ]] && token=$value || break
 	done
 }
 
-# list_keys SIDE USER [FILTER]: sets $listed to the references. It reads no list again that is the same as before.
+# list_keys SIDE USER [FILTER|brief]: sets $listed to the references. It parses no list that is the same as before.
 list_keys() {
 	local name=$* view=$1 owner=$2 sum ref its_kind label material settings origin its_state
-	[[ ${role[$1 $2]} != admin ]] || view+=-admin owner=''
-	fetch_pages "$1" "$2" ${owner:+--verbose} ${3:+--filter "$3"} || return
+	[[ ${role[$1 $2]} != admin && $3 != brief ]] || view+=-brief owner=''
+	fetch_pages "$1" "$2" ${owner:+--verbose ${3:+--filter $3}} || return
 	sum=$(sha256sum <"$work/pages") listed=(${list_references[$name]})
 	[[ $sum != "${list_digest[$name]}" ]] || return 0
 	{ [[ ! -s $work/pages ]] || jq -rn --arg owner "$owner" "$KEY_LINES" "$work/pages"; } >"$work/keys" \
@@ -1522,13 +1544,13 @@ summarize() {
 	done
 	((count[partly] == 0)) || note "${count[partly]} of the moved keys were checked by reference and label only."
 	for ref in "${new_keys[@]}"; do
-		note "Key $ref ${shown_label[$ref]} is not in the plan, so the script has neither moved nor checked it."
+		note "Key $ref ${shown_label[$ref]} is not in the plan, so the script has not copied or checked it."
 	done
 	for text in "${!leftovers[@]}"; do
 		[[ ! ${leftovers[$text]} ]] ||
 			fail_run "Temporary keys with the label $TAG-${text#* } may be left on the ${text% *}:" \
-				"${leftovers[$text]}. Run the script again. To delete a key that only one HSM has, it needs" \
-				"the option disable_key_availability_check for that cluster in $client_config."
+				"${leftovers[$text]}. Run the script again. If only one HSM has such a key, first add" \
+				"'\"options\": {\"disable_key_availability_check\": true}' after the cluster_id in $client_config."
 	done
 	say ''
 	if $dry_run; then
@@ -1580,12 +1602,12 @@ save_lists() {
 
 # looks_temporary LABEL SETTINGS: of any runbook.
 looks_temporary() {
-	[[ $1 == "$TAG"-* && $2 =~ \ id=[0-9a-f]{32} ]]
+	[[ $1 == "$TAG"-?* && ${user_role[${1#"$TAG"-}]} && $2 =~ \ id=[0-9a-f]{32} ]]
 }
 
-# is_temporary SIDE REF: this runbook's have the label $TAG-OWNER, and an id that begins with $marker.
+# is_temporary SIDE REF: those of this directory have the label $TAG-OWNER, and an id that begins with a marker.
 is_temporary() {
-	[[ ${key_label[$1 $2]} == "$TAG-$owner" && ${key_settings[$1 $2]} == *" id=$marker"* ]]
+	[[ ${key_label[$1 $2]} == "$TAG-$owner" && ${key_settings[$1 $2]} =~ \ id=($own_markers) ]]
 }
 
 # Sets $id to one that no other key has.
@@ -2073,7 +2095,6 @@ compare_settings() {
 	find_differences "${key_settings[source $1]} whole" \
 		"${key_settings[destination $new]} ${key_state[destination $new]}"
 	[[ ! $differences ]] || refuse "$new on the destination differs in: ${differences/%whole/coverage}" || return
-	has_setting source "$1" trusted=false || planned[has trusted]=true
 	record "$1" moved
 }
 
@@ -2131,9 +2152,11 @@ prove_clone() {
 # prove_presence REF WHY: all that an admin can see.
 prove_presence() {
 	[[ ! ${doubt[$1]} ]] || refuse "${doubt[$1]}" || return
-	[[ ${key_kind[destination-admin $1]} && ${planned_key[$1]} == *"|${key_label[destination-admin $1]}|"* ]] ||
+	[[ ${key_kind[destination-brief $1]} && ${planned_key[$1]} == *"|${key_label[destination-brief $1]}|"* ]] ||
 		refuse 'the destination has no key with this reference and label' || return
-	new_reference[$1]=$1 proof[$1]='reference and label only'
+	new_reference[$1]=$1
+	[[ ${obstacle[source $owner]}${obstacle[destination $owner]} != *'the login failed'* ]] || refuse "$2" || return
+	proof[$1]='reference and label only'
 	record "$1" moved "$2"
 }
 
@@ -2147,7 +2170,9 @@ clone_keys_of_owner() {
 		why=$cause
 		{ list_keys source "${admin[source]}" && list_keys destination "${admin[destination]}"; } ||
 			refuse "$why, and $cause" || return
-		in_parts 100 each_key replicate_key "$login" -admin
+		# No list will show whether an HSM has missed the command, so it is given twice.
+		in_parts 50 each_key replicate_key "$login" -brief
+		$dry_run || in_parts 50 each_key replicate_key "$login" -brief
 		$dry_run || { list_keys destination "${admin[destination]}" && reaches_every_hsm destination &&
 			each_key prove_presence "$why"; }
 	fi
@@ -2293,6 +2318,7 @@ move_private_key_to_kms() {
 move_key_to_kms() {
 	is_as_planned "$1" || return
 	[[ ! ${private_half[$1]} ]] || return 0
+	[[ ${kms_state[$1]} == @(|Enabled|PendingImport) ]] || refuse "its KMS key is ${kms_state[$1]}. Enable it" || return
 	[[ ${new_reference[$1]} ]] || { can_wrap "$1" && create_kms_key "$1"; } || return
 	case ${key_kind[source $1]} in
 	*secret-key) move_secret_to_kms "$1" || return ;;
@@ -2637,8 +2663,10 @@ provide_cluster() {
 	fi
 	# Users who are made while an HSM joins are missing on it, so all HSMs come first.
 	add_hsms "$hsm_count"
-	[[ $kind != new-clone ]] || configure_change
-	$dry_run || list_users destination || die "cannot list the users of the destination: $cause"
+	# The client must not depend on the first HSM alone.
+	$dry_run || [[ ! $ca_cert || $(client_option destination servers | grep -c hostname) != 1 ]] ||
+		configure remove-cluster --cluster-id "${cluster_id[destination]}"
+	$dry_run && [[ $kind == new-cluster ]] || configure_change
 	[[ $hsm_count == "${planned[hsms]}" ]] || note "It has $hsm_count HSMs by --hsms, not ${planned[hsms]}."
 }
 
@@ -2702,7 +2730,7 @@ is_as_planned() {
 # key_finding REF WHAT: a key of the plan is gone or has changed.
 key_finding() {
 	local label=${planned_key[$1]#*|}
-	! looks_temporary "$label" "${planned_settings[$1]}" || return 0
+	! looks_temporary "${label%|*}" "${planned_settings[$1]}" || return 0
 	drift[$1]="the key $2. Run localhsm plan again"
 	finding Warning "These keys are not as in the plan, and do not move. $PLAN_AGAIN." \
 		"$1 ${shown_label[$1]} $2"
@@ -2711,7 +2739,7 @@ key_finding() {
 # new_key REF LABEL [OWNER]
 new_key() {
 	local level=Stop step='or give --allow-new-keys'
-	! $has_migrated && [[ ! ${result[$1]} ]] || return 0
+	[[ ! ${result[$1]} ]] || return 0
 	if [[ $kind == in-place ]]; then step='so that the plan stands for the source'; elif $allows_new_keys; then
 		level=Warning step='to move them later'
 	fi
@@ -2719,7 +2747,7 @@ new_key() {
 	result[$1]=left detail[$1]='not in the plan' shown_label[$1]=\"${2//%20/ }\"
 	csv_cells[$1]="\"${2//%22/%22%22}\",\"$3\",\"\""
 	[[ $2 != @(%3D|%2B|-|%40|%09|%0D)* ]] || csv_cells[$1]=\"\'${csv_cells[$1]:1}
-	finding "$level" "The source has new keys that are not in the plan. $PLAN_AGAIN, $step." \
+	$has_migrated || finding "$level" "The source has new keys that are not in the plan. $PLAN_AGAIN, $step." \
 		"$1 ${shown_label[$1]}${3:+ of $3}"
 }
 
@@ -2728,15 +2756,19 @@ disagreement() {
 	finding Stop "The HSMs of the $1 disagree. Wait for new keys to be copied, and repeat other changes." "$2"
 }
 
+# is_transport_key SIDE REF: it names those of other runbooks.
+is_transport_key() {
+	local text='temporary key of another runbook, and may be trusted. Delete it, unless that runbook is at work.'
+	looks_temporary "${key_label[$1 $2]}" "${key_settings[$1 $2]}" || return 1
+	! is_temporary "$1" "$2" || return 0
+	finding Warning "Each of these is a $text" "$2 of $owner on the $1"
+	note "Key $2 of $owner on the $1 is a $text"
+}
+
 # check_key REF: compares a key of $owner on the source with the plan. What the plan does not know reads none or null.
 check_key() {
 	local name="source $1" plan_kind=${planned_key[$1]%%|*} material=${planned_key[$1]##*|} differences
-	if looks_temporary "${key_label[$name]}" "${key_settings[$name]}"; then
-		is_temporary source "$1" || finding Warning \
-			'These are temporary keys of another runbook, and may be trusted. Delete them, unless it is at work.' \
-			"$1 of $owner"
-		return
-	fi
+	! is_transport_key source "$1" || return 0
 	if [[ ${key_state[$name]} != whole ||
 		( ${key_label[$name]} == inconsistent && ${planned_key[$1]} != *'|inconsistent|'* ) ]]; then
 		disagreement source "key $1 \"${key_label[$name]//%20/ }\" of $owner"
@@ -2777,21 +2809,27 @@ check_unlisted_keys() {
 	[[ ${admin[source]} ]] && { [[ $* ]] || ! $has_begun; } || return 0
 	list_keys source "${admin[source]}" || { finding 'Not checked' "$cause. Try again."; return; }
 	for ref in "${listed[@]}"; do
-		[[ ${key_kind[source $ref]} || ${planned_key[$ref]} ]] || new_key "$ref" "${key_label[source-admin $ref]}"
+		[[ ! ${key_kind[source $ref]}${planned_key[$ref]} ]] || continue
+		user=${key_label[source-brief $ref]}
+		if [[ $user == "$TAG"-* ]] && has_word "$*" "${user#"$TAG"-}"; then
+			leftovers[source ${user#"$TAG"-}]='an earlier run has left them'
+		else
+			new_key "$ref" "$user"
+		fi
 	done
 	[[ $* || ${all_keys_of[-]} ]] || return 0
 	for user in ${usernames[source]}; do
 		for ref in ${list_references[source $user]}; do
-			[[ ${key_kind[source-admin $ref]} ]] || is_narrow=true
+			[[ ${key_kind[source-brief $ref]} ]] || is_narrow=true
 		done
 	done
 	for user in "$@" -; do
 		for ref in ${all_keys_of[$user]}; do
 			if [[ ${key_kind[source $ref]} ]]; then
 				continue
-			elif [[ ! ${key_kind[source-admin $ref]} ]]; then
+			elif [[ ! ${key_kind[source-brief $ref]} ]]; then
 				$is_narrow || key_finding "$ref" 'is gone'
-			elif [[ ${planned_key[$ref]} != *"|${key_label[source-admin $ref]}|"* ]]; then
+			elif [[ ${planned_key[$ref]} != *"|${key_label[source-brief $ref]}|"* ]]; then
 				key_finding "$ref" 'has changed in: label'
 			fi
 		done
@@ -2800,13 +2838,13 @@ check_unlisted_keys() {
 
 # check_agreement SIDE: the script's own unfinished users are no finding, because it repeats those changes.
 check_agreement() {
-	local user key words
+	local user words hsms=(${cluster[$1 hsms]})
 	reaches_every_hsm "$1" || finding Stop "Not every HSM answers: $cause. Check their state and the route to them."
+	((${#hsms[@]} != 1)) || [[ $(client_option "$1" options) == *availability_check*true* ]] ||
+		finding Stop "The $1 has one HSM, and the client uses no key that is on fewer than two. Add an HSM."
 	for user in ${usernames[$1]}; do
 		[[ ${is_disputed[$1 $user]} == true ]] || continue
-		[[ $1 == source ]] || $has_begun || { [[ ${user_route[$user]} != @(create|replicate) ]] &&
-			! { needs_registration "$user" && find_signing_key "$1" "$user"; }; } || continue
-		disagreement "$1" "the user $user"
+		[[ $1 == destination && -f $state/user-$user ]] && ! $has_begun || disagreement "$1" "the user $user"
 	done
 	for words in 'quorum token-sign list-quorum-values' 'cluster mtls list-trust-anchors'; do
 		[[ $words != cluster* || ${cluster[$1 type]} != hsm1.medium ]] || continue
@@ -2838,9 +2876,8 @@ login_finding() {
 	fi
 }
 
-# check_admin SIDE IS_NEEDED
 check_admin() {
-	find_admin "$1" || [[ ! $2 && ${admin_obstacle[$1]} != *'the login failed'* ]] ||
+	find_admin "$1" || [[ ! ${planned[$1 admin]} && ${admin_obstacle[$1]} != *'the login failed'* ]] ||
 		finding Warning "What needs an admin will fail: $cause."
 }
 
@@ -2854,13 +2891,17 @@ check_source_contents() {
 		if ! check_login source "$user"; then
 			login_finding source "$user"
 		elif ! check_keys_of "$user"; then
-			finding Stop "A list has failed: $cause. Stop all changes of keys, and try again."
+			finding Stop "A list has failed: $cause. Fix that."
 		else
 			continue
 		fi
 		unlisted+=("$user")
 	done
-	check_admin source "${planned[has trusted-wrap]}"
+	for user in $(users_of source admin); do
+		[[ ! ${password[source $user admin]} ]] || check_login source "$user" ||
+			finding Warning 'These admins cannot log in.' "$cause"
+	done
+	check_admin source
 	check_unlisted_keys "${unlisted[@]}"
 }
 
@@ -2868,45 +2909,46 @@ check_source_contents() {
 check_destination_keys() {
 	local owner=$1 ref
 	local -A expected
-	list_keys destination "$owner" || { finding 'Not checked' "$cause. Try again."; return; }
+	list_keys destination "$owner" || { finding Stop "A list has failed: $cause. Fix that."; return; }
 	for ref in ${list_references[source $owner]}; do
 		identify source "$ref" && expected[$value]=true
 	done
 	for ref in "${listed[@]}"; do
 		identify destination "$ref"
-		if is_temporary destination "$ref"; then
+		if is_transport_key destination "$ref"; then
 			continue
 		elif [[ ${expected[$value]} || ( $kind == *clone && ${planned_key[$ref]} ) ]]; then
 			incoming=$((incoming - 1))
 		elif [[ ${key_state[destination $ref]} != whole ]]; then
 			disagreement destination "key $ref of $owner"
 		elif [[ ! ${planned[key $ref]} ]]; then
-			finding Warning 'The destination has keys that are not in the plan. Check that they take no label.' \
+			finding Warning 'The destination has keys that are not in the plan. Check their origin and labels.' \
 				"$ref \"${key_label[destination $ref]//%20/ }\" of $owner"
 		fi
 	done
 }
 
 check_destination_contents() {
-	local user needs_admin='' incoming=$((moving_keys + 3)) capacity=16666
+	local user incoming=$((moving_keys + 3)) capacity=16666
 	check_agreement destination
 	service_quorum destination user
 	user_quorum=$value
 	for user in "${users[@]}"; do
 		[[ ${user_route[$user]} != exists || ${role[destination $user]} == "${user_role[$user]}" ]] ||
 			finding Warning 'These users have left the destination. Run localhsm plan again.' "$user"
-		! is_missing "$user" || needs_admin=true
+		! is_missing "$user" || planned[destination admin]=needed
 	done
-	for user in $(users_of destination crypto-user); do
-		[[ ${user_role[$user]} ]] || has_word "${planned[users]}" "$user" ||
-			finding Warning 'The destination has users that are not in the plan. Run localhsm plan again.' "$user"
+	for user in $(users_of destination admin) $(users_of destination crypto-user); do
+		[[ ${user_role[$user]} ]] || has_word "admin ${planned[users]}" "$user" ||
+			finding Warning 'The destination has users that are not in the plan. Check who has made them.' "$user"
+		[[ ${role[destination $user]} != admin ]] || continue
 		if check_login destination "$user"; then
 			check_destination_keys "$user"
 		elif ! is_missing "$user" && [[ ${keys_of[$user]}${password[destination $user crypto-user]} ]]; then
 			login_finding destination "$user"
 		fi
 	done
-	check_admin destination "$needs_admin"
+	check_admin destination
 	[[ ${cluster[destination type]} != hsm1.medium ]] || capacity=3300
 	! list_keys destination "${admin[destination]}" || ((incoming <= 3 || ${#listed[@]} + incoming <= capacity)) ||
 		finding Warning "The destination has ${#listed[@]} keys, and no room for $incoming more. Delete some."
@@ -2916,18 +2958,20 @@ check_destination_contents() {
 check_cluster() {
 	local id=${cluster_id[$1]}
 	try_describe "$1" || { finding Stop "Cannot describe the $1: $cause. Check account and rights."; return 1; }
-	if [[ $1 == source ]] && ! $is_preflight; then
+	if [[ $1 == source ]]; then
 		# A killed run can leave these.
-		[[ $kind:${cluster[source state]} != in-place:@(MODIFY_IN_PROGRESS|*ROLLBACK*) ]] || await_migration
+		$is_preflight || [[ $kind:${cluster[source state]} != in-place:@(MODIFY_IN_PROGRESS|*ROLLBACK*) ]] ||
+			await_migration
 		find_progress
 		[[ ! $(saved extra-hsm) ]] || wait_until 'the HSMs of the source are ready' 60 is_settled source
 	fi
 	[[ $kind:${cluster[source type]} != "in-place:$hsm_type" ]] || has_migrated=true
 	[[ ${cluster[$1 state]} == ACTIVE && ${cluster[$1 hsms]} != *_IN_PROGRESS* ]] ||
-		finding Stop "$id is ${cluster[$1 state]}, or one of its HSMs joins or leaves. Wait until all are ACTIVE."
+		finding Stop "$id or one of its HSMs is not ACTIVE. Wait until all of them are."
 	# An old aws shows no mode.
 	$has_migrated || [[ "${planned[$1 type]} ${planned[$1 mode]}" == "${cluster[$1 type]} ${cluster[$1 mode]}"* ]] ||
 		finding Stop "The plan is for ${planned[$1 type]} in ${planned[$1 mode]} mode, and $id is not. Plan again."
+	return 0
 }
 
 # A twin has another certificate than its original, and other key material.
@@ -2965,13 +3009,13 @@ check_sessions() {
 	local began=$SECONDS
 	no_sessions='--single-commands forbids sessions'
 	$allows_pipe && no_sessions='cloudhsm-cli does not answer on a pipe' || return 0
-	run_cli source user list # Its time sets the limit.
+	run_cli source user list || no_sessions='the source does not answer' # Its time sets the limit.
 	session_start probe source
 	reads_quotes=true
 	session_send user list && { session_receive $((5 + 3 * (SECONDS - began))) || [[ $answer == *error_code* ]]; } &&
 		has_sessions=true && echo "user 'list'" >&"${session_input[$slot]}" && session_receive || reads_quotes=false
 	session_close
-	$has_sessions || say "cloudhsm-cli does not answer on a pipe, so each command logs in by itself. That is slower"
+	$has_sessions || say "Each command logs in by itself, which is slower, because $no_sessions"
 }
 
 # check_quota SIDE NAME DEFAULT NEEDED: NAME is clusters or hsms, and NEEDED includes those that exist.
@@ -3035,7 +3079,7 @@ check_new_destination() {
 	[[ ${cluster_id[destination]} && $(client_option destination cluster_id) ]] || check_client_for source
 	if [[ ${cluster_id[destination]} ]]; then
 		load_saved_keys
-		! { try_describe destination && [[ ${cluster[destination state]} == ACTIVE &&
+		! { ((own_hsms >= hsm_count)) && try_describe destination && [[ ${cluster[destination state]} == ACTIVE &&
 			${cluster[destination hsms]} != *_IN_PROGRESS* ]] && reaches_destination; } || check_destination_contents
 	elif [[ $kind == new-cluster ]]; then
 		return
@@ -3116,8 +3160,7 @@ check_planned_work() {
 preflight() {
 	[[ $mode == rehearsal ]] || check_account
 	[[ $kind != @(new-*|in-place) ]] || teach_aws
-	check_cluster source
-	find_progress
+	check_cluster source || find_progress
 	[[ ! ${cluster[source state]} ]] || check_source_identity
 	[[ ! $given_cluster ]] || kind=${kind#new-} cluster_id[destination]=$given_cluster
 	[[ $kind == @(kms|in-place) ]] || other_side=destination
@@ -3188,6 +3231,9 @@ prepare_destination() {
 		fi
 		imagine_user admin admin
 	fi
+	# An older backup brings back deleted keys and users.
+	$dry_run || [[ ! $given_backup ]] || has_begun=false check_destination_contents
+	report_findings Stop >&2 || die 'the new cluster is not ready'
 	find_admin destination
 	provide_users
 	note_missing_protection
@@ -3199,10 +3245,18 @@ check_end_state() {
 	[[ $kind != in-place ]] || levels=.
 	check_source_contents
 	if [[ $other_side ]]; then
-		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause."
+		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
 		check_agreement destination
+		for user in "${users[@]}"; do
+			[[ ${user_failure[create $user]} ]] || ! is_missing "$user" || fail_run "$user has left the destination."
+		done
 		for user in $(users_of destination crypto-user); do
-			check_login destination "$user" # for collect
+			check_login destination "$user" && [[ ${keys_of[$user]} ]] || continue # collect needs the others' logins.
+			list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
+			for ref in ${keys_of[$user]}; do
+				[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
+					record "$ref" failed "${new_reference[$ref]} has left the destination"
+			done
 		done
 	fi
 	for ref in "${!drift[@]}"; do
@@ -3237,22 +3291,26 @@ migrate() {
 	$dry_run || { check_end_state; remove_temporary_keys; write_results; save_lists; }
 }
 
-# Runs at every exit except kill -9.
+conclude() {
+	repair_tries=2 makes_copy=false page=''
+	[[ $lists ]] || remove_temporary_keys
+	close_sessions
+	[[ ! $(saved extra-hsm) ]] ||
+		note "The source may still have the HSM that this script has added ($(saved extra-hsm))." \
+			"The next run removes it."
+	$dry_run || write_results || fail_run "Cannot write $csv."
+	summarize
+}
+
+# Runs at every exit except kill -9, even within a function that has redirected the output or changed IFS.
 finish() {
 	local status=$? IFS=$' \t\n'
 	trap '' INT TERM HUP
+	exec 1>&"$output_copy" 2>&"$errors_copy"
 	close_sessions
 	report_findings . >&2
-	if $has_begun; then
-		repair_tries=2 makes_copy=false page=''
-		[[ $lists ]] || remove_temporary_keys
-		close_sessions
-		[[ ! $(saved extra-hsm) ]] ||
-			note "The source may still have the HSM that this script has added ($(saved extra-hsm))." \
-				"The next run removes it."
-		$dry_run || write_results || { warn "cannot write $csv"; status=1; }
-		summarize || ((status != 0)) || status=1
-	fi
+	# In a trap, a bare return gives the status from before the trap. In a subshell it does not.
+	! $has_begun || (conclude) || ((status != 0)) || status=1
 	clear_approval
 	[[ ! $work ]] || rm -rf "$work"
 	[[ ! $lock ]] || rm -f "$lock"
@@ -3274,6 +3332,7 @@ main() {
 	"guard_$mode"
 	check_client_version
 
+	exec {output_copy}>&1 {errors_copy}>&2
 	trap finish EXIT
 	trap 'exit 130' INT TERM HUP
 	trap : PIPE

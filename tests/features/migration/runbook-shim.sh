@@ -3,6 +3,7 @@
 #
 # It counts the commands that match $KILL_PATTERN, and kills $RUNBOOK before number $KILL_BEFORE or after $KILL_AFTER.
 # It runs the shell commands $BEFORE and $AFTER around the first $HOOK_TIMES commands that match $HOOK_PATTERN.
+# The output of $AFTER comes before the answer.
 # $PIPE says how sessions behave: "holds" their answers until the end, or takes quotes "literally".
 set +x
 PATH=${PATH#*:}
@@ -32,7 +33,7 @@ observe() {
 	fi
 	output=$("${@:2}")
 	status=$?
-	bash -c "$AFTER" >/dev/null 2>&1 </dev/null
+	bash -c "$AFTER" 2>/dev/null </dev/null
 	printf '%s\n' "$output"
 	return "$status"
 }
@@ -44,7 +45,7 @@ relay() {
 	[[ $KILL_PATTERN$HOOK_PATTERN && $1 != quit ]] || return 0
 	while IFS= read -r answer <&8; do
 		printf '%s\n' "$answer"
-		[[ $answer != '}' && $answer != error:* ]] || break
+		[[ $answer != '}' && $answer != [Ee]rror:* ]] || break
 	done
 }
 

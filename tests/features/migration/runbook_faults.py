@@ -7,7 +7,7 @@ import lab
 from lab import PASSWORD
 from runbook_case import SOURCE, Inventory, RunbookTest, login
 
-CLEAR = "localhsm fault clear"
+CLEAR = "localhsm fault clear >&2"
 
 
 class Estate(RunbookTest):
@@ -66,6 +66,25 @@ class FaultTest(Estate):
         self.assertEqual((self.count_calls("--name modifiable"), result.stdout.count(" -> ")), (0, 0))
         self.estate.lab_command("fault", "clear")
         self.migrate()
+        self.assertMigrated()
+
+    def test_a_signal_still_removes_the_transport_keys(self):
+        output = self.migrate(status=130, env={"HOOK_PATTERN": "key list.*--verbose", "HOOK_TIMES": "3",
+                                               "BEFORE": 'grep -q "key unwrap" "$CALLS" && kill "$RUNBOOK"'}).stdout
+        self.assertIn("7 not reached", output)
+        self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
+
+    def test_a_stray_error_line_gives_no_key_the_answer_of_another(self):
+        self.migrate(env={"HOOK_PATTERN": "key unwrap.*key-1", "AFTER": "echo Error: noise"})
+        self.assertMigrated()
+
+    def test_an_outage_bars_no_password_that_has_worked(self):
+        away = f"localhsm fault set --kind unreachable --cluster-id {SOURCE}"
+        self.estate.write("outage.sh", f"""case $(grep -c 'user list --cluster-id {SOURCE}' "$CALLS") in
+            2) {away} ;; 4) {CLEAR} ;; esac""")
+        output = self.migrate(env={"HOOK_PATTERN": f"key wrap|user list --cluster-id {SOURCE}", "HOOK_TIMES": "99",
+                                   "BEFORE": '! grep -q "key wrap" "$CALLS" || sh outage.sh'})
+        self.assertEqual(output.stderr, "")
         self.assertMigrated()
 
 

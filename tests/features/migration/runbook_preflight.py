@@ -55,8 +55,12 @@ class DriftTest(SmallEstate):
     def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
         self.plan_to_other("data")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
-        result = self.migrate(status=1, env={"HOOK_PATTERN": "key unwrap", "AFTER": f"{make} --cluster-id {SOURCE}"})
+        delete = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key delete --filter "
+                  f"attr.label=data --cluster-id {self.other}")
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "key delete",
+                                             "BEFORE": f"{make} --cluster-id {SOURCE}; {delete}"})
         self.assertIn('"meanwhile" of user1', result.stderr)
+        self.assertIn("has left the destination", result.stderr)
         self.verify(self.migrate("--allow-new-keys"))
 
     def test_hsms_that_disagree_stop_it_and_no_password_is_blamed(self):
@@ -70,6 +74,24 @@ class DriftTest(SmallEstate):
         self.assertIn("not on every HSM, so the password was not tried", errors)
         self.assertEqual(self.count_calls("--username half"), 0)
         self.assertUnchanged()
+
+    def test_users_that_cannot_be_made_as_planned_fail_the_run(self):
+        self.on_source("admin", "user", "create", "--username", "officer", "--role", "admin", "--password", PASSWORD)
+        self.plan_to_other()
+        self.on_other("admin", "user", "create", "--username", "user1", "--role", "admin", "--password", PASSWORD)
+        errors = self.migrate(status=1, credentials=f"{self.credentials}admin officer:Typ0-here\n").stderr
+        self.assertIn("officer: the source has refused the password", errors)
+        self.assertIn("user1: the destination has a user of that name with another role", errors)
+        self.assertEqual(self.count_calls("user create --username officer"), 0)
+
+    def test_a_half_made_user_of_somebody_else_stops_it(self):
+        self.plan_to_other("data")
+        hsm = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.other}", "--query",
+                       "Clusters[0].Hsms[0].HsmId")
+        self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "lost-write")
+        self.estate.make_users("user0", cluster=self.other)
+        self.estate.lab_command("fault", "clear")
+        self.assertIn("Stop: The HSMs of the destination disagree", self.migrate(status=1).stderr)
 
     def test_another_cluster_with_the_same_id_is_refused(self):
         self.plan_to_other("data")
@@ -125,16 +147,18 @@ class NewClusterTest(RunbookTest):
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS")
         self.estate.run("configure-cli", "-a", lists.hsm(0)["EniIp"], check=True)
         cut_off = "localhsm fault set --kind unreachable --cluster-id $(cat \"$BOOK\"/destination-*.txt)"
-        env = {"BOOK": str(self.book), "HOOK_PATTERN": "initialize-cluster", "AFTER": cut_off}
+        env = {"BOOK": str(self.book), "HOOK_PATTERN": "initialize-cluster", "BEFORE": cut_off}
         output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
         self.assertRegex(output, f"aws ec2 modify-instance-attribute .* --groups {cluster['SecurityGroup']} ")
         # The network opens while the script waits.
         self.verify(self.migrate(env={"HOOK_PATTERN": f"user list --cluster-id {cluster['ClusterId']}",
-                                      "HOOK_TIMES": "2", "AFTER": "[ ! -e once ] || localhsm fault clear; touch once"}))
+                                      "HOOK_TIMES": "2",
+                                      "AFTER": "[ ! -e once ] || localhsm fault clear >&2; touch once"}))
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
         self.assertEqual((len(cluster["Hsms"]), cluster["BackupRetentionPolicy"]["Value"],
                           [tag for tag in cluster["TagList"] if tag["Key"] != "localhsm-migrate"]), (3, "365", tags))
+        self.assertEqual(len(self.estate.config()["clusters"][1]["cluster"]["servers"]), 3)
         shutil.rmtree(self.book)
         self.assertEqual(len(self.keys(cluster["ClusterId"])), 1)
 

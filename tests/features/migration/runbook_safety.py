@@ -19,14 +19,14 @@ from runbook_case import ODD_LABELS, REGION, SOURCE, Inventory, RunbookTest, Sma
 class PasswordTest(SmallEstate):
     def test_no_password_in_arguments_or_files(self):
         self.plan_to_other("guarded")
-        new = "it's \"a\" $ecret\\Zq7"
+        new = "it's \"a\" $ecret\\Zq7-"
         self.estate.write("new", "".join(f"crypto-user user{number}:{new}\r\n" for number in range(3)))
         trace = "env SHELLOPTS=xtrace:allexport strace -f -qq -y -s 4096 -o trace -e trace=execve,write"
         result = self.migrate("--destination-credentials", "new", wrapper=trace)
         leaks = [line for line in self.estate.read("trace").decode().splitlines()
-                 if re.search("Passw0rd|Zq7", line) and not re.match(r"\d+ +write\(\d+<pipe:", line)]
+                 if re.search("Passw0rd|Zq7-", line) and not re.match(r"\d+ +write\(\d+<pipe:", line)]
         self.assertEqual(leaks, [])
-        self.assertNotRegex(result.stdout + result.stderr, "Passw0rd|Zq7")
+        self.assertNotRegex(result.stdout + result.stderr, "Passw0rd|Zq7-")
         self.estate.ask("key", "list", "--cluster-id", self.other,
                         as_user={**login("user0"), "CLOUDHSM_PIN": f"user0:{new}"})
         self.assertNotRegex((self.book / "migrate.sh").read_text(), r"<<")
@@ -54,15 +54,17 @@ class PasswordTest(SmallEstate):
 
     def test_a_bad_line_stops_everything_and_is_not_quoted(self):
         self.plan_to_other()
-        result = self.migrate(status=1, credentials=self.credentials + "user9 Zq7\n")
+        result = self.migrate(status=1, credentials=self.credentials + "user9 Zq7-\n")
         self.assertIn("line 5", result.stderr)
-        self.assertNotIn("Zq7", result.stderr)
+        self.assertNotIn("Zq7-", result.stderr)
 
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.migrate(credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
         self.assertEqual([row["proof"] for row in self.rows().values()],
                          ["equal lists"] * 2 + ["reference and label only"] * 2)
+        self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:Wr0ng-pass\n")
+        self.assertEqual(list(self.results().values()), ["unproved"] * 2 + ["moved"] * 2)
 
 
 class LabelTest(RunbookTest):
@@ -141,8 +143,14 @@ class ResumeTest(SmallEstate):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
-        self.assertIn("temporary keys of another runbook, and may be trusted", self.migrate().stderr)
+        shutil.move(self.book / "state", self.estate.path("state"))
+        self.assertIn("temporary key of another runbook, and may be trusted", self.migrate().stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
+        # The saved progress shows that an earlier plan in this directory has made the key.
+        self.forget_progress()
+        shutil.move(self.estate.path("state"), self.book / "state")
+        self.migrate()
+        self.assertEqual(len(self.keys(SOURCE)), len(self.before) - 1)
 
     def test_progress_does_not_outlive_a_snapshot(self):
         self.plan_to_other("mac")
