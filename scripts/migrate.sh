@@ -279,28 +279,30 @@ add_planned_owner() {
 }
 
 add_planned_key() {
-	local ref=$1
+	local ref=$1 way=$2 its_kind=$7 label=$8 material=$9 settings=${11}
 	[[ $ref == 0x+([0-9a-f]) && ! ${planned_key[$ref]} ]] || die "$plan has a wrong or repeated key reference: $ref"
-	planned_key[$ref]="$7|$8|$9" planned_settings[$ref]=${11} planned_origin[$ref]=${10} shown_label[$ref]=${14}
-	[[ $2 ]] || return 0 # It is outside the filter.
-	references+=("$ref")
-	route[$ref]=$2 csv_cells[$ref]=${12}
+	planned_key[$ref]="$its_kind|$label|$material" planned_settings[$ref]=$settings planned_origin[$ref]=${10}
+	shown_label[$ref]=${14}
+	[[ $way ]] || return 0 # It is outside the filter.
+	references+=("$ref") route[$ref]=$way csv_cells[$ref]=${12}
 	[[ ! $3$5 ]] || kms_spec[$ref]=$3 kms_usage[$ref]=$4 private_half[$ref]=$5
 	[[ ! $6 ]] || new_label[$ref]=$6
-	if looks_temporary "$8" "${11}"; then
+	if looks_temporary "$label" "$settings"; then
 		result[$ref]=left detail[$ref]='a temporary key of a runbook' # The plan was made after a killed run.
 		return
 	fi
-	case ${planned[kind]}:$2 in
+	case ${planned[kind]}:$way in
 	*:rotate | *:stays | *:undecided) result[$ref]=left detail[$ref]=${13} ;;
 	in-place:in-place | *clone:restore | *clone:replicate | *cl*:wrap | *cl*:trusted-wrap | *cl*:pem | kms:kms)
 		result[$ref]=pending moving_keys=$((moving_keys + 1))
-		[[ $2 == @(*wrap|pem|kms) && ${11} == *trusted=true* ]] || return 0
-		[[ ${11} != *-trusted=true* ]] || planned[source admin]=needed
-		[[ $2 == kms || ${11} != *' trusted=true'* ]] || planned[destination admin]=needed planned[has trusted]=true
-		[[ $2 == kms || $7${11} != generic-secret*-trusted=true* ]] || planned[destination admin]=needed
+		# Only an admin trusts a key: the wrapping key, the copy of a trusted key, or the destination's witness.
+		[[ $settings == *trusted=true* && $way == @(*wrap|pem|kms) ]] || return 0
+		[[ $settings != *wrap-with-trusted=true* ]] || planned[source admin]=needed
+		[[ $way != kms ]] || return 0
+		[[ $settings != *' trusted=true'* ]] || planned[destination admin]=needed planned[has trusted]=true
+		[[ $its_kind != generic-secret* ]] || planned[destination admin]=needed
 		;;
-	*) die "$plan has the route '$2' for a destination of the kind '${planned[kind]}'. Run localhsm plan again" ;;
+	*) die "$plan has the route '$way' for a destination of the kind '${planned[kind]}'. Run localhsm plan again" ;;
 	esac
 }
 
@@ -761,7 +763,7 @@ session_receive() {
 	answer=${answer//$'\r'/}
 	if [[ ${answer: -2} != $'\n}' ]]; then
 		session_close 0.1
-		[[ $answer == *'Error: '* ]] && answer=${answer##*Error: } ||
+		[[ $answer == *'Error: '* && ${answer##*Error: } != *password* ]] && answer=${answer##*Error: } ||
 			answer='the session of cloudhsm-cli gave no answer'
 		refuse "${answer//[^[:print:]]/?}"
 	else
@@ -805,9 +807,9 @@ session_open() {
 	[[ ${session_login[$slot]} != "$1" ]] || return 0
 	$has_sessions || refuse "it takes a session, and $no_sessions" || return
 	session_start "$slot" "${from% *}"
-	for name in "$from" ${1//[^,]/}; do
-		[[ $name != , ]] || name=${1#*,}
+	for name in "$from" "${1#*,}"; do
 		session_log_in $name || { session_close; bar $name && session_open "$1"; return; }
+		[[ $1 == *,* ]] || break
 	done
 	session_login[$slot]=$1
 }

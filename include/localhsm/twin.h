@@ -248,7 +248,7 @@ bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
 /*
  * Facts: what the estate keeps of the lists. A twin's own rows cannot tell a fact from a default,
- * and its key material is made up, so whoever speaks about the real cluster asks here. Facts never
+ * and its key material is made up, so code that describes the real cluster asks here. Facts never
  * change. Like the cluster's row they outlast DeleteCluster, because backups and other clusters
  * may still have its keys.
  */

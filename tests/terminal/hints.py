@@ -321,8 +321,9 @@ class HintTest(LabTest):
         self.assertRegex(self.tip("localhsm delete"), "^use 'down'; ")
         for tool in "jce", "dyn", "openssl-provider":
             self.assertRegex(self.tip(f"configure-{tool} add-cluster"), "^use '--cluster-id <CLUSTER ID>'; ")
+        self.assertEqual(self.tip("cloudhsm-cli verify"), "use 'crypto verify'")
         for program, other in (CLI, "localhsm"), ("localhsm", CLI):
-            for word in {path.split()[0] for path in advice.programs()[other]}:
+            for word in {path.split()[0] for path in advice.programs()[other]} - {"verify"}:
                 self.assertIn(f"use '{other} ", self.tip(f"{program} {word}"), word)
 
     def test_removals_advise_no_new_estate(self):
