@@ -82,7 +82,8 @@ declare -A list_digest list_references
 declare -A temporary
 # By reference on the source: the plan, the saved progress, and the outcome
 declare -A route planned_key planned_settings planned_origin shown_label new_label kms_spec kms_usage private_half
-declare -A csv_cells drift saved_reference saved_proof exported doubt new_reference result proof detail kms_state
+declare -A seen_label csv_cells drift saved_reference saved_proof exported doubt
+declare -A new_reference result proof detail kms_state
 # By reference on the destination: the source key that it stands for
 declare -A claimed_by
 # By username, in lower case
@@ -329,7 +330,7 @@ read_plan() {
 ### Guards: a twin has the ids of the real clusters, so the two must never be confused
 
 find_tools() {
-	local tool
+	local tool prefixes=()
 	for tool in aws grep jq openssl sed timeout; do
 		command -v "$tool" >/dev/null || die "$tool is not on the PATH. Install it"
 	done
@@ -338,6 +339,11 @@ find_tools() {
 	configure=${cli%/*}/configure-cli
 	[[ -x $configure ]] || configure=$(command -v configure-cli)
 	cli_version=$("$cli" --version 2>&1 </dev/null)
+	[[ $mode == rehearsal ]] || prefixes=(/opt/cloudhsm)
+	prefixes+=(${LOCALHSM_CLIENT:+"$LOCALHSM_CLIENT"} ${LOCALHSM_HOME:+"$LOCALHSM_HOME/client"} "${cli%/*}/..")
+	for client_config in "$CLOUDHSM_CONFIG_FILENAME" "${prefixes[@]/%//etc/cloudhsm-cli.cfg}"; do
+		[[ ! -f $client_config ]] || break
+	done
 }
 
 check_client_version() {
@@ -354,9 +360,6 @@ guard_rehearsal() {
 	[[ ! $configure || $("$configure" --version 2>&1 </dev/null) == *localhsm* ]] ||
 		die "--rehearsal refuses $configure: it is not localhsm's"
 	endpoint=(--endpoint-url "$AWS_ENDPOINT_URL")
-	client_config=${LOCALHSM_CLIENT:-$LOCALHSM_HOME/client}/etc/cloudhsm-cli.cfg
-	[[ $LOCALHSM_CLIENT || -f $client_config ]] || client_config=${cli%/*}/../etc/cloudhsm-cli.cfg
-	client_config=${CLOUDHSM_CONFIG_FILENAME:-$client_config}
 	# localhsm twin puts the keys of registered users there.
 	: "${signing_keys:=$LOCALHSM_HOME/user-keys}"
 }
@@ -395,7 +398,7 @@ guard_real() {
 				"Choose another AWS_PROFILE"
 	done
 	[[ $(aws --version 2>&1 </dev/null) != *localhsm* ]] || die "--real refuses $(command -v aws): it is localhsm"
-	endpoint=() client_config=${CLOUDHSM_CONFIG_FILENAME:-/opt/cloudhsm/etc/cloudhsm-cli.cfg}
+	endpoint=()
 }
 
 # Sets $caller to the ARN of the user or role.
@@ -709,7 +712,8 @@ session_start() {
 	slot=$1
 	session_close
 	mkfifo "$work/answers" || die "cannot write to $work"
-	exec {input}> >(exec "$cli" interactive ${cluster_option[$2]} >"$work/answers" 2>&1)
+	exec {input}> >(exec {output_copy}>&- {errors_copy}>&- >"$work/answers" 2>&1 &&
+		exec "$cli" interactive ${cluster_option[$2]})
 	session_pid[$slot]=$!
 	exec {output}<"$work/answers"
 	rm -f "$work/answers"
@@ -831,6 +835,8 @@ bar() {
 		failure+=". The cluster does not answer, so the password may be right"
 	elif [[ ${is_disputed[$1 $2]} == true ]]; then
 		failure+=". The HSMs disagree about the user, so the password may be right"
+	elif [[ ${has_mfa[$1 $2]} == true ]]; then
+		failure+=". Check the password and $2.pem of --signing-keys before the next run"
 	elif [[ $1 == source ]]; then
 		failure+='. Give the right password before the next run'
 	else
@@ -1351,6 +1357,7 @@ note_missing_protection() {
 	local user service wanted
 	for user in "${users[@]}"; do
 		[[ ${has_mfa[source $user]} != true || ! ${role[destination $user]} ||
+			( $kind == *clone && ${is_imagined[destination $user]} ) ||
 			${has_mfa[destination $user]} == true ]] ||
 			note "$user has no second factor on the destination. Set it with user change-mfa token-sign."
 	done
@@ -1374,7 +1381,8 @@ note_missing_protection() {
 readonly KEY_LINES=$KEY_FORMS'
 	def line: ."key-reference" as $ref | ."key-info" as $info | .attributes
 		| if $owner == "" then "\($ref)||\(.label // "" | @uri)"
-		elif any($info."key-owners"[]?; .username | ascii_downcase == $owner) | not then empty
+		elif any($info."key-owners"[]?; .username | ascii_downcase == $owner) | not
+			then "\($ref)|foreign|\(.label // "" | @uri)"
 		else (if .id then . else .id = "" end | settings([$info."shared-users"[]?.username | ascii_downcase] | sort;
 				$info."key-quorum-values"."manage-key-quorum-value" // 0;
 				$info."key-quorum-values"."use-key-quorum-value" // 0)) as $settings
@@ -1415,6 +1423,10 @@ list_keys() {
 	done
 	listed=()
 	while IFS='|' read -r ref its_kind label material settings origin its_state; do
+		if [[ $its_kind == foreign ]]; then
+			[[ $1 != source || $label == "$TAG"-* ]] || seen_label[$ref]=$label
+			continue
+		fi
 		listed+=("$ref")
 		ref="$view $ref"
 		key_kind[$ref]=${its_kind:-unknown} key_label[$ref]=$label
@@ -1550,8 +1562,8 @@ summarize() {
 	done
 	for text in "${!leftovers[@]}"; do
 		[[ ! ${leftovers[$text]} ]] ||
-			fail_run "Temporary keys with the label $TAG-${text#* } may be left on the ${text% *}:" \
-				"${leftovers[$text]}. Run the script again. If only one HSM has such a key, first add" \
+			fail_run "Temporary keys with the label $TAG-${text#* } may be left on the ${text% *}, even trusted:" \
+				"${leftovers[$text]}. Run the script again. If only one HSM has such a key, add for that run" \
 				"'\"options\": {\"disable_key_availability_check\": true}' after the cluster_id in $client_config."
 	done
 	say ''
@@ -1582,10 +1594,13 @@ collect_side() {
 	done | sh "$directory/collect" "${options[@]}" --signing-keys "$work/$1" "$lists/$1" >"$work/$1.log" 2>&1
 }
 
-# The lists of each run go to a new directory.
+# save_lists COMMAND: runs it meanwhile. The lists of each run go to a new directory.
 save_lists() {
-	local side
+	local side user
 	local -A process
+	for user in ${other_side:+$(users_of destination crypto-user)}; do
+		check_login destination "$user"
+	done
 	close_sessions
 	choose_directory "lists-$mode"
 	lists=$value
@@ -1594,9 +1609,10 @@ save_lists() {
 		collect_side "$side" &
 		process[$side]=$!
 	done
+	"$1"
 	for side in source $other_side; do
-		wait "${process[$side]}" || note "The lists of the $side have gaps:" \
-			"$(tail -n 1 "$work/$side.log" | tr -cd '[:print:]')"
+		wait "${process[$side]}" ||
+			note "The lists of the $side have gaps: $(tail -n 1 "$work/$side.log" | tr -cd '[:print:]')"
 	done
 }
 
@@ -1643,14 +1659,19 @@ has_temporary_key() {
 
 # make_temporary_key SIDE WORD...: sets $value to the reference of the new key, or of its private half.
 make_temporary_key() {
-	local ref
+	local ref made
 	leftovers[$1 $owner]='the run has ended early'
 	hsm_change "$1 $owner" "${@:2}" || return
-	if [[ $3 == *pair ]]; then new_key_reference public_key && public=$value && new_key_reference private_key; else
+	if [[ $3 == *pair ]]; then
+		new_key_reference public_key && public=$value made=$value && new_key_reference private_key
+	else
 		new_key_reference
 	fi || return
-	ref=$value key_state[$1 $value]='' key_settings[$1 $value]='' is_trusted[$1 $value]=''
-	[[ $answer != *inconsistent* ]] || until_seen 'the service has copied a key' has_temporary_key "$1" "$ref" || return
+	for ref in $made $value; do
+		is_trusted[$1 $ref]=''
+		! $dry_run || key_settings[$1 $ref]=''
+		until_seen 'the service has copied a key' has_temporary_key "$1" "$ref" || return
+	done
 	value=$ref
 }
 
@@ -2608,9 +2629,11 @@ network_advice() {
 
 # configure WORD...: other users of the host must still be able to read the configuration.
 configure() {
-	if $dry_run; then show "$configure" "$@"; else
-		(umask 022 && exec "$configure" "$@" >/dev/null 2>"$work/errors" </dev/null) || explain_failure
-	fi
+	local permissions
+	! $dry_run || { show "$configure" "$@" && return; }
+	permissions=$(stat -c %a -- "$client_config" 2>/dev/null)
+	(umask 022 && exec "$configure" "$@" >/dev/null 2>"$work/errors" </dev/null) || explain_failure || return
+	[[ ! $permissions || ! -O $client_config ]] || chmod "$permissions" -- "$client_config"
 }
 
 # Adds the destination to the client's configuration, and waits until the client reaches it.
@@ -2633,6 +2656,7 @@ configure_change() {
 			"${mtls_options[@]}" ${ca_cert:+--hsm-ca-cert "$(realpath -m -- "$ca_cert")"} ||
 			die "configure-cli add-cluster has failed: $cause"
 		note "The client now knows ${cluster_id[destination]} too, so its commands need --cluster-id."
+		$has_begun || $dry_run || say "${notes[*]: -1}"
 	fi
 	if $dry_run; then is_cluster_imagined=true; elif ! list_users destination; then
 		say "cloudhsm-cli cannot reach ${cluster_id[destination]}: $cause. $(network_advice)"
@@ -2808,6 +2832,9 @@ refresh_keys() {
 # check_unlisted_keys USER...: that an admin's list has every key is a guess, so it never counts as a check.
 check_unlisted_keys() {
 	local user ref is_narrow=false
+	for ref in "${!seen_label[@]}"; do # public and shared keys in the lists of other users
+		[[ ${key_kind[source $ref]}${planned_key[$ref]} ]] || new_key "$ref" "${seen_label[$ref]}"
+	done
 	[[ ${admin[source]} ]] && { [[ $* ]] || ! $has_begun; } || return 0
 	list_keys source "${admin[source]}" || { finding 'Not checked' "$cause. Try again."; return; }
 	for ref in "${listed[@]}"; do
@@ -2904,6 +2931,12 @@ check_source_contents() {
 			finding Warning 'These admins cannot log in.' "$cause"
 	done
 	check_admin source
+	for user in ${admin[source]} ${usernames[source]}; do
+		[[ ${login_style[source $user]} && ${cluster[source type]} != hsm1.medium ]] || continue
+		run_as "source $user" cluster mtls get-enforcement || finding 'Not checked' "Mutual TLS: $cause. Try again."
+		[[ $answer != *'"inconsistent"'* ]] || disagreement source 'the enforcement of mutual TLS'
+		break
+	done
 	check_unlisted_keys "${unlisted[@]}"
 }
 
@@ -3008,16 +3041,20 @@ check_client() {
 
 # Whether the client answers at once on a pipe, and reads quotes there. Neither command needs a login.
 check_sessions() {
-	local began=$SECONDS
+	local began=$SECONDS took
 	no_sessions='--single-commands forbids sessions'
 	$allows_pipe && no_sessions='cloudhsm-cli does not answer on a pipe' || return 0
 	run_cli source user list || no_sessions='the source does not answer' # Its time sets the limit.
+	took=$((SECONDS - began))
 	session_start probe source
 	reads_quotes=true
-	session_send user list && { session_receive $((5 + 3 * (SECONDS - began))) || [[ $answer == *error_code* ]]; } &&
+	session_send user list && { session_receive $((5 + 3 * took)) || [[ $answer == *error_code* ]]; } &&
 		has_sessions=true && echo "user 'list'" >&"${session_input[$slot]}" && session_receive || reads_quotes=false
 	session_close
-	$has_sessions || say "Each command logs in by itself, which is slower, because $no_sessions"
+	! $has_sessions || return 0
+	printf 'user list\nquit\n' | timeout $((5 + 3 * took)) "$cli" interactive ${cluster_option[source]} &>"$work/probe"
+	grep -q error_code "$work/probe" || allows_pipe=false
+	say "Each command logs in by itself, which is slower, because $no_sessions"
 }
 
 # check_quota SIDE NAME DEFAULT NEEDED: NAME is clusters or hsms, and NEEDED includes those that exist.
@@ -3053,8 +3090,8 @@ check_ca() {
 # check_client_for SIDE: the run will add the destination to the client, with the CA that has signed this side.
 check_client_for() {
 	local ca=${ca_cert:-${client_config%/*}/customerCA.crt} level=${ca_cert:+Warning}
-	[[ $configure && ( ! -e $client_config || -w $client_config ) ]] ||
-		finding Stop "configure-cli must add the destination to $client_config. Run as a user who can write that file."
+	[[ $configure && ( ! -e $client_config || -w $client_config && -w ${client_config%/*} ) ]] ||
+		finding Stop "configure-cli must add the destination to $client_config. Run as a user who can write there."
 	[[ $kind != new-cluster && ${cluster[$1 certificate]} && ( $ca_cert || -r $client_config ) ]] || return 0
 	{ decode "${cluster[$1 certificate]}" "$work/cluster.crt" &&
 		openssl verify -CAfile "$ca" "$work/cluster.crt" >/dev/null 2>&1; } ||
@@ -3115,11 +3152,12 @@ check_existing_destination() {
 
 # Reading calls show some rights. IAM's simulator, where the caller may use it, shows the others.
 check_rights() {
-	local side arn=$caller
+	local side arn=$caller level=Warning # Only collect needs the backups, except for a new clone.
+	[[ $kind != new-clone ]] || level=Stop
 	for side in source $other_side; do
-		[[ $kind == new-clone ]] || break
+		[[ $side == source || ${region[$side]} != "${region[source]}" ]] || continue
 		call_aws "$side" cloudhsmv2 describe-backups --query 'length(Backups)' ||
-			finding Stop "Cannot list the backups in ${region[$side]}: $cause. Grant cloudhsm:DescribeBackups."
+			finding "$level" "Cannot list the backups in ${region[$side]}: $cause. Grant cloudhsm:DescribeBackups."
 	done
 	# Without this right, a later run would not see the tag of the new cluster, and would make a second one.
 	[[ $kind != new-* || ! ${cluster[source state]} ]] ||
@@ -3217,7 +3255,7 @@ each_owner() {
 }
 
 prepare_destination() {
-	local file=$directory/destination-$mode.txt
+	local user file=$directory/destination-$mode.txt
 	[[ ${cluster_id[destination]} ]] || create_cluster
 	$dry_run || [[ ${planned[kind]} != new-* || ( -e $file && ! $(<"$file") =~ ^cluster-[a-z0-9]+$ ) ]] ||
 		echo "${cluster_id[destination]}" >"$file"
@@ -3232,6 +3270,9 @@ prepare_destination() {
 			return
 		fi
 		imagine_user admin admin
+		for user in "${users[@]}"; do
+			[[ ${user_route[$user]} != exists ]] || imagine_user "$user" "${user_role[$user]}"
+		done
 	fi
 	# An older backup brings back deleted keys and users.
 	$dry_run || [[ ! $given_backup ]] || has_begun=false check_destination_contents
@@ -3250,10 +3291,11 @@ check_end_state() {
 		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
 		check_agreement destination
 		for user in "${users[@]}"; do
-			[[ ${user_failure[create $user]} ]] || ! is_missing "$user" || fail_run "$user has left the destination."
+			[[ ${user_failure[create $user]} || ${is_disputed[destination $user]} == true ]] ||
+				! is_missing "$user" || fail_run "The destination now lacks $user."
 		done
 		for user in $(users_of destination crypto-user); do
-			check_login destination "$user" && [[ ${keys_of[$user]} ]] || continue # collect needs the others' logins.
+			[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
 			list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
 			for ref in ${keys_of[$user]}; do
 				[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
@@ -3290,7 +3332,7 @@ migrate() {
 			note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
 		;;
 	esac
-	$dry_run || { check_end_state; remove_temporary_keys; write_results; save_lists; }
+	$dry_run || save_lists check_end_state
 }
 
 conclude() {

@@ -4,7 +4,7 @@
 # It counts the commands that match $KILL_PATTERN, and kills $RUNBOOK before number $KILL_BEFORE or after $KILL_AFTER.
 # It runs the shell commands $BEFORE and $AFTER around the first $HOOK_TIMES commands that match $HOOK_PATTERN.
 # The output of $AFTER comes before the answer.
-# $PIPE says how sessions behave: "holds" their answers until the end, or takes quotes "literally".
+# $PIPE says what a session does: it "fails", "holds" its answers until the end, or takes quotes "literally".
 set +x
 PATH=${PATH#*:}
 program=${0##*/}
@@ -54,6 +54,7 @@ if [[ $1 != interactive ]]; then
 	exit
 fi
 echo "$program $*" >>"$CALLS"
+[[ $PIPE != fails ]] || exit 1
 if [[ $PIPE == holds ]]; then
 	output=$("$program" "$@")
 	printf '%s\n' "$output"

@@ -41,12 +41,13 @@ class FaultTest(Estate):
 
     def test_a_change_that_misses_an_hsm_is_repeated(self):
         for pattern, kind in (("user create", "unreachable"), ("token-sign register", "lost-write"),
-                              ("--name trusted", "lost-write"), ("--name destroyable", "lost-answer")):
+                              ("generate-asymmetric-pair", "lost-write"), ("--name trusted", "lost-write"),
+                              ("--name destroyable", "lost-answer")):
             with self.subTest(pattern=pattern):
                 self.setUp()
                 self.verify(self.migrate_with(pattern, kind))
                 self.assertMigrated()
-                self.assertEqual(self.count_calls(pattern), 1 if kind == "lost-answer" else 2)
+                self.assertEqual(self.count_calls(pattern), 1 if kind == "lost-answer" or "pair" in pattern else 2)
 
     def test_no_key_is_made_twice(self):
         for kind in "lost-write", "lost-answer", "throttled":
@@ -69,8 +70,8 @@ class FaultTest(Estate):
         self.assertMigrated()
 
     def test_a_signal_still_removes_the_transport_keys(self):
-        output = self.migrate(status=130, env={"HOOK_PATTERN": "key list.*--verbose", "HOOK_TIMES": "3",
-                                               "BEFORE": 'grep -q "key unwrap" "$CALLS" && kill "$RUNBOOK"'}).stdout
+        signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
+        output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
         self.assertIn("7 not reached", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
 
@@ -104,6 +105,10 @@ class SessionTest(Estate):
         self.assertIn("does not answer on a pipe", self.migrate(env={"PIPE": "holds"}).stdout)
         self.assertMigrated()
         self.assertEqual(self.single_commands().count("unwrap"), 7)
+
+    def test_a_client_without_sessions_is_found_before_any_change(self):
+        output = self.migrate("--preflight", status=1, env={"PIPE": "fails"}, wrapper="setsid -w").stdout
+        self.assertIn("user0: cloudhsm-cli must ask for the new password on a terminal", output)
 
     def test_a_client_that_reads_no_quotes_gets_no_quoted_password(self):
         self.estate.make_users("user0", cluster=self.other)

@@ -52,6 +52,11 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "moved",
                                           "'=late": "left"})
 
+    def test_a_new_key_shows_in_the_list_of_its_sharee(self):
+        self.plan_to_other("data")
+        self.on_source("user1", *NEW_KEY, "lent", "--share-crypto-users", "user0")
+        self.assertIn('"lent"', self.migrate(status=1, credentials=f"crypto-user user0:{PASSWORD}\n").stderr)
+
     def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
         self.plan_to_other("data")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
@@ -146,6 +151,7 @@ class NewClusterTest(RunbookTest):
         self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS")
         self.estate.run("configure-cli", "-a", lists.hsm(0)["EniIp"], check=True)
+        os.chmod(self.estate.config_path(), 0o644)
         cut_off = "localhsm fault set --kind unreachable --cluster-id $(cat \"$BOOK\"/destination-*.txt)"
         env = {"BOOK": str(self.book), "HOOK_PATTERN": "initialize-cluster", "BEFORE": cut_off}
         output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
@@ -159,6 +165,7 @@ class NewClusterTest(RunbookTest):
         self.assertEqual((len(cluster["Hsms"]), cluster["BackupRetentionPolicy"]["Value"],
                           [tag for tag in cluster["TagList"] if tag["Key"] != "localhsm-migrate"]), (3, "365", tags))
         self.assertEqual(len(self.estate.config()["clusters"][1]["cluster"]["servers"]), 3)
+        self.assertEqual(os.stat(self.estate.config_path()).st_mode & 0o777, 0o644)
         shutil.rmtree(self.book)
         self.assertEqual(len(self.keys(cluster["ClusterId"])), 1)
 
