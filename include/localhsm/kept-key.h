@@ -25,9 +25,10 @@ MUST_CHECK int kept_key_login(struct connection *connection, const char *home, c
 
 /* Fills key, which is empty, if the one that the user has registered is kept. */
 void kept_key_find(const char *home, const struct user_row *user, struct secret *key);
+/* Another key that the file holds becomes <username>.pem.1, .2 and so on, and is still found. */
 MUST_CHECK int kept_key_write(const char *home, const char *cluster_id, const char *username,
     const struct secret *key, const struct file_owner *owner, struct error *err);
-/* For a cluster that was not made after all. */
-void kept_keys_remove(const char *home, const char *cluster_id);
+/* Undoes kept_key_write for a cluster that was not made after all. username NULL: for all. */
+void kept_keys_remove(const char *home, const char *cluster_id, const char *username);
 
 #endif

@@ -263,7 +263,9 @@ class Twinning(Trial):
         is_there = self.has_cluster("--region", lists.hsm(0)["AvailabilityZone"][:-1])
         self.host.lab_command(*(["join"] if is_there else self.words))
         self.test.assertEqual(keys_of(self.host), [("orders", "full")])
-        self.test.assertEqual(os.listdir(os.path.join(self.host.home, "user-keys", lists.CLUSTER)), ["admin.pem"])
+        # A first try that was in doubt leaves its key as admin.pem.1.
+        kept = set(os.listdir(os.path.join(self.host.home, "user-keys", lists.CLUSTER)))
+        self.test.assertEqual(kept if is_there else kept - {"admin.pem.1"}, {"admin.pem"})
         return is_there
 
 

@@ -16,14 +16,15 @@
 #define PEM_MAX ((size_t)64 * 1024)
 
 /* The caller frees the list with globfree. Either name may be "*". */
-static glob_t list_files(const char *home, const char *cluster_id, const char *name)
+static glob_t list_files(
+    const char *home, const char *cluster_id, const char *name, const char *suffix)
 {
 	glob_t found = {.gl_pathc = 0};
 	struct bytes pattern = BYTES_INIT;
 
 	for (const char *at = home; *at; at++)
 		bytes_append_format(&pattern, strchr("\\*?[", *at) ? "\\%c" : "%c", *at);
-	bytes_append_format(&pattern, "/" KEPT_KEYS_DIRECTORY "/%s/%s.pem", cluster_id, name);
+	bytes_append_format(&pattern, "/" KEPT_KEYS_DIRECTORY "/%s/%s%s", cluster_id, name, suffix);
 	if (!bytes_failed(&pattern))
 		(void)glob(bytes_text(&pattern), 0, NULL, &found);
 	bytes_done(&pattern);
@@ -33,7 +34,7 @@ static glob_t list_files(const char *home, const char *cluster_id, const char *n
 /* Tries the files of all clusters, because a clone has the users of its source. */
 void kept_key_find(const char *home, const struct user_row *user, struct secret *key)
 {
-	glob_t files = list_files(home, "*", user->name);
+	glob_t files = list_files(home, "*", user->name, ".pem*");
 
 	for (size_t i = 0; key->len == 0 && i < files.gl_pathc; i++) {
 		const char *path = files.gl_pathv[i];
@@ -72,6 +73,41 @@ static int find_key(struct connection *connection, const char *home, const char 
 	return rc;
 }
 
+/* Sets earlier to <path>.<number>, and tells whether that file exists. */
+static bool has_earlier(const char *path, unsigned number, char earlier[PATH_MAX])
+{
+	const int length = snprintf(earlier, PATH_MAX, "%s.%u", path, number);
+
+	return length < PATH_MAX && access(earlier, F_OK) == 0;
+}
+
+static unsigned count_earlier(const char *path)
+{
+	char earlier[PATH_MAX];
+	unsigned count = 0;
+
+	while (has_earlier(path, count + 1, earlier))
+		count++;
+	return count;
+}
+
+/* A snapshot or a backup may still need the key that pem replaces. */
+static int keep_earlier(
+    const char *path, const struct secret *pem, const struct file_owner *owner, struct error *err)
+{
+	struct secret old = SECRET_INIT;
+	char earlier[PATH_MAX];
+	int rc = access(path, F_OK) == 0 ? file_read_secret(path, PEM_MAX, &old, err) : 0;
+
+	if (rc == 0 && old.len > 0 &&
+	    (old.len != pem->len || memcmp(old.data, pem->data, old.len) != 0)) {
+		(void)has_earlier(path, count_earlier(path) + 1, earlier);
+		rc = file_write(earlier, old.data, old.len, 0600, owner, err);
+	}
+	secret_done(&old);
+	return rc;
+}
+
 int kept_key_write(const char *home, const char *cluster_id, const char *username,
     const struct secret *key, const struct file_owner *owner, struct error *err)
 {
@@ -86,19 +122,27 @@ int kept_key_write(const char *home, const char *cluster_id, const char *usernam
 		rc = bytes_failed(&path) ? error_raise(err, ERR_MEMORY)
 					 : crypto_private_to_pem(key, &pem, err);
 	if (rc == 0)
+		rc = keep_earlier(bytes_text(&path), &pem, owner, err);
+	if (rc == 0)
 		rc = file_write(bytes_text(&path), pem.data, pem.len, 0600, owner, err);
 	secret_done(&pem);
 	bytes_done(&path);
 	return rc;
 }
 
-void kept_keys_remove(const char *home, const char *cluster_id)
+void kept_keys_remove(const char *home, const char *cluster_id, const char *username)
 {
 	char path[PATH_MAX];
-	glob_t files = list_files(home, cluster_id, "*");
+	glob_t files = list_files(home, cluster_id, username ? username : "*", ".pem");
 
-	for (size_t i = 0; i < files.gl_pathc; i++)
-		(void)unlink(files.gl_pathv[i]);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		const char *file = files.gl_pathv[i];
+
+		if (has_earlier(file, count_earlier(file), path))
+			(void)rename(path, file);
+		else
+			(void)unlink(file);
+	}
 	globfree(&files);
 	(void)snprintf(path, sizeof(path), "%s/" KEPT_KEYS_DIRECTORY "/%s", home, cluster_id);
 	(void)rmdir(path);

@@ -279,7 +279,7 @@ static int make_at_once(struct job *job, struct cluster_view *cluster, struct er
 			(void)unlink(job->ca_file);
 		/* In doubt, the cluster may exist, and nobody could administer it without them. */
 		if (job->request->admins > 0 && job->cluster_id[0] && rc != ERR_ESTATE_DOUBT)
-			kept_keys_remove(job->lab->home, job->cluster_id);
+			kept_keys_remove(job->lab->home, job->cluster_id, NULL);
 	} else if (file_draft_place(job->config, err) != 0) {
 		rc = report_unconfigured(job, err);
 	}

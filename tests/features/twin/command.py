@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import re
 
 import lab
@@ -111,6 +112,45 @@ class RoundTrip(LabTest):
         twin, _ = self.twin_of(collected, "hsm2m-twin")
         refused = twin.run("localhsm", "twin", collected, "--password", PASSWORD)
         self.assertRefused(refused, re.compile("There is a cluster .* in this estate already"))
+
+
+class EarlierKeys(LabTest):
+    """A twin has the same ids each time, but its users get new keys."""
+
+    def setUp(self):
+        self.estate = self.lab.estate("none")
+        self.estate.lab_command("set", "password-cost", "fast")
+        registered = {"quorum": [{"strategy": "token-sign", "status": "enabled"}]}
+        for name, cluster, admins in (("first", lists.CLUSTER, ["admin", "olga"]), ("second", lists.CLUSTER, ["admin"]),
+                                      ("other", lists.NEW_CLUSTER, ["admin"])):
+            users = [lists.user(each, "admin") | registered for each in admins]
+            lists.write(self.estate.path(name), lists.collected(cluster, users, []))
+        self.twin("first", check=True)
+        self.estate.lab_command("snapshot", "save", "first.snapshot")
+        self.estate.destroy()
+        self.before = self.kept()
+
+    def twin(self, directory, check=False):
+        return self.estate.run("localhsm", "twin", directory, "--password", PASSWORD, check=check)
+
+    def kept(self):
+        return {path.name: path.read_bytes()
+                for path in pathlib.Path(self.estate.home, "user-keys", lists.CLUSTER).iterdir()}
+
+    def test_a_snapshot_of_the_first_twin_can_still_be_approved(self):
+        self.twin("second", check=True)
+        self.assertEqual(self.kept()["admin.pem.1"], self.before["admin.pem"])
+        self.estate.lab_command("snapshot", "load", "--replace", "first.snapshot")
+        with lab.LiveSession(self.estate) as session:
+            session.must(lab.LOGIN_ADMIN)
+            session.must("quorum token-sign generate --service user --token token")
+            self.assertEqual(self.estate.lab_command("approve", "token", "--as", "admin").data["signed-by"], ["admin"])
+
+    def test_a_twin_that_fails_leaves_them_as_they_were(self):
+        self.twin("other", check=True)
+        self.estate.shell("mkdir both && mv second both/a && mv other both/b")
+        self.assertRefused(self.twin("both"), re.compile(f"There is a cluster {lists.NEW_CLUSTER}"))
+        self.assertEqual(self.kept(), self.before)
 
 
 class Forms(LabTest):

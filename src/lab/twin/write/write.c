@@ -22,7 +22,7 @@ struct making {
 	const struct lab *lab;
 	struct twin *twin;
 	struct twin_materials materials;
-	size_t n_with_keys; /* clusters whose users' keys have been written */
+	size_t n_user_keys; /* written so far, in the order of clusters and users */
 	char **files;       /* written so far, to be removed if a later step fails */
 	size_t n_files;
 };
@@ -90,16 +90,30 @@ static int write_user_keys(
 {
 	int rc = 0;
 
-	making->n_with_keys++;
 	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
 		const struct twin_user *user = &cluster->users[i];
 
-		if (user->material > 0)
-			rc = kept_key_write(making->lab->home, cluster->cluster_id, user->name,
-			    &making->materials.items[user->material - 1].secret, making->lab->owner,
-			    err);
+		if (user->material == 0)
+			continue;
+		rc = kept_key_write(making->lab->home, cluster->cluster_id, user->name,
+		    &making->materials.items[user->material - 1].secret, making->lab->owner, err);
+		making->n_user_keys += rc == 0;
 	}
 	return rc;
+}
+
+/* The directories may also have the keys of an earlier twin. */
+static void remove_user_keys(struct making *making)
+{
+	for (const struct twin_cluster *at = making->twin->clusters; making->n_user_keys > 0;
+	     at++) {
+		for (size_t i = 0; i < at->n_users && making->n_user_keys > 0; i++) {
+			if (at->users[i].material == 0)
+				continue;
+			kept_keys_remove(making->lab->home, at->cluster_id, at->users[i].name);
+			making->n_user_keys--;
+		}
+	}
 }
 
 /* A cluster of the same lineage that has been made; NULL: none. */
@@ -175,8 +189,8 @@ static int make_at_once(struct making *making, struct error *err)
 		/* The twin may exist, and these are the only copies of its users' keys. */
 		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_files; i++)
 			(void)unlink(making->files[i]);
-		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_with_keys; i++)
-			kept_keys_remove(making->lab->home, making->twin->clusters[i].cluster_id);
+		if (rc != ERR_ESTATE_DOUBT)
+			remove_user_keys(making);
 	}
 	bytes_done(&text);
 	return rc;
