@@ -227,9 +227,13 @@ static int sign_service(struct job *job)
 	const size_t named =
 	    request->n_names ? request->n_names : (size_t)(request->key_path != NULL);
 	const struct approval_signature *bad = NULL;
+	const struct json *list = json_member(job->file.root, "signatures");
 	const struct user_row *user = NULL;
 	int rc;
 
+	if (list && json_type_of(list) != JSON_ARRAY && json_type_of(list) != JSON_NULL)
+		return REFUSE(job, "The signatures of the file are not a list. Put [ and ] around "
+				   "them");
 	if (!job->hsm.store)
 		return REFUSE(job, "No HSM has the token. If its session is open, use the same "
 				   "LOCALHSM_HOME and cluster. Otherwise it ended with its login, "

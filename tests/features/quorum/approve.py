@@ -120,6 +120,8 @@ class ApproveTest(SigningTest):
         self.estate.shell("cp bob.key admin2.key; approve token admin2; openssl genrsa -out small.key 1024")
         self.refuses("would refuse the signature of admin2")
         self.refuses("not an RSA key of 2048 bits", "--key", "small.key")
+        self.estate.shell("jq '.signatures |= .[0]' token >edited && mv edited token")
+        self.refuses("not a list")
         for text in ("", "[]", '{"version": "2.0"}', '{"version": "2.0", "tokens": []}'):
             self.estate.write("token", text)
             self.refuses("Invalid token file token")
