@@ -67,7 +67,8 @@ def openssl_directories(top):
 
 def run(shell, text):
     """(status, what it printed) of each command, by its number; and what was printed after the last of them."""
-    with tempfile.TemporaryDirectory(prefix="localhsm-page-") as top:
+    # A process that a page has started may still be writing there.
+    with tempfile.TemporaryDirectory(prefix="localhsm-page-", ignore_cleanup_errors=True) as top:
         top = os.path.realpath(top)
         programs, home, work, scratch = (os.path.join(top, name) for name in ("bin", "home", "work", "tmp"))
         for folder in (programs, home, work, scratch):
