@@ -100,7 +100,8 @@ foreach name, script : {
   'terminal': 'terminal_test',
 }
   test(name, python, args: files('terminal' / script + '.py'), depends: [tested, dumps],
-    env: test_env + table_env, suite: 'terminal', timeout: name == 'hints' ? 400 : 180)
+    env: test_env + table_env, suite: 'terminal', timeout: name == 'hints' ? 400 : 180,
+    priority: name == 'progress' ? 5 : 0)
 endforeach
 test('completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')

@@ -7,14 +7,12 @@ aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 600, priority: 5)
 
-# The endpoint, with boto3 and AWS CLI as its clients.
-foreach name : ['classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal', 'recorded_secrets', 'kms_commands', 'kms_crypto', 'kms_declared', 'kms_key_store', 'kms_keys', 'kms_managed', 'kms_multi_region', 'kms_policies', 'kms_regions', 'run_clients']
+# The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
+foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
+  'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
+  'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'recorded_secrets', 'run_clients']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
-    depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
-endforeach
-foreach name : ['api_members', 'kms_grants', 'kms_refusals']
-  test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
-    depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300)
+    depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300, priority: name == 'endpoint' ? 20 : 0)
 endforeach
 test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],

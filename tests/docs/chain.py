@@ -8,11 +8,14 @@ and its estate and the shell must be as they were. A page may change the directo
 credentials.
 
 If the first page is README.md, all of it runs, in a home whose earlier estate was destroyed. Otherwise only its first
-commands do, which make the cluster and the key.
+commands do, which make the cluster and the key. After all of README.md, aws is localhsm, which starts faster: each
+page also runs alone, with AWS CLI.
 """
 
+import os
 import sys
 
+import lab
 import markdown
 import run
 
@@ -49,6 +52,9 @@ def main(shell, arguments, prologue=""):
     pages = dict(zip(arguments[::2], arguments[1::2]))
     faults = [fault for page, not_run in pages.items() for fault in run.markup_faults(page, not_run)]
     start = run.runnable(README)
+    if README in pages:
+        programs = [*lab.built("LOCALHSM_TEST_PROGRAMS", "{}"), os.path.join(lab.TOOLS, "aws")]
+        os.environ["LOCALHSM_TEST_PROGRAMS"] = ":".join(programs)
     blocks = [block(README, "before", "sh", EARLIER_SESSION), *start] if README in pages else start[:1]
     blocks.append(block(README, "after", "sh", REMEMBER))
     for page in pages:

@@ -14,10 +14,6 @@ from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 full_size = unittest.skipUnless(IS_FULL_SIZE, "it needs LOCALHSM_TEST_FULL_SIZE=1")
-# AWS CLI would take most of each trial's time.
-FAST_AWS = """#!/bin/sh
-case $* in *--generate-cli-skeleton*) echo '{"HsmType": ""}' ;; *) exec localhsm "$@" ;; esac
-"""
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
 # The trials that may be stuck, and the next step that their runs must name.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key"}
@@ -37,14 +33,10 @@ class DrillTest(RunbookTest):
             inventory.add_pair("pair", "secp256r1")
         self.make_estate(inventory)
         self.estate.write("people", self.credentials)
-        os.mkdir(self.estate.path("fast"))
-        os.chmod(self.estate.write("fast/aws", FAST_AWS), 0o700)
 
     def drill(self, *options, command=RUNBOOK):
         """Returns the trials by name."""
-        path = f"{self.estate.path('fast')}:{self.estate.environment()['PATH']}"
-        result = self.estate.run("localhsm", "drill", "--jobs", "2", *options, "--", *command, env={"PATH": path},
-                                 timeout=3600)
+        result = self.estate.run("localhsm", "drill", "--jobs", "2", *options, "--", *command, timeout=3600)
         self.assertEqual(result.answer["error_code"], 0, str(result))
         trials = {trial["trial"]: trial for trial in result.data["trials"]}
         for name, trial in trials.items():
@@ -112,7 +104,7 @@ class DrillTest(RunbookTest):
         self.estate.write("shims/aws", """#!/bin/sh
             [ "$2" != create-hsm ] || [ -e failed ] || { localhsm "$@" >failed &&
                 echo 'An error occurred (CloudHsmInternalFailureException)' >&2; exit 254; }
-            exec fast/aws "$@" """)
+            exec localhsm "$@" """)
         self.migrate(status=1)
         self.migrate()
         self.assertMigrated()
