@@ -39,6 +39,21 @@ int plan_locate(struct planner *planner, struct error *err)
 			     planner->estate, request->source_id, &planner->in_place_refusal, err);
 }
 
+/* After configure-cli -a, the only entry has no id, and names its cluster by an HSM's address. */
+static const char *id_in_config(const struct config *config, const struct topology_cluster *cluster)
+{
+	if (!config || config_cluster_count(config) != 1 || config_cluster_id(config, 0)[0] != '\0')
+		return cluster->cluster_id;
+	for (size_t i = 0; i < config_server_count(config, 0); i++) {
+		for (size_t j = 0; j < cluster->n_hsms; j++) {
+			if (topology_is_address(
+				cluster->hsms[j].ip, true, config_server(config, 0, i)))
+				return "";
+		}
+	}
+	return cluster->cluster_id;
+}
+
 /* Keeps the first reason why a client cannot work with the keys of a cluster. */
 static void find_obstacle(struct planner *planner, const struct plan_side *side)
 {
@@ -47,6 +62,7 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	const struct config *config = planner->request->config;
 	/* configure-cli changes no setting of a file with several clusters. */
 	const bool has_several = config && config_cluster_count(config) > 1;
+	const char *entry = id_in_config(config, cluster);
 	bool is_mutual;
 
 	for (size_t i = 0; i < cluster->n_hsms && !*obstacle; i++) {
@@ -57,14 +73,14 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 			    cluster->hsms[i].hsm_id);
 	}
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) &&
-	    !compare_takes_one_hsm(config, cluster->cluster_id))
+	    !compare_takes_one_hsm(config, entry))
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s has one HSM, and the client uses only keys that are on two. Add an HSM, or "
 		    "%s.",
 		    cluster->cluster_id,
 		    has_several ? "set disable_key_availability_check in the configuration file"
 				: "run configure-cli with --disable-key-availability-check");
-	if (!*obstacle && !compare_has_certificate(config, cluster->cluster_id) &&
+	if (!*obstacle && !compare_has_certificate(config, entry) &&
 	    partition_admit(side->hsms, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s enforces mutual TLS, and the client has no certificate for it. Run "

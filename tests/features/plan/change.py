@@ -252,6 +252,16 @@ class Situations(ChangeCase):
         self.assertIn("disagree about 1 user (bob) and 1 key, so repair first", said(result.data, "first"))
         self.assertIn("The backup is of one HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
+    def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):
+        estate = self.lab.estate("single")
+        estate.run("configure-cli", "--disable-key-availability-check", check=True)
+        estate.ask(*f"{AES} alone".split(), as_user=lab.ALICE)
+        address = estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
+        for check, moves in ("--disable-key-availability-check", True), ("--enable-key-availability-check", False):
+            estate.run("configure-cli", "-a", address, check, check=True)
+            plan = estate.run("localhsm", "plan", "--source-cluster-id", estate.clusters["source"], "--to", "kms").data
+            self.assertEqual(plan["all-keys-move"], moves, check)
+
 
 if __name__ == "__main__":
     lab.main()
