@@ -19,6 +19,7 @@ foreach name : [
   'lab/up',
   'lab/apply',
   'lab/approve',
+  'lab/lists',
   'lab/twin',
   'lab/compare',
   'lab/check',

@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "base/error.h"
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 #include "localhsm/cluster-name.h"
 
 #include <stdlib.h>

@@ -1,8 +1,9 @@
 /* Passwords of the users of a twin. */
-#include "lab/twin/private.h"
+#include "lab/twin.h"
 
 #include "base/array.h"
 #include "base/error.h"
+#include "lab/lists/private.h"
 #include "base/files.h"
 #include "localhsm/user.h"
 

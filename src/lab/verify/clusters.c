@@ -2,7 +2,7 @@
 #include "lab/verify/private.h"
 
 #include "base/error.h"
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "json/json.h"
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include <stdlib.h>
 #include <string.h>

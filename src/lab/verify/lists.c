@@ -6,7 +6,7 @@
 #include "base/files.h"
 #include "base/time.h"
 #include "json/json.h"
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 #include "localhsm/api-kms.h"
 
 #include <stdlib.h>

@@ -13,44 +13,6 @@
 
 _Static_assert(TWIN_FINGERPRINT_LEN == FINGERPRINT_LEN, "twins keep the journal's fingerprints");
 
-bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute)
-{
-	const struct key_view *view = &key->view;
-
-	if (((key->absent | view->inconsistent) >> attribute) & 1U)
-		return false;
-	switch ((int)attribute) {
-	case ATTR_CHECK_VALUE:
-		return view->has_check_value;
-	case ATTR_KEY_LENGTH_BYTES:
-		return view->key_length_bytes > 0;
-	case ATTR_EC_POINT:
-		return view->ec_point.len > 0;
-	case ATTR_CURVE:
-		return view->curve != CURVE_NONE;
-	case ATTR_PUBLIC_EXPONENT:
-		return view->public_exponent.len > 0;
-	case ATTR_MODULUS:
-		return view->modulus.len > 0;
-	case ATTR_MODULUS_SIZE_BITS:
-		return view->modulus_size_bits > 0;
-	case ATTR_MLDSA_ALGORITHM:
-		return view->mldsa_algorithm != MLDSA_NONE;
-	case ATTR_WRAP_TEMPLATE:
-	case ATTR_UNWRAP_TEMPLATE:
-		return false;
-	default:
-		return true;
-	}
-}
-
-const char *twin_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE])
-{
-	if (key->label[0] != '\0')
-		return key->label;
-	return key_reference_text(key->reference, reference);
-}
-
 /* Identities */
 
 static int abridge(const void *data, size_t len, unsigned char *to, size_t size, struct error *err)

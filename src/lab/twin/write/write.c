@@ -7,7 +7,7 @@
 #include "base/files.h"
 #include "base/ports.h"
 #include "estate/private.h"
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
 #include "localhsm/kept-key.h"

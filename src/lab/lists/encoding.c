@@ -1,5 +1,5 @@
 /* Converts a file to UTF-8 line by line, because programs append to it in their own encodings. */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include "base/encoding.h"
 #include "base/utf8.h"

@@ -1,5 +1,5 @@
 /* Finds which clusters are clones, and which keys have the same material. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/array.h"
 

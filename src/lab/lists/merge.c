@@ -1,5 +1,5 @@
 /* Makes one key of what several lists show, and names the keys that are left out or presumed. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/array.h"
 

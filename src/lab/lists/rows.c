@@ -2,7 +2,7 @@
  * Rebuilds the answers of describe-clusters and describe-backups from --output text. Its columns
  * have no names, and depend on the version of AWS CLI, so each value is known by its form.
  */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include "json/json.h"
 

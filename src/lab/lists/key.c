@@ -1,5 +1,5 @@
 /* Keys, as `key list --verbose` prints them. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "json/json.h"
 #include "localhsm/hsm-rules.h"
@@ -238,4 +238,42 @@ struct twin_key *twin_add_key(
 		key->refusal = read_key(twin, object, key);
 	}
 	return key;
+}
+
+bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute)
+{
+	const struct key_view *view = &key->view;
+
+	if (((key->absent | view->inconsistent) >> attribute) & 1U)
+		return false;
+	switch ((int)attribute) {
+	case ATTR_CHECK_VALUE:
+		return view->has_check_value;
+	case ATTR_KEY_LENGTH_BYTES:
+		return view->key_length_bytes > 0;
+	case ATTR_EC_POINT:
+		return view->ec_point.len > 0;
+	case ATTR_CURVE:
+		return view->curve != CURVE_NONE;
+	case ATTR_PUBLIC_EXPONENT:
+		return view->public_exponent.len > 0;
+	case ATTR_MODULUS:
+		return view->modulus.len > 0;
+	case ATTR_MODULUS_SIZE_BITS:
+		return view->modulus_size_bits > 0;
+	case ATTR_MLDSA_ALGORITHM:
+		return view->mldsa_algorithm != MLDSA_NONE;
+	case ATTR_WRAP_TEMPLATE:
+	case ATTR_UNWRAP_TEMPLATE:
+		return false;
+	default:
+		return true;
+	}
+}
+
+const char *twin_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE])
+{
+	if (key->label[0] != '\0')
+		return key->label;
+	return key_reference_text(key->reference, reference);
 }

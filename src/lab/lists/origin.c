@@ -1,5 +1,5 @@
 /* Which cluster and user a list is from. Answers do not say; commands and file names do. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * The YAML that AWS CLI writes: block mappings, block sequences, and plain or quoted scalars.
  * A document begins and ends among other lines, where a full YAML parser would refuse the file.
  */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include "base/utf8.h"
 #include "json/json.h"

@@ -1,5 +1,5 @@
 /* Clusters, HSMs and backups, as the control plane describes them. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "json/json.h"
 #include "localhsm/cluster-name.h"

@@ -1,5 +1,5 @@
 /* Removes the times and names that logs put before each line. */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include <ctype.h>
 

@@ -1,5 +1,5 @@
 /* Users, policies and trust anchors, as cloudhsm-cli lists them. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/error.h"
 #include "json/json.h"

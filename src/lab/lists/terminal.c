@@ -2,7 +2,7 @@
  * Splits the log of a terminal into lines. It replays the controls (ECMA-48) with which line
  * editors change a recalled command, and drops all others.
  */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include "base/array.h"
 

@@ -1,9 +1,9 @@
 /* A twin in memory: its notes, its arrays and its end. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/array.h"
 #include "base/sentence.h"
-#include "lab/twin/read/sdk3.h"
+#include "lab/lists/sdk3.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

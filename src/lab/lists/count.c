@@ -6,7 +6,7 @@
  * That an admin lists the keys of all users is a guess: AWS's help promises only the public ones.
  * So its list stands in for a user's only if it has all known keys, and one is secret or private.
  */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/array.h"
 #include "localhsm/api-kms.h"

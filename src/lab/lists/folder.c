@@ -2,7 +2,7 @@
  * Which cluster a folder of collect is of, if the client has no id for it. Several runs of collect
  * may be read together, each with its own descriptions.
  */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/files.h"
 

@@ -5,7 +5,7 @@
 #ifndef LOCALHSM_TWIN_READ_SDK3_H
 #define LOCALHSM_TWIN_READ_SDK3_H
 
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include <limits.h>
 

@@ -1,5 +1,5 @@
 /* Splits the output of the tools of Client SDK 3 into answers, and takes their users. */
-#include "lab/twin/read/sdk3.h"
+#include "lab/lists/sdk3.h"
 
 #include "base/utf8.h"
 #include "json/json.h"

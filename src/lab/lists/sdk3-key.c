@@ -1,5 +1,5 @@
 /* Joins the answers of Client SDK 3 about each key into the object that `key list` would print. */
-#include "lab/twin/read/sdk3.h"
+#include "lab/lists/sdk3.h"
 
 #include "base/utf8.h"
 #include "json/json.h"

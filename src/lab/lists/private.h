@@ -6,8 +6,8 @@
 #define LOCALHSM_TWIN_PRIVATE_H
 
 #include "base/attributes.h"
-#include "lab/twin.h"
-#include "lab/twin/read/text.h"
+#include "lab/lists.h"
+#include "lab/lists/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* Recognises lists and their entries by their members, at any depth of a JSON value. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/text.h"
 #include "json/json.h"

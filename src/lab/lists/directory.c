@@ -1,5 +1,5 @@
 /* Loads the files of a directory of lists, and names each entry that it leaves out. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/error.h"
 #include "base/files.h"

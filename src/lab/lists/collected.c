@@ -1,5 +1,5 @@
 /* What scripts/collect writes besides the answers of HSMs, and the key stores of KMS. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/files.h"
 #include "json/json.h"

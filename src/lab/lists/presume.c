@@ -1,5 +1,5 @@
 /* Adds what a cluster needs and its lists do not show, each with a note. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "localhsm/hsm-rules.h"
 

@@ -1,5 +1,5 @@
 /* Members of lists, in the forms that different versions of the clients give them. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/time.h"
 #include "json/json.h"

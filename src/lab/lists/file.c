@@ -1,7 +1,7 @@
 /* Passes one file through the readers of all formats, and names what they could not use. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
-#include "lab/twin/read/sdk3.h"
+#include "lab/lists/sdk3.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Reads files into a twin, step by step. Nothing here touches the disk or an estate. */
-#include "lab/twin/private.h"
+#include "lab/lists/private.h"
 
 #include "base/error.h"
-#include "lab/twin/read/sdk3.h"
+#include "lab/lists/sdk3.h"
 
 #include <stdlib.h>
 

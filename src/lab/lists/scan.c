@@ -2,7 +2,7 @@
  * Finds JSON among other text. It follows the grammar to tell which lines belong to a JSON text,
  * and gives those to the parser without their line breaks, which undoes a terminal's wrapping.
  */
-#include "lab/twin/read/text.h"
+#include "lab/lists/text.h"
 
 #include "base/utf8.h"
 #include "json/json.h"

@@ -1,0 +1,29 @@
+# Reads the lists of real clusters.
+
+sources = files(
+  'answer.c',
+  'cluster.c',
+  'collected.c',
+  'count.c',
+  'directory.c',
+  'encoding.c',
+  'file.c',
+  'folder.c',
+  'json.c',
+  'key.c',
+  'lists.c',
+  'match.c',
+  'merge.c',
+  'origin.c',
+  'prefix.c',
+  'presume.c',
+  'read.c',
+  'rows.c',
+  'scan.c',
+  'sdk3-key.c',
+  'sdk3.c',
+  'terminal.c',
+  'user.c',
+  'yaml.c',
+)
+lists = static_library('lists', sources, kwargs: layer)
