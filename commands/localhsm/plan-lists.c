@@ -28,7 +28,7 @@ int plan_check_clusters(const char *source, const char *destination, struct erro
 	return 0;
 }
 
-static const char *list_clusters(const struct twin *lists, struct bytes *ids)
+static const char *list_clusters(const struct lists *lists, struct bytes *ids)
 {
 	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
 		const char *id = lists->clusters[i].cluster_id;
@@ -39,7 +39,7 @@ static const char *list_clusters(const struct twin *lists, struct bytes *ids)
 	return bytes_text(ids);
 }
 
-static int check_is_listed(const struct twin *lists, const char *id, struct error *err)
+static int check_is_listed(const struct lists *lists, const char *id, struct error *err)
 {
 	struct bytes ids = BYTES_INIT;
 	int rc;
@@ -56,13 +56,13 @@ static int check_is_listed(const struct twin *lists, const char *id, struct erro
 }
 
 /* describe-clusters shows all clusters of a region, also those that nobody has collected. */
-static bool is_collected(const struct twin_cluster *cluster)
+static bool is_collected(const struct listed_cluster *cluster)
 {
-	return (cluster->shown & TWIN_SHOWN_USERS) || cluster->n_keys + cluster->n_omitted > 0;
+	return (cluster->shown & SHOWN_USERS) || cluster->n_keys + cluster->n_omitted > 0;
 }
 
 /* The only collected cluster that is not the destination. */
-static int choose_source(const struct twin *lists, struct plan_request *request, struct error *err)
+static int choose_source(const struct lists *lists, struct plan_request *request, struct error *err)
 {
 	const char *destination = request->destination_id;
 	struct bytes ids = BYTES_INIT;
@@ -70,7 +70,7 @@ static int choose_source(const struct twin *lists, struct plan_request *request,
 	int rc = 0;
 
 	for (size_t i = 0; i < lists->n_clusters; i++) {
-		const struct twin_cluster *cluster = &lists->clusters[i];
+		const struct listed_cluster *cluster = &lists->clusters[i];
 
 		if (!is_collected(cluster) ||
 		    (destination && strcmp(cluster->cluster_id, destination) == 0))
@@ -93,14 +93,14 @@ static int choose_source(const struct twin *lists, struct plan_request *request,
 
 /* choices has room for the source and the destination, and must live as long as request. */
 static int read_lists(const char *directory, struct plan_request *request,
-    struct cluster_choice choices[2], struct twin *lists, struct error *err)
+    struct cluster_choice choices[2], struct lists *lists, struct error *err)
 {
-	int rc = twin_read(directory, lists, err);
+	int rc = lists_read(directory, lists, err);
 
 	if (rc == 0)
-		rc = twin_resolve_name(lists, &choices[0], &request->source_id, err);
+		rc = lists_resolve_name(lists, &choices[0], &request->source_id, err);
 	if (rc == 0)
-		rc = twin_resolve_name(lists, &choices[1], &request->destination_id, err);
+		rc = lists_resolve_name(lists, &choices[1], &request->destination_id, err);
 	if (rc == 0)
 		rc = plan_check_clusters(request->source_id, request->destination_id, err);
 	if (rc == 0)
@@ -111,7 +111,7 @@ static int read_lists(const char *directory, struct plan_request *request,
 }
 
 static int make_twin(
-    struct host *host, const struct scratch *scratch, struct twin *lists, struct error *err)
+    struct host *host, const struct scratch *scratch, struct lists *lists, struct error *err)
 {
 	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
 	char path[PATH_MAX];
@@ -143,7 +143,7 @@ static int make_twin(
 }
 
 int plan_from_lists(const char *directory, const struct plan_request *request, struct ports *ports,
-    struct twin *lists, struct plan *plan, struct error *err)
+    struct lists *lists, struct plan *plan, struct error *err)
 {
 	struct plan_request ours = *request;
 	struct scratch scratch = {NULL};

@@ -8,16 +8,16 @@ struct error;
 struct plan;
 struct plan_request;
 struct ports;
-struct twin;
+struct lists;
 
 /*
  * Reads the lists in directory, and plans in a twin of them that is gone when this returns. From
  * then on ports report Ctrl-C. The plan borrows from lists; the caller frees both, also on failure.
- * Errors as twin_read, twin_write, workspace_make and plan_make; ERR_USAGE if the source is
+ * Errors as lists_read, twin_write, workspace_make and plan_make; ERR_USAGE if the source is
  * unclear.
  */
 MUST_CHECK int plan_from_lists(const char *directory, const struct plan_request *request,
-    struct ports *ports, struct twin *lists, struct plan *plan, struct error *err);
+    struct ports *ports, struct lists *lists, struct plan *plan, struct error *err);
 
 /* ERR_USAGE if both are the same. Either may be NULL. */
 MUST_CHECK int plan_check_clusters(const char *source, const char *destination, struct error *err);

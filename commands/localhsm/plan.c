@@ -222,7 +222,7 @@ static void warn_of_gaps(struct command_context *context, const struct plan *pla
 	char text[1024];
 
 	for (size_t i = 0, shown = 0; i < plan->n_differences && shown < WARNED_GAPS_MAX; i++) {
-		const struct twin_note *note = &plan->differences[i];
+		const struct lists_note *note = &plan->differences[i];
 		const bool names_cluster = plan_has_cluster(plan) && note->cluster_id[0] != '\0';
 
 		if (!note->is_gap)
@@ -288,7 +288,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct app *app = context->app;
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
-	struct twin lists = TWIN_INIT;
+	struct lists lists = LISTS_INIT;
 	struct plan plan = {.n_keys = 0};
 	int rc = read_filter(args, &filter, err);
 
@@ -306,7 +306,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);
-	twin_done(&lists);
+	lists_done(&lists);
 	key_filter_done(&filter);
 	return rc;
 }

@@ -87,7 +87,7 @@ static const struct reply_node members[] = {
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static void show_cluster(
-    struct reply *reply, const struct twin *twin, const struct twin_cluster *cluster)
+    struct reply *reply, const struct lists *twin, const struct listed_cluster *cluster)
 {
 	reply_object(reply, NULL);
 	reply_string(reply, "cluster-id", cluster->cluster_id);
@@ -98,11 +98,11 @@ static void show_cluster(
 	reply_number(reply, "users", cluster->n_users);
 	reply_number(reply, "keys", cluster->n_keys - cluster->n_refused);
 	reply_number(reply, "backups", cluster->n_backups);
-	reply_bool(reply, "complete", twin_count_gaps(twin, cluster) == 0);
+	reply_bool(reply, "complete", lists_count_gaps(twin, cluster) == 0);
 	reply_end(reply);
 }
 
-static bool has_user_keys(const struct twin *twin)
+static bool has_user_keys(const struct lists *twin)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_users; j++) {
@@ -113,10 +113,10 @@ static bool has_user_keys(const struct twin *twin)
 	return false;
 }
 
-static void show_notes(struct reply *reply, const struct twin *twin, bool gaps)
+static void show_notes(struct reply *reply, const struct lists *twin, bool gaps)
 {
 	for (size_t i = 0; i < twin->n_notes; i++) {
-		const struct twin_note *note = &twin->notes[i];
+		const struct lists_note *note = &twin->notes[i];
 
 		if (note->is_gap != gaps)
 			continue;
@@ -130,9 +130,9 @@ static void show_notes(struct reply *reply, const struct twin *twin, bool gaps)
 	}
 }
 
-static void warn_of_gaps(struct command_context *context, const struct twin *twin)
+static void warn_of_gaps(struct command_context *context, const struct lists *twin)
 {
-	const size_t gaps = twin_count_gaps(twin, NULL);
+	const size_t gaps = lists_count_gaps(twin, NULL);
 	char text[1024];
 
 	if (gaps == 0)
@@ -143,7 +143,7 @@ static void warn_of_gaps(struct command_context *context, const struct twin *twi
 	    gaps, gaps == 1 ? "gap" : "gaps");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
-		const struct twin_note *note = &twin->notes[i];
+		const struct lists_note *note = &twin->notes[i];
 		bool names_cluster = twin->n_clusters > 1 && note->cluster_id[0] != '\0';
 
 		if (!note->is_gap)
@@ -156,10 +156,11 @@ static void warn_of_gaps(struct command_context *context, const struct twin *twi
 	}
 }
 
-static void show(struct reply *reply, const struct twin *twin, const char *keys, const char *config)
+static void show(
+    struct reply *reply, const struct lists *twin, const char *keys, const char *config)
 {
 	reply_object(reply, NULL);
-	reply_bool(reply, "complete", twin_count_gaps(twin, NULL) == 0);
+	reply_bool(reply, "complete", lists_count_gaps(twin, NULL) == 0);
 	reply_array(reply, "clusters");
 	for (size_t i = 0; i < twin->n_clusters; i++)
 		show_cluster(reply, twin, &twin->clusters[i]);
@@ -200,7 +201,7 @@ static void start_journal(struct command_context *context, struct estate *estate
 }
 
 static int make(
-    struct command_context *context, struct twin *twin, struct reply *reply, struct error *err)
+    struct command_context *context, struct lists *twin, struct reply *reply, struct error *err)
 {
 	struct app *app = context->app;
 	char *keys = path_join(app->host.home.estate, KEPT_KEYS_DIRECTORY);
@@ -233,18 +234,18 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
 	struct app *app = context->app;
-	struct twin twin = TWIN_INIT;
+	struct lists twin = LISTS_INIT;
 	int rc = take_passwords(app, args, &passwords, err);
 
 	if (rc == 0)
-		rc = twin_read(args_text(args, OPT_DIRECTORY), &twin, err);
+		rc = lists_read(args_text(args, OPT_DIRECTORY), &twin, err);
 	if (rc == 0)
 		rc = twin_give_passwords(&twin, &passwords, err);
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
 		rc = make(context, &twin, reply, err);
-	twin_done(&twin);
+	lists_done(&twin);
 	twin_passwords_done(&passwords);
 	return rc;
 }

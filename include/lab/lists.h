@@ -21,7 +21,7 @@ struct cluster_choice;
 struct error;
 struct secret;
 
-struct twin_user {
+struct listed_user {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;   /* ROLE_ADMIN or ROLE_CRYPTO_USER */
 	unsigned id, failures; /* only Client SDK 3 lists them; 0 otherwise */
@@ -35,13 +35,13 @@ struct twin_user {
 	const struct secret *password; /* borrowed; NULL until twin_write */
 };
 
-#define TWIN_FINGERPRINT_LEN 16
+#define KEY_FINGERPRINT_LEN 16
 
 /* A key of a real cluster. */
-struct twin_key {
+struct listed_key {
 	/*
 	 * As the lists show it, with the real check value, modulus and point. A member is a fact
-	 * only if twin_key_shows says so. owner is "" if no list shows the key's users.
+	 * only if listed_key_shows says so. owner is "" if no list shows the key's users.
 	 */
 	struct key_view view;   /* first, for compare_references */
 	uint64_t absent;        /* bit 1 << ATTR_x for each attribute whose default is presumed */
@@ -50,55 +50,55 @@ struct twin_key {
 	bool has_conflict;      /* lists do */
 	bool is_omitted;        /* the twin lacks it */
 	/* Of the material that the twin has made up for it; zeros until it has. */
-	unsigned char fingerprint[TWIN_FINGERPRINT_LEN];
-	/* Only in struct twin: */
+	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
+	/* Only in struct lists: */
 	size_t material;     /* keys of one number get the same: halves of a pair, and copies */
 	const char *refusal; /* what keeps it out of the twin; NULL: nothing */
 	bool has_der_point;  /* the list has view.ec_point within an OCTET STRING */
 };
 /* Whether the lists have one value of this attribute, which is then in the key's view. */
-bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute);
+bool listed_key_shows(const struct listed_key *key, enum key_attribute attribute);
 /* The label that a copy of the key has: a migration names a key without one by its reference. */
-const char *twin_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE]);
+const char *listed_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE]);
 
 /* A custom key store of KMS that is bound to a cluster. */
-struct twin_key_store {
+struct listed_key_store {
 	char id[64], name[257];
 	char state[32]; /* "CONNECTED"; "": not known */
 };
 
 /* What the lists of a cluster may lack. The twin then has a default, which is no fact. */
-enum twin_shown {
-	TWIN_SHOWN_TYPE = 1U << 0,
-	TWIN_SHOWN_MODE = 1U << 1,
-	TWIN_SHOWN_REGION = 1U << 2,
-	TWIN_SHOWN_HSMS = 1U << 3, /* their number */
-	TWIN_SHOWN_SUBNETS = 1U << 4,
-	TWIN_SHOWN_SECURITY_GROUP = 1U << 5,
-	TWIN_SHOWN_RETENTION = 1U << 6,
-	TWIN_SHOWN_TAGS = 1U << 7,
-	TWIN_SHOWN_USERS = 1U << 8,
-	TWIN_SHOWN_QUORUM = 1U << 9, /* the values of all services that the type has */
-	TWIN_SHOWN_ANCHORS = 1U << 10,
-	TWIN_SHOWN_MTLS = 1U << 11,
-	TWIN_SHOWN_KEY_STORES = 1U << 12,
-	TWIN_SHOWN_CLONES = 1U << 13, /* unless only equal keys suggest that it is a clone */
+enum shown_fact {
+	SHOWN_TYPE = 1U << 0,
+	SHOWN_MODE = 1U << 1,
+	SHOWN_REGION = 1U << 2,
+	SHOWN_HSMS = 1U << 3, /* their number */
+	SHOWN_SUBNETS = 1U << 4,
+	SHOWN_SECURITY_GROUP = 1U << 5,
+	SHOWN_RETENTION = 1U << 6,
+	SHOWN_TAGS = 1U << 7,
+	SHOWN_USERS = 1U << 8,
+	SHOWN_QUORUM = 1U << 9, /* the values of all services that the type has */
+	SHOWN_ANCHORS = 1U << 10,
+	SHOWN_MTLS = 1U << 11,
+	SHOWN_KEY_STORES = 1U << 12,
+	SHOWN_CLONES = 1U << 13, /* unless only equal keys suggest that it is a clone */
 };
 
-struct twin_hsm {
+struct listed_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char zone[32], eni_id[32], ip[16];
 	enum hsm_state state; /* of the real HSM. Those of a twin are ACTIVE. */
 };
 
-struct twin_backup {
+struct listed_backup {
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t created; /* microseconds since 1970 */
 	bool never_expires;
 	bool is_copy; /* from another region */
 };
 
-struct twin_cluster {
+struct listed_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	char region[REGION_MAX + 1];
 	enum hsm_type type;
@@ -111,34 +111,35 @@ struct twin_cluster {
 	size_t n_subnets;
 	struct tag *tags;
 	size_t n_tags;
-	struct twin_hsm *hsms;
+	struct listed_hsm *hsms;
 	size_t n_hsms;
-	struct twin_user *users;
+	struct listed_user *users;
 	size_t n_users;
-	struct twin_key *keys;
+	struct listed_key *keys;
 	size_t n_keys;
-	size_t n_refused;         /* of keys: how many the HSMs refused */
-	struct twin_key *omitted; /* token keys of which the lists show too little, by reference */
+	size_t n_refused; /* of keys: how many the HSMs refused */
+	struct listed_key
+	    *omitted; /* token keys of which the lists show too little, by reference */
 	size_t n_omitted;
-	struct twin_backup *backups;
+	struct listed_backup *backups;
 	size_t n_backups;
 	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
 	char **anchors;                 /* trust anchors for clients, PEM */
 	size_t n_anchors;
 	enum mtls_level mtls_level;
 	bool has_mtls_level;
-	struct twin_key_store *key_stores;
+	struct listed_key_store *key_stores;
 	size_t n_key_stores;
-	bool has_key_stores;            /* a list shows them, or that there are none */
-	char *certificate;              /* its PEM text without white space; NULL: not known */
-	int64_t listed_at;              /* when the lists were saved; 0: not known */
-	unsigned shown;                 /* enum twin_shown; set after all files are read */
-	size_t lineage;                 /* clones have the same number */
-	struct twin_evidence *evidence; /* private to the readers of lists */
+	bool has_key_stores;             /* a list shows them, or that there are none */
+	char *certificate;               /* its PEM text without white space; NULL: not known */
+	int64_t listed_at;               /* when the lists were saved; 0: not known */
+	unsigned shown;                  /* enum shown_fact; set after all files are read */
+	size_t lineage;                  /* clones have the same number */
+	struct lists_evidence *evidence; /* private to the readers of lists */
 };
 
 /* Something in the lists that the twin does not have, or has in another way. */
-struct twin_note {
+struct lists_note {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "" if it is of none */
 	char *what;                           /* "key 0x0000000000000107" */
 	char *reason;                         /* a sentence without full stop */
@@ -152,10 +153,10 @@ struct twin_note {
 	char keys_of[USERNAME_MAX + 1];
 };
 
-struct twin {
-	struct twin_cluster *clusters;
+struct lists {
+	struct listed_cluster *clusters;
 	size_t n_clusters;
-	struct twin_note *notes;
+	struct lists_note *notes;
 	size_t n_notes;
 	bool no_memory;     /* something could not be added */
 	bool has_stand_ins; /* nobody will use its keys, so twin_write may skip the slow primes */
@@ -163,36 +164,41 @@ struct twin {
 	char **idle;        /* ids of clusters that are left out because they do not serve */
 	size_t n_idle;
 };
-#define TWIN_INIT                                                                                  \
+#define LISTS_INIT                                                                                 \
 	{                                                                                          \
 		NULL, 0, NULL, 0, false                                                            \
 	}
-void twin_done(struct twin *twin);
+void lists_done(struct lists *lists);
+/* Each appends a note; a gap makes the twin incomplete. cluster may be NULL. */
+void lists_note(struct lists *lists, const struct listed_cluster *cluster, const char *what,
+    const char *reason, ...) PRINTF_LIKE(4, 5);
+void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const char *what,
+    const char *reason, ...) PRINTF_LIKE(4, 5);
 /* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
-size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *cluster);
+size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 
-struct twin_file {
+struct lists_file {
 	char *path; /* within the directory of lists; it may name the cluster and the user */
 	struct bytes data;
 	int64_t modified; /* microseconds since 1970; 0: not known */
 };
 /*
  * Loads all files under directory, with a note in twin for each entry that it leaves out.
- * ERR_FILE_READ. The caller calls twin_files_free, also on failure.
+ * ERR_FILE_READ. The caller calls lists_files_free, also on failure.
  */
-MUST_CHECK int twin_load_files(const char *directory, struct twin *twin, struct twin_file **files,
-    size_t *count, struct error *err);
-void twin_files_free(struct twin_file *files, size_t count);
+MUST_CHECK int lists_load_files(const char *directory, struct lists *lists,
+    struct lists_file **files, size_t *count, struct error *err);
+void lists_files_free(struct lists_file *files, size_t count);
 /*
  * Reads the lists in files, and adds what clusters need besides. Everything that is skipped,
- * missing or presumed gets a note. ERR_MEMORY. The caller calls twin_done, also on failure.
+ * missing or presumed gets a note. ERR_MEMORY. The caller calls lists_done, also on failure.
  */
-MUST_CHECK int twin_read_files(
-    const struct twin_file *files, size_t count, struct twin *twin, struct error *err);
+MUST_CHECK int lists_read_files(
+    const struct lists_file *files, size_t count, struct lists *lists, struct error *err);
 /* The same with all files under directory. ERR_FILE_READ; ERR_LAB if they show no cluster. */
-MUST_CHECK int twin_read(const char *directory, struct twin *twin, struct error *err);
+MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct error *err);
 /* As estate_resolve_name, among the clusters of the lists. */
-MUST_CHECK int twin_resolve_name(const struct twin *twin, struct cluster_choice *choice,
+MUST_CHECK int lists_resolve_name(const struct lists *lists, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);
 
 #endif

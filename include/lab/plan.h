@@ -36,8 +36,8 @@ struct config;
 struct error;
 struct file_draft;
 struct json_writer;
-struct twin;
-struct twin_note;
+struct lists;
+struct lists_note;
 
 enum route {
 	ROUTE_IN_PLACE,
@@ -74,7 +74,7 @@ struct plan_request {
 	const char *region;         /* of these two. NULL: the source's, and it may be in place */
 	const struct key_filter *filter;
 	const struct config *config; /* of the client host; may be NULL */
-	const struct twin *lists; /* if the estate was made of them only for this plan; or NULL */
+	const struct lists *lists; /* if the estate was made of them only for this plan; or NULL */
 
 	/* A new cluster */
 	enum hsm_type type;
@@ -175,7 +175,7 @@ struct plan_place {
 	size_t n_hsms;
 	unsigned quorum[QUORUM_VALUES]; /* of the services of an existing cluster */
 	bool is_twin;
-	unsigned presumed; /* enum twin_shown: what the plan uses, and the lists do not show */
+	unsigned presumed; /* enum shown_fact: what the plan uses, and the lists do not show */
 	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */
 };
 
@@ -215,7 +215,7 @@ struct plan {
 	size_t n_notes;
 	/* What the lists of the request lack or presume. They own the texts. */
 	bool is_from_lists;
-	struct twin_note *differences;
+	struct lists_note *differences;
 	size_t n_differences;
 };
 void plan_done(struct plan *plan);

@@ -38,14 +38,14 @@ MUST_CHECK int twin_read_passwords(
 
 /* Gives the users their passwords, which stay those of passwords. ERR_LAB if a user has none. */
 MUST_CHECK int twin_give_passwords(
-    struct twin *twin, const struct twin_passwords *passwords, struct error *err);
+    struct lists *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*
  * Makes the clusters of a twin, adds them to the configuration of the client host, and saves that.
  * Private keys of users are written as localhsm/kept-key.h says. What the HSMs refuse is added to
  * the notes of the twin. If a step fails, nothing is left of it.
  */
-MUST_CHECK int twin_write(const struct lab *lab, struct twin *twin, struct error *err);
+MUST_CHECK int twin_write(const struct lab *lab, struct lists *twin, struct error *err);
 
 /* What the lists of a cluster lacked, and what they showed that its twin does not have. */
 struct twin_gaps {
@@ -58,7 +58,7 @@ struct twin_gaps {
 };
 /* Keeps them with the estate. gaps is their number. */
 MUST_CHECK int twin_write_gaps(
-    struct estate *estate, const struct twin_cluster *cluster, size_t gaps, struct error *err);
+    struct estate *estate, const struct listed_cluster *cluster, size_t gaps, struct error *err);
 /* In a transaction of the store. The caller calls twin_gaps_done, also on failure. */
 MUST_CHECK int twin_gaps_read(
     struct store *store, const char *cluster_id, struct twin_gaps *gaps, struct error *err);
@@ -86,15 +86,15 @@ struct twin_record {
 	size_t gaps; /* 0: the lists were complete */
 	/* False for a twin that an earlier version made: the members below are then zeros. */
 	bool has_facts;
-	unsigned shown;                            /* enum twin_shown */
+	unsigned shown;                            /* enum shown_fact */
 	int64_t listed_at;                         /* microseconds since 1970; 0: not known */
 	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
 	/* Of the real cluster. The twin enforces nothing, so that clients can reach it. */
 	enum mtls_level mtls_level;
-	struct twin_key_store *key_stores; /* the twin has none of them */
+	struct listed_key_store *key_stores; /* the twin has none of them */
 	size_t n_key_stores;
 	/* All token keys of the lists by reference, also the omitted. Points are as listed. */
-	struct twin_key *keys;
+	struct listed_key *keys;
 	size_t n_keys;
 };
 
@@ -104,21 +104,21 @@ struct twin_facts {
 	size_t count;
 	/* For the functions below. */
 	struct store *store;
-	const struct twin_key **by_fingerprint;
+	const struct listed_key **by_fingerprint;
 	size_t n_fingerprints;
 };
 /* Keeps the facts of a cluster that has been written. */
 MUST_CHECK int twin_write_facts(
-    struct estate *estate, const struct twin_cluster *cluster, struct error *err);
+    struct estate *estate, const struct listed_cluster *cluster, struct error *err);
 /* In a transaction of the store. The caller calls twin_facts_done, also on failure. */
 MUST_CHECK int twin_facts_read(struct store *store, struct twin_facts *facts, struct error *err);
 void twin_facts_done(struct twin_facts *facts);
 /* NULL if the cluster is no twin. */
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
-/* Whether all of these enum twin_shown are facts. They are if record is NULL. */
+/* Whether all of these enum shown_fact are facts. They are if record is NULL. */
 bool twin_record_shows(const struct twin_record *record, unsigned shown);
 /* NULL if the lists have no key of that reference. */
-const struct twin_key *twin_record_key(const struct twin_record *record, uint64_t reference);
+const struct listed_key *twin_record_key(const struct twin_record *record, uint64_t reference);
 /* Of a PEM text without its white space, in lower case. */
 MUST_CHECK int twin_certificate_sha256(
     const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
@@ -136,10 +136,10 @@ enum key_provenance {
 struct key_identity {
 	enum key_provenance provenance;
 	/* The key of the lists that it is, or is a copy of; otherwise NULL. */
-	const struct twin_key *listed;
+	const struct listed_key *listed;
 	/* For the functions below. */
 	bool has_fingerprint, has_shape, has_public, has_check_value, is_generated;
-	unsigned char fingerprint[TWIN_FINGERPRINT_LEN], mark[TWIN_FINGERPRINT_LEN], name[8];
+	unsigned char fingerprint[KEY_FINGERPRINT_LEN], mark[KEY_FINGERPRINT_LEN], name[8];
 	unsigned char check_value[3];
 	enum key_class class;
 	enum key_type type;
@@ -151,13 +151,13 @@ MUST_CHECK int twin_identify(const struct twin_facts *facts, const char *cluster
     const struct key_object *key, struct key_identity *identity, struct error *err);
 /* Of a key of the lists, also one that is omitted. It needs no estate. */
 MUST_CHECK int twin_identify_listed(
-    const struct twin_key *key, struct key_identity *identity, struct error *err);
+    const struct listed_key *key, struct key_identity *identity, struct error *err);
 /*
  * The key of the lists that has this made-up material, or NULL. *provenance says whether it is the
  * one that the cluster has under this reference.
  */
-const struct twin_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
-    uint64_t reference, enum key_class class, const unsigned char fingerprint[TWIN_FINGERPRINT_LEN],
+const struct listed_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
+    uint64_t reference, enum key_class class, const unsigned char fingerprint[KEY_FINGERPRINT_LEN],
     enum key_provenance *provenance);
 
 enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };

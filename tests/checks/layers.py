@@ -52,7 +52,7 @@ LAYERS = {
     "src/lab/status": ["src/json"],
     "src/lab/status/page": ["src/lab/document"],
     "src/lab/status/read": ["src/store", "src/partition", "src/topology", "src/kms", "src/lab/check"],
-    "src/lab/twin": ["src/lab/lists"],
+    "src/lab/twin": [],
     "src/lab/twin/facts": ["src/crypto", "src/partition", "src/estate"],
     "src/lab/twin/write": STORAGE + ["src/partition", "src/estate"],
     "src/lab/up": [],

@@ -13,7 +13,7 @@ void fuzz_setup(void)
 {
 }
 
-static size_t split(const struct bytes *input, struct twin_file files[FILES_MAX])
+static size_t split(const struct bytes *input, struct lists_file files[FILES_MAX])
 {
 	const char *at = bytes_text(input), *end = at + input->len;
 	char *path = strdup("list");
@@ -22,7 +22,7 @@ static size_t split(const struct bytes *input, struct twin_file files[FILES_MAX]
 		const char *mark =
 		    count < FILES_MAX ? memmem(at, (size_t)(end - at), MARK, strlen(MARK)) : NULL;
 
-		files[count - 1] = (struct twin_file){path, BYTES_INIT};
+		files[count - 1] = (struct lists_file){path, BYTES_INIT};
 		bytes_append(&files[count - 1].data, at, (size_t)((mark ? mark : end) - at));
 		if (!mark)
 			return count;
@@ -34,7 +34,7 @@ static size_t split(const struct bytes *input, struct twin_file files[FILES_MAX]
 	}
 }
 
-static size_t count_users(const struct twin_cluster *cluster, const char *name)
+static size_t count_users(const struct listed_cluster *cluster, const char *name)
 {
 	size_t count = 0;
 
@@ -44,7 +44,7 @@ static size_t count_users(const struct twin_cluster *cluster, const char *name)
 }
 
 /* The cluster has an HSM and an admin. Users and keys appear once, and keys have material. */
-static void check_cluster(const struct twin_cluster *cluster)
+static void check_cluster(const struct listed_cluster *cluster)
 {
 	bool has_admin = false;
 
@@ -54,7 +54,7 @@ static void check_cluster(const struct twin_cluster *cluster)
 	}
 	REQUIRE(has_admin && cluster->n_hsms > 0, cluster->cluster_id);
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct twin_key *key = &cluster->keys[i];
+		const struct listed_key *key = &cluster->keys[i];
 
 		REQUIRE(key->material != 0 && !key->refusal, key->view.label);
 		for (size_t j = 0; j < i; j++)
@@ -65,13 +65,13 @@ static void check_cluster(const struct twin_cluster *cluster)
 
 bool fuzz_input(const struct bytes *input)
 {
-	struct twin_file files[FILES_MAX];
+	struct lists_file files[FILES_MAX];
 	size_t count = split(input, files);
-	struct twin twin = TWIN_INIT;
+	struct lists twin = LISTS_INIT;
 	struct error err = ERROR_INIT;
 	bool has_cluster;
 
-	REQUIRE(twin_read_files(files, count, &twin, &err) == 0, err.text);
+	REQUIRE(lists_read_files(files, count, &twin, &err) == 0, err.text);
 	/* The twin must not borrow from the files. */
 	for (size_t i = 0; i < count; i++) {
 		free(files[i].path);
@@ -82,6 +82,6 @@ bool fuzz_input(const struct bytes *input)
 		check_cluster(&twin.clusters[i]);
 	for (size_t i = 0; i < twin.n_notes; i++)
 		REQUIRE(strlen(twin.notes[i].reason) > 0, twin.notes[i].what);
-	twin_done(&twin);
+	lists_done(&twin);
 	return has_cluster;
 }

@@ -191,13 +191,13 @@ bool shows(struct checker *checker, unsigned facts)
 		bool is_of_hsms; /* and not of the control plane */
 		const char *reason;
 	} answers[] = {
-	    {TWIN_SHOWN_USERS, true, "The lists lack the answer of 'user list'."},
-	    {TWIN_SHOWN_QUORUM, true,
+	    {SHOWN_USERS, true, "The lists lack the answer of 'user list'."},
+	    {SHOWN_QUORUM, true,
 		"The lists lack the answer of 'quorum token-sign list-quorum-values'."},
-	    {TWIN_SHOWN_ANCHORS, true,
+	    {SHOWN_ANCHORS, true,
 		"The lists lack the answer of 'cluster mtls list-trust-anchors'."},
-	    {TWIN_SHOWN_MTLS, true, "The lists lack the answer of 'cluster mtls get-enforcement'."},
-	    {TWIN_SHOWN_KEY_STORES, false,
+	    {SHOWN_MTLS, true, "The lists lack the answer of 'cluster mtls get-enforcement'."},
+	    {SHOWN_KEY_STORES, false,
 		"The lists lack the answer of 'aws kms describe-custom-key-stores'."},
 	    {UINT_MAX, false, "The lists lack the answer of 'aws cloudhsmv2 describe-clusters'."},
 	};
@@ -216,7 +216,7 @@ bool shows(struct checker *checker, unsigned facts)
 	return true;
 }
 
-bool key_is_shown(const struct twin_key *key, uint64_t attributes)
+bool key_is_shown(const struct listed_key *key, uint64_t attributes)
 {
 	return key->view.owner[0] != '\0' && !key->has_conflict &&
 	       !((key->absent | key->view.inconsistent) & attributes);
@@ -276,7 +276,7 @@ int check_apply(const struct inventory *inventory, enum severity least, struct c
 		return error_raise(err, ERR_MEMORY);
 	report->clusters = all;
 	all[report->n_clusters - 1] = inventory->cluster;
-	if (inventory->shown & TWIN_SHOWN_HSMS)
+	if (inventory->shown & SHOWN_HSMS)
 		all[report->n_clusters - 1].hsms = inventory->n_hsms;
 	all[report->n_clusters - 1].users = inventory->n_users;
 	all[report->n_clusters - 1].keys = inventory->n_keys;

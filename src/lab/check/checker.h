@@ -59,10 +59,10 @@ void advise_admin(struct checker *checker, enum quorum_service service);
 
 /* Says that the rule was not applied, or only in part. */
 void not_checked(struct checker *checker, const char *reason);
-/* Whether these enum twin_shown are facts. If not, the rule is reported as not checked. */
+/* Whether these enum shown_fact are facts. If not, the rule is reported as not checked. */
 bool shows(struct checker *checker, unsigned facts);
 /* Whether the owner and these attributes of the key are facts. */
-bool key_is_shown(const struct twin_key *key, uint64_t attributes);
+bool key_is_shown(const struct listed_key *key, uint64_t attributes);
 void keys_not_checked(struct checker *checker, size_t count);
 /* Calls judge for each key that is shown so, and reports the others as not checked. */
 void for_each_key(struct checker *checker, uint64_t attributes,

@@ -98,7 +98,7 @@ static int add_key(struct contents *contents, const struct merged_key *merged, s
 {
 	struct inventory *cluster = contents->cluster;
 	struct spread *spread = &cluster->key_spreads[cluster->n_keys];
-	struct twin_key *key = &cluster->keys[cluster->n_keys];
+	struct listed_key *key = &cluster->keys[cluster->n_keys];
 	struct key_object object;
 	int rc =
 	    partition_inspect_key(&contents->hsms[merged->first], merged->handle, &object, err);

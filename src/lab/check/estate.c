@@ -63,7 +63,7 @@ static int read_backups(struct store *store, struct inventory *inventory, struct
 	int rc = store_backup_list(store, &rows, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct twin_backup backup = {.created = store_shown(store, rows[i].created),
+		struct listed_backup backup = {.created = store_shown(store, rows[i].created),
 		    .is_copy = strcmp(rows[i].region, inventory->cluster.region) != 0};
 
 		SET_TEXT(backup.backup_id, rows[i].backup_id);

@@ -62,7 +62,7 @@ void inventory_take_name(struct inventory *inventory, const struct tag *tags, si
 	SET_TEXT(inventory->cluster.name, cluster_name_in(tags, count));
 }
 
-void inventory_take_backup(struct inventory *inventory, const struct twin_backup *backup)
+void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup)
 {
 	if (backup->is_copy)
 		inventory->has_copy = true;

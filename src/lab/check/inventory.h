@@ -61,7 +61,7 @@ struct inventory {
 	bool is_from_lists, is_twin, is_strict;
 	bool takes_one_hsm;    /* the client has no key availability check */
 	const char *option_id; /* for --cluster-id; NULL: commands need none */
-	unsigned shown;        /* enum twin_shown: the members that are facts */
+	unsigned shown;        /* enum shown_fact: the members that are facts */
 	int64_t now, created;
 	enum hsm_type type;
 	enum cluster_state state;
@@ -73,14 +73,14 @@ struct inventory {
 
 	unsigned retention_days;
 	bool shows_backups, has_copy; /* a copy in another region */
-	struct twin_backup newest_backup;
-	struct twin_key_store key_store;         /* its id is "" if there is none */
+	struct listed_backup newest_backup;
+	struct listed_key_store key_store;       /* its id is "" if there is none */
 	int64_t certificate_expires, ca_expires; /* 0: not known */
 
 	bool has_contents;            /* the members below were read */
 	struct inventory_user *users; /* by name */
 	size_t n_users;
-	struct twin_key *keys;
+	struct listed_key *keys;
 	struct spread *key_spreads; /* of each key; NULL for lists */
 	size_t n_keys;
 	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs */
@@ -104,7 +104,7 @@ const struct inventory_user *inventory_user(const struct inventory *inventory, c
 int64_t inventory_expiry(const char *pem);
 void inventory_take_name(struct inventory *inventory, const struct tag *tags, size_t count);
 /* One that is READY. */
-void inventory_take_backup(struct inventory *inventory, const struct twin_backup *backup);
+void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup);
 
 /* Adds the cluster, with the findings and omissions of all rules. */
 MUST_CHECK int check_apply(const struct inventory *inventory, enum severity least,

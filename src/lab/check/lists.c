@@ -19,10 +19,10 @@ static int by_name(const void *a, const void *b)
 	    ((const struct inventory_user *)a)->name, ((const struct inventory_user *)b)->name);
 }
 
-static void take_users(struct inventory *inventory, const struct twin_cluster *cluster)
+static void take_users(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		const struct twin_user *user = &cluster->users[i];
+		const struct listed_user *user = &cluster->users[i];
 		struct inventory_user *taken = &inventory->users[inventory->n_users++];
 
 		*taken = (struct inventory_user){.role = user->role,
@@ -37,7 +37,7 @@ static void take_users(struct inventory *inventory, const struct twin_cluster *c
 	/* A twin has such a user only if it has keys, and then as a presumed crypto user. */
 	for (size_t i = 0; i < cluster->evidence->n_two_roles; i++) {
 		const char *name = cluster->evidence->two_roles[i];
-		const struct twin_user *presumed = twin_find_user(cluster, name);
+		const struct listed_user *presumed = lists_find_user(cluster, name);
 		struct inventory_user *taken =
 		    &inventory->users[presumed ? (size_t)(presumed - cluster->users)
 					       : inventory->n_users++];
@@ -50,7 +50,7 @@ static void take_users(struct inventory *inventory, const struct twin_cluster *c
 }
 
 /* Moves the keys, with those of which the lists show too little for a twin. */
-static bool take_keys(struct inventory *inventory, struct twin_cluster *cluster)
+static bool take_keys(struct inventory *inventory, struct listed_cluster *cluster)
 {
 	const size_t count = cluster->n_keys + cluster->n_omitted;
 
@@ -66,9 +66,9 @@ static bool take_keys(struct inventory *inventory, struct twin_cluster *cluster)
 	return true;
 }
 
-static void take_hardware(struct inventory *inventory, const struct twin_cluster *cluster)
+static void take_hardware(struct inventory *inventory, const struct listed_cluster *cluster)
 {
-	const struct twin_evidence *evidence = cluster->evidence;
+	const struct lists_evidence *evidence = cluster->evidence;
 	const bool has_none = evidence->is_described && evidence->has_hsms &&
 			      evidence->described_hsms + evidence->n_serials == 0;
 
@@ -79,19 +79,18 @@ static void take_hardware(struct inventory *inventory, const struct twin_cluster
 		SET_TEXT(hsm->zone, cluster->hsms[i].zone);
 		hsm->state = evidence->described_hsms > 0 ? cluster->hsms[i].state : HSM_ACTIVE;
 	}
-	inventory->shown |= has_none ? TWIN_SHOWN_HSMS : 0;
+	inventory->shown |= has_none ? SHOWN_HSMS : 0;
 	inventory->n_reached = evidence->n_serials;
 	for (size_t i = 0; i < cluster->n_subnets; i++)
 		inventory->subnets[inventory->n_subnets++] = cluster->subnets[i];
 }
 
-static void take_control_plane(struct inventory *inventory, const struct twin_cluster *cluster)
+static void take_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	/* Only the control plane tells the id. */
 	SET_TEXT(inventory->cluster.cluster_id,
 	    inventory->option_id ? cluster->cluster_id : "cluster-unknown");
-	SET_TEXT(
-	    inventory->cluster.region, cluster->shown & TWIN_SHOWN_REGION ? cluster->region : "");
+	SET_TEXT(inventory->cluster.region, cluster->shown & SHOWN_REGION ? cluster->region : "");
 	inventory_take_name(inventory, cluster->tags, cluster->n_tags);
 	for (size_t i = 0; i < cluster->n_backups; i++) {
 		inventory_take_backup(inventory, &cluster->backups[i]);
@@ -104,9 +103,9 @@ static void take_control_plane(struct inventory *inventory, const struct twin_cl
 		inventory->key_store = cluster->key_stores[0];
 }
 
-static bool take_cluster(struct inventory *inventory, struct twin_cluster *cluster)
+static bool take_cluster(struct inventory *inventory, struct listed_cluster *cluster)
 {
-	const struct twin_evidence *evidence = cluster->evidence;
+	const struct lists_evidence *evidence = cluster->evidence;
 
 	inventory->subnets = calloc(cluster->n_subnets + 1, sizeof(*inventory->subnets));
 	inventory->hsms = calloc(cluster->n_hsms + 1, sizeof(*inventory->hsms));
@@ -129,13 +128,13 @@ static bool take_cluster(struct inventory *inventory, struct twin_cluster *clust
 	return true;
 }
 
-static bool report_gaps(struct check_report *report, const struct twin *lists, const char *id)
+static bool report_gaps(struct check_report *report, const struct lists *lists, const char *id)
 {
 	size_t count = 0;
 	bool ok = true;
 
 	for (size_t i = 0; ok && i < lists->n_notes; i++) {
-		const struct twin_note *note = &lists->notes[i];
+		const struct lists_note *note = &lists->notes[i];
 		const size_t len = strlen(note->reason);
 
 		if (note->is_gap && strcmp(note->cluster_id, id) == 0 && count++ < GAPS_NAMED_MAX)
@@ -148,7 +147,7 @@ static bool report_gaps(struct check_report *report, const struct twin *lists, c
 			     count - GAPS_NAMED_MAX));
 }
 
-static int check_cluster(const struct twin *lists, struct twin_cluster *cluster,
+static int check_cluster(const struct lists *lists, struct listed_cluster *cluster,
     enum severity least, struct check_report *report, struct error *err)
 {
 	struct inventory inventory = {.cluster.listed_at = cluster->listed_at,
@@ -174,7 +173,7 @@ static int check_cluster(const struct twin *lists, struct twin_cluster *cluster,
 	return rc;
 }
 
-static bool report_left_out(struct check_report *report, const struct twin *lists, const char *id)
+static bool report_left_out(struct check_report *report, const struct lists *lists, const char *id)
 {
 	bool ok = report_gaps(report, lists, "");
 
@@ -188,12 +187,12 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
     struct check_report *report, struct error *err)
 {
 	const char *id = request->cluster_id;
-	struct twin lists = TWIN_INIT;
+	struct lists lists = LISTS_INIT;
 	struct cluster_choice choice;
-	int rc = twin_read(directory, &lists, err);
+	int rc = lists_read(directory, &lists, err);
 
 	if (rc == 0)
-		rc = twin_resolve_name(&lists, &choice, &id, err);
+		rc = lists_resolve_name(&lists, &choice, &id, err);
 	report->is_from_lists = true;
 	report->now = now;
 	for (size_t i = 0; rc == 0 && i < lists.n_clusters; i++) {
@@ -206,6 +205,6 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 		    id);
 	if (rc == 0 && !report_left_out(report, &lists, id))
 		rc = error_raise(err, ERR_MEMORY);
-	twin_done(&lists);
+	lists_done(&lists);
 	return rc == 0 ? check_sort(report, err) : rc;
 }

@@ -28,7 +28,7 @@ static const char *doubt_listing(const struct key_identity *identity)
 /* A flag that a rehearsal has changed is no longer presumed. twin_pair judges the material. */
 static uint64_t presumed_of(const struct key_identity *identity, const struct key_view *key)
 {
-	const struct twin_key *listed = identity->listed;
+	const struct listed_key *listed = identity->listed;
 
 	if (identity->provenance != PROVENANCE_LISTED)
 		return 0;
@@ -91,7 +91,7 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
 		const struct key_identity *identity = doubt->identities[i];
 
 		if (identity->provenance == PROVENANCE_UNRECORDED ||
-		    (identity->listed && !twin_key_shows(identity->listed, attribute)))
+		    (identity->listed && !listed_key_shows(identity->listed, attribute)))
 			return false;
 	}
 	return doubt->match == MATCH_DIFFERENT;

@@ -90,7 +90,7 @@ static const struct twin_record *record_of(const struct compare *compare, enum s
 	return compare->by_lists ? compare->listed[side].record : NULL;
 }
 
-static bool is_shown(const struct compare *compare, enum twin_shown what)
+static bool is_shown(const struct compare *compare, enum shown_fact what)
 {
 	return twin_record_shows(record_of(compare, SIDE_SOURCE), what) &&
 	       twin_record_shows(record_of(compare, SIDE_DESTINATION), what);
@@ -118,13 +118,13 @@ bool compare_has_rehearsed_clone(const struct compare *compare)
 
 bool compare_knows_quorum(const struct compare *compare)
 {
-	return is_shown(compare, TWIN_SHOWN_QUORUM) || compare_has_rehearsed_clone(compare);
+	return is_shown(compare, SHOWN_QUORUM) || compare_has_rehearsed_clone(compare);
 }
 
 static bool presumes_clones(const struct compare *compare)
 {
 	return compare->clones && !compare_has_rehearsed_clone(compare) &&
-	       !is_shown(compare, TWIN_SHOWN_CLONES);
+	       !is_shown(compare, SHOWN_CLONES);
 }
 
 /* HSMs refuse these if the user, key or share is there already. */
@@ -160,7 +160,7 @@ const char *compare_doubt_user(
 	if (!record)
 		return NULL;
 	if (!is_there)
-		return record->gaps > 0 && !twin_record_shows(record, TWIN_SHOWN_USERS)
+		return record->gaps > 0 && !twin_record_shows(record, SHOWN_USERS)
 			   ? "The lists of one cluster may lack users"
 			   : NULL;
 	if (twin_gaps_user_is_inconsistent(gaps, name))
@@ -200,7 +200,7 @@ int compare_tell_gaps(struct compare *compare, struct error *err)
 		gaps[i] = compare_has_gaps(compare, i);
 		clones[i] = !old[i] && presumes_clones(compare);
 		quorum[i] =
-		    !compare_knows_quorum(compare) && !twin_record_shows(record, TWIN_SHOWN_QUORUM);
+		    !compare_knows_quorum(compare) && !twin_record_shows(record, SHOWN_QUORUM);
 	}
 	rc = tell(compare, old, "facts",
 	    "An earlier version made the twin, and did not keep what its lists showed. Make the "

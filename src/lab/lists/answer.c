@@ -18,43 +18,44 @@ static bool has_array(const struct json *object, const char *member)
 
 /* Entries */
 
-static void take_key(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+static void take_key(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	twin_add_key(twin, cluster, object);
+	lists_add_key(lists, cluster, object);
 }
 
 /* What HSMs list. An entry has both members. */
 static const struct {
 	const char *members[2];
-	void (*take)(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
+	void (*take)(
+	    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
 } entries[] = {
     {{"key-reference", "key-reference"}, take_key},
-    {{"username", "role"}, twin_take_user},
-    {{"certificate-reference", "certificate"}, twin_take_anchor},
-    {{"mtls-enforcement-level", "mtls-enforcement-level"}, twin_take_enforcement},
-    {{"serial-number", "model"}, twin_take_hsm_info},
-    {{"user", "quorum"}, twin_take_quorum},
+    {{"username", "role"}, lists_take_user},
+    {{"certificate-reference", "certificate"}, lists_take_anchor},
+    {{"mtls-enforcement-level", "mtls-enforcement-level"}, lists_take_enforcement},
+    {{"serial-number", "model"}, lists_take_hsm_info},
+    {{"user", "quorum"}, lists_take_quorum},
 };
 
 /* CI services mask words that equal a secret, and converters mark what they cannot decode. */
-static void check_label(struct twin_source *source, const struct json *entry)
+static void check_label(struct lists_source *source, const struct json *entry)
 {
 	const char *label = json_text(json_member(entry, "attributes"), "label");
 
 	if (strstr(label, "***") || strstr(label, "[MASKED]") || strstr(label, "\xef\xbf\xbd"))
-		twin_report(source, FINDING_MASKED, 0);
+		lists_report(source, FINDING_MASKED, 0);
 }
 
-static bool take_entry(struct twin_source *source, const struct json *object)
+static bool take_entry(struct lists_source *source, const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(entries); i++) {
-		struct twin_cluster *cluster;
+		struct listed_cluster *cluster;
 
 		if (!has(object, entries[i].members[0]) || !has(object, entries[i].members[1]))
 			continue;
-		cluster = source->reader->clusters_only ? NULL : twin_source_cluster(source);
+		cluster = source->reader->clusters_only ? NULL : lists_source_cluster(source);
 		if (cluster)
-			entries[i].take(source->twin, cluster, object);
+			entries[i].take(source->lists, cluster, object);
 		check_label(source, object);
 		return true;
 	}
@@ -62,7 +63,7 @@ static bool take_entry(struct twin_source *source, const struct json *object)
 }
 
 /* A cluster or a backup. */
-static bool take_resource(struct twin_source *source, const struct json *object)
+static bool take_resource(struct lists_source *source, const struct json *object)
 {
 	bool is_backup =
 	    has(object, "BackupId") || has(object, "BackupArn") || has(object, "BackupState");
@@ -70,11 +71,11 @@ static bool take_resource(struct twin_source *source, const struct json *object)
 	if (!is_backup && (!has(object, "ClusterId") || has(object, "HsmId")))
 		return false;
 	if (is_backup && !source->reader->clusters_only)
-		twin_take_backup(source->twin, object);
+		lists_take_backup(source->lists, object);
 	if (!is_backup && source->reader->clusters_only) {
-		twin_take_cluster(source->twin, object);
-		twin_describe_in(
-		    source, twin_find_cluster(source->twin, json_text(object, "ClusterId")));
+		lists_take_cluster(source->lists, object);
+		lists_describe_in(
+		    source, lists_find_cluster(source->lists, json_text(object, "ClusterId")));
 	}
 	source->has_list = true;
 	return true;
@@ -82,21 +83,21 @@ static bool take_resource(struct twin_source *source, const struct json *object)
 
 /* Lists: what they say besides their entries */
 
-static void take_key_list(struct twin_source *source, const struct json *data)
+static void take_key_list(struct lists_source *source, const struct json *data)
 {
-	struct twin_cluster *cluster = twin_source_cluster(source);
-	struct twin_page *page = NULL, *parts = &source->parts;
+	struct listed_cluster *cluster = lists_source_cluster(source);
+	struct lists_page *page = NULL, *parts = &source->parts;
 	uint64_t number = 0;
 
-	for (const struct json *at = twin_first(data, TWIN_KEYS_MEMBER); at; at = json_next(at)) {
+	for (const struct json *at = lists_first(data, LISTS_KEYS_MEMBER); at; at = json_next(at)) {
 		parts->is_verbose = parts->is_verbose || has(at, "key-info");
-		if (twin_number(at, "key-reference", &number))
-			twin_page_add_key(source->twin, parts, number);
+		if (lists_number(at, "key-reference", &number))
+			lists_page_add_key(source->lists, parts, number);
 	}
-	if (has(data, TWIN_PART_MEMBER))
+	if (has(data, LISTS_PART_MEMBER))
 		return;
-	if (cluster && twin_number(data, "total_key_count", &number))
-		page = twin_add_page(source, cluster, number);
+	if (cluster && lists_number(data, "total_key_count", &number))
+		page = lists_add_page(source, cluster, number);
 	if (page) {
 		page->references = parts->references;
 		page->count = parts->count;
@@ -104,45 +105,45 @@ static void take_key_list(struct twin_source *source, const struct json *data)
 	} else {
 		free(parts->references);
 	}
-	*parts = (struct twin_page){0};
+	*parts = (struct lists_page){0};
 	if (!page)
 		return;
-	page->is_last = !twin_number(data, "next_token", &number);
+	page->is_last = !lists_number(data, "next_token", &number);
 	page->is_merged = has(data, "listed_by");
-	page->is_admins = page->is_merged && twin_truth(data, "admin_list_is_whole");
+	page->is_admins = page->is_merged && lists_truth(data, "admin_list_is_whole");
 	page->first_lister = cluster->evidence->n_listed_by;
-	for (const struct json *at = twin_first(data, "listed_by"); at; at = json_next(at)) {
+	for (const struct json *at = lists_first(data, "listed_by"); at; at = json_next(at)) {
 		if (json_string(at))
-			twin_add_text(source->twin, &cluster->evidence->listed_by,
+			lists_add_text(source->lists, &cluster->evidence->listed_by,
 			    &cluster->evidence->n_listed_by, json_string(at));
 	}
 	page->n_listers = cluster->evidence->n_listed_by - page->first_lister;
 }
 
-static void take_user_list(struct twin_source *source, const struct json *data)
+static void take_user_list(struct lists_source *source, const struct json *data)
 {
-	struct twin_cluster *cluster = twin_source_cluster(source);
-	bool is_whole = twin_first(data, "users") != NULL;
+	struct listed_cluster *cluster = lists_source_cluster(source);
+	bool is_whole = lists_first(data, "users") != NULL;
 
-	for (const struct json *at = twin_first(data, "users"); at; at = json_next(at))
+	for (const struct json *at = lists_first(data, "users"); at; at = json_next(at))
 		is_whole = is_whole && has(at, "username") && has(at, "role");
-	if (cluster && has(data, TWIN_CUT_MEMBER))
+	if (cluster && has(data, LISTS_CUT_MEMBER))
 		cluster->evidence->users_are_cut = true;
 	else if (cluster && is_whole)
 		cluster->evidence->has_users = true;
 }
 
-static void take_anchor_list(struct twin_source *source, const struct json *data)
+static void take_anchor_list(struct lists_source *source, const struct json *data)
 {
-	struct twin_cluster *cluster = twin_source_cluster(source);
+	struct listed_cluster *cluster = lists_source_cluster(source);
 
-	if (cluster && has(data, TWIN_CUT_MEMBER))
+	if (cluster && has(data, LISTS_CUT_MEMBER))
 		cluster->evidence->anchors_are_cut = true;
-	else if (cluster && !twin_first(data, "trust_anchors"))
+	else if (cluster && !lists_first(data, "trust_anchors"))
 		cluster->evidence->has_anchors = true;
 }
 
-static void take_paging(struct twin_paging *paging, const char *path, const struct json *answer)
+static void take_paging(struct lists_paging *paging, const char *path, const struct json *answer)
 {
 	if (json_text(answer, "NextToken")[0] != '\0')
 		paging->continued = path;
@@ -150,36 +151,36 @@ static void take_paging(struct twin_paging *paging, const char *path, const stru
 		paging->has_last = true;
 }
 
-static void take_cluster_list(struct twin_source *source, const struct json *answer)
+static void take_cluster_list(struct lists_source *source, const struct json *answer)
 {
 	take_paging(&source->reader->clusters, source->path, answer);
 }
 
-static void take_backup_list(struct twin_source *source, const struct json *answer)
+static void take_backup_list(struct lists_source *source, const struct json *answer)
 {
 	take_paging(&source->reader->backups, source->path, answer);
 }
 
 static const struct {
 	const char *member;
-	void (*take)(struct twin_source *source, const struct json *object);
-} lists[] = {
-    {TWIN_KEYS_MEMBER, take_key_list},
+	void (*take)(struct lists_source *source, const struct json *object);
+} takers[] = {
+    {LISTS_KEYS_MEMBER, take_key_list},
     {"users", take_user_list},
     {"trust_anchors", take_anchor_list},
     {"Clusters", take_cluster_list},
     {"Backups", take_backup_list},
-    {"CustomKeyStores", twin_take_key_stores},
-    {"collect-gaps", twin_take_collect_gaps},
+    {"CustomKeyStores", lists_take_key_stores},
+    {"collect-gaps", lists_take_collect_gaps},
 };
 
-static bool take_lists(struct twin_source *source, const struct json *object)
+static bool take_lists(struct lists_source *source, const struct json *object)
 {
 	bool found = false;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(lists); i++) {
-		if (has_array(object, lists[i].member)) {
-			lists[i].take(source, object);
+	for (size_t i = 0; i < ARRAY_LENGTH(takers); i++) {
+		if (has_array(object, takers[i].member)) {
+			takers[i].take(source, object);
 			source->has_list = found = true;
 		}
 	}
@@ -187,10 +188,10 @@ static bool take_lists(struct twin_source *source, const struct json *object)
 }
 
 /* Files of collect whose members must not be taken for entries. Keys of KMS are for verify. */
-static bool take_own_file(struct twin_source *source, const struct json *object)
+static bool take_own_file(struct lists_source *source, const struct json *object)
 {
 	if (has(object, "collect-origin"))
-		twin_take_origin(source, json_member(object, "collect-origin"));
+		lists_take_origin(source, json_member(object, "collect-origin"));
 	else if (!has(object, "kms-keys"))
 		return false;
 	source->has_list = true;
@@ -198,21 +199,21 @@ static bool take_own_file(struct twin_source *source, const struct json *object)
 }
 
 /* Errors, logins and logouts of cloudhsm-cli. What an error kept back shows as a gap later. */
-static bool take_status(struct twin_source *source, const struct json *answer)
+static bool take_status(struct lists_source *source, const struct json *answer)
 {
 	const struct json *data = json_member(answer, "data");
 	uint64_t code = 0;
 
-	if (!twin_number(answer, "error_code", &code))
+	if (!lists_number(answer, "error_code", &code))
 		return false;
 	if (code != 0) {
 		source->has_error = true;
-		twin_note(source->twin, NULL, source->path, "a command failed: %s",
+		lists_note(source->lists, NULL, source->path, "a command failed: %s",
 		    json_text(answer, "data"));
 		return true;
 	}
 	if (has(data, "username") && has(data, "role")) {
-		twin_copy(json_text(data, "username"), source->login, sizeof(source->login));
+		lists_copy(json_text(data, "username"), source->login, sizeof(source->login));
 		return true;
 	}
 	return json_string(data) != NULL;
@@ -229,7 +230,7 @@ static bool holds_lines(const char *name)
 			   strstr(name, "stdout_lines"));
 }
 
-static bool take_string(struct twin_source *source, const char *text, bool is_line)
+static bool take_string(struct lists_source *source, const char *text, bool is_line)
 {
 	size_t len = strlen(text);
 
@@ -243,7 +244,7 @@ static bool take_string(struct twin_source *source, const char *text, bool is_li
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
-static bool take(struct twin_source *source, const struct json *value, bool is_line)
+static bool take(struct lists_source *source, const struct json *value, bool is_line)
 {
 	/* Ansible gives the output twice. */
 	const struct json *repeated =
@@ -268,7 +269,7 @@ static bool take(struct twin_source *source, const struct json *value, bool is_l
 	return is_used;
 }
 
-bool twin_take_value(struct twin_source *source, const struct json *value)
+bool lists_take_value(struct lists_source *source, const struct json *value)
 {
 	return take(source, value, false);
 }

@@ -18,18 +18,18 @@ static const struct {
     {"SecurityGroup", false, "that of a new cluster is presumed"},
 };
 
-struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id)
+struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)
 {
-	struct twin_evidence *evidence = calloc(1, sizeof(*evidence));
-	struct twin_cluster *cluster =
-	    evidence ? TWIN_ADD(twin, twin->clusters, twin->n_clusters) : NULL;
+	struct lists_evidence *evidence = calloc(1, sizeof(*evidence));
+	struct listed_cluster *cluster =
+	    evidence ? LISTS_ADD(lists, lists->clusters, lists->n_clusters) : NULL;
 
 	if (!cluster) {
 		free(evidence);
-		twin->no_memory = true;
+		lists->no_memory = true;
 		return NULL;
 	}
-	twin_copy(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
+	lists_copy(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
 	cluster->evidence = evidence;
 	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
 	for (size_t i = 0; i < QUORUM_VALUES; i++)
@@ -37,13 +37,13 @@ struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id)
 	return cluster;
 }
 
-int twin_resolve_name(const struct twin *twin, struct cluster_choice *choice,
+int lists_resolve_name(const struct lists *lists, struct cluster_choice *choice,
     const char **cluster_id, struct error *err)
 {
 	struct cluster_search search = {.word = *cluster_id, .ids = BYTES_INIT};
 
-	for (size_t i = 0; search.word && i < twin->n_clusters; i++) {
-		const struct twin_cluster *cluster = &twin->clusters[i];
+	for (size_t i = 0; search.word && i < lists->n_clusters; i++) {
+		const struct listed_cluster *cluster = &lists->clusters[i];
 
 		cluster_search_offer(
 		    &search, cluster->cluster_id, cluster_name_in(cluster->tags, cluster->n_tags));
@@ -51,11 +51,11 @@ int twin_resolve_name(const struct twin *twin, struct cluster_choice *choice,
 	return cluster_search_end(&search, choice, cluster_id, err);
 }
 
-struct twin_cluster *twin_find_cluster(const struct twin *twin, const char *cluster_id)
+struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id)
 {
-	for (size_t i = 0; i < twin->n_clusters; i++) {
-		if (strcmp(twin->clusters[i].cluster_id, cluster_id) == 0)
-			return &twin->clusters[i];
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (strcmp(lists->clusters[i].cluster_id, cluster_id) == 0)
+			return &lists->clusters[i];
 	}
 	return NULL;
 }
@@ -63,80 +63,81 @@ struct twin_cluster *twin_find_cluster(const struct twin *twin, const char *clus
 /* Ids become names of files. */
 static bool is_id(const char *text)
 {
-	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz-" TWIN_DIGITS);
+	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz-" LISTS_DIGITS);
 
 	return len > 0 && len <= RESOURCE_ID_MAX && text[len] == '\0';
 }
 
-static void copy_member(struct twin *twin, const struct twin_cluster *cluster,
+static void copy_member(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *member, char *to, size_t size)
 {
-	if (!twin_copy(json_text(object, member), to, size))
-		twin_gap(twin, cluster, member,
+	if (!lists_copy(json_text(object, member), to, size))
+		lists_gap(lists, cluster, member,
 		    "its value is longer than %zu bytes, and was left out", size - 1);
 }
 
-static void take_hsm(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *id = json_text(object, "HsmId"), *state = json_text(object, "State");
-	struct twin_hsm *hsm;
+	struct listed_hsm *hsm;
 
 	if (strcmp(state, hsm_state_name(HSM_DELETE_IN_PROGRESS)) == 0 ||
 	    strcmp(state, hsm_state_name(HSM_DELETED)) == 0) {
-		twin_note(twin, cluster, id, "it is %s, and was left out", state);
+		lists_note(lists, cluster, id, "it is %s, and was left out", state);
 		return;
 	}
 	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
-		twin_note(twin, cluster, id, "it is %s; here it is ACTIVE", state);
-	hsm = TWIN_ADD(twin, cluster->hsms, cluster->n_hsms);
+		lists_note(lists, cluster, id, "it is %s; here it is ACTIVE", state);
+	hsm = LISTS_ADD(lists, cluster->hsms, cluster->n_hsms);
 	if (!hsm)
 		return;
 	hsm->state = strcmp(state, hsm_state_name(HSM_CREATE_IN_PROGRESS)) == 0
 			 ? HSM_CREATE_IN_PROGRESS
 		     : strcmp(state, hsm_state_name(HSM_DEGRADED)) == 0 ? HSM_DEGRADED
 									: HSM_ACTIVE;
-	copy_member(twin, cluster, object, "HsmId", hsm->hsm_id, sizeof(hsm->hsm_id));
-	copy_member(twin, cluster, object, "AvailabilityZone", hsm->zone, sizeof(hsm->zone));
-	copy_member(twin, cluster, object, "EniId", hsm->eni_id, sizeof(hsm->eni_id));
-	copy_member(twin, cluster, object, "EniIp", hsm->ip, sizeof(hsm->ip));
+	copy_member(lists, cluster, object, "HsmId", hsm->hsm_id, sizeof(hsm->hsm_id));
+	copy_member(lists, cluster, object, "AvailabilityZone", hsm->zone, sizeof(hsm->zone));
+	copy_member(lists, cluster, object, "EniId", hsm->eni_id, sizeof(hsm->eni_id));
+	copy_member(lists, cluster, object, "EniIp", hsm->ip, sizeof(hsm->ip));
 	if (hsm->hsm_id[0] == '\0' || hsm->zone[0] == '\0' || hsm->eni_id[0] == '\0' ||
 	    hsm->ip[0] == '\0')
-		twin_gap(twin, cluster, id[0] != '\0' ? id : "an HSM",
+		lists_gap(lists, cluster, id[0] != '\0' ? id : "an HSM",
 		    "the list lacks its id, zone, interface or address; it gets a new one");
 }
 
-static void take_subnet(struct twin *twin, struct twin_cluster *cluster, const struct json *member)
+static void take_subnet(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *member)
 {
 	struct subnet_view subnet = {0}, *added = NULL;
 	const char *zone = json_name(member), *id = json_string(member);
 
-	if (zone && id && twin_copy(zone, subnet.zone, sizeof(subnet.zone)) &&
-	    twin_copy(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
-		added = TWIN_ADD(twin, cluster->subnets, cluster->n_subnets);
+	if (zone && id && lists_copy(zone, subnet.zone, sizeof(subnet.zone)) &&
+	    lists_copy(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
+		added = LISTS_ADD(lists, cluster->subnets, cluster->n_subnets);
 	if (added)
 		*added = subnet;
 	else
-		twin_gap(twin, cluster, "a subnet",
+		lists_gap(lists, cluster, "a subnet",
 		    "its zone or id cannot be read, and it was left out");
 }
 
-static void take_tag(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+static void take_tag(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	struct tag tag = {0}, *added = NULL;
 
-	if (twin_copy(json_text(object, "Key"), tag.key, sizeof(tag.key)) && tag.key[0] != '\0' &&
-	    twin_copy(json_text(object, "Value"), tag.value, sizeof(tag.value)))
-		added = TWIN_ADD(twin, cluster->tags, cluster->n_tags);
+	if (lists_copy(json_text(object, "Key"), tag.key, sizeof(tag.key)) && tag.key[0] != '\0' &&
+	    lists_copy(json_text(object, "Value"), tag.value, sizeof(tag.value)))
+		added = LISTS_ADD(lists, cluster->tags, cluster->n_tags);
 	if (added)
 		*added = tag;
 	else
-		twin_gap(
-		    twin, cluster, "a tag", "its key or value cannot be read, and it was left out");
+		lists_gap(lists, cluster, "a tag",
+		    "its key or value cannot be read, and it was left out");
 }
 
 /* White space differs between the formats of AWS CLI. Its text format may cut the rest off. */
 static void take_certificate(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *pem = json_text(json_member(object, "Certificates"), "ClusterCertificate");
 	struct bytes text = BYTES_INIT;
@@ -150,7 +151,7 @@ static void take_certificate(
 	}
 	cluster->certificate = bytes_detach(&text, NULL);
 	if (!cluster->certificate || !cluster->evidence->certificate)
-		twin->no_memory = true;
+		lists->no_memory = true;
 }
 
 /* What the cluster says of itself; those that never served are left out. */
@@ -168,33 +169,34 @@ static bool is_serving(const char *state)
 }
 
 static void note_members(
-    struct twin *twin, const struct twin_cluster *cluster, const struct json *object)
+    struct lists *lists, const struct listed_cluster *cluster, const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(expected_members); i++) {
 		if (!json_member(object, expected_members[i].member))
-			(expected_members[i].is_gap ? twin_gap : twin_note)(twin, cluster,
+			(expected_members[i].is_gap ? lists_gap : lists_note)(lists, cluster,
 			    expected_members[i].member,
 			    "the description of the cluster lacks it; %s",
 			    expected_members[i].consequence);
 	}
 	if (cluster->created == 0)
-		twin_note(twin, cluster, "CreateTimestamp",
+		lists_note(lists, cluster, "CreateTimestamp",
 		    "no list shows it; the present time is presumed");
 	if (cluster->retention_days == 0)
-		twin_note(twin, cluster, "BackupRetentionPolicy",
+		lists_note(lists, cluster, "BackupRetentionPolicy",
 		    "no list shows it; the default is presumed");
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
-		twin_note(twin, cluster, "State", "the cluster is %s; here it is ACTIVE",
+		lists_note(lists, cluster, "State", "the cluster is %s; here it is ACTIVE",
 		    json_text(object, "State"));
 	if (strcmp(json_text(object, "NetworkType"), "DUALSTACK") == 0)
-		twin_note(twin, cluster, "NetworkType",
+		lists_note(lists, cluster, "NetworkType",
 		    "the cluster is DUALSTACK; here it has only IPv4");
 }
 
-static void fill_cluster(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+static void fill_cluster(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	struct twin_evidence *evidence = cluster->evidence;
+	struct lists_evidence *evidence = cluster->evidence;
 	const char *state = json_text(object, "State");
 	uint64_t days = 0;
 
@@ -208,106 +210,108 @@ static void fill_cluster(struct twin *twin, struct twin_cluster *cluster, const 
 	evidence->has_mode = cluster_mode_from_name(json_text(object, "Mode"), &cluster->mode);
 	evidence->has_type = hsm_type_from_name(json_text(object, "HsmType"), &cluster->type);
 	if (!evidence->has_type && json_member(object, "HsmType"))
-		twin_gap(twin, cluster, json_text(object, "HsmType"),
+		lists_gap(lists, cluster, json_text(object, "HsmType"),
 		    "this version does not know this type of HSM");
-	cluster->created = twin_time(object, "CreateTimestamp");
-	copy_member(twin, cluster, object, "SecurityGroup", cluster->security_group,
+	cluster->created = lists_time(object, "CreateTimestamp");
+	copy_member(lists, cluster, object, "SecurityGroup", cluster->security_group,
 	    sizeof(cluster->security_group));
-	copy_member(twin, cluster, object, "VpcId", cluster->vpc_id, sizeof(cluster->vpc_id));
-	copy_member(twin, cluster, object, "SourceBackupId", cluster->source_backup_id,
+	copy_member(lists, cluster, object, "VpcId", cluster->vpc_id, sizeof(cluster->vpc_id));
+	copy_member(lists, cluster, object, "SourceBackupId", cluster->source_backup_id,
 	    sizeof(cluster->source_backup_id));
-	if (twin_number(json_member(object, "BackupRetentionPolicy"), "Value", &days) &&
+	if (lists_number(json_member(object, "BackupRetentionPolicy"), "Value", &days) &&
 	    days <= UINT16_MAX)
 		cluster->retention_days = (unsigned)days;
-	for (const struct json *at = twin_first(object, "Hsms"); at; at = json_next(at))
-		take_hsm(twin, cluster, at);
-	for (const struct json *at = twin_first(object, "SubnetMapping"); at; at = json_next(at))
-		take_subnet(twin, cluster, at);
-	for (const struct json *at = twin_first(object, "TagList"); at; at = json_next(at))
-		take_tag(twin, cluster, at);
-	take_certificate(twin, cluster, object);
-	note_members(twin, cluster, object);
+	for (const struct json *at = lists_first(object, "Hsms"); at; at = json_next(at))
+		take_hsm(lists, cluster, at);
+	for (const struct json *at = lists_first(object, "SubnetMapping"); at; at = json_next(at))
+		take_subnet(lists, cluster, at);
+	for (const struct json *at = lists_first(object, "TagList"); at; at = json_next(at))
+		take_tag(lists, cluster, at);
+	take_certificate(lists, cluster, object);
+	note_members(lists, cluster, object);
 }
 
-void twin_take_cluster(struct twin *twin, const struct json *object)
+void lists_take_cluster(struct lists *lists, const struct json *object)
 {
 	const char *id = json_text(object, "ClusterId"), *state = json_text(object, "State");
-	struct twin_cluster *cluster = twin_find_cluster(twin, id);
+	struct listed_cluster *cluster = lists_find_cluster(lists, id);
 
 	if (!is_id(id)) {
-		twin_gap(
-		    twin, NULL, id, "this is not the id of a cluster; the cluster was left out");
+		lists_gap(
+		    lists, NULL, id, "this is not the id of a cluster; the cluster was left out");
 	} else if (cluster) {
 		if (strcmp(json_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
 		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
-			twin_gap(twin, cluster, "HSMs",
+			lists_gap(lists, cluster, "HSMs",
 			    "the lists disagree about their type or number; the first was taken");
 	} else if (!is_serving(state)) {
-		twin_note(twin, NULL, id, "it is %s: the twin has only clusters that serve", state);
+		lists_note(
+		    lists, NULL, id, "it is %s: the twin has only clusters that serve", state);
 		if (strcmp(state, cluster_state_name(CLUSTER_DELETED)) != 0)
-			twin_add_text(twin, &twin->idle, &twin->n_idle, id);
+			lists_add_text(lists, &lists->idle, &lists->n_idle, id);
 	} else {
-		cluster = twin_add_cluster(twin, id);
+		cluster = lists_add_cluster(lists, id);
 		if (cluster)
-			fill_cluster(twin, cluster, object);
+			fill_cluster(lists, cluster, object);
 	}
 }
 
 static void add_backup(
-    struct twin *twin, struct twin_cluster *cluster, const char *id, const struct json *object)
+    struct lists *lists, struct listed_cluster *cluster, const char *id, const struct json *object)
 {
 	const char *type = json_text(object, "HsmType");
-	struct twin_backup *backup;
+	struct listed_backup *backup;
 
 	for (size_t i = 0; i < cluster->n_backups; i++) {
 		if (strcmp(cluster->backups[i].backup_id, id) == 0)
 			return;
 	}
-	backup = TWIN_ADD(twin, cluster->backups, cluster->n_backups);
+	backup = LISTS_ADD(lists, cluster->backups, cluster->n_backups);
 	if (!backup)
 		return;
-	twin_copy(id, backup->backup_id, sizeof(backup->backup_id));
-	backup->created = twin_time(object, "CreateTimestamp");
+	lists_copy(id, backup->backup_id, sizeof(backup->backup_id));
+	backup->created = lists_time(object, "CreateTimestamp");
 	backup->is_copy = json_text(object, "SourceRegion")[0] != '\0';
-	backup->never_expires = twin_truth(object, "NeverExpires");
+	backup->never_expires = lists_truth(object, "NeverExpires");
 	if (backup->created == 0)
-		twin_note(twin, cluster, id,
+		lists_note(lists, cluster, id,
 		    "the list does not show when it was made; the present time is presumed");
 	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
-		twin_note(twin, cluster, id, "it is a backup of %s; here it has the cluster's type",
-		    type);
+		lists_note(lists, cluster, id,
+		    "it is a backup of %s; here it has the cluster's type", type);
 }
 
-void twin_take_backup(struct twin *twin, const struct json *object)
+void lists_take_backup(struct lists *lists, const struct json *object)
 {
 	const char *id = json_text(object, "BackupId"), *state = json_text(object, "BackupState");
 	const char *cluster_id = json_text(object, "ClusterId");
-	struct twin_cluster *cluster = twin_find_cluster(twin, cluster_id);
+	struct listed_cluster *cluster = lists_find_cluster(lists, cluster_id);
 
 	if (!is_id(id) || state[0] == '\0')
-		twin_gap(twin, cluster, id[0] != '\0' ? id : "a backup",
+		lists_gap(lists, cluster, id[0] != '\0' ? id : "a backup",
 		    "the id or the state of this backup cannot be read; it was left out");
 	else if (strcmp(state, backup_state_name(BACKUP_READY)) != 0)
-		twin_note(
-		    twin, cluster, id, "it is %s: the twin has only backups that are READY", state);
+		lists_note(lists, cluster, id, "it is %s: the twin has only backups that are READY",
+		    state);
 	else if (!cluster)
-		twin_note(twin, NULL, id,
+		lists_note(lists, NULL, id,
 		    "it is a backup of the cluster %s, of which there is no list", cluster_id);
 	else
-		add_backup(twin, cluster, id, object);
+		add_backup(lists, cluster, id, object);
 }
 
 /* It stands in for what the control plane does not show. */
-void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+void lists_take_hsm_info(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	struct twin_evidence *evidence = cluster->evidence;
+	struct lists_evidence *evidence = cluster->evidence;
 	const char *state = json_text(object, "fips-state");
 	const enum cluster_mode mode = state[0] == '0' || strcasestr(state, "non-FIPS")
 					   ? CLUSTER_MODE_NON_FIPS
 					   : CLUSTER_MODE_FIPS;
 
-	if (!twin_add_text(
-		twin, &evidence->serials, &evidence->n_serials, json_text(object, "serial-number")))
+	if (!lists_add_text(lists, &evidence->serials, &evidence->n_serials,
+		json_text(object, "serial-number")))
 		return;
 	if (!evidence->has_type && starts_with(json_text(object, "model"), "NITROX"))
 		cluster->type = HSM_TYPE_HSM1_MEDIUM;
@@ -317,7 +321,7 @@ void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const s
 	if (!evidence->has_mode)
 		cluster->mode = mode;
 	else if (cluster->mode != mode)
-		twin_gap(twin, cluster, "mode", "the lists disagree about it; %s was taken",
+		lists_gap(lists, cluster, "mode", "the lists disagree about it; %s was taken",
 		    cluster_mode_name(cluster->mode));
 	evidence->has_mode = true;
 }

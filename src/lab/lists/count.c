@@ -24,8 +24,8 @@ struct tally {
 };
 
 struct census {
-	struct twin *twin;
-	const struct twin_cluster *cluster;
+	struct lists *lists;
+	const struct listed_cluster *cluster;
 	struct tally *users; /* in the order of the cluster's */
 	struct tally all;    /* for lists that have the keys of all users */
 	size_t public_keys;
@@ -34,14 +34,14 @@ struct census {
 	bool is_admin_whole;
 };
 
-struct twin_page *twin_add_page(
-    struct twin_source *source, struct twin_cluster *cluster, uint64_t total)
+struct lists_page *lists_add_page(
+    struct lists_source *source, struct listed_cluster *cluster, uint64_t total)
 {
-	struct twin_page *page =
-	    TWIN_ADD(source->twin, cluster->evidence->pages, cluster->evidence->n_pages);
+	struct lists_page *page =
+	    LISTS_ADD(source->lists, cluster->evidence->pages, cluster->evidence->n_pages);
 
 	if (page) {
-		*page = (struct twin_page){.path = source->path,
+		*page = (struct lists_page){.path = source->path,
 		    .total = total,
 		    .is_last = true,
 		    .is_filtered = source->is_filtered};
@@ -50,15 +50,15 @@ struct twin_page *twin_add_page(
 	return page;
 }
 
-void twin_page_add_key(struct twin *twin, struct twin_page *page, uint64_t reference)
+void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference)
 {
-	uint64_t *added = TWIN_ADD(twin, page->references, page->count);
+	uint64_t *added = LISTS_ADD(lists, page->references, page->count);
 
 	if (added)
 		*added = reference;
 }
 
-static const struct twin_key *search_key(const struct twin_cluster *cluster, uint64_t reference)
+static const struct listed_key *search_key(const struct listed_cluster *cluster, uint64_t reference)
 {
 	if (cluster->n_keys == 0)
 		return NULL;
@@ -66,16 +66,16 @@ static const struct twin_key *search_key(const struct twin_cluster *cluster, uin
 	    &reference, cluster->keys, cluster->n_keys, sizeof(*cluster->keys), compare_references);
 }
 
-static const struct key_view *find_key(const struct twin_cluster *cluster, uint64_t reference)
+static const struct key_view *find_key(const struct listed_cluster *cluster, uint64_t reference)
 {
-	const struct twin_key *key = search_key(cluster, reference);
+	const struct listed_key *key = search_key(cluster, reference);
 
 	return key ? &key->view : NULL;
 }
 
 static struct tally *find_tally(const struct census *census, const char *name)
 {
-	const struct twin_user *user = twin_find_user(census->cluster, name);
+	const struct listed_user *user = lists_find_user(census->cluster, name);
 
 	return user ? &census->users[user - census->cluster->users] : NULL;
 }
@@ -97,7 +97,7 @@ static void count_key(struct census *census, const struct key_view *key)
 
 static void count_visible(struct census *census)
 {
-	const struct twin_cluster *cluster = census->cluster;
+	const struct listed_cluster *cluster = census->cluster;
 
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		count_key(census, &cluster->keys[i].view);
@@ -107,7 +107,7 @@ static void count_visible(struct census *census)
 	census->public_keys = cluster->n_keys - census->all.visible;
 }
 
-static void count_page(struct census *census, const struct twin_page *page)
+static void count_page(struct census *census, const struct lists_page *page)
 {
 	census->all.on_page = 0;
 	for (size_t i = 0; i < census->cluster->n_users; i++)
@@ -129,13 +129,13 @@ static bool sees_page(const struct census *census, size_t user)
 
 /* Names the list if keys of it are missing. Returns whether it has just the keys of the tally. */
 static bool check_total(
-    const struct census *census, const struct twin_page *page, struct tally *tally)
+    const struct census *census, const struct lists_page *page, struct tally *tally)
 {
 	size_t known = known_keys(census, tally);
 
 	if (page->total > known && page->total != tally->reported) {
 		tally->reported = page->total;
-		twin_gap(census->twin, census->cluster, page->path,
+		lists_gap(census->lists, census->cluster, page->path,
 		    "the files have only %zu of %" PRIu64
 		    " keys that this list counts. List them again with --max-items %" PRIu64
 		    ", or save every page",
@@ -145,19 +145,19 @@ static bool check_total(
 }
 
 /* The user whom the login or the path names, or NULL. */
-static const struct twin_user *named_user(
-    const struct twin_cluster *cluster, const struct twin_page *page)
+static const struct listed_user *named_user(
+    const struct listed_cluster *cluster, const struct lists_page *page)
 {
-	const struct twin_user *user = twin_find_user(cluster, page->login);
+	const struct listed_user *user = lists_find_user(cluster, page->login);
 
-	return user ? user : twin_user_of_path(cluster, page->path);
+	return user ? user : lists_user_of_path(cluster, page->path);
 }
 
-static bool has_admin_list(const struct twin_cluster *cluster)
+static bool has_admin_list(const struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->evidence->n_pages; i++) {
-		const struct twin_page *page = &cluster->evidence->pages[i];
-		const struct twin_user *user = named_user(cluster, page);
+		const struct lists_page *page = &cluster->evidence->pages[i];
+		const struct listed_user *user = named_user(cluster, page);
 
 		if (user && user->role == ROLE_ADMIN && !page->is_verbose && !page->is_merged)
 			return true;
@@ -166,10 +166,10 @@ static bool has_admin_list(const struct twin_cluster *cluster)
 }
 
 /* The tally of that user, if the page can be that user's. */
-static struct tally *named_lister(struct census *census, const struct twin_page *page)
+static struct tally *named_lister(struct census *census, const struct lists_page *page)
 {
-	const struct twin_cluster *cluster = census->cluster;
-	const struct twin_user *user = named_user(cluster, page);
+	const struct listed_cluster *cluster = census->cluster;
+	const struct listed_user *user = named_user(cluster, page);
 	size_t index;
 
 	if (!user)
@@ -180,10 +180,10 @@ static struct tally *named_lister(struct census *census, const struct twin_page 
 	return sees_page(census, index) ? &census->users[index] : NULL;
 }
 
-static void take_admin_page(struct census *census, const struct twin_page *page)
+static void take_admin_page(struct census *census, const struct lists_page *page)
 {
 	for (size_t i = 0; i < page->count; i++) {
-		const struct twin_key *key = search_key(census->cluster, page->references[i]);
+		const struct listed_key *key = search_key(census->cluster, page->references[i]);
 
 		if (key)
 			census->admin_saw[key - census->cluster->keys] = true;
@@ -196,11 +196,11 @@ static bool is_admin_whole(const struct census *census)
 	bool is_wide = false;
 
 	for (size_t i = 0; i < census->cluster->n_keys; i++) {
-		const struct twin_key *key = &census->cluster->keys[i];
+		const struct listed_key *key = &census->cluster->keys[i];
 
 		if (!census->admin_saw[i] || key->view.owner[0] == '\0')
 			return false;
-		if (twin_key_shows(key, ATTR_CLASS) &&
+		if (listed_key_shows(key, ATTR_CLASS) &&
 		    (key->view.class == KEY_CLASS_SECRET || key->view.class == KEY_CLASS_PRIVATE))
 			is_wide = true;
 	}
@@ -208,7 +208,7 @@ static bool is_admin_whole(const struct census *census)
 }
 
 /* No crypto user sees all of the page: it is an admin's, or several lists were merged. */
-static void check_common_page(struct census *census, const struct twin_page *page)
+static void check_common_page(struct census *census, const struct lists_page *page)
 {
 	if (check_total(census, page, &census->all) &&
 	    (page->is_merged ? page->is_admins : !page->is_verbose))
@@ -225,19 +225,19 @@ static void check_common_page(struct census *census, const struct twin_page *pag
 	}
 }
 
-static bool fits_page(const struct census *census, const struct twin_page *page, size_t user)
+static bool fits_page(const struct census *census, const struct lists_page *page, size_t user)
 {
 	return sees_page(census, user) && !page->is_filtered &&
 	       known_keys(census, &census->users[user]) == page->total;
 }
 
 /* Whether an admin who sees only the public keys may have listed it. */
-static bool fits_admin(const struct census *census, const struct twin_page *page)
+static bool fits_admin(const struct census *census, const struct lists_page *page)
 {
 	return !census->has_admin_list && !page->is_verbose && page->total == census->public_keys;
 }
 
-static void check_unnamed_page(struct census *census, const struct twin_page *page)
+static void check_unnamed_page(struct census *census, const struct lists_page *page)
 {
 	struct tally *richest = NULL;
 	size_t fitting = 0;
@@ -266,22 +266,22 @@ static void check_unnamed_page(struct census *census, const struct twin_page *pa
 }
 
 /* Lists of several times add up, so a key that was deleted would still seem to be there. */
-static void check_listers(const struct census *census, const struct twin_page *page)
+static void check_listers(const struct census *census, const struct lists_page *page)
 {
-	const struct twin_cluster *cluster = census->cluster;
+	const struct listed_cluster *cluster = census->cluster;
 	const bool lacks_public_key = page->count - census->all.on_page < census->public_keys;
 
 	if (page->count < page->total)
 		return;
 	for (size_t i = 0; i < page->n_listers; i++) {
-		const struct twin_user *user =
-		    twin_find_user(cluster, cluster->evidence->listed_by[page->first_lister + i]);
+		const struct listed_user *user =
+		    lists_find_user(cluster, cluster->evidence->listed_by[page->first_lister + i]);
 		const struct tally *tally = user ? find_tally(census, user->name) : NULL;
 
 		if (!tally || user->role != ROLE_CRYPTO_USER ||
 		    (tally->on_page >= tally->visible && !lacks_public_key))
 			continue;
-		twin_gap(census->twin, cluster, page->path,
+		lists_gap(census->lists, cluster, page->path,
 		    "another file has keys that %s did not list here, so the lists are of "
 		    "different times. Remove the old ones",
 		    user->name);
@@ -289,7 +289,7 @@ static void check_listers(const struct census *census, const struct twin_page *p
 	}
 }
 
-static void check_page(struct census *census, const struct twin_page *page)
+static void check_page(struct census *census, const struct lists_page *page)
 {
 	struct tally *lister;
 
@@ -306,11 +306,11 @@ static void check_page(struct census *census, const struct twin_page *page)
 
 static void take_listed_by(struct census *census)
 {
-	const struct twin_cluster *cluster = census->cluster;
+	const struct listed_cluster *cluster = census->cluster;
 
 	for (size_t i = 0; i < cluster->evidence->n_listed_by; i++) {
-		const struct twin_user *user =
-		    twin_find_user(cluster, cluster->evidence->listed_by[i]);
+		const struct listed_user *user =
+		    lists_find_user(cluster, cluster->evidence->listed_by[i]);
 
 		if (user)
 			census->users[user - cluster->users].is_listed = true;
@@ -318,16 +318,16 @@ static void take_listed_by(struct census *census)
 }
 
 static void check_user(
-    const struct census *census, struct twin_user *user, const struct tally *tally)
+    const struct census *census, struct listed_user *user, const struct tally *tally)
 {
-	char name[TWIN_NAME_SIZE];
+	char name[LISTS_NAME_SIZE];
 
 	if (user->role != ROLE_CRYPTO_USER || tally->is_listed || tally->reported > 0)
 		return;
-	twin_user_name(user->name, name);
+	lists_user_name(user->name, name);
 	if (census->is_admin_whole) {
 		census->cluster->evidence->relies_on_admin = true;
-		twin_note(census->twin, census->cluster, name,
+		lists_note(census->lists, census->cluster, name,
 		    "no list is known to be this user's, who is presumed to own no other keys: an "
 		    "admin's list has just the keys that the crypto users listed, secret or "
 		    "private ones among them");
@@ -335,28 +335,28 @@ static void check_user(
 	}
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
 	if (!user->is_unlisted) {
-		twin_note(census->twin, census->cluster, name,
+		lists_note(census->lists, census->cluster, name,
 		    "%zu lists of keys fit several users; one is presumed to be this user's",
 		    tally->candidates);
 		return;
 	}
 	if (strcmp(user->name, KMS_USER) == 0)
-		twin_gap(census->twin, census->cluster, name,
+		lists_gap(census->lists, census->cluster, name,
 		    "no list counts all keys of this user, so some may be missing. While a key "
 		    "store is connected, only KMS has its password");
 	else
-		twin_gap(census->twin, census->cluster, name,
+		lists_gap(census->lists, census->cluster, name,
 		    "no list counts all keys of this user, so some may be missing. Save the whole "
 		    "answer of the user's 'key list --verbose', without --filter, as %s.json",
 		    user->name);
-	twin_mark_keys_of(census->twin, user->name);
+	lists_mark_keys_of(census->lists, user->name);
 }
 
 /* Keys whose owner no list shows must be those of a user who has no whole list. */
 static void find_only_unlisted(const struct census *census)
 {
-	const struct twin_cluster *cluster = census->cluster;
-	const struct twin_user *only = NULL;
+	const struct listed_cluster *cluster = census->cluster;
+	const struct listed_user *only = NULL;
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		if (cluster->users[i].role != ROLE_CRYPTO_USER || census->users[i].is_listed)
@@ -369,17 +369,17 @@ static void find_only_unlisted(const struct census *census)
 		memcpy(cluster->evidence->only_unlisted, only->name, sizeof(only->name));
 }
 
-void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster)
+void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 {
 	struct tally *users = calloc(cluster->n_users + 1, sizeof(*users));
 	bool *admin_saw = calloc(cluster->n_keys + 1, sizeof(*admin_saw));
 	struct census census = {
-	    .twin = twin, .cluster = cluster, .users = users, .admin_saw = admin_saw};
+	    .lists = lists, .cluster = cluster, .users = users, .admin_saw = admin_saw};
 
 	if (!users || !admin_saw) {
 		free(users);
 		free(admin_saw);
-		twin->no_memory = true;
+		lists->no_memory = true;
 		return;
 	}
 	census.has_admin_list = has_admin_list(cluster);

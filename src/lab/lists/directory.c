@@ -15,9 +15,9 @@
 #define ENTRIES_MAX 200000
 
 struct loader {
-	struct twin *twin;
+	struct lists *lists;
 	const char *root;
-	struct twin_file *files;
+	struct lists_file *files;
 	size_t count, entries, bytes;
 };
 
@@ -41,7 +41,7 @@ static bool is_loop(const struct folder *folder)
 static int load_file(struct loader *loader, const char *path, const char *name,
     const struct stat *status, struct error *err)
 {
-	struct twin_file *file = TWIN_ADD(loader->twin, loader->files, loader->count);
+	struct lists_file *file = LISTS_ADD(loader->lists, loader->files, loader->count);
 	int rc;
 
 	if (file)
@@ -78,13 +78,13 @@ static int load_entry(
 		    "It holds more than 200000 files or 2 GiB. Give a directory that has only the "
 		    "lists");
 	else if (entry[0] == '.')
-		twin_note(loader->twin, NULL, name, "it is hidden, and was not read");
+		lists_note(loader->lists, NULL, name, "it is hidden, and was not read");
 	else if (stat(path, &folder.status) != 0)
-		twin_gap(loader->twin, NULL, name, "it cannot be read: %s", strerror(errno));
+		lists_gap(loader->lists, NULL, name, "it cannot be read: %s", strerror(errno));
 	else if (S_ISREG(folder.status.st_mode))
 		rc = load_file(loader, path, name, &folder.status, err);
 	else if (!S_ISDIR(folder.status.st_mode))
-		twin_gap(loader->twin, NULL, name, "it is not a regular file, and was not read");
+		lists_gap(loader->lists, NULL, name, "it is not a regular file, and was not read");
 	else if (!is_loop(&folder))
 		rc = load_folder(loader, path, &folder, err);
 	free(path);
@@ -101,7 +101,7 @@ static int load_folder(
 	if (count < 0)
 		return error_raise(err, ERR_FILE_READ, path, strerror(errno));
 	if (count == 0 && folder->name)
-		twin_gap(loader->twin, NULL, folder->name, "this directory is empty");
+		lists_gap(loader->lists, NULL, folder->name, "this directory is empty");
 	for (int i = 0; i < count; i++) {
 		if (rc == 0)
 			rc = load_entry(loader, folder, entries[i]->d_name, err);
@@ -112,14 +112,14 @@ static int load_folder(
 }
 /* NOLINTEND(misc-no-recursion) */
 
-static int refuse_no_cluster(const char *directory, const struct twin *twin, struct error *err)
+static int refuse_no_cluster(const char *directory, const struct lists *lists, struct error *err)
 {
 	struct bytes causes = BYTES_INIT;
 	int rc;
 
-	for (size_t i = 0; i < twin->n_notes && i < 3; i++)
+	for (size_t i = 0; i < lists->n_notes && i < 3; i++)
 		bytes_append_format(
-		    &causes, ". %s: %s", twin->notes[i].what, twin->notes[i].reason);
+		    &causes, ". %s: %s", lists->notes[i].what, lists->notes[i].reason);
 	rc = error_raisef(err, ERR_LAB,
 	    "%s has no list of clusters, such as the answer of 'aws cloudhsmv2 "
 	    "describe-clusters'%s",
@@ -128,10 +128,10 @@ static int refuse_no_cluster(const char *directory, const struct twin *twin, str
 	return rc;
 }
 
-int twin_load_files(const char *directory, struct twin *twin, struct twin_file **files,
+int lists_load_files(const char *directory, struct lists *lists, struct lists_file **files,
     size_t *count, struct error *err)
 {
-	struct loader loader = {.twin = twin, .root = directory};
+	struct loader loader = {.lists = lists, .root = directory};
 	struct folder root = {0};
 	int rc = stat(directory, &root.status) == 0
 		     ? load_folder(&loader, directory, &root, err)
@@ -142,7 +142,7 @@ int twin_load_files(const char *directory, struct twin *twin, struct twin_file *
 	return rc;
 }
 
-void twin_files_free(struct twin_file *files, size_t count)
+void lists_files_free(struct lists_file *files, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
 		free(files[i].path);
@@ -151,14 +151,14 @@ void twin_files_free(struct twin_file *files, size_t count)
 	free(files);
 }
 
-int twin_read(const char *directory, struct twin *twin, struct error *err)
+int lists_read(const char *directory, struct lists *lists, struct error *err)
 {
-	struct twin_file *files = NULL;
+	struct lists_file *files = NULL;
 	size_t count = 0;
-	int rc = twin_load_files(directory, twin, &files, &count, err);
+	int rc = lists_load_files(directory, lists, &files, &count, err);
 
 	if (rc == 0)
-		rc = twin_read_files(files, count, twin, err);
-	twin_files_free(files, count);
-	return rc == 0 && twin->n_clusters == 0 ? refuse_no_cluster(directory, twin, err) : rc;
+		rc = lists_read_files(files, count, lists, err);
+	lists_files_free(files, count);
+	return rc == 0 && lists->n_clusters == 0 ? refuse_no_cluster(directory, lists, err) : rc;
 }

@@ -100,7 +100,7 @@ static void append_windows_1252(const char *at, size_t len, struct bytes *text)
 }
 
 static size_t decode_narrow(
-    const char *at, size_t len, struct bytes *text, const struct twin_sink *sink)
+    const char *at, size_t len, struct bytes *text, const struct lists_sink *sink)
 {
 	bool is_utf8 = true;
 	size_t end = 0;
@@ -123,7 +123,7 @@ static size_t decode_narrow(
 	return end;
 }
 
-void twin_decode(const void *data, size_t len, struct bytes *text, const struct twin_sink *sink)
+void lists_decode(const void *data, size_t len, struct bytes *text, const struct lists_sink *sink)
 {
 	const struct encoding *wide = NULL;
 	const char *at = data;

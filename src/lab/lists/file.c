@@ -39,7 +39,7 @@ static const struct {
 
 static const struct {
 	const char *pattern;
-	enum twin_finding finding;
+	enum lists_finding finding;
 } marker_lines[] = {
     {"*| *DescribeClusters *|*", FINDING_TABLE},
     {"*| *DescribeBackups *|*", FINDING_TABLE},
@@ -59,60 +59,60 @@ static const struct {
     {257, "ustar", "tar"},
 };
 
-void twin_report(struct twin_source *source, enum twin_finding finding, size_t line)
+void lists_report(struct lists_source *source, enum lists_finding finding, size_t line)
 {
 	if (finding == FINDING_NO_MEMORY)
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	/* The lines of wrapped output are not those of the file. */
 	if (source->findings[finding].count++ == 0 && source->layer == 0)
 		source->findings[finding].line = line;
 }
 
-static void on_finding(void *source, enum twin_finding finding, size_t line)
+static void on_finding(void *source, enum lists_finding finding, size_t line)
 {
-	twin_report(source, finding, line);
+	lists_report(source, finding, line);
 }
 
 static bool on_value(void *source, const struct json *value)
 {
-	return twin_take_value(source, value);
+	return lists_take_value(source, value);
 }
 
 static void on_line(void *context, const char *text, size_t line)
 {
-	struct twin_source *source = context;
-	char first = *twin_skip_blanks(text);
+	struct lists_source *source = context;
+	char first = *lists_skip_blanks(text);
 
 	if (source->reader->clusters_only || sdk3_read_line(source, text, line))
 		return;
 	/* Labels in compact JSON may have any words. */
 	if (first == '{' || first == '"' || strstr(text, "\"key-reference\":"))
 		return;
-	twin_read_command(source, text);
+	lists_read_command(source, text);
 	for (size_t i = 0; i < ARRAY_LENGTH(marker_lines); i++) {
 		if (fnmatch(marker_lines[i].pattern, text, 0) == 0)
-			twin_report(source, marker_lines[i].finding, line);
+			lists_report(source, marker_lines[i].finding, line);
 	}
 }
 
 static void read_text(
-    struct twin_source *source, const struct bytes *text, const struct twin_sink *sink)
+    struct lists_source *source, const struct bytes *text, const struct lists_sink *sink)
 {
 	struct sdk3_parser sdk3 = {0};
-	struct twin_lines lines;
+	struct lists_lines lines;
 
 	source->sdk3 = &sdk3;
-	if (twin_split_lines(text, &lines)) {
-		twin_strip_prefixes(&lines, &source->reader->prefixes);
-		twin_scan_json(&lines, sink);
+	if (lists_split_lines(text, &lines)) {
+		lists_strip_prefixes(&lines, &source->reader->prefixes);
+		lists_scan_json(&lines, sink);
 		sdk3_end_answer(source);
-		twin_scan_yaml(&lines, sink);
-		twin_scan_rows(&lines, sink);
+		lists_scan_yaml(&lines, sink);
+		lists_scan_rows(&lines, sink);
 	} else {
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	}
 	source->sdk3 = NULL;
-	twin_lines_done(&lines);
+	lists_lines_done(&lines);
 }
 
 static bool contains(const struct bytes *text, const char *word)
@@ -127,31 +127,31 @@ static bool may_describe_clusters(const struct bytes *data)
 	       strstr(bytes_text(data), "CLUSTERS");
 }
 
-static void read_layers(struct twin_source *source, const struct bytes *data)
+static void read_layers(struct lists_source *source, const struct bytes *data)
 {
-	const struct twin_sink sink = {on_value, on_line, on_finding, source};
+	const struct lists_sink sink = {on_value, on_line, on_finding, source};
 	struct bytes text = BYTES_INIT;
 
 	if (!source->reader->clusters_only || may_describe_clusters(data))
-		twin_decode(data->data, data->len, &text, &sink);
+		lists_decode(data->data, data->len, &text, &sink);
 	for (; text.len > 0 && source->layer < LAYERS_MAX; source->layer++) {
 		if (contains(&text, "--Output truncated--") ||
 		    contains(&text, "--output truncated--"))
-			twin_report(source, FINDING_TRUNCATED, 0);
+			lists_report(source, FINDING_TRUNCATED, 0);
 		read_text(source, &text, &sink);
 		bytes_done(&text);
 		text = source->wrapped;
 		bytes_init(&source->wrapped);
 	}
 	if (text.len > 0)
-		twin_report(source, FINDING_UNKNOWN_JSON, 0);
+		lists_report(source, FINDING_UNKNOWN_JSON, 0);
 	if (bytes_failed(&text))
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	bytes_done(&text);
 }
 
 /* Returns whether one of them is a gap. */
-static bool note_findings(const struct twin_source *source)
+static bool note_findings(const struct lists_source *source)
 {
 	bool has_gap = false;
 
@@ -164,8 +164,8 @@ static bool note_findings(const struct twin_source *source)
 			(void)snprintf(place, sizeof(place),
 			    "line %zu%s: ", source->findings[i].line,
 			    source->findings[i].count > 1 ? " and later" : "");
-		(messages[i].is_gap ? twin_gap : twin_note)(
-		    source->twin, NULL, source->path, "%s%s", place, messages[i].reason);
+		(messages[i].is_gap ? lists_gap : lists_note)(
+		    source->lists, NULL, source->path, "%s%s", place, messages[i].reason);
 		has_gap = has_gap || messages[i].is_gap;
 	}
 	return has_gap;
@@ -183,9 +183,9 @@ static const char *archive_format(const struct bytes *data)
 	return NULL;
 }
 
-void twin_read_file(struct twin_reader *reader, const struct twin_file *file)
+void lists_read_file(struct lists_reader *reader, const struct lists_file *file)
 {
-	struct twin_source source = {.reader = reader, .twin = reader->twin, .path = file->path};
+	struct lists_source source = {.reader = reader, .lists = reader->lists, .path = file->path};
 	const char *archive = archive_format(&file->data);
 
 	if (!archive)
@@ -194,15 +194,15 @@ void twin_read_file(struct twin_reader *reader, const struct twin_file *file)
 	if (reader->clusters_only || note_findings(&source) || source.has_list)
 		return;
 	if (archive)
-		twin_gap(source.twin, NULL, file->path,
+		lists_gap(source.lists, NULL, file->path,
 		    "it is a %s archive. Unpack it, and remove it", archive);
 	else if (file->data.len == 0)
-		twin_gap(source.twin, NULL, file->path, "it is empty. Save the list again");
+		lists_gap(source.lists, NULL, file->path, "it is empty. Save the list again");
 	else if (source.has_error)
-		twin_gap(source.twin, NULL, file->path, "it has an error instead of a list");
+		lists_gap(source.lists, NULL, file->path, "it has an error instead of a list");
 	/* In that file collect repeats the keys that only an admin saw. Each has its own gap. */
 	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
-		twin_gap(source.twin, NULL, file->path,
+		lists_gap(source.lists, NULL, file->path,
 		    "it has no list in a known form. Save the answer as the command prints it, or "
 		    "remove the file");
 }

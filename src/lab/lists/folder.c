@@ -10,19 +10,19 @@
 
 static const char unnamed_folder[] = "cluster/";
 
-void twin_describe_in(struct twin_source *source, const struct twin_cluster *cluster)
+void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster)
 {
 	char *folder = cluster ? strndup(source->path, file_directory_length(source->path)) : NULL;
 
 	if (folder)
-		twin_add_text(source->twin, &cluster->evidence->described_in,
+		lists_add_text(source->lists, &cluster->evidence->described_in,
 		    &cluster->evidence->n_described_in, folder);
 	else if (cluster)
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	free(folder);
 }
 
-bool twin_is_described_in(const struct twin_cluster *cluster, const char *path, size_t len)
+bool lists_is_described_in(const struct listed_cluster *cluster, const char *path, size_t len)
 {
 	for (size_t i = 0; i < cluster->evidence->n_described_in; i++) {
 		const char *folder = cluster->evidence->described_in[i];
@@ -33,7 +33,7 @@ bool twin_is_described_in(const struct twin_cluster *cluster, const char *path, 
 	return false;
 }
 
-bool twin_is_in_unnamed_folder(const char *path)
+bool lists_is_in_unnamed_folder(const char *path)
 {
 	const size_t len = file_directory_length(path), name_len = strlen(unnamed_folder);
 
@@ -41,23 +41,23 @@ bool twin_is_in_unnamed_folder(const char *path)
 	       (len == name_len || path[len - name_len - 1] == '/');
 }
 
-void twin_name_folder(struct twin_source *source, const char *cluster_id)
+void lists_name_folder(struct lists_source *source, const char *cluster_id)
 {
-	struct twin_reader *reader = source->reader;
-	struct twin_folder *folder = NULL;
+	struct lists_reader *reader = source->reader;
+	struct lists_folder *folder = NULL;
 
-	if (twin_is_in_unnamed_folder(source->path) &&
-	    twin_is_cluster_id(cluster_id, strlen(cluster_id)))
-		folder = TWIN_ADD(source->twin, reader->folders, reader->n_folders);
+	if (lists_is_in_unnamed_folder(source->path) &&
+	    lists_is_cluster_id(cluster_id, strlen(cluster_id)))
+		folder = LISTS_ADD(source->lists, reader->folders, reader->n_folders);
 	if (folder) {
 		folder->path = source->path;
-		twin_copy(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
+		lists_copy(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
 	}
 }
 
 /* Whether another run of collect has its lists. Those of the same directory may be old ones. */
 static bool is_listed_elsewhere(
-    const struct twin_reader *reader, const char *cluster_id, const char *path, size_t run_len)
+    const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)
 {
 	for (size_t i = 0; i < reader->n_folders; i++) {
 		if (strcmp(reader->folders[i].cluster_id, cluster_id) == 0)
@@ -66,22 +66,23 @@ static bool is_listed_elsewhere(
 	for (size_t i = 0; i < reader->n_files; i++) {
 		const char *other = reader->files[i].path;
 
-		if (strncmp(other, path, run_len) != 0 && twin_has_word(other, cluster_id))
+		if (strncmp(other, path, run_len) != 0 && lists_has_word(other, cluster_id))
 			return true;
 	}
 	return false;
 }
 
 /* The only cluster that the same run has described, and no other has listed; or NULL. */
-static const struct twin_cluster *find_remaining(const struct twin_reader *reader, const char *path)
+static const struct listed_cluster *find_remaining(
+    const struct lists_reader *reader, const char *path)
 {
 	const size_t run_len = file_directory_length(path) - strlen(unnamed_folder);
-	const struct twin_cluster *found = NULL;
+	const struct listed_cluster *found = NULL;
 
-	for (size_t i = 0; i < reader->twin->n_clusters; i++) {
-		const struct twin_cluster *cluster = &reader->twin->clusters[i];
+	for (size_t i = 0; i < reader->lists->n_clusters; i++) {
+		const struct listed_cluster *cluster = &reader->lists->clusters[i];
 
-		if (!twin_is_described_in(cluster, path, run_len) ||
+		if (!lists_is_described_in(cluster, path, run_len) ||
 		    is_listed_elsewhere(reader, cluster->cluster_id, path, run_len))
 			continue;
 		if (found)
@@ -91,48 +92,48 @@ static const struct twin_cluster *find_remaining(const struct twin_reader *reade
 	return found;
 }
 
-struct twin_cluster *twin_cluster_of_folder(struct twin_reader *reader, const char *path)
+struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, const char *path)
 {
 	const size_t len = file_directory_length(path);
 
 	for (size_t i = 0; i < reader->n_folders; i++) {
-		const struct twin_folder *folder = &reader->folders[i];
+		const struct lists_folder *folder = &reader->folders[i];
 
 		if (file_directory_length(folder->path) == len &&
 		    memcmp(folder->path, path, len) == 0)
-			return twin_find_cluster(reader->twin, folder->cluster_id);
+			return lists_find_cluster(reader->lists, folder->cluster_id);
 	}
 	return NULL;
 }
 
-static void presume_folder(struct twin_reader *reader, const char *path)
+static void presume_folder(struct lists_reader *reader, const char *path)
 {
-	const struct twin_cluster *cluster = find_remaining(reader, path);
-	struct twin_folder *folder =
-	    cluster ? TWIN_ADD(reader->twin, reader->folders, reader->n_folders) : NULL;
+	const struct listed_cluster *cluster = find_remaining(reader, path);
+	struct lists_folder *folder =
+	    cluster ? LISTS_ADD(reader->lists, reader->folders, reader->n_folders) : NULL;
 
 	if (!folder)
 		return;
 	folder->path = path;
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
-	twin_note(reader->twin, cluster, "cluster",
+	lists_note(reader->lists, cluster, "cluster",
 	    "the directory %.*s has no id; its lists are presumed to be of this cluster, the only "
 	    "one without others",
 	    (int)file_directory_length(path), path);
 }
 
-void twin_presume_folders(struct twin_reader *reader)
+void lists_presume_folders(struct lists_reader *reader)
 {
 	const char *last = "";
 
-	for (size_t i = 0; i < reader->n_files && reader->twin->n_clusters > 1; i++) {
+	for (size_t i = 0; i < reader->n_files && reader->lists->n_clusters > 1; i++) {
 		const char *path = reader->files[i].path;
 
-		if (!twin_is_in_unnamed_folder(path) ||
+		if (!lists_is_in_unnamed_folder(path) ||
 		    strncmp(path, last, file_directory_length(path)) == 0)
 			continue;
 		last = path;
-		if (!twin_cluster_of_folder(reader, path))
+		if (!lists_cluster_of_folder(reader, path))
 			presume_folder(reader, path);
 	}
 }

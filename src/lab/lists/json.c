@@ -12,24 +12,24 @@
 
 #define MINUTES_AN_HOUR 60
 
-const struct json *twin_first(const struct json *object, const char *member)
+const struct json *lists_first(const struct json *object, const char *member)
 {
 	return json_first(json_member(object, member));
 }
 
-bool twin_is(const struct json *value, bool truth)
+bool lists_is(const struct json *value, bool truth)
 {
 	if (json_string(value))
 		return strcasecmp(json_string(value), truth ? "true" : "false") == 0;
 	return json_type_of(value) == JSON_BOOL && json_bool(value) == truth;
 }
 
-bool twin_truth(const struct json *object, const char *member)
+bool lists_truth(const struct json *object, const char *member)
 {
-	return twin_is(json_member(object, member), true);
+	return lists_is(json_member(object, member), true);
 }
 
-bool twin_number(const struct json *object, const char *member, uint64_t *number)
+bool lists_number(const struct json *object, const char *member, uint64_t *number)
 {
 	const struct json *value = json_member(object, member);
 	const char *text = json_text(object, member);
@@ -44,7 +44,7 @@ bool twin_number(const struct json *object, const char *member, uint64_t *number
 	return errno == 0 && *end == '\0';
 }
 
-bool twin_copy(const char *text, char *to, size_t size)
+bool lists_copy(const char *text, char *to, size_t size)
 {
 	size_t len = strlen(text);
 
@@ -72,7 +72,7 @@ static int64_t read_time(const char *text)
 	int minutes = 0;
 
 	if (!rest)
-		return text[strspn(text, TWIN_DIGITS ".")] == '\0'
+		return text[strspn(text, LISTS_DIGITS ".")] == '\0'
 			   ? from_seconds(strtod(text, NULL))
 			   : 0;
 	if (*rest == '.') {
@@ -85,7 +85,7 @@ static int64_t read_time(const char *text)
 	return time + minutes * USEC_PER_MINUTE + from_seconds(fraction);
 }
 
-int64_t twin_time(const struct json *object, const char *member)
+int64_t lists_time(const struct json *object, const char *member)
 {
 	const struct json *value = json_member(object, member);
 

@@ -30,7 +30,7 @@ static refusal read_rsa(const struct json *attributes, struct key_view *view)
 		reason = read_hex(attributes, "public-exponent", &view->public_exponent);
 	if (reason)
 		return reason;
-	if (!twin_number(attributes, "modulus-size-bits", &bits))
+	if (!lists_number(attributes, "modulus-size-bits", &bits))
 		bits = 8 * view->modulus.len;
 	if (bits > RSA_BITS_MAX)
 		return "HSMs refuse the size of its modulus";
@@ -38,7 +38,7 @@ static refusal read_rsa(const struct json *attributes, struct key_view *view)
 	return bits ? NULL : "its modulus is not in the list";
 }
 
-static refusal read_ec(const struct json *attributes, struct twin_key *key)
+static refusal read_ec(const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	struct bytes *point = &view->ec_point;
@@ -57,20 +57,20 @@ static refusal read_ec(const struct json *attributes, struct twin_key *key)
 	return NULL;
 }
 
-static refusal read_kind(const struct json *attributes, struct twin_key *key)
+static refusal read_kind(const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	uint64_t length = 0;
 
 	if (!key_class_from_name(json_text(attributes, "class"), &view->class))
-		key->absent |= TWIN_BIT(ATTR_CLASS);
+		key->absent |= LISTS_BIT(ATTR_CLASS);
 	if (!key_type_from_name(json_text(attributes, "key-type"), &view->type))
-		key->absent |= TWIN_BIT(ATTR_KEY_TYPE);
-	if (twin_number(attributes, "key-length-bytes", &length) && length <= UINT16_MAX)
+		key->absent |= LISTS_BIT(ATTR_KEY_TYPE);
+	if (lists_number(attributes, "key-length-bytes", &length) && length <= UINT16_MAX)
 		view->key_length_bytes = (uint32_t)length;
-	if (key->absent & TWIN_BIT(ATTR_CLASS))
+	if (key->absent & LISTS_BIT(ATTR_CLASS))
 		return "its class is not in the list";
-	if (key->absent & TWIN_BIT(ATTR_KEY_TYPE))
+	if (key->absent & LISTS_BIT(ATTR_KEY_TYPE))
 		return "this version does not know its type";
 	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
 		return "its class does not fit its type";
@@ -100,7 +100,7 @@ static refusal read_words(const struct json *attributes, struct key_view *view)
 	struct bytes value = BYTES_INIT;
 	refusal reason = NULL;
 
-	if (!twin_copy(json_text(attributes, "label"), view->label, sizeof(view->label)))
+	if (!lists_copy(json_text(attributes, "label"), view->label, sizeof(view->label)))
 		return "its label is too long: the limit is " DIGITS_OF(
 		    KEY_LABEL_MAX) " characters";
 	reason = read_hex(attributes, "id", &value);
@@ -120,7 +120,7 @@ static refusal read_words(const struct json *attributes, struct key_view *view)
 }
 
 /* Those that the list does not show are as in a new key. */
-static void read_flags(const struct json *attributes, struct twin_key *key)
+static void read_flags(const struct json *attributes, struct listed_key *key)
 {
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
 		const struct json *value;
@@ -128,39 +128,39 @@ static void read_flags(const struct json *attributes, struct twin_key *key)
 		if (key_attribute_kind(attribute) != ATTRIBUTE_BOOL)
 			continue;
 		value = json_member(attributes, key_attribute_name(attribute));
-		if (twin_is(value, true))
-			key->view.flags |= TWIN_BIT(attribute);
-		else if (!twin_is(value, false))
-			key->absent |= TWIN_BIT(attribute);
+		if (lists_is(value, true))
+			key->view.flags |= LISTS_BIT(attribute);
+		else if (!lists_is(value, false))
+			key->absent |= LISTS_BIT(attribute);
 	}
 	key->view.flags |= key->absent & key_default_flags(key->view.class);
 	if (!key_view_flag(&key->view, ATTR_EXTRACTABLE) && key_view_flag(&key->view, ATTR_LOCAL))
-		key->view.flags |= key->absent & TWIN_BIT(ATTR_NEVER_EXTRACTABLE);
+		key->view.flags |= key->absent & LISTS_BIT(ATTR_NEVER_EXTRACTABLE);
 }
 
-static void find_absent_values(const struct json *attributes, struct twin_key *key)
+static void find_absent_values(const struct json *attributes, struct listed_key *key)
 {
 	const struct key_view *view = &key->view;
 
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
 		if (key->is_inconsistent && attribute != ATTR_LABEL &&
 		    strcmp(json_text(attributes, key_attribute_name(attribute)), inconsistent) == 0)
-			key->view.inconsistent |= TWIN_BIT(attribute);
+			key->view.inconsistent |= LISTS_BIT(attribute);
 	}
 	if (!json_string(json_member(attributes, "label")))
-		key->absent |= TWIN_BIT(ATTR_LABEL);
+		key->absent |= LISTS_BIT(ATTR_LABEL);
 	if (!json_string(json_member(attributes, "id")))
-		key->absent |= TWIN_BIT(ATTR_ID);
+		key->absent |= LISTS_BIT(ATTR_ID);
 	/* Without these, the halves of a pair do not find each other. */
 	if (view->type == KEY_RSA && view->modulus.len == 0)
-		key->absent |= TWIN_BIT(ATTR_MODULUS);
+		key->absent |= LISTS_BIT(ATTR_MODULUS);
 	if (view->type == KEY_EC && view->ec_point.len == 0)
-		key->absent |= TWIN_BIT(ATTR_EC_POINT);
+		key->absent |= LISTS_BIT(ATTR_EC_POINT);
 	if (view->type == KEY_RSA && view->public_exponent.len == 0)
-		key->absent |= TWIN_BIT(ATTR_PUBLIC_EXPONENT);
+		key->absent |= LISTS_BIT(ATTR_PUBLIC_EXPONENT);
 }
 
-static refusal read_people(struct twin *twin, const struct json *info, struct twin_key *key)
+static refusal read_people(struct lists *lists, const struct json *info, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	const struct json *owners = json_member(info, "key-owners"),
@@ -169,19 +169,19 @@ static refusal read_people(struct twin *twin, const struct json *info, struct tw
 	uint64_t manage = 0, use = 0;
 
 	if (json_count(owners) != 1 ||
-	    !twin_copy_username(json_text(json_first(owners), "username"), view->owner))
+	    !lists_copy_username(json_text(json_first(owners), "username"), view->owner))
 		return "its owner is not in the list";
 	if (json_type_of(sharees) != JSON_ARRAY || json_count(sharees) > HSM_USERS_MAX)
 		return "the list does not show whom it is shared with";
 	for (const struct json *at = json_first(sharees); at; at = json_next(at)) {
-		struct key_sharee *sharee = TWIN_ADD(twin, view->sharees, view->n_sharees);
+		struct key_sharee *sharee = LISTS_ADD(lists, view->sharees, view->n_sharees);
 
-		if (!sharee || !twin_copy_username(json_text(at, "username"), sharee->username))
+		if (!sharee || !lists_copy_username(json_text(at, "username"), sharee->username))
 			return "the lists lack the name of a user whom it is shared with";
 	}
 	/* Clients before 5.14 have no such values. */
-	key->has_quorum_values = twin_number(values, "manage-key-quorum-value", &manage);
-	if (!twin_number(values, "use-key-quorum-value", &use))
+	key->has_quorum_values = lists_number(values, "manage-key-quorum-value", &manage);
+	if (!lists_number(values, "use-key-quorum-value", &use))
 		key->has_quorum_values = false;
 	view->manage_quorum = (unsigned)manage;
 	view->use_quorum = (unsigned)use;
@@ -189,20 +189,20 @@ static refusal read_people(struct twin *twin, const struct json *info, struct tw
 }
 
 /* Reads all that is there: the estate also keeps what is known of a key that the twin lacks. */
-static refusal read_key(struct twin *twin, const struct json *object, struct twin_key *key)
+static refusal read_key(struct lists *lists, const struct json *object, struct listed_key *key)
 {
 	const struct json *info = json_member(object, "key-info"),
 			  *attributes = json_member(object, "attributes");
-	refusal people = read_people(twin, info, key);
+	refusal people = read_people(lists, info, key);
 	refusal kind = read_kind(attributes, key);
 	refusal words = read_words(attributes, &key->view);
 
 	read_flags(attributes, key);
 	find_absent_values(attributes, key);
 	if (words)
-		key->absent |= TWIN_BIT(ATTR_ID);
+		key->absent |= LISTS_BIT(ATTR_ID);
 	if (words && key->view.label[0] == '\0')
-		key->absent |= TWIN_BIT(ATTR_LABEL);
+		key->absent |= LISTS_BIT(ATTR_LABEL);
 	if (!info || !attributes)
 		return "no list shows all of it. Let its owner list it, with --verbose";
 	if (people)
@@ -220,27 +220,27 @@ static bool is_inconsistent(const struct json *value)
 	return json_string(value) && strcmp(json_string(value), inconsistent) == 0;
 }
 
-struct twin_key *twin_add_key(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+struct listed_key *lists_add_key(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	uint64_t reference = 0;
-	struct twin_key *key;
+	struct listed_key *key;
 
-	if (!twin_number(object, "key-reference", &reference)) {
-		twin_gap(twin, cluster, "a key", "its reference '%s' is no number",
+	if (!lists_number(object, "key-reference", &reference)) {
+		lists_gap(lists, cluster, "a key", "its reference '%s' is no number",
 		    json_text(object, "key-reference"));
 		return NULL;
 	}
-	key = TWIN_ADD(twin, cluster->keys, cluster->n_keys);
+	key = LISTS_ADD(lists, cluster->keys, cluster->n_keys);
 	if (key) {
 		key->view.reference = reference;
 		key->is_inconsistent = is_inconsistent(object);
-		key->refusal = read_key(twin, object, key);
+		key->refusal = read_key(lists, object, key);
 	}
 	return key;
 }
 
-bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute)
+bool listed_key_shows(const struct listed_key *key, enum key_attribute attribute)
 {
 	const struct key_view *view = &key->view;
 
@@ -271,7 +271,7 @@ bool twin_key_shows(const struct twin_key *key, enum key_attribute attribute)
 	}
 }
 
-const char *twin_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE])
+const char *listed_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE])
 {
 	if (key->label[0] != '\0')
 		return key->label;

@@ -1,4 +1,4 @@
-/* A twin in memory: its notes, its arrays and its end. */
+/* The lists in memory: their notes, their arrays and their end. */
 #include "lab/lists/private.h"
 
 #include "base/array.h"
@@ -12,21 +12,21 @@
 
 #define REASON_MAX 600
 
-void *twin_add(struct twin *twin, void *array, size_t *count, size_t size)
+void *lists_add(struct lists *lists, void *array, size_t *count, size_t size)
 {
 	char *items;
 
 	memcpy(&items, array, sizeof(items));
 	items = array_add(items, count, size);
 	if (!items) {
-		twin->no_memory = true;
+		lists->no_memory = true;
 		return NULL;
 	}
 	memcpy(array, &items, sizeof(items));
 	return items + (*count - 1) * size;
 }
 
-bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *text)
+bool lists_add_text(struct lists *lists, char ***texts, size_t *count, const char *text)
 {
 	char *copy, **added;
 
@@ -35,10 +35,10 @@ bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *
 			return false;
 	}
 	copy = strdup(text);
-	added = copy ? twin_add(twin, (void *)texts, count, sizeof(**texts)) : NULL;
+	added = copy ? lists_add(lists, (void *)texts, count, sizeof(**texts)) : NULL;
 	if (!added) {
 		free(copy);
-		twin->no_memory = true;
+		lists->no_memory = true;
 		return false;
 	}
 	*added = copy;
@@ -46,10 +46,10 @@ bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *
 }
 
 PRINTF_LIKE(5, 0)
-static void add_note(struct twin *twin, const struct twin_cluster *cluster, bool is_gap,
+static void add_note(struct lists *lists, const struct listed_cluster *cluster, bool is_gap,
     const char *what, const char *reason, va_list arguments)
 {
-	struct twin_note *note = TWIN_ADD(twin, twin->notes, twin->n_notes);
+	struct lists_note *note = LISTS_ADD(lists, lists->notes, lists->n_notes);
 	char text[REASON_MAX];
 
 	if (!note)
@@ -61,64 +61,65 @@ static void add_note(struct twin *twin, const struct twin_cluster *cluster, bool
 	note->what = strdup(what);
 	note->reason = strdup(text);
 	if (!note->what || !note->reason)
-		twin->no_memory = true;
+		lists->no_memory = true;
 }
 
-void twin_note(struct twin *twin, const struct twin_cluster *cluster, const char *what,
+void lists_note(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, reason);
-	add_note(twin, cluster, false, what, reason, arguments);
+	add_note(lists, cluster, false, what, reason, arguments);
 	va_end(arguments);
 }
 
-void twin_gap(struct twin *twin, const struct twin_cluster *cluster, const char *what,
+void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, reason);
-	add_note(twin, cluster, true, what, reason, arguments);
+	add_note(lists, cluster, true, what, reason, arguments);
 	va_end(arguments);
 }
 
-void twin_note_backups(struct twin *twin, const struct twin_cluster *cluster, const char *reason)
+void lists_note_backups(
+    struct lists *lists, const struct listed_cluster *cluster, const char *reason)
 {
-	twin_note(twin, cluster, "backups", "%s", reason);
-	if (!twin->no_memory)
-		twin->notes[twin->n_notes - 1].is_of_backups = true;
+	lists_note(lists, cluster, "backups", "%s", reason);
+	if (!lists->no_memory)
+		lists->notes[lists->n_notes - 1].is_of_backups = true;
 }
 
-void twin_mark_keys_of(struct twin *twin, const char *username)
+void lists_mark_keys_of(struct lists *lists, const char *username)
 {
-	if (twin->n_notes > 0 && username[0] != '\0')
-		twin_copy_username(username, twin->notes[twin->n_notes - 1].keys_of);
+	if (lists->n_notes > 0 && username[0] != '\0')
+		lists_copy_username(username, lists->notes[lists->n_notes - 1].keys_of);
 }
 
-size_t twin_count_gaps(const struct twin *twin, const struct twin_cluster *cluster)
+size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < twin->n_notes; i++) {
-		const char *id = twin->notes[i].cluster_id;
+	for (size_t i = 0; i < lists->n_notes; i++) {
+		const char *id = lists->notes[i].cluster_id;
 
-		count += twin->notes[i].is_gap &&
+		count += lists->notes[i].is_gap &&
 			 (!cluster || id[0] == '\0' || strcmp(id, cluster->cluster_id) == 0);
 	}
 	return count;
 }
 
-const char *twin_key_name(uint64_t reference, char name[TWIN_NAME_SIZE])
+const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE])
 {
-	(void)snprintf(name, TWIN_NAME_SIZE, "key 0x%016" PRIx64, reference);
+	(void)snprintf(name, LISTS_NAME_SIZE, "key 0x%016" PRIx64, reference);
 	return name;
 }
 
-const char *twin_user_name(const char *username, char name[TWIN_NAME_SIZE])
+const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE])
 {
-	(void)snprintf(name, TWIN_NAME_SIZE, "user %s", username);
+	(void)snprintf(name, LISTS_NAME_SIZE, "user %s", username);
 	return name;
 }
 
@@ -129,7 +130,7 @@ static void texts_free(char **texts, size_t count)
 	free(texts);
 }
 
-static void evidence_free(struct twin_evidence *evidence)
+static void evidence_free(struct lists_evidence *evidence)
 {
 	for (size_t i = 0; i < evidence->n_pages; i++)
 		free(evidence->pages[i].references);
@@ -144,7 +145,7 @@ static void evidence_free(struct twin_evidence *evidence)
 	free(evidence);
 }
 
-static void cluster_done(struct twin_cluster *cluster)
+static void cluster_done(struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		key_view_done(&cluster->keys[i].view);
@@ -163,16 +164,16 @@ static void cluster_done(struct twin_cluster *cluster)
 	free(cluster->certificate);
 }
 
-void twin_done(struct twin *twin)
+void lists_done(struct lists *lists)
 {
-	for (size_t i = 0; i < twin->n_clusters; i++)
-		cluster_done(&twin->clusters[i]);
-	for (size_t i = 0; i < twin->n_notes; i++) {
-		free(twin->notes[i].what);
-		free(twin->notes[i].reason);
+	for (size_t i = 0; i < lists->n_clusters; i++)
+		cluster_done(&lists->clusters[i]);
+	for (size_t i = 0; i < lists->n_notes; i++) {
+		free(lists->notes[i].what);
+		free(lists->notes[i].reason);
 	}
-	texts_free(twin->idle, twin->n_idle);
-	free(twin->clusters);
-	free(twin->notes);
-	*twin = (struct twin)TWIN_INIT;
+	texts_free(lists->idle, lists->n_idle);
+	free(lists->clusters);
+	free(lists->notes);
+	*lists = (struct lists)LISTS_INIT;
 }

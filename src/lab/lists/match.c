@@ -16,38 +16,38 @@ static int order_bytes(const struct bytes *a, const struct bytes *b)
 /* Clones */
 
 struct item {
-	const struct twin_cluster *cluster;
-	struct twin_key *key;
+	const struct listed_cluster *cluster;
+	struct listed_key *key;
 };
 
 /* Keys of all clusters; the caller frees them. NULL: no memory. */
-static struct item *list_items(const struct twin *twin, size_t *count)
+static struct item *list_items(const struct lists *lists, size_t *count)
 {
 	struct item *items;
 	size_t n = 0;
 
 	*count = 0;
-	for (size_t i = 0; i < twin->n_clusters; i++)
-		n += twin->clusters[i].n_keys;
+	for (size_t i = 0; i < lists->n_clusters; i++)
+		n += lists->clusters[i].n_keys;
 	items = calloc(n ? n : 1, sizeof(*items));
-	for (size_t i = 0; items && i < twin->n_clusters; i++) {
-		for (size_t j = 0; j < twin->clusters[i].n_keys; j++)
+	for (size_t i = 0; items && i < lists->n_clusters; i++) {
+		for (size_t j = 0; j < lists->clusters[i].n_keys; j++)
 			items[(*count)++] =
-			    (struct item){&twin->clusters[i], &twin->clusters[i].keys[j]};
+			    (struct item){&lists->clusters[i], &lists->clusters[i].keys[j]};
 	}
 	return items;
 }
 
-static void unite(struct twin *twin, size_t one, size_t other)
+static void unite(struct lists *lists, size_t one, size_t other)
 {
-	for (size_t i = 0; i < twin->n_clusters; i++) {
-		if (twin->clusters[i].lineage == other)
-			twin->clusters[i].lineage = one;
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (lists->clusters[i].lineage == other)
+			lists->clusters[i].lineage = one;
 	}
 }
 
 /* Whether the cluster was made from a backup of the other, or both from the same one. */
-static bool descends(const struct twin_cluster *cluster, const struct twin_cluster *other)
+static bool descends(const struct listed_cluster *cluster, const struct listed_cluster *other)
 {
 	if (cluster->source_backup_id[0] == '\0')
 		return false;
@@ -70,50 +70,51 @@ static int by_identity(const void *a, const void *b)
 }
 
 /* Clones have one cluster certificate. */
-static bool has_certificate_of(const struct twin_cluster *cluster, const struct twin_cluster *other)
+static bool has_certificate_of(
+    const struct listed_cluster *cluster, const struct listed_cluster *other)
 {
 	return cluster->certificate && other->certificate &&
 	       strcmp(cluster->certificate, other->certificate) == 0;
 }
 
 /* A key that was imported into two clusters may have got the same reference by chance. */
-static void presume_clones(struct twin *twin, const struct item *one, const struct item *other)
+static void presume_clones(struct lists *lists, const struct item *one, const struct item *other)
 {
 	const size_t mine = one->cluster->lineage, yours = other->cluster->lineage;
 
 	if (mine == yours || (one->cluster->certificate && other->cluster->certificate))
 		return;
-	twin_note(twin, other->cluster, "clones",
+	lists_note(lists, other->cluster, "clones",
 	    "no list shows the certificates of this cluster and of %s. They have a key of the same "
 	    "reference and check value, and are presumed to be clones",
 	    one->cluster->cluster_id);
-	unite(twin, mine, yours);
-	for (size_t i = 0; i < twin->n_clusters; i++) {
-		if (twin->clusters[i].lineage == mine)
-			twin->clusters[i].shown &= ~(unsigned)TWIN_SHOWN_CLONES;
+	unite(lists, mine, yours);
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (lists->clusters[i].lineage == mine)
+			lists->clusters[i].shown &= ~(unsigned)SHOWN_CLONES;
 	}
 }
 
-static void find_clones(struct twin *twin, struct item *items, size_t count)
+static void find_clones(struct lists *lists, struct item *items, size_t count)
 {
-	struct twin_cluster *clusters = twin->clusters;
+	struct listed_cluster *clusters = lists->clusters;
 
-	for (size_t i = 0; i < twin->n_clusters; i++) {
+	for (size_t i = 0; i < lists->n_clusters; i++) {
 		clusters[i].lineage = i + 1;
-		clusters[i].shown |= TWIN_SHOWN_CLONES;
+		clusters[i].shown |= SHOWN_CLONES;
 	}
-	for (size_t i = 0; i < twin->n_clusters; i++) {
-		for (size_t j = 0; j < twin->n_clusters; j++) {
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		for (size_t j = 0; j < lists->n_clusters; j++) {
 			if (i != j && (descends(&clusters[i], &clusters[j]) ||
 					  has_certificate_of(&clusters[i], &clusters[j])))
-				unite(twin, clusters[i].lineage, clusters[j].lineage);
+				unite(lists, clusters[i].lineage, clusters[j].lineage);
 		}
 	}
 	qsort(items, count, sizeof(*items), by_identity);
 	for (size_t i = 1; i < count; i++) {
 		if (items[i].key->view.has_check_value && items[i - 1].key->view.has_check_value &&
 		    by_identity(&items[i - 1], &items[i]) == 0)
-			presume_clones(twin, &items[i - 1], &items[i]);
+			presume_clones(lists, &items[i - 1], &items[i]);
 	}
 }
 
@@ -172,7 +173,7 @@ static int by_name(const void *a, const void *b)
 	char one[KEY_REFERENCE_SIZE], other[KEY_REFERENCE_SIZE];
 	int by = by_shown(mine, yours);
 
-	return by ? by : strcmp(twin_label_of(mine, one), twin_label_of(yours, other));
+	return by ? by : strcmp(listed_label_of(mine, one), listed_label_of(yours, other));
 }
 
 /* leaders has for each number of a material a lower one that is the same, or itself. */
@@ -219,17 +220,17 @@ static bool number_materials(struct item *items, size_t count)
 	return true;
 }
 
-void twin_match(struct twin *twin)
+void lists_match(struct lists *lists)
 {
 	size_t count = 0;
-	struct item *items = list_items(twin, &count);
+	struct item *items = list_items(lists, &count);
 
 	if (!items) {
-		twin->no_memory = true;
+		lists->no_memory = true;
 		return;
 	}
-	find_clones(twin, items, count);
+	find_clones(lists, items, count);
 	if (!number_materials(items, count))
-		twin->no_memory = true;
+		lists->no_memory = true;
 	free(items);
 }

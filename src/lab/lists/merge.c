@@ -5,12 +5,12 @@
 
 /* getAttribute of Client SDK 3 leaves these out when it is asked for all attributes. */
 #define OPTIONAL_ATTRIBUTES                                                                        \
-	(TWIN_BIT(ATTR_ALWAYS_SENSITIVE) | TWIN_BIT(ATTR_NEVER_EXTRACTABLE) |                      \
-	    TWIN_BIT(ATTR_DERIVE) | TWIN_BIT(ATTR_DESTROYABLE) | TWIN_BIT(ATTR_MODIFIABLE) |       \
-	    TWIN_BIT(ATTR_TRUSTED) | TWIN_BIT(ATTR_WRAP_WITH_TRUSTED))
+	(LISTS_BIT(ATTR_ALWAYS_SENSITIVE) | LISTS_BIT(ATTR_NEVER_EXTRACTABLE) |                    \
+	    LISTS_BIT(ATTR_DERIVE) | LISTS_BIT(ATTR_DESTROYABLE) | LISTS_BIT(ATTR_MODIFIABLE) |    \
+	    LISTS_BIT(ATTR_TRUSTED) | LISTS_BIT(ATTR_WRAP_WITH_TRUSTED))
 
 /* The less a list shows of a key, the higher. */
-static int rank(const struct twin_key *key)
+static int rank(const struct listed_key *key)
 {
 	if (key->refusal)
 		return ATTR_COUNT + (key->view.owner[0] == '\0');
@@ -38,27 +38,27 @@ static bool has_sharees_of(const struct key_view *key, const struct key_view *ot
 	return key->n_sharees == other->n_sharees;
 }
 
-static bool agree(const struct twin_key *one, const struct twin_key *other)
+static bool agree(const struct listed_key *one, const struct listed_key *other)
 {
 	const struct key_view *a = &one->view, *b = &other->view;
 	const uint64_t shown = ~(one->absent | other->absent);
 
 	return a->type == b->type && a->class == b->class && ((a->flags ^ b->flags) & shown) == 0 &&
 	       strcmp(a->owner, b->owner) == 0 && has_sharees_of(a, b) &&
-	       (!(shown & TWIN_BIT(ATTR_LABEL)) || strcmp(a->label, b->label) == 0) &&
-	       (!(shown & TWIN_BIT(ATTR_ID)) || memcmp(a->id, b->id, sizeof(a->id)) == 0) &&
+	       (!(shown & LISTS_BIT(ATTR_LABEL)) || strcmp(a->label, b->label) == 0) &&
+	       (!(shown & LISTS_BIT(ATTR_ID)) || memcmp(a->id, b->id, sizeof(a->id)) == 0) &&
 	       (!a->has_check_value || !b->has_check_value ||
 		   memcmp(a->check_value, b->check_value, sizeof(a->check_value)) == 0);
 }
 
-void twin_merge_keys(struct twin_cluster *cluster)
+void lists_merge_keys(struct listed_cluster *cluster)
 {
 	size_t kept = 0;
 
 	array_sort(cluster->keys, cluster->n_keys, sizeof(*cluster->keys), by_reference_and_rank);
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		struct twin_key key = cluster->keys[i],
-				*best = kept > 0 ? &cluster->keys[kept - 1] : NULL;
+		struct listed_key key = cluster->keys[i],
+				  *best = kept > 0 ? &cluster->keys[kept - 1] : NULL;
 
 		if (!best || best->view.reference != key.view.reference) {
 			cluster->keys[kept++] = key;
@@ -74,55 +74,55 @@ void twin_merge_keys(struct twin_cluster *cluster)
 
 /* Returns whether the twin gets the key. */
 static bool check_key(
-    struct twin *twin, const struct twin_cluster *cluster, const struct twin_key *key)
+    struct lists *lists, const struct listed_cluster *cluster, const struct listed_key *key)
 {
-	char name[TWIN_NAME_SIZE];
+	char name[LISTS_NAME_SIZE];
 
-	twin_key_name(key->view.reference, name);
+	lists_key_name(key->view.reference, name);
 	if (key->refusal) {
-		twin_gap(twin, cluster, name, "%s", key->refusal);
+		lists_gap(lists, cluster, name, "%s", key->refusal);
 		if (key->view.owner[0] == '\0')
-			twin_mark_keys_of(twin, cluster->evidence->only_unlisted);
+			lists_mark_keys_of(lists, cluster->evidence->only_unlisted);
 		return false;
 	}
 	if (!key_view_flag(&key->view, ATTR_TOKEN)) {
-		twin_note(twin, cluster, name, "it is a session key, and was left out");
+		lists_note(lists, cluster, name, "it is a session key, and was left out");
 		return false;
 	}
 	if (key->has_conflict)
-		twin_gap(twin, cluster, name,
+		lists_gap(lists, cluster, name,
 		    "the lists disagree about it, and one of them was taken. Remove old lists, and "
 		    "those of other clusters");
 	if (key->is_inconsistent)
-		twin_note(twin, cluster, name, "HSMs disagree about it; here they all have it");
+		lists_note(lists, cluster, name, "HSMs disagree about it; here they all have it");
 	return true;
 }
 
 static void note_absent(
-    struct twin *twin, const struct twin_cluster *cluster, enum key_attribute attribute)
+    struct lists *lists, const struct listed_cluster *cluster, enum key_attribute attribute)
 {
-	char first[TWIN_NAME_SIZE] = "";
+	char first[LISTS_NAME_SIZE] = "";
 	size_t count = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if ((cluster->keys[i].absent & TWIN_BIT(attribute)) && count++ == 0)
-			twin_key_name(cluster->keys[i].view.reference, first);
+		if ((cluster->keys[i].absent & LISTS_BIT(attribute)) && count++ == 0)
+			lists_key_name(cluster->keys[i].view.reference, first);
 	}
 	if (count > 0)
-		(OPTIONAL_ATTRIBUTES & TWIN_BIT(attribute) ? twin_note : twin_gap)(twin, cluster,
-		    key_attribute_name(attribute),
+		(OPTIONAL_ATTRIBUTES & LISTS_BIT(attribute) ? lists_note : lists_gap)(lists,
+		    cluster, key_attribute_name(attribute),
 		    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
 		    "the default of a new key is presumed",
 		    count, cluster->n_keys, first);
 }
 
 /* Takes the key over. */
-static void omit_key(struct twin *twin, struct twin_cluster *cluster, struct twin_key *key)
+static void omit_key(struct lists *lists, struct listed_cluster *cluster, struct listed_key *key)
 {
 	const bool is_session_key =
-	    twin_key_shows(key, ATTR_TOKEN) && !key_view_flag(&key->view, ATTR_TOKEN);
-	struct twin_key *omitted =
-	    is_session_key ? NULL : TWIN_ADD(twin, cluster->omitted, cluster->n_omitted);
+	    listed_key_shows(key, ATTR_TOKEN) && !key_view_flag(&key->view, ATTR_TOKEN);
+	struct listed_key *omitted =
+	    is_session_key ? NULL : LISTS_ADD(lists, cluster->omitted, cluster->n_omitted);
 
 	key->is_omitted = true;
 	if (omitted)
@@ -131,19 +131,19 @@ static void omit_key(struct twin *twin, struct twin_cluster *cluster, struct twi
 		key_view_done(&key->view);
 }
 
-void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster)
+void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		struct twin_key key = cluster->keys[i];
+		struct listed_key key = cluster->keys[i];
 
-		if (check_key(twin, cluster, &key))
+		if (check_key(lists, cluster, &key))
 			cluster->keys[kept++] = key;
 		else
-			omit_key(twin, cluster, &key);
+			omit_key(lists, cluster, &key);
 	}
 	cluster->n_keys = kept;
 	for (unsigned i = 0; i < ATTR_COUNT; i++)
-		note_absent(twin, cluster, (enum key_attribute)i);
+		note_absent(lists, cluster, (enum key_attribute)i);
 }

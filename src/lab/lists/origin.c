@@ -26,17 +26,17 @@ static bool copy_argument(const char *line, const char *option, char *to, size_t
 	return true;
 }
 
-bool twin_is_cluster_id(const char *text, size_t len)
+bool lists_is_cluster_id(const char *text, size_t len)
 {
 	const size_t start = strlen(cluster_prefix);
 
 	return starts_with(text, cluster_prefix) && len >= start + ID_CHARACTERS_MIN &&
 	       len <= RESOURCE_ID_MAX &&
-	       start + strspn(text + start, "abcdefghijklmnopqrstuvwxyz" TWIN_DIGITS) == len;
+	       start + strspn(text + start, "abcdefghijklmnopqrstuvwxyz" LISTS_DIGITS) == len;
 }
 
 /* In the command, or in a line that continues it. */
-static void read_filter(struct twin_source *source, const char *line)
+static void read_filter(struct lists_source *source, const char *line)
 {
 	const char *options = source->command_continues ? line : strstr(line, "key list");
 
@@ -47,7 +47,7 @@ static void read_filter(struct twin_source *source, const char *line)
 	source->command_continues = options && line[0] != '\0' && line[strlen(line) - 1] == '\\';
 }
 
-void twin_read_command(struct twin_source *source, const char *line)
+void lists_read_command(struct lists_source *source, const char *line)
 {
 	char *id = source->cluster_id;
 
@@ -61,14 +61,14 @@ void twin_read_command(struct twin_source *source, const char *line)
 		source->is_filtered = false;
 	}
 	if (copy_argument(line, "--cluster-id", id, sizeof(source->cluster_id)) &&
-	    !twin_is_cluster_id(id, strlen(id)))
+	    !lists_is_cluster_id(id, strlen(id)))
 		id[0] = '\0';
 	if (strstr(line, " interactive"))
 		memcpy(source->session_cluster_id, id, sizeof(source->cluster_id));
 	read_filter(source, line);
 }
 
-bool twin_has_word(const char *path, const char *name)
+bool lists_has_word(const char *path, const char *name)
 {
 	const size_t len = strlen(name);
 
@@ -80,15 +80,15 @@ bool twin_has_word(const char *path, const char *name)
 	return false;
 }
 
-const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, const char *path)
+const struct listed_user *lists_user_of_path(const struct listed_cluster *cluster, const char *path)
 {
-	const struct twin_user *found = NULL;
+	const struct listed_user *found = NULL;
 
 	/* "app_2" is not "app". Two other names leave it open. */
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		const struct twin_user *user = &cluster->users[i];
+		const struct listed_user *user = &cluster->users[i];
 
-		if (!twin_has_word(path, user->name) || (found && strstr(found->name, user->name)))
+		if (!lists_has_word(path, user->name) || (found && strstr(found->name, user->name)))
 			continue;
 		if (found && !strstr(user->name, found->name))
 			return NULL;
@@ -98,58 +98,58 @@ const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, co
 }
 
 /* Copies the id of a known cluster that path has, or else a directory's name that is an id. */
-static void find_id(const struct twin *twin, const char *path, char id[RESOURCE_ID_MAX + 1])
+static void find_id(const struct lists *lists, const char *path, char id[RESOURCE_ID_MAX + 1])
 {
-	for (size_t i = 0; i < twin->n_clusters; i++) {
-		if (twin_has_word(path, twin->clusters[i].cluster_id)) {
-			memcpy(id, twin->clusters[i].cluster_id, RESOURCE_ID_MAX + 1);
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (lists_has_word(path, lists->clusters[i].cluster_id)) {
+			memcpy(id, lists->clusters[i].cluster_id, RESOURCE_ID_MAX + 1);
 			return;
 		}
 	}
 	for (const char *end; (end = strchr(path, '/')); path = end + 1) {
 		size_t len = (size_t)(end - path);
 
-		if (twin_is_cluster_id(path, len)) {
+		if (lists_is_cluster_id(path, len)) {
 			memcpy(id, path, len);
 			id[len] = '\0';
 		}
 	}
 }
 
-static void keep_folder(struct twin *twin, struct twin_evidence *evidence, const char *path)
+static void keep_folder(struct lists *lists, struct lists_evidence *evidence, const char *path)
 {
 	char *folder = strndup(path, strcspn(path, "/"));
 
 	if (!folder)
-		twin->no_memory = true;
+		lists->no_memory = true;
 	else if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0 &&
-		 !twin_is_in_unnamed_folder(path))
-		twin_add_text(twin, &evidence->folders, &evidence->n_folders, folder);
+		 !lists_is_in_unnamed_folder(path))
+		lists_add_text(lists, &evidence->folders, &evidence->n_folders, folder);
 	free(folder);
 }
 
-struct twin_cluster *twin_source_cluster(struct twin_source *source)
+struct listed_cluster *lists_source_cluster(struct lists_source *source)
 {
-	struct twin *twin = source->twin;
-	struct twin_cluster *cluster;
+	struct lists *lists = source->lists;
+	struct listed_cluster *cluster;
 	char id[RESOURCE_ID_MAX + 1];
 
 	source->has_list = true;
 	memcpy(id, source->cluster_id, sizeof(id));
-	cluster = id[0] == '\0' ? twin_cluster_of_folder(source->reader, source->path) : NULL;
+	cluster = id[0] == '\0' ? lists_cluster_of_folder(source->reader, source->path) : NULL;
 	if (cluster)
 		return cluster;
 	if (id[0] == '\0')
-		find_id(twin, source->path, id);
-	cluster =
-	    id[0] == '\0' && twin->n_clusters == 1 ? twin->clusters : twin_find_cluster(twin, id);
+		find_id(lists, source->path, id);
+	cluster = id[0] == '\0' && lists->n_clusters == 1 ? lists->clusters
+							  : lists_find_cluster(lists, id);
 	/* Without an answer of describe-clusters, the lists themselves tell of their clusters. */
 	if (!cluster &&
-	    (!twin->clusters || (id[0] != '\0' && !twin->clusters->evidence->is_described)))
-		cluster = twin_add_cluster(twin, id);
+	    (!lists->clusters || (id[0] != '\0' && !lists->clusters->evidence->is_described)))
+		cluster = lists_add_cluster(lists, id);
 	if (!cluster)
-		twin_report(source, FINDING_NO_CLUSTER, 0);
+		lists_report(source, FINDING_NO_CLUSTER, 0);
 	else if (id[0] == '\0')
-		keep_folder(twin, cluster->evidence, source->path);
+		keep_folder(lists, cluster->evidence, source->path);
 	return cluster;
 }

@@ -24,7 +24,7 @@ static const char *const known_prefixes[] = {
     "\\[ *[0-9]+\\.[0-9]+] " NAME "\\[[0-9]+]:" END,       /* cloud-init on the console */
 };
 
-bool twin_compile_prefixes(regex_t *known)
+bool lists_compile_prefixes(regex_t *known)
 {
 	struct bytes pattern = BYTES_INIT;
 	bool ok;
@@ -49,7 +49,7 @@ static size_t known_length(const regex_t *known, const char *line)
 }
 
 /* A single line that seems to have a prefix is left alone: it may be a label. */
-static void strip_known(struct twin_lines *lines, const regex_t *known)
+static void strip_known(struct lists_lines *lines, const regex_t *known)
 {
 	size_t previous = 0;
 
@@ -66,14 +66,14 @@ static void strip_known(struct twin_lines *lines, const regex_t *known)
 /* What follows a number and the blanks that align it. NULL if text has none at its start. */
 static const char *skip_number(const char *text)
 {
-	text = twin_skip_blanks(text);
-	return isdigit((unsigned char)*text) ? text + strspn(text, TWIN_DIGITS) : NULL;
+	text = lists_skip_blanks(text);
+	return isdigit((unsigned char)*text) ? text + strspn(text, LISTS_DIGITS) : NULL;
 }
 
 /* What follows prefix in line, where numbers may differ. NULL if line begins otherwise. */
 static const char *skip_similar(const char *line, const char *prefix)
 {
-	line = twin_skip_blanks(line);
+	line = lists_skip_blanks(line);
 	while (*prefix != '\0') {
 		const char *prefix_rest = skip_number(prefix);
 		const char *line_rest = prefix_rest ? skip_number(line) : NULL;
@@ -91,21 +91,21 @@ static const char *skip_similar(const char *line, const char *prefix)
 /* Text before an opening brace is a prefix if the next line has it before a member. */
 static void learn(const char *line, const char *next, char prefix[PREFIX_MAX])
 {
-	const char *start = twin_skip_blanks(line), *rest;
+	const char *start = lists_skip_blanks(line), *rest;
 	size_t len = strcspn(start, "{\"");
 	char candidate[PREFIX_MAX];
 
 	if (len == 0 || len >= PREFIX_MAX || start[len] != '{' ||
-	    twin_trimmed_length(start + len) > 1)
+	    lists_trimmed_length(start + len) > 1)
 		return;
 	memcpy(candidate, start, len);
 	candidate[len] = '\0';
 	rest = skip_similar(next, candidate);
-	if (rest && *twin_skip_blanks(rest) == '"')
+	if (rest && *lists_skip_blanks(rest) == '"')
 		memcpy(prefix, candidate, len + 1);
 }
 
-static void strip_repeated(struct twin_lines *lines)
+static void strip_repeated(struct lists_lines *lines)
 {
 	char prefix[PREFIX_MAX] = "";
 
@@ -119,7 +119,7 @@ static void strip_repeated(struct twin_lines *lines)
 	}
 }
 
-void twin_strip_prefixes(struct twin_lines *lines, const regex_t *known)
+void lists_strip_prefixes(struct lists_lines *lines, const regex_t *known)
 {
 	strip_known(lines, known);
 	strip_repeated(lines);

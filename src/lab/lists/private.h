@@ -1,9 +1,9 @@
 /*
  * What the files that read lists of real clusters share. Their functions do not fail: bad input
- * becomes a note, and a lack of memory sets no_memory of the twin.
+ * becomes a note, and a lack of memory sets no_memory of the lists.
  */
-#ifndef LOCALHSM_TWIN_PRIVATE_H
-#define LOCALHSM_TWIN_PRIVATE_H
+#ifndef LOCALHSM_LAB_LISTS_PRIVATE_H
+#define LOCALHSM_LAB_LISTS_PRIVATE_H
 
 #include "base/attributes.h"
 #include "lab/lists.h"
@@ -14,10 +14,10 @@
 
 struct json;
 
-#define TWIN_BIT(attribute) (UINT64_C(1) << (attribute))
+#define LISTS_BIT(attribute) (UINT64_C(1) << (attribute))
 
 /* One answer of `key list` or findKey that says how many keys the whole list has. */
-struct twin_page {
+struct lists_page {
 	const char *path;
 	char login[USERNAME_MAX + 1]; /* who was logged in, if the file shows it */
 	uint64_t total;
@@ -30,7 +30,7 @@ struct twin_page {
 };
 
 /* What the lists of a cluster have shown, and what remains to be put together. */
-struct twin_evidence {
+struct lists_evidence {
 	bool is_described;            /* by the control plane */
 	bool is_active, is_migrating; /* by that description */
 	bool has_type, has_mode, has_hsms, has_users, has_anchors;
@@ -41,7 +41,7 @@ struct twin_evidence {
 	size_t n_two_roles;
 	size_t described_hsms;
 	unsigned quorum_services; /* a bit for each whose value is known */
-	struct twin_page *pages;
+	struct lists_page *pages;
 	size_t n_pages;
 	char **listed_by; /* users whose keys are known to be all there */
 	size_t n_listed_by;
@@ -60,32 +60,32 @@ struct twin_evidence {
 };
 
 /* Answers of one operation of the control plane. */
-struct twin_paging {
+struct lists_paging {
 	const char *continued; /* a file with a NextToken, or NULL */
 	bool has_last;
 };
 
 /* A folder of collect whose name is no id. */
-struct twin_folder {
+struct lists_folder {
 	const char *path;                     /* of a file in it */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": not known */
 };
 
-struct twin_reader {
-	struct twin *twin;
-	const struct twin_file *files;
+struct lists_reader {
+	struct lists *lists;
+	const struct lists_file *files;
 	size_t n_files;
-	struct twin_folder *folders;
+	struct lists_folder *folders;
 	size_t n_folders;
 	bool clusters_only; /* the first pass: other lists need to know the clusters */
 	regex_t prefixes;
-	struct twin_paging clusters, backups;
+	struct lists_paging clusters, backups;
 };
 
 /* A file while it is read. */
-struct twin_source {
-	struct twin_reader *reader;
-	struct twin *twin;
+struct lists_source {
+	struct lists_reader *reader;
+	struct lists *lists;
 	const char *path;
 	bool has_list, has_error;
 	struct bytes wrapped; /* output of commands that was found in strings; it is read next */
@@ -98,128 +98,130 @@ struct twin_source {
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
 	bool is_filtered, command_continues;
 	struct sdk3_parser *sdk3;
-	struct twin_page parts; /* the keys so far of a list that comes in parts */
+	struct lists_page parts; /* the keys so far of a list that comes in parts */
 };
 
-/* twin.c */
+/* lists.c */
 
-/* Each appends a note; a gap makes the twin incomplete. cluster may be NULL. */
-void twin_note(struct twin *twin, const struct twin_cluster *cluster, const char *what,
-    const char *reason, ...) PRINTF_LIKE(4, 5);
-void twin_gap(struct twin *twin, const struct twin_cluster *cluster, const char *what,
-    const char *reason, ...) PRINTF_LIKE(4, 5);
-void twin_note_backups(struct twin *twin, const struct twin_cluster *cluster, const char *reason);
+void lists_note_backups(
+    struct lists *lists, const struct listed_cluster *cluster, const char *reason);
 /* Says of the last note that it is only about the keys of that user. "" changes nothing. */
-void twin_mark_keys_of(struct twin *twin, const char *username);
+void lists_mark_keys_of(struct lists *lists, const char *username);
 /* What notes call a key or a user. */
-#define TWIN_NAME_SIZE 80
-const char *twin_key_name(uint64_t reference, char name[TWIN_NAME_SIZE]);
-const char *twin_user_name(const char *username, char name[TWIN_NAME_SIZE]);
+#define LISTS_NAME_SIZE 80
+const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE]);
+const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE]);
 /* Adds an item of zeros to an array, and returns it; NULL if memory runs out. */
-#define TWIN_ADD(twin, items, count) twin_add(twin, (void *)&(items), &(count), sizeof(*(items)))
-void *twin_add(struct twin *twin, void *array, size_t *count, size_t size);
+#define LISTS_ADD(lists, items, count)                                                             \
+	lists_add(lists, (void *)&(items), &(count), sizeof(*(items)))
+void *lists_add(struct lists *lists, void *array, size_t *count, size_t size);
 /* Adds a copy of text to a set. Returns whether it is new. */
-bool twin_add_text(struct twin *twin, char ***texts, size_t *count, const char *text);
+bool lists_add_text(struct lists *lists, char ***texts, size_t *count, const char *text);
 
 /* file.c */
-void twin_read_file(struct twin_reader *reader, const struct twin_file *file);
-void twin_report(struct twin_source *source, enum twin_finding finding, size_t line);
+void lists_read_file(struct lists_reader *reader, const struct lists_file *file);
+void lists_report(struct lists_source *source, enum lists_finding finding, size_t line);
 
 /* origin.c */
 
 /* Takes the user, the cluster and the filter from a line, if it has a command. */
-void twin_read_command(struct twin_source *source, const char *line);
+void lists_read_command(struct lists_source *source, const char *line);
 /* The cluster of the list at hand, valid until the next call. NULL, with a finding: not known. */
-struct twin_cluster *twin_source_cluster(struct twin_source *source);
-bool twin_is_cluster_id(const char *text, size_t len);
+struct listed_cluster *lists_source_cluster(struct lists_source *source);
+bool lists_is_cluster_id(const char *text, size_t len);
 /* Whether path has name, and not as a part of a longer word. */
-bool twin_has_word(const char *path, const char *name);
+bool lists_has_word(const char *path, const char *name);
 /* The user whom a file or its directory is named after, or NULL. */
-const struct twin_user *twin_user_of_path(const struct twin_cluster *cluster, const char *path);
+const struct listed_user *lists_user_of_path(
+    const struct listed_cluster *cluster, const char *path);
 
 /* folder.c */
 
 /* In the first pass: the file at hand describes this cluster, or says whose its folder is. */
-void twin_describe_in(struct twin_source *source, const struct twin_cluster *cluster);
-void twin_name_folder(struct twin_source *source, const char *cluster_id);
+void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster);
+void lists_name_folder(struct lists_source *source, const char *cluster_id);
 /* Whether a file in the folder that is the first len bytes of path describes the cluster. */
-bool twin_is_described_in(const struct twin_cluster *cluster, const char *path, size_t len);
+bool lists_is_described_in(const struct listed_cluster *cluster, const char *path, size_t len);
 /* The cluster of a file in collect's folder for a cluster without an id; NULL: not known. */
-struct twin_cluster *twin_cluster_of_folder(struct twin_reader *reader, const char *path);
+struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, const char *path);
 /* Whether the file is in collect's folder for the only cluster of a configuration. */
-bool twin_is_in_unnamed_folder(const char *path);
+bool lists_is_in_unnamed_folder(const char *path);
 /* Between the passes: finds the clusters of such folders that do not name theirs. */
-void twin_presume_folders(struct twin_reader *reader);
+void lists_presume_folders(struct lists_reader *reader);
 
 /* answer.c: takes the lists in a value. Returns whether it has anything of use. */
-bool twin_take_value(struct twin_source *source, const struct json *value);
+bool lists_take_value(struct lists_source *source, const struct json *value);
 
 /* collected.c */
-void twin_take_origin(struct twin_source *source, const struct json *origin);
-void twin_take_collect_gaps(struct twin_source *source, const struct json *object);
-void twin_take_key_stores(struct twin_source *source, const struct json *answer);
+void lists_take_origin(struct lists_source *source, const struct json *origin);
+void lists_take_collect_gaps(struct lists_source *source, const struct json *object);
+void lists_take_key_stores(struct lists_source *source, const struct json *answer);
 
 /* json.c: members of lists, whose forms differ between versions of the client */
 
 /* The first element of a member; NULL if there is none. */
-const struct json *twin_first(const struct json *object, const char *member);
+const struct json *lists_first(const struct json *object, const char *member);
 /* true, or "true": older clients write a string. */
-bool twin_truth(const struct json *object, const char *member);
+bool lists_truth(const struct json *object, const char *member);
 /* Whether the value is true, or false, in one of these forms. */
-bool twin_is(const struct json *value, bool truth);
+bool lists_is(const struct json *value, bool truth);
 /* A number, or a string of one, in decimal or 0x…; false if it is neither. */
-MUST_CHECK bool twin_number(const struct json *object, const char *member, uint64_t *number);
+MUST_CHECK bool lists_number(const struct json *object, const char *member, uint64_t *number);
 /* Copies text that fits; false if it is too long, and *to stays. */
-bool twin_copy(const char *text, char *to, size_t size);
+bool lists_copy(const char *text, char *to, size_t size);
 /* A time of RFC 3339, or seconds since 1970, to microseconds; 0 if it is neither. */
-int64_t twin_time(const struct json *object, const char *member);
+int64_t lists_time(const struct json *object, const char *member);
 
 /* key.c, user.c, cluster.c: each takes one object of a list */
 
 /* Returns the new key, or NULL. */
-struct twin_key *twin_add_key(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_enforcement(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_hsm_info(struct twin *twin, struct twin_cluster *cluster, const struct json *object);
-void twin_take_cluster(struct twin *twin, const struct json *object);
-void twin_take_backup(struct twin *twin, const struct json *object);
+struct listed_key *lists_add_key(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_user(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_anchor(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_quorum(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_enforcement(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_hsm_info(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+void lists_take_cluster(struct lists *lists, const struct json *object);
+void lists_take_backup(struct lists *lists, const struct json *object);
 
 /* A cluster without anything. With the id "" it gets one later. NULL if memory runs out. */
-struct twin_cluster *twin_add_cluster(struct twin *twin, const char *cluster_id);
+struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id);
 /* Adds the user under name, or compares it with the one that has the name already. */
-void twin_add_user(struct twin *twin, struct twin_cluster *cluster, const char *name,
-    const struct twin_user *user);
+void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const char *name,
+    const struct listed_user *user);
 /* Copies a name as HSMs keep it; false if they refuse it. */
-bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1]);
-void twin_set_quorum(
-    struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value);
+bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1]);
+void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
+    enum quorum_service service, uint64_t value);
 
 /* By its id, or the user's name; NULL: the lists have shown none so far. */
-struct twin_cluster *twin_find_cluster(const struct twin *twin, const char *cluster_id);
-struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char *name);
+struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
+struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name);
 
 /* count.c */
 
 /* Begins a page with what the commands of the file have said. NULL if memory runs out. */
-struct twin_page *twin_add_page(
-    struct twin_source *source, struct twin_cluster *cluster, uint64_t total);
-void twin_page_add_key(struct twin *twin, struct twin_page *page, uint64_t reference);
+struct lists_page *lists_add_page(
+    struct lists_source *source, struct listed_cluster *cluster, uint64_t total);
+void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference);
 
 /* The steps after all files are read, in their order */
 
 /* merge.c: leaves one key for each reference, sorted. */
-void twin_merge_keys(struct twin_cluster *cluster);
+void lists_merge_keys(struct listed_cluster *cluster);
 /* presume.c: adds and names what a cluster needs and the lists do not show. */
-void twin_presume(struct twin *twin, struct twin_cluster *cluster);
+void lists_presume(struct lists *lists, struct listed_cluster *cluster);
 /* count.c: names lists that lack keys, and users who lack a list. */
-void twin_count_keys(struct twin *twin, const struct twin_cluster *cluster);
+void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster);
 /* merge.c: removes the keys that cannot be made, and names what is presumed of the others. */
-void twin_sift_keys(struct twin *twin, struct twin_cluster *cluster);
+void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster);
 /* match.c: which clusters are clones, and which keys have the same material. */
-void twin_match(struct twin *twin);
+void lists_match(struct lists *lists);
 
 #endif

@@ -1,4 +1,4 @@
-/* Reads files into a twin, step by step. Nothing here touches the disk or an estate. */
+/* Reads the lists in files, step by step. Nothing here touches the disk or an estate. */
 #include "lab/lists/private.h"
 
 #include "base/error.h"
@@ -7,59 +7,61 @@
 #include <stdlib.h>
 
 /* A page does not say which token it answers, so only a missing last page is certain. */
-static void check_paging(struct twin *twin, const struct twin_paging *paging, const char *command)
+static void check_paging(
+    struct lists *lists, const struct lists_paging *paging, const char *command)
 {
 	if (paging->continued && !paging->has_last)
-		twin_gap(twin, NULL, paging->continued,
+		lists_gap(lists, NULL, paging->continued,
 		    "it has a NextToken, and no file has the last page. Run '%s' without "
 		    "--max-items and --no-paginate",
 		    command);
 	else if (paging->continued)
-		twin_note(twin, NULL, paging->continued,
+		lists_note(lists, NULL, paging->continued,
 		    "it has a NextToken; all pages of '%s' up to the last are presumed to be there",
 		    command);
 }
 
-static void finish(const struct twin_reader *reader)
+static void finish(const struct lists_reader *reader)
 {
-	struct twin *twin = reader->twin;
+	struct lists *lists = reader->lists;
 	size_t backups = 0;
 
-	check_paging(twin, &reader->clusters, "describe-clusters");
-	check_paging(twin, &reader->backups, "describe-backups");
-	for (size_t i = 0; i < twin->n_clusters && !twin->no_memory; i++) {
-		struct twin_cluster *cluster = &twin->clusters[i];
+	check_paging(lists, &reader->clusters, "describe-clusters");
+	check_paging(lists, &reader->backups, "describe-backups");
+	for (size_t i = 0; i < lists->n_clusters && !lists->no_memory; i++) {
+		struct listed_cluster *cluster = &lists->clusters[i];
 
-		sdk3_make_keys(twin, cluster);
-		twin_merge_keys(cluster);
-		twin_presume(twin, cluster);
-		twin_count_keys(twin, cluster);
-		twin_sift_keys(twin, cluster);
+		sdk3_make_keys(lists, cluster);
+		lists_merge_keys(cluster);
+		lists_presume(lists, cluster);
+		lists_count_keys(lists, cluster);
+		lists_sift_keys(lists, cluster);
 		backups += cluster->n_backups;
 	}
-	twin->has_backups = reader->backups.has_last || (backups > 0 && !reader->backups.continued);
-	if (twin->n_clusters > 0 && backups == 0 && !reader->backups.has_last)
-		twin_note_backups(
-		    twin, NULL, "no file has the answer of 'describe-backups'; none are presumed");
-	twin_match(twin);
+	lists->has_backups =
+	    reader->backups.has_last || (backups > 0 && !reader->backups.continued);
+	if (lists->n_clusters > 0 && backups == 0 && !reader->backups.has_last)
+		lists_note_backups(
+		    lists, NULL, "no file has the answer of 'describe-backups'; none are presumed");
+	lists_match(lists);
 }
 
-int twin_read_files(
-    const struct twin_file *files, size_t count, struct twin *twin, struct error *err)
+int lists_read_files(
+    const struct lists_file *files, size_t count, struct lists *lists, struct error *err)
 {
-	struct twin_reader reader = {
-	    .twin = twin, .files = files, .n_files = count, .clusters_only = true};
+	struct lists_reader reader = {
+	    .lists = lists, .files = files, .n_files = count, .clusters_only = true};
 
-	if (!twin_compile_prefixes(&reader.prefixes))
+	if (!lists_compile_prefixes(&reader.prefixes))
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < count; i++)
-		twin_read_file(&reader, &files[i]);
-	twin_presume_folders(&reader);
+		lists_read_file(&reader, &files[i]);
+	lists_presume_folders(&reader);
 	reader.clusters_only = false;
 	for (size_t i = 0; i < count; i++)
-		twin_read_file(&reader, &files[i]);
+		lists_read_file(&reader, &files[i]);
 	regfree(&reader.prefixes);
 	free(reader.folders);
 	finish(&reader);
-	return twin->no_memory ? error_raise(err, ERR_MEMORY) : 0;
+	return lists->no_memory ? error_raise(err, ERR_MEMORY) : 0;
 }

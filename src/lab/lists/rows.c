@@ -43,13 +43,13 @@ static const struct column {
 };
 
 struct parser {
-	const struct twin_sink *sink;
+	const struct lists_sink *sink;
 	size_t line;
 	struct json *answer;
 	struct json *cluster; /* in answer: the one whose rows follow; or NULL */
 };
 
-static void report(const struct parser *parser, enum twin_finding finding)
+static void report(const struct parser *parser, enum lists_finding finding)
 {
 	parser->sink->finding(parser->sink->context, finding, parser->line);
 }
@@ -82,8 +82,8 @@ static struct json *add_element(const struct parser *parser, struct json *object
 /* Spaces separate words too: a copy from a terminal has no tabs. */
 static bool next_word(const char **at, char word[WORD_MAX])
 {
-	const char *start = twin_skip_blanks(*at);
-	size_t len = strcspn(start, TWIN_BLANKS), kept = len < WORD_MAX ? len : WORD_MAX - 1;
+	const char *start = lists_skip_blanks(*at);
+	size_t len = strcspn(start, LISTS_BLANKS), kept = len < WORD_MAX ? len : WORD_MAX - 1;
 
 	memcpy(word, start, kept);
 	word[kept] = '\0';
@@ -149,9 +149,9 @@ static void read_subnets(const struct parser *parser, const char *at)
 static void read_tag(const struct parser *parser, const char *at)
 {
 	struct json *tag = add_element(parser, parser->cluster, "TagList");
-	const char *start = twin_skip_blanks(at);
+	const char *start = lists_skip_blanks(at);
 	size_t len = strcspn(start, *at == '\t' ? "\t" : " ");
-	const char *value = twin_skip_blanks(start + len);
+	const char *value = lists_skip_blanks(start + len);
 	char *key = strndup(start, len);
 
 	/* Without a tab, any space could be the end of the key. */
@@ -240,7 +240,7 @@ static void read_row(struct parser *parser, const char *row, const char *at)
 	}
 }
 
-void twin_scan_rows(const struct twin_lines *lines, const struct twin_sink *sink)
+void lists_scan_rows(const struct lists_lines *lines, const struct lists_sink *sink)
 {
 	struct parser parser = {.sink = sink};
 

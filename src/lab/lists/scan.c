@@ -31,7 +31,7 @@ struct state {
 };
 
 struct scanner {
-	const struct twin_sink *sink;
+	const struct lists_sink *sink;
 	struct state state;
 	struct bytes text;
 	size_t line, first_line;
@@ -39,7 +39,7 @@ struct scanner {
 	size_t widest, narrowest_wrapped;
 };
 
-static void report(const struct scanner *scanner, enum twin_finding finding, size_t line)
+static void report(const struct scanner *scanner, enum lists_finding finding, size_t line)
 {
 	scanner->sink->finding(scanner->sink->context, finding, line);
 }
@@ -122,7 +122,7 @@ static bool advance(struct state *state, char c, size_t len)
 	if (state->literal && *state->literal != '\0')
 		return c == *state->literal++;
 	state->literal = NULL;
-	state->in_number = state->in_number && strchr(TWIN_DIGITS ".eE+-", c);
+	state->in_number = state->in_number && strchr(LISTS_DIGITS ".eE+-", c);
 	if (state->in_number || c == ' ' || c == '\t')
 		return true;
 	return c == '}' || c == ']' ? close_container(state, c, len) : begin_token(state, c, len);
@@ -167,7 +167,7 @@ static void deliver(const struct scanner *scanner, const void *text, size_t len)
 /* A tree takes ten times the memory of its text, so a list of keys never becomes one tree. */
 static void deliver_part(struct scanner *scanner)
 {
-	static const char head[] = "\"" TWIN_KEYS_MEMBER "\": [";
+	static const char head[] = "\"" LISTS_KEYS_MEMBER "\": [";
 	struct state *state = &scanner->state;
 	struct bytes *text = &scanner->text, part = BYTES_INIT;
 	const size_t start = state->array_start, end = state->whole_len, head_len = strlen(head);
@@ -175,7 +175,7 @@ static void deliver_part(struct scanner *scanner)
 	if (state->array_depth == 0 || end < start + PART_BYTES || bytes_failed(text) ||
 	    start < head_len || memcmp(text->data + start - head_len, head, head_len) != 0)
 		return;
-	bytes_append_format(&part, "{\"" TWIN_PART_MEMBER "\": true, %s", head);
+	bytes_append_format(&part, "{\"" LISTS_PART_MEMBER "\": true, %s", head);
 	bytes_append(&part, text->data + start, end - start);
 	bytes_append_text(&part, "]}");
 	text->failed = bytes_failed(&part);
@@ -194,7 +194,7 @@ static void keep_whole_elements(struct scanner *scanner)
 	scanner->text.len = scanner->state.whole_len;
 	for (size_t i = 0; i < scanner->state.whole_depth; i++) {
 		if (i == 1 && scanner->state.array_depth > 0)
-			bytes_append_text(&scanner->text, ", \"" TWIN_CUT_MEMBER "\": true");
+			bytes_append_text(&scanner->text, ", \"" LISTS_CUT_MEMBER "\": true");
 		bytes_append_char(&scanner->text, i == 0 ? ']' : '}');
 	}
 }
@@ -237,7 +237,7 @@ static void measure(struct scanner *scanner, const char *line)
 /* Whether a line is, or stands for, a part of a JSON text, so that skipping it loses something. */
 static bool is_fragment(const char *line)
 {
-	const char *start = twin_skip_blanks(line);
+	const char *start = lists_skip_blanks(line);
 
 	return strspn(start, "\"{}]") > 0 || starts_with(start, "...") || strstr(start, "\":") ||
 	       (*start != '\0' && start[strlen(start) - 1] == '{');
@@ -287,7 +287,7 @@ static bool is_orphan(const char *start)
 /* A string on a line of its own may hold a whole answer. */
 static void check_outside(const struct scanner *scanner, const char *line)
 {
-	const char *start = twin_skip_blanks(line);
+	const char *start = lists_skip_blanks(line);
 
 	if (is_orphan(start))
 		report(scanner, FINDING_DAMAGED, scanner->line);
@@ -295,7 +295,7 @@ static void check_outside(const struct scanner *scanner, const char *line)
 		deliver(scanner, start, strlen(start));
 }
 
-void twin_scan_json(const struct twin_lines *lines, const struct twin_sink *sink)
+void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *sink)
 {
 	struct scanner scanner = {.sink = sink, .narrowest_wrapped = SIZE_MAX};
 

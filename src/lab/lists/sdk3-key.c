@@ -16,7 +16,7 @@ struct facts {
 };
 
 /* "" if no user has the id. */
-static const char *user_name(const struct twin_cluster *cluster, uint64_t id)
+static const char *user_name(const struct listed_cluster *cluster, uint64_t id)
 {
 	for (size_t i = 0; id > 0 && i < cluster->n_users; i++) {
 		if (cluster->users[i].id == id && cluster->users[i].role == ROLE_CRYPTO_USER)
@@ -25,9 +25,9 @@ static const char *user_name(const struct twin_cluster *cluster, uint64_t id)
 	return "";
 }
 
-static void mark_listed(struct twin *twin, const struct twin_cluster *cluster, uint64_t id)
+static void mark_listed(struct lists *lists, const struct listed_cluster *cluster, uint64_t id)
 {
-	twin_add_text(twin, &cluster->evidence->listed_by, &cluster->evidence->n_listed_by,
+	lists_add_text(lists, &cluster->evidence->listed_by, &cluster->evidence->n_listed_by,
 	    user_name(cluster, id));
 }
 
@@ -48,9 +48,9 @@ static int by_number(const void *a, const void *b)
 }
 
 /* Sorts the answers, and calls visit for each group of equal ones. */
-static void each_group(struct twin *twin, struct twin_cluster *cluster,
+static void each_group(struct lists *lists, struct listed_cluster *cluster,
     int (*compare)(const void *, const void *),
-    void (*visit)(struct twin *, struct twin_cluster *, struct sdk3_answer *, size_t))
+    void (*visit)(struct lists *, struct listed_cluster *, struct sdk3_answer *, size_t))
 {
 	struct sdk3_answer *answers = cluster->evidence->answers;
 	const size_t count = cluster->evidence->n_answers;
@@ -59,7 +59,7 @@ static void each_group(struct twin *twin, struct twin_cluster *cluster,
 	for (size_t first = 0, end = 0; first < count; first = end) {
 		while (end < count && compare(&answers[first], &answers[end]) == 0)
 			end++;
-		visit(twin, cluster, answers + first, end - first);
+		visit(lists, cluster, answers + first, end - first);
 	}
 }
 
@@ -82,7 +82,7 @@ static uint64_t subject_of_file(const struct sdk3_answer *answers, size_t count,
 }
 
 static void resolve_file(
-    struct twin *twin, struct twin_cluster *cluster, struct sdk3_answer *answers, size_t count)
+    struct lists *lists, struct listed_cluster *cluster, struct sdk3_answer *answers, size_t count)
 {
 	bool is_by_name = false;
 	const uint64_t number = subject_of_file(answers, count, &is_by_name);
@@ -98,7 +98,7 @@ static void resolve_file(
 		if (number > 0 || at->kind < SDK3_KEY_INFO || at->path == reported)
 			continue;
 		reported = at->path;
-		twin_gap(twin, cluster, at->path,
+		lists_gap(lists, cluster, at->path,
 		    "it does not show which key getKeyInfo or getAttribute was asked about. Save "
 		    "the commands with their answers, or name a file after each handle");
 	}
@@ -106,19 +106,19 @@ static void resolve_file(
 
 /* Adds an answer for each handle of a list, which moves the answers. */
 static void expand_list(
-    struct twin *twin, const struct twin_cluster *cluster, struct sdk3_answer list)
+    struct lists *lists, const struct listed_cluster *cluster, struct sdk3_answer list)
 {
 	const char *at = bytes_text(&list.numbers);
 	const bool is_whole = list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/* The owner of a key that is marked (o) tells better than a file name whose list it is. */
 	if (is_whole && !strstr(at, "(o"))
-		mark_listed(twin, cluster, list.subject.number);
+		mark_listed(lists, cluster, list.subject.number);
 	for (size_t i = 0; is_whole && list.subject.is_all_users && i < cluster->n_users; i++)
-		mark_listed(twin, cluster, cluster->users[i].id);
+		mark_listed(lists, cluster, cluster->users[i].id);
 	for (uint64_t handle; sdk3_next_number(&at, &handle);) {
 		struct sdk3_answer *entry =
-		    TWIN_ADD(twin, cluster->evidence->answers, cluster->evidence->n_answers);
+		    LISTS_ADD(lists, cluster->evidence->answers, cluster->evidence->n_answers);
 
 		if (!entry)
 			return;
@@ -137,7 +137,7 @@ static uint64_t number_of(const char *value)
 	char *end = NULL;
 	uint64_t number = value ? strtoull(value, &end, 16) : 0;
 
-	return end && end > value && *twin_skip_blanks(end) == '\0' ? number : UINT64_MAX;
+	return end && end > value && *lists_skip_blanks(end) == '\0' ? number : UINT64_MAX;
 }
 
 /* One attribute is printed as 0x00000001, and among all as 0x01. */
@@ -243,7 +243,7 @@ static void put_value(
 }
 
 static void put_key(
-    struct bytes *out, const struct twin_cluster *cluster, const struct facts *facts)
+    struct bytes *out, const struct listed_cluster *cluster, const struct facts *facts)
 {
 	const bool is_ec = number_of(facts->values[ATTR_KEY_TYPE]) == key_type_rows[KEY_EC].pkcs11;
 	const char *sharees = facts->info ? bytes_text(&facts->info->numbers) : "", *comma = "";
@@ -266,22 +266,22 @@ static void put_key(
 	bytes_append_text(out, "}}");
 }
 
-static struct twin_key *add_key(
-    struct twin *twin, struct twin_cluster *cluster, const struct facts *facts)
+static struct listed_key *add_key(
+    struct lists *lists, struct listed_cluster *cluster, const struct facts *facts)
 {
 	struct bytes text = BYTES_INIT;
-	struct twin_key *key = NULL;
-	char reason[2], name[TWIN_NAME_SIZE];
+	struct listed_key *key = NULL;
+	char reason[2], name[LISTS_NAME_SIZE];
 	struct json *object;
 
 	put_key(&text, cluster, facts);
 	object = json_parse(text.data, text.len, reason, sizeof(reason));
 	if (bytes_failed(&text))
-		twin->no_memory = true;
+		lists->no_memory = true;
 	else if (object)
-		key = twin_add_key(twin, cluster, object);
+		key = lists_add_key(lists, cluster, object);
 	else
-		twin_gap(twin, cluster, twin_key_name(facts->handle, name),
+		lists_gap(lists, cluster, lists_key_name(facts->handle, name),
 		    "its attributes cannot be read");
 	json_free(object);
 	bytes_done(&text);
@@ -289,20 +289,20 @@ static struct twin_key *add_key(
 }
 
 static void make_key(
-    struct twin *twin, struct twin_cluster *cluster, struct sdk3_answer *answers, size_t count)
+    struct lists *lists, struct listed_cluster *cluster, struct sdk3_answer *answers, size_t count)
 {
 	struct facts facts = {0};
-	struct twin_key *key;
+	struct listed_key *key;
 
 	for (size_t i = 0; i < count; i++) {
 		if (answers[i].kind >= SDK3_KEY_INFO)
 			gather(&facts, &answers[i]);
 	}
-	key = facts.handle > 0 ? add_key(twin, cluster, &facts) : NULL;
+	key = facts.handle > 0 ? add_key(lists, cluster, &facts) : NULL;
 	if (!key)
 		return;
 	if (facts.is_owner_listed)
-		mark_listed(twin, cluster, facts.owner);
+		mark_listed(lists, cluster, facts.owner);
 	key->has_conflict = facts.has_conflict;
 	if (!facts.values[ATTR_KEY_TYPE])
 		key->refusal =
@@ -314,22 +314,22 @@ static void make_key(
 		    "no crypto user has the id of its owner. Save the answer of listUsers";
 }
 
-void sdk3_make_keys(struct twin *twin, struct twin_cluster *cluster)
+void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 {
 	const size_t count = cluster->evidence->n_answers;
 
 	if (count == 0)
 		return;
-	each_group(twin, cluster, by_file, resolve_file);
+	each_group(lists, cluster, by_file, resolve_file);
 	if (cluster->evidence->numbered_file)
-		twin_note(twin, cluster, cluster->evidence->numbered_file,
+		lists_note(lists, cluster, cluster->evidence->numbered_file,
 		    "it shows no command; the number in the name of such a file is presumed to be "
 		    "the key's handle, or the user's id");
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_answer *answer = &cluster->evidence->answers[i];
 
 		if (answer->kind == SDK3_FOUND_KEYS || answer->kind == SDK3_USER_KEYS)
-			expand_list(twin, cluster, *answer);
+			expand_list(lists, cluster, *answer);
 	}
-	each_group(twin, cluster, by_number, make_key);
+	each_group(lists, cluster, by_number, make_key);
 }

@@ -27,7 +27,7 @@ static void split(const char *line, struct words *words)
 	char *rest = NULL;
 
 	words->count = 0;
-	if (!twin_copy(line, words->text, sizeof(words->text)))
+	if (!lists_copy(line, words->text, sizeof(words->text)))
 		return;
 	for (const char *word = strtok_r(words->text, separators, &rest);
 	     word && words->count < WORDS_MAX; word = strtok_r(NULL, separators, &rest))
@@ -46,17 +46,17 @@ static bool consists_of(const char *text, const char *characters)
 
 static uint64_t number_of(const char *word)
 {
-	return consists_of(word, TWIN_DIGITS) ? strtoull(word, NULL, 10) : 0;
+	return consists_of(word, LISTS_DIGITS) ? strtoull(word, NULL, 10) : 0;
 }
 
 bool sdk3_next_number(const char **at, uint64_t *number)
 {
-	const char *start = strpbrk(*at, TWIN_DIGITS);
+	const char *start = strpbrk(*at, LISTS_DIGITS);
 
 	if (!start)
 		return false;
 	*number = strtoull(start, NULL, 10);
-	*at = start + strspn(start, TWIN_DIGITS);
+	*at = start + strspn(start, LISTS_DIGITS);
 	return true;
 }
 
@@ -79,13 +79,13 @@ static void copy_file_name(const char *path, struct sdk3_subject *subject)
 {
 	const char *slash = strrchr(path, '/');
 
-	twin_copy(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
+	lists_copy(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
 }
 
 /* These tools work only with hsm1.medium. */
-static struct twin_cluster *find_cluster(struct twin_source *source)
+static struct listed_cluster *find_cluster(struct lists_source *source)
 {
-	struct twin_cluster *cluster = twin_source_cluster(source);
+	struct listed_cluster *cluster = lists_source_cluster(source);
 
 	if (cluster && !cluster->evidence->has_type) {
 		cluster->type = HSM_TYPE_HSM1_MEDIUM;
@@ -109,7 +109,7 @@ void sdk3_answers_free(struct sdk3_answer *answers, size_t count)
 	free(answers);
 }
 
-static void end_value(struct twin_source *source)
+static void end_value(struct lists_source *source)
 {
 	struct sdk3_parser *parser = source->sdk3;
 	struct json *attributes = parser->answer.attributes;
@@ -117,19 +117,19 @@ static void end_value(struct twin_source *source)
 	if (parser->attribute && parser->value_lines > 0 &&
 	    (!attributes || bytes_failed(&parser->value) ||
 		!json_set_text(attributes, parser->attribute, bytes_text(&parser->value))))
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	parser->attribute = NULL;
 	parser->value_lines = 0;
 	bytes_done(&parser->value);
 	bytes_done(&parser->overflow);
 }
 
-static void end_users(struct twin *twin, const struct twin_cluster *cluster, uint64_t count)
+static void end_users(struct lists *lists, const struct listed_cluster *cluster, uint64_t count)
 {
-	struct twin_evidence *evidence = cluster->evidence;
+	struct lists_evidence *evidence = cluster->evidence;
 
 	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
-		twin_note(twin, cluster, "users",
+		lists_note(lists, cluster, "users",
 		    "HSMs disagree about their number; here each HSM has all of them");
 	evidence->sdk3_users = count;
 	evidence->has_users = true;
@@ -137,33 +137,33 @@ static void end_users(struct twin *twin, const struct twin_cluster *cluster, uin
 
 /* findKey shows the same keys as `key list`. */
 static void add_page(
-    struct twin_source *source, struct twin_cluster *cluster, const struct sdk3_answer *answer)
+    struct lists_source *source, struct listed_cluster *cluster, const struct sdk3_answer *answer)
 {
-	struct twin_page *page = twin_add_page(source, cluster, answer->count);
+	struct lists_page *page = lists_add_page(source, cluster, answer->count);
 	const char *at = bytes_text(&answer->numbers);
 
 	for (uint64_t handle; page && sdk3_next_number(&at, &handle);)
-		twin_page_add_key(source->twin, page, handle);
+		lists_page_add_key(source->lists, page, handle);
 }
 
-void sdk3_end_answer(struct twin_source *source)
+void sdk3_end_answer(struct lists_source *source)
 {
 	struct sdk3_parser *parser = source->sdk3;
 	struct sdk3_answer *answer = &parser->answer, *kept = NULL;
-	struct twin_cluster *cluster = answer->kind == SDK3_NONE ? NULL : find_cluster(source);
+	struct listed_cluster *cluster = answer->kind == SDK3_NONE ? NULL : find_cluster(source);
 
 	end_value(source);
 	if (bytes_failed(&answer->numbers))
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	if (parser->users + sdk3_count_numbers(bytes_text(&answer->numbers)) < answer->count)
-		twin_report(source, FINDING_SHORT_LIST, parser->line);
+		lists_report(source, FINDING_SHORT_LIST, parser->line);
 	if (cluster && answer->kind == SDK3_FOUND_KEYS)
 		add_page(source, cluster, answer);
 	if (cluster && answer->kind == SDK3_USERS)
-		end_users(source->twin, cluster, answer->count);
+		end_users(source->lists, cluster, answer->count);
 	else if (cluster)
-		kept = TWIN_ADD(
-		    source->twin, cluster->evidence->answers, cluster->evidence->n_answers);
+		kept = LISTS_ADD(
+		    source->lists, cluster->evidence->answers, cluster->evidence->n_answers);
 	if (kept)
 		*kept = *answer;
 	else
@@ -173,7 +173,7 @@ void sdk3_end_answer(struct twin_source *source)
 }
 
 static struct sdk3_answer *begin_answer(
-    struct twin_source *source, enum sdk3_kind kind, size_t line)
+    struct lists_source *source, enum sdk3_kind kind, size_t line)
 {
 	struct sdk3_parser *parser = source->sdk3;
 
@@ -217,7 +217,7 @@ static struct sdk3_subject read_arguments(const struct words *words, size_t at, 
 }
 
 static void read_command_at(
-    struct twin_source *source, const struct words *words, size_t at, size_t line)
+    struct lists_source *source, const struct words *words, size_t at, size_t line)
 {
 	struct sdk3_subject *subject = &source->sdk3->subject, shown = {0};
 	const char *next = word_at(words, at + 1);
@@ -242,18 +242,18 @@ static void read_command_at(
 /* The lines of answers. Each function returns whether it took the line. */
 
 /* [Index] User Id, User Type, User Name, MofnPubKey, LoginFailureCnt, 2FA */
-static bool read_user_row(struct twin_source *source, const char *row)
+static bool read_user_row(struct lists_source *source, const char *row)
 {
-	struct twin_cluster *cluster;
+	struct listed_cluster *cluster;
 	const char *const *word;
-	struct twin_user user;
+	struct listed_user user;
 	struct words words;
 
 	split(row, &words);
 	if (words.count != 6 && words.count != 7)
 		return false;
 	word = words.items + words.count - 6;
-	user = (struct twin_user){.id = (unsigned)number_of(word[0]),
+	user = (struct listed_user){.id = (unsigned)number_of(word[0]),
 	    .role = strcmp(word[1], "CU") == 0 ? ROLE_CRYPTO_USER : ROLE_ADMIN,
 	    .quorum = strcmp(word[3], "YES") == 0,
 	    .failures = (unsigned)number_of(word[4]),
@@ -262,13 +262,13 @@ static bool read_user_row(struct twin_source *source, const char *row)
 		return false;
 	cluster = find_cluster(source);
 	if (cluster && strcmp(word[1], "AU") != 0)
-		twin_add_user(source->twin, cluster, word[2], &user);
+		lists_add_user(source->lists, cluster, word[2], &user);
 	source->sdk3->users++;
 	return true;
 }
 
 /* Rows are wider than 80 columns, so a line may be the second half of one. */
-static bool read_user(struct twin_source *source, const char *text)
+static bool read_user(struct lists_source *source, const char *text)
 {
 	struct bytes *row = &source->sdk3->value;
 	bool is_row;
@@ -281,11 +281,11 @@ static bool read_user(struct twin_source *source, const char *text)
 	return is_row;
 }
 
-static bool read_handles(struct twin_source *source, const char *text)
+static bool read_handles(struct lists_source *source, const char *text)
 {
 	struct bytes *handles = &source->sdk3->answer.numbers;
 
-	if (consists_of(text, TWIN_DIGITS TWIN_BLANKS ",(os)")) {
+	if (consists_of(text, LISTS_DIGITS LISTS_BLANKS ",(os)")) {
 		bytes_append_text(handles, text);
 		return true;
 	}
@@ -298,7 +298,7 @@ static bool read_handles(struct twin_source *source, const char *text)
 
 static bool read_key_info(struct sdk3_answer *answer, const char *text)
 {
-	if (answer->count > 0 && consists_of(text, TWIN_DIGITS TWIN_BLANKS ",")) {
+	if (answer->count > 0 && consists_of(text, LISTS_DIGITS LISTS_BLANKS ",")) {
 		bytes_append_format(&answer->numbers, ",%s", text);
 		return true;
 	}
@@ -313,32 +313,32 @@ static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 	const size_t width = utf8_count(bytes_text(&parser->value), parser->value.len);
 
 	return width >= COLUMNS_MIN && !strstr(text, "OBJ_ATTR_") &&
-	       utf8_count(text, twin_trimmed_length(text)) <= width &&
-	       parser->overflow.len < ROW_MAX && twin_trimmed_length(text) > 0 &&
+	       utf8_count(text, lists_trimmed_length(text)) <= width &&
+	       parser->overflow.len < ROW_MAX && lists_trimmed_length(text) > 0 &&
 	       utf8_count(bytes_text(&parser->overflow), parser->overflow.len) % width == 0;
 }
 
 /* Only a further attribute of the same answer shows that those lines were no prompt or heading. */
-static void join_overflow(struct twin_source *source, const char *next_attribute, size_t line)
+static void join_overflow(struct lists_source *source, const char *next_attribute, size_t line)
 {
 	struct sdk3_parser *parser = source->sdk3;
 
 	if (bytes_failed(&parser->overflow))
-		source->twin->no_memory = true;
+		source->lists->no_memory = true;
 	if (parser->overflow.len == 0 || strcmp(parser->attribute, next_attribute) == 0 ||
 	    json_member(parser->answer.attributes, next_attribute))
 		return;
 	bytes_append(&parser->value, parser->overflow.data, parser->overflow.len);
-	twin_report(source, FINDING_WRAPPED_VALUE, line - 1);
+	lists_report(source, FINDING_WRAPPED_VALUE, line - 1);
 }
 
-static bool read_value(struct twin_source *source, const char *text)
+static bool read_value(struct lists_source *source, const char *text)
 {
 	struct sdk3_parser *parser = source->sdk3;
-	const size_t len = parser->is_padded ? twin_trimmed_length(text) : strlen(text);
+	const size_t len = parser->is_padded ? lists_trimmed_length(text) : strlen(text);
 	bool continues = parser->attribute &&
 			 strcmp(parser->attribute, key_attribute_name(ATTR_MODULUS)) == 0 &&
-			 consists_of(text, TWIN_DIGITS "abcdefABCDEF ");
+			 consists_of(text, LISTS_DIGITS "abcdefABCDEF ");
 
 	if (!parser->attribute || (parser->value_lines > 0 && !continues)) {
 		if (parser->attribute && may_be_overflow(parser, text))
@@ -352,7 +352,7 @@ static bool read_value(struct twin_source *source, const char *text)
 	return true;
 }
 
-static bool read_attribute_name(struct twin_source *source, const char *text, size_t line)
+static bool read_attribute_name(struct lists_source *source, const char *text, size_t line)
 {
 	static const char prefix[] = "OBJ_ATTR_";
 	struct sdk3_parser *parser = source->sdk3;
@@ -374,11 +374,11 @@ static bool read_attribute_name(struct twin_source *source, const char *text, si
 	if (parser->answer.kind != SDK3_ATTRIBUTES || json_member(parser->answer.attributes, name))
 		begin_answer(source, SDK3_ATTRIBUTES, line)->attributes = json_new_object();
 	parser->attribute = name;
-	parser->is_padded = twin_trimmed_length(text) < strlen(text);
+	parser->is_padded = lists_trimmed_length(text) < strlen(text);
 	return true;
 }
 
-static bool continue_answer(struct twin_source *source, const char *text)
+static bool continue_answer(struct lists_source *source, const char *text)
 {
 	switch ((int)source->sdk3->answer.kind) {
 	case SDK3_USERS:
@@ -387,7 +387,7 @@ static bool continue_answer(struct twin_source *source, const char *text)
 	case SDK3_USER_KEYS:
 		return read_handles(source, text);
 	case SDK3_KEY_INFO:
-		return read_key_info(&source->sdk3->answer, twin_skip_blanks(text));
+		return read_key_info(&source->sdk3->answer, lists_skip_blanks(text));
 	case SDK3_ATTRIBUTES:
 		return read_value(source, text);
 	default:
@@ -396,19 +396,19 @@ static bool continue_answer(struct twin_source *source, const char *text)
 }
 
 /* MValue of service 3[USER_MGMT_SVC] on server 0 : [2] */
-static void read_m_value(struct twin_source *source, uint64_t service, const char *text)
+static void read_m_value(struct lists_source *source, uint64_t service, const char *text)
 {
-	struct twin_cluster *cluster = find_cluster(source);
+	struct listed_cluster *cluster = find_cluster(source);
 	const char *at = strrchr(text, '[');
 	uint64_t value;
 
 	if (cluster && at && sdk3_next_number(&at, &value) &&
 	    (service == USER_MANAGEMENT_SERVICE || service == QUORUM_SERVICE))
-		twin_set_quorum(source->twin, cluster,
+		lists_set_quorum(source->lists, cluster,
 		    service == QUORUM_SERVICE ? QUORUM_QUORUM : QUORUM_USER, value);
 }
 
-static bool read_first_line(struct twin_source *source, const char *text, size_t line)
+static bool read_first_line(struct lists_source *source, const char *text, size_t line)
 {
 	uint64_t number;
 
@@ -428,9 +428,9 @@ static bool read_first_line(struct twin_source *source, const char *text, size_t
 	return true;
 }
 
-bool sdk3_read_line(struct twin_source *source, const char *text, size_t line)
+bool sdk3_read_line(struct lists_source *source, const char *text, size_t line)
 {
-	const char *start = twin_skip_blanks(text);
+	const char *start = lists_skip_blanks(text);
 	struct words words;
 
 	if (read_attribute_name(source, start, line) || continue_answer(source, text) ||

@@ -2,8 +2,8 @@
  * Reads what key_mgmt_util and cloudhsm_mgmt_util print. A key is spread over several answers,
  * and none of them has its handle: that is in the command, or in the name of the file.
  */
-#ifndef LOCALHSM_TWIN_READ_SDK3_H
-#define LOCALHSM_TWIN_READ_SDK3_H
+#ifndef LOCALHSM_LAB_LISTS_SDK3_H
+#define LOCALHSM_LAB_LISTS_SDK3_H
 
 #include "lab/lists/private.h"
 
@@ -53,15 +53,15 @@ struct sdk3_parser {
 };
 
 /* sdk3.c: returns whether the line is a part of an answer. */
-bool sdk3_read_line(struct twin_source *source, const char *text, size_t line);
+bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
 /* Also at the end of a text. */
-void sdk3_end_answer(struct twin_source *source);
+void sdk3_end_answer(struct lists_source *source);
 void sdk3_answers_free(struct sdk3_answer *answers, size_t count);
 /* Reads the next decimal number of a text, and leaves *at after it. False if there is none. */
 bool sdk3_next_number(const char **at, uint64_t *number);
 size_t sdk3_count_numbers(const char *text);
 
 /* sdk3-key.c: adds the keys that the answers of a cluster show. */
-void sdk3_make_keys(struct twin *twin, struct twin_cluster *cluster);
+void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster);
 
 #endif

@@ -188,9 +188,9 @@ static void render(const struct bytes *text, struct bytes *out)
 	bytes_done(&screen.ahead);
 }
 
-bool twin_split_lines(const struct bytes *text, struct twin_lines *lines)
+bool lists_split_lines(const struct bytes *text, struct lists_lines *lines)
 {
-	*lines = (struct twin_lines){0};
+	*lines = (struct lists_lines){0};
 	render(text, &lines->text);
 	if (bytes_failed(text) || bytes_failed(&lines->text))
 		return false;
@@ -207,7 +207,7 @@ bool twin_split_lines(const struct bytes *text, struct twin_lines *lines)
 	return true;
 }
 
-void twin_lines_done(struct twin_lines *lines)
+void lists_lines_done(struct lists_lines *lines)
 {
 	free(lines->items);
 	bytes_done(&lines->text);

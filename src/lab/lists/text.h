@@ -2,8 +2,8 @@
  * Finds the answers of programs in text that people saved. These functions know formats, and
  * nothing about twins. Each takes linear time.
  */
-#ifndef LOCALHSM_TWIN_READ_TEXT_H
-#define LOCALHSM_TWIN_READ_TEXT_H
+#ifndef LOCALHSM_LAB_LISTS_TEXT_H
+#define LOCALHSM_LAB_LISTS_TEXT_H
 
 #include "base/attributes.h"
 #include "base/bytes.h"
@@ -14,13 +14,13 @@
 #include <stddef.h>
 #include <string.h>
 
-#define TWIN_BLANKS " \t"
-#define TWIN_DIGITS "0123456789"
+#define LISTS_BLANKS " \t"
+#define LISTS_DIGITS "0123456789"
 
 struct json;
 
 /* What a reader skipped or presumed in a file. file.c has the messages. */
-enum twin_finding {
+enum lists_finding {
 	FINDING_DAMAGED,
 	FINDING_TRUNCATED,
 	FINDING_TABLE,
@@ -38,58 +38,58 @@ enum twin_finding {
 };
 
 /* A long array of keys comes in parts, which have the second member. Its answer has the rest. */
-#define TWIN_KEYS_MEMBER "matched_keys"
-#define TWIN_PART_MEMBER "more_keys_follow"
+#define LISTS_KEYS_MEMBER "matched_keys"
+#define LISTS_PART_MEMBER "more_keys_follow"
 /* The scanner adds it beside an array whose end is lost. */
-#define TWIN_CUT_MEMBER "array_is_cut_off"
+#define LISTS_CUT_MEMBER "array_is_cut_off"
 
 /* Receives what is found. Lines count from 1; 0 stands for the whole text. */
-struct twin_sink {
+struct lists_sink {
 	/* Returns whether the value was of use. */
 	bool (*value)(void *context, const struct json *value);
 	/* A line that does not continue a JSON text. */
 	void (*line)(void *context, const char *text, size_t line);
-	void (*finding)(void *context, enum twin_finding finding, size_t line);
+	void (*finding)(void *context, enum lists_finding finding, size_t line);
 	void *context;
 };
 
-struct twin_lines {
+struct lists_lines {
 	const char **items; /* point into text */
 	size_t count;
 	struct bytes text;
 };
 
-static inline const char *twin_skip_blanks(const char *text)
+static inline const char *lists_skip_blanks(const char *text)
 {
-	return text + strspn(text, TWIN_BLANKS);
+	return text + strspn(text, LISTS_BLANKS);
 }
 
 /* The length of text without the blanks at its end. */
-static inline size_t twin_trimmed_length(const char *text)
+static inline size_t lists_trimmed_length(const char *text)
 {
 	size_t len = strlen(text);
 
-	while (len > 0 && strchr(TWIN_BLANKS, text[len - 1]))
+	while (len > 0 && strchr(LISTS_BLANKS, text[len - 1]))
 		len--;
 	return len;
 }
 
 /* encoding.c: appends data as UTF-8. Each line may have another encoding. */
-void twin_decode(const void *data, size_t len, struct bytes *text, const struct twin_sink *sink);
+void lists_decode(const void *data, size_t len, struct bytes *text, const struct lists_sink *sink);
 
 /* terminal.c: the lines of text, without controls of terminals. False without memory. */
-MUST_CHECK bool twin_split_lines(const struct bytes *text, struct twin_lines *lines);
-void twin_lines_done(struct twin_lines *lines);
+MUST_CHECK bool lists_split_lines(const struct bytes *text, struct lists_lines *lines);
+void lists_lines_done(struct lists_lines *lines);
 
 /* prefix.c: removes what logs put before each line. The caller frees known with regfree. */
-MUST_CHECK bool twin_compile_prefixes(regex_t *known);
-void twin_strip_prefixes(struct twin_lines *lines, const regex_t *known);
+MUST_CHECK bool lists_compile_prefixes(regex_t *known);
+void lists_strip_prefixes(struct lists_lines *lines, const regex_t *known);
 
 /* scan.c: JSON among other lines. Of a damaged text, the whole elements of arrays are kept. */
-void twin_scan_json(const struct twin_lines *lines, const struct twin_sink *sink);
+void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *sink);
 /* yaml.c: YAML in block style. All scalars but null become strings. */
-void twin_scan_yaml(const struct twin_lines *lines, const struct twin_sink *sink);
+void lists_scan_yaml(const struct lists_lines *lines, const struct lists_sink *sink);
 /* rows.c: describe-clusters and describe-backups with --output text. */
-void twin_scan_rows(const struct twin_lines *lines, const struct twin_sink *sink);
+void lists_scan_rows(const struct lists_lines *lines, const struct lists_sink *sink);
 
 #endif

@@ -12,14 +12,14 @@ static const char inconsistent[] = "inconsistent";
 /* Of a strategy: "mfa": [{"strategy": "token-sign", "status": "enabled"}]. */
 static bool has_status(const struct json *object, const char *member, const char *status)
 {
-	for (const struct json *at = twin_first(object, member); at; at = json_next(at)) {
+	for (const struct json *at = lists_first(object, member); at; at = json_next(at)) {
 		if (strcmp(json_text(at, "status"), status) == 0)
 			return true;
 	}
 	return false;
 }
 
-struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char *name)
+struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name)
 {
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		if (strcasecmp(cluster->users[i].name, name) == 0)
@@ -28,7 +28,7 @@ struct twin_user *twin_find_user(const struct twin_cluster *cluster, const char 
 	return NULL;
 }
 
-bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1])
+bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1])
 {
 	struct error refusal = ERROR_INIT;
 
@@ -36,7 +36,7 @@ bool twin_copy_username(const char *name, char to[USERNAME_MAX + 1])
 }
 
 /* Returns whether both lists say the same. Only listUsers has ids. */
-static bool merge_user(struct twin_user *known, const struct twin_user *user)
+static bool merge_user(struct listed_user *known, const struct listed_user *user)
 {
 	if (known->id == 0)
 		known->id = user->id;
@@ -49,25 +49,25 @@ static bool merge_user(struct twin_user *known, const struct twin_user *user)
 	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
 }
 
-void twin_add_user(
-    struct twin *twin, struct twin_cluster *cluster, const char *name, const struct twin_user *user)
+void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const char *name,
+    const struct listed_user *user)
 {
-	struct twin_user *known = twin_find_user(cluster, name), named = *user;
-	char what[TWIN_NAME_SIZE];
+	struct listed_user *known = lists_find_user(cluster, name), named = *user;
+	char what[LISTS_NAME_SIZE];
 
-	twin_user_name(name, what);
+	lists_user_name(name, what);
 	if (known) {
 		if (merge_user(known, user))
 			return;
 		known->is_presumed = true;
-		twin_gap(twin, cluster, what, "the lists disagree about it; the first was taken");
-	} else if (!twin_copy_username(name, named.name)) {
-		twin_gap(twin, cluster, what, "HSMs refuse this name");
+		lists_gap(lists, cluster, what, "the lists disagree about it; the first was taken");
+	} else if (!lists_copy_username(name, named.name)) {
+		lists_gap(lists, cluster, what, "HSMs refuse this name");
 	} else if (cluster->n_users == HSM_USERS_MAX) {
-		twin_gap(
-		    twin, cluster, what, "HSMs have no room for more users than %d", HSM_USERS_MAX);
+		lists_gap(lists, cluster, what, "HSMs have no room for more users than %d",
+		    HSM_USERS_MAX);
 	} else {
-		known = TWIN_ADD(twin, cluster->users, cluster->n_users);
+		known = LISTS_ADD(lists, cluster->users, cluster->n_users);
 		if (known)
 			*known = named;
 	}
@@ -89,62 +89,64 @@ static bool lacks_members(const struct json *user)
 	return !json_member(user, "locked") || !json_member(user, "mfa");
 }
 
-static void note_user(struct twin *twin, const struct twin_cluster *cluster,
+static void note_user(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *what)
 {
 	if (lacks_members(object))
-		twin_note(twin, cluster, what,
+		lists_note(lists, cluster, what,
 		    "the list lacks 'locked' or 'mfa'; what is missing is presumed to be off");
 	if (is_inconsistent(object))
-		twin_note(twin, cluster, what,
+		lists_note(lists, cluster, what,
 		    "HSMs disagree about it; here they all have it, and it is not locked");
 	if (has_inconsistent_registration(object))
-		twin_note(twin, cluster, what,
+		lists_note(lists, cluster, what,
 		    "HSMs disagree about its registration for MFA or quorum; here that is off");
 }
 
-void twin_take_user(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *name = json_text(object, "username"), *role = json_text(object, "role");
-	const struct twin_user user = {.role = user_role_from_name(role),
-	    .is_locked = twin_truth(object, "locked"),
+	const struct listed_user user = {.role = user_role_from_name(role),
+	    .is_locked = lists_truth(object, "locked"),
 	    .lock_differs = strcmp(json_text(object, "locked"), inconsistent) == 0,
 	    .is_inconsistent = is_inconsistent(object) || has_inconsistent_registration(object),
 	    .is_presumed = lacks_members(object),
 	    .mfa = has_status(object, "mfa", "enabled"),
 	    .quorum = has_status(object, "quorum", "enabled")};
-	char what[TWIN_NAME_SIZE], kept[USERNAME_MAX + 1];
+	char what[LISTS_NAME_SIZE], kept[USERNAME_MAX + 1];
 
-	twin_user_name(name, what);
+	lists_user_name(name, what);
 	/* Every HSM has its own. A list that still shows it was not filtered. */
 	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
 		cluster->evidence->has_users |= !cluster->evidence->users_are_cut;
 	} else if (user.role == ROLE_NONE) {
-		twin_gap(twin, cluster, what, "the twin has no users of the role %s", role);
-		if (strcmp(role, inconsistent) == 0 && twin_copy_username(name, kept))
-			twin_add_text(twin, &cluster->evidence->two_roles,
+		lists_gap(lists, cluster, what, "the twin has no users of the role %s", role);
+		if (strcmp(role, inconsistent) == 0 && lists_copy_username(name, kept))
+			lists_add_text(lists, &cluster->evidence->two_roles,
 			    &cluster->evidence->n_two_roles, kept);
 	} else {
-		if (!twin_find_user(cluster, name))
-			note_user(twin, cluster, object, what);
-		twin_add_user(twin, cluster, name, &user);
+		if (!lists_find_user(cluster, name))
+			note_user(lists, cluster, object, what);
+		lists_add_user(lists, cluster, name, &user);
 	}
 }
 
-void twin_take_anchor(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+void lists_take_anchor(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	cluster->evidence->has_anchors |= !cluster->evidence->anchors_are_cut;
-	if (!twin_add_text(
-		twin, &cluster->anchors, &cluster->n_anchors, json_text(object, "certificate")) ||
+	if (!lists_add_text(
+		lists, &cluster->anchors, &cluster->n_anchors, json_text(object, "certificate")) ||
 	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
 		return;
-	twin_note(twin, cluster, "a trust anchor", "HSMs disagree about it; here they all have it");
+	lists_note(
+	    lists, cluster, "a trust anchor", "HSMs disagree about it; here they all have it");
 	if (cluster->n_anchors <= 64)
 		cluster->evidence->torn_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
 }
 
-void twin_take_enforcement(
-    struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+void lists_take_enforcement(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *name = json_text(object, "mtls-enforcement-level");
 	enum mtls_level level = MTLS_NONE;
@@ -152,41 +154,42 @@ void twin_take_enforcement(
 	while (level < MTLS_INCONSISTENT && strcmp(name, mtls_level_name(level)) != 0)
 		level++;
 	if (strcmp(name, mtls_level_name(level)) != 0) {
-		twin_gap(twin, cluster, "mutual TLS",
+		lists_gap(lists, cluster, "mutual TLS",
 		    "this version does not know the level '%s' of its enforcement", name);
 	} else if (!cluster->has_mtls_level) {
 		cluster->mtls_level = level;
 		cluster->has_mtls_level = true;
 	} else if (cluster->mtls_level != level) {
-		twin_gap(twin, cluster, "mutual TLS",
+		lists_gap(lists, cluster, "mutual TLS",
 		    "the lists disagree about its enforcement; the first was taken");
 	}
 }
 
-void twin_set_quorum(
-    struct twin *twin, struct twin_cluster *cluster, enum quorum_service service, uint64_t value)
+void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
+    enum quorum_service service, uint64_t value)
 {
 	const unsigned bit = 1U << service;
 
 	if (value < QUORUM_OFF || value > QUORUM_MAX)
-		twin_gap(twin, cluster, quorum_service_name(service),
+		lists_gap(lists, cluster, quorum_service_name(service),
 		    "HSMs refuse the value of this quorum; it is off");
 	else if (!(cluster->evidence->quorum_services & bit))
 		cluster->quorum[service] = (unsigned)value;
 	else if (cluster->quorum[service] != value)
-		twin_gap(twin, cluster, quorum_service_name(service),
+		lists_gap(lists, cluster, quorum_service_name(service),
 		    "the lists disagree about this quorum; the first was taken");
 	cluster->evidence->quorum_services |= bit;
 }
 
-void twin_take_quorum(struct twin *twin, struct twin_cluster *cluster, const struct json *object)
+void lists_take_quorum(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		const char *name = quorum_service_name(service);
 		uint64_t value = 0;
 
 		if (json_member(object, name))
-			twin_set_quorum(
-			    twin, cluster, service, twin_number(object, name, &value) ? value : 0);
+			lists_set_quorum(lists, cluster, service,
+			    lists_number(object, name, &value) ? value : 0);
 	}
 }

@@ -15,7 +15,7 @@
 #define MEMBERS_MAX 128 /* no answer has more, and each new one is compared with all others */
 
 struct parser {
-	const struct twin_lines *lines;
+	const struct lists_lines *lines;
 	size_t line;
 	const char *at; /* in that line; "" after the last */
 	bool no_memory;
@@ -38,7 +38,7 @@ static size_t next_line(struct parser *parser)
 	for (size_t empty = 0;; empty++) {
 		parser->line++;
 		parser->at =
-		    at_end(parser) ? "" : twin_skip_blanks(parser->lines->items[parser->line]);
+		    at_end(parser) ? "" : lists_skip_blanks(parser->lines->items[parser->line]);
 		if (*parser->at != '\0' || at_end(parser))
 			return empty;
 	}
@@ -123,7 +123,7 @@ static void read_plain(struct parser *parser, size_t indent, struct bytes *out)
 	do {
 		if (out->len > 0)
 			bytes_append_char(out, ' ');
-		bytes_append(out, parser->at, twin_trimmed_length(parser->at));
+		bytes_append(out, parser->at, lists_trimmed_length(parser->at));
 		next_line(parser);
 	} while (column(parser) > indent && key_length(parser->at) == 0);
 }
@@ -160,7 +160,7 @@ static struct json *read_sequence(struct parser *parser, unsigned depth)
 	struct json *array = json_new_array();
 
 	while (array && !parser->no_memory && column(parser) == indent && is_item(parser->at)) {
-		parser->at = twin_skip_blanks(parser->at + 1);
+		parser->at = lists_skip_blanks(parser->at + 1);
 		if (!json_append(array, read_node(parser, indent, depth + 1)))
 			parser->no_memory = true;
 	}
@@ -190,7 +190,7 @@ static struct json *read_mapping(struct parser *parser, unsigned depth)
 		/* A key that comes again begins the next answer. */
 		if (len == 0 || json_member(object, key))
 			break;
-		parser->at = twin_skip_blanks(parser->at + len + 1);
+		parser->at = lists_skip_blanks(parser->at + len + 1);
 		if (!json_set(object, key, read_value(parser, indent, depth)))
 			parser->no_memory = true;
 	}
@@ -207,7 +207,7 @@ static struct json *read_node(struct parser *parser, size_t indent, unsigned dep
 }
 /* NOLINTEND(misc-no-recursion) */
 
-static void read_document(struct parser *parser, const struct twin_sink *sink)
+static void read_document(struct parser *parser, const struct lists_sink *sink)
 {
 	const size_t indent = column(parser);
 	struct json *document;
@@ -222,10 +222,10 @@ static void read_document(struct parser *parser, const struct twin_sink *sink)
 	json_free(document);
 }
 
-void twin_scan_yaml(const struct twin_lines *lines, const struct twin_sink *sink)
+void lists_scan_yaml(const struct lists_lines *lines, const struct lists_sink *sink)
 {
 	struct parser parser = {
-	    lines, .at = lines->count > 0 ? twin_skip_blanks(lines->items[0]) : ""};
+	    lines, .at = lines->count > 0 ? lists_skip_blanks(lines->items[0]) : ""};
 
 	while (!at_end(&parser) && !parser.no_memory) {
 		if (key_length(is_item(parser.at) ? parser.at + 2 : parser.at) > 0)

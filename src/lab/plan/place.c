@@ -45,9 +45,9 @@ static void take_facts(struct plan_side *side, struct plan_place *place)
 
 	place->is_twin = true;
 	memcpy(place->certificate_sha256, record->certificate_sha256, TWIN_SHA256_SIZE);
-	if (!twin_record_shows(record, TWIN_SHOWN_RETENTION))
+	if (!twin_record_shows(record, SHOWN_RETENTION))
 		side->retention_days = 0;
-	if (!twin_record_shows(record, TWIN_SHOWN_SECURITY_GROUP) ||
+	if (!twin_record_shows(record, SHOWN_SECURITY_GROUP) ||
 	    !name_is_plain(side->security_group))
 		side->security_group[0] = '\0';
 	if (side->mtls_level == MTLS_NONE)
@@ -89,25 +89,23 @@ bool plan_may_have_key_store(const struct plan_side *side)
 {
 	if (side->key_stores.count > 0)
 		return true;
-	return !twin_record_shows(side->record, TWIN_SHOWN_KEY_STORES) &&
-	       (plan_find_user(side, KMS_USER) ||
-		   !twin_record_shows(side->record, TWIN_SHOWN_USERS));
+	return !twin_record_shows(side->record, SHOWN_KEY_STORES) &&
+	       (plan_find_user(side, KMS_USER) || !twin_record_shows(side->record, SHOWN_USERS));
 }
 
 void plan_find_presumed(struct planner *planner)
 {
-	const unsigned of_both = TWIN_SHOWN_TYPE | TWIN_SHOWN_MODE | TWIN_SHOWN_REGION |
-				 TWIN_SHOWN_HSMS | TWIN_SHOWN_USERS | TWIN_SHOWN_QUORUM |
-				 TWIN_SHOWN_MTLS;
+	const unsigned of_both = SHOWN_TYPE | SHOWN_MODE | SHOWN_REGION | SHOWN_HSMS | SHOWN_USERS |
+				 SHOWN_QUORUM | SHOWN_MTLS;
 	struct plan *plan = planner->plan;
-	unsigned of_source = of_both | TWIN_SHOWN_KEY_STORES, of_destination = of_both;
+	unsigned of_source = of_both | SHOWN_KEY_STORES, of_destination = of_both;
 
 	if (plan_makes_cluster(plan))
-		of_source |= TWIN_SHOWN_RETENTION | (plan->n_tags == 0 ? TWIN_SHOWN_TAGS : 0);
+		of_source |= SHOWN_RETENTION | (plan->n_tags == 0 ? SHOWN_TAGS : 0);
 	if (plan->kind == DESTINATION_NEW_CLONE)
-		of_source |= TWIN_SHOWN_SUBNETS;
+		of_source |= SHOWN_SUBNETS;
 	if (plan->kind == DESTINATION_CLONE)
-		of_destination |= TWIN_SHOWN_CLONES;
+		of_destination |= SHOWN_CLONES;
 	if (planner->source.record)
 		plan->source.presumed = of_source & ~planner->source.record->shown;
 	if (planner->destination.record)

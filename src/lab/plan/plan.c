@@ -175,7 +175,7 @@ static int check_memory(const struct planner *planner, int rc, struct error *err
 }
 
 /* Those of the plan's clusters, and those that may concern any. */
-static int take_differences(struct plan *plan, const struct twin *lists, struct error *err)
+static int take_differences(struct plan *plan, const struct lists *lists, struct error *err)
 {
 	plan->is_from_lists = true;
 	plan->gaps = 0;

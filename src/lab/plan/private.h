@@ -130,7 +130,7 @@ struct partition plan_new_hsm(
 const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle);
 bool plan_key_is_consistent(const struct plan_side *side, const struct merged_key *key);
 /* The keys that the lists show and the twin lacks. *position begins as 0. NULL after the last. */
-const struct twin_key *plan_next_omitted_key(const struct plan_side *side, size_t *position);
+const struct listed_key *plan_next_omitted_key(const struct plan_side *side, size_t *position);
 size_t plan_count_known_keys(const struct plan_side *side); /* with those */
 const char *plan_side_name(const struct planner *planner, const struct plan_side *side);
 

@@ -138,10 +138,10 @@ bool plan_key_is_consistent(const struct plan_side *side, const struct merged_ke
 	       !twin_gaps_key_is_inconsistent(&side->gaps, key->handle);
 }
 
-const struct twin_key *plan_next_omitted_key(const struct plan_side *side, size_t *position)
+const struct listed_key *plan_next_omitted_key(const struct plan_side *side, size_t *position)
 {
 	while (side->record && *position < side->record->n_keys) {
-		const struct twin_key *key = &side->record->keys[(*position)++];
+		const struct listed_key *key = &side->record->keys[(*position)++];
 
 		if (key->is_omitted && !plan_find_key(side, key->view.reference))
 			return key;

@@ -22,18 +22,18 @@ const struct note_name plan_note_names[NOTE_KINDS] = {
 };
 
 const struct fact_name plan_fact_names[] = {
-    {TWIN_SHOWN_REGION, "region", "the region"},
-    {TWIN_SHOWN_TYPE, "hsm-type", "the HSM type"},
-    {TWIN_SHOWN_MODE, "mode", "the mode"},
-    {TWIN_SHOWN_HSMS, "hsms", "the number of HSMs"},
-    {TWIN_SHOWN_SUBNETS, "availability-zones", "the availability zones"},
-    {TWIN_SHOWN_RETENTION, "backup-retention-days", "the backup retention"},
-    {TWIN_SHOWN_TAGS, "tags", "the tags"},
-    {TWIN_SHOWN_USERS, "users", "the users"},
-    {TWIN_SHOWN_QUORUM, "quorum-values", "the quorum values"},
-    {TWIN_SHOWN_MTLS, "mtls-enforcement", "the enforcement of mutual TLS"},
-    {TWIN_SHOWN_KEY_STORES, "key-stores", "KMS key stores"},
-    {TWIN_SHOWN_CLONES, "clone", "that it is a clone"},
+    {SHOWN_REGION, "region", "the region"},
+    {SHOWN_TYPE, "hsm-type", "the HSM type"},
+    {SHOWN_MODE, "mode", "the mode"},
+    {SHOWN_HSMS, "hsms", "the number of HSMs"},
+    {SHOWN_SUBNETS, "availability-zones", "the availability zones"},
+    {SHOWN_RETENTION, "backup-retention-days", "the backup retention"},
+    {SHOWN_TAGS, "tags", "the tags"},
+    {SHOWN_USERS, "users", "the users"},
+    {SHOWN_QUORUM, "quorum-values", "the quorum values"},
+    {SHOWN_MTLS, "mtls-enforcement", "the enforcement of mutual TLS"},
+    {SHOWN_KEY_STORES, "key-stores", "KMS key stores"},
+    {SHOWN_CLONES, "clone", "that it is a clone"},
     {0, NULL, NULL},
 };
 

@@ -11,7 +11,7 @@ extern const struct note_name {
 
 /* What the lists of a twin may lack, in JSON and in a sentence. The last has no member. */
 extern const struct fact_name {
-	unsigned shown; /* enum twin_shown */
+	unsigned shown; /* enum shown_fact */
 	const char *member, *words;
 } plan_fact_names[];
 

@@ -3,16 +3,18 @@
 
 #include "base/array.h"
 #include "base/error.h"
-#include "lab/lists/private.h"
 #include "base/files.h"
+#include "base/text.h"
 #include "localhsm/user.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define FILE_MAX ((size_t)1 << 20)
+#define BLANKS " \t"
 #define UTF8_MARK "\xef\xbb\xbf"
-#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-" TWIN_DIGITS
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-0123456789"
 
 void twin_passwords_done(struct twin_passwords *passwords)
 {
@@ -42,7 +44,7 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 	const struct twin_password *known;
 
 	/* No cluster has such a user, and a line for an unknown user is no error. */
-	if (!twin_copy_username(name, person.username))
+	if (user_name_normalise(name, person.username, &(struct error)ERROR_INIT) != 0)
 		return 0;
 	known = find_person(passwords, role, person.username);
 	if (known && strcmp(secret_text(&known->password), password) != 0)
@@ -61,8 +63,8 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 /* "ROLE USERNAME:PASSWORD". It cuts line into these. Its messages quote no input. */
 static int read_person(struct twin_passwords *passwords, char *line, struct error *err)
 {
-	char *after_role = line + strcspn(line, TWIN_BLANKS);
-	char *name = after_role + strspn(after_role, TWIN_BLANKS);
+	char *after_role = line + strcspn(line, BLANKS);
+	char *name = after_role + strspn(after_role, BLANKS);
 	char *colon = name + strspn(name, NAME_CHARACTERS);
 	enum user_role role;
 
@@ -90,7 +92,7 @@ static int read_line(struct twin_passwords *passwords, char *line, bool is_utf16
 		line[--len] = '\0';
 	if (starts_with(line, UTF8_MARK))
 		line += strlen(UTF8_MARK);
-	line += strspn(line, TWIN_BLANKS);
+	line += strspn(line, BLANKS);
 	if (*line == '\0' || *line == '#')
 		return 0;
 	if (is_utf16 && !is_ascii(line))
@@ -141,7 +143,7 @@ int twin_read_passwords(const char *path, struct twin_passwords *passwords, stru
 }
 
 static const struct secret *find_password(
-    const struct twin_passwords *passwords, const struct twin_user *user)
+    const struct twin_passwords *passwords, const struct listed_user *user)
 {
 	const struct twin_password *person = find_person(passwords, user->role, user->name);
 
@@ -158,17 +160,17 @@ static bool looks_decorated(const struct secret *password)
 	const char *text = secret_text(password);
 	const char first = text[0], last = text[password->len - 1];
 
-	return strchr(TWIN_BLANKS, first) || strchr(TWIN_BLANKS, last) || strstr(text, " #") ||
+	return strchr(BLANKS, first) || strchr(BLANKS, last) || strstr(text, " #") ||
 	       strstr(text, "\t#") || (password->len > 1 && first == last && strchr("\"'", first));
 }
 
 static int give_passwords(
-    struct twin_cluster *cluster, const struct twin_passwords *passwords, struct error *err)
+    struct listed_cluster *cluster, const struct twin_passwords *passwords, struct error *err)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
-		struct twin_user *user = &cluster->users[i];
+		struct listed_user *user = &cluster->users[i];
 
 		user->password = find_password(passwords, user);
 		if (!user->password)
@@ -186,17 +188,17 @@ static int give_passwords(
 }
 
 int twin_give_passwords(
-    struct twin *twin, const struct twin_passwords *passwords, struct error *err)
+    struct lists *twin, const struct twin_passwords *passwords, struct error *err)
 {
-	char name[TWIN_NAME_SIZE];
+	char name[sizeof("user ") + USERNAME_MAX];
 	int rc = 0;
 
 	for (size_t i = 0; i < passwords->count; i++) {
+		(void)snprintf(name, sizeof(name), "user %s", passwords->items[i].username);
 		if (looks_decorated(&passwords->items[i].password))
-			twin_note(twin, NULL, twin_user_name(passwords->items[i].username, name),
+			lists_note(twin, NULL, name,
 			    "its line of the credentials has blanks, quotes or a comment that "
-			    "count "
-			    "as part of the password");
+			    "count as part of the password");
 	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
 		rc = give_passwords(&twin->clusters[i], passwords, err);

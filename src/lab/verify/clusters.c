@@ -69,7 +69,7 @@ void verify_find_source(struct verification *verification)
 		    "material in the plan. So that material was not compared.");
 }
 
-static bool has_runbook_tag(const struct twin_cluster *cluster)
+static bool has_runbook_tag(const struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_tags; i++) {
 		if (strcmp(cluster->tags[i].key, RUNBOOK_MARK) == 0)
@@ -84,7 +84,7 @@ static const char *find_only_other(const struct verification *verification, bool
 	const char *found = NULL;
 
 	for (size_t i = 0; i < verification->twin.n_clusters; i++) {
-		const struct twin_cluster *cluster = &verification->twin.clusters[i];
+		const struct listed_cluster *cluster = &verification->twin.clusters[i];
 
 		if (!is_plain_word(cluster->cluster_id) ||
 		    cluster == verification->source.cluster || !verify_has_lists(cluster) ||
@@ -133,7 +133,7 @@ static int check_given_id(const struct verification *verification, struct error 
 	return 0;
 }
 
-static void compare_setting(struct verification *verification, enum twin_shown fact,
+static void compare_setting(struct verification *verification, enum shown_fact fact,
     const char *name, const char *planned, const char *listed)
 {
 	if (planned && (verification->destination.cluster->shown & fact) &&
@@ -146,7 +146,8 @@ static void compare_setting(struct verification *verification, enum twin_shown f
 static void check_destination(struct verification *verification)
 {
 	const struct side *side = &verification->destination;
-	const struct twin_cluster *cluster = side->cluster, *source = verification->source.cluster;
+	const struct listed_cluster *cluster = side->cluster,
+				    *source = verification->source.cluster;
 
 	if (!(side->is_twin && verification->is_rehearsal) &&
 	    identify(verification, side) == IDENTITY_OTHER)
@@ -155,16 +156,16 @@ static void check_destination(struct verification *verification)
 	    cluster->certificate && strcmp(source->certificate, cluster->certificate) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination is no clone of the source: their certificates differ.");
-	compare_setting(verification, TWIN_SHOWN_TYPE, "HSM type", side->hsm_type,
-	    hsm_type_name(cluster->type));
 	compare_setting(
-	    verification, TWIN_SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
-	compare_setting(verification, TWIN_SHOWN_REGION, "region", side->region, cluster->region);
+	    verification, SHOWN_TYPE, "HSM type", side->hsm_type, hsm_type_name(cluster->type));
+	compare_setting(
+	    verification, SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
+	compare_setting(verification, SHOWN_REGION, "region", side->region, cluster->region);
 	if (cluster->evidence->is_described && !cluster->evidence->is_active)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination is not ACTIVE. Wait until it is, and run collect again.");
 	/* The run has an option for their number. */
-	if ((cluster->shown & TWIN_SHOWN_HSMS) && cluster->n_hsms < verification->plan.hsms)
+	if ((cluster->shown & SHOWN_HSMS) && cluster->n_hsms < verification->plan.hsms)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The destination has %zu %s, and the plan has %zu.",
 		    COUNTED(cluster->n_hsms, "HSM", "HSMs"), (size_t)verification->plan.hsms);
@@ -187,7 +188,7 @@ int verify_find_destination(
     struct verification *verification, const char *new_cluster, struct error *err)
 {
 	struct side *side = &verification->destination;
-	int rc = twin_resolve_name(
+	int rc = lists_resolve_name(
 	    &verification->twin, &verification->named, &verification->request.destination_id, err);
 
 	if (rc == 0)

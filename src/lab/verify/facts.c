@@ -151,7 +151,7 @@ static void take_view(
 }
 
 void facts_from_list(
-    struct verification *verification, struct key_facts *facts, const struct twin_key *key)
+    struct verification *verification, struct key_facts *facts, const struct listed_key *key)
 {
 	const struct key_view *view = &key->view;
 
@@ -159,7 +159,7 @@ void facts_from_list(
 	facts->is_inconsistent = key->is_inconsistent;
 	take_view(verification, facts, view);
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
-		if (!twin_key_shows(key, attribute))
+		if (!listed_key_shows(key, attribute))
 			facts->of[attribute] = NULL;
 	}
 	if (view->owner[0] != '\0')

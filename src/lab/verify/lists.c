@@ -14,12 +14,12 @@
 
 /* Of what sha256sum prints for all files, so that an auditor can compute it, too. */
 static const char *digest_files(
-    struct verification *verification, struct twin_file *files, size_t count)
+    struct verification *verification, struct lists_file *files, size_t count)
 {
 	struct bytes lines = BYTES_INIT;
 	const char *digest;
 
-	_Static_assert(offsetof(struct twin_file, path) == 0, "files are sorted by path");
+	_Static_assert(offsetof(struct lists_file, path) == 0, "files are sorted by path");
 	array_sort(files, count, sizeof(*files), compare_texts);
 	for (size_t i = 0; i < count; i++)
 		bytes_append_format(&lines, "%s  ./%s\n",
@@ -29,7 +29,7 @@ static const char *digest_files(
 	return digest;
 }
 
-static void read_kms_list(struct verification *verification, const struct twin_file *file)
+static void read_kms_list(struct verification *verification, const struct lists_file *file)
 {
 	struct json *tree = NULL;
 	char reason[2];
@@ -43,14 +43,14 @@ static void read_kms_list(struct verification *verification, const struct twin_f
 
 int verify_read_lists(struct verification *verification, struct error *err)
 {
-	struct twin *twin = &verification->twin;
-	struct twin_file *files = NULL;
+	struct lists *twin = &verification->twin;
+	struct lists_file *files = NULL;
 	size_t count = 0;
-	int rc = twin_load_files(verification->lists.path, twin, &files, &count, err);
+	int rc = lists_load_files(verification->lists.path, twin, &files, &count, err);
 
 	if (rc == 0) {
 		verification->lists.sha256 = digest_files(verification, files, count);
-		rc = twin_read_files(files, count, twin, err);
+		rc = lists_read_files(files, count, twin, err);
 	}
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (i == 0 || files[i].modified < verification->oldest_file)
@@ -58,27 +58,28 @@ int verify_read_lists(struct verification *verification, struct error *err)
 		if (verification->plan.kind == DESTINATION_KMS)
 			read_kms_list(verification, &files[i]);
 	}
-	twin_files_free(files, count);
+	lists_files_free(files, count);
 	return rc;
 }
 
 /* describe-clusters also shows the other clusters of a region. */
-bool verify_has_lists(const struct twin_cluster *cluster)
+bool verify_has_lists(const struct listed_cluster *cluster)
 {
 	return cluster->evidence->has_users || cluster->n_keys + cluster->n_omitted > 0;
 }
 
-const struct twin_cluster *verify_find_lists(
+const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id)
 {
-	const struct twin_cluster *cluster = id ? twin_find_cluster(&verification->twin, id) : NULL;
+	const struct listed_cluster *cluster =
+	    id ? lists_find_cluster(&verification->twin, id) : NULL;
 
 	return cluster && verify_has_lists(cluster) ? cluster : NULL;
 }
 
 void verify_load_keys(struct verification *verification, struct side *side)
 {
-	const struct twin_cluster *cluster = side->cluster;
+	const struct listed_cluster *cluster = side->cluster;
 	const size_t count = cluster ? cluster->n_keys + cluster->n_omitted : 0;
 
 	side->keys = calloc(count + 1, sizeof(*side->keys));
@@ -98,9 +99,9 @@ void verify_load_keys(struct verification *verification, struct side *side)
 
 bool verify_would_show(const struct side *side, const char *owner)
 {
-	const struct twin_cluster *cluster = side->cluster;
+	const struct listed_cluster *cluster = side->cluster;
 
-	if (!cluster || !(cluster->shown & TWIN_SHOWN_USERS))
+	if (!cluster || !(cluster->shown & SHOWN_USERS))
 		return false;
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		if (cluster->users[i].is_unlisted &&
@@ -110,7 +111,7 @@ bool verify_would_show(const struct side *side, const char *owner)
 	return true;
 }
 
-static bool is_about(const struct twin_note *note, const struct side *side)
+static bool is_about(const struct lists_note *note, const struct side *side)
 {
 	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
 }
@@ -127,7 +128,7 @@ static void report_gaps(struct verification *verification)
 	bool lacks_kms_user = false;
 
 	for (size_t i = 0; i < verification->twin.n_notes; i++) {
-		const struct twin_note *note = &verification->twin.notes[i];
+		const struct lists_note *note = &verification->twin.notes[i];
 		const struct side *side = is_about(note, destination) ? destination
 					  : is_about(note, &verification->source)
 					      ? &verification->source
@@ -228,8 +229,8 @@ static void check_side(struct verification *verification, const struct side *sid
 /* A clone looks like its source, and so would the source's lists under the clone's name. */
 static void check_hsms_differ(struct verification *verification)
 {
-	const struct twin_cluster *from = verification->source.cluster,
-				  *to = verification->destination.cluster;
+	const struct listed_cluster *from = verification->source.cluster,
+				    *to = verification->destination.cluster;
 
 	if (!from || !to || to->evidence->n_serials == 0)
 		return;

@@ -81,7 +81,7 @@ struct side {
 	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
 	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
 	bool is_twin;                              /* the plan was made on a twin of it */
-	const struct twin_cluster *cluster;        /* NULL: there are no lists of it */
+	const struct listed_cluster *cluster;      /* NULL: there are no lists of it */
 	bool has_gaps;
 	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
 	struct key_facts *keys;         /* sorted by reference */
@@ -166,7 +166,7 @@ struct verification {
 	struct input plan_file, lists, results;
 	int64_t oldest_file; /* of the lists */
 	struct migration_plan plan;
-	struct twin twin;
+	struct lists twin;
 	struct side source, destination; /* in place, only the destination has lists */
 	struct claim *claims;            /* sorted by reference */
 	size_t n_claims;
@@ -226,7 +226,7 @@ MUST_CHECK bool facts_take_attribute(
 void facts_take_sharees(
     struct verification *verification, struct key_facts *facts, struct key_sharee *all, size_t n);
 void facts_from_list(
-    struct verification *verification, struct key_facts *facts, const struct twin_key *key);
+    struct verification *verification, struct key_facts *facts, const struct listed_key *key);
 /* False: spki is no public key. */
 bool facts_from_public_key(
     struct verification *verification, struct key_facts *facts, const struct bytes *spki);
@@ -266,9 +266,9 @@ void verify_check_keys(struct verification *verification);
 void verify_check_users(struct verification *verification);
 
 /* lists.c */
-bool verify_has_lists(const struct twin_cluster *cluster);
+bool verify_has_lists(const struct listed_cluster *cluster);
 /* NULL unless there are lists of its users or keys. */
-const struct twin_cluster *verify_find_lists(
+const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
 void verify_load_keys(struct verification *verification, struct side *side);
 /* Whether the lists would show a key of this owner, who may be NULL. */

@@ -165,7 +165,7 @@ void verify_free(struct verification *verification)
 	rows_done(&verification->users);
 	for (size_t i = 0; i < verification->n_texts; i++)
 		free(verification->texts[i]);
-	twin_done(&verification->twin);
+	lists_done(&verification->twin);
 	free((void *)verification->texts);
 	free((void *)verification->unchecked);
 	free(verification->findings);

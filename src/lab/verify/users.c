@@ -12,9 +12,9 @@ static bool shows(const struct side *side, unsigned what)
 	return side->cluster && (side->cluster->shown & what) == what;
 }
 
-static const struct twin_user *find_listed(const struct side *side, const char *name)
+static const struct listed_user *find_listed(const struct side *side, const char *name)
 {
-	for (size_t i = 0; shows(side, TWIN_SHOWN_USERS) && i < side->cluster->n_users; i++) {
+	for (size_t i = 0; shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++) {
 		if (strcmp(side->cluster->users[i].name, name) == 0)
 			return &side->cluster->users[i];
 	}
@@ -49,9 +49,9 @@ static bool compare_registration(struct verification *verification, struct row *
 }
 
 static bool compare_user(struct verification *verification, const struct planned_user *user,
-    const struct twin_user *copy, struct row *row)
+    const struct listed_user *copy, struct row *row)
 {
-	const struct twin_user *original = find_listed(&verification->source, user->name);
+	const struct listed_user *original = find_listed(&verification->source, user->name);
 	const bool is_copied = route_copies(user->route) || !route_moves(user->route);
 	const char *role = user_role_name(copy->role);
 	bool lacks_mfa, lacks_quorum;
@@ -94,7 +94,7 @@ static void check_planned_users(struct verification *verification)
 
 	for (size_t i = 0; i < plan->n_users; i++) {
 		const struct planned_user *user = &plan->users[i];
-		const struct twin_user *copy = find_listed(side, user->name);
+		const struct listed_user *copy = find_listed(side, user->name);
 		struct row row = {.name = user->name,
 		    .role = user->role,
 		    .route = route_name(user->route),
@@ -106,7 +106,7 @@ static void check_planned_users(struct verification *verification)
 		}
 		if (copy) {
 			unregistered += compare_user(verification, user, copy, &row);
-		} else if (shows(side, TWIN_SHOWN_USERS)) {
+		} else if (shows(side, SHOWN_USERS)) {
 			row.result = RESULT_MISSING;
 			row.fails = true;
 		} else {
@@ -130,8 +130,8 @@ static void add_extra_users(struct verification *verification, const struct side
 {
 	const bool is_source = side == &verification->source;
 
-	for (size_t i = 0; shows(side, TWIN_SHOWN_USERS) && i < side->cluster->n_users; i++) {
-		const struct twin_user *user = &side->cluster->users[i];
+	for (size_t i = 0; shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++) {
+		const struct listed_user *user = &side->cluster->users[i];
 		const struct planned_user *planned = find_planned(&verification->plan, user->name);
 		struct row row = {
 		    .name = user->name, .role = user_role_name(user->role), .result = RESULT_EXTRA};
@@ -158,9 +158,9 @@ static bool check_quorum(struct verification *verification, enum quorum_service 
 	const char *name = quorum_service_name(service);
 	uint64_t wanted = from->quorum[service], listed;
 
-	if (shows(from, TWIN_SHOWN_QUORUM) && from->cluster->quorum[service] > wanted)
+	if (shows(from, SHOWN_QUORUM) && from->cluster->quorum[service] > wanted)
 		wanted = from->cluster->quorum[service];
-	if (wanted == 0 || !shows(to, TWIN_SHOWN_QUORUM))
+	if (wanted == 0 || !shows(to, SHOWN_QUORUM))
 		return false;
 	listed = to->cluster->quorum[service];
 	/* The plan lists as lost only what the destination lacked then. */
@@ -181,8 +181,7 @@ static void check_mtls(struct verification *verification, bool is_carried)
 	const struct side *from = &verification->source, *to = &verification->destination;
 	const char *lost = NULL;
 
-	if (!shows(from, TWIN_SHOWN_ANCHORS | TWIN_SHOWN_MTLS) ||
-	    !shows(to, TWIN_SHOWN_ANCHORS | TWIN_SHOWN_MTLS))
+	if (!shows(from, SHOWN_ANCHORS | SHOWN_MTLS) || !shows(to, SHOWN_ANCHORS | SHOWN_MTLS))
 		verify_unchecked(
 		    verification, "Mutual TLS: the lists do not show it for both sides.");
 	else if (from->cluster->mtls_level == MTLS_CLUSTER &&

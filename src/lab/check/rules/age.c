@@ -9,7 +9,7 @@
 
 void rule_old_hsm_type(struct checker *checker)
 {
-	if (!shows(checker, TWIN_SHOWN_TYPE) || checker->cluster->type != HSM_TYPE_HSM1_MEDIUM)
+	if (!shows(checker, SHOWN_TYPE) || checker->cluster->type != HSM_TYPE_HSM1_MEDIUM)
 		return;
 	found(checker, NULL);
 	say(checker, "The cluster's type is hsm1.medium, which AWS retires.");
@@ -83,7 +83,7 @@ void rule_certificate_expiry(struct checker *checker)
 		return;
 	judge_certificate(checker, "The cluster's certificate", cluster->certificate_expires);
 	judge_certificate(checker, "The certificate of the cluster's CA", cluster->ca_expires);
-	if (!shows(checker, TWIN_SHOWN_ANCHORS))
+	if (!shows(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {
 		if (found_expiry(checker, "A trust anchor", cluster->anchors[i].expires))

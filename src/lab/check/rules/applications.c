@@ -8,7 +8,7 @@
 
 /* A key as one user sees it. All users see a public key, so its user is "". */
 struct sight {
-	const struct twin_key *key;
+	const struct listed_key *key;
 	const char *user;
 	const void *name; /* its label or its id */
 	size_t len;
@@ -34,7 +34,7 @@ static size_t list_sights(const struct inventory *cluster, enum key_attribute at
 
 	*unknown = 0;
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct twin_key *key = &cluster->keys[i];
+		const struct listed_key *key = &cluster->keys[i];
 		const struct key_view *view = &key->view;
 		const bool is_public = view->class == KEY_CLASS_PUBLIC;
 		struct sight sight = {key, is_public ? "" : view->owner, view->id, view->id_len};
@@ -108,9 +108,9 @@ void rule_duplicates(struct checker *checker)
 
 void rule_key_store(struct checker *checker)
 {
-	const struct twin_key_store *store = &checker->cluster->key_store;
+	const struct listed_key_store *store = &checker->cluster->key_store;
 
-	if (!shows(checker, TWIN_SHOWN_KEY_STORES) || store->id[0] == '\0' ||
+	if (!shows(checker, SHOWN_KEY_STORES) || store->id[0] == '\0' ||
 	    strcmp(store->state, "CONNECTED") == 0)
 		return;
 	if (store->state[0] == '\0') {

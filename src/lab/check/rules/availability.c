@@ -114,7 +114,7 @@ void rule_no_hsm(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (!(is_in_service(cluster) || cluster->state == CLUSTER_INITIALIZED) ||
-	    !shows(checker, TWIN_SHOWN_HSMS) || inventory_hsms(cluster, HSM_ACTIVE) != 0)
+	    !shows(checker, SHOWN_HSMS) || inventory_hsms(cluster, HSM_ACTIVE) != 0)
 		return;
 	found(checker, NULL);
 	say(checker, "The cluster has no active HSM, so clients cannot connect.");
@@ -200,7 +200,7 @@ void rule_key_availability(struct checker *checker)
 				     : count_hsms(active & ~unreachable_hsms(cluster));
 
 	if (!is_in_service(cluster) || cluster->takes_one_hsm || answering != HSMS_FOR_KEYS - 1 ||
-	    !shows(checker, TWIN_SHOWN_HSMS))
+	    !shows(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
 		not_checked(checker, "With one HSM, a client can use no key unless it has "

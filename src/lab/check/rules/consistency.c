@@ -31,7 +31,7 @@ void rule_inconsistent_user(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	(void)shows(checker, TWIN_SHOWN_USERS);
+	(void)shows(checker, SHOWN_USERS);
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
@@ -134,7 +134,7 @@ void rule_locked_user(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	(void)shows(checker, TWIN_SHOWN_USERS);
+	(void)shows(checker, SHOWN_USERS);
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
@@ -173,6 +173,6 @@ static void judge_owner(struct checker *checker, const struct key_view *key)
 
 void rule_key_owner(struct checker *checker)
 {
-	if (shows(checker, TWIN_SHOWN_USERS))
+	if (shows(checker, SHOWN_USERS))
 		for_each_key(checker, ATTRIBUTE(CLASS), judge_owner);
 }

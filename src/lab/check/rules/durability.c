@@ -15,7 +15,7 @@
 /* 0 if the rule does not apply. */
 static size_t count_active(struct checker *checker)
 {
-	return is_in_service(checker->cluster) && shows(checker, TWIN_SHOWN_HSMS)
+	return is_in_service(checker->cluster) && shows(checker, SHOWN_HSMS)
 		   ? count_hsms(inventory_hsms(checker->cluster, HSM_ACTIVE))
 		   : 0;
 }
@@ -106,7 +106,7 @@ void rule_backup_retention(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!is_in_service(cluster) || !shows(checker, TWIN_SHOWN_RETENTION) ||
+	if (!is_in_service(cluster) || !shows(checker, SHOWN_RETENTION) ||
 	    cluster->retention_days >= RETENTION_DAYS_MIN)
 		return;
 	found(checker, NULL);
@@ -153,7 +153,7 @@ void rule_key_capacity(struct checker *checker)
 
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		asymmetric += cluster->keys[i].view.class != KEY_CLASS_SECRET;
-	if (cluster->has_contents && shows(checker, TWIN_SHOWN_TYPE) &&
+	if (cluster->has_contents && shows(checker, SHOWN_TYPE) &&
 	    !found_full(checker, cluster->n_keys, limits->keys, "keys"))
 		(void)found_full(checker, asymmetric, limits->asymmetric_keys, "asymmetric keys");
 }
@@ -163,7 +163,7 @@ void rule_user_capacity(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	/* The appliance user takes a place, too. */
-	if (shows(checker, TWIN_SHOWN_USERS | TWIN_SHOWN_TYPE))
+	if (shows(checker, SHOWN_USERS | SHOWN_TYPE))
 		(void)found_full(
 		    checker, cluster->n_users + 1, hsm_limits(cluster->type)->users, "users");
 }

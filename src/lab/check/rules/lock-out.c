@@ -20,7 +20,7 @@ size_t count_admins(const struct inventory *cluster, bool registered)
 
 static bool shows_admins(struct checker *checker, unsigned facts)
 {
-	if (!shows(checker, TWIN_SHOWN_USERS | facts))
+	if (!shows(checker, SHOWN_USERS | facts))
 		return false;
 	for (size_t i = 0; i < checker->cluster->n_users; i++) {
 		const struct inventory_user *user = &checker->cluster->users[i];
@@ -204,7 +204,7 @@ void rule_service_quorum(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	struct approvers approvers = {0};
 
-	if (!shows_admins(checker, TWIN_SHOWN_QUORUM))
+	if (!shows_admins(checker, SHOWN_QUORUM))
 		return;
 	for (size_t i = 0; i < cluster->n_users; i++)
 		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
@@ -259,7 +259,7 @@ void rule_key_quorum(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	bool is_known = true;
 
-	if (!shows(checker, TWIN_SHOWN_USERS))
+	if (!shows(checker, SHOWN_USERS))
 		return;
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		is_known &= cluster->keys[i].has_quorum_values || cluster->keys[i].is_omitted;
@@ -296,8 +296,7 @@ void rule_mtls_anchor(struct checker *checker)
 	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
 	uint64_t closed = 0;
 
-	if (!shows(checker, TWIN_SHOWN_MTLS | TWIN_SHOWN_ANCHORS) ||
-	    cluster->mtls_level == MTLS_NONE)
+	if (!shows(checker, SHOWN_MTLS | SHOWN_ANCHORS) || cluster->mtls_level == MTLS_NONE)
 		return;
 	if (shuts_out(cluster, &closed)) {
 		found(checker, NULL);

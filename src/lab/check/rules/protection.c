@@ -15,7 +15,7 @@ void rule_no_quorum(struct checker *checker)
 	const unsigned value = quorum[QUORUM_USER] > QUORUM_MIN ? quorum[QUORUM_USER] : QUORUM_MIN;
 	const char digit[] = {(char)('0' + value), '\0'};
 
-	if (!shows(checker, TWIN_SHOWN_USERS | TWIN_SHOWN_QUORUM) ||
+	if (!shows(checker, SHOWN_USERS | SHOWN_QUORUM) ||
 	    (quorum[QUORUM_USER] >= QUORUM_MIN && quorum[QUORUM_QUORUM] >= quorum[QUORUM_USER]))
 		return;
 	found(checker, NULL);
@@ -44,7 +44,7 @@ void rule_no_quorum(struct checker *checker)
 
 void rule_admin_mfa(struct checker *checker)
 {
-	if (!shows(checker, TWIN_SHOWN_USERS))
+	if (!shows(checker, SHOWN_USERS))
 		return;
 	for (size_t i = 0; i < checker->cluster->n_users; i++) {
 		const struct inventory_user *user = &checker->cluster->users[i];

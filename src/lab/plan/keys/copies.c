@@ -57,7 +57,8 @@ static int read_key(struct planner *planner, const struct merged_key *merged, st
 	return rc;
 }
 
-static int read_omitted_key(struct planner *planner, const struct twin_key *key, struct error *err)
+static int read_omitted_key(
+    struct planner *planner, const struct listed_key *key, struct error *err)
 {
 	struct present_key *present = add_present(planner);
 	int rc = twin_identify_listed(key, &present->identity, err);
@@ -103,7 +104,7 @@ int plan_read_destination(struct planner *planner, struct error *err)
 	const struct plan_side *side = &planner->destination;
 	struct plan_keys *theirs = &planner->plan->destination_keys;
 	const size_t most = plan_count_known_keys(side);
-	const struct twin_key *omitted;
+	const struct listed_key *omitted;
 	int rc = 0;
 
 	theirs->rows = calloc(most + 1, sizeof(*theirs->rows));

@@ -181,7 +181,7 @@ static int add_key(struct candidate *candidate, struct error *err)
 
 static int add_omitted_keys(struct planner *planner, struct error *err)
 {
-	const struct twin_key *key;
+	const struct listed_key *key;
 	int rc = 0;
 
 	for (size_t at = 0;

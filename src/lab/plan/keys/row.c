@@ -95,7 +95,7 @@ static bool is_fact(
 	if (!side->record || identity->provenance == PROVENANCE_OWN)
 		return true;
 	if (identity->provenance == PROVENANCE_LISTED)
-		return twin_key_shows(identity->listed, attribute);
+		return listed_key_shows(identity->listed, attribute);
 	return identity->provenance == PROVENANCE_COPY &&
 	       (attribute == ATTR_ID || key_attribute_kind(attribute) == ATTRIBUTE_BOOL);
 }

@@ -110,7 +110,7 @@ static void put_new_cluster(struct json_writer *out, const struct plan *plan)
 	json_write_end(out);
 	if (plan->retention_days > 0)
 		json_write_unsigned(out, "backup-retention-days", plan->retention_days);
-	if (plan->source.presumed & TWIN_SHOWN_TAGS)
+	if (plan->source.presumed & SHOWN_TAGS)
 		return;
 	json_write_array(out, "tags");
 	for (size_t i = 0; i < plan->n_tags; i++) {
@@ -124,7 +124,7 @@ static void put_new_cluster(struct json_writer *out, const struct plan *plan)
 
 static void put_origin(struct json_writer *out, const struct plan_place *place)
 {
-	if (!(place->presumed & TWIN_SHOWN_QUORUM)) {
+	if (!(place->presumed & SHOWN_QUORUM)) {
 		json_write_object(out, "quorum-values");
 		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
 			json_write_unsigned(
@@ -295,7 +295,7 @@ static void put_differences(struct json_writer *out, const struct plan *plan, bo
 {
 	json_write_array(out, gaps ? "gaps" : "remarks");
 	for (size_t i = 0; i < plan->n_differences; i++) {
-		const struct twin_note *note = &plan->differences[i];
+		const struct lists_note *note = &plan->differences[i];
 
 		if (note->is_gap != gaps)
 			continue;

@@ -9,7 +9,7 @@ static void put_differences(struct page *page, const struct plan *plan, bool gap
 	size_t shown = 0;
 
 	for (size_t i = 0; i < plan->n_differences; i++) {
-		const struct twin_note *note = &plan->differences[i];
+		const struct lists_note *note = &plan->differences[i];
 
 		if (note->is_gap != gaps)
 			continue;

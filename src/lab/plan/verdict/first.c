@@ -59,7 +59,7 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 static void say_disagreement(const struct plan_side *side, struct bytes *out)
 {
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
-	const struct twin_key *omitted;
+	const struct listed_key *omitted;
 
 	add_subjects(side, RULE_INCONSISTENT_USER, SEVERITY_WARNING, &users);
 	add_subjects(side, RULE_INCONSISTENT_PASSWORD, SEVERITY_WARNING, &users);

@@ -56,7 +56,7 @@ static void note_method(struct planner *planner)
 	};
 	const struct plan *plan = planner->plan;
 	const bool names_zone =
-	    !(plan->source.presumed & TWIN_SHOWN_SUBNETS) && name_is_plain(plan->extra_hsm_zone);
+	    !(plan->source.presumed & SHOWN_SUBNETS) && name_is_plain(plan->extra_hsm_zone);
 
 	plan_note(planner, NOTE_METHOD, "%s", methods[plan->kind]);
 	if (plan->kind == DESTINATION_IN_PLACE)
@@ -84,7 +84,7 @@ static void note_new_destination(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	plan_note(planner, NOTE_DESTINATION, "It gets %zu HSMs%s.", plan->destination.n_hsms,
-	    plan->source.presumed & TWIN_SHOWN_HSMS ? "; how many the source has is presumed"
+	    plan->source.presumed & SHOWN_HSMS ? "; how many the source has is presumed"
 	    : plan->destination.n_hsms > plan->source.n_hsms
 		? ", because clients use only keys that are on two"
 		: ", like the source");

@@ -95,7 +95,7 @@ static void describe_quorum(
 /* A key as it is now, and its origin when the journal began and when it was last seen. */
 struct versions {
 	const struct key_trace *first, *last, *now;
-	const struct twin_key
+	const struct listed_key
 	    *listed; /* what the lists showed of the origin; NULL: it is no twin's */
 };
 
@@ -111,8 +111,9 @@ static void describe_attributes(
 			trace_flag(key->last, attribute) != value))
 			bytes_append_format(out, "%s%s=%s%s", comma(out),
 			    key_attribute_name(attribute), value ? "true" : "false",
-			    key->listed && !twin_key_shows(key->listed, attribute) ? " from unknown"
-										   : "");
+			    key->listed && !listed_key_shows(key->listed, attribute)
+				? " from unknown"
+				: "");
 	}
 }
 

@@ -10,15 +10,15 @@ _Static_assert(offsetof(struct key_copy, identity) == 0, "an index of identities
 static unsigned find_presumed(const struct twin_record *twin, const struct twin_gaps *gaps)
 {
 	static const struct {
-		enum twin_shown fact;
+		enum shown_fact fact;
 		enum presumption otherwise;
 	} facts[] = {
-	    {TWIN_SHOWN_TYPE, PRESUMED_TYPE},
-	    {TWIN_SHOWN_MODE, PRESUMED_MODE},
-	    {TWIN_SHOWN_REGION, PRESUMED_REGION},
-	    {TWIN_SHOWN_QUORUM, PRESUMED_QUORUM},
-	    {TWIN_SHOWN_MTLS, PRESUMED_MTLS},
-	    {TWIN_SHOWN_USERS, PRESUMED_USERS},
+	    {SHOWN_TYPE, PRESUMED_TYPE},
+	    {SHOWN_MODE, PRESUMED_MODE},
+	    {SHOWN_REGION, PRESUMED_REGION},
+	    {SHOWN_QUORUM, PRESUMED_QUORUM},
+	    {SHOWN_MTLS, PRESUMED_MTLS},
+	    {SHOWN_USERS, PRESUMED_USERS},
 	};
 	unsigned presumed = 0;
 
@@ -61,7 +61,7 @@ static int identify(struct inventory *inventory, struct key_copy *copy, struct e
 	const struct key_trace *trace = copy->first;
 	struct key_identity *identity = &copy->identity;
 	enum key_provenance provenance;
-	const struct twin_key *listed = twin_find_listed(&inventory->twins, trace->place,
+	const struct listed_key *listed = twin_find_listed(&inventory->twins, trace->place,
 	    trace->reference, trace->class, trace->fingerprint, &provenance);
 
 	if (provenance == PROVENANCE_LISTED && copy->is_old)
@@ -124,7 +124,7 @@ const struct key_copy *inventory_find_listed(const struct inventory *inventory,
 void inventory_note_presumed(
     struct inventory *inventory, const struct key_copy *key, enum movement_route route)
 {
-	const struct twin_key *listed = key->identity.listed;
+	const struct listed_key *listed = key->identity.listed;
 	unsigned *presumed = &inventory->movement->sites[key->site].presumed;
 
 	if (!listed ||

@@ -93,7 +93,7 @@ static int search_backups(
 			way->backup_until = end;
 			way->presumes_retention =
 			    end != 0 &&
-			    !twin_record_shows(inventory->facts[site].twin, TWIN_SHOWN_RETENTION);
+			    !twin_record_shows(inventory->facts[site].twin, SHOWN_RETENTION);
 		}
 	}
 	free(rows);

@@ -51,7 +51,7 @@ int twin_certificate_sha256(const char *pem, char sha256[TWIN_SHA256_SIZE], stru
 
 /* Writing */
 
-static void put_point(struct bytes *out, const struct twin_key *key)
+static void put_point(struct bytes *out, const struct listed_key *key)
 {
 	const struct bytes *point = &key->view.ec_point;
 	struct bytes listed = BYTES_INIT;
@@ -68,7 +68,7 @@ static void put_point(struct bytes *out, const struct twin_key *key)
 	bytes_done(&listed);
 }
 
-static void put_key(struct bytes *out, const struct twin_key *key)
+static void put_key(struct bytes *out, const struct listed_key *key)
 {
 	const struct key_view *view = &key->view;
 	const uint32_t numbers[] = {view->type, view->class, view->curve, view->mldsa_algorithm,
@@ -98,7 +98,7 @@ static void put_key(struct bytes *out, const struct twin_key *key)
 		bytes_append_text_blob(out, view->sharees[i].username);
 }
 
-static void put_cluster(struct bytes *out, const struct twin_cluster *cluster, const char *sha256)
+static void put_cluster(struct bytes *out, const struct listed_cluster *cluster, const char *sha256)
 {
 	bytes_append_u32(out, FORMAT);
 	bytes_append_u32(out, cluster->shown);
@@ -117,7 +117,7 @@ static void put_cluster(struct bytes *out, const struct twin_cluster *cluster, c
 		put_key(out, &cluster->omitted[i]);
 }
 
-int twin_write_facts(struct estate *estate, const struct twin_cluster *cluster, struct error *err)
+int twin_write_facts(struct estate *estate, const struct listed_cluster *cluster, struct error *err)
 {
 	struct bytes data = BYTES_INIT, text = BYTES_INIT;
 	char name[NAME_SIZE], sha256[TWIN_SHA256_SIZE] = "";
@@ -149,7 +149,7 @@ static uint32_t get_below(struct bytes_reader *in, size_t limit)
 	return in->failed ? 0 : number;
 }
 
-static void get_numbers(struct bytes_reader *in, struct twin_key *key)
+static void get_numbers(struct bytes_reader *in, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	uint32_t bits;
@@ -175,7 +175,7 @@ static void get_numbers(struct bytes_reader *in, struct twin_key *key)
 }
 
 /* This and the next return false if memory runs out. */
-static bool get_key(struct bytes_reader *in, struct twin_key *key)
+static bool get_key(struct bytes_reader *in, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	size_t count;
@@ -216,7 +216,7 @@ static bool get_cluster(struct bytes_reader *in, struct twin_record *record)
 	if (!record->key_stores)
 		return false;
 	while (record->n_key_stores < count) {
-		struct twin_key_store *store = &record->key_stores[record->n_key_stores++];
+		struct listed_key_store *store = &record->key_stores[record->n_key_stores++];
 
 		bytes_read_text(in, store->id, sizeof(store->id));
 		bytes_read_text(in, store->name, sizeof(store->name));
@@ -274,8 +274,8 @@ static int add_record(struct twin_facts *facts, const char *cluster_id, struct e
 /* Those of one material are in the order of their references. */
 static int by_fingerprint(const void *a, const void *b)
 {
-	const struct twin_key *x = *(const struct twin_key *const *)a;
-	const struct twin_key *y = *(const struct twin_key *const *)b;
+	const struct listed_key *x = *(const struct listed_key *const *)a;
+	const struct listed_key *y = *(const struct listed_key *const *)b;
 	int order = memcmp(x->fingerprint, y->fingerprint, sizeof(x->fingerprint));
 
 	return order != 0 ? order : compare_references(x, y);
@@ -288,7 +288,7 @@ static int index_keys(struct twin_facts *facts, struct error *err)
 	for (size_t i = 0; i < facts->count; i++)
 		count += facts->records[i].n_keys;
 	facts->by_fingerprint =
-	    (const struct twin_key **)calloc(count + 1, sizeof(const struct twin_key *));
+	    (const struct listed_key **)calloc(count + 1, sizeof(const struct listed_key *));
 	if (!facts->by_fingerprint)
 		return error_raise(err, ERR_MEMORY);
 	for (const struct twin_record *at = facts->records; at < facts->records + facts->count;
@@ -298,8 +298,8 @@ static int index_keys(struct twin_facts *facts, struct error *err)
 				facts->by_fingerprint[facts->n_fingerprints++] = &at->keys[i];
 		}
 	}
-	qsort((void *)facts->by_fingerprint, facts->n_fingerprints, sizeof(const struct twin_key *),
-	    by_fingerprint);
+	qsort((void *)facts->by_fingerprint, facts->n_fingerprints,
+	    sizeof(const struct listed_key *), by_fingerprint);
 	return 0;
 }
 
@@ -348,9 +348,9 @@ bool twin_record_shows(const struct twin_record *record, unsigned shown)
 	return !record || (record->shown & shown) == shown;
 }
 
-const struct twin_key *twin_record_key(const struct twin_record *record, uint64_t reference)
+const struct listed_key *twin_record_key(const struct twin_record *record, uint64_t reference)
 {
-	const struct twin_key wanted = {.view.reference = reference};
+	const struct listed_key wanted = {.view.reference = reference};
 
 	return array_find(
 	    &wanted, record->keys, record->n_keys, sizeof(wanted), compare_references);

@@ -24,7 +24,7 @@ static void name_fact(enum fact fact, const char *cluster_id, char name[NAME_SIZ
 	(void)snprintf(name, NAME_SIZE, "%s:%s", names[fact], cluster_id);
 }
 
-static void format_facts(const struct twin_cluster *cluster, size_t gaps, struct bytes *values)
+static void format_facts(const struct listed_cluster *cluster, size_t gaps, struct bytes *values)
 {
 	bytes_append_format(&values[FACT_GAPS], "%zu", gaps);
 	for (size_t i = 0; i < cluster->n_keys; i++) {
@@ -33,7 +33,7 @@ static void format_facts(const struct twin_cluster *cluster, size_t gaps, struct
 			    &values[FACT_KEYS], " %" PRIx64 " ", cluster->keys[i].view.reference);
 	}
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		const struct twin_user *user = &cluster->users[i];
+		const struct listed_user *user = &cluster->users[i];
 
 		if (user->is_inconsistent)
 			bytes_append_format(&values[FACT_USERS], " %s ", user->name);
@@ -45,7 +45,7 @@ static void format_facts(const struct twin_cluster *cluster, size_t gaps, struct
 }
 
 int twin_write_gaps(
-    struct estate *estate, const struct twin_cluster *cluster, size_t gaps, struct error *err)
+    struct estate *estate, const struct listed_cluster *cluster, size_t gaps, struct error *err)
 {
 	struct bytes values[FACTS] = {BYTES_INIT};
 	char name[NAME_SIZE];

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(TWIN_FINGERPRINT_LEN == FINGERPRINT_LEN, "twins keep the journal's fingerprints");
+_Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN, "twins keep the journal's fingerprints");
 
 /* Identities */
 
@@ -58,7 +58,7 @@ static int describe(const struct key_view *key, struct key_identity *identity, s
 {
 	const struct key_number number = public_number(key);
 	char reference[KEY_REFERENCE_SIZE];
-	const char *label = twin_label_of(key, reference);
+	const char *label = listed_label_of(key, reference);
 	int rc = abridge(label, strlen(label), identity->name, sizeof(identity->name), err);
 
 	identity->class = key->class;
@@ -81,38 +81,38 @@ static int describe(const struct key_view *key, struct key_identity *identity, s
 }
 
 int twin_identify_listed(
-    const struct twin_key *key, struct key_identity *identity, struct error *err)
+    const struct listed_key *key, struct key_identity *identity, struct error *err)
 {
-	static const unsigned char none[TWIN_FINGERPRINT_LEN];
+	static const unsigned char none[KEY_FINGERPRINT_LEN];
 
 	*identity = (struct key_identity){
 	    .provenance = PROVENANCE_LISTED,
 	    .listed = key,
 	    .has_fingerprint = memcmp(key->fingerprint, none, sizeof(none)) != 0,
-	    .has_shape = twin_key_shows(key, ATTR_KEY_TYPE) && twin_key_shows(key, ATTR_CLASS),
+	    .has_shape = listed_key_shows(key, ATTR_KEY_TYPE) && listed_key_shows(key, ATTR_CLASS),
 	    .is_generated =
-		twin_key_shows(key, ATTR_LOCAL) && key_view_flag(&key->view, ATTR_LOCAL),
+		listed_key_shows(key, ATTR_LOCAL) && key_view_flag(&key->view, ATTR_LOCAL),
 	};
 	memcpy(identity->fingerprint, key->fingerprint, sizeof(key->fingerprint));
 	return describe(&key->view, identity, err);
 }
 
-static const struct twin_key *find_by_fingerprint(
+static const struct listed_key *find_by_fingerprint(
     const struct twin_facts *facts, enum key_class class, const unsigned char *fingerprint)
 {
-	const struct twin_key *const *keys = facts->by_fingerprint, *other_half = NULL;
+	const struct listed_key *const *keys = facts->by_fingerprint, *other_half = NULL;
 	size_t low = 0, high = facts->n_fingerprints;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (memcmp(keys[middle]->fingerprint, fingerprint, TWIN_FINGERPRINT_LEN) < 0)
+		if (memcmp(keys[middle]->fingerprint, fingerprint, KEY_FINGERPRINT_LEN) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
 	for (; low < facts->n_fingerprints &&
-	       memcmp(keys[low]->fingerprint, fingerprint, TWIN_FINGERPRINT_LEN) == 0;
+	       memcmp(keys[low]->fingerprint, fingerprint, KEY_FINGERPRINT_LEN) == 0;
 	     low++) {
 		if (keys[low]->view.class == class)
 			return keys[low];
@@ -121,14 +121,14 @@ static const struct twin_key *find_by_fingerprint(
 	return other_half;
 }
 
-const struct twin_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
-    uint64_t reference, enum key_class class, const unsigned char fingerprint[TWIN_FINGERPRINT_LEN],
+const struct listed_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
+    uint64_t reference, enum key_class class, const unsigned char fingerprint[KEY_FINGERPRINT_LEN],
     enum key_provenance *provenance)
 {
 	const struct twin_record *record = twin_record_of(facts, cluster_id);
-	const struct twin_key *key = record ? twin_record_key(record, reference) : NULL;
+	const struct listed_key *key = record ? twin_record_key(record, reference) : NULL;
 
-	if (key && memcmp(key->fingerprint, fingerprint, TWIN_FINGERPRINT_LEN) == 0) {
+	if (key && memcmp(key->fingerprint, fingerprint, KEY_FINGERPRINT_LEN) == 0) {
 		*provenance = PROVENANCE_LISTED;
 		return key;
 	}
@@ -145,7 +145,7 @@ int twin_identify(const struct twin_facts *facts, const char *cluster_id,
 {
 	const struct key_view *view = &key->view;
 	enum key_provenance provenance;
-	const struct twin_key *listed;
+	const struct listed_key *listed;
 	int rc;
 
 	*identity = (struct key_identity){.has_fingerprint = true, .has_shape = true};
@@ -190,7 +190,7 @@ static bool is_from_here(const struct key_identity *key)
 static bool was_never_wrapped(const struct key_identity *key)
 {
 	return key->is_generated && key->listed &&
-	       twin_key_shows(key->listed, ATTR_NEVER_EXTRACTABLE) &&
+	       listed_key_shows(key->listed, ATTR_NEVER_EXTRACTABLE) &&
 	       key_view_flag(&key->listed->view, ATTR_NEVER_EXTRACTABLE) &&
 	       key->class != KEY_CLASS_PUBLIC;
 }

@@ -19,7 +19,7 @@
 
 struct making {
 	struct estate *estate;
-	struct twin_cluster *shape;
+	struct listed_cluster *shape;
 	const struct twin_materials *materials;
 	const struct twin_refusals *refusals;
 	struct cluster_row row;
@@ -39,7 +39,7 @@ static bool has_subnet(const struct subnet_row *rows, size_t count, const char *
 }
 
 /* Around the address of an HSM in the zone; lists do not show the range of a subnet. */
-static void guess_range(const struct twin_cluster *shape, const char *zone, char cidr[20])
+static void guess_range(const struct listed_cluster *shape, const char *zone, char cidr[20])
 {
 	const char *ip = "10.0.0.0", *end;
 
@@ -53,7 +53,7 @@ static void guess_range(const struct twin_cluster *shape, const char *zone, char
 
 static int add_subnets(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	struct store *store = making->estate->store;
 	struct subnet_row *rows = NULL;
 	size_t count = 0;
@@ -100,7 +100,7 @@ static int hash_password(
 		       : rc;
 }
 
-static int make_user(struct making *making, const struct twin_user *user,
+static int make_user(struct making *making, const struct listed_user *user,
     const struct user_row *before, const struct secret *password_before, struct user_row *row,
     struct error *err)
 {
@@ -132,7 +132,7 @@ static int make_user(struct making *making, const struct twin_user *user,
 
 static int fill_users(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	struct user_row *rows = calloc(shape->n_users + 1, sizeof(*rows));
 	int rc = 0;
 
@@ -150,7 +150,7 @@ static int fill_users(struct making *making, struct error *err)
 /* Keys */
 
 static int make_key(
-    struct making *making, const struct twin_key *from, struct key_object *key, struct error *err)
+    struct making *making, const struct listed_key *from, struct key_object *key, struct error *err)
 {
 	const struct twin_material *material = &making->materials->items[from->material - 1];
 	struct secret secret = SECRET_INIT;
@@ -182,7 +182,7 @@ static const char *reason_of(const struct error *refusal)
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
-static void refuse_key(struct making *making, struct twin_key *key, const char *reason)
+static void refuse_key(struct making *making, struct listed_key *key, const char *reason)
 {
 	char name[sizeof("key 0x") + 16];
 
@@ -193,7 +193,7 @@ static void refuse_key(struct making *making, struct twin_key *key, const char *
 }
 
 /* A key that the HSMs refuse is left out, and reported. */
-static int fill_key(struct making *making, struct twin_key *from, struct error *err)
+static int fill_key(struct making *making, struct listed_key *from, struct error *err)
 {
 	const char *refusal = making->materials->items[from->material - 1].refusal;
 	struct error reason = ERROR_INIT;
@@ -222,7 +222,7 @@ static int fill_key(struct making *making, struct twin_key *from, struct error *
 
 static int fill_anchors(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < shape->n_anchors; i++) {
@@ -243,7 +243,7 @@ static int fill_anchors(struct making *making, struct error *err)
 
 static int fill(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	int rc = partition_create(making->estate->store, making->row.type, making->row.mode,
 	    making->row.lineage, &making->partition, err);
 
@@ -280,7 +280,7 @@ static int keep_address(
 	return rc;
 }
 
-static int name_hsm(struct making *making, const struct twin_hsm *shape, struct hsm_row *row,
+static int name_hsm(struct making *making, const struct listed_hsm *shape, struct hsm_row *row,
     const struct subnet_row *subnet, struct error *err)
 {
 	struct estate *estate = making->estate;
@@ -320,7 +320,7 @@ static int add_hsm(
 
 static int add_hsms(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	struct subnet_row *subnets = NULL;
 	size_t count = 0;
 	int rc = store_cluster_subnet_list(
@@ -343,7 +343,7 @@ static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct 
 /* Backups: what they held is not known, so they hold what the cluster does. */
 static int add_backups(struct making *making, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	struct estate *estate = making->estate;
 	int rc = 0;
 
@@ -409,7 +409,7 @@ static int inherit(
 static int make_row(
     struct making *making, const char *clone_of, struct hsm_identity *identity, struct error *err)
 {
-	const struct twin_cluster *shape = making->shape;
+	const struct listed_cluster *shape = making->shape;
 	struct estate *estate = making->estate;
 	struct cluster_row *row = &making->row;
 	int rc = clone_of ? inherit(estate, clone_of, row, err)
@@ -492,7 +492,7 @@ static int add(
 	return rc == 0 ? estate_begin_routine(estate, making->row.cluster_id, err) : rc;
 }
 
-int twin_write_cluster(struct estate *estate, struct twin_cluster *cluster,
+int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
     const struct twin_refusals *refusals, struct error *err)
 {

@@ -31,10 +31,10 @@ static struct key_spec spec_of(const struct key_view *view)
 }
 
 /* The number that a user of this name has in an earlier cluster, or 0: a person has one key. */
-static size_t find_material(const struct twin *twin, const char *name)
+static size_t find_material(const struct lists *twin, const char *name)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
-		const struct twin_cluster *cluster = &twin->clusters[i];
+		const struct listed_cluster *cluster = &twin->clusters[i];
 
 		for (size_t j = 0; j < cluster->n_users; j++) {
 			if (cluster->users[j].material > 0 &&
@@ -46,11 +46,11 @@ static size_t find_material(const struct twin *twin, const char *name)
 }
 
 /* Numbers the keys of users after the others; returns the last number. */
-static size_t number_users(struct twin *twin, size_t last)
+static size_t number_users(struct lists *twin, size_t last)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_users; j++) {
-			struct twin_user *user = &twin->clusters[i].users[j];
+			struct listed_user *user = &twin->clusters[i].users[j];
 
 			if (!user->mfa && !user->quorum)
 				continue;
@@ -62,7 +62,7 @@ static size_t number_users(struct twin *twin, size_t last)
 	return last;
 }
 
-static size_t last_of_keys(const struct twin *twin)
+static size_t last_of_keys(const struct lists *twin)
 {
 	size_t last = 0;
 
@@ -75,11 +75,11 @@ static size_t last_of_keys(const struct twin *twin)
 	return last;
 }
 
-static void fill_jobs(const struct twin *twin, struct crypto_job *jobs, size_t keys, size_t count)
+static void fill_jobs(const struct lists *twin, struct crypto_job *jobs, size_t keys, size_t count)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_keys; j++) {
-			const struct twin_key *key = &twin->clusters[i].keys[j];
+			const struct listed_key *key = &twin->clusters[i].keys[j];
 
 			jobs[key->material - 1].spec = spec_of(&key->view);
 		}
@@ -91,7 +91,7 @@ static void fill_jobs(const struct twin *twin, struct crypto_job *jobs, size_t k
 }
 
 int twin_make_materials(
-    struct estate *estate, struct twin *twin, struct twin_materials *materials, struct error *err)
+    struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err)
 {
 	size_t keys = last_of_keys(twin), count = number_users(twin, keys);
 	struct crypto_job *jobs = calloc(count + 1, sizeof(*jobs));

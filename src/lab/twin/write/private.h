@@ -27,12 +27,12 @@ void twin_materials_done(struct twin_materials *materials);
  * registered, which get their numbers. All processors work. ERR_INTERRUPTED.
  */
 MUST_CHECK int twin_make_materials(
-    struct estate *estate, struct twin *twin, struct twin_materials *materials, struct error *err);
+    struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
 
 /* Called with each thing that the HSMs refuse, and their reason. */
 struct twin_refusals {
 	void (*refuse)(
-	    void *to, const struct twin_cluster *cluster, const char *what, const char *reason);
+	    void *to, const struct listed_cluster *cluster, const char *what, const char *reason);
 	void *to;
 };
 
@@ -41,7 +41,7 @@ struct twin_refusals {
  * cluster of the same lineage that was added before, or NULL. A cluster without an id gets one.
  * Keys that the HSMs refuse are left out, and reported to refusals. ERR_LAB if the cluster exists.
  */
-MUST_CHECK int twin_write_cluster(struct estate *estate, struct twin_cluster *cluster,
+MUST_CHECK int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
     const struct twin_refusals *refusals, struct error *err);
 

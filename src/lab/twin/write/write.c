@@ -7,7 +7,6 @@
 #include "base/files.h"
 #include "base/ports.h"
 #include "estate/private.h"
-#include "lab/lists/private.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
 #include "localhsm/kept-key.h"
@@ -20,7 +19,7 @@
 
 struct making {
 	const struct lab *lab;
-	struct twin *twin;
+	struct lists *twin;
 	struct twin_materials materials;
 	size_t n_user_keys; /* written so far, in the order of clusters and users */
 	char **files;       /* written so far, to be removed if a later step fails */
@@ -28,9 +27,9 @@ struct making {
 };
 
 static void refuse(
-    void *to, const struct twin_cluster *cluster, const char *what, const char *reason)
+    void *to, const struct listed_cluster *cluster, const char *what, const char *reason)
 {
-	twin_gap(to, cluster, what, "%s", reason);
+	lists_gap(to, cluster, what, "%s", reason);
 }
 
 /* Takes over path. */
@@ -72,26 +71,26 @@ static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 	return rc;
 }
 
-static void replace_unknown_region(struct twin *twin, struct twin_cluster *cluster)
+static void replace_unknown_region(struct lists *twin, struct listed_cluster *cluster)
 {
 	const char *other = estate_region_at(0);
 
 	if (estate_is_region(cluster->region))
 		return;
-	twin_note(twin, cluster, cluster->region,
+	lists_note(twin, cluster, cluster->region,
 	    "this version does not know this region; the cluster is in %s", other);
 	memcpy(cluster->region, other, strlen(other) + 1);
-	cluster->shown &= ~(unsigned)TWIN_SHOWN_REGION;
+	cluster->shown &= ~(unsigned)SHOWN_REGION;
 }
 
 /* The private keys of users who have one registered, to sign tokens with. */
 static int write_user_keys(
-    struct making *making, const struct twin_cluster *cluster, struct error *err)
+    struct making *making, const struct listed_cluster *cluster, struct error *err)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
-		const struct twin_user *user = &cluster->users[i];
+		const struct listed_user *user = &cluster->users[i];
 
 		if (user->material == 0)
 			continue;
@@ -105,7 +104,7 @@ static int write_user_keys(
 /* The directories may also have the keys of an earlier twin. */
 static void remove_user_keys(struct making *making)
 {
-	for (const struct twin_cluster *at = making->twin->clusters; making->n_user_keys > 0;
+	for (const struct listed_cluster *at = making->twin->clusters; making->n_user_keys > 0;
 	     at++) {
 		for (size_t i = 0; i < at->n_users && making->n_user_keys > 0; i++) {
 			if (at->users[i].material == 0)
@@ -117,16 +116,16 @@ static void remove_user_keys(struct making *making)
 }
 
 /* A cluster of the same lineage that has been made; NULL: none. */
-static const char *find_clone(const struct twin *twin, const struct twin_cluster *cluster)
+static const char *find_clone(const struct lists *twin, const struct listed_cluster *cluster)
 {
-	for (const struct twin_cluster *at = twin->clusters; at < cluster; at++) {
+	for (const struct listed_cluster *at = twin->clusters; at < cluster; at++) {
 		if (at->lineage == cluster->lineage)
 			return at->cluster_id;
 	}
 	return NULL;
 }
 
-static int make_cluster(struct making *making, struct twin_cluster *cluster, struct error *err)
+static int make_cluster(struct making *making, struct listed_cluster *cluster, struct error *err)
 {
 	const struct twin_refusals refusals = {refuse, making->twin};
 	struct lab lab = *making->lab;
@@ -144,7 +143,7 @@ static int make_cluster(struct making *making, struct twin_cluster *cluster, str
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = twin_write_gaps(
-		    lab.estate, cluster, twin_count_gaps(making->twin, cluster), err);
+		    lab.estate, cluster, lists_count_gaps(making->twin, cluster), err);
 	if (rc == 0)
 		rc = twin_write_facts(lab.estate, cluster, err);
 	if (rc == 0)
@@ -196,7 +195,7 @@ static int make_at_once(struct making *making, struct error *err)
 	return rc;
 }
 
-int twin_write(const struct lab *lab, struct twin *twin, struct error *err)
+int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
 {
 	struct making making = {.lab = lab, .twin = twin};
 	int rc = lab_check_config(lab->config, err);

@@ -1,8 +1,8 @@
 /* What a twin takes from lists, and when it says that they are incomplete. */
 #include "lists-fixture.h"
 
-static struct lists lists;
-static struct twin twin;
+static struct list_files lists;
+static struct lists twin;
 
 /* alice has the keys 0 to 2, and bob has the key 3. */
 static void setup(void)
@@ -19,22 +19,22 @@ static void setup(void)
 
 static void teardown(void)
 {
-	twin_done(&twin);
-	lists_done(&lists);
+	lists_done(&twin);
+	list_files_done(&lists);
 	remove_scratch();
 }
 
-static const struct twin_cluster *read_lists(void)
+static const struct listed_cluster *read_lists(void)
 {
-	twin_done(&twin);
-	succeed(twin_read("lists", &twin, &err));
+	lists_done(&twin);
+	succeed(lists_read("lists", &twin, &err));
 	return twin.clusters;
 }
 
 /* what: the subject of the only gap; NULL: there is none. Returns that gap. */
-static const struct twin_note *expect_gap(const char *what)
+static const struct lists_note *expect_gap(const char *what)
 {
-	const struct twin_note *gap = NULL;
+	const struct lists_note *gap = NULL;
 
 	read_lists();
 	for (size_t i = 0; i < twin.n_notes; i++) {
@@ -44,7 +44,7 @@ static const struct twin_note *expect_gap(const char *what)
 		ck_assert_msg(
 		    what && strcmp(gap->what, what) == 0, "%s: %s", gap->what, gap->reason);
 	}
-	ck_assert_uint_eq(twin_count_gaps(&twin, NULL), what != NULL);
+	ck_assert_uint_eq(lists_count_gaps(&twin, NULL), what != NULL);
 	return gap;
 }
 
@@ -66,7 +66,7 @@ static struct json *attributes_of(size_t key)
 
 START_TEST(whole_lists_have_no_gap)
 {
-	const struct twin_cluster *cluster;
+	const struct listed_cluster *cluster;
 
 	save_lists(&lists);
 	expect_gap(NULL);
@@ -126,30 +126,30 @@ END_TEST
 
 START_TEST(what_is_presumed_is_no_fact)
 {
-	const struct twin_cluster *cluster;
+	const struct listed_cluster *cluster;
 
 	json_remove(attributes_of(0), "wrap-with-trusted");
 	json_remove(lists.description, "Mode");
 	save_lists(&lists);
 	cluster = read_lists();
-	ck_assert(!twin_key_shows(&cluster->keys[0], ATTR_WRAP_WITH_TRUSTED));
-	ck_assert(twin_key_shows(&cluster->keys[1], ATTR_WRAP_WITH_TRUSTED));
-	ck_assert_uint_eq(cluster->shown & (TWIN_SHOWN_TYPE | TWIN_SHOWN_MODE), TWIN_SHOWN_TYPE);
-	ck_assert_uint_gt(twin_count_gaps(&twin, cluster), 0);
+	ck_assert(!listed_key_shows(&cluster->keys[0], ATTR_WRAP_WITH_TRUSTED));
+	ck_assert(listed_key_shows(&cluster->keys[1], ATTR_WRAP_WITH_TRUSTED));
+	ck_assert_uint_eq(cluster->shown & (SHOWN_TYPE | SHOWN_MODE), SHOWN_TYPE);
+	ck_assert_uint_gt(lists_count_gaps(&twin, cluster), 0);
 }
 END_TEST
 
 /* Saves a cluster that has the first key of the other, and says whether the two are clones. */
 static bool is_clone(const char *certificate)
 {
-	struct lists other = list_cluster('b', "FIPS", certificate ? certificate : "");
+	struct list_files other = list_cluster('b', "FIPS", certificate ? certificate : "");
 
 	if (!certificate)
 		json_remove(other.description, "Certificates");
 	list_user(&other, "alice", "");
 	list_key(&other, 0, "of-alice", "");
 	save_lists(&other);
-	lists_done(&other);
+	list_files_done(&other);
 	read_lists();
 	ck_assert_uint_eq(twin.n_clusters, 2);
 	return twin.clusters[0].lineage == twin.clusters[1].lineage;
@@ -160,11 +160,11 @@ START_TEST(the_certificate_decides_which_clusters_are_clones)
 	save_lists(&lists);
 	ck_assert(!is_clone("another"));
 	ck_assert(is_clone("one"));
-	ck_assert(twin.clusters[1].shown & TWIN_SHOWN_CLONES);
+	ck_assert(twin.clusters[1].shown & SHOWN_CLONES);
 	ck_assert_uint_eq(twin.clusters[0].keys[0].material, twin.clusters[1].keys[0].material);
 	/* Without it, an equal key only suggests that. */
 	ck_assert(is_clone(NULL));
-	ck_assert(!(twin.clusters[1].shown & TWIN_SHOWN_CLONES));
+	ck_assert(!(twin.clusters[1].shown & SHOWN_CLONES));
 }
 END_TEST
 

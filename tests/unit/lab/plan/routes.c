@@ -65,7 +65,7 @@ static struct key_filter filter;
 /* Once for all tests, each of which has a copy of the estate. */
 static void prepare(void)
 {
-	struct lists all[] = {list_cluster('a', "NON_FIPS", "one"),
+	struct list_files all[] = {list_cluster('a', "NON_FIPS", "one"),
 	    list_cluster('b', "NON_FIPS", "one"), list_cluster('c', "NON_FIPS", "another")};
 
 	enter_scratch();
@@ -78,7 +78,7 @@ static void prepare(void)
 	for (size_t i = 0; i < ARRAY_LENGTH(all); i++) {
 		list_user(&all[i], "alice", "");
 		save_lists(&all[i]);
-		lists_done(&all[i]);
+		list_files_done(&all[i]);
 	}
 	open_estate();
 	make_twin();

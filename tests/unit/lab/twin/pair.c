@@ -6,18 +6,19 @@
 
 #define FLAG(attribute) (UINT64_C(1) << (attribute))
 
-static struct twin_key secret_key(uint64_t reference, enum key_type type)
+static struct listed_key secret_key(uint64_t reference, enum key_type type)
 {
-	return (struct twin_key){.view = {.reference = reference,
-				     .label = "data",
-				     .type = type,
-				     .class = KEY_CLASS_SECRET,
-				     .key_length_bytes = 32,
-				     .has_check_value = type == KEY_AES}};
+	return (struct listed_key){.view = {.reference = reference,
+				       .label = "data",
+				       .type = type,
+				       .class = KEY_CLASS_SECRET,
+				       .key_length_bytes = 32,
+				       .has_check_value = type == KEY_AES}};
 }
 
 /* In both directions. Only an unknown match has a reason. */
-static void expect(const struct twin_key *one, const struct twin_key *other, enum key_match match)
+static void expect(
+    const struct listed_key *one, const struct listed_key *other, enum key_match match)
 {
 	struct error err = ERROR_INIT;
 	struct key_identity a, b;
@@ -34,8 +35,8 @@ static void expect(const struct twin_key *one, const struct twin_key *other, enu
 
 START_TEST(a_check_value_proves_only_with_the_label_or_the_reference)
 {
-	const struct twin_key key = secret_key(1, KEY_AES);
-	struct twin_key other = secret_key(2, KEY_AES);
+	const struct listed_key key = secret_key(1, KEY_AES);
+	struct listed_key other = secret_key(2, KEY_AES);
 
 	expect(&key, &other, MATCH_SAME);
 	other.view.label[0] = 'D';
@@ -49,8 +50,8 @@ END_TEST
 
 START_TEST(nothing_proves_generic_secrets_the_same)
 {
-	const struct twin_key key = secret_key(1, KEY_GENERIC_SECRET);
-	struct twin_key other = key;
+	const struct listed_key key = secret_key(1, KEY_GENERIC_SECRET);
+	struct listed_key other = key;
 
 	expect(&key, &other, MATCH_UNKNOWN);
 	other.view.key_length_bytes = 48;
@@ -60,8 +61,8 @@ END_TEST
 
 START_TEST(a_generated_key_has_another_reference_only_as_a_wrapped_copy)
 {
-	struct twin_key key = secret_key(1, KEY_GENERIC_SECRET);
-	struct twin_key other = secret_key(2, KEY_GENERIC_SECRET);
+	struct listed_key key = secret_key(1, KEY_GENERIC_SECRET);
+	struct listed_key other = secret_key(2, KEY_GENERIC_SECRET);
 
 	key.view.flags = FLAG(ATTR_LOCAL);
 	expect(&key, &other, MATCH_UNKNOWN);
@@ -78,11 +79,11 @@ END_TEST
 START_TEST(a_modulus_proves_with_or_without_a_leading_zero)
 {
 	static unsigned char moduli[][3] = {{0xc0, 1}, {0, 0xc0, 1}, {0xc0, 3}};
-	const struct twin_key key = {.view = {.reference = 1,
-					 .type = KEY_RSA,
-					 .class = KEY_CLASS_PRIVATE,
-					 .modulus = {moduli[0], 2}}};
-	struct twin_key other = key;
+	const struct listed_key key = {.view = {.reference = 1,
+					   .type = KEY_RSA,
+					   .class = KEY_CLASS_PRIVATE,
+					   .modulus = {moduli[0], 2}}};
+	struct listed_key other = key;
 
 	other.view.reference = 2;
 	other.view.modulus = (struct bytes){moduli[1], 3};

@@ -9,10 +9,10 @@
 enum key { ORDERS, MAC, SEALED };
 #define COPIES 0x100
 
-static struct lists source, destination;
+static struct list_files source, destination;
 static struct json *verdict;
 
-static void list_keys(struct lists *lists, size_t first)
+static void list_keys(struct list_files *lists, size_t first)
 {
 	list_key(lists, first + ORDERS, "orders",
 	    "'check-value': '0x123456', 'wrap-with-trusted': true");
@@ -30,8 +30,8 @@ static void list_both(void)
 
 static void free_both(void)
 {
-	lists_done(&source);
-	lists_done(&destination);
+	list_files_done(&source);
+	list_files_done(&destination);
 }
 
 /* Writes plan.json, once for all tests. */
@@ -73,7 +73,7 @@ static void teardown(void)
 	free_both();
 }
 
-static void save_side(const struct lists *lists, const char *date)
+static void save_side(const struct list_files *lists, const char *date)
 {
 	save_lists(lists);
 	save_file(lists, "origin.json", json_of("{'collect-origin': {'Date': '%s'}}", date));
@@ -139,7 +139,7 @@ static void expect_failure(const char *topic)
 	ck_assert(json_bool(json_member(find_row("findings", "topic", topic), "fails")));
 }
 
-static void change_key(struct lists *lists, enum key key, const char *attributes)
+static void change_key(struct list_files *lists, enum key key, const char *attributes)
 {
 	set_members(
 	    json_member_mutable(json_at_mutable(lists->keys, key), "attributes"), attributes);
