@@ -20,6 +20,10 @@ void array_sort(void *items, size_t count, size_t size, int (*compare)(const voi
 void *array_find(const void *wanted, const void *items, size_t count, size_t size,
     int (*compare)(const void *, const void *));
 
+/* In a sorted array, the index of the first item that is not before wanted; or count. */
+size_t array_lower_bound(const void *wanted, const void *items, size_t count, size_t size,
+    int (*compare)(const void *wanted, const void *item));
+
 /* -1, 0 or 1, for two numbers. It evaluates them twice. */
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
 /* Orders items that are, or begin with, a key's reference or handle: a uint64_t. */

@@ -104,7 +104,6 @@ struct plan_user {
 	bool logs_in, approves;
 };
 
-#define ATTRIBUTE_BIT(attribute) (UINT64_C(1) << (attribute))
 #define PLAN_TAKEN_MAX 10
 
 struct plan_key {

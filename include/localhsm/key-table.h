@@ -170,4 +170,7 @@ bool key_type_from_pkcs11(uint64_t number, enum key_type *type);
 enum key_curve key_curve_from_nid(uint64_t nid);
 enum key_curve key_curve_from_oid(const void *der, size_t len);
 
+/* For sets of attributes, such as the flags of a key. */
+#define ATTRIBUTE_BIT(attribute) (UINT64_C(1) << (attribute))
+
 #endif

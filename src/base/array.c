@@ -35,6 +35,22 @@ void *array_find(const void *wanted, const void *items, size_t count, size_t siz
 	return count > 0 ? bsearch(wanted, items, count, size, compare) : NULL;
 }
 
+size_t array_lower_bound(const void *wanted, const void *items, size_t count, size_t size,
+    int (*compare)(const void *wanted, const void *item))
+{
+	size_t low = 0, high = count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (compare(wanted, (const char *)items + middle * size) > 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 int compare_references(const void *a, const void *b)
 {
 	return COMPARE(*(const uint64_t *)a, *(const uint64_t *)b);

@@ -13,6 +13,8 @@ sources = files(
   'locks.c',
   'locks-holder.c',
   'names.c',
+  'plural.c',
+  'pool.c',
   'ports.c',
   'quoted.c',
   'real-time.c',

@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 #include "base/error.h"
+#include "base/plural.h"
 #include "lab/check.h"
 #include "lab/compare/cluster.h"
 #include "lab/plan.h"
@@ -12,10 +13,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-
-/* "%zu %s" takes these two arguments. */
-#define KEYS(count) (size_t)(count), ((count) == 1 ? "key" : "keys")
-#define USERS(count) (size_t)(count), ((count) == 1 ? "user" : "users")
 
 /* "alice, bob and 7 more" */
 struct name_list {

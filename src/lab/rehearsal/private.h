@@ -2,6 +2,7 @@
 #ifndef LOCALHSM_LAB_REHEARSAL_PRIVATE_H
 #define LOCALHSM_LAB_REHEARSAL_PRIVATE_H
 
+#include "base/plural.h"
 #include "lab/document/page.h"
 #include "lab/rehearsal.h"
 
@@ -10,10 +11,6 @@
 
 /* words.c */
 
-static inline const char *plural(size_t count, const char *one, const char *many)
-{
-	return count == 1 ? one : many;
-}
 void say_time(struct page *page, int64_t time);
 
 struct words {

@@ -168,7 +168,7 @@ static void check_destination(struct verification *verification)
 	if ((cluster->shown & SHOWN_HSMS) && cluster->n_hsms < verification->plan.hsms)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The destination has %zu %s, and the plan has %zu.",
-		    COUNTED(cluster->n_hsms, "HSM", "HSMs"), (size_t)verification->plan.hsms);
+		    COUNTED(cluster->n_hsms, "HSM"), (size_t)verification->plan.hsms);
 }
 
 /* The lists are of the cluster after the change, and the plan stands for the one before. */

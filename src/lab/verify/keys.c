@@ -336,26 +336,26 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "The source has %zu %s that the plan lacks, and that the run did not move. "
 		    "Plan "
 		    "again from fresh lists before you give up the source.",
-		    COUNTED(tally->new_keys, "key", "keys"));
+		    COUNTED(tally->new_keys, "key"));
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The HSMs of the source disagree about %zu planned %s.",
-		    COUNTED(tally->inconsistent, "key", "keys"));
+		    COUNTED(tally->inconsistent, "key"));
 	if (tally->unseen > 0)
 		verify_warn(verification, TOPIC_LISTS,
-		    "The lists do not show whether %zu planned %s arrived.",
-		    COUNTED(tally->unseen, "key has", "keys have"));
+		    "The lists do not show whether %zu planned %s arrived.", tally->unseen,
+		    plural(tally->unseen, "key has", "keys have"));
 	if (tally->doubted > 0)
 		verify_warn(verification, TOPIC_RESULTS,
 		    "The run's CSV does not claim to have moved and proved %zu unproved %s. Run "
 		    "migrate.sh again.",
-		    COUNTED(tally->doubted, "key", "keys"));
+		    COUNTED(tally->doubted, "key"));
 	if (tally->replaced > 0)
 		verify_warn(verification, TOPIC_RESULTS,
 		    "For %zu unproved %s, the run's CSV names another copy than the lists have. "
 		    "The "
 		    "CSV is of another run, or the copy was replaced. Run migrate.sh again.",
-		    COUNTED(tally->replaced, "key", "keys"));
+		    COUNTED(tally->replaced, "key"));
 	if (tally->unshown != 0)
 		report_unshown(verification, tally->unshown);
 }

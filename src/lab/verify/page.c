@@ -238,7 +238,7 @@ static void put_keys(struct page *page, const struct rows *rows, enum result res
 		count += rows->at[i].result == result;
 	if (count == 0)
 		return;
-	page_say(page, "%s: %zu %s", verify_result_name(result), COUNTED(count, "key", "keys"));
+	page_say(page, "%s: %zu %s", verify_result_name(result), COUNTED(count, "key"));
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
@@ -263,7 +263,7 @@ static void put_left(struct page *page, const struct rows *rows)
 
 	if (rows->count == 0)
 		return;
-	page_say(page, "left by the plan: %zu %s", COUNTED(rows->count, "key", "keys"));
+	page_say(page, "left by the plan: %zu %s", COUNTED(rows->count, "key"));
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
@@ -283,7 +283,7 @@ static void put_users(struct page *page, const struct rows *rows)
 
 	if (rows->count == 0)
 		return;
-	page_say(page, "%zu %s", COUNTED(rows->count, "user", "users"));
+	page_say(page, "%zu %s", COUNTED(rows->count, "user"));
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/attributes.h"
+#include "base/plural.h"
 #include "lab/plan.h"
 #include "lab/twin.h"
 #include "lab/verify.h"
@@ -21,8 +22,6 @@ struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
-/* "%zu %s" takes these two arguments. */
-#define COUNTED(count, one, several) (size_t)(count), ((count) == 1 ? (one) : (several))
 
 static inline const char *truth(bool value)
 {

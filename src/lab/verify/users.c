@@ -120,10 +120,10 @@ static void check_planned_users(struct verification *verification)
 		    "Second factors or quorum registrations are yet to be made for %zu %s. The "
 		    "plan "
 		    "lists them as lost.",
-		    COUNTED(unregistered, "user", "users"));
+		    COUNTED(unregistered, "user"));
 	if (left > 0)
 		verify_warn(verification, TOPIC_USERS, "The plan leaves %zu %s on the source.",
-		    COUNTED(left, "user", "users"));
+		    COUNTED(left, "user"));
 }
 
 static void add_extra_users(struct verification *verification, const struct side *side)

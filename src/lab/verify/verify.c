@@ -42,7 +42,7 @@ const char *verify_summary(const struct verification *verification)
 static void say_count(struct bytes *out, size_t count, const char *one, const char *several)
 {
 	if (count > 0)
-		bytes_append_format(out, " %zu %s.", COUNTED(count, one, several));
+		bytes_append_format(out, " %zu %s.", count, plural(count, one, several));
 }
 
 static void say_keys(struct bytes *out, const struct verification *verification)
@@ -56,8 +56,7 @@ static void say_keys(struct bytes *out, const struct verification *verification)
 		bytes_append_text(out, "The plan moves no key.");
 	else
 		bytes_append_format(out, "%zu of %zu planned %s %s the same.", planned[RESULT_SAME],
-		    COUNTED(total, "key", "keys"),
-		    planned[RESULT_SAME] == 1 || total == 1 ? "is" : "are");
+		    COUNTED(total, "key"), planned[RESULT_SAME] == 1 || total == 1 ? "is" : "are");
 	say_count(out, planned[RESULT_MISSING], "is missing", "are missing");
 	say_count(out, planned[RESULT_DIFFERS], "differs", "differ");
 	say_count(out, planned[RESULT_UNPROVED], "is unproved", "are unproved");

@@ -55,6 +55,20 @@ START_TEST(a_size_beyond_memory_is_refused)
 }
 END_TEST
 
+START_TEST(the_lower_bound_is_the_first_that_is_not_less)
+{
+	static const uint64_t items[] = {1, 3, 3, 3, 5};
+	static const size_t bounds[] = {0, 0, 1, 1, 4, 4, 5};
+
+	for (uint64_t wanted = 0; wanted < ARRAY_LENGTH(bounds); wanted++) {
+		ck_assert_uint_eq(array_lower_bound(&wanted, items, ARRAY_LENGTH(items),
+				      sizeof(*items), compare_references),
+		    bounds[wanted]);
+		ck_assert_uint_eq(array_lower_bound(&wanted, NULL, 0, 1, compare_references), 0);
+	}
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("array");
@@ -63,6 +77,7 @@ int main(void)
 	tcase_add_test(tests, items_stay_as_the_array_grows);
 	tcase_add_test(tests, added_items_are_zeros);
 	tcase_add_test(tests, a_size_beyond_memory_is_refused);
+	tcase_add_test(tests, the_lower_bound_is_the_first_that_is_not_less);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

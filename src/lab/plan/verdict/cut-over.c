@@ -105,7 +105,7 @@ static void note_labels(struct planner *planner)
 		    "Labels: the label of %zu %s (%s) is not unique on the source, and will not be "
 		    "on the destination. Java's KeyStore fails if two keys have the label that it "
 		    "looks up.",
-		    KEYS(keys.count), name_list_text(&keys));
+		    COUNTED(keys.count, "key"), name_list_text(&keys));
 }
 
 void plan_note_cut_over(struct planner *planner)

@@ -15,11 +15,11 @@ static void note_presumed(struct planner *planner)
 		plan_note(planner, NOTE_PRESUMED,
 		    "The HMAC hash of %zu %s: which one do your applications use? Give "
 		    "--hmac-hash.",
-		    KEYS(tally->presumed_hash));
+		    COUNTED(tally->presumed_hash, "key"));
 	if (tally->presumed_usage > 0)
 		plan_note(planner, NOTE_PRESUMED,
 		    "Signing, for %zu %s whose attributes allow no usage of KMS. Give --key-usage.",
-		    KEYS(tally->presumed_usage));
+		    COUNTED(tally->presumed_usage, "key"));
 }
 
 /* What the lists of a twin did not show */
@@ -71,17 +71,17 @@ static void note_unknown_of_keys(struct planner *planner)
 	if (lacking > 0)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The lists lack attributes of %zu %s, so defaults are presumed: %s.",
-		    KEYS(lacking), name_list_text(&attributes));
+		    COUNTED(lacking, "key"), name_list_text(&attributes));
 	if (without_quorum > 0 && record && record->has_facts)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The lists show no quorum values of %zu %s, so none are presumed.",
-		    KEYS(without_quorum));
+		    COUNTED(without_quorum, "key"));
 	if (possible.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "Whether the destination has %zu %s already (%s) is unknown: it has a key of "
 		    "that label, and the lists cannot tell them apart. The run compares them. If "
 		    "they differ, the label is taken.",
-		    KEYS(possible.count), name_list_text(&possible));
+		    COUNTED(possible.count, "key"), name_list_text(&possible));
 }
 
 static void note_unknown(struct planner *planner)

@@ -67,9 +67,11 @@ static void say_disagreement(const struct plan_side *side, struct bytes *out)
 	for (size_t at = 0; (omitted = plan_next_omitted_key(side, &at)) != NULL;)
 		keys.count += omitted->is_inconsistent;
 	if (users.count > 0)
-		bytes_append_format(out, "%zu %s (%s)", USERS(users.count), name_list_text(&users));
+		bytes_append_format(
+		    out, "%zu %s (%s)", COUNTED(users.count, "user"), name_list_text(&users));
 	if (keys.count > 0)
-		bytes_append_format(out, "%s%zu %s", out->len > 0 ? " and " : "", KEYS(keys.count));
+		bytes_append_format(
+		    out, "%s%zu %s", out->len > 0 ? " and " : "", COUNTED(keys.count, "key"));
 	if (check_find(&side->checks, RULE_INCONSISTENT_POLICY, NULL))
 		bytes_append_format(
 		    out, "%squorum values or mutual TLS", out->len > 0 ? ", and about " : "");
@@ -114,14 +116,14 @@ static void note_clashes(struct planner *planner)
 		plan_note(planner, NOTE_FIRST,
 		    "The label of %zu %s (%s) is taken on the destination. Rename one key of each "
 		    "such label: a look-up by label will find two, and Java's KeyStore then fails.",
-		    KEYS(taken.count), name_list_text(&taken));
+		    COUNTED(taken.count, "key"), name_list_text(&taken));
 	if (same_id.count > 0)
 		plan_note(planner, NOTE_FIRST,
 		    "The id of %zu %s (%s) is not unique. AWS says that ids must be unique, and "
 		    "may "
 		    "refuse the second key; that is unknown for hsm2m.medium and for the halves of "
 		    "a pair. Change the ids, or try one such key first.",
-		    KEYS(same_id.count), name_list_text(&same_id));
+		    COUNTED(same_id.count, "key"), name_list_text(&same_id));
 }
 
 /* The host that runs the script */

@@ -74,7 +74,7 @@ static void note_method(struct planner *planner)
 	if ((plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_IN_PLACE) &&
 	    plan->n_keys < plan->total_keys)
 		plan_note(planner, NOTE_METHOD, "This also moves the %zu %s outside the filter.",
-		    KEYS(plan->total_keys - plan->n_keys));
+		    COUNTED(plan->total_keys - plan->n_keys, "key"));
 }
 
 /* The destination */
@@ -117,10 +117,10 @@ static void note_existing_destination(struct planner *planner)
 		    planner->tally.present);
 	if (users.count > 0)
 		plan_note(planner, NOTE_DESTINATION, "It has %zu %s that the source lacks: %s.",
-		    USERS(users.count), name_list_text(&users));
+		    COUNTED(users.count, "user"), name_list_text(&users));
 	if (keys.count > 0)
 		plan_note(planner, NOTE_DESTINATION, "It has %zu %s that the source %s: %s.",
-		    KEYS(keys.count), plan->gaps > 0 ? "is not known to have" : "lacks",
+		    COUNTED(keys.count, "key"), plan->gaps > 0 ? "is not known to have" : "lacks",
 		    name_list_text(&keys));
 	if (users.count + keys.count > 0)
 		plan_note(planner, NOTE_DESTINATION, "The run changes none of that.%s",
@@ -141,14 +141,15 @@ static void note_split(struct planner *planner)
 		plan_note(planner, NOTE_SPLIT,
 		    "A clone in %s mode would leave %zu %s behind instead of %zu. Plan it with "
 		    "--to cluster.",
-		    cluster_mode_name(plan->source.mode), KEYS(tally->left_by_split), left);
+		    cluster_mode_name(plan->source.mode), COUNTED(tally->left_by_split, "key"),
+		    left);
 		return;
 	}
 	plan_note(planner, NOTE_SPLIT,
 	    "A split would leave %zu %s behind instead of %zu: wrap or replace the 3DES keys "
 	    "(%zu), delete them from the source, and clone the rest. Begin with --to cluster "
 	    "--mode NON_FIPS --filter attr.key-type=des3.",
-	    KEYS(tally->left_by_split), left, tally->refused_by_clone);
+	    COUNTED(tally->left_by_split, "key"), left, tally->refused_by_clone);
 	planner->rests_on_des3 = true;
 }
 
@@ -266,26 +267,27 @@ static void note_lost_in_cluster(struct planner *planner)
 		plan_note(planner, NOTE_LOST,
 		    "References, local and always-sensitive of %zu %s; reference PEM files must be "
 		    "made again.",
-		    KEYS(tally->remade));
+		    COUNTED(tally->remade, "key"));
 	if (tally->templates > 0)
-		plan_note(planner, NOTE_LOST, "The templates of %zu %s.", KEYS(tally->templates));
+		plan_note(planner, NOTE_LOST, "The templates of %zu %s.",
+		    COUNTED(tally->templates, "key"));
 	if (tally->trusted_templates > 0)
 		plan_note(planner, NOTE_LOST,
 		    "The unwrap template of %zu trusted %s: the run trusts the copy without it.",
-		    KEYS(tally->trusted_templates));
+		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && plan->source.is_twin)
 		plan_note(planner, NOTE_LOST,
 		    "Any unwrap template of %zu trusted %s, which no list shows: the run trusts "
 		    "the "
 		    "copy without it.",
-		    KEYS(tally->trusted));
+		    COUNTED(tally->trusted, "key"));
 	if (tally->unlabelled > 0)
 		plan_note(planner, NOTE_LOST,
 		    "The empty label of %zu %s: the old reference becomes the label.",
-		    KEYS(tally->unlabelled));
+		    COUNTED(tally->unlabelled, "key"));
 	if (created > 0)
 		plan_note(planner, NOTE_LOST, "The passwords of %zu %s: they are set anew.",
-		    USERS(created));
+		    COUNTED(created, "user"));
 	note_users(planner, NOTE_LOST, "Second factors and quorum registrations of",
 	    loses_registration, ".");
 	/* A clone does not get what was set after its backup. */
@@ -303,18 +305,21 @@ static void note_lost_in_kms(struct planner *planner)
 	if (tally->symmetric > 0)
 		plan_note(planner, NOTE_LOST,
 		    "KMS cannot read the old ciphertexts of %zu AES %s: re-encrypt that data.",
-		    KEYS(tally->symmetric));
+		    COUNTED(tally->symmetric, "key"));
 	plan_note(planner, NOTE_LOST,
 	    "HSMs of your own, with their users, passwords, references and attributes.");
 	if (tally->quorum > 0)
-		plan_note(planner, NOTE_LOST, "The quorum of %zu %s.", KEYS(tally->quorum));
+		plan_note(
+		    planner, NOTE_LOST, "The quorum of %zu %s.", COUNTED(tally->quorum, "key"));
 	if (tally->shared > 0)
-		plan_note(planner, NOTE_LOST, "The sharees of %zu %s.", KEYS(tally->shared));
+		plan_note(
+		    planner, NOTE_LOST, "The sharees of %zu %s.", COUNTED(tally->shared, "key"));
 	if (tally->narrowed > 0)
-		plan_note(planner, NOTE_LOST, "The second usage of %zu %s.", KEYS(tally->narrowed));
+		plan_note(planner, NOTE_LOST, "The second usage of %zu %s.",
+		    COUNTED(tally->narrowed, "key"));
 	if (tally->decrypting > 0)
 		plan_note(planner, NOTE_LOST, "Decryption other than OAEP, for %zu RSA %s.",
-		    KEYS(tally->decrypting));
+		    COUNTED(tally->decrypting, "key"));
 }
 
 static void note_lost(struct planner *planner)

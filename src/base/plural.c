@@ -1,0 +1,15 @@
+/* Words that depend on a number. */
+#include "base/plural.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct more_words and_more(uint64_t total, uint64_t shown)
+{
+	struct more_words words = {""};
+
+	if (total > shown)
+		(void)snprintf(
+		    words.text, sizeof(words.text), " and %" PRIu64 " more", total - shown);
+	return words;
+}
