@@ -6,6 +6,7 @@
 #define LOCALHSM_COMMANDS_COMMON_AWS_SETTINGS_H
 
 #include "base/attributes.h"
+#include "lab/aws-profile.h"
 
 #include <stdbool.h>
 
@@ -33,14 +34,6 @@ MUST_CHECK int aws_settings_set_region(
     struct aws_settings *settings, const char *region, struct error *err);
 void aws_settings_done(struct aws_settings *settings);
 
-/* A line of a profile. */
-struct aws_profile_line {
-	const char *profile;
-	const char *name, *value; /* NULL in the line that begins the profile */
-	bool is_in_config;        /* and not in the credentials file */
-	bool is_selected;         /* the profile is the one that the environment selects */
-};
-typedef void aws_line_fn(void *context, const struct aws_profile_line *line);
 /* Passes the lines of all profiles of both files to take. ERR_AWS_CONFIG. */
 MUST_CHECK int aws_settings_each_line(aws_line_fn *take, void *context, struct error *err);
 

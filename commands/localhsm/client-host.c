@@ -53,18 +53,13 @@ int client_host_each_cluster(
 	return rc;
 }
 
-bool client_host_can_use(const struct cluster_view *cluster)
-{
-	return cluster->cluster_certificate && cluster->n_hsms > 0;
-}
-
 static int visit_cluster(
     void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
 {
 	struct visit *visit = taker;
 
 	visit->lab = *lab;
-	return client_host_can_use(cluster) ? visit->take(visit, cluster, err) : 0;
+	return lab_can_enter(cluster) ? visit->take(visit, cluster, err) : 0;
 }
 
 /* No configuration yet */

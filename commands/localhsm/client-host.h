@@ -20,9 +20,6 @@ typedef int client_host_take_fn(
 MUST_CHECK int client_host_each_cluster(
     const struct app *app, client_host_take_fn *take, void *taker, struct error *err);
 
-/* Whether the cluster is initialized, and has an HSM to connect to. */
-bool client_host_can_use(const struct cluster_view *cluster);
-
 /* Removes CA files after a failure. The list has their paths, each with its '\0'. */
 void client_host_take_back(const struct bytes *ca_files);
 

@@ -279,7 +279,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		return rc;
 	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
 	interrupt_hold(&app->host.ports);
-	rc = workspace_make(&scratch, err);
+	rc = workspace_make(&scratch, getenv, err);
 	if (rc == 0)
 		rc = make_start(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);

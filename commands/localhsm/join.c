@@ -90,7 +90,7 @@ static int count_cluster(void *taker, const struct lab *lab UNUSED,
 
 	if (!is_wanted(joining, cluster))
 		return 0;
-	if (client_host_can_use(cluster))
+	if (lab_can_enter(cluster))
 		joining->n_usable++;
 	else
 		bytes_append_format(&joining->skipped, "%s%s", joining->skipped.len > 0 ? ", " : "",
@@ -186,7 +186,7 @@ static int join_cluster(
 	char *ca_file = NULL;
 	int rc;
 
-	if (!is_wanted(joining, cluster) || !client_host_can_use(cluster))
+	if (!is_wanted(joining, cluster) || !lab_can_enter(cluster))
 		return 0;
 	rc = lab_join_cluster(lab, cluster, &joining->is_changed, &ca_file, err);
 	if (ca_file)

@@ -14,7 +14,6 @@
 #include "commands/localhsm/run/environment.h"
 #include "commands/localhsm/run/estate.h"
 #include "commands/localhsm/run/network.h"
-#include "commands/localhsm/run/programs.h"
 #include "commands/localhsm/workspace.h"
 #include "json/json.h"
 #include "localhsm/journal.h"
@@ -108,12 +107,12 @@ static int prepare(struct command_context *context, struct scratch *scratch, str
 	int rc = environment_remove(settings, ARRAY_LENGTH(settings), err);
 
 	if (rc == 0)
-		rc = workspace_make(scratch, err);
+		rc = workspace_make(scratch, getenv, err);
 	if (rc == 0)
 		rc = run_make_estate(context, scratch, &(struct fresh_contents){.plan = NULL}, err);
 	host_reset(&app->host);
 	if (rc == 0)
-		rc = programs_put_first(scratch, err);
+		rc = environment_put_programs_first(scratch, err);
 	if (rc == 0)
 		rc = write_script(scratch, "probe", probe_sh, err);
 	if (rc == 0)

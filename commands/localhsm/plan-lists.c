@@ -12,6 +12,7 @@
 #include "localhsm/cluster-name.h"
 #include "localhsm/host.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Nobody logs in. */
@@ -161,7 +162,7 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 	interrupt_hold(ports);
 	host_init(&host, NULL);
 	host.ports = *ports;
-	rc = workspace_make(&scratch, err);
+	rc = workspace_make(&scratch, getenv, err);
 	if (rc == 0)
 		rc = make_twin(&host, &scratch, lists, err);
 	if (rc == 0)

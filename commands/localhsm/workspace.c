@@ -15,7 +15,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* run/aws-wrapper.sh knows these directories by their names. */
+/* aws-wrapper.sh knows these directories by their names. */
 static const struct scratch_kind workspaces = {.prefix = "localhsm-run-"};
 
 /*
@@ -30,10 +30,10 @@ static bool is_suitable(const char *base)
 	       statvfs(base, &status) == 0 && (status.f_flag & ST_NOEXEC) == 0;
 }
 
-int workspace_make(struct scratch *scratch, struct error *err)
+int workspace_make(struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
 {
 	const char *const places[] = {
-	    getenv("TMPDIR"), "/tmp", getenv("XDG_RUNTIME_DIR"), "/var/tmp", "/dev/shm"};
+	    variable("TMPDIR"), "/tmp", variable("XDG_RUNTIME_DIR"), "/var/tmp", "/dev/shm"};
 	char base[PATH_MAX];
 
 	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {

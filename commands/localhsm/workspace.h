@@ -1,4 +1,4 @@
-/* The temporary directory of localhsm run and of plan --lists, and its files. */
+/* The temporary directory of run, drill, parity and plan --lists, and its files. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_WORKSPACE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_WORKSPACE_H
 
@@ -13,9 +13,10 @@ struct error;
 
 /*
  * Makes a private directory from which programs can run, in $TMPDIR if possible. Its path is
- * absolute. ERR_RUN.
+ * absolute. variable is as getenv. ERR_RUN.
  */
-MUST_CHECK int workspace_make(struct scratch *scratch, struct error *err);
+MUST_CHECK int workspace_make(
+    struct scratch *scratch, char *(*variable)(const char *name), struct error *err);
 /* Removes it with all that is in it, if it was made. ERR_RUN. */
 MUST_CHECK int workspace_remove(struct scratch *scratch, struct error *err);
 

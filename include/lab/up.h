@@ -79,6 +79,8 @@ MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint6
  */
 MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
+/* Whether the cluster is initialized, and has an HSM to connect to. */
+bool lab_can_enter(const struct cluster_view *cluster);
 /*
  * Adds a cluster that has been active to the configuration in memory, which the caller saves, and
  * writes its CA file. The caller frees *ca_file, the path; it is NULL if the configuration had the

@@ -1,11 +1,12 @@
 /* Scripts and sessions for localhsm translate. */
 #include "fuzz.h"
 
-#include "commands/localhsm/translate/translate.h"
+#include "commands/localhsm/old-grammar.h"
 
 #include <string.h>
 
-static const struct translation fresh = {.users = "3=alice,4=bob", .reads_no_files = true};
+static const struct translation fresh = {
+    &old_grammar, .users = "3=alice,4=bob", .reads_no_files = true};
 
 void fuzz_setup(void)
 {

@@ -63,8 +63,8 @@ static bool can_repair(const struct obstacle *obstacle)
 	       (is_mine(obstacle->path) || is_in_my_directory(obstacle->path));
 }
 
-bool obstacle_report(
-    struct doctor *doctor, const char *check, enum result result, const struct obstacle *obstacle)
+bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
+    const struct obstacle *obstacle)
 {
 	const bool is_foreign = obstacle->number == EACCES && !is_mine(obstacle->path);
 	char user[24];
@@ -91,5 +91,5 @@ bool doctor_report_closed(struct doctor *doctor, const char *check, const char *
 	struct obstacle obstacle = {.number = 0};
 
 	return path[0] == '/' && obstacle_find(path, R_OK, &obstacle) && can_repair(&obstacle) &&
-	       obstacle_report(doctor, check, RESULT_BROKEN, &obstacle);
+	       obstacle_report(doctor, check, DOCTOR_BROKEN, &obstacle);
 }

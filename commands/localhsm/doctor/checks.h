@@ -6,7 +6,6 @@
 #include "base/quoted.h"
 #include "commands/localhsm/doctor/findings.h"
 #include "localhsm/estate.h"
-#include "localhsm/host.h"
 
 struct config;
 struct share_view;
@@ -33,7 +32,7 @@ struct target {
 	struct cluster_view view;
 };
 
-/* estate.c: finds the host's directories, and opens the estate if it can. */
+/* estate.c: opens the estate if it can. */
 void doctor_check_estate(struct doctor *doctor);
 /* Reports an error of the estate that another check has met. */
 void doctor_report_unreadable(struct doctor *doctor, const char *check, const struct error *error);
@@ -74,8 +73,8 @@ struct obstacle {
  */
 bool obstacle_find(const char *path, int mode, struct obstacle *obstacle);
 /* Adds a finding. Returns whether it has a command: the file or its directory is this user's. */
-bool obstacle_report(
-    struct doctor *doctor, const char *check, enum result result, const struct obstacle *obstacle);
+bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
+    const struct obstacle *obstacle);
 /* Reports a file that cannot be read, if this user can change that. Returns whether it did. */
 bool doctor_report_closed(struct doctor *doctor, const char *check, const char *path);
 

@@ -74,7 +74,7 @@ static void report_absent(struct doctor *doctor, const struct entry *entry)
 {
 	const char *id = config_cluster_id(entry->config, entry->index);
 
-	doctor_report(doctor, entry->component->name, RESULT_BROKEN,
+	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
 	    "%s names %s%s, which is not in the estate", config_path(entry->config),
 	    id[0] != '\0' ? "" : "the address ",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
@@ -90,11 +90,11 @@ static void report_ca(struct doctor *doctor, const struct entry *entry, const st
 	if (doctor_report_closed(doctor, check, path))
 		return;
 	if (error->code == ERR_CERTIFICATE)
-		doctor_report(doctor, check, RESULT_BROKEN,
+		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The CA certificate in %s does not verify the certificate of %s", path,
 		    target->view.cluster_id);
 	else
-		doctor_report(doctor, check, RESULT_BROKEN, "The CA certificate of %s: %s",
+		doctor_report(doctor, check, DOCTOR_BROKEN, "The CA certificate of %s: %s",
 		    target->view.cluster_id, error->text);
 	repair_entry(doctor, entry, target, NULL);
 }
@@ -113,9 +113,9 @@ static void report_mtls(struct doctor *doctor, const struct entry *entry,
 		return;
 	if (error->code != ERR_HSM_DISCONNECTED)
 		doctor_report(
-		    doctor, component->name, RESULT_BROKEN, "Mutual TLS: %s", error->text);
+		    doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s", error->text);
 	else
-		doctor_report(doctor, component->name, RESULT_BROKEN, "Mutual TLS: %s %s", id,
+		doctor_report(doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s %s", id,
 		    has_key ? "refuses the client's certificate, which has expired or is not under "
 			      "a registered trust anchor"
 			    : "requires a client certificate, and none is configured");
@@ -139,11 +139,11 @@ static void report_disconnected(struct doctor *doctor, const struct entry *entry
 	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
 		return;
 	if (!census.answers && census.is_configured_unreachable) {
-		doctor_report(doctor, check, RESULT_BROKEN,
+		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The configured HSMs of %s have the fault unreachable", id);
 		repair_unreachable(doctor, &target->view);
 	} else if (!census.answers) {
-		doctor_report(doctor, check, RESULT_BROKEN,
+		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The addresses in %s are stale: no active HSM of %s has one of them",
 		    config_path(entry->config), id);
 		repair_entry(doctor, entry, target, NULL);
@@ -164,7 +164,7 @@ static void report_failure(struct doctor *doctor, const struct entry *entry,
 	} else if (code == ERR_CONFIG_FILE || code == ERR_CONFIG_CERTIFICATE) {
 		report_mtls(doctor, entry, target, error);
 	} else if (code == ERR_CONFIG_HOSTNAME) {
-		doctor_report(doctor, entry->component->name, RESULT_BROKEN, "%s", error->text);
+		doctor_report(doctor, entry->component->name, DOCTOR_BROKEN, "%s", error->text);
 		repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
 	} else {
 		doctor_report_unreadable(doctor, entry->component->name, error);
@@ -180,7 +180,7 @@ static void use_connection(struct doctor *doctor, const struct entry *entry,
 	struct error error = ERROR_INIT;
 
 	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
-		doctor_report(doctor, entry->component->name, RESULT_OK,
+		doctor_report(doctor, entry->component->name, DOCTOR_OK,
 		    "Reaches %zu of %zu HSMs of %s, with %s", census.reachable, target->view.n_hsms,
 		    target->view.cluster_id, config_path(entry->config));
 	if (!known->users && !census.is_slow &&
@@ -209,8 +209,8 @@ static bool report_leniencies(struct doctor *doctor, const struct entry *entry,
 {
 	const char *check = entry->component->name;
 	const char *ca_file = config_ca_file(entry->config, entry->index);
-	const bool is_strict = estate_is_strict(doctor->host->estate);
-	const enum result result = is_strict ? RESULT_BROKEN : RESULT_WARNING;
+	const bool is_strict = estate_is_strict(doctor->estate);
+	const enum doctor_result result = is_strict ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	const char *effect = is_strict ? "Strict mode refuses to connect"
 				       : "This works here, but not in strict mode";
 

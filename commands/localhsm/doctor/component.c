@@ -38,17 +38,17 @@ static void repair_log(struct doctor *doctor, const struct entry *entry)
 
 static void check_log(struct doctor *doctor, const struct entry *entry)
 {
-	const struct ports *ports = &doctor->host->ports;
+	const struct ports *ports = doctor->host->ports;
 	const int64_t now = ports->now(ports->context);
 	char *file = client_log_file(entry->config, now, false);
 	char *other = client_log_file(entry->config, now, true);
 	struct obstacle obstacle = {.number = 0}, second = obstacle;
 
 	if (!file || !obstacle_find(file, W_OK, &obstacle))
-		doctor_report(doctor, "log", RESULT_OK, "%s", file ? file : "Standard error");
+		doctor_report(doctor, "log", DOCTOR_OK, "%s", file ? file : "Standard error");
 	else if (other && !obstacle_find(other, W_OK, &second))
-		doctor_report(doctor, "log", RESULT_OK, "%s", other);
-	else if (!obstacle_report(doctor, "log", RESULT_WARNING, &obstacle))
+		doctor_report(doctor, "log", DOCTOR_OK, "%s", other);
+	else if (!obstacle_report(doctor, "log", DOCTOR_WARNING, &obstacle))
 		repair_log(doctor, entry);
 	free(file);
 	free(other);
@@ -56,16 +56,15 @@ static void check_log(struct doctor *doctor, const struct entry *entry)
 
 static void check_clusters(struct doctor *doctor, struct entry entry)
 {
-	struct host *host = doctor->host;
 	struct client *client = NULL;
 
-	if (!host->estate) {
-		doctor_report(doctor, entry.component->name, RESULT_SKIPPED,
+	if (!doctor->estate) {
+		doctor_report(doctor, entry.component->name, DOCTOR_SKIPPED,
 		    "%s is valid, but there is no estate to connect to", config_path(entry.config));
 		return;
 	}
-	if (client_new(estate_store(host->estate), entry.config, &host->ports, &client, NULL) !=
-	    0) {
+	if (client_new(estate_store(doctor->estate), entry.config, doctor->host->ports, &client,
+		NULL) != 0) {
 		doctor->is_out_of_memory = true;
 		return;
 	}
@@ -88,12 +87,12 @@ static void report_unconfigured(struct doctor *doctor, const struct entry *entry
 {
 	const bool is_cli = entry->component == &cli;
 
-	if (is_cli && !doctor->host->estate) {
-		doctor_report(doctor, cli.name, RESULT_SKIPPED, "There is no estate to connect to");
+	if (is_cli && !doctor->estate) {
+		doctor_report(doctor, cli.name, DOCTOR_SKIPPED, "There is no estate to connect to");
 		return;
 	}
 	doctor_report(doctor, entry->component->name,
-	    is_cli && has_library(doctor) ? RESULT_WARNING : RESULT_BROKEN,
+	    is_cli && has_library(doctor) ? DOCTOR_WARNING : DOCTOR_BROKEN,
 	    "No cluster is configured: %s %s", path,
 	    entry->config ? "is the template" : "does not exist");
 	repair_with_any(doctor, entry);
@@ -110,7 +109,7 @@ static void report_unloaded(
 		report_unconfigured(doctor, entry, path);
 		return;
 	}
-	doctor_report(doctor, check, RESULT_BROKEN, "%s%s",
+	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s",
 	    entry->component->tool ? "" : CONFIG_VARIABLE ": ", error_fact(error).text);
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
@@ -137,13 +136,13 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 
 	(void)snprintf(own, sizeof(own), "%s/etc/cloudhsm-%s.cfg", home->client, component->name);
 	if (rc == 0)
-		rc = home_complete(home, config, &error);
+		rc = doctor->host->complete(home, config, &error);
 	if (rc != 0) {
 		report_unloaded(doctor, &entry, file ? file : own, &error);
 	} else if (config_is_template(config)) {
 		report_unconfigured(doctor, &entry, config_path(config));
 	} else if (config_cluster_count(config) > 1 && !component->has_several) {
-		doctor_report(doctor, component->name, RESULT_BROKEN,
+		doctor_report(doctor, component->name, DOCTOR_BROKEN,
 		    "%s has several clusters, and this library uses one", own);
 		repair_with_any(doctor, &entry);
 	} else {
@@ -151,7 +150,7 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 		check_log(doctor, &entry);
 	}
 	config_free(config);
-	return first < doctor->n_findings && doctor->findings[first].result == RESULT_OK;
+	return first < doctor->n_findings && doctor->findings[first].result == DOCTOR_OK;
 }
 
 /* A library without a file may not be in use, so what it would meet is not a finding. */
@@ -162,21 +161,21 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 	const int rc = config_load_for(library->name, doctor->host->home.client, &config, &error);
 
 	if (!cli_works) {
-		doctor_report(doctor, library->name, RESULT_SKIPPED,
+		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "Has no configuration, and would use that of cloudhsm-cli");
 	} else if (rc != 0) {
-		doctor_report(doctor, library->name, RESULT_WARNING,
+		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "Has no configuration, and strict mode does not let it use that of "
 		    "cloudhsm-cli");
 		repair_with_any(doctor, &(struct entry){library});
 	} else if (config_cluster_count(config) > 1 && !library->has_several) {
-		doctor_report(doctor, library->name, RESULT_SKIPPED,
+		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "Has no configuration, and that of cloudhsm-cli has several clusters. Choose "
 		    "one with %s before you use it",
 		    library->tool);
 	} else {
 		doctor_report(
-		    doctor, library->name, RESULT_OK, "Uses the configuration of cloudhsm-cli");
+		    doctor, library->name, DOCTOR_OK, "Uses the configuration of cloudhsm-cli");
 	}
 	config_free(config);
 }
@@ -184,20 +183,20 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 static void skip_all(struct doctor *doctor, bool with_cli, const char *reason)
 {
 	if (with_cli)
-		doctor_report(doctor, cli.name, RESULT_SKIPPED, "%s", reason);
+		doctor_report(doctor, cli.name, DOCTOR_SKIPPED, "%s", reason);
 	for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++)
-		doctor_report(doctor, libraries[i].name, RESULT_SKIPPED, "%s", reason);
+		doctor_report(doctor, libraries[i].name, DOCTOR_SKIPPED, "%s", reason);
 }
 
 void doctor_check_components(struct doctor *doctor)
 {
 	const struct home *home = &doctor->host->home;
-	const char *file = doctor_variable(CONFIG_VARIABLE);
+	const char *file = doctor_variable(doctor, CONFIG_VARIABLE);
 	bool cli_works;
 
 	if (!home->client) {
 		skip_all(doctor, true, "The client host is not known");
-	} else if (home_has_real_sdk(home)) {
+	} else if (doctor->host->is_aws_client) {
 		skip_all(doctor, true, "The client host belongs to AWS's Client SDK");
 	} else if (file) {
 		const bool cli_reads_it = leniency_allows(LENIENCY_CONFIG_VARIABLE);

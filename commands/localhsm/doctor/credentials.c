@@ -2,8 +2,6 @@
  * Preset credentials that cannot work, as far as that shows without a login. A password may be in
  * the place of a role or a name, so only names of users who exist are reported.
  */
-#include "commands/common/credentials.h"
-
 #include "base/utf8.h"
 #include "commands/localhsm/doctor/checks.h"
 #include "localhsm/hsm-user.h"
@@ -68,18 +66,18 @@ static void check_login(struct doctor *doctor, const struct preset *preset)
 		best = outlook < best ? outlook : best;
 	}
 	if (best == IS_UNKNOWN) {
-		doctor_report(doctor, CHECK, RESULT_BROKEN,
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "%s names no user of a configured cluster", preset->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
-		doctor_report(doctor, CHECK, RESULT_BROKEN,
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "The password for %s is too short or too long for any HSM", preset->variable);
 	} else if (user && causes[best]) {
-		doctor_report(doctor, CHECK, best == UNRELIABLE ? RESULT_WARNING : RESULT_BROKEN,
+		doctor_report(doctor, CHECK, best == UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
 		    "%s names the %s %s, %s", preset->variable, user_role_name(user->role),
 		    user->username, causes[best]);
 	} else {
 		if (best == NOT_ASKED)
-			doctor_report(doctor, CHECK, RESULT_SKIPPED,
+			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
 			    "The user of %s was not looked up: a cluster is slow or does not "
 			    "answer",
 			    preset->variable);
@@ -92,29 +90,24 @@ static void check_login(struct doctor *doctor, const struct preset *preset)
 		doctor_step(doctor, "unset", preset->variable, preset->partner);
 }
 
-static void check_pair(struct doctor *doctor, const char *role_variable, const char *pin_variable)
+static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 {
-	const char *pin = doctor_variable(pin_variable);
-	const bool has_pin = pin != NULL, is_admin = pin && strncmp(pin, "admin:", 6) == 0;
-	struct credentials credentials = CREDENTIALS_INIT;
-	struct error error = ERROR_INIT;
-	const int rc = credentials_take(role_variable, pin_variable, &credentials, &error);
+	const char *role_variable = login->role_variable, *pin_variable = login->pin_variable;
+	const enum error_code rc = login->error.code;
 
-	if (rc == 0 && credentials.role != ROLE_NONE)
-		check_login(
-		    doctor, &(struct preset){pin_variable, role_variable, true, credentials.role,
-				credentials.username, secret_text(&credentials.password)});
-	credentials_done(&credentials);
-	if (rc == 0)
+	if (login->role != ROLE_NONE)
+		check_login(doctor, &(struct preset){pin_variable, role_variable, true, login->role,
+					login->username, login->password});
+	if (rc == ERR_OK)
 		return;
 	/* The error quotes the value. */
 	if (rc == ERR_CREDENTIALS_ROLE)
 		doctor_report(
-		    doctor, CHECK, RESULT_BROKEN, "%s must be admin or crypto-user", role_variable);
+		    doctor, CHECK, DOCTOR_BROKEN, "%s must be admin or crypto-user", role_variable);
 	else
-		doctor_report(doctor, CHECK, RESULT_BROKEN, "%s", error.text);
-	if (has_pin && rc != ERR_CREDENTIALS_FORM)
-		doctor_export(doctor, role_variable, is_admin ? "admin" : "crypto-user");
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", login->error.text);
+	if (login->has_pin && rc != ERR_CREDENTIALS_FORM)
+		doctor_export(doctor, role_variable, login->names_admin ? "admin" : "crypto-user");
 	else
 		doctor_step(doctor, "unset", role_variable, pin_variable);
 }
@@ -133,23 +126,24 @@ static void check_old_pin(struct doctor *doctor, const char *pin)
 
 void doctor_check_credentials(struct doctor *doctor)
 {
-	const char *user = doctor_variable("HSM_USER"), *password = doctor_variable("HSM_PASSWORD");
-	const char *old_pin = doctor_variable("n3fips_password");
+	const char *user = doctor_variable(doctor, "HSM_USER"),
+		   *password = doctor_variable(doctor, "HSM_PASSWORD");
+	const char *old_pin = doctor_variable(doctor, "n3fips_password");
 	const size_t before = doctor->n_findings;
 
-	if (old_pin && !doctor_variable("CLOUDHSM_PIN"))
+	if (old_pin && !doctor->host->logins[0].has_pin)
 		check_old_pin(doctor, old_pin);
-	check_pair(doctor, "CLOUDHSM_ROLE", "CLOUDHSM_PIN");
-	check_pair(doctor, "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN");
+	for (size_t i = 0; i < ARRAY_LENGTH(doctor->host->logins); i++)
+		check_pair(doctor, &doctor->host->logins[i]);
 	if (user && password) {
 		check_login(doctor, &(struct preset){"HSM_USER", "HSM_PASSWORD", false,
 					ROLE_CRYPTO_USER, user, password});
 	} else if (user || password) {
-		doctor_report(doctor, CHECK, RESULT_WARNING,
+		doctor_report(doctor, CHECK, DOCTOR_WARNING,
 		    "Only one of HSM_USER and HSM_PASSWORD is set. The JCE provider needs both");
 		doctor_step(doctor, "unset", "HSM_USER", "HSM_PASSWORD");
 	}
 	if (doctor->n_findings == before)
-		doctor_report(doctor, CHECK, RESULT_OK,
+		doctor_report(doctor, CHECK, DOCTOR_OK,
 		    "The variables are unset, or fit a user. No login was tried");
 }

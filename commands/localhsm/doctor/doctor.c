@@ -1,14 +1,17 @@
 /* doctor: checks this host as a client would, and says what repairs it. */
-#include "base/leniency.h"
+#include "lab/doctor.h"
+
+#include "base/text.h"
 #include "base/visible.h"
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "commands/common/credentials.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/commands.h"
-#include "commands/localhsm/doctor/checks.h"
 #include "commands/localhsm/output.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define OK_MESSAGE_COLUMNS 58
@@ -39,43 +42,87 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-static const char *const result_names[] = {[RESULT_OK] = "ok",
-    [RESULT_SKIPPED] = "skipped",
-    [RESULT_WARNING] = "warning",
-    [RESULT_BROKEN] = "broken"};
+static const char *const result_names[] = {[DOCTOR_OK] = "ok",
+    [DOCTOR_SKIPPED] = "skipped",
+    [DOCTOR_WARNING] = "warning",
+    [DOCTOR_BROKEN] = "broken"};
 
 static const enum page_tone tones[] = {PAGE_GOOD, PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
 
-/* As a client's judge, except that it writes no log. */
-static bool allows(void *context, enum leniency_id id UNUSED)
+static int open_estate(void *context, struct estate **estate, struct error *err)
 {
-	const struct host *host = context;
+	struct host *host = context;
+	const int rc = host_open_estate(host, false, err);
 
-	return !host->estate || !estate_is_strict(host->estate);
+	*estate = host->estate;
+	return rc;
 }
 
-static void run_checks(struct doctor *doctor)
+static void find_directories(struct host *host, struct doctor_host *patient)
 {
-	const struct leniency_judge before =
-	    leniency_set_judge((struct leniency_judge){allows, doctor->host});
+	char sdk[] = DOCTOR_SDK_DIRECTORY;
 
-	doctor_check_estate(doctor);
-	doctor_check_components(doctor);
-	doctor_check_sdk3(doctor);
-	doctor_check_credentials(doctor);
-	doctor_check_openssl(doctor);
-	doctor_check_aws(doctor);
-	leniency_set_judge(before);
+	if (host_find(host, HOME_READ, &patient->home_error) == 0) {
+		patient->home = host->home;
+		patient->is_own_client = home_is_own(&host->home);
+		patient->is_aws_client = home_has_real_sdk(&host->home);
+	}
+	patient->has_aws_sdk = home_has_real_sdk(&(struct home){.client = sdk});
+	if (!host_program_directory(patient->programs))
+		patient->programs[0] = '\0';
+}
+
+static void take_login(struct doctor_login *login, struct credentials *credentials)
+{
+	const char *pin = getenv(login->pin_variable);
+
+	login->has_pin = pin && pin[0] != '\0';
+	login->names_admin = pin && starts_with(pin, "admin:");
+	if (credentials_take(
+		login->role_variable, login->pin_variable, credentials, &login->error) != 0)
+		return;
+	login->role = credentials->role;
+	login->username = credentials->username;
+	login->password = secret_text(&credentials->password);
+}
+
+static int examine(struct host *host, struct diagnosis *diagnosis, struct error *err)
+{
+	struct doctor_host patient = {
+	    .logins = {{"CLOUDHSM_ROLE", "CLOUDHSM_PIN", .role = ROLE_NONE},
+		{"DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN", .role = ROLE_NONE}},
+	    .ports = &host->ports,
+	    .variable = getenv,
+	    .each_profile_line = aws_settings_each_line,
+	    .complete = home_complete,
+	    .open_estate = open_estate,
+	    .context = host,
+	};
+	struct credentials credentials[] = {CREDENTIALS_INIT, CREDENTIALS_INIT};
+	struct aws_settings settings = {.region = NULL};
+	int rc;
+
+	find_directories(host, &patient);
+	for (size_t i = 0; i < ARRAY_LENGTH(credentials); i++)
+		take_login(&patient.logins[i], &credentials[i]);
+	if (aws_settings_read(NULL, &settings, &patient.profile_error) == 0)
+		aws_settings_done(&settings);
+	rc = doctor_examine(&patient, diagnosis, err);
+	for (size_t i = 0; i < ARRAY_LENGTH(credentials); i++)
+		credentials_done(&credentials[i]);
+	if (!diagnosis->has_estate)
+		host_reset(host);
+	return rc;
 }
 
 static void show_json(
-    const struct doctor *doctor, bool is_healthy, const char *verdict, struct reply *reply)
+    const struct diagnosis *diagnosis, bool is_healthy, const char *verdict, struct reply *reply)
 {
 	reply_object(reply, NULL);
 	reply_bool(reply, "healthy", is_healthy);
 	reply_array(reply, "checks");
-	for (size_t i = 0; i < doctor->n_findings; i++) {
-		const struct finding *finding = &doctor->findings[i];
+	for (size_t i = 0; i < diagnosis->n_findings; i++) {
+		const struct doctor_finding *finding = &diagnosis->findings[i];
 
 		reply_object(reply, NULL);
 		reply_string(reply, "check", finding->check);
@@ -90,12 +137,12 @@ static void show_json(
 	reply_end(reply);
 }
 
-static void show_lines(const struct doctor *doctor, const char *verdict, struct reply *reply)
+static void show_lines(const struct diagnosis *diagnosis, const char *verdict, struct reply *reply)
 {
 	struct bytes text = BYTES_INIT;
 
-	for (size_t i = 0; i < doctor->n_findings; i++) {
-		const struct finding *finding = &doctor->findings[i];
+	for (size_t i = 0; i < diagnosis->n_findings; i++) {
+		const struct doctor_finding *finding = &diagnosis->findings[i];
 
 		bytes_append_format(
 		    &text, "%-8s %-17s ", result_names[finding->result], finding->check);
@@ -108,16 +155,16 @@ static void show_lines(const struct doctor *doctor, const char *verdict, struct 
 	reply_document(reply, &text);
 }
 
-static void put_finding(struct bytes *text, const struct finding *finding)
+static void put_finding(struct bytes *text, const struct doctor_finding *finding)
 {
-	const bool is_trouble = finding->result >= RESULT_WARNING;
+	const bool is_trouble = finding->result >= DOCTOR_WARNING;
 	const char *message = bytes_text(&finding->message), *path = strchr(message, '/');
 
 	bytes_append_format(text, "%s%s%s" SCREEN_PLAIN "  ", is_trouble ? "\n" : "",
 	    screen_colour(tones[finding->result]), result_names[finding->result]);
 	bytes_append_format(text, is_trouble ? "%s\n  " : "%-16s  ", finding->check);
 	/* What is ok should take one line, so a long path loses its directory. */
-	if (finding->result == RESULT_OK && path != strrchr(message, '/') &&
+	if (finding->result == DOCTOR_OK && path != strrchr(message, '/') &&
 	    strlen(message) > OK_MESSAGE_COLUMNS) {
 		visible_append(text, VISIBLE_LINE, message, (size_t)(path - message));
 		bytes_append_text(text, "...");
@@ -131,17 +178,17 @@ static void put_finding(struct bytes *text, const struct finding *finding)
 }
 
 /* The worst comes last, because the end stays in view. */
-static void show_screen(const struct doctor *doctor, const char *verdict, struct reply *reply)
+static void show_screen(const struct diagnosis *diagnosis, const char *verdict, struct reply *reply)
 {
 	struct bytes text = BYTES_INIT;
 	enum page_tone tone = PAGE_GOOD;
 
-	for (enum result result = RESULT_OK; result <= RESULT_BROKEN; result++) {
-		for (size_t i = 0; i < doctor->n_findings; i++) {
-			if (doctor->findings[i].result != result)
+	for (enum doctor_result result = DOCTOR_OK; result <= DOCTOR_BROKEN; result++) {
+		for (size_t i = 0; i < diagnosis->n_findings; i++) {
+			if (diagnosis->findings[i].result != result)
 				continue;
-			put_finding(&text, &doctor->findings[i]);
-			tone = result >= RESULT_WARNING ? tones[result] : tone;
+			put_finding(&text, &diagnosis->findings[i]);
+			tone = result >= DOCTOR_WARNING ? tones[result] : tone;
 		}
 	}
 	bytes_append_format(&text, "\n%s%s" SCREEN_PLAIN, screen_colour(tone), verdict);
@@ -153,37 +200,28 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	struct doctor doctor = {.host = &app->host};
-	size_t counts[ARRAY_LENGTH(result_names)] = {0};
+	struct diagnosis diagnosis;
+	const int rc = examine(&app->host, &diagnosis, err);
+	const size_t *counts = diagnosis.counts;
+	const bool is_healthy = counts[DOCTOR_BROKEN] == 0;
 	char verdict[128];
-	bool is_healthy;
-	int rc = 0;
 
-	if (!host_program_directory(doctor.programs))
-		doctor.programs[0] = '\0';
-	run_checks(&doctor);
-	for (size_t i = 0; i < doctor.n_findings; i++) {
-		const struct finding *finding = &doctor.findings[i];
-
-		counts[finding->result]++;
-		doctor.is_out_of_memory |=
-		    bytes_failed(&finding->message) || bytes_failed(&finding->command);
+	if (rc != 0) {
+		diagnosis_done(&diagnosis);
+		return rc;
 	}
-	is_healthy = counts[RESULT_BROKEN] == 0;
 	(void)snprintf(verdict, sizeof(verdict), "This host is %s: %zu broken, %zu warning%s.",
-	    is_healthy ? "healthy" : "not healthy", counts[RESULT_BROKEN], counts[RESULT_WARNING],
-	    counts[RESULT_WARNING] == 1 ? "" : "s");
-	if (doctor.is_out_of_memory)
-		rc = error_raise(err, ERR_MEMORY);
-	else if (!output_wants_table(args, OPT_OUTPUT))
-		show_json(&doctor, is_healthy, verdict, reply);
+	    is_healthy ? "healthy" : "not healthy", counts[DOCTOR_BROKEN], counts[DOCTOR_WARNING],
+	    counts[DOCTOR_WARNING] == 1 ? "" : "s");
+	if (!output_wants_table(args, OPT_OUTPUT))
+		show_json(&diagnosis, is_healthy, verdict, reply);
 	else if (output_is_terminal())
-		show_screen(&doctor, verdict, reply);
+		show_screen(&diagnosis, verdict, reply);
 	else
-		show_lines(&doctor, verdict, reply);
+		show_lines(&diagnosis, verdict, reply);
 	context_set_status(context, is_healthy ? 0 : 1);
-	doctor_done(&doctor);
-	return rc;
+	diagnosis_done(&diagnosis);
+	return 0;
 }
 
 const struct command command_doctor = {

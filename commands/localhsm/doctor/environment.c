@@ -1,46 +1,43 @@
 /* What on this host leads to the real service. No secret is reported. */
 #include "base/text.h"
-#include "commands/common/aws-settings.h"
 #include "commands/localhsm/doctor/checks.h"
-#include "commands/localhsm/run/aws-profiles.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#define SDK_DIRECTORY "/opt/cloudhsm"
 #define PROFILE_SIZE 128
 
 static void repair_path(struct doctor *doctor)
 {
-	doctor_export(doctor, "PATH", doctor->programs);
+	doctor_export(doctor, "PATH", doctor->host->programs);
 	doctor_append(doctor, ":\"$PATH\"");
 }
 
 static void check_sdk(struct doctor *doctor)
 {
 	const struct home *home = &doctor->host->home;
-	char found[PATH_MAX], sdk[] = SDK_DIRECTORY;
+	char found[PATH_MAX];
 
-	if (home->client && home_has_real_sdk(home)) {
-		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
+	if (doctor->host->is_aws_client) {
+		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
 		    "The client host %s belongs to AWS's Client SDK", home->client);
 		doctor_export(doctor, "LOCALHSM_CLIENT", home->own);
-	} else if (doctor_find_program("cloudhsm-cli", found) &&
+	} else if (doctor_find_program(doctor, "cloudhsm-cli", found) &&
 		   !doctor_is_sibling(doctor, found)) {
-		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
+		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
 		    "The cloudhsm-cli on the PATH is %s. It is not of this installation, and may "
 		    "be AWS's",
 		    found);
 		repair_path(doctor);
-	} else if (home_has_real_sdk(&(struct home){.client = sdk})) {
-		doctor_report(doctor, "aws-sdk", RESULT_WARNING,
-		    "AWS's Client SDK is in " SDK_DIRECTORY
+	} else if (doctor->host->has_aws_sdk) {
+		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
+		    "AWS's Client SDK is in " DOCTOR_SDK_DIRECTORY
 		    ". Scripts and applications that name that directory reach real clusters");
 		repair_path(doctor);
 	} else {
-		doctor_report(doctor, "aws-sdk", RESULT_OK,
-		    "AWS's Client SDK is not in " SDK_DIRECTORY " or on the PATH");
+		doctor_report(doctor, "aws-sdk", DOCTOR_OK,
+		    "AWS's Client SDK is not in " DOCTOR_SDK_DIRECTORY " or on the PATH");
 	}
 }
 
@@ -70,25 +67,24 @@ static void note_profile(void *context, const struct aws_profile_line *line)
 
 static void check_profiles(struct doctor *doctor)
 {
-	const char *key = doctor_variable("AWS_ACCESS_KEY_ID");
-	struct aws_settings settings = {.region = NULL};
+	const char *key = doctor_variable(doctor, "AWS_ACCESS_KEY_ID");
 	struct profiles profiles = {""};
-	struct error error = ERROR_INIT;
+	struct error error = doctor->host->profile_error;
 
-	if (aws_settings_read(NULL, &settings, &error) != 0 ||
-	    aws_settings_each_line(note_profile, &profiles, &error) != 0)
-		doctor_report(doctor, "aws-profile", RESULT_WARNING, "%s", error.text);
+	if (error.code != ERR_OK ||
+	    doctor->host->each_profile_line(note_profile, &profiles, &error) != 0)
+		doctor_report(doctor, "aws-profile", DOCTOR_WARNING, "%s", error.text);
 	else if (key && is_credential("aws_access_key_id", key))
-		doctor_report(doctor, "aws-profile", RESULT_WARNING,
+		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
 		    "AWS_ACCESS_KEY_ID is set. Without an endpoint, AWS's tools call the real "
 		    "service");
 	else if (profiles.name[0] != '\0')
-		doctor_report(doctor, "aws-profile", RESULT_WARNING,
+		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
 		    "The AWS profile %s has credentials. Without an endpoint, AWS's tools call the "
 		    "real service",
 		    profiles.name);
 	else
-		doctor_report(doctor, "aws-profile", RESULT_OK,
+		doctor_report(doctor, "aws-profile", DOCTOR_OK,
 		    "The AWS profiles and variables have no credentials");
 	if (error.code != ERR_OK || profiles.name[0] != '\0' ||
 	    (key && is_credential("aws_access_key_id", key)))
@@ -96,7 +92,6 @@ static void check_profiles(struct doctor *doctor)
 		    "unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY "
 		    "AWS_SESSION_TOKEN && export AWS_CONFIG_FILE=/dev/null "
 		    "AWS_SHARED_CREDENTIALS_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true");
-	aws_settings_done(&settings);
 }
 
 void doctor_check_aws(struct doctor *doctor)

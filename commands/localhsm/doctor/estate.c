@@ -46,7 +46,7 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 		(void)snprintf(path, sizeof(path), "%s%s%s", home, i > 0 ? "/" : "", files[i].name);
 		if (!obstacle_find(path, files[i].mode & (is_shared ? ~W_OK : ~0), &obstacle))
 			continue;
-		if (obstacle_report(doctor, "rights", RESULT_BROKEN, &obstacle))
+		if (obstacle_report(doctor, "rights", DOCTOR_BROKEN, &obstacle))
 			return false;
 		if (obstacle.number == EROFS && file_exists(home))
 			repair_by_copy(doctor);
@@ -56,7 +56,7 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
 		return false;
 	}
-	doctor_report(doctor, "rights", RESULT_OK, "This user may use %s", home);
+	doctor_report(doctor, "rights", DOCTOR_OK, "This user may use %s", home);
 	return true;
 }
 
@@ -67,7 +67,7 @@ static void repair_by_new_estate(struct doctor *doctor)
 	struct config *config = NULL;
 	struct error ignored = ERROR_INIT;
 
-	if (!home_is_own(home) && !home_has_real_sdk(home) &&
+	if (!doctor->host->is_own_client && !doctor->host->is_aws_client &&
 	    config_load(home->client, &config, &ignored) == 0) {
 		for (size_t i = 0; i < config_cluster_count(config); i++) {
 			if (config_cluster_id(config, i)[0] == '\0')
@@ -125,7 +125,7 @@ static void report_lost(
 {
 	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
 
-	doctor_report(doctor, check, RESULT_BROKEN, "%s%s", error_fact(error).text,
+	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s", error_fact(error).text,
 	    is_shared ? ""
 		      : ". Restore a copy or a snapshot if you have one. The command keeps the old "
 			"files, and starts an empty estate");
@@ -153,7 +153,7 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
 		return;
 	}
 	doctor_report(doctor, check,
-	    is_shared && code == ERR_ESTATE_BUSY ? RESULT_WARNING : RESULT_BROKEN, "%s",
+	    is_shared && code == ERR_ESTATE_BUSY ? DOCTOR_WARNING : DOCTOR_BROKEN, "%s",
 	    error_fact(error).text);
 	if (code == ERR_ESTATE_MISSING)
 		repair_by_new_estate(doctor);
@@ -198,7 +198,7 @@ static bool report_removed_files(struct doctor *doctor)
 	free(home);
 	if (process == 0)
 		return false;
-	doctor_report(doctor, "estate", RESULT_WARNING,
+	doctor_report(doctor, "estate", DOCTOR_WARNING,
 	    "estate.db-shm or estate.db-wal was removed while process %ld had it open. Restart "
 	    "that process: earlier versions of localhsm damage the estate if they go on",
 	    process);
@@ -208,34 +208,35 @@ static bool report_removed_files(struct doctor *doctor)
 
 static void open_estate(struct doctor *doctor, const struct share_view *view, struct error *error)
 {
-	struct host *host = doctor->host;
-	int rc = error->code != ERR_OK ? (int)error->code : host_open_estate(host, false, error);
+	const struct doctor_host *host = doctor->host;
+	int rc = error->code != ERR_OK ? (int)error->code
+				       : host->open_estate(host->context, &doctor->estate, error);
 
 	if (rc == 0)
 		rc = estate_check_writable(
-		    host->estate, view->is_shared ? SHARED_WAIT_MS : LOCAL_WAIT_MS, error);
+		    doctor->estate, view->is_shared ? SHARED_WAIT_MS : LOCAL_WAIT_MS, error);
 	if (rc == 0)
-		rc = estate_fault_list(host->estate, &doctor->faults, &doctor->n_faults, error);
+		rc = estate_fault_list(doctor->estate, &doctor->faults, &doctor->n_faults, error);
 	if (rc != 0) {
 		doctor_report_unreadable(doctor, view->is_shared ? "database" : "estate", error);
-		host_reset(host);
+		doctor->estate = NULL;
 	} else if (view->is_shared) {
-		doctor_report(doctor, "database", RESULT_OK,
+		doctor_report(doctor, "database", DOCTOR_OK,
 		    "The estate '%s' in %s can be read and written, and has this version's schema",
 		    view->name, view->server);
 	} else if (!report_removed_files(doctor)) {
 		doctor_report(
-		    doctor, "estate", RESULT_OK, "%s can be read and written", host->home.estate);
+		    doctor, "estate", DOCTOR_OK, "%s can be read and written", host->home.estate);
 	}
 }
 
 void doctor_check_estate(struct doctor *doctor)
 {
 	struct share_view view = {.is_shared = false};
-	struct error error = ERROR_INIT;
+	struct error error = doctor->host->home_error;
 
-	if (host_find(doctor->host, HOME_READ, &error) != 0) {
-		doctor_report(doctor, "estate", RESULT_BROKEN, "%s", error.text);
+	if (error.code != ERR_OK) {
+		doctor_report(doctor, "estate", DOCTOR_BROKEN, "%s", error.text);
 		doctor_append(doctor, error.code == ERR_SUDO_DROPPED
 					  ? "sudo -E localhsm doctor"
 					  : "export LOCALHSM_HOME=\"$PWD/estate\"");
@@ -247,7 +248,7 @@ void doctor_check_estate(struct doctor *doctor)
 	if (check_rights(doctor, view.is_shared))
 		open_estate(doctor, &view, &error);
 	else
-		doctor_report(doctor, "estate", RESULT_SKIPPED, "This user lacks the rights");
+		doctor_report(doctor, "estate", DOCTOR_SKIPPED, "This user lacks the rights");
 	if (view.is_shared)
 		doctor_check_database(doctor, &view);
 }

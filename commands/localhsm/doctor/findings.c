@@ -14,26 +14,10 @@
 
 #define MOVED_MAX 1000
 
-void doctor_done(struct doctor *doctor)
-{
-	for (size_t i = 0; i < doctor->n_findings; i++) {
-		bytes_done(&doctor->findings[i].message);
-		bytes_done(&doctor->findings[i].command);
-	}
-	free(doctor->findings);
-	free(doctor->faults);
-	bytes_done(&doctor->spare.command);
-	for (size_t i = 0; i < doctor->n_clusters; i++) {
-		check_report_done(&doctor->clusters[i].report);
-		free(doctor->clusters[i].users);
-	}
-	free(doctor->clusters);
-}
-
 void doctor_report(
-    struct doctor *doctor, const char *check, enum result result, const char *format, ...)
+    struct doctor *doctor, const char *check, enum doctor_result result, const char *format, ...)
 {
-	struct finding *findings =
+	struct doctor_finding *findings =
 	    array_add(doctor->findings, &doctor->n_findings, sizeof(*findings));
 	char *message = NULL;
 	va_list list;
@@ -45,7 +29,7 @@ void doctor_report(
 	doctor->is_out_of_memory |= !findings || len < 0;
 	if (findings) {
 		doctor->findings = findings;
-		findings[doctor->n_findings - 1] = (struct finding){check, result};
+		findings[doctor->n_findings - 1] = (struct doctor_finding){check, result};
 		bytes_append_text(
 		    &findings[doctor->n_findings - 1].message, len < 0 ? "" : message);
 	}
@@ -71,34 +55,34 @@ struct bytes *doctor_next_step(struct doctor *doctor)
 	return doctor_command(doctor);
 }
 
-const char *doctor_variable(const char *name)
+const char *doctor_variable(const struct doctor *doctor, const char *name)
 {
-	const char *value = getenv(name);
+	const char *value = doctor->host->variable(name);
 
 	return value && value[0] != '\0' ? value : NULL;
 }
 
-bool doctor_find_program(const char *name, char path[PATH_MAX])
+bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX])
 {
 	char found[PATH_MAX];
 
-	return path_search(getenv("PATH"), name, found) && realpath(found, path);
+	return path_search(doctor->host->variable("PATH"), name, found) && realpath(found, path);
 }
 
 bool doctor_is_sibling(const struct doctor *doctor, const char *path)
 {
-	const size_t len = strlen(doctor->programs);
+	const size_t len = strlen(doctor->host->programs);
 
-	return strncmp(path, doctor->programs, len) == 0 && strrchr(path, '/') == path + len;
+	return strncmp(path, doctor->host->programs, len) == 0 && strrchr(path, '/') == path + len;
 }
 
 static void append_program(struct doctor *doctor, const char *name)
 {
 	char found[PATH_MAX], *path = NULL;
 
-	if (doctor->programs[0] != '\0' &&
-	    !(doctor_find_program(name, found) && doctor_is_sibling(doctor, found)))
-		path = path_join(doctor->programs, name);
+	if (doctor->host->programs[0] != '\0' &&
+	    !(doctor_find_program(doctor, name, found) && doctor_is_sibling(doctor, found)))
+		path = path_join(doctor->host->programs, name);
 	doctor_words(doctor, path ? path : name);
 	free(path);
 }

@@ -5,6 +5,7 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "lab/check.h"
+#include "lab/doctor.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -12,17 +13,7 @@
 
 struct error;
 struct fault_view;
-struct host;
 struct user_view;
-
-enum result { RESULT_OK, RESULT_SKIPPED, RESULT_WARNING, RESULT_BROKEN };
-
-struct finding {
-	const char *check; /* static */
-	enum result result;
-	struct bytes message;
-	struct bytes command; /* for a shell; empty if there is nothing to repair */
-};
 
 /* A configured cluster, for the components that have one setting of the key availability check. */
 struct known_cluster {
@@ -33,24 +24,22 @@ struct known_cluster {
 };
 
 struct doctor {
-	struct host *host; /* its estate is NULL if it cannot be opened */
-	bool is_shared;    /* the estate is in a database */
-	struct finding *findings;
+	const struct doctor_host *host;
+	struct estate *estate; /* NULL if it cannot be used */
+	bool is_shared;        /* the estate is in a database */
+	struct doctor_finding *findings;
 	size_t n_findings;
-	struct finding spare; /* takes what there was no memory for */
+	struct doctor_finding spare; /* takes what there was no memory for */
 	bool is_out_of_memory;
-	char programs[PATH_MAX]; /* the directory of this program; "" if it is not known */
 	struct fault_view *faults;
 	size_t n_faults;
 	struct known_cluster *clusters;
 	size_t n_clusters;
 };
 
-void doctor_done(struct doctor *doctor);
-
 /* Adds a finding. The functions below append to the command of the latest one. */
-void doctor_report(struct doctor *doctor, const char *check, enum result result, const char *format,
-    ...) PRINTF_LIKE(4, 5);
+void doctor_report(struct doctor *doctor, const char *check, enum doctor_result result,
+    const char *format, ...) PRINTF_LIKE(4, 5);
 /* Text of ours that a shell is to interpret. */
 void doctor_append(struct doctor *doctor, const char *text);
 /* Words, in quotes where they need them. */
@@ -74,9 +63,9 @@ void doctor_export(struct doctor *doctor, const char *name, const char *value);
 void doctor_move_away(struct doctor *doctor, const char *path);
 
 /* The value of a variable; NULL if it is not set or empty. */
-const char *doctor_variable(const char *name);
+const char *doctor_variable(const struct doctor *doctor, const char *name);
 /* The file that PATH has for a program, after following links. */
-bool doctor_find_program(const char *name, char path[PATH_MAX]);
+bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX]);
 /* Whether such a path is in the directory of this program. */
 bool doctor_is_sibling(const struct doctor *doctor, const char *path);
 

@@ -1,6 +1,6 @@
 /* The commands that point a component to a cluster, and that make a cluster usable. */
-#include "commands/localhsm/client-host.h"
 #include "commands/localhsm/doctor/checks.h"
+#include "lab/up.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@ static void target_describe(struct doctor *doctor, const char *cluster_id, struc
 {
 	const struct describe_clusters_request request = {
 	    .cluster_ids = &cluster_id, .n_cluster_ids = 1};
-	struct estate *estate = doctor->host->estate;
+	struct estate *estate = doctor->estate;
 	struct error ignored = ERROR_INIT;
 	struct cluster_view *views = NULL;
 	char region[REGION_MAX + 1], *token = NULL;
@@ -38,8 +38,8 @@ void target_find(struct doctor *doctor, const struct entry *entry, struct target
 
 	for (size_t i = 0; id[0] == '\0' && i < config_server_count(entry->config, entry->index);
 	     i++) {
-		if (estate_cluster_at(doctor->host->estate,
-			config_server(entry->config, entry->index, i), found, &ignored) == 0)
+		if (estate_cluster_at(doctor->estate, config_server(entry->config, entry->index, i),
+			found, &ignored) == 0)
 			id = found;
 	}
 	target_describe(doctor, id, target);
@@ -54,7 +54,7 @@ static int note_usable(void *taker, const struct cluster_view *cluster, struct e
 {
 	struct search *search = taker;
 
-	if (search->cluster_id[0] == '\0' && client_host_can_use(cluster) &&
+	if (search->cluster_id[0] == '\0' && lab_can_enter(cluster) &&
 	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
 		memcpy(search->cluster_id, cluster->cluster_id, sizeof(search->cluster_id));
 	return 0;
@@ -67,8 +67,7 @@ void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct target *t
 	struct estate *estate;
 
 	for (size_t i = 0; search.cluster_id[0] == '\0' && estate_region_at(i); i++) {
-		if (estate_in_region(
-			doctor->host->estate, estate_region_at(i), &estate, &ignored) != 0 ||
+		if (estate_in_region(doctor->estate, estate_region_at(i), &estate, &ignored) != 0 ||
 		    estate_each_cluster(estate, note_usable, &search, &ignored) != 0)
 			break;
 	}
@@ -176,7 +175,7 @@ void repair_with_any(struct doctor *doctor, const struct entry *entry)
 {
 	struct target target = {.estate = NULL};
 
-	if (doctor->host->estate)
+	if (doctor->estate)
 		target_find_usable(doctor, false, &target);
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);

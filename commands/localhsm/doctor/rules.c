@@ -27,7 +27,7 @@ struct known_cluster *doctor_ask_rules(
 			return known;
 		fresh.is_reported = true;
 	}
-	if (check_estate(doctor->host->estate, &request, &fresh.report, &error) != 0) {
+	if (check_estate(doctor->estate, &request, &fresh.report, &error) != 0) {
 		doctor_report_unreadable(doctor, "cluster", &error);
 	} else if ((known = array_add(doctor->clusters, &doctor->n_clusters, sizeof(*known)))) {
 		doctor->clusters = known;
@@ -93,8 +93,8 @@ static bool report(struct doctor *doctor, const struct entry *entry, const struc
 
 	for (struct check_group group = {NULL, 0}; check_next_group(found, id, &group);) {
 		const struct check_finding *first = group.first;
-		const enum result result =
-		    first->severity == SEVERITY_CRITICAL ? RESULT_BROKEN : RESULT_WARNING;
+		const enum doctor_result result =
+		    first->severity == SEVERITY_CRITICAL ? DOCTOR_BROKEN : DOCTOR_WARNING;
 
 		if (strcmp(check_of(first, entry, target), check) != 0)
 			continue;
@@ -124,10 +124,10 @@ void doctor_report_rules(struct doctor *doctor, const struct entry *entry,
 		return;
 	known->is_reported = true;
 	if (!report(doctor, entry, target, found, "faults"))
-		doctor_report(doctor, "faults", RESULT_OK, "No HSM of %s has a fault", id);
+		doctor_report(doctor, "faults", DOCTOR_OK, "No HSM of %s has a fault", id);
 	if (!report(doctor, entry, target, found, "users"))
 		doctor_report(doctor, "users",
-		    found->clusters->users > 0 ? RESULT_OK : RESULT_SKIPPED,
+		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,
 		    found->clusters->users > 0 ? "%s is activated, and no user is locked"
 					       : "%s cannot be reached",
 		    id);

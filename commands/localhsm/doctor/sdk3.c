@@ -34,15 +34,15 @@ static void repair(struct doctor *doctor, const char *path, const struct target 
 }
 
 /* up points these files to each new cluster. Without an hsm1.medium one, they cannot be better. */
-static enum result result_of(struct doctor *doctor, int rc)
+static enum doctor_result result_of(struct doctor *doctor, int rc)
 {
 	struct target usable = {.estate = NULL};
-	enum result result;
+	enum doctor_result result;
 
 	if (rc != ERR_SDK3_HSM_TYPE)
-		return RESULT_BROKEN;
+		return DOCTOR_BROKEN;
 	target_find_usable(doctor, true, &usable);
-	result = usable.estate ? RESULT_BROKEN : RESULT_WARNING;
+	result = usable.estate ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	target_done(&usable);
 	return result;
 }
@@ -65,11 +65,11 @@ static bool check_server(struct doctor *doctor, struct client *client, const str
 		return rc == 0;
 	target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
-		doctor_report(doctor, CHECK, RESULT_BROKEN,
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "%s: The CA certificate in %s does not verify the HSM at %s", path, ca_file,
 		    address);
 	else if (rc == ERR_HSM_DISCONNECTED)
-		doctor_report(doctor, CHECK, RESULT_BROKEN, "%s: %s %s", path,
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s: %s %s", path,
 		    target.estate ? "The HSM does not answer at" : "No HSM has the address",
 		    address);
 	else
@@ -83,7 +83,7 @@ static bool check_server(struct doctor *doctor, struct client *client, const str
 
 static void check_file(struct doctor *doctor, const char *path, bool is_client)
 {
-	struct host *host = doctor->host;
+	const struct doctor_host *host = doctor->host;
 	struct error error = ERROR_INIT;
 	struct config *config = NULL;
 	struct client *client = NULL;
@@ -91,17 +91,17 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 	bool works = true;
 
 	if (rc == 0)
-		rc = home_complete(&host->home, config, &error);
+		rc = host->complete(&host->home, config, &error);
 	if (rc == 0)
-		rc = client_new(estate_store(host->estate), config, &host->ports, &client, &error);
+		rc = client_new(estate_store(doctor->estate), config, host->ports, &client, &error);
 	if (rc != 0 && !doctor_report_closed(doctor, CHECK, path)) {
-		doctor_report(doctor, CHECK, RESULT_BROKEN, "%s", error_fact(&error).text);
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", error_fact(&error).text);
 		repair(doctor, path, NULL);
 	}
 	for (size_t i = 0; rc == 0 && works && i < config_cluster_count(config); i++)
 		works = check_server(doctor, client, &(struct entry){NULL, config, i});
 	if (rc == 0 && works)
-		doctor_report(doctor, CHECK, RESULT_OK, "Reaches every HSM in %s", path);
+		doctor_report(doctor, CHECK, DOCTOR_OK, "Reaches every HSM in %s", path);
 	client_free(client);
 	config_free(config);
 }
@@ -113,10 +113,10 @@ void doctor_check_sdk3(struct doctor *doctor)
 	const size_t before = doctor->n_findings;
 	char path[PATH_MAX];
 
-	if (!doctor->host->estate || home_has_real_sdk(home)) {
-		doctor_report(doctor, CHECK, RESULT_SKIPPED, "%s",
-		    doctor->host->estate ? "The client host belongs to AWS's Client SDK"
-					 : "There is no estate to connect to");
+	if (!doctor->estate || doctor->host->is_aws_client) {
+		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "%s",
+		    doctor->estate ? "The client host belongs to AWS's Client SDK"
+				   : "There is no estate to connect to");
 		return;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
@@ -125,5 +125,5 @@ void doctor_check_sdk3(struct doctor *doctor)
 			check_file(doctor, path, i == 0);
 	}
 	if (doctor->n_findings == before)
-		doctor_report(doctor, CHECK, RESULT_SKIPPED, "Has no configuration");
+		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Has no configuration");
 }

@@ -3,17 +3,14 @@
  * table of endpoints from AWS_DATA_PATH. A wrapper replaces the --endpoint-url of a script.
  * The region goes into the default profile: a variable would overrule the one that a script sets.
  */
-#include "commands/localhsm/run/aws-clients.h"
+#include "lab/run.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
-#include "cli/command.h"
-#include "commands/common/aws-settings.h"
 #include "commands/localhsm/run/aws-profiles.h"
-#include "commands/localhsm/run/environment.h"
-#include "commands/localhsm/run/programs.h"
+#include "commands/localhsm/run/search-path.h"
 #include "commands/localhsm/workspace.h"
 #include "json/json.h"
 
@@ -36,52 +33,25 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
     "AWS_*_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*",
     "AMAZON_SESSION_TOKEN", "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
 
-static const char *const region_variables[] = {"AWS_REGION", "AWS_DEFAULT_REGION"};
-
 /* aws-wrapper.sh */
 extern const char aws_wrapper_sh[];
 
 /* The environment is changed, and the wrapper repeats it for scripts that change it back. */
 struct redirection {
+	const struct run_variables *variables;
 	const struct scratch *scratch;
+	const struct run_redirection *request;
 	char url[sizeof("http://127.0.0.1:65535")];
 	char *other_url; /* for the services that are not simulated */
-	struct aws_settings settings;
 	struct bytes wrapper;
 };
-
-/* An empty variable is no region, and a profile that does not exist has no settings. */
-static int read_settings(
-    struct command_context *context, struct aws_settings *settings, struct error *err)
-{
-	struct error ignored = ERROR_INIT;
-	int rc;
-
-	for (size_t i = 0; i < ARRAY_LENGTH(region_variables); i++) {
-		const char *value = getenv(region_variables[i]);
-
-		if (value && value[0] == '\0')
-			(void)unsetenv(region_variables[i]);
-	}
-	rc = aws_settings_read(NULL, settings, &ignored);
-	if (rc == ERR_AWS_PROFILE) {
-		error_prefix(&ignored, "The command runs with your default AWS profile");
-		context_warn(context, ignored.text);
-		rc = aws_settings_read("default", settings, &ignored);
-	}
-	if (rc == 0)
-		return 0;
-	error_prefix(&ignored, "The command runs without the settings of your AWS profiles");
-	context_warn(context, ignored.text);
-	return aws_settings_set_region(settings, aws_region_of_environment(), err);
-}
 
 static int write_profiles(const struct redirection *to, struct error *err)
 {
 	struct bytes config = BYTES_INIT, credentials = BYTES_INIT;
 	int rc;
 
-	aws_profiles_imitate(&to->settings, to->url, &config, &credentials);
+	aws_profiles_imitate(to->request, to->url, &config, &credentials);
 	rc = workspace_write(to->scratch, CONFIG_FILE, &config, PRIVATE_FILE, err);
 	if (rc == 0)
 		rc =
@@ -133,8 +103,8 @@ static int write_endpoint_table(const struct redirection *to, struct error *err)
 	    to->scratch, DATA_DIRECTORY "/endpoints.json", &table, PRIVATE_FILE, err);
 	if (rc != 0)
 		return rc;
-	return environment_prepend(
-	    "AWS_DATA_PATH", workspace_path(to->scratch, DATA_DIRECTORY, path), ':', NULL, err);
+	return search_path_prepend(to->variables, "AWS_DATA_PATH",
+	    workspace_path(to->scratch, DATA_DIRECTORY, path), ':', NULL, err);
 }
 
 static int set_variables(struct redirection *to, struct error *err)
@@ -160,7 +130,7 @@ static int set_variables(struct redirection *to, struct error *err)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(variables); i++) {
-		rc = environment_set(variables[i][0], variables[i][1], err);
+		rc = to->variables->set(variables[i][0], variables[i][1], err);
 		bytes_append_format(&to->wrapper, "export %s=", variables[i][0]);
 		quoted_append_word(&to->wrapper, variables[i][1]);
 		bytes_append_char(&to->wrapper, '\n');
@@ -169,23 +139,24 @@ static int set_variables(struct redirection *to, struct error *err)
 }
 
 /* Programs differ in which spelling they prefer, so both get the user's list. */
-static int bypass_proxies(struct error *err)
+static int bypass_proxies(const struct run_variables *variables, struct error *err)
 {
 	static const char *const names[] = {"no_proxy", "NO_PROXY"};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
-		const char *own = getenv(names[i]), *other = getenv(names[1 - i]);
+		const char *own = variables->get(names[i]), *other = variables->get(names[1 - i]);
 
 		if (!own && other)
-			rc = environment_set(names[i], other, err);
+			rc = variables->set(names[i], other, err);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
-		const char *list = getenv(names[i]);
+		const char *list = variables->get(names[i]);
 
 		/* The star means all hosts only when it stands alone. */
 		if (!list || strcmp(list, "*") != 0)
-			rc = environment_prepend(names[i], "127.0.0.1,localhost", ',', NULL, err);
+			rc = search_path_prepend(
+			    variables, names[i], "127.0.0.1,localhost", ',', NULL, err);
 	}
 	return rc;
 }
@@ -197,42 +168,40 @@ static int redirect(struct redirection *to, struct error *err)
 
 	bytes_append_text(&to->wrapper, "#!/bin/sh\n# Made by localhsm run.\n");
 	if (rc == 0)
-		rc = environment_remove(hidden, ARRAY_LENGTH(hidden), err);
+		rc = to->variables->remove(hidden, ARRAY_LENGTH(hidden), err);
 	if (rc == 0)
 		rc = set_variables(to, err);
 	if (rc == 0)
 		rc = write_endpoint_table(to, err);
 	if (rc == 0)
-		rc = bypass_proxies(err);
+		rc = bypass_proxies(to->variables, err);
 	/* A script that looks for aws must not find one where none is installed. */
-	if (rc != 0 || !path_search(getenv("PATH"), "aws", aws))
+	if (rc != 0 || !path_search(to->variables->get("PATH"), "aws", aws))
 		return rc;
 	bytes_append_text(&to->wrapper, aws_wrapper_sh);
 	return workspace_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
 }
 
 /* NULL if there is none, or if it comes from an outer run or from serve --print-env. */
-static const char *users_endpoint(void)
+static const char *users_endpoint(const struct run_variables *variables)
 {
-	const char *url = getenv("AWS_ENDPOINT_URL"),
-		   *ours = getenv("AWS_ENDPOINT_URL_CLOUDHSM_V2");
+	const char *url = variables->get("AWS_ENDPOINT_URL"),
+		   *ours = variables->get("AWS_ENDPOINT_URL_CLOUDHSM_V2");
 
 	return url && url[0] != '\0' && (!ours || strcmp(url, ours) != 0) ? url : NULL;
 }
 
-int aws_clients_redirect(struct command_context *context, const struct scratch *scratch,
-    uint16_t port, bool has_network, struct error *err)
+int run_redirect_aws(const struct run_variables *variables, const struct scratch *scratch,
+    const struct run_redirection *request, struct error *err)
 {
-	struct redirection to = {.scratch = scratch, .wrapper = BYTES_INIT};
-	const char *kept = has_network ? users_endpoint() : NULL;
-	int rc = read_settings(context, &to.settings, err);
+	struct redirection to = {variables, scratch, request, .wrapper = BYTES_INIT};
+	const char *kept = request->has_network ? users_endpoint(variables) : NULL;
+	int rc;
 
-	(void)snprintf(to.url, sizeof(to.url), "http://127.0.0.1:%u", port);
+	(void)snprintf(to.url, sizeof(to.url), "http://127.0.0.1:%u", request->port);
 	to.other_url = strdup(kept ? kept : to.url);
-	if (rc == 0)
-		rc = to.other_url ? redirect(&to, err) : error_raise(err, ERR_MEMORY);
+	rc = to.other_url ? redirect(&to, err) : error_raise(err, ERR_MEMORY);
 	free(to.other_url);
-	aws_settings_done(&to.settings);
 	bytes_done(&to.wrapper);
 	return rc;
 }

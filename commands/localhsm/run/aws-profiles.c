@@ -4,11 +4,11 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/text.h"
-#include "commands/common/aws-settings.h"
+#include "lab/run.h"
 
 #include <string.h>
 
-/* The default profile has these two from struct aws_settings. */
+/* The default profile has these two from the request. */
 static const char *const resolved[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
     "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};
@@ -54,19 +54,19 @@ static void copy_line(void *context, const struct aws_profile_line *line)
 		append_option(out, line->name, line->value);
 }
 
-void aws_profiles_imitate(const struct aws_settings *selected, const char *url,
+void aws_profiles_imitate(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials)
 {
 	struct imitation imitation = {url, config, credentials, BYTES_INIT};
 
-	if (aws_settings_each_line(copy_line, &imitation, NULL) != 0) {
+	if (request->each_profile_line(copy_line, &imitation, NULL) != 0) {
 		bytes_clear(config);
 		bytes_clear(credentials);
 		bytes_clear(&imitation.selected);
 	}
 	begin_profile(config, "default", false, url);
-	append_option(config, "region", selected->region);
-	append_option(config, "output", selected->output);
+	append_option(config, "region", request->region);
+	append_option(config, "output", request->output);
 	bytes_append_text(config, bytes_text(&imitation.selected));
 	begin_profile(credentials, "default", false, url);
 	bytes_done(&imitation.selected);

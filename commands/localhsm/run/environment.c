@@ -1,9 +1,11 @@
-/* Sets, extends and removes environment variables. */
+/* Sets and removes environment variables. */
 #include "commands/localhsm/run/environment.h"
 
-#include "base/bytes.h"
+#include "lab/run.h"
 #include "base/error.h"
+#include "localhsm/host.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,24 +14,6 @@
 int environment_set(const char *name, const char *value, struct error *err)
 {
 	return setenv(name, value, 1) == 0 ? 0 : error_raise(err, ERR_MEMORY);
-}
-
-int environment_prepend(
-    const char *name, const char *item, char separator, const char *otherwise, struct error *err)
-{
-	const char *rest = getenv(name);
-	struct bytes list = BYTES_INIT;
-	int rc;
-
-	if (!rest)
-		rest = otherwise;
-	bytes_append_text(&list, item);
-	if (rest && rest[0] != '\0')
-		bytes_append_format(&list, "%c%s", separator, rest);
-	rc = bytes_failed(&list) ? error_raise(err, ERR_MEMORY)
-				 : environment_set(name, bytes_text(&list), err);
-	bytes_done(&list);
-	return rc;
 }
 
 static bool matches(const char *name, const char *const *patterns, size_t count)
@@ -57,4 +41,16 @@ int environment_remove(const char *const *patterns, size_t count, struct error *
 			i++;
 	}
 	return 0;
+}
+
+const struct run_variables environment_variables = {getenv, environment_set, environment_remove};
+
+int environment_put_programs_first(const struct scratch *scratch, struct error *err)
+{
+	char directory[PATH_MAX];
+
+	if (!host_program_directory(directory))
+		return error_raisef(
+		    err, ERR_RUN, "Cannot find the directory of localhsm: %s", strerror(errno));
+	return run_put_programs_first(&environment_variables, scratch, directory, err);
 }

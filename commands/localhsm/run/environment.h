@@ -3,16 +3,19 @@
 #define LOCALHSM_COMMANDS_LOCALHSM_RUN_ENVIRONMENT_H
 
 #include "base/attributes.h"
+#include "lab/run.h"
 
 #include <stddef.h>
 
 struct error;
+struct scratch;
 
 MUST_CHECK int environment_set(const char *name, const char *value, struct error *err);
-/* Puts item at the front of the list that a variable holds. otherwise: the list if it is unset. */
-MUST_CHECK int environment_prepend(
-    const char *name, const char *item, char separator, const char *otherwise, struct error *err);
 /* Removes the variables whose names match one of the shell patterns. */
 MUST_CHECK int environment_remove(const char *const *patterns, size_t count, struct error *err);
+/* As run_put_programs_first, with the programs beside this one. */
+MUST_CHECK int environment_put_programs_first(const struct scratch *scratch, struct error *err);
+
+extern const struct run_variables environment_variables;
 
 #endif

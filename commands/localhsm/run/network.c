@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "cli/command.h"
-#include "commands/localhsm/run/programs.h"
+#include "lab/run.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -172,7 +172,7 @@ int network_guard(struct command_context *context, enum network_policy policy, s
 		    policy == NETWORK_OPTIONAL ? ". --network turns this warning off" : "");
 		context_warn(context, warning);
 	}
-	if (programs_has_real_sdk())
+	if (run_has_real_sdk())
 		context_warn(context,
 		    SDK_CLIENT " is not localhsm's. A command that calls AWS's programs or "
 			       "libraries by their paths reaches your real clusters");

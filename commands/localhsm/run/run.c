@@ -6,14 +6,13 @@
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/run/aws-clients.h"
 #include "commands/localhsm/run/child.h"
 #include "commands/localhsm/run/environment.h"
 #include "commands/localhsm/run/estate.h"
 #include "commands/localhsm/run/network.h"
-#include "commands/localhsm/run/programs.h"
 #include "commands/localhsm/workspace.h"
 #include "lab/apply.h"
+#include "lab/run.h"
 #include "localhsm/server.h"
 
 #include <stdlib.h>
@@ -113,14 +112,14 @@ static int prepare(struct run *run, struct error *err)
 	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
 	interrupt_hold(&app->host.ports);
 	app->host.ports.progress = NULL;
-	rc = workspace_make(&run->scratch, err);
+	rc = workspace_make(&run->scratch, getenv, err);
 	if (rc == 0)
 		rc = prepare_estate(run, err);
 	child_block_signals();
 	if (rc == 0)
 		rc = ports_check_interrupt(&app->host.ports, err);
 	if (rc == 0)
-		rc = programs_put_first(&run->scratch, err);
+		rc = environment_put_programs_first(&run->scratch, err);
 	if (rc == 0)
 		rc = environment_set("LOCALHSM_RUN", "1", err);
 	if (rc == 0)
@@ -128,6 +127,46 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = network_guard(run->context,
 		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, err);
+	return rc;
+}
+
+/* An empty variable is no region, and a profile that does not exist has no settings. */
+static int read_settings(
+    struct command_context *context, struct aws_settings *settings, struct error *err)
+{
+	static const char *const region_variables[] = {"AWS_REGION", "AWS_DEFAULT_REGION"};
+	struct error ignored = ERROR_INIT;
+	int rc;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(region_variables); i++) {
+		const char *value = getenv(region_variables[i]);
+
+		if (value && value[0] == '\0')
+			(void)unsetenv(region_variables[i]);
+	}
+	rc = aws_settings_read(NULL, settings, &ignored);
+	if (rc == ERR_AWS_PROFILE) {
+		error_prefix(&ignored, "The command runs with your default AWS profile");
+		context_warn(context, ignored.text);
+		rc = aws_settings_read("default", settings, &ignored);
+	}
+	if (rc == 0)
+		return 0;
+	error_prefix(&ignored, "The command runs without the settings of your AWS profiles");
+	context_warn(context, ignored.text);
+	return aws_settings_set_region(settings, aws_region_of_environment(), err);
+}
+
+static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
+{
+	struct aws_settings settings = {.region = NULL};
+	int rc = read_settings(run->context, &settings, err);
+	const struct run_redirection request = {port, args_has(run->args, OPT_NETWORK),
+	    settings.region, settings.output, aws_settings_each_line};
+
+	if (rc == 0)
+		rc = run_redirect_aws(&environment_variables, &run->scratch, &request, err);
+	aws_settings_done(&settings);
 	return rc;
 }
 
@@ -145,8 +184,7 @@ static int serve_command(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = server_start(&app->host, &addresses, &access, &server, err);
 	if (rc == 0)
-		rc = aws_clients_redirect(run->context, &run->scratch, addresses.items[0].port,
-		    args_has(run->args, OPT_NETWORK), err);
+		rc = redirect_aws(run, addresses.items[0].port, err);
 	if (rc == 0)
 		rc = child_start(&run->child, words, count, &app->inheritance, err);
 	while (rc == 0 && !child_wait(&run->child, WAIT_MS))

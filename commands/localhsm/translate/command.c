@@ -2,8 +2,6 @@
 #include "commands/localhsm/translate/rule.h"
 
 #include "base/sentence.h"
-#include "cli/args.h"
-#include "commands/programs.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,16 +11,10 @@
 
 struct filling {
 	struct step *step;
-	const struct command *command;
-	const struct args *args;
+	const struct old_command *command;
 	uint64_t used; /* a bit for each option that the rule has dealt with */
 	struct error *err;
 };
-
-const struct program *translate_program(enum tool tool)
-{
-	return tool == KMU ? &key_mgmt_util : &cloudhsm_mgmt_util;
-}
 
 void translate_note(struct translation *translation, const char *format, ...)
 {
@@ -44,17 +36,15 @@ static struct operand take(struct filling *filling, const char *reference)
 	char position[] = "0";
 
 	for (unsigned i = 0; i < filling->command->n_options; i++) {
-		const char *name = filling->command->options[i].name,
-			   *title = name ? name : position;
+		const struct old_option *option = &filling->command->options[i];
+		const char *name = option->name, *title = name ? name : position;
 
 		if (strlen(title) == len && strncmp(title, reference, len) == 0) {
 			filling->used |= UINT64_C(1) << i;
 			/* A quorum of 0 or 1 is none. */
-			if (strcmp(title, "m_value") == 0 && args_text(filling->args, i) &&
-			    args_number(filling->args, i, 0) < 2)
+			if (strcmp(title, "m_value") == 0 && option->text && option->number < 2)
 				break;
-			return (struct operand){
-			    args_typed(filling->args, i), args_text(filling->args, i)};
+			return (struct operand){option->word, option->text};
 		}
 		if (!name)
 			position[0]++;
@@ -67,9 +57,9 @@ static int refuse_value(const struct filling *filling, const struct operand *val
 	if (!value->text)
 		return error_raisef(filling->err, ERR_USAGE,
 		    "%s: The translation depends on a variable. Write its value in its place",
-		    filling->command->path);
+		    filling->command->name);
 	return error_raisef(filling->err, ERR_USAGE,
-	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", filling->command->path,
+	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", filling->command->name,
 	    (int)strcspn(value->text, "\n"), value->text);
 }
 
@@ -138,7 +128,7 @@ static void note_unused(const struct filling *filling)
 	for (unsigned i = 0; i < filling->command->n_options; i++) {
 		const char *name = filling->command->options[i].name;
 
-		if (name && args_has(filling->args, i) && (filling->used >> i & 1U) == 0)
+		if (name && filling->command->options[i].word && (filling->used >> i & 1U) == 0)
 			translate_note(filling->step->translation,
 			    "-%s has no equivalent, and is left out", name);
 	}
@@ -151,7 +141,7 @@ static int apply(struct filling *filling, const struct rule *rule)
 
 	if (!rule->pattern)
 		return error_raisef(filling->err, ERR_USAGE, "%s has no equivalent. %s",
-		    filling->command->path, rule->note);
+		    filling->command->name, rule->note);
 	if (step->program)
 		bytes_append_format(&step->text, "%s ", step->program);
 	rc = fill(filling, rule->pattern);
@@ -165,24 +155,23 @@ static int apply(struct filling *filling, const struct rule *rule)
 	return 0;
 }
 
-int translate_command(
-    void *to, const struct command *command, const struct args *args, struct error *err)
+int translate_command(void *to, const struct old_command *command, struct error *err)
 {
-	struct filling filling = {to, command, args, 0, err};
-	size_t len = strlen(command->path);
+	struct filling filling = {to, command, 0, err};
+	size_t len = strlen(command->name);
 
-	if (filling.step->program && (command->flags & COMMAND_LEADS) != 0)
+	if (filling.step->program && command->is_login)
 		return fill(&filling, translate_preset.pattern);
 	for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
 		bool holds = false;
 
 		if ((rule->tools & filling.step->tool) == 0 || strcspn(rule->example, " ") != len ||
-		    strncmp(rule->example, command->path, len) != 0)
+		    strncmp(rule->example, command->name, len) != 0)
 			continue;
 		if (test(&filling, rule->when, &holds) != 0)
 			return (int)err->code;
 		if (holds)
 			return apply(&filling, rule);
 	}
-	return error_raisef(err, ERR_USAGE, "%s has no equivalent", command->path);
+	return error_raisef(err, ERR_USAGE, "%s has no equivalent", command->name);
 }

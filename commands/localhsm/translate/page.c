@@ -24,12 +24,13 @@ static void append_notes(const char *notes, struct bytes *out)
 	}
 }
 
-static void append_rule(enum tool tool, const struct rule *rule, struct bytes *out)
+static void append_rule(const struct old_grammar *grammar, enum old_tool tool,
+    const struct rule *rule, struct bytes *out)
 {
-	struct translation translation = {.users = "4=bob", .reads_no_files = true};
+	struct translation translation = {grammar, .users = "4=bob", .reads_no_files = true};
 	struct bytes line = BYTES_INIT;
 
-	bytes_append_format(&line, "%s%s", translate_program(tool)->repl_prompt, rule->example);
+	bytes_append_format(&line, "%s%s", grammar->prompt(tool), rule->example);
 	if (rule->pattern)
 		translate_line(&translation, bytes_text(&line));
 	else
@@ -59,16 +60,16 @@ static void append_numbering(const struct numbering *numbering, struct bytes *ou
 	bytes_append_text(out, "` |\n");
 }
 
-void translate_print_page(struct bytes *out)
+void translate_print_page(const struct old_grammar *grammar, struct bytes *out)
 {
 	bytes_append_text(out, head);
 	for (unsigned tool = KMU; tool <= CMU; tool++) {
 		bytes_append_format(out,
 		    "\n## %s\n\n| Command | In cloudhsm-cli | Notes |\n| --- | --- | --- |\n",
-		    translate_program((enum tool)tool)->name);
+		    grammar->name((enum old_tool)tool));
 		for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
 			if ((rule->tools & tool) != 0)
-				append_rule((enum tool)tool, rule, out);
+				append_rule(grammar, (enum old_tool)tool, rule, out);
 		}
 	}
 	bytes_append_text(out, "\n## Numbers and names\n\n| What | Old and new |\n| --- | --- |\n");

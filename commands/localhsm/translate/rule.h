@@ -2,10 +2,11 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_TRANSLATE_RULE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_TRANSLATE_RULE_H
 
-#include "cli/lines.h"
+#include "base/error.h"
 #include "commands/localhsm/translate/translate.h"
 
-enum tool { KMU = 1U << 0, CMU = 1U << 1 };
+#define KMU OLD_KMU
+#define CMU OLD_CMU
 
 /*
  * A rule names an option by its name, and a positional argument by its position from 0. The first
@@ -42,17 +43,16 @@ extern const struct rule translate_preset;
 /* One command on its way. */
 struct step {
 	struct translation *translation;
-	enum tool tool;
+	enum old_tool tool;
 	bool expands;        /* a shell reads the result, and replaces $NAME and $(command) */
 	const char *program; /* what runs a single command; NULL in a session */
 	struct bytes text;
 	bool is_open, has_command;
 };
 
-const struct program *translate_program(enum tool tool);
 void translate_note(struct translation *translation, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Appends the translation to the text of a struct step. ERR_USAGE says why there is none. */
-lines_visit_fn translate_command;
+old_command_fn translate_command;
 
 /* A value of an option. word and text are NULL if it is not given. */
 struct operand {

@@ -10,12 +10,12 @@
 
 struct script {
 	struct translation *translation;
-	const char *at, *end; /* the line */
-	const char *document; /* its first "<<"; or NULL */
-	unsigned tools;       /* whose session this may be; 0: the line is for a shell */
-	char delimiter[64];   /* of the here-document that holds the session; or "" */
-	bool expands;         /* the shell replaces variables in that document */
-	enum tool last_tool;  /* it gets a command that both tools have */
+	const char *at, *end;    /* the line */
+	const char *document;    /* its first "<<"; or NULL */
+	unsigned tools;          /* whose session this may be; 0: the line is for a shell */
+	char delimiter[64];      /* of the here-document that holds the session; or "" */
+	bool expands;            /* the shell replaces variables in that document */
+	enum old_tool last_tool; /* it gets a command that both tools have */
 	size_t n_replaced;
 	size_t passwords; /* lines that follow, and answer -hpswd */
 	struct flow flow;
@@ -36,13 +36,13 @@ static void leave_open(struct script *script, const char *reason)
 static bool replace(
     struct script *script, struct step *step, const struct script_words *words, size_t first)
 {
-	const struct lines_words typed = {
+	const struct old_words typed = {
 	    words->at + first, words->count - first, step->program != NULL, step->expands};
 	struct error err = ERROR_INIT;
 	int rc = words->is_cut ? error_raisef(&err, ERR_USAGE, "The command has more than %d words",
 				     SCRIPT_WORDS_MAX)
-			       : lines_visit(translate_program(step->tool), &typed,
-				     translate_command, step, &err);
+			       : script->translation->grammar->parse(
+				     step->tool, &typed, translate_command, step, &err);
 
 	if (rc == 0 && !step->has_command)
 		rc = error_raise(&err, ERR_USAGE, "No command follows the login");
@@ -74,11 +74,11 @@ static bool is_remark(const char *line)
 }
 
 /* A line from a wiki may begin with the prompt, which also names the tool. */
-static const char *skip_prompt(const char *line, unsigned *tools)
+static const char *skip_prompt(const struct old_grammar *grammar, const char *line, unsigned *tools)
 {
 	line += strspn(line, SCRIPT_BLANKS);
 	for (unsigned tool = KMU; tool <= CMU; tool++) {
-		const char *prompt = translate_program((enum tool)tool)->repl_prompt;
+		const char *prompt = grammar->prompt((enum old_tool)tool);
 		size_t len = strcspn(prompt, " ");
 
 		if (strncmp(line, prompt, len) == 0) {
@@ -89,25 +89,24 @@ static const char *skip_prompt(const char *line, unsigned *tools)
 	return line;
 }
 
-static bool knows(enum tool tool, const char *line)
+static bool knows(const struct old_grammar *grammar, enum old_tool tool, const char *line)
 {
-	const struct program *program = translate_program(tool);
 	size_t len = strcspn(line, SCRIPT_BLANKS "\n");
+	const char *name;
 
-	for (size_t i = 0; i < program->n_commands; i++) {
-		if (strlen(program->commands[i]->path) == len &&
-		    strncmp(program->commands[i]->path, line, len) == 0)
+	for (size_t i = 0; (name = grammar->command(tool, i)) != NULL; i++) {
+		if (strlen(name) == len && strncmp(name, line, len) == 0)
 			return true;
 	}
 	return false;
 }
 
 /* Where both tools have the command, key_mgmt_util is the one whose arguments have dashes. */
-static unsigned tools_of(const struct script_words *words)
+static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
 {
-	if (!knows(KMU, words->at[0]))
+	if (!knows(grammar, KMU, words->at[0]))
 		return CMU;
-	if (!knows(CMU, words->at[0]))
+	if (!knows(grammar, CMU, words->at[0]))
 		return KMU;
 	if (words->count == 1)
 		return KMU | CMU;
@@ -121,13 +120,13 @@ static void take_session_command(struct script *script)
 	unsigned tools = script->tools;
 	struct script_words words;
 
-	script_words_of_line(&words, skip_prompt(script->at, &tools));
+	script_words_of_line(&words, skip_prompt(script->translation->grammar, script->at, &tools));
 	if (words.count == 0)
 		return;
 	if (tools == (KMU | CMU))
-		tools = tools_of(&words);
+		tools = tools_of(script->translation->grammar, &words);
 	if (tools != (KMU | CMU))
-		script->last_tool = (enum tool)tools;
+		script->last_tool = (enum old_tool)tools;
 	step.tool = script->last_tool;
 	if (!replace(script, &step, &words, 0))
 		copy(script, script->at, script->end);
@@ -154,13 +153,15 @@ static bool mentions(const struct script *script, const char *text)
 /* The lines after this one that answer -hpswd. The late dialect asks for a new password twice. */
 static size_t count_passwords(const struct script *script)
 {
+	const struct old_grammar *grammar = script->translation->grammar;
 	const char *first = script->end, *second = first + script_line_length(first);
 	const size_t len = (size_t)(second - first);
 	unsigned tools = 0;
-	const char *next = skip_prompt(first, &tools);
+	const char *next = skip_prompt(grammar, first, &tools);
 
-	if (!mentions(script, "-hpswd") || len == 0 || tools != 0 || knows(KMU, next) ||
-	    knows(CMU, next) || is_yes(next) || is_no(next) || line_is(next, script->delimiter))
+	if (!mentions(script, "-hpswd") || len == 0 || tools != 0 || knows(grammar, KMU, next) ||
+	    knows(grammar, CMU, next) || is_yes(next) || is_no(next) ||
+	    line_is(next, script->delimiter))
 		return 0;
 	return strncmp(first, second, len) == 0 ? 2 : 1;
 }
@@ -218,7 +219,8 @@ static const char *successor(const char *word)
 	return strstr(word, SERVICE_BIN) ? SERVICE_BIN "cloudhsm-cli" : "cloudhsm-cli";
 }
 
-static bool begin_session(struct script *script, enum tool tool, const struct script_words *words)
+static bool begin_session(
+    struct script *script, enum old_tool tool, const struct script_words *words)
 {
 	const char *at = script->document;
 
@@ -369,7 +371,7 @@ static void take_shell_line(struct script *script)
 		leave_open(script, "This line looks for words that cloudhsm-cli does not print");
 }
 
-bool translate_is_session(const char *text)
+bool translate_is_session(const struct old_grammar *grammar, const char *text)
 {
 	unsigned tools = 0;
 
@@ -377,8 +379,8 @@ bool translate_is_session(const char *text)
 		return false;
 	while (*text != '\0' && is_remark(text))
 		text += script_line_length(text);
-	text = skip_prompt(text, &tools);
-	return tools != 0 || knows(KMU, text) || knows(CMU, text);
+	text = skip_prompt(grammar, text, &tools);
+	return tools != 0 || knows(grammar, KMU, text) || knows(grammar, CMU, text);
 }
 
 /* Returns how many commands were replaced. */
@@ -407,7 +409,8 @@ void translate_script(struct translation *translation, const char *script)
 	size_t count;
 
 	translation->line = 1;
-	count = take_lines(translation, script, translate_is_session(script) ? KMU | CMU : 0);
+	count = take_lines(translation, script,
+	    translate_is_session(translation->grammar, script) ? KMU | CMU : 0);
 	translation->line = 0;
 	if (count == 0 && translation->notes.len == 0)
 		translate_note(
@@ -416,7 +419,7 @@ void translate_script(struct translation *translation, const char *script)
 
 void translate_line(struct translation *translation, const char *line)
 {
-	bool is_shell = !translate_is_session(line) &&
+	bool is_shell = !translate_is_session(translation->grammar, line) &&
 			(strstr(line, "_mgmt_util") || strstr(line, SERVICE_BIN));
 
 	if (take_lines(translation, line, is_shell ? 0 : KMU | CMU) == 0)

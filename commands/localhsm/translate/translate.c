@@ -9,6 +9,7 @@
 #include "cli/args.h"
 #include "cli/command.h"
 #include "commands/localhsm/commands.h"
+#include "commands/localhsm/old-grammar.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -68,7 +69,8 @@ static const char *script_path(const struct args *args)
 	size_t count = 0;
 	const char *const *words = args_list(args, OPT_LINE, &count);
 
-	if (count != 1 || translate_is_session(words[0]) || starts_with(words[0], SERVICE_BIN))
+	if (count != 1 || translate_is_session(&old_grammar, words[0]) ||
+	    starts_with(words[0], SERVICE_BIN))
 		return NULL;
 	return strcmp(words[0], "-") == 0 || file_exists(words[0]) ? words[0] : NULL;
 }
@@ -112,12 +114,12 @@ static int show(struct command_context *context, struct translation *translation
 static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
     struct error *err)
 {
-	struct translation translation = {.users = args_text(args, OPT_USERS)};
+	struct translation translation = {&old_grammar, .users = args_text(args, OPT_USERS)};
 	const char *path = script_path(args);
 	int rc = 0;
 
 	if (args_has(args, OPT_TABLE))
-		translate_print_page(&translation.text);
+		translate_print_page(&old_grammar, &translation.text);
 	else if (args_has(args, OPT_LINE) && !path)
 		take_arguments(args, &translation);
 	else

@@ -1,0 +1,9 @@
+/* Lets translate parse with the tables of key_mgmt_util and cloudhsm_mgmt_util. */
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
+#define LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
+
+#include "commands/localhsm/translate/translate.h"
+
+extern const struct old_grammar old_grammar;
+
+#endif
