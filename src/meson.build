@@ -29,6 +29,9 @@ foreach name : [
   'lab/rehearsal',
   'lab/drill',
   'lab/parity',
+  'lab/doctor',
+  'lab/run',
+  'lab/translate',
   'host',
   'server',
 ]

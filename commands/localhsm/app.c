@@ -8,7 +8,7 @@
 #include "commands/common/roles.h"
 #include "commands/localhsm/commands.h"
 #include "commands/localhsm/removal.h"
-#include "commands/localhsm/run/environment.h"
+#include "commands/localhsm/environment.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 

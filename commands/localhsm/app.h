@@ -7,7 +7,7 @@
 #include "cli/command.h"
 #include "commands/common/aws-settings.h"
 #include "commands/common/journal-entry.h"
-#include "commands/localhsm/run/child.h"
+#include "commands/localhsm/child.h"
 #include "lab/renewal.h"
 #include "lab/up.h"
 #include "localhsm/host.h"

@@ -2,7 +2,7 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
 #define LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
 
-#include "commands/localhsm/translate/translate.h"
+#include "lab/translate.h"
 
 extern const struct old_grammar old_grammar;
 

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/ports.h"
 #include "cli/interrupt.h"
-#include "commands/localhsm/workspace.h"
+#include "lab/workspace.h"
 #include "lab/plan.h"
 #include "lab/twin.h"
 #include "lab/up.h"

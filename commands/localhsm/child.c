@@ -1,0 +1,244 @@
+/*
+ * The child stays in our process group, so the terminal is its own and the terminal's signals reach
+ * it directly. We pass on only those that it has not got.
+ */
+#include "commands/localhsm/child.h"
+
+#include "base/error.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#define STATUS_SIGNALED 128
+
+/* SIGCHLD is for us. The others are passed on. */
+static const int held[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM,
+    SIGWINCH, SIGTSTP, SIGTTIN, SIGTTOU, SIGCONT};
+
+static sigset_t held_signals(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < ARRAY_LENGTH(held); i++)
+		sigaddset(&set, held[i]);
+	return set;
+}
+
+static void set_action(int number, void (*handler)(int))
+{
+	const struct sigaction action = {.sa_handler = handler};
+
+	(void)sigaction(number, &action, NULL);
+}
+
+void inheritance_read(struct inheritance *inheritance)
+{
+	struct sigaction action;
+
+	sigemptyset(&inheritance->ignored);
+	for (int number = 1; number <= SIGSYS; number++) {
+		if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+			sigaddset(&inheritance->ignored, number);
+	}
+	sigprocmask(SIG_BLOCK, NULL, &inheritance->blocked);
+	(void)getrlimit(RLIMIT_CORE, &inheritance->core);
+}
+
+static void restore(const struct inheritance *inheritance)
+{
+	for (int number = 1; number <= SIGSYS; number++)
+		set_action(number, sigismember(&inheritance->ignored, number) ? SIG_IGN : SIG_DFL);
+	(void)setrlimit(RLIMIT_CORE, &inheritance->core);
+	sigprocmask(SIG_SETMASK, &inheritance->blocked, NULL);
+}
+
+void child_block_signals(void)
+{
+	const sigset_t set = held_signals();
+
+	/* If it is ignored, the kernel discards the child's status. */
+	set_action(SIGCHLD, SIG_DFL);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+}
+
+/* In the child of a process with threads: no memory is allocated. errno goes to the pipe. */
+static _Noreturn void execute(
+    char *const *argv, const struct inheritance *inheritance, pid_t parent, int report)
+{
+	int failure;
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		_exit(STATUS_RUN_FAILED);
+	restore(inheritance);
+	execvp(argv[0], argv);
+	failure = errno;
+	(void)!write(report, &failure, sizeof(failure));
+	_exit(STATUS_RUN_FAILED);
+}
+
+static int refuse_start(struct error *err)
+{
+	return error_raisef(err, ERR_RUN, "Cannot start a process: %s", strerror(errno));
+}
+
+static int check_execution(struct child *child, const char *name, int report, struct error *err)
+{
+	int failure;
+
+	if (read(report, &failure, sizeof(failure)) != sizeof(failure))
+		return 0;
+	(void)waitpid(child->pid, NULL, 0);
+	child->status = failure == ENOENT ? STATUS_NOT_FOUND : STATUS_NOT_EXECUTABLE;
+	error_raisef(err, ERR_RUN, "Cannot run '%s': %s", name, strerror(failure));
+	if (failure == ENOENT && strpbrk(name, " ="))
+		error_advise(err, "No shell reads the command. Write: localhsm run -- sh -c '...'");
+	return ERR_RUN;
+}
+
+static int spawn(struct child *child, char *const *argv, const struct inheritance *inheritance,
+    struct error *err)
+{
+	const pid_t parent = getpid();
+	int report[2], rc = 0;
+
+	if (pipe2(report, O_CLOEXEC) != 0)
+		return refuse_start(err);
+	child->pid = fork();
+	if (child->pid == 0)
+		execute(argv, inheritance, parent, report[1]);
+	if (child->pid < 0)
+		rc = refuse_start(err);
+	sigpending(&child->early);
+	close(report[1]);
+	if (rc == 0)
+		rc = check_execution(child, argv[0], report[0], err);
+	close(report[0]);
+	return rc;
+}
+
+int child_start(struct child *child, const char *const *words, size_t count,
+    const struct inheritance *inheritance, struct error *err)
+{
+	char **argv = calloc(count + 1, sizeof(*argv));
+	int rc;
+
+	if (!argv)
+		return error_raise(err, ERR_MEMORY);
+	memcpy(argv, words, count * sizeof(*argv));
+	rc = spawn(child, argv, inheritance, err);
+	free(argv);
+	return rc;
+}
+
+static bool has_reached_child(const struct child *child, const siginfo_t *info)
+{
+	if (sigismember(&child->early, info->si_signo))
+		return false;
+	/* The child has signalled its whole group: kill 0. */
+	if (info->si_code != SI_KERNEL)
+		return info->si_pid == child->pid;
+	/* A terminal that hangs up tells only the leader of its session. */
+	if (info->si_signo == SIGHUP && getsid(0) == getpid())
+		return false;
+	return getpgid(child->pid) == getpgrp();
+}
+
+/* Lets a signal take its default action on this process. */
+static void take_signal(int number)
+{
+	sigset_t set, before;
+
+	sigemptyset(&set);
+	sigaddset(&set, number);
+	set_action(number, SIG_DFL);
+	(void)raise(number);
+	pthread_sigmask(SIG_UNBLOCK, &set, &before);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+static bool has_terminal(void)
+{
+	int fd = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+/* A shell sees only this process, so it stops with the child, and continues it afterwards. */
+static void stop_with(const struct child *child, int number)
+{
+	/* That is no job control. The sender may continue the child, and know nothing of us. */
+	if (number == SIGSTOP ? tcgetpgrp(STDIN_FILENO) < 0 : !has_terminal())
+		return;
+	take_signal(number);
+	(void)kill(child->pid, SIGCONT);
+}
+
+/* As the first process of a container, we also inherit the orphans of the command. */
+static bool reap(const struct child *child, int *status)
+{
+	pid_t pid;
+
+	do
+		pid = waitpid(-1, status, WNOHANG | WUNTRACED);
+	while (pid > 0 && pid != child->pid);
+	return pid > 0;
+}
+
+static bool has_ended(struct child *child)
+{
+	int status;
+
+	if (!reap(child, &status))
+		return false;
+	if (WIFSTOPPED(status)) {
+		stop_with(child, WSTOPSIG(status));
+		return false;
+	}
+	if (WIFSIGNALED(status))
+		child_set_signal(child, WTERMSIG(status));
+	else
+		child->status = WEXITSTATUS(status);
+	return true;
+}
+
+bool child_wait(struct child *child, unsigned milliseconds)
+{
+	const struct timespec limit = {milliseconds / 1000, (long)(milliseconds % 1000) * 1000000};
+	const sigset_t set = held_signals();
+	siginfo_t info;
+	int number = sigtimedwait(&set, &info, &limit);
+
+	if (number == SIGINT || number == SIGTERM || number == SIGHUP)
+		child->ending = number;
+	if (number > 0 && number != SIGCHLD) {
+		if (!has_reached_child(child, &info))
+			(void)kill(child->pid, number);
+		sigdelset(&child->early, number);
+	}
+	return has_ended(child);
+}
+
+void child_set_signal(struct child *child, int number)
+{
+	child->signal = number;
+	child->status = STATUS_SIGNALED + number;
+}
+
+void child_raise_signal(const struct child *child)
+{
+	if (child->signal == 0)
+		return;
+	/* A crash reporter ignores the limit on core files, and would take this for our crash. */
+	(void)prctl(PR_SET_DUMPABLE, 0);
+	take_signal(child->signal);
+}

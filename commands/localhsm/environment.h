@@ -1,0 +1,21 @@
+/* Changes the environment of this process, which the command then inherits. All: ERR_MEMORY. */
+#ifndef LOCALHSM_COMMANDS_LOCALHSM_ENVIRONMENT_H
+#define LOCALHSM_COMMANDS_LOCALHSM_ENVIRONMENT_H
+
+#include "base/attributes.h"
+#include "lab/run.h"
+
+#include <stddef.h>
+
+struct error;
+struct scratch;
+
+MUST_CHECK int environment_set(const char *name, const char *value, struct error *err);
+/* Removes the variables whose names match one of the shell patterns. */
+MUST_CHECK int environment_remove(const char *const *patterns, size_t count, struct error *err);
+/* As run_put_programs_first, with the programs beside this one. */
+MUST_CHECK int environment_put_programs_first(const struct scratch *scratch, struct error *err);
+
+extern const struct run_variables environment_variables;
+
+#endif

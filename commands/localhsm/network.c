@@ -1,0 +1,180 @@
+/* Without CAP_SYS_ADMIN, a network namespace needs a user namespace that owns it. */
+#include "commands/localhsm/network.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/command.h"
+#include "lab/run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <net/if.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* These functions return 0 or errno. */
+
+static int write_setting(const char *path, const char *text)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC), failure;
+
+	if (fd < 0)
+		return errno;
+	failure = write(fd, text, strlen(text)) < 0 ? errno : 0;
+	close(fd);
+	return failure;
+}
+
+static int map_to_itself(const char *path, unsigned id)
+{
+	char line[32];
+
+	(void)snprintf(line, sizeof(line), "%u %u 1", id, id);
+	return write_setting(path, line);
+}
+
+/* Supplementary groups have no number in there, but the kernel still grants their rights. */
+static int enter_as_user(void)
+{
+	const uid_t user = geteuid();
+	const gid_t group = getegid();
+	int failure;
+
+	if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
+		return errno;
+	failure = map_to_itself("/proc/self/uid_map", user);
+	if (failure == 0)
+		failure = write_setting("/proc/self/setgroups", "deny");
+	return failure == 0 ? map_to_itself("/proc/self/gid_map", group) : failure;
+}
+
+/* Gives another process's user namespace every id of ours, under the same number. */
+static int map_all(pid_t process, const char *name)
+{
+	struct bytes map = BYTES_INIT;
+	char path[64], line[64], first[16], count[16];
+	FILE *own;
+	int failure;
+
+	(void)snprintf(path, sizeof(path), "/proc/self/%s", name);
+	own = fopen(path, "re");
+	if (!own)
+		return errno;
+	while (fgets(line, sizeof(line), own) && sscanf(line, "%15s %*s %15s", first, count) == 2)
+		bytes_append_format(&map, "%s %s %s\n", first, first, count);
+	(void)fclose(own);
+	(void)snprintf(path, sizeof(path), "/proc/%ld/%s", (long)process, name);
+	failure = bytes_failed(&map) ? ENOMEM : write_setting(path, bytes_text(&map));
+	bytes_done(&map);
+	return failure;
+}
+
+/* Waits until the parent has closed the pipe. */
+static int map_parent(const int gate[2])
+{
+	char nothing;
+	int failure;
+
+	close(gate[1]);
+	(void)!read(gate[0], &nothing, 1);
+	failure = map_all(getppid(), "uid_map");
+	return failure == 0 ? map_all(getppid(), "gid_map") : failure;
+}
+
+/* pid is what fork has returned. */
+static int failure_of_child(pid_t pid)
+{
+	int status;
+
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		return errno;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EPERM;
+}
+
+/*
+ * Root in a container. It keeps its rights to the files of other users only if all ids are mapped,
+ * and only a process outside of the namespace may do that.
+ */
+static int enter_as_root(void)
+{
+	int gate[2], failure, mapping;
+	pid_t helper;
+
+	if (pipe2(gate, O_CLOEXEC) != 0)
+		return errno;
+	helper = fork();
+	if (helper == 0)
+		_exit(map_parent(gate));
+	failure = helper < 0 || unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0 ? errno : 0;
+	close(gate[0]);
+	close(gate[1]);
+	mapping = failure_of_child(helper);
+	return failure != 0 ? failure : mapping;
+}
+
+static int raise_loopback(void)
+{
+	struct ifreq request = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), failure;
+
+	if (fd < 0)
+		return errno;
+	failure = ioctl(fd, SIOCSIFFLAGS, &request) != 0 ? errno : 0;
+	close(fd);
+	return failure;
+}
+
+static int enter(void)
+{
+	int failure = unshare(CLONE_NEWNET) != 0 ? errno : 0;
+
+	if (failure != 0)
+		failure = geteuid() == 0 ? enter_as_root() : enter_as_user();
+	return failure == 0 ? raise_loopback() : failure;
+}
+
+/* There is no way back, and AppArmor allows only the first step, so a child tries first. */
+static int try_in_child(void)
+{
+	const pid_t pid = fork();
+
+	if (pid == 0)
+		_exit(enter());
+	return failure_of_child(pid);
+}
+
+int network_guard(struct command_context *context, enum network_policy policy, struct error *err)
+{
+	const int refusal = policy == NETWORK_KEPT ? 0 : try_in_child();
+	char warning[ERROR_TEXT_MAX];
+
+	if (policy != NETWORK_KEPT && refusal == 0) {
+		const int failure = enter();
+
+		if (failure == 0)
+			return 0;
+		return error_raisef(err, ERR_RUN,
+		    "Cannot make a network namespace: %s. Try again%s", strerror(failure),
+		    policy == NETWORK_OPTIONAL ? ", or give --network" : "");
+	}
+	if (policy == NETWORK_UNUSED)
+		return 0;
+	if (refusal != 0) {
+		(void)snprintf(warning, sizeof(warning),
+		    "The command can reach the network: this system allows no network namespace "
+		    "(%s). Your AWS credentials are still hidden%s",
+		    strerror(refusal),
+		    policy == NETWORK_OPTIONAL ? ". --network turns this warning off" : "");
+		context_warn(context, warning);
+	}
+	if (run_has_real_sdk())
+		context_warn(context,
+		    SDK_CLIENT " is not localhsm's. A command that calls AWS's programs or "
+			       "libraries by their paths reaches your real clusters");
+	return 0;
+}

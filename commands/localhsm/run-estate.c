@@ -1,0 +1,122 @@
+/* Opens or makes the estate of a run. */
+#include "commands/localhsm/run-estate.h"
+
+#include "base/error.h"
+#include "base/trial.h"
+#include "cli/command.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/client-host.h"
+#include "commands/localhsm/environment.h"
+#include "lab/workspace.h"
+#include "lab/apply.h"
+#include "localhsm/estate.h"
+#include "localhsm/share.h"
+#include "localhsm/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Programs that make clusters may choose another client host than those that use them. */
+static bool has_one_client(const struct host *host)
+{
+	struct host other;
+	bool is_same;
+
+	host_init(&other, host->find_prefix);
+	is_same = host_find(&other, HOME_EDIT, NULL) == 0 &&
+		  strcmp(other.home.client, host->home.client) == 0;
+	host_close(&other);
+	return is_same;
+}
+
+static int check_reach(const char *home, struct error *err)
+{
+	struct share_view view;
+	int rc = share_describe(home, &view, err);
+
+	if (rc != 0 || !view.uses_tcp)
+		return rc;
+	return error_raisef(err, ERR_RUN,
+	    "The estate is shared, and the command cannot reach its database %s by TCP from a "
+	    "network namespace. Give --network to keep the network, or run on a copy: 'localhsm "
+	    "snapshot save FILE', and then --snapshot FILE",
+	    view.server);
+}
+
+/* The paths are absolute, so the command may change its directory and HOME. */
+int run_use_estate(struct host *host, bool keeps_network, struct error *err)
+{
+	int rc = host_find(host, HOME_MAKE, err);
+
+	if (rc == 0 && !keeps_network)
+		rc = check_reach(host->home.estate, err);
+	if (rc == 0)
+		rc = host_open_estate(host, true, err);
+	if (rc == 0 && has_one_client(host))
+		rc = environment_set("LOCALHSM_CLIENT", host->home.client, err);
+	return rc == 0 ? environment_set("LOCALHSM_HOME", host->home.estate, err) : rc;
+}
+
+static int load(struct command_context *context, const char *path, struct error *err)
+{
+	struct app *app = context->app;
+	struct snapshot_contents contents;
+	bool is_configured;
+	int rc = snapshot_load(
+	    app->host.home.estate, path, false, NULL, &app->host.ports, &contents, err);
+
+	if (rc == 0)
+		rc = host_open_estate(&app->host, false, err);
+	return rc == 0 ? client_host_configure(context, app, &is_configured, err) : rc;
+}
+
+static int apply(struct app *app, const struct fresh_contents *contents, struct error *err)
+{
+	struct lab_report report = LAB_REPORT_INIT;
+	struct lab lab;
+	int rc = host_edit_config(&app->host, err);
+
+	if (rc != 0)
+		return rc;
+	lab = app_lab(app);
+	rc = lab_apply(&lab, contents->plan, &report, err);
+	if (rc != 0)
+		error_prefix(err, lab_plan_name(contents->plan_path));
+	lab_report_done(&report);
+	return rc;
+}
+
+static int choose_home(struct host *host, const struct scratch *scratch, struct error *err)
+{
+	char path[PATH_MAX];
+	/* The drill copies the estate from here for each trial. */
+	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
+
+	/* These name a configuration and an appliance of the user's estate. */
+	(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
+	(void)unsetenv("LOCALHSM_LUNA");
+	if (rc == 0)
+		rc = environment_set("LOCALHSM_HOME", host->home.estate, err);
+	return rc == 0 ? environment_set("LOCALHSM_CLIENT", host->home.client, err) : rc;
+}
+
+int run_make_estate(struct command_context *context, const struct scratch *scratch,
+    const struct fresh_contents *contents, struct error *err)
+{
+	struct app *app = context->app;
+	int rc = choose_home(&app->host, scratch, err);
+
+	if (rc == 0 && contents->snapshot)
+		rc = load(context, contents->snapshot, err);
+	if (rc == 0)
+		rc = host_open_estate(&app->host, true, err);
+	if (rc == 0)
+		rc = estate_set(app->host.estate, "password-cost", "fast", err);
+	if (rc == 0 && contents->is_strict)
+		rc = estate_set(app->host.estate, "strict", "on", err);
+	if (rc == 0 && contents->plan)
+		rc = apply(app, contents, err);
+	/* The configurations that it would renew do not exist here. */
+	app->renewal = (struct renewal){.stale = 0};
+	return rc;
+}

@@ -1,0 +1,155 @@
+/* translate: shows the commands of cloudhsm-cli for those of the tools of Client SDK 3. */
+#include "lab/translate.h"
+
+#include "base/files.h"
+#include "base/quoted.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "base/visible.h"
+#include "cli/args.h"
+#include "cli/command.h"
+#include "commands/localhsm/commands.h"
+#include "commands/localhsm/old-grammar.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define SCRIPT_MAX ((size_t)16 * 1024 * 1024)
+
+enum option { OPT_LINE, OPT_USERS, OPT_TABLE };
+
+static const struct option_spec options[] = {
+    [OPT_LINE] = {.type = OPTION_LIST,
+	.metavar = "LINE",
+	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_IN_USAGE,
+	.help = "One command, as one argument or as several, or the file of a script. Without it, "
+		"or with -, a script is read from standard input"},
+    [OPT_USERS] = {.name = "users",
+	.type = OPTION_STRING,
+	.metavar = "NAMES",
+	.help = "The names for user ids, as listUsers shows them: 3=alice,4=bob"},
+    [OPT_TABLE] = {.name = "table",
+	.help = "Print all commands and their translations, in Markdown"},
+};
+
+static const struct example examples[] = {
+    {"Translate a command of key_mgmt_util", "translate genSymKey -t 31 -s 32 -l data"},
+    {"Translate a cloudhsm_mgmt_util command that has a user id",
+	"translate --users 4=bob shareKey 6 4 1"},
+};
+
+static int check(const struct args *args, struct error *err)
+{
+	if (args_has(args, OPT_TABLE) && (args_has(args, OPT_LINE) || args_has(args, OPT_USERS)))
+		return error_raise(err, ERR_USAGE, "--table takes no other arguments");
+	if (!translate_users_are_valid(args_text(args, OPT_USERS)))
+		return error_raise(err, ERR_USAGE, "--users must have the form 3=alice,4=bob");
+	if (!args_has(args, OPT_TABLE) && !args_has(args, OPT_LINE) && isatty(STDIN_FILENO))
+		return error_raise(err, ERR_USAGE,
+		    "give a command as arguments, or a script as a file or on standard input");
+	return 0;
+}
+
+static void take_arguments(const struct args *args, struct translation *translation)
+{
+	struct bytes line = BYTES_INIT;
+	size_t count = 0;
+	const char *const *words = args_list(args, OPT_LINE, &count);
+
+	for (size_t i = 0; i < count; i++)
+		quoted_append_words(&line, words[i]);
+	translate_line(translation, count == 1 ? words[0] : bytes_text(&line));
+	translation->text.failed = translation->text.failed || bytes_failed(&line);
+	bytes_wipe(&line);
+}
+
+/* The only argument, if it names a file or standard input, and is no command. Otherwise NULL. */
+static const char *script_path(const struct args *args)
+{
+	size_t count = 0;
+	const char *const *words = args_list(args, OPT_LINE, &count);
+
+	if (count != 1 || translate_is_session(&old_grammar, words[0]) ||
+	    starts_with(words[0], SERVICE_BIN))
+		return NULL;
+	return strcmp(words[0], "-") == 0 || file_exists(words[0]) ? words[0] : NULL;
+}
+
+static int take_input(const char *path, struct translation *translation, struct error *err)
+{
+	struct secret script = SECRET_INIT;
+	int rc = path && strcmp(path, "-") != 0
+		     ? file_read_secret_any(path, SCRIPT_MAX, &script, err)
+		     : file_read_secret_stdin(SCRIPT_MAX, &script, err);
+
+	if (rc == 0 && strlen(secret_text(&script)) != script.len)
+		rc = error_raise(err, ERR_INPUT, "it has NUL bytes. Save the script as UTF-8");
+	if (rc == 0)
+		translate_script(translation, secret_text(&script));
+	secret_done(&script);
+	return rc;
+}
+
+/* A file gets the script's own bytes. A terminal must not obey them. */
+static int show(struct command_context *context, struct translation *translation, struct error *err)
+{
+	struct bytes *text = &translation->text, visible = BYTES_INIT;
+	char *notes = (char *)translation->notes.data;
+	int rc;
+
+	if (text->len > 0 && text->data[text->len - 1] != '\n')
+		bytes_append_char(text, '\n');
+	if (isatty(STDOUT_FILENO))
+		visible_append(&visible, VISIBLE_LINES, bytes_text(text), text->len);
+	if (bytes_failed(text) || bytes_failed(&visible) || bytes_failed(&translation->notes))
+		rc = error_raise(err, ERR_MEMORY);
+	else
+		rc = context_print(context, bytes_text(visible.len > 0 ? &visible : text), err);
+	bytes_wipe(&visible);
+	while (rc == 0 && notes && *notes != '\0')
+		context_warn(context, strsep(&notes, "\n"));
+	return rc;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
+    struct error *err)
+{
+	struct translation translation = {&old_grammar, .users = args_text(args, OPT_USERS)};
+	const char *path = script_path(args);
+	int rc = 0;
+
+	if (args_has(args, OPT_TABLE))
+		translate_print_page(&old_grammar, &translation.text);
+	else if (args_has(args, OPT_LINE) && !path)
+		take_arguments(args, &translation);
+	else
+		rc = take_input(path, &translation, err);
+	if (rc == 0)
+		rc = show(context, &translation, err);
+	if (rc == 0 && translation.n_open > 0)
+		rc = error_raise(err, ERR_UNTRANSLATED);
+	translation_done(&translation);
+	return rc;
+}
+
+const struct command command_translate = {
+    .path = "translate",
+    .summary = "Translate Client SDK 3 commands for cloudhsm-cli",
+    .description =
+	"Takes a key_mgmt_util or cloudhsm_mgmt_util command, and prints the equivalent "
+	"cloudhsm-cli command. It runs nothing, and needs no estate.\n\n"
+	"A file or standard input may hold the lines of a session, or a shell script. In a script, "
+	"calls of "
+	"singlecmd and sessions in here-documents are replaced. Variables and all other lines "
+	"stay.\n\n"
+	"Differences are reported on standard error. The exit status is 1 if you must finish the "
+	"result by hand. A command that has no equivalent stays in the script as it is.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .style = ANSWER_LINES,
+    .flags = COMMAND_PRIVATE,
+    .check = check,
+    .run = run,
+};

@@ -1,0 +1,95 @@
+/* Finds the file or directory whose owner or mode keeps this user out. */
+#include "lab/doctor/checks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Returns false if there is no directory above the path. */
+static bool go_up(char *path)
+{
+	char *slash = strrchr(path, '/');
+
+	if (!slash || path[1] == '\0')
+		return false;
+	slash[slash == path] = '\0';
+	return true;
+}
+
+bool obstacle_find(const char *path, int mode, struct obstacle *obstacle)
+{
+	bool is_above = false;
+	struct stat status;
+
+	(void)snprintf(obstacle->path, sizeof(obstacle->path), "%s", path);
+	obstacle->needs_write = (mode & W_OK) != 0;
+	for (; stat(obstacle->path, &status) != 0; is_above = true) {
+		if (!go_up(obstacle->path))
+			return false;
+	}
+	if (is_above && !S_ISDIR(status.st_mode)) {
+		obstacle->number = ENOTDIR;
+		return true;
+	}
+	if (faccessat(
+		AT_FDCWD, obstacle->path, is_above ? X_OK | (mode & W_OK) : mode, AT_EACCESS) == 0)
+		return false;
+	obstacle->number = errno;
+	return true;
+}
+
+static bool is_mine(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 && status.st_uid == geteuid();
+}
+
+/* Another user's file in this user's directory was left there by a command under sudo. */
+static bool is_in_my_directory(const char *path)
+{
+	char parent[PATH_MAX];
+
+	(void)snprintf(parent, sizeof(parent), "%s", path);
+	return go_up(parent) && is_mine(parent);
+}
+
+static bool can_repair(const struct obstacle *obstacle)
+{
+	return obstacle->number == EACCES &&
+	       (is_mine(obstacle->path) || is_in_my_directory(obstacle->path));
+}
+
+bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
+    const struct obstacle *obstacle)
+{
+	const bool is_foreign = obstacle->number == EACCES && !is_mine(obstacle->path);
+	char user[24];
+
+	doctor_report(doctor, check, result, "Cannot %s %s: %s%s",
+	    obstacle->needs_write ? "write" : "read", obstacle->path, strerror(obstacle->number),
+	    is_foreign ? ". It belongs to another user" : "");
+	if (!can_repair(obstacle))
+		return false;
+	(void)snprintf(user, sizeof(user), "%u", (unsigned)geteuid());
+	if (is_foreign)
+		doctor_step(doctor, "sudo", "chown", "-h");
+	else
+		doctor_step(doctor, "chmod");
+	/* A directory above the estate, such as the user's home, has other files, too. */
+	if (strcmp(obstacle->path, doctor->host->home.estate) == 0)
+		doctor_words(doctor, "-R");
+	doctor_words(doctor, is_foreign ? user : "u+rwX", obstacle->path);
+	return true;
+}
+
+bool doctor_report_closed(struct doctor *doctor, const char *check, const char *path)
+{
+	struct obstacle obstacle = {.number = 0};
+
+	return path[0] == '/' && obstacle_find(path, R_OK, &obstacle) && can_repair(&obstacle) &&
+	       obstacle_report(doctor, check, DOCTOR_BROKEN, &obstacle);
+}

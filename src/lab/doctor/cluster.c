@@ -1,0 +1,263 @@
+/* Connects to a configured cluster as a client does, and finds the cause if that fails. */
+#include "base/leniency.h"
+#include "lab/doctor/checks.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+#include "localhsm/fault.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct census {
+	size_t reachable;
+	bool is_slow;
+	bool answers, is_configured_unreachable; /* of HSMs at addresses of the configuration */
+};
+
+static bool has_fault(const struct doctor *doctor, const char *hsm_id, enum fault_kind kind)
+{
+	for (size_t i = 0; i < doctor->n_faults; i++) {
+		if (doctor->faults[i].kind == kind && strcmp(doctor->faults[i].hsm_id, hsm_id) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_configured(const struct entry *entry, const struct hsm_view *hsm)
+{
+	for (size_t i = 0; i < config_server_count(entry->config, entry->index); i++) {
+		const char *address = config_server(entry->config, entry->index, i);
+
+		if (strcmp(address, hsm->eni_ip) == 0 ||
+		    (address[0] != '\0' && strcmp(address, hsm->eni_ip_v6) == 0))
+			return true;
+	}
+	return false;
+}
+
+static struct census count_hsms(
+    const struct doctor *doctor, const struct entry *entry, const struct cluster_view *view)
+{
+	struct census census = {0};
+
+	for (size_t i = 0; i < view->n_hsms; i++) {
+		const struct hsm_view *hsm = &view->hsms[i];
+		const bool is_away = has_fault(doctor, hsm->hsm_id, FAULT_UNREACHABLE);
+
+		if (hsm->state != HSM_ACTIVE)
+			continue;
+		census.is_slow |= has_fault(doctor, hsm->hsm_id, FAULT_SLOW);
+		census.reachable += !is_away;
+		census.is_configured_unreachable |= is_away && is_configured(entry, hsm);
+		census.answers |= !is_away && is_configured(entry, hsm);
+	}
+	return census;
+}
+
+bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < view->n_hsms; i++) {
+		if (!has_fault(doctor, view->hsms[i].hsm_id, FAULT_UNREACHABLE))
+			continue;
+		doctor_localhsm(doctor, "fault", "clear", "--hsm-id", view->hsms[i].hsm_id,
+		    "--kind", "unreachable");
+		found = true;
+	}
+	return found;
+}
+
+/* A connection that fails */
+
+static void report_absent(struct doctor *doctor, const struct entry *entry)
+{
+	const char *id = config_cluster_id(entry->config, entry->index);
+
+	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
+	    "%s names %s%s, which is not in the estate", config_path(entry->config),
+	    id[0] != '\0' ? "" : "the address ",
+	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
+	repair_with_any(doctor, entry);
+}
+
+static void report_ca(struct doctor *doctor, const struct entry *entry, const struct target *target,
+    const struct error *error)
+{
+	const char *check = entry->component->name;
+	const char *path = config_ca_file(entry->config, entry->index);
+
+	if (doctor_report_closed(doctor, check, path))
+		return;
+	if (error->code == ERR_CERTIFICATE)
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The CA certificate in %s does not verify the certificate of %s", path,
+		    target->view.cluster_id);
+	else
+		doctor_report(doctor, check, DOCTOR_BROKEN, "The CA certificate of %s: %s",
+		    target->view.cluster_id, error->text);
+	repair_entry(doctor, entry, target, NULL);
+}
+
+static void report_mtls(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, const struct error *error)
+{
+	const struct component *component = entry->component;
+	const char *id = target->view.cluster_id;
+	bool has_key = false;
+	const char *certificate = config_mtls_certificate(entry->config, entry->index, &has_key);
+	const char *key = config_mtls_key(entry->config, entry->index, &has_key);
+
+	if (doctor_report_closed(doctor, component->name, certificate) ||
+	    doctor_report_closed(doctor, component->name, key))
+		return;
+	if (error->code != ERR_HSM_DISCONNECTED)
+		doctor_report(
+		    doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s", error->text);
+	else
+		doctor_report(doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s %s", id,
+		    has_key ? "refuses the client's certificate, which has expired or is not under "
+			      "a registered trust anchor"
+			    : "requires a client certificate, and none is configured");
+	if (!component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+		return;
+	}
+	repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
+	doctor_append(
+	    doctor, " --client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>");
+}
+
+static void report_disconnected(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, const struct error *error)
+{
+	const char *check = entry->component->name, *id = target->view.cluster_id;
+	const struct census census = count_hsms(doctor, entry, &target->view);
+
+	/* The rules name these causes. */
+	if (census.reachable == 0 || !target->view.cluster_certificate ||
+	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
+		return;
+	if (!census.answers && census.is_configured_unreachable) {
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The configured HSMs of %s have the fault unreachable", id);
+		repair_unreachable(doctor, &target->view);
+	} else if (!census.answers) {
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The addresses in %s are stale: no active HSM of %s has one of them",
+		    config_path(entry->config), id);
+		repair_entry(doctor, entry, target, NULL);
+	} else {
+		report_mtls(doctor, entry, target, error);
+	}
+}
+
+static void report_failure(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, const struct error *error)
+{
+	const enum error_code code = error->code;
+
+	if (code == ERR_HSM_DISCONNECTED) {
+		report_disconnected(doctor, entry, target, error);
+	} else if (code == ERR_CERTIFICATE || error->cause == CAUSE_CA_FILE) {
+		report_ca(doctor, entry, target, error);
+	} else if (code == ERR_CONFIG_FILE || code == ERR_CONFIG_CERTIFICATE) {
+		report_mtls(doctor, entry, target, error);
+	} else if (code == ERR_CONFIG_HOSTNAME) {
+		doctor_report(doctor, entry->component->name, DOCTOR_BROKEN, "%s", error->text);
+		repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
+	} else {
+		doctor_report_unreadable(doctor, entry->component->name, error);
+	}
+}
+
+/* A connection that works */
+
+static void use_connection(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, struct connection *connection, struct known_cluster *known)
+{
+	const struct census census = count_hsms(doctor, entry, &target->view);
+	struct error error = ERROR_INIT;
+
+	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
+		doctor_report(doctor, entry->component->name, DOCTOR_OK,
+		    "Reaches %zu of %zu HSMs of %s, with %s", census.reachable, target->view.n_hsms,
+		    target->view.cluster_id, config_path(entry->config));
+	if (!known->users && !census.is_slow &&
+	    user_list(connection, &known->users, &known->n_users, &error) != 0)
+		doctor_report_unreadable(doctor, "users", &error);
+}
+
+/* A connection that depends on a leniency */
+
+struct watch {
+	struct leniency_judge judge;
+	bool met[LENIENCY_COUNT];
+};
+
+static bool note_leniency(void *context, enum leniency_id id)
+{
+	struct watch *watch = context;
+
+	watch->met[id] = true;
+	return watch->judge.allows(watch->judge.context, id);
+}
+
+/* Returns whether that is why the connection has failed. */
+static bool report_leniencies(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, const struct watch *watch)
+{
+	const char *check = entry->component->name;
+	const char *ca_file = config_ca_file(entry->config, entry->index);
+	const bool is_strict = estate_is_strict(doctor->estate);
+	const enum doctor_result result = is_strict ? DOCTOR_BROKEN : DOCTOR_WARNING;
+	const char *effect = is_strict ? "Strict mode refuses to connect"
+				       : "This works here, but not in strict mode";
+
+	if (watch->met[LENIENCY_WRONG_PORT]) {
+		doctor_report(doctor, check, result, "%s names a port other than 2223 for %s. %s",
+		    config_path(entry->config), target->view.cluster_id, effect);
+		repair_entry(doctor, entry, target, ca_file);
+	}
+	if (watch->met[LENIENCY_CERTIFICATE_TIME]) {
+		doctor_report(doctor, check, result,
+		    "The certificate of %s or that in %s has expired or is not valid yet, by the "
+		    "estate's clock. %s",
+		    target->view.cluster_id, ca_file, effect);
+		/* No call gives a cluster a new certificate. */
+		if (is_strict)
+			doctor_localhsm(doctor, "set", "strict", "off");
+	}
+	return is_strict &&
+	       (watch->met[LENIENCY_WRONG_PORT] || watch->met[LENIENCY_CERTIFICATE_TIME]);
+}
+
+void doctor_check_entry(struct doctor *doctor, struct client *client, const struct entry *entry)
+{
+	const char *id = config_cluster_id(entry->config, entry->index);
+	struct connection *connection = NULL;
+	struct error error = ERROR_INIT;
+	struct known_cluster *known;
+	struct target target;
+	struct watch watch = {0};
+	bool is_explained;
+	int rc;
+
+	watch.judge = leniency_set_judge((struct leniency_judge){note_leniency, &watch});
+	rc = client_connect(client, id[0] != '\0' ? id : NULL, &connection, &error);
+	leniency_set_judge(watch.judge);
+	target_find(doctor, entry, &target);
+	known = target.estate ? doctor_ask_rules(doctor, entry, &target) : NULL;
+	is_explained = target.estate && report_leniencies(doctor, entry, &target, &watch);
+	if (!target.estate && (rc == ERR_ESTATE_ALTERED || rc == ERR_ESTATE_DAMAGED))
+		doctor_report_unreadable(doctor, entry->component->name, &error);
+	else if (!target.estate)
+		report_absent(doctor, entry);
+	else if (rc != 0 && !is_explained)
+		report_failure(doctor, entry, &target, &error);
+	else if (rc == 0 && known)
+		use_connection(doctor, entry, &target, connection, known);
+	if (known)
+		doctor_report_rules(doctor, entry, &target, known);
+	target_done(&target);
+}

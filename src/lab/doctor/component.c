@@ -1,0 +1,217 @@
+/* The configuration and the log of each component of Client SDK 5. */
+#include "base/leniency.h"
+#include "lab/doctor/checks.h"
+#include "localhsm/client.h"
+#include "localhsm/config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static const struct component cli = {CONFIG_CLI, "configure-" CONFIG_CLI, true};
+static const struct component libraries[] = {
+    {CONFIG_PKCS11, "configure-" CONFIG_PKCS11, true},
+    {CONFIG_JCE, "configure-" CONFIG_JCE, false},
+    {CONFIG_DYN, "configure-" CONFIG_DYN, false},
+    {CONFIG_OPENSSL_PROVIDER, "configure-" CONFIG_OPENSSL_PROVIDER, false},
+};
+static const struct component named = {"config-variable", NULL, true};
+
+static void repair_log(struct doctor *doctor, const struct entry *entry)
+{
+	char path[PATH_MAX];
+
+	if (!entry->component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+	} else if (config_cluster_count(entry->config) > 1) {
+		/* The configure programs refuse to change such a file. */
+		doctor_append(doctor, "\"${EDITOR:-vi}\"");
+		doctor_words(doctor, config_path(entry->config));
+	} else {
+		(void)snprintf(path, sizeof(path), "%s/cloudhsm-%s.log", doctor->host->home.estate,
+		    entry->component->name);
+		doctor_program(doctor, entry->component->tool);
+		doctor_words(doctor, "--log-file", path);
+	}
+}
+
+static void check_log(struct doctor *doctor, const struct entry *entry)
+{
+	const struct ports *ports = doctor->host->ports;
+	const int64_t now = ports->now(ports->context);
+	char *file = client_log_file(entry->config, now, false);
+	char *other = client_log_file(entry->config, now, true);
+	struct obstacle obstacle = {.number = 0}, second = obstacle;
+
+	if (!file || !obstacle_find(file, W_OK, &obstacle))
+		doctor_report(doctor, "log", DOCTOR_OK, "%s", file ? file : "Standard error");
+	else if (other && !obstacle_find(other, W_OK, &second))
+		doctor_report(doctor, "log", DOCTOR_OK, "%s", other);
+	else if (!obstacle_report(doctor, "log", DOCTOR_WARNING, &obstacle))
+		repair_log(doctor, entry);
+	free(file);
+	free(other);
+}
+
+static void check_clusters(struct doctor *doctor, struct entry entry)
+{
+	struct client *client = NULL;
+
+	if (!doctor->estate) {
+		doctor_report(doctor, entry.component->name, DOCTOR_SKIPPED,
+		    "%s is valid, but there is no estate to connect to", config_path(entry.config));
+		return;
+	}
+	if (client_new(estate_store(doctor->estate), entry.config, doctor->host->ports, &client,
+		NULL) != 0) {
+		doctor->is_out_of_memory = true;
+		return;
+	}
+	for (; entry.index < config_cluster_count(entry.config); entry.index++)
+		doctor_check_entry(doctor, client, &entry);
+	client_free(client);
+}
+
+static bool has_library(const struct doctor *doctor)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {
+		if (config_exists_for(libraries[i].name, doctor->host->home.client))
+			return true;
+	}
+	return false;
+}
+
+/* A host on which only a library is configured is not broken. */
+static void report_unconfigured(struct doctor *doctor, const struct entry *entry, const char *path)
+{
+	const bool is_cli = entry->component == &cli;
+
+	if (is_cli && !doctor->estate) {
+		doctor_report(doctor, cli.name, DOCTOR_SKIPPED, "There is no estate to connect to");
+		return;
+	}
+	doctor_report(doctor, entry->component->name,
+	    is_cli && has_library(doctor) ? DOCTOR_WARNING : DOCTOR_BROKEN,
+	    "No cluster is configured: %s %s", path,
+	    entry->config ? "is the template" : "does not exist");
+	repair_with_any(doctor, entry);
+}
+
+static void report_unloaded(
+    struct doctor *doctor, const struct entry *entry, const char *path, const struct error *error)
+{
+	const char *check = entry->component->name;
+
+	if (doctor_report_closed(doctor, check, path))
+		return;
+	if (entry->component->tool && error->code == ERR_CONFIG_MISSING && !file_exists(path)) {
+		report_unconfigured(doctor, entry, path);
+		return;
+	}
+	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s",
+	    entry->component->tool ? "" : CONFIG_VARIABLE ": ", error_fact(error).text);
+	if (!entry->component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+	} else if (error->code == ERR_CONFIG_INVALID) {
+		doctor_move_away(doctor, path);
+		repair_with_any(doctor, entry);
+	} else {
+		doctor_export(doctor, "LOCALHSM_CLIENT", doctor->host->home.own);
+		repair_with_any(doctor, &(struct entry){&cli});
+	}
+}
+
+/* file NULL: the component's own. Returns whether all is well. */
+static bool check_file(struct doctor *doctor, const struct component *component, const char *file)
+{
+	const struct home *home = &doctor->host->home;
+	const size_t first = doctor->n_findings;
+	struct error error = ERROR_INIT;
+	struct config *config = NULL;
+	char own[PATH_MAX];
+	int rc = file ? config_load_file(home->client, file, &config, &error)
+		      : config_load_for(component->name, home->client, &config, &error);
+	const struct entry entry = {component, config, 0};
+
+	(void)snprintf(own, sizeof(own), "%s/etc/cloudhsm-%s.cfg", home->client, component->name);
+	if (rc == 0)
+		rc = doctor->host->complete(home, config, &error);
+	if (rc != 0) {
+		report_unloaded(doctor, &entry, file ? file : own, &error);
+	} else if (config_is_template(config)) {
+		report_unconfigured(doctor, &entry, config_path(config));
+	} else if (config_cluster_count(config) > 1 && !component->has_several) {
+		doctor_report(doctor, component->name, DOCTOR_BROKEN,
+		    "%s has several clusters, and this library uses one", own);
+		repair_with_any(doctor, &entry);
+	} else {
+		check_clusters(doctor, entry);
+		check_log(doctor, &entry);
+	}
+	config_free(config);
+	return first < doctor->n_findings && doctor->findings[first].result == DOCTOR_OK;
+}
+
+/* A library without a file may not be in use, so what it would meet is not a finding. */
+static void check_borrower(struct doctor *doctor, const struct component *library, bool cli_works)
+{
+	struct error error = ERROR_INIT;
+	struct config *config = NULL;
+	const int rc = config_load_for(library->name, doctor->host->home.client, &config, &error);
+
+	if (!cli_works) {
+		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
+		    "Has no configuration, and would use that of cloudhsm-cli");
+	} else if (rc != 0) {
+		doctor_report(doctor, library->name, DOCTOR_WARNING,
+		    "Has no configuration, and strict mode does not let it use that of "
+		    "cloudhsm-cli");
+		repair_with_any(doctor, &(struct entry){library});
+	} else if (config_cluster_count(config) > 1 && !library->has_several) {
+		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
+		    "Has no configuration, and that of cloudhsm-cli has several clusters. Choose "
+		    "one with %s before you use it",
+		    library->tool);
+	} else {
+		doctor_report(
+		    doctor, library->name, DOCTOR_OK, "Uses the configuration of cloudhsm-cli");
+	}
+	config_free(config);
+}
+
+static void skip_all(struct doctor *doctor, bool with_cli, const char *reason)
+{
+	if (with_cli)
+		doctor_report(doctor, cli.name, DOCTOR_SKIPPED, "%s", reason);
+	for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++)
+		doctor_report(doctor, libraries[i].name, DOCTOR_SKIPPED, "%s", reason);
+}
+
+void doctor_check_components(struct doctor *doctor)
+{
+	const struct home *home = &doctor->host->home;
+	const char *file = doctor_variable(doctor, CONFIG_VARIABLE);
+	bool cli_works;
+
+	if (!home->client) {
+		skip_all(doctor, true, "The client host is not known");
+	} else if (doctor->host->is_aws_client) {
+		skip_all(doctor, true, "The client host belongs to AWS's Client SDK");
+	} else if (file) {
+		const bool cli_reads_it = leniency_allows(LENIENCY_CONFIG_VARIABLE);
+
+		check_file(doctor, &named, file);
+		if (!cli_reads_it)
+			check_file(doctor, &cli, NULL);
+		skip_all(doctor, cli_reads_it, "Uses the file that " CONFIG_VARIABLE " names");
+	} else {
+		cli_works = check_file(doctor, &cli, NULL);
+		for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {
+			if (config_exists_for(libraries[i].name, home->client))
+				check_file(doctor, &libraries[i], NULL);
+			else
+				check_borrower(doctor, &libraries[i], cli_works);
+		}
+	}
+}

@@ -1,0 +1,254 @@
+/* Whether this user can find, open and change the estate. */
+#include "lab/doctor/checks.h"
+#include "localhsm/config.h"
+#include "localhsm/fault.h"
+#include "localhsm/share.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LOCAL_WAIT_MS 5000
+/* After a longer wait, a client ends the connection of a writer that has stalled. */
+#define SHARED_WAIT_MS 1500
+
+static void repair_by_copy(struct doctor *doctor)
+{
+	doctor_append(doctor, "copy=$(mktemp -d \"$HOME/estate.XXXXXX\")");
+	doctor_step(doctor, "cp", "-R", "-T", doctor->host->home.estate);
+	doctor_append(
+	    doctor, " \"$copy\" && chmod -R u+w \"$copy\" && export LOCALHSM_HOME=\"$copy\"");
+}
+
+static void repair_by_group(struct doctor *doctor)
+{
+	doctor_localhsm_with(doctor, "sudo", "LOCALHSM_HOME", doctor->host->home.estate);
+	doctor_append(doctor, " set access --group \"$(id -gn)\"");
+}
+
+/* Returns whether all files that exist can be used. */
+static bool check_rights(struct doctor *doctor, bool is_shared)
+{
+	static const struct {
+		const char *name;
+		int mode;
+	} files[] = {{"", R_OK | W_OK | X_OK}, {"estate.key", R_OK}, {"estate.shared", R_OK},
+	    {"estate.db", R_OK | W_OK}, {"estate.db-wal", R_OK | W_OK},
+	    {"estate.db-shm", R_OK | W_OK}, {"estate.lock", R_OK | W_OK}};
+	const char *home = doctor->host->home.estate;
+	struct obstacle obstacle = {.number = 0};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
+		(void)snprintf(path, sizeof(path), "%s%s%s", home, i > 0 ? "/" : "", files[i].name);
+		if (!obstacle_find(path, files[i].mode & (is_shared ? ~W_OK : ~0), &obstacle))
+			continue;
+		if (obstacle_report(doctor, "rights", DOCTOR_BROKEN, &obstacle))
+			return false;
+		if (obstacle.number == EROFS && file_exists(home))
+			repair_by_copy(doctor);
+		else if (obstacle.number == EACCES && file_exists(home))
+			repair_by_group(doctor);
+		else
+			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
+		return false;
+	}
+	doctor_report(doctor, "rights", DOCTOR_OK, "This user may use %s", home);
+	return true;
+}
+
+/* up leaves the clusters of a lost estate in a client host that is not the estate's own. */
+static void repair_by_new_estate(struct doctor *doctor)
+{
+	const struct home *home = &doctor->host->home;
+	struct config *config = NULL;
+	struct error ignored = ERROR_INIT;
+
+	if (!doctor->host->is_own_client && !doctor->host->is_aws_client &&
+	    config_load(home->client, &config, &ignored) == 0) {
+		for (size_t i = 0; i < config_cluster_count(config); i++) {
+			if (config_cluster_id(config, i)[0] == '\0')
+				continue;
+			doctor_program(doctor, "configure-cli");
+			doctor_words(doctor, "remove-cluster");
+			quoted_append_option(
+			    doctor_command(doctor), "--cluster-id", config_cluster_id(config, i));
+		}
+	}
+	config_free(config);
+	doctor_localhsm(doctor, "up");
+}
+
+static void repair_key_mode(struct doctor *doctor)
+{
+	const char *home = doctor->host->home.estate;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/estate.key", home);
+	doctor_step(doctor, "chmod", directory_is_shared(home) ? "660" : "600", path);
+}
+
+static void repair_busy(struct doctor *doctor, const struct error *error)
+{
+	if (error->number > 0)
+		bytes_append_format(doctor_command(doctor), "kill %s%d",
+		    error->cause == CAUSE_HOLDER_STOPPED ? "-CONT " : "", error->number);
+	else
+		doctor_localhsm(doctor, "doctor");
+}
+
+static void repair_database(struct doctor *doctor, const struct error *error)
+{
+	if (error->code == ERR_DATABASE_LIBRARY) {
+		doctor_append(doctor, file_exists("/etc/debian_version")
+					  ? "sudo apt-get install libpq5"
+					  : "sudo dnf install libpq");
+	} else if (error->code == ERR_DATABASE_NO_ESTATE) {
+		doctor_localhsm(doctor, "leave", "--yes");
+	} else if (error->cause == CAUSE_SCHEMA_OLDER) {
+		doctor_localhsm(doctor, "upgrade");
+	} else if (error->code == ERR_DATABASE_CONNECT || error->code == ERR_DATABASE_POOLER ||
+		   error->code == ERR_DATABASE_ADDRESS) {
+		doctor_localhsm(doctor, "join");
+		doctor_append(doctor, " <INVITATION> --database <URL>");
+	} else {
+		/* The repair is on another machine, or is another version. The text says which. */
+		doctor_localhsm(doctor, "doctor");
+	}
+}
+
+static void report_lost(
+    struct doctor *doctor, const char *check, const struct error *error, bool is_shared)
+{
+	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
+
+	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s", error_fact(error).text,
+	    is_shared ? ""
+		      : ". Restore a copy or a snapshot if you have one. The command keeps the old "
+			"files, and starts an empty estate");
+	if (needs_snapshot) {
+		doctor_localhsm(doctor, "snapshot", "load", "--replace");
+		doctor_append(doctor, " <FILE>");
+		return;
+	}
+	doctor_move_away(doctor, doctor->host->home.estate);
+	if (is_shared) {
+		doctor_localhsm(doctor, "join");
+		doctor_append(doctor, " <INVITATION>");
+	} else {
+		repair_by_new_estate(doctor);
+	}
+}
+
+void doctor_report_unreadable(struct doctor *doctor, const char *check, const struct error *error)
+{
+	const bool is_shared = doctor->is_shared;
+	const enum error_code code = error->code;
+
+	if (code == ERR_ESTATE_KEY || code == ERR_ESTATE_DAMAGED || code == ERR_ESTATE_ALTERED) {
+		report_lost(doctor, check, error, is_shared);
+		return;
+	}
+	doctor_report(doctor, check,
+	    is_shared && code == ERR_ESTATE_BUSY ? DOCTOR_WARNING : DOCTOR_BROKEN, "%s",
+	    error_fact(error).text);
+	if (code == ERR_ESTATE_MISSING)
+		repair_by_new_estate(doctor);
+	else if (code == ERR_ESTATE_KEY_OPEN)
+		repair_key_mode(doctor);
+	else if (code == ERR_ESTATE_BUSY)
+		repair_busy(doctor, error);
+	else if (code == ERR_ESTATE_UNSHARED || (code == ERR_ESTATE_WRITE && !is_shared))
+		repair_by_copy(doctor);
+	else
+		repair_database(doctor, error);
+}
+
+/* The process that has a removed file of that name open, if this user may see it; else 0. */
+static long holder_of_removed(const glob_t *links, const char *home, const char *name)
+{
+	for (size_t i = 0; i < links->gl_pathc; i++) {
+		char target[PATH_MAX] = "";
+
+		if (readlink(links->gl_pathv[i], target, sizeof(target) - 1) > 0 &&
+		    strncmp(target, home, strlen(home)) == 0 &&
+		    strcmp(target + strlen(home), name) == 0)
+			return strtol(links->gl_pathv[i] + strlen("/proc/"), NULL, 10);
+	}
+	return 0;
+}
+
+/* One that has lost the database, too, belongs to an estate that was replaced. */
+static bool report_removed_files(struct doctor *doctor)
+{
+	char *home = realpath(doctor->host->home.estate, NULL);
+	glob_t links = {.gl_pathc = 0};
+	long process = 0;
+
+	if (home && glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &links) == 0 &&
+	    holder_of_removed(&links, home, "/estate.db (deleted)") == 0) {
+		process = holder_of_removed(&links, home, "/estate.db-shm (deleted)");
+		if (process == 0)
+			process = holder_of_removed(&links, home, "/estate.db-wal (deleted)");
+	}
+	globfree(&links);
+	free(home);
+	if (process == 0)
+		return false;
+	doctor_report(doctor, "estate", DOCTOR_WARNING,
+	    "estate.db-shm or estate.db-wal was removed while process %ld had it open. Restart "
+	    "that process: earlier versions of localhsm damage the estate if they go on",
+	    process);
+	bytes_append_format(doctor_command(doctor), "kill %ld", process);
+	return true;
+}
+
+static void open_estate(struct doctor *doctor, const struct share_view *view, struct error *error)
+{
+	const struct doctor_host *host = doctor->host;
+	int rc = error->code != ERR_OK ? (int)error->code
+				       : host->open_estate(host->context, &doctor->estate, error);
+
+	if (rc == 0)
+		rc = estate_check_writable(
+		    doctor->estate, view->is_shared ? SHARED_WAIT_MS : LOCAL_WAIT_MS, error);
+	if (rc == 0)
+		rc = estate_fault_list(doctor->estate, &doctor->faults, &doctor->n_faults, error);
+	if (rc != 0) {
+		doctor_report_unreadable(doctor, view->is_shared ? "database" : "estate", error);
+		doctor->estate = NULL;
+	} else if (view->is_shared) {
+		doctor_report(doctor, "database", DOCTOR_OK,
+		    "The estate '%s' in %s can be read and written, and has this version's schema",
+		    view->name, view->server);
+	} else if (!report_removed_files(doctor)) {
+		doctor_report(
+		    doctor, "estate", DOCTOR_OK, "%s can be read and written", host->home.estate);
+	}
+}
+
+void doctor_check_estate(struct doctor *doctor)
+{
+	struct share_view view = {.is_shared = false};
+	struct error error = doctor->host->home_error;
+
+	if (error.code != ERR_OK) {
+		doctor_report(doctor, "estate", DOCTOR_BROKEN, "%s", error.text);
+		doctor_append(doctor, error.code == ERR_SUDO_DROPPED
+					  ? "sudo -E localhsm doctor"
+					  : "export LOCALHSM_HOME=\"$PWD/estate\"");
+		return;
+	}
+	if (share_describe(doctor->host->home.estate, &view, &error) != 0)
+		view.is_shared = error.code != ERR_MEMORY && error.code != ERR_HOME_UNUSABLE;
+	doctor->is_shared = view.is_shared;
+	if (check_rights(doctor, view.is_shared))
+		open_estate(doctor, &view, &error);
+	else
+		doctor_report(doctor, "estate", DOCTOR_SKIPPED, "This user lacks the rights");
+	if (view.is_shared)
+		doctor_check_database(doctor, &view);
+}

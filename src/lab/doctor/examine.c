@@ -1,0 +1,67 @@
+/* Runs the checks in their order, and counts their results. */
+#include "lab/doctor.h"
+
+#include "base/leniency.h"
+#include "lab/doctor/checks.h"
+
+#include <stdlib.h>
+
+/* As a client's judge, except that it writes no log. */
+static bool allows(void *context, enum leniency_id id UNUSED)
+{
+	const struct doctor *doctor = context;
+
+	return !doctor->estate || !estate_is_strict(doctor->estate);
+}
+
+static void run_checks(struct doctor *doctor)
+{
+	const struct leniency_judge before =
+	    leniency_set_judge((struct leniency_judge){allows, doctor});
+
+	doctor_check_estate(doctor);
+	doctor_check_components(doctor);
+	doctor_check_sdk3(doctor);
+	doctor_check_credentials(doctor);
+	doctor_check_openssl(doctor);
+	doctor_check_aws(doctor);
+	leniency_set_judge(before);
+}
+
+static void doctor_done(struct doctor *doctor)
+{
+	free(doctor->faults);
+	bytes_done(&doctor->spare.command);
+	for (size_t i = 0; i < doctor->n_clusters; i++) {
+		check_report_done(&doctor->clusters[i].report);
+		free(doctor->clusters[i].users);
+	}
+	free(doctor->clusters);
+}
+
+int doctor_examine(const struct doctor_host *host, struct diagnosis *diagnosis, struct error *err)
+{
+	struct doctor doctor = {.host = host};
+
+	run_checks(&doctor);
+	*diagnosis = (struct diagnosis){
+	    doctor.findings, doctor.n_findings, .has_estate = doctor.estate != NULL};
+	for (size_t i = 0; i < doctor.n_findings; i++) {
+		const struct doctor_finding *finding = &doctor.findings[i];
+
+		diagnosis->counts[finding->result]++;
+		doctor.is_out_of_memory |=
+		    bytes_failed(&finding->message) || bytes_failed(&finding->command);
+	}
+	doctor_done(&doctor);
+	return doctor.is_out_of_memory ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+void diagnosis_done(struct diagnosis *diagnosis)
+{
+	for (size_t i = 0; i < diagnosis->n_findings; i++) {
+		bytes_done(&diagnosis->findings[i].message);
+		bytes_done(&diagnosis->findings[i].command);
+	}
+	free(diagnosis->findings);
+}

@@ -1,0 +1,155 @@
+/* Collects findings, and writes their commands so that they can be pasted into a shell. */
+#include "lab/doctor/findings.h"
+
+#include "base/array.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MOVED_MAX 1000
+
+void doctor_report(
+    struct doctor *doctor, const char *check, enum doctor_result result, const char *format, ...)
+{
+	struct doctor_finding *findings =
+	    array_add(doctor->findings, &doctor->n_findings, sizeof(*findings));
+	char *message = NULL;
+	va_list list;
+	int len;
+
+	va_start(list, format);
+	len = vasprintf(&message, format, list);
+	va_end(list);
+	doctor->is_out_of_memory |= !findings || len < 0;
+	if (findings) {
+		doctor->findings = findings;
+		findings[doctor->n_findings - 1] = (struct doctor_finding){check, result};
+		bytes_append_text(
+		    &findings[doctor->n_findings - 1].message, len < 0 ? "" : message);
+	}
+	if (len >= 0)
+		free(message);
+}
+
+struct bytes *doctor_command(struct doctor *doctor)
+{
+	return doctor->is_out_of_memory ? &doctor->spare.command
+					: &doctor->findings[doctor->n_findings - 1].command;
+}
+
+void doctor_append(struct doctor *doctor, const char *text)
+{
+	bytes_append_text(doctor_command(doctor), text);
+}
+
+struct bytes *doctor_next_step(struct doctor *doctor)
+{
+	if (doctor_command(doctor)->len > 0)
+		doctor_append(doctor, " &&");
+	return doctor_command(doctor);
+}
+
+const char *doctor_variable(const struct doctor *doctor, const char *name)
+{
+	const char *value = doctor->host->variable(name);
+
+	return value && value[0] != '\0' ? value : NULL;
+}
+
+bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX])
+{
+	char found[PATH_MAX];
+
+	return path_search(doctor->host->variable("PATH"), name, found) && realpath(found, path);
+}
+
+bool doctor_is_sibling(const struct doctor *doctor, const char *path)
+{
+	const size_t len = strlen(doctor->host->programs);
+
+	return strncmp(path, doctor->host->programs, len) == 0 && strrchr(path, '/') == path + len;
+}
+
+static void append_program(struct doctor *doctor, const char *name)
+{
+	char found[PATH_MAX], *path = NULL;
+
+	if (doctor->host->programs[0] != '\0' &&
+	    !(doctor_find_program(doctor, name, found) && doctor_is_sibling(doctor, found)))
+		path = path_join(doctor->host->programs, name);
+	doctor_words(doctor, path ? path : name);
+	free(path);
+}
+
+void doctor_program(struct doctor *doctor, const char *name)
+{
+	doctor_next_step(doctor);
+	append_program(doctor, name);
+}
+
+void doctor_paste(struct doctor *doctor, const char *line)
+{
+	static const char *const programs[] = {"localhsm", "cloudhsm-cli", "configure-cli"};
+
+	while (*line) {
+		const char *next = strstr(line, " && ");
+		/* After a quote, that may be a part of a label. */
+		const bool is_last = !next || next > line + strcspn(line, "'\"");
+		const char *end = is_last ? line + strlen(line) : next;
+		const size_t len = strcspn(line, " ");
+		size_t i = 0;
+
+		while (i < ARRAY_LENGTH(programs) && strncmp(line, programs[i], len) != 0)
+			i++;
+		if (i < ARRAY_LENGTH(programs)) {
+			doctor_program(doctor, programs[i]);
+			line += len;
+		} else if (doctor_next_step(doctor)->len > 0) {
+			doctor_append(doctor, " ");
+		}
+		bytes_append(doctor_command(doctor), line, (size_t)(end - line));
+		line = is_last ? end : end + strlen(" && ");
+	}
+}
+
+static void assign(struct doctor *doctor, const char *first, const char *name, const char *value)
+{
+	doctor_step(doctor, first);
+	bytes_append_format(doctor_command(doctor), " %s=", name);
+	quoted_append_word(doctor_command(doctor), value);
+}
+
+void doctor_localhsm_with(
+    struct doctor *doctor, const char *runner, const char *name, const char *value)
+{
+	assign(doctor, runner, name, value);
+	append_program(doctor, "localhsm");
+}
+
+void doctor_export(struct doctor *doctor, const char *name, const char *value)
+{
+	assign(doctor, "export", name, value);
+}
+
+void doctor_move_away(struct doctor *doctor, const char *path)
+{
+	struct bytes target = BYTES_INIT;
+	int len = (int)strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	bytes_append_format(&target, "%.*s.broken", len, path);
+	for (int i = 2; i < MOVED_MAX && file_exists(bytes_text(&target)); i++) {
+		bytes_clear(&target);
+		bytes_append_format(&target, "%.*s.broken-%d", len, path, i);
+	}
+	doctor->is_out_of_memory |= bytes_failed(&target);
+	doctor_step(doctor, "mv", "-n", path, bytes_text(&target));
+	bytes_done(&target);
+}

@@ -1,0 +1,72 @@
+/* What doctor has found so far, and the commands that repair it. */
+#ifndef LOCALHSM_LAB_DOCTOR_FINDINGS_H
+#define LOCALHSM_LAB_DOCTOR_FINDINGS_H
+
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "lab/check.h"
+#include "lab/doctor.h"
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+struct error;
+struct fault_view;
+struct user_view;
+
+/* A configured cluster, for the components that have one setting of the key availability check. */
+struct known_cluster {
+	bool needs_two_hsms, is_reported;
+	struct check_report report;
+	struct user_view *users; /* NULL: it was not asked, because it is slow or does not answer */
+	size_t n_users;
+};
+
+struct doctor {
+	const struct doctor_host *host;
+	struct estate *estate; /* NULL if it cannot be used */
+	bool is_shared;        /* the estate is in a database */
+	struct doctor_finding *findings;
+	size_t n_findings;
+	struct doctor_finding spare; /* takes what there was no memory for */
+	bool is_out_of_memory;
+	struct fault_view *faults;
+	size_t n_faults;
+	struct known_cluster *clusters;
+	size_t n_clusters;
+};
+
+/* Adds a finding. The functions below append to the command of the latest one. */
+void doctor_report(struct doctor *doctor, const char *check, enum doctor_result result,
+    const char *format, ...) PRINTF_LIKE(4, 5);
+/* Text of ours that a shell is to interpret. */
+void doctor_append(struct doctor *doctor, const char *text);
+/* Words, in quotes where they need them. */
+#define doctor_words(doctor, ...) quoted_append_words(doctor_command(doctor), __VA_ARGS__)
+struct bytes *doctor_command(struct doctor *doctor);
+/* Begins a step, which runs if those before it have succeeded, with words. */
+#define doctor_step(doctor, ...) quoted_append_words(doctor_next_step(doctor), __VA_ARGS__)
+struct bytes *doctor_next_step(struct doctor *doctor);
+/* Begins a step with one of our programs. It has a path if PATH would lead to another one. */
+void doctor_program(struct doctor *doctor, const char *name);
+#define doctor_localhsm(doctor, ...)                                                               \
+	(doctor_program(doctor, "localhsm"), doctor_words(doctor, __VA_ARGS__))
+/* The steps of a line for a shell. Our programs get a path as above. */
+void doctor_paste(struct doctor *doctor, const char *line);
+/* Begins a step that runs localhsm after a word such as env or sudo, with one more variable. */
+void doctor_localhsm_with(
+    struct doctor *doctor, const char *runner, const char *name, const char *value);
+/* A step that sets a variable. */
+void doctor_export(struct doctor *doctor, const char *name, const char *value);
+/* A step that renames a file or directory, and overwrites nothing. */
+void doctor_move_away(struct doctor *doctor, const char *path);
+
+/* The value of a variable; NULL if it is not set or empty. */
+const char *doctor_variable(const struct doctor *doctor, const char *name);
+/* The file that PATH has for a program, after following links. */
+bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX]);
+/* Whether such a path is in the directory of this program. */
+bool doctor_is_sibling(const struct doctor *doctor, const char *path);
+
+#endif

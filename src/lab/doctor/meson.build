@@ -1,0 +1,18 @@
+# Checks a client host, and says what repairs it.
+
+sources = files(
+  'access.c',
+  'cluster.c',
+  'component.c',
+  'credentials.c',
+  'database.c',
+  'environment.c',
+  'estate.c',
+  'examine.c',
+  'findings.c',
+  'openssl.c',
+  'repair.c',
+  'rules.c',
+  'sdk3.c',
+)
+doctor = static_library('doctor', sources, kwargs: layer)

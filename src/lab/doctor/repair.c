@@ -1,0 +1,226 @@
+/* The commands that point a component to a cluster, and that make a cluster usable. */
+#include "lab/doctor/checks.h"
+#include "lab/up.h"
+#include "localhsm/config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_SIZE (RESOURCE_ID_MAX + 32)
+
+static void target_describe(struct doctor *doctor, const char *cluster_id, struct target *target)
+{
+	const struct describe_clusters_request request = {
+	    .cluster_ids = &cluster_id, .n_cluster_ids = 1};
+	struct estate *estate = doctor->estate;
+	struct error ignored = ERROR_INIT;
+	struct cluster_view *views = NULL;
+	char region[REGION_MAX + 1], *token = NULL;
+	size_t count = 0;
+
+	*target = (struct target){.estate = NULL};
+	if (estate_region_of(estate, cluster_id, region, &ignored) != 0 || region[0] == '\0' ||
+	    estate_in_region(estate, region, &estate, &ignored) != 0 ||
+	    estate_describe_clusters(estate, &request, &views, &count, &token, &ignored) != 0)
+		return;
+	if (count > 0)
+		*target = (struct target){estate, views[0]};
+	free(views);
+	free(token);
+}
+
+void target_find(struct doctor *doctor, const struct entry *entry, struct target *target)
+{
+	const char *id = config_cluster_id(entry->config, entry->index);
+	struct error ignored = ERROR_INIT;
+	char found[RESOURCE_ID_MAX + 1] = "";
+
+	for (size_t i = 0; id[0] == '\0' && i < config_server_count(entry->config, entry->index);
+	     i++) {
+		if (estate_cluster_at(doctor->estate, config_server(entry->config, entry->index, i),
+			found, &ignored) == 0)
+			id = found;
+	}
+	target_describe(doctor, id, target);
+}
+
+struct search {
+	bool needs_hsm1;
+	char cluster_id[RESOURCE_ID_MAX + 1];
+};
+
+static int note_usable(void *taker, const struct cluster_view *cluster, struct error *err UNUSED)
+{
+	struct search *search = taker;
+
+	if (search->cluster_id[0] == '\0' && lab_can_enter(cluster) &&
+	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
+		memcpy(search->cluster_id, cluster->cluster_id, sizeof(search->cluster_id));
+	return 0;
+}
+
+void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct target *target)
+{
+	struct search search = {needs_hsm1, ""};
+	struct error ignored = ERROR_INIT;
+	struct estate *estate;
+
+	for (size_t i = 0; search.cluster_id[0] == '\0' && estate_region_at(i); i++) {
+		if (estate_in_region(doctor->estate, estate_region_at(i), &estate, &ignored) != 0 ||
+		    estate_each_cluster(estate, note_usable, &search, &ignored) != 0)
+			break;
+	}
+	target_describe(doctor, search.cluster_id, target);
+}
+
+void target_done(struct target *target)
+{
+	if (target->estate)
+		cluster_view_done(&target->view);
+}
+
+char *target_ca_file(const struct doctor *doctor, const struct target *target)
+{
+	const char *id = target->view.cluster_id;
+	struct error ignored = ERROR_INIT;
+	struct bytes anchor = BYTES_INIT;
+	char *path = NULL;
+
+	if (estate_trust_anchor(target->estate, id, &anchor, &ignored) == 0)
+		path = config_find_ca_file(doctor->host->home.client, id, bytes_text(&anchor));
+	bytes_done(&anchor);
+	return path;
+}
+
+static void name_cluster(struct doctor *doctor, const struct target *target)
+{
+	doctor_words(doctor, "--cluster-id", target->view.cluster_id, "--region",
+	    estate_chosen_region(target->estate));
+}
+
+static void remove_entry(struct doctor *doctor, const struct entry *entry)
+{
+	doctor_program(doctor, entry->component->tool);
+	doctor_words(doctor, "remove-cluster");
+	quoted_append_option(
+	    doctor_command(doctor), "--cluster-id", config_cluster_id(entry->config, entry->index));
+}
+
+static bool is_one_of_several(const struct entry *entry)
+{
+	return entry->config && entry->component->has_several &&
+	       config_cluster_count(entry->config) > 1;
+}
+
+static bool is_cli(const struct entry *entry)
+{
+	return strcmp(entry->component->name, CONFIG_CLI) == 0;
+}
+
+/* join keeps the other settings. It also keeps a CA file that the user has chosen. */
+static bool can_join(const struct entry *entry, const struct target *target)
+{
+	const struct config *config = entry->config;
+
+	if (!is_cli(entry))
+		return false;
+	if (!config || config_is_template(config))
+		return true;
+	return strcmp(config_cluster_id(config, entry->index), target->view.cluster_id) == 0 &&
+	       (config_has_standard_ca_file(config, entry->index) ||
+		   !file_exists(config_ca_file(config, entry->index)));
+}
+
+/* Only join writes the CA of a cluster to a file: it gets a client host of its own for that. */
+static void fetch_ca(struct doctor *doctor, const struct target *target, struct bytes *path)
+{
+	bytes_append_format(path, "%s/ca-%s", doctor->host->home.client, target->view.cluster_id);
+	doctor_localhsm_with(doctor, "env", "LOCALHSM_CLIENT", bytes_text(path));
+	doctor_words(doctor, "join", "--cluster-id", target->view.cluster_id);
+	bytes_append_text(path, "/" CONFIG_CA_FILE);
+}
+
+void repair_entry(struct doctor *doctor, const struct entry *entry, const struct target *target,
+    const char *ca_file)
+{
+	struct bytes fetched = BYTES_INIT;
+	char *found = NULL;
+
+	if (!entry->component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+		return;
+	}
+	if (!ca_file && can_join(entry, target)) {
+		doctor_localhsm(doctor, "join", "--cluster-id", target->view.cluster_id);
+		return;
+	}
+	if (!ca_file)
+		ca_file = found = target_ca_file(doctor, target);
+	if (!ca_file)
+		fetch_ca(doctor, target, &fetched);
+	if (is_one_of_several(entry))
+		remove_entry(doctor, entry);
+	doctor_program(doctor, entry->component->tool);
+	if (is_one_of_several(entry))
+		doctor_words(doctor, "add-cluster");
+	name_cluster(doctor, target);
+	doctor_words(doctor, "--hsm-ca-cert", ca_file ? ca_file : bytes_text(&fetched));
+	doctor->is_out_of_memory |= bytes_failed(&fetched);
+	bytes_done(&fetched);
+	free(found);
+}
+
+void repair_with_any(struct doctor *doctor, const struct entry *entry)
+{
+	struct target target = {.estate = NULL};
+
+	if (doctor->estate)
+		target_find_usable(doctor, false, &target);
+	if (!entry->component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+	} else if (is_one_of_several(entry)) {
+		remove_entry(doctor, entry);
+	} else if (target.estate) {
+		repair_entry(doctor, entry, &target, NULL);
+	} else if (is_cli(entry)) {
+		if (entry->config && config_cluster_id(entry->config, 0)[0] != '\0')
+			remove_entry(doctor, entry);
+		doctor_localhsm(doctor, "up");
+	} else if (entry->config) {
+		/* Without its file, a library uses the cluster that cloudhsm-cli gets. */
+		doctor_move_away(doctor, config_path(entry->config));
+	}
+	target_done(&target);
+}
+
+static const char *file_name(
+    char name[NAME_SIZE], const char *after, const char *before, const struct target *target)
+{
+	(void)snprintf(name, NAME_SIZE, "%s%s%s", before, target->view.cluster_id, after);
+	return name;
+}
+
+/* The steps of AWS's guide, with a new CA in the working directory. */
+void repair_initialize(
+    struct doctor *doctor, const struct entry *entry, const struct target *target)
+{
+	char filter[NAME_SIZE], csr[NAME_SIZE], key[NAME_SIZE], ca[NAME_SIZE], crt[NAME_SIZE];
+
+	doctor_localhsm(doctor, "cloudhsmv2", "describe-clusters", "--region",
+	    estate_chosen_region(target->estate), "--filters",
+	    file_name(filter, "", "clusterIds=", target), "--query",
+	    "Clusters[0].Certificates.ClusterCsr", "--output", "text");
+	doctor_append(doctor, " >");
+	doctor_words(doctor, file_name(csr, ".csr", "", target));
+	doctor_step(doctor, "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days",
+	    "3652", "-subj", "/CN=customerCA", "-keyout", file_name(key, "-ca.key", "", target),
+	    "-out", file_name(ca, "-ca.crt", "", target));
+	doctor_step(doctor, "openssl", "x509", "-req", "-days", "3652", "-in", csr, "-CA", ca,
+	    "-CAkey", key, "-out", file_name(crt, ".crt", "", target));
+	doctor_localhsm(doctor, "cloudhsmv2", "initialize-cluster");
+	name_cluster(doctor, target);
+	doctor_words(doctor, "--signed-cert", file_name(crt, ".crt", "file://", target),
+	    "--trust-anchor", file_name(key, "-ca.crt", "file://", target));
+	repair_entry(doctor, entry, target, ca);
+}

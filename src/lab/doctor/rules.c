@@ -1,0 +1,136 @@
+/* Reports what the rules of `localhsm check` find in a configured cluster. */
+#include "base/array.h"
+#include "lab/doctor/checks.h"
+#include "localhsm/config.h"
+
+#include <string.h>
+
+/* More findings of one rule become one line. */
+#define LINES_MAX 3
+
+struct known_cluster *doctor_ask_rules(
+    struct doctor *doctor, const struct entry *entry, const struct target *target)
+{
+	const struct check_request request = {
+	    target->view.cluster_id, entry->config, SEVERITY_WARNING};
+	struct known_cluster fresh = {
+	    .needs_two_hsms = config_key_availability_check(entry->config, entry->index)};
+	struct known_cluster *known;
+	struct error error = ERROR_INIT;
+
+	/* The rules read every key, so components with the same setting share an answer. */
+	for (size_t i = 0; i < doctor->n_clusters; i++) {
+		known = &doctor->clusters[i];
+		if (strcmp(known->report.clusters->cluster_id, request.cluster_id) != 0)
+			continue;
+		if (known->needs_two_hsms == fresh.needs_two_hsms)
+			return known;
+		fresh.is_reported = true;
+	}
+	if (check_estate(doctor->estate, &request, &fresh.report, &error) != 0) {
+		doctor_report_unreadable(doctor, "cluster", &error);
+	} else if ((known = array_add(doctor->clusters, &doctor->n_clusters, sizeof(*known)))) {
+		doctor->clusters = known;
+		known[doctor->n_clusters - 1] = fresh;
+		return &known[doctor->n_clusters - 1];
+	} else {
+		doctor->is_out_of_memory = true;
+	}
+	check_report_done(&fresh.report);
+	return NULL;
+}
+
+static const char *check_of(
+    const struct check_finding *finding, const struct entry *entry, const struct target *target)
+{
+	static const char *const names[RULE_COUNT] = {[RULE_HSM_FAULT] = "faults",
+	    [RULE_ADMINS_LOCKED] = "users",
+	    [RULE_ONE_ADMIN] = "users",
+	    [RULE_QUORUM_UNMET] = "users",
+	    [RULE_QUORUM_NO_SPARE] = "users",
+	    [RULE_INCONSISTENT_USER] = "users",
+	    [RULE_INCONSISTENT_PASSWORD] = "users",
+	    [RULE_LOCKED_USER] = "users",
+	    [RULE_USER_CAPACITY] = "users",
+	    [RULE_KEY_CAPACITY] = "keys"};
+	const enum rule_id rule = finding->rule;
+
+	if (rule == RULE_NOT_READY && target->view.state == CLUSTER_INITIALIZED)
+		return "users";
+	if (rule == RULE_NOT_READY || rule == RULE_NO_HSM || rule == RULE_UNREACHABLE ||
+	    rule == RULE_KEY_AVAILABILITY)
+		return entry->component->name;
+	if (names[rule])
+		return names[rule];
+	return finding->label ? "keys" : "cluster";
+}
+
+/* A rule's command leaves out what this host needs. */
+static void repair(struct doctor *doctor, const struct entry *entry, const struct target *target,
+    const struct check_finding *finding)
+{
+	const struct cluster_view *view = &target->view;
+
+	if (finding->rule == RULE_NOT_READY && view->state == CLUSTER_UNINITIALIZED &&
+	    !finding->command)
+		repair_initialize(doctor, entry, target);
+	else if (finding->command)
+		doctor_paste(doctor, finding->command);
+	else if (finding->rule == RULE_ADMINS_LOCKED)
+		doctor_paste(doctor, "localhsm snapshot load --replace <FILE>");
+	else
+		doctor_localhsm(doctor, "check", "--cluster-id", view->cluster_id);
+	if (finding->rule == RULE_NO_HSM && view->cluster_certificate)
+		repair_entry(doctor, entry, target, NULL);
+}
+
+/* Returns whether there is a finding. */
+static bool report(struct doctor *doctor, const struct entry *entry, const struct target *target,
+    const struct check_report *found, const char *check)
+{
+	const char *id = target->view.cluster_id;
+	const size_t before = doctor->n_findings;
+
+	for (struct check_group group = {NULL, 0}; check_next_group(found, id, &group);) {
+		const struct check_finding *first = group.first;
+		const enum doctor_result result =
+		    first->severity == SEVERITY_CRITICAL ? DOCTOR_BROKEN : DOCTOR_WARNING;
+
+		if (strcmp(check_of(first, entry, target), check) != 0)
+			continue;
+		if (group.count > LINES_MAX) {
+			doctor_report(doctor, check, result, "%s: %s: %s and %zu more", id,
+			    check_rules[first->rule].title, first->subject, group.count - 1);
+			doctor_localhsm(doctor, "check", "--cluster-id", id);
+		}
+		for (size_t i = 0; group.count <= LINES_MAX && i < group.count; i++) {
+			doctor_report(doctor, check, result, "%s%s%s: %s %s", id,
+			    first[i].label ? ", key " : "", first[i].label ? first[i].subject : "",
+			    first[i].message, first[i].advice);
+			repair(doctor, entry, target, &first[i]);
+		}
+	}
+	return doctor->n_findings > before;
+}
+
+void doctor_report_rules(struct doctor *doctor, const struct entry *entry,
+    const struct target *target, struct known_cluster *known)
+{
+	const char *id = target->view.cluster_id;
+	const struct check_report *found = &known->report;
+
+	report(doctor, entry, target, found, entry->component->name);
+	if (known->is_reported)
+		return;
+	known->is_reported = true;
+	if (!report(doctor, entry, target, found, "faults"))
+		doctor_report(doctor, "faults", DOCTOR_OK, "No HSM of %s has a fault", id);
+	if (!report(doctor, entry, target, found, "users"))
+		doctor_report(doctor, "users",
+		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,
+		    found->clusters->users > 0 ? "%s is activated, and no user is locked"
+					       : "%s cannot be reached",
+		    id);
+	report(doctor, entry, target, found, "keys");
+	report(doctor, entry, target, found, "cluster");
+}

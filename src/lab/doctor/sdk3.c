@@ -1,0 +1,129 @@
+/* The two configuration files of Client SDK 3. */
+#include "lab/doctor/checks.h"
+#include "localhsm/client.h"
+#include "localhsm/config-sdk3.h"
+#include "localhsm/hsm.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CHECK "sdk3"
+
+/* configure keeps a CA file that the user has chosen, so it starts without the old file. */
+static void repair(struct doctor *doctor, const char *path, const struct target *configured)
+{
+	const bool fits = configured && configured->estate &&
+			  configured->view.type == HSM_TYPE_HSM1_MEDIUM &&
+			  configured->view.cluster_certificate && configured->view.n_hsms > 0;
+	struct target other = {.estate = NULL};
+	const struct target *target = fits ? configured : &other;
+	char *ca_file;
+
+	if (!fits)
+		target_find_usable(doctor, true, &other);
+	doctor_move_away(doctor, path);
+	if (!target->estate)
+		return;
+	ca_file = target_ca_file(doctor, target);
+	if (!ca_file)
+		doctor_localhsm(doctor, "join", "--cluster-id", target->view.cluster_id);
+	doctor_program(doctor, "configure");
+	doctor_words(doctor, "-a", target->view.hsms[0].eni_ip);
+	free(ca_file);
+	target_done(&other);
+}
+
+/* up points these files to each new cluster. Without an hsm1.medium one, they cannot be better. */
+static enum doctor_result result_of(struct doctor *doctor, int rc)
+{
+	struct target usable = {.estate = NULL};
+	enum doctor_result result;
+
+	if (rc != ERR_SDK3_HSM_TYPE)
+		return DOCTOR_BROKEN;
+	target_find_usable(doctor, true, &usable);
+	result = usable.estate ? DOCTOR_BROKEN : DOCTOR_WARNING;
+	target_done(&usable);
+	return result;
+}
+
+/* Returns whether the server can be used. connection_check_sdk3 would record a use. */
+static bool check_server(struct doctor *doctor, struct client *client, const struct entry *entry)
+{
+	const char *path = config_path(entry->config);
+	const char *address = config_server(entry->config, entry->index, 0);
+	const char *ca_file = config_ca_file(entry->config, entry->index);
+	struct connection *connection = NULL;
+	struct error error = ERROR_INIT;
+	struct target target;
+	int rc = hsm_connect(client, address, ca_file, &connection, &error);
+
+	if (rc == 0 && !connection_has_hsm1(connection))
+		rc = error_raise(&error, ERR_SDK3_HSM_TYPE);
+	hsm_disconnect(connection);
+	if (rc == 0 || doctor_report_closed(doctor, CHECK, ca_file))
+		return rc == 0;
+	target_find(doctor, entry, &target);
+	if (rc == ERR_CERTIFICATE)
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
+		    "%s: The CA certificate in %s does not verify the HSM at %s", path, ca_file,
+		    address);
+	else if (rc == ERR_HSM_DISCONNECTED)
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s: %s %s", path,
+		    target.estate ? "The HSM does not answer at" : "No HSM has the address",
+		    address);
+	else
+		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
+	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||
+	    !repair_unreachable(doctor, &target.view))
+		repair(doctor, path, &target);
+	target_done(&target);
+	return false;
+}
+
+static void check_file(struct doctor *doctor, const char *path, bool is_client)
+{
+	const struct doctor_host *host = doctor->host;
+	struct error error = ERROR_INIT;
+	struct config *config = NULL;
+	struct client *client = NULL;
+	int rc = config_load_sdk3(host->home.client, is_client ? NULL : path, &config, &error);
+	bool works = true;
+
+	if (rc == 0)
+		rc = host->complete(&host->home, config, &error);
+	if (rc == 0)
+		rc = client_new(estate_store(doctor->estate), config, host->ports, &client, &error);
+	if (rc != 0 && !doctor_report_closed(doctor, CHECK, path)) {
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", error_fact(&error).text);
+		repair(doctor, path, NULL);
+	}
+	for (size_t i = 0; rc == 0 && works && i < config_cluster_count(config); i++)
+		works = check_server(doctor, client, &(struct entry){NULL, config, i});
+	if (rc == 0 && works)
+		doctor_report(doctor, CHECK, DOCTOR_OK, "Reaches every HSM in %s", path);
+	client_free(client);
+	config_free(config);
+}
+
+void doctor_check_sdk3(struct doctor *doctor)
+{
+	static const char *const files[] = {CONFIG_SDK3_CLIENT, CONFIG_SDK3_SERVERS};
+	const struct home *home = &doctor->host->home;
+	const size_t before = doctor->n_findings;
+	char path[PATH_MAX];
+
+	if (!doctor->estate || doctor->host->is_aws_client) {
+		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "%s",
+		    doctor->estate ? "The client host belongs to AWS's Client SDK"
+				   : "There is no estate to connect to");
+		return;
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
+		(void)snprintf(path, sizeof(path), "%s/%s", home->client, files[i]);
+		if (file_exists(path))
+			check_file(doctor, path, i == 0);
+	}
+	if (doctor->n_findings == before)
+		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Has no configuration");
+}

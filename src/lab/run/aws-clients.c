@@ -1,0 +1,207 @@
+/*
+ * New clients read AWS_ENDPOINT_URL. Old versions of AWS CLI and boto3 do not, but they take their
+ * table of endpoints from AWS_DATA_PATH. A wrapper replaces the --endpoint-url of a script.
+ * The region goes into the default profile: a variable would overrule the one that a script sets.
+ */
+#include "lab/run.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+#include "lab/run/aws-profiles.h"
+#include "lab/run/search-path.h"
+#include "lab/workspace.h"
+#include "json/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#define CONFIG_FILE "aws-config"
+#define CREDENTIALS_FILE "aws-credentials"
+#define DATA_DIRECTORY "aws-data"
+#define PRIVATE_FILE (S_IRUSR | S_IWUSR)
+
+/* Other variables that begin with AWS_ stay: they are preferences, or the script's own. */
+static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_*_TOKEN",
+    "AWS_*_TOKEN_FILE", "AWS_BEARER_TOKEN*", "AWS_*CREDENTIAL*", "AWS_*_EXPIRATION", "AWS_PROFILE",
+    "AWS_DEFAULT_PROFILE", "AWS_ROLE_ARN", "AWS_ROLE_SESSION_NAME", "AWS_SSO_*", "AWS_LOGIN_*",
+    "AWS_VAULT", "AWS_CONTAINER_*", "AWS_EC2_METADATA_*", "AWS_METADATA_*", "AWS_ENDPOINT*",
+    "AWS_*_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*",
+    "AMAZON_SESSION_TOKEN", "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
+
+/* aws-wrapper.sh */
+extern const char aws_wrapper_sh[];
+
+/* The environment is changed, and the wrapper repeats it for scripts that change it back. */
+struct redirection {
+	const struct run_variables *variables;
+	const struct scratch *scratch;
+	const struct run_redirection *request;
+	char url[sizeof("http://127.0.0.1:65535")];
+	char *other_url; /* for the services that are not simulated */
+	struct bytes wrapper;
+};
+
+static int write_profiles(const struct redirection *to, struct error *err)
+{
+	struct bytes config = BYTES_INIT, credentials = BYTES_INIT;
+	int rc;
+
+	aws_profiles_imitate(to->request, to->url, &config, &credentials);
+	rc = workspace_write(to->scratch, CONFIG_FILE, &config, PRIVATE_FILE, err);
+	if (rc == 0)
+		rc =
+		    workspace_write(to->scratch, CREDENTIALS_FILE, &credentials, PRIVATE_FILE, err);
+	bytes_done(&credentials);
+	return rc;
+}
+
+static void append_defaults(struct bytes *table, const char *url)
+{
+	const char *scheme_end = strstr(url, "://");
+
+	bytes_append_text(table, "\"defaults\": {\"hostname\": ");
+	json_print_string(scheme_end ? scheme_end + strlen("://") : url, table);
+	bytes_append_format(table, ", \"protocols\": [\"%s\"], \"signatureVersions\": [\"v4\"]}",
+	    strncasecmp(url, "https:", strlen("https:")) == 0 ? "https" : "http");
+}
+
+/* In botocore's format, for every region. */
+static void append_endpoint_table(struct bytes *table, const struct redirection *to)
+{
+	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
+
+	bytes_append_text(table,
+	    "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
+	    "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", "
+	    "\"regions\": {}, \"services\": {");
+	for (size_t i = 0; i < ARRAY_LENGTH(ours); i++) {
+		bytes_append_format(
+		    table, "%s\"%s\": {\"endpoints\": {}, ", i > 0 ? ", " : "", ours[i]);
+		append_defaults(table, to->url);
+		bytes_append_char(table, '}');
+	}
+	bytes_append_text(table, "}, ");
+	append_defaults(table, to->other_url);
+	bytes_append_text(table, "}]}\n");
+}
+
+static int write_endpoint_table(const struct redirection *to, struct error *err)
+{
+	struct bytes table = BYTES_INIT;
+	char path[PATH_MAX];
+	int rc = workspace_add_directory(to->scratch, DATA_DIRECTORY, err);
+
+	if (rc != 0)
+		return rc;
+	append_endpoint_table(&table, to);
+	rc = workspace_write(
+	    to->scratch, DATA_DIRECTORY "/endpoints.json", &table, PRIVATE_FILE, err);
+	if (rc != 0)
+		return rc;
+	return search_path_prepend(to->variables, "AWS_DATA_PATH",
+	    workspace_path(to->scratch, DATA_DIRECTORY, path), ':', NULL, err);
+}
+
+static int set_variables(struct redirection *to, struct error *err)
+{
+	char config[PATH_MAX], credentials[PATH_MAX];
+	const char *const variables[][2] = {
+	    {"AWS_ENDPOINT_URL", to->other_url},
+	    {"AWS_ENDPOINT_URL_CLOUDHSM", to->url},
+	    {"AWS_ENDPOINT_URL_CLOUDHSM_V2", to->url},
+	    {"AWS_ENDPOINT_URL_KMS", to->url},
+	    {"AWS_ENDPOINT_URL_STS", to->url},
+	    {"AWS_STS_REGIONAL_ENDPOINTS", "regional"},
+	    {"AWS_S3_US_EAST_1_REGIONAL_ENDPOINT", "regional"},
+	    {"AWS_ACCESS_KEY_ID", AWS_DUMMY_KEY},
+	    {"AWS_SECRET_ACCESS_KEY", AWS_DUMMY_KEY},
+	    {"AWS_CONFIG_FILE", workspace_path(to->scratch, CONFIG_FILE, config)},
+	    {"AWS_SHARED_CREDENTIALS_FILE",
+		workspace_path(to->scratch, CREDENTIALS_FILE, credentials)},
+	    {"AWS_CREDENTIAL_PROFILES_FILE", credentials}, /* SDK for Java 1 */
+	    {"BOTO_CONFIG", "/dev/null"},
+	    {"AWS_EC2_METADATA_DISABLED", "true"},
+	};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(variables); i++) {
+		rc = to->variables->set(variables[i][0], variables[i][1], err);
+		bytes_append_format(&to->wrapper, "export %s=", variables[i][0]);
+		quoted_append_word(&to->wrapper, variables[i][1]);
+		bytes_append_char(&to->wrapper, '\n');
+	}
+	return rc;
+}
+
+/* Programs differ in which spelling they prefer, so both get the user's list. */
+static int bypass_proxies(const struct run_variables *variables, struct error *err)
+{
+	static const char *const names[] = {"no_proxy", "NO_PROXY"};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
+		const char *own = variables->get(names[i]), *other = variables->get(names[1 - i]);
+
+		if (!own && other)
+			rc = variables->set(names[i], other, err);
+	}
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
+		const char *list = variables->get(names[i]);
+
+		/* The star means all hosts only when it stands alone. */
+		if (!list || strcmp(list, "*") != 0)
+			rc = search_path_prepend(
+			    variables, names[i], "127.0.0.1,localhost", ',', NULL, err);
+	}
+	return rc;
+}
+
+static int redirect(struct redirection *to, struct error *err)
+{
+	char aws[PATH_MAX];
+	int rc = write_profiles(to, err);
+
+	bytes_append_text(&to->wrapper, "#!/bin/sh\n# Made by localhsm run.\n");
+	if (rc == 0)
+		rc = to->variables->remove(hidden, ARRAY_LENGTH(hidden), err);
+	if (rc == 0)
+		rc = set_variables(to, err);
+	if (rc == 0)
+		rc = write_endpoint_table(to, err);
+	if (rc == 0)
+		rc = bypass_proxies(to->variables, err);
+	/* A script that looks for aws must not find one where none is installed. */
+	if (rc != 0 || !path_search(to->variables->get("PATH"), "aws", aws))
+		return rc;
+	bytes_append_text(&to->wrapper, aws_wrapper_sh);
+	return workspace_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
+}
+
+/* NULL if there is none, or if it comes from an outer run or from serve --print-env. */
+static const char *users_endpoint(const struct run_variables *variables)
+{
+	const char *url = variables->get("AWS_ENDPOINT_URL"),
+		   *ours = variables->get("AWS_ENDPOINT_URL_CLOUDHSM_V2");
+
+	return url && url[0] != '\0' && (!ours || strcmp(url, ours) != 0) ? url : NULL;
+}
+
+int run_redirect_aws(const struct run_variables *variables, const struct scratch *scratch,
+    const struct run_redirection *request, struct error *err)
+{
+	struct redirection to = {variables, scratch, request, .wrapper = BYTES_INIT};
+	const char *kept = request->has_network ? users_endpoint(variables) : NULL;
+	int rc;
+
+	(void)snprintf(to.url, sizeof(to.url), "http://127.0.0.1:%u", request->port);
+	to.other_url = strdup(kept ? kept : to.url);
+	rc = to.other_url ? redirect(&to, err) : error_raise(err, ERR_MEMORY);
+	free(to.other_url);
+	bytes_done(&to.wrapper);
+	return rc;
+}

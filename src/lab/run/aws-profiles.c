@@ -1,0 +1,73 @@
+/* Only settings from a list are copied: any other might hold or fetch a credential. */
+#include "lab/run/aws-profiles.h"
+
+#include "base/attributes.h"
+#include "base/bytes.h"
+#include "base/text.h"
+#include "lab/run.h"
+
+#include <string.h>
+
+/* The default profile has these two from the request. */
+static const char *const resolved[] = {"region", "output"};
+static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
+    "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};
+
+struct imitation {
+	const char *url;
+	struct bytes *config, *credentials;
+	struct bytes selected; /* the preferences of the selected profile */
+};
+
+static void append_option(struct bytes *out, const char *name, const char *value)
+{
+	if (value && !strpbrk(value, "\r\n"))
+		bytes_append_format(out, "%s = %s\n", name, value);
+}
+
+static void begin_profile(struct bytes *out, const char *name, bool is_in_config, const char *url)
+{
+	const char *quote = is_in_config && strpbrk(name, " \t'") ? "\"" : "";
+
+	bytes_append_format(
+	    out, "[%s%s%s%s]\n", is_in_config ? "profile " : "", quote, name, quote);
+	append_option(out, "aws_access_key_id", AWS_DUMMY_KEY);
+	append_option(out, "aws_secret_access_key", AWS_DUMMY_KEY);
+	append_option(out, "endpoint_url", url);
+}
+
+static void copy_line(void *context, const struct aws_profile_line *line)
+{
+	struct imitation *imitation = context;
+	struct bytes *out = line->is_in_config ? imitation->config : imitation->credentials;
+	bool is_preference = line->name && text_is_among_any_case(
+					       line->name, preferences, ARRAY_LENGTH(preferences));
+
+	if (is_preference && line->is_selected && line->is_in_config)
+		append_option(&imitation->selected, line->name, line->value);
+	if (strcmp(line->profile, "default") == 0)
+		return;
+	if (!line->name)
+		begin_profile(out, line->profile, line->is_in_config, imitation->url);
+	else if (is_preference ||
+		 text_is_among_any_case(line->name, resolved, ARRAY_LENGTH(resolved)))
+		append_option(out, line->name, line->value);
+}
+
+void aws_profiles_imitate(const struct run_redirection *request, const char *url,
+    struct bytes *config, struct bytes *credentials)
+{
+	struct imitation imitation = {url, config, credentials, BYTES_INIT};
+
+	if (request->each_profile_line(copy_line, &imitation, NULL) != 0) {
+		bytes_clear(config);
+		bytes_clear(credentials);
+		bytes_clear(&imitation.selected);
+	}
+	begin_profile(config, "default", false, url);
+	append_option(config, "region", request->region);
+	append_option(config, "output", request->output);
+	bytes_append_text(config, bytes_text(&imitation.selected));
+	begin_profile(credentials, "default", false, url);
+	bytes_done(&imitation.selected);
+}

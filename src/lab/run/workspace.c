@@ -1,0 +1,102 @@
+/* Chooses a place for the directory, and writes its files. */
+#include "lab/workspace.h"
+
+#include "base/bytes.h"
+#include "base/descriptor.h"
+#include "base/error.h"
+#include "base/quoted.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+/* aws-wrapper.sh knows these directories by their names. */
+static const struct scratch_kind workspaces = {.prefix = "localhsm-run-"};
+
+/*
+ * The directory goes on PATH and into a shell script, and a script in it must run. AWS CLI expands
+ * $NAME in the paths of its files.
+ */
+static bool is_suitable(const char *base)
+{
+	struct statvfs status;
+
+	return strlen(base) < PATH_MAX / 2 && !strpbrk(base, ":$") && quoted_is_printable(base) &&
+	       statvfs(base, &status) == 0 && (status.f_flag & ST_NOEXEC) == 0;
+}
+
+int workspace_make(struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
+{
+	const char *const places[] = {
+	    variable("TMPDIR"), "/tmp", variable("XDG_RUNTIME_DIR"), "/var/tmp", "/dev/shm"};
+	char base[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
+		if (places[i] && realpath(places[i], base) && is_suitable(base) &&
+		    scratch_make(scratch, &workspaces, base, NULL))
+			return 0;
+	}
+	return error_raise(err, ERR_RUN,
+	    "Cannot make a temporary directory. Set TMPDIR to a directory that you can write to, "
+	    "and that is not mounted noexec");
+}
+
+int workspace_remove(struct scratch *scratch, struct error *err)
+{
+	int rc = 0;
+
+	if (!scratch_remove(scratch))
+		rc = error_raisef(
+		    err, ERR_RUN, "Cannot remove %s: %s", scratch->path, strerror(errno));
+	scratch_done(scratch);
+	return rc;
+}
+
+const char *workspace_path(const struct scratch *scratch, const char *name, char buffer[PATH_MAX])
+{
+	(void)snprintf(buffer, PATH_MAX, "%s/%s", scratch->path, name);
+	return buffer;
+}
+
+int workspace_refuse(const struct scratch *scratch, const char *name, struct error *err)
+{
+	return error_raisef(err, ERR_RUN, "Cannot write %s/%s: %s. Set TMPDIR to another directory",
+	    scratch->path, name, strerror(errno));
+}
+
+int workspace_add_directory(const struct scratch *scratch, const char *name, struct error *err)
+{
+	if (mkdirat(descriptor_fd(scratch->directory), name, S_IRWXU) != 0)
+		return workspace_refuse(scratch, name, err);
+	return 0;
+}
+
+/* Not file_write: that waits for the disk, and these files need not survive a crash. */
+static bool write_file(int dir, const char *name, const struct bytes *text, mode_t mode)
+{
+	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	bool is_written;
+
+	if (fd < 0)
+		return false;
+	is_written = dprintf(fd, "%s", bytes_text(text)) >= 0;
+	return close(fd) == 0 && is_written;
+}
+
+int workspace_write(const struct scratch *scratch, const char *name, struct bytes *text,
+    mode_t mode, struct error *err)
+{
+	int rc = 0;
+
+	if (bytes_failed(text))
+		rc = error_raise(err, ERR_MEMORY);
+	else if (!write_file(descriptor_fd(scratch->directory), name, text, mode))
+		rc = workspace_refuse(scratch, name, err);
+	bytes_done(text);
+	return rc;
+}

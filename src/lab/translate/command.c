@@ -1,0 +1,177 @@
+/* Finds the rule for a parsed command, and fills in its pattern. */
+#include "lab/translate/rule.h"
+
+#include "base/sentence.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NAME_MAX_LENGTH 32
+
+struct filling {
+	struct step *step;
+	const struct old_command *command;
+	uint64_t used; /* a bit for each option that the rule has dealt with */
+	struct error *err;
+};
+
+void translate_note(struct translation *translation, const char *format, ...)
+{
+	char text[ERROR_TEXT_MAX];
+	va_list list;
+
+	va_start(list, format);
+	sentence_vprint(text, sizeof(text), format, list);
+	va_end(list);
+	if (translation->line > 0)
+		bytes_append_format(&translation->notes, "line %zu: ", translation->line);
+	bytes_append_format(&translation->notes, "%s\n", text);
+}
+
+/* The value of the option whose name or position is at the beginning of reference. */
+static struct operand take(struct filling *filling, const char *reference)
+{
+	size_t len = strcspn(reference, "=:} ");
+	char position[] = "0";
+
+	for (unsigned i = 0; i < filling->command->n_options; i++) {
+		const struct old_option *option = &filling->command->options[i];
+		const char *name = option->name, *title = name ? name : position;
+
+		if (strlen(title) == len && strncmp(title, reference, len) == 0) {
+			filling->used |= UINT64_C(1) << i;
+			/* A quorum of 0 or 1 is none. */
+			if (strcmp(title, "m_value") == 0 && option->text && option->number < 2)
+				break;
+			return (struct operand){option->word, option->text};
+		}
+		if (!name)
+			position[0]++;
+	}
+	return (struct operand){NULL, NULL};
+}
+
+static int refuse_value(const struct filling *filling, const struct operand *value)
+{
+	if (!value->text)
+		return error_raisef(filling->err, ERR_USAGE,
+		    "%s: The translation depends on a variable. Write its value in its place",
+		    filling->command->name);
+	return error_raisef(filling->err, ERR_USAGE,
+	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", filling->command->name,
+	    (int)strcspn(value->text, "\n"), value->text);
+}
+
+/* values: "=21|31". */
+static bool is_among(const char *text, const char *values)
+{
+	while (*values == '=' || *values == '|') {
+		size_t len = strcspn(++values, "| ");
+
+		if (strlen(text) == len && strncmp(text, values, len) == 0)
+			return true;
+		values += len;
+	}
+	return false;
+}
+
+static int test(struct filling *filling, const char *when, bool *holds)
+{
+	filling->used = 0;
+	for (*holds = true; *holds && *when != '\0'; when += strspn(when, " ")) {
+		const struct operand value = take(filling, when);
+		const char *values = when + strcspn(when, "= ");
+
+		if (*values == '=' && value.word && !value.text)
+			return refuse_value(filling, &value);
+		*holds = value.word && (*values != '=' || is_among(value.text, values));
+		when += strcspn(when, " ");
+	}
+	return 0;
+}
+
+static int fill_reference(struct filling *filling, const char *reference)
+{
+	const struct operand value = take(filling, reference);
+	const char *colon = reference + strcspn(reference, ":}");
+	char conversion[NAME_MAX_LENGTH] = "";
+
+	if (*colon == ':' && colon[1] == '}')
+		return 0;
+	if (*colon == ':')
+		(void)snprintf(conversion, sizeof(conversion), "%.*s", (int)strcspn(colon + 1, "}"),
+		    colon + 1);
+	return translate_value(filling->step, conversion, &value) ? 0
+								  : refuse_value(filling, &value);
+}
+
+static int fill(struct filling *filling, const char *pattern)
+{
+	int rc = 0;
+
+	for (const char *at = pattern; rc == 0 && *at != '\0'; at++) {
+		if (*at == '{') {
+			rc = fill_reference(filling, at + 1);
+			at += strcspn(at, "}");
+		} else if (*at == '[' && !take(filling, at + strcspn(at, "{") + 1).word) {
+			at += strcspn(at, "]");
+		} else if (*at != '[' && *at != ']') {
+			bytes_append_char(&filling->step->text, *at);
+		}
+	}
+	return rc;
+}
+
+static void note_unused(const struct filling *filling)
+{
+	for (unsigned i = 0; i < filling->command->n_options; i++) {
+		const char *name = filling->command->options[i].name;
+
+		if (name && filling->command->options[i].word && (filling->used >> i & 1U) == 0)
+			translate_note(filling->step->translation,
+			    "-%s has no equivalent, and is left out", name);
+	}
+}
+
+static int apply(struct filling *filling, const struct rule *rule)
+{
+	struct step *step = filling->step;
+	int rc;
+
+	if (!rule->pattern)
+		return error_raisef(filling->err, ERR_USAGE, "%s has no equivalent. %s",
+		    filling->command->name, rule->note);
+	if (step->program)
+		bytes_append_format(&step->text, "%s ", step->program);
+	rc = fill(filling, rule->pattern);
+	if (rc != 0)
+		return rc;
+	if (rule->note)
+		translate_note(step->translation, "%s", rule->note);
+	note_unused(filling);
+	step->is_open = step->is_open || rule->is_open;
+	step->has_command = true;
+	return 0;
+}
+
+int translate_command(void *to, const struct old_command *command, struct error *err)
+{
+	struct filling filling = {to, command, 0, err};
+	size_t len = strlen(command->name);
+
+	if (filling.step->program && command->is_login)
+		return fill(&filling, translate_preset.pattern);
+	for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
+		bool holds = false;
+
+		if ((rule->tools & filling.step->tool) == 0 || strcspn(rule->example, " ") != len ||
+		    strncmp(rule->example, command->name, len) != 0)
+			continue;
+		if (test(&filling, rule->when, &holds) != 0)
+			return (int)err->code;
+		if (holds)
+			return apply(&filling, rule);
+	}
+	return error_raisef(err, ERR_USAGE, "%s has no equivalent", command->name);
+}

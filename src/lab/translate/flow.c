@@ -1,0 +1,208 @@
+/*
+ * Output goes to the nearest pipe, substitution or file around a command, and from a function to
+ * each of its callers. A file counts as read if the script names it for anything except writing.
+ */
+#include "lab/translate/flow.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BUDGET ((size_t)1 << 29)
+#define MENTION_COST 256
+#define CALLERS_MAX 1024
+
+/* The commands whose output is still to be followed, and those that were. */
+struct trail {
+	size_t commands[CALLERS_MAX];
+	size_t count;
+};
+
+void flow_init(struct flow *flow, const char *text)
+{
+	*flow = (struct flow){.text = text, .end = text + strlen(text), .budget = BUDGET};
+	flow->is_lost = !outline_read(text, &flow->outline);
+}
+
+void flow_done(struct flow *flow)
+{
+	free(flow->outline.commands);
+}
+
+static bool spend(struct flow *flow, size_t cost)
+{
+	flow->is_lost = flow->is_lost || cost > flow->budget;
+	flow->budget -= flow->is_lost ? 0 : cost;
+	return !flow->is_lost;
+}
+
+static bool is_in_name(char character)
+{
+	return isalnum((unsigned char)character) || character == '_';
+}
+
+static bool follows(const struct flow *flow, const char *at, const char *characters)
+{
+	return at > flow->text && strchr(characters, at[-1]);
+}
+
+/* The next place that has the name as a whole word; NULL if there is none. */
+static const char *next_mention(struct flow *flow, struct span name, const char *from)
+{
+	while (name.len > 0 && from < flow->end) {
+		const char *at = memmem(from, (size_t)(flow->end - from), name.at, name.len);
+
+		if (!spend(
+			flow, (size_t)((at ? at : flow->end) - from) + name.len + MENTION_COST) ||
+		    !at)
+			return NULL;
+		if (!is_in_name(at[name.len]) &&
+		    (at == flow->text || !is_in_name(*at) || !is_in_name(at[-1])))
+			return at;
+		from = at + 1;
+	}
+	return NULL;
+}
+
+/* What all spellings of a path have in common: "keys.txt" of "$dir"/keys.txt, "out" of "${out}". */
+static struct span last_name(struct span path)
+{
+	const char *end = path.at + path.len, *start;
+
+	while (end > path.at && !is_in_name(end[-1]))
+		end--;
+	start = end;
+	while (start > path.at && (is_in_name(start[-1]) || start[-1] == '.'))
+		start--;
+	return (struct span){start, (size_t)(end - start)};
+}
+
+static bool contains(struct span span, const char *at)
+{
+	return span.len > 0 && at >= span.at && at < span.at + span.len;
+}
+
+static bool is_in_comment(struct flow *flow, const char *at)
+{
+	const char *line = at;
+
+	while (line > flow->text && line[-1] != '\n')
+		line--;
+	return spend(flow, (size_t)(at - line)) && line[strspn(line, " \t")] == '#';
+}
+
+/* Whether the name of a file at this place is one that may be read. */
+static bool may_read(struct flow *flow, const char *at)
+{
+	const struct outline_command *commands = flow->outline.commands;
+	const size_t last = outline_find(&flow->outline, at);
+
+	for (size_t i = last; i != 0; i = commands[i].parent) {
+		if (contains(commands[i].output, at) || contains(commands[i].errors, at))
+			return false;
+	}
+	if (at < commands[last].end && !commands[last].is_captured &&
+	    span_is_among(commands[last].name, " chmod chown echo printf rm touch trap "))
+		return false;
+	return !is_in_comment(flow, at);
+}
+
+/* Whether the script reads the name in any other place than its own. */
+static bool is_name_read(struct flow *flow, struct span name)
+{
+	const bool is_variable = follows(flow, name.at, "${");
+
+	for (const char *at = flow->text; (at = next_mention(flow, name, at)); at += name.len) {
+		if (at != name.at && (!is_variable || follows(flow, at, "${")) &&
+		    may_read(flow, at))
+			return true;
+	}
+	return false;
+}
+
+/* A variable's file may also be read by the path that was assigned to it. */
+static bool is_file_read(struct flow *flow, struct span path)
+{
+	const struct span name = last_name(path);
+
+	if (span_is_among(path, " /dev/null /dev/stderr /dev/tty "))
+		return false;
+	if (is_name_read(flow, name))
+		return true;
+	for (const char *at = flow->text; (at = next_mention(flow, name, at)); at += name.len) {
+		const char *value = at + name.len + 1;
+		struct span assigned = {value, value[-1] == '=' ? strcspn(value, " \t\r\n;") : 0};
+
+		if (spend(flow, assigned.len) && !memchr(value, '(', assigned.len) &&
+		    is_name_read(flow, last_name(assigned)))
+			return true;
+	}
+	return false;
+}
+
+static void add_to_trail(struct flow *flow, struct trail *trail, size_t command)
+{
+	for (size_t i = 0; i < trail->count; i++) {
+		if (trail->commands[i] == command)
+			return;
+	}
+	if (trail->count == CALLERS_MAX)
+		flow->is_lost = true;
+	else
+		trail->commands[trail->count++] = command;
+}
+
+/* A function may also be an argument, as in "retry find_key". */
+static void add_callers(struct flow *flow, struct trail *trail, struct span name)
+{
+	for (const char *at = flow->text; (at = next_mention(flow, name, at)); at += name.len) {
+		if (at != name.at && !follows(flow, at, "$") && !is_in_comment(flow, at))
+			add_to_trail(flow, trail, outline_find(&flow->outline, at));
+	}
+}
+
+/* exec >file sends the output of the rest of the script there. */
+static bool is_script_read(struct flow *flow)
+{
+	for (size_t i = 1; spend(flow, 1) && i < flow->outline.count; i++) {
+		const struct outline_command *command = &flow->outline.commands[i];
+
+		if (span_is_among(command->name, " exec ") &&
+		    command->end == command->name.at + command->name.len &&
+		    (command->is_captured ||
+			(command->output.len > 0 && is_file_read(flow, command->output))))
+			return true;
+	}
+	return false;
+}
+
+static bool is_output_read(struct flow *flow, struct trail *trail, size_t index)
+{
+	for (; index != 0; index = flow->outline.commands[index].parent) {
+		const struct outline_command *command = &flow->outline.commands[index];
+
+		if (command->output.len > 0 && !span_is_among(command->output, " /dev/stdout "))
+			return is_file_read(flow, command->output);
+		if (command->is_captured)
+			return true;
+		if (command->is_function) {
+			add_callers(flow, trail, command->name);
+			return false;
+		}
+	}
+	if (!flow->is_script_checked)
+		flow->is_script_read = is_script_read(flow);
+	flow->is_script_checked = true;
+	return flow->is_script_read;
+}
+
+enum flow_verdict flow_follow(struct flow *flow, const char *at)
+{
+	struct trail trail = {{outline_find(&flow->outline, at)}, 1};
+
+	for (size_t i = 0; !flow->is_lost && i < trail.count; i++) {
+		if (is_output_read(flow, &trail, trail.commands[i]) && !flow->is_lost)
+			return FLOW_READ;
+	}
+	return flow->is_lost ? FLOW_UNKNOWN : FLOW_UNREAD;
+}

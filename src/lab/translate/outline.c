@@ -1,0 +1,303 @@
+/* One pass over a shell script, with as much of the grammar as it takes to follow output. */
+#include "lab/translate/outline.h"
+
+#include "base/array.h"
+#include "lab/translate/words.h"
+
+#include <string.h>
+
+#define DEPTH_MAX 64
+#define BY_KEYWORD '}' /* closes the levels of {, if, for, while and case */
+
+enum role { ARGUMENT, OUTPUT, ERRORS, DELIMITER, IGNORED };
+
+/* The script, or the inside of a block or a substitution. */
+struct level {
+	char closer;
+	size_t owner;     /* the parent of its commands */
+	size_t command;   /* that is being read; 0: none */
+	size_t function;  /* whose body is the next command; 0: none */
+	const char *word; /* that is being read, or NULL */
+	enum role role;   /* of that word, or of the next */
+	bool is_quoted;
+};
+
+struct reader {
+	struct outline *outline;
+	const char *at;
+	struct level levels[DEPTH_MAX], *level;
+	struct span delimiter; /* of the here-document after this line */
+	bool has_failed;
+};
+
+bool span_is_among(struct span span, const char *list)
+{
+	for (const char *at = list; at && span.len > 0; at = strchr(at + 1, ' ')) {
+		if (strncmp(at + 1, span.at, span.len) == 0 && at[1 + span.len] == ' ')
+			return true;
+	}
+	return false;
+}
+
+static size_t add_command(struct reader *reader, size_t parent)
+{
+	struct outline *outline = reader->outline;
+	struct outline_command *grown =
+	    array_add(outline->commands, &outline->count, sizeof(*grown));
+
+	if (!grown) {
+		reader->has_failed = true;
+		return 0;
+	}
+	outline->commands = grown;
+	grown[outline->count - 1] = (struct outline_command){reader->at, reader->at, parent};
+	return outline->count - 1;
+}
+
+/* The command that is being read. It begins here if there is none. */
+static struct outline_command *current(struct reader *reader)
+{
+	struct level *level = reader->level;
+
+	if (level->command == 0) {
+		level->command =
+		    add_command(reader, level->function != 0 ? level->function : level->owner);
+		level->function = 0;
+	}
+	return &reader->outline->commands[level->command];
+}
+
+static void enter(struct reader *reader, char closer, size_t owner)
+{
+	if (reader->level + 1 == reader->levels + DEPTH_MAX)
+		reader->has_failed = true;
+	else
+		*++reader->level = (struct level){.closer = closer, .owner = owner};
+}
+
+static void enter_substitution(struct reader *reader, char closer)
+{
+	size_t owner;
+
+	current(reader);
+	owner = add_command(reader, reader->level->command);
+	reader->outline->commands[owner].is_captured = true;
+	enter(reader, closer, owner);
+}
+
+static void begin_function(struct reader *reader)
+{
+	current(reader)->is_function = true;
+	reader->level->function = reader->level->command;
+	reader->level->command = 0;
+}
+
+static void take_argument(struct reader *reader, struct span word)
+{
+	struct outline_command *command = current(reader);
+
+	command->end = reader->at;
+	if (span_is_among(command->name, " function ")) {
+		command->name = word;
+		begin_function(reader);
+	} else if (command->name.len > 0 || memchr(word.at, '=', word.len) ||
+		   span_is_among(word, " ! do elif else then time ")) {
+		return;
+	} else if (span_is_among(word, " } done esac fi ") && reader->level->closer == BY_KEYWORD) {
+		reader->level--;
+	} else {
+		command->name = word;
+		if (span_is_among(word, " { case for if select until while "))
+			enter(reader, BY_KEYWORD, reader->level->command);
+	}
+}
+
+static void begin_word(struct reader *reader)
+{
+	current(reader);
+	if (!reader->level->word)
+		reader->level->word = reader->at;
+}
+
+static void end_word(struct reader *reader)
+{
+	struct level *level = reader->level;
+	const enum role role = level->role;
+	struct span word = {level->word, 0};
+
+	if (!word.at)
+		return;
+	word.len = (size_t)(reader->at - word.at);
+	level->word = NULL;
+	level->role = ARGUMENT;
+	if (role == OUTPUT)
+		current(reader)->output = word;
+	else if (role == ERRORS)
+		current(reader)->errors = word;
+	else if (role == DELIMITER)
+		reader->delimiter = word;
+	else if (role == ARGUMENT)
+		take_argument(reader, word);
+}
+
+/* Each of the following takes an operator, and returns its length. */
+
+static size_t take_output(struct reader *reader)
+{
+	const char *at = reader->at;
+	const bool is_errors = at > reader->outline->commands->start && at[-1] == '2';
+	struct level *level = reader->level;
+
+	if (at[1] == '(' || (at[1] == '&' && at[2] > '2' && at[2] <= '9')) {
+		current(reader)->is_captured |= at[1] == '(' ? level->role != ERRORS : !is_errors;
+		level->role = ARGUMENT;
+		return at[1] == '(' ? 1 : 3;
+	}
+	if (at[1] == '&')
+		level->role = IGNORED;
+	else
+		level->role = is_errors ? ERRORS : OUTPUT;
+	return at[1] != '\0' && strchr(">|&", at[1]) ? 2 : 1;
+}
+
+static size_t take_input(struct reader *reader)
+{
+	const char *at = reader->at;
+	const size_t len = strspn(at, "<");
+
+	if (at[1] == '(') {
+		reader->level->role = ARGUMENT;
+		enter_substitution(reader, ')');
+		return 2;
+	}
+	reader->level->role = len == 2 ? DELIMITER : IGNORED;
+	return len + (at[len] == '-' || at[len] == '&' ? 1 : 0);
+}
+
+static size_t take_bracket(struct reader *reader)
+{
+	const size_t blanks = strspn(reader->at + 1, SCRIPT_BLANKS);
+
+	if (reader->at[1 + blanks] != ')') {
+		current(reader);
+		enter(reader, ')', reader->level->command);
+		return 1;
+	}
+	if (reader->level->command != 0 && current(reader)->name.len > 0)
+		begin_function(reader);
+	return blanks + 2;
+}
+
+/* With the here-document that follows. */
+static size_t take_line_break(struct reader *reader)
+{
+	const char *line = reader->at + 1, *word = reader->delimiter.at;
+	size_t len;
+
+	reader->delimiter.at = NULL;
+	if (!word)
+		return 1;
+	word += strspn(word, "'\"\\");
+	len = strcspn(word, SCRIPT_BLANKS "\n'\";&|<>)");
+	for (bool is_last = false; !is_last && *line != '\0'; line += *line == '\n' ? 1 : 0) {
+		line += strspn(line, SCRIPT_BLANKS);
+		is_last = strncmp(line, word, len) == 0 && strchr(SCRIPT_BLANKS "\n)", line[len]);
+		line += strcspn(line, is_last ? "\n)" : "\n");
+	}
+	return (size_t)(line - reader->at);
+}
+
+static size_t take_operator(struct reader *reader)
+{
+	const char *at = reader->at;
+	struct level *level = reader->level;
+
+	if (strchr(SCRIPT_BLANKS, *at) || strncmp(at, "&>", 2) == 0)
+		return 1;
+	if (*at == '>')
+		return take_output(reader);
+	if (*at == '<')
+		return take_input(reader);
+	if (*at == '(')
+		return take_bracket(reader);
+	if (*at == level->closer) {
+		reader->level--;
+		return 1;
+	}
+	if (*at == '|' && at[1] != '|')
+		current(reader)->is_captured = true;
+	level->command = 0;
+	level->role = ARGUMENT;
+	if (*at == '\n')
+		return take_line_break(reader);
+	return strncmp(at, "||", 2) == 0 ? 2 : 1;
+}
+
+/* Takes a part of a word, and returns its length. */
+static size_t take_text(struct reader *reader)
+{
+	const char *at = reader->at;
+	struct level *level = reader->level;
+
+	begin_word(reader);
+	if (at[0] == '\\' && at[1] != '\0')
+		return 2;
+	if (*at == '`' || strncmp(at, "$(", 2) == 0) {
+		enter_substitution(reader, *at == '`' ? '`' : ')');
+		return *at == '`' ? 1 : 2;
+	}
+	if (*at == '\'' && !level->is_quoted) {
+		const char *last = strchr(at + 1, '\'');
+
+		return last ? (size_t)(last + 1 - at) : strlen(at);
+	}
+	if (*at == '"')
+		level->is_quoted = !level->is_quoted;
+	return 1;
+}
+
+static size_t take_next(struct reader *reader)
+{
+	const char *at = reader->at;
+	const struct level *level = reader->level;
+
+	if (level->is_quoted)
+		return take_text(reader);
+	if (strncmp(at, "\\\n", 2) == 0)
+		return 2;
+	if (*at == '#' && !level->word)
+		return strcspn(at, "\n");
+	if (!strchr(SCRIPT_BLANKS "\n;&|<>()", *at) && (*at != '`' || level->closer != '`'))
+		return take_text(reader);
+	end_word(reader);
+	return take_operator(reader);
+}
+
+bool outline_read(const char *text, struct outline *outline)
+{
+	struct reader reader = {.outline = outline, .at = text};
+
+	*outline = (struct outline){NULL, 0};
+	reader.level = reader.levels;
+	add_command(&reader, 0);
+	while (!reader.has_failed && *reader.at != '\0')
+		reader.at += take_next(&reader);
+	if (!reader.has_failed)
+		end_word(&reader);
+	return !reader.has_failed;
+}
+
+size_t outline_find(const struct outline *outline, const char *at)
+{
+	size_t first = 0, end = outline->count;
+
+	while (end - first > 1) {
+		const size_t middle = first + (end - first) / 2;
+
+		if (outline->commands[middle].start <= at)
+			first = middle;
+		else
+			end = middle;
+	}
+	return first;
+}

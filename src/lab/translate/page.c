@@ -1,0 +1,81 @@
+/* Prints the table of --table: the example of each rule, and what translate makes of it. */
+#include "lab/translate.h"
+
+#include "lab/translate/rule.h"
+
+static const char head[] =
+    "# From Client SDK 3 to cloudhsm-cli\n\n"
+    "Each command of `key_mgmt_util` and `cloudhsm_mgmt_util`, and the line that replaces it in\n"
+    "`cloudhsm-cli interactive`. `localhsm translate --table` prints this page.\n"
+    "localhsm-translate(1) shows how to translate your own scripts.\n\n"
+    "A key reference is the handle in hexadecimal. User 4 is bob. The lines set attributes "
+    "because\n"
+    "the tools have different defaults. `-min_srv`, `-timeout` and `-attest` have no equivalent.\n";
+
+static void append_notes(const char *notes, struct bytes *out)
+{
+	for (; *notes != '\0'; notes++) {
+		if (*notes == '\n')
+			bytes_append_text(out, ". ");
+		else if (*notes == '\'')
+			bytes_append_char(out, '`');
+		else
+			bytes_append_char(out, *notes);
+	}
+}
+
+static void append_rule(const struct old_grammar *grammar, enum old_tool tool,
+    const struct rule *rule, struct bytes *out)
+{
+	struct translation translation = {grammar, .users = "4=bob", .reads_no_files = true};
+	struct bytes line = BYTES_INIT;
+
+	bytes_append_format(&line, "%s%s", grammar->prompt(tool), rule->example);
+	if (rule->pattern)
+		translate_line(&translation, bytes_text(&line));
+	else
+		translate_note(&translation, "%s", rule->note);
+	if (translation.text.len > 0)
+		bytes_append_format(
+		    out, "| `%s` | `%s` | ", rule->example, bytes_text(&translation.text));
+	else
+		bytes_append_format(out, "| `%s` | None | ", rule->example);
+	append_notes(bytes_text(&translation.notes), out);
+	bytes_append_text(out, "|\n");
+	bytes_done(&line);
+	translation_done(&translation);
+}
+
+static void append_numbering(const struct numbering *numbering, struct bytes *out)
+{
+	bytes_append_format(out, "| %s | ", numbering->title);
+	for (const char *at = numbering->pairs; *at != '\0'; at++) {
+		if (*at == ',')
+			bytes_append_text(out, at[1] == '=' ? "`, default" : "`, ");
+		else if (*at == '=')
+			bytes_append_text(out, " `");
+		else
+			bytes_append_char(out, *at);
+	}
+	bytes_append_text(out, "` |\n");
+}
+
+void translate_print_page(const struct old_grammar *grammar, struct bytes *out)
+{
+	bytes_append_text(out, head);
+	for (unsigned tool = KMU; tool <= CMU; tool++) {
+		bytes_append_format(out,
+		    "\n## %s\n\n| Command | In cloudhsm-cli | Notes |\n| --- | --- | --- |\n",
+		    grammar->name((enum old_tool)tool));
+		for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
+			if ((rule->tools & tool) != 0)
+				append_rule(grammar, (enum old_tool)tool, rule, out);
+		}
+	}
+	bytes_append_text(out, "\n## Numbers and names\n\n| What | Old and new |\n| --- | --- |\n");
+	for (const struct numbering *numbering = translate_numberings; numbering->name;
+	     numbering++) {
+		if (numbering->title)
+			append_numbering(numbering, out);
+	}
+}

@@ -1,0 +1,433 @@
+/* Goes through a script, and replaces the commands of the old tools where they stand. */
+#include "lab/translate.h"
+
+#include "lab/translate/flow.h"
+#include "lab/translate/rule.h"
+#include "lab/translate/words.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct script {
+	struct translation *translation;
+	const char *at, *end;    /* the line */
+	const char *document;    /* its first "<<"; or NULL */
+	unsigned tools;          /* whose session this may be; 0: the line is for a shell */
+	char delimiter[64];      /* of the here-document that holds the session; or "" */
+	bool expands;            /* the shell replaces variables in that document */
+	enum old_tool last_tool; /* it gets a command that both tools have */
+	size_t n_replaced;
+	size_t passwords; /* lines that follow, and answer -hpswd */
+	struct flow flow;
+};
+
+static void copy(struct script *script, const char *from, const char *to)
+{
+	bytes_append(&script->translation->text, from, (size_t)(to - from));
+}
+
+static void leave_open(struct script *script, const char *reason)
+{
+	translate_note(script->translation, "%s", reason);
+	script->translation->n_open++;
+}
+
+/* Appends the translation of the words from first on, or notes why there is none. */
+static bool replace(
+    struct script *script, struct step *step, const struct script_words *words, size_t first)
+{
+	const struct old_words typed = {
+	    words->at + first, words->count - first, step->program != NULL, step->expands};
+	struct error err = ERROR_INIT;
+	int rc = words->is_cut ? error_raisef(&err, ERR_USAGE, "The command has more than %d words",
+				     SCRIPT_WORDS_MAX)
+			       : script->translation->grammar->parse(
+				     step->tool, &typed, translate_command, step, &err);
+
+	if (rc == 0 && !step->has_command)
+		rc = error_raise(&err, ERR_USAGE, "No command follows the login");
+	if (rc == 0 && bytes_failed(&step->text))
+		rc = error_raise(&err, ERR_MEMORY);
+	if (rc == 0) {
+		bytes_append_text(&script->translation->text, bytes_text(&step->text));
+		script->translation->n_open += step->is_open ? 1 : 0;
+		script->n_replaced++;
+	} else {
+		leave_open(script, err.text);
+	}
+	bytes_wipe(&step->text);
+	return rc == 0;
+}
+
+static bool line_is(const char *line, const char *word)
+{
+	line += strspn(line, SCRIPT_BLANKS);
+	if (strncmp(line, word, strlen(word)) != 0)
+		return false;
+	line += strlen(word);
+	return strchr("\n", line[strspn(line, SCRIPT_BLANKS)]) != NULL;
+}
+
+static bool is_remark(const char *line)
+{
+	return strchr("#\n", line[strspn(line, SCRIPT_BLANKS)]) != NULL;
+}
+
+/* A line from a wiki may begin with the prompt, which also names the tool. */
+static const char *skip_prompt(const struct old_grammar *grammar, const char *line, unsigned *tools)
+{
+	line += strspn(line, SCRIPT_BLANKS);
+	for (unsigned tool = KMU; tool <= CMU; tool++) {
+		const char *prompt = grammar->prompt((enum old_tool)tool);
+		size_t len = strcspn(prompt, " ");
+
+		if (strncmp(line, prompt, len) == 0) {
+			*tools = tool;
+			return line + len + strspn(line + len, SCRIPT_BLANKS);
+		}
+	}
+	return line;
+}
+
+static bool knows(const struct old_grammar *grammar, enum old_tool tool, const char *line)
+{
+	size_t len = strcspn(line, SCRIPT_BLANKS "\n");
+	const char *name;
+
+	for (size_t i = 0; (name = grammar->command(tool, i)) != NULL; i++) {
+		if (strlen(name) == len && strncmp(name, line, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Where both tools have the command, key_mgmt_util is the one whose arguments have dashes. */
+static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
+{
+	if (!knows(grammar, KMU, words->at[0]))
+		return CMU;
+	if (!knows(grammar, CMU, words->at[0]))
+		return KMU;
+	if (words->count == 1)
+		return KMU | CMU;
+	return words->at[1][0] == '-' ? KMU : CMU;
+}
+
+static void take_session_command(struct script *script)
+{
+	struct step step = {script->translation, .expands = script->expands};
+	size_t before = script->translation->text.len;
+	unsigned tools = script->tools;
+	struct script_words words;
+
+	script_words_of_line(&words, skip_prompt(script->translation->grammar, script->at, &tools));
+	if (words.count == 0)
+		return;
+	if (tools == (KMU | CMU))
+		tools = tools_of(script->translation->grammar, &words);
+	if (tools != (KMU | CMU))
+		script->last_tool = (enum old_tool)tools;
+	step.tool = script->last_tool;
+	if (!replace(script, &step, &words, 0))
+		copy(script, script->at, script->end);
+	else if (script->translation->text.len > before)
+		copy(script, words.end, script->end);
+	script_words_done(&words);
+}
+
+static bool is_no(const char *line)
+{
+	return line_is(line, "n") || line_is(line, "N");
+}
+
+static bool is_yes(const char *line)
+{
+	return line_is(line, "y") || line_is(line, "Y");
+}
+
+static bool mentions(const struct script *script, const char *text)
+{
+	return memmem(script->at, (size_t)(script->end - script->at), text, strlen(text)) != NULL;
+}
+
+/* The lines after this one that answer -hpswd. The late dialect asks for a new password twice. */
+static size_t count_passwords(const struct script *script)
+{
+	const struct old_grammar *grammar = script->translation->grammar;
+	const char *first = script->end, *second = first + script_line_length(first);
+	const size_t len = (size_t)(second - first);
+	unsigned tools = 0;
+	const char *next = skip_prompt(grammar, first, &tools);
+
+	if (!mentions(script, "-hpswd") || len == 0 || tools != 0 || knows(grammar, KMU, next) ||
+	    knows(grammar, CMU, next) || is_yes(next) || is_no(next) ||
+	    line_is(next, script->delimiter))
+		return 0;
+	return strncmp(first, second, len) == 0 ? 2 : 1;
+}
+
+static bool is_declined(const struct script *script)
+{
+	const char *answer = script->end;
+
+	for (size_t i = 0; i < script->passwords; i++)
+		answer += script_line_length(answer);
+	return is_no(answer + strspn(answer, SCRIPT_BLANKS "\n"));
+}
+
+static void take_session_entry(struct script *script)
+{
+	script->passwords = count_passwords(script);
+	if (is_declined(script)) {
+		translate_note(
+		    script->translation, "The command is answered with n, and is left out");
+		return;
+	}
+	take_session_command(script);
+	if (script->passwords > 0)
+		leave_open(script, "cloudhsm-cli asks for passwords only at a terminal. The "
+				   "answers to -hpswd are left out: add --password");
+}
+
+/* cloudhsm-cli asks for no confirmation, so answers are dropped. */
+static void take_session_line(struct script *script)
+{
+	if (script->delimiter[0] != '\0' && line_is(script->at, script->delimiter)) {
+		script->tools = 0;
+		copy(script, script->at, script->end);
+	} else if (script->passwords > 0) {
+		script->passwords--;
+	} else if (is_remark(script->at)) {
+		copy(script, script->at, script->end);
+	} else if (!is_yes(script->at) && !is_no(script->at)) {
+		take_session_entry(script);
+	}
+}
+
+/* Whether the word is the name, or a path that ends with it. It may be in quotes. */
+static bool names(const char *word, const char *name)
+{
+	const char *slash = strrchr(word, '/'),
+		   *last = slash ? slash + 1 : word + strspn(word, "'\"\\");
+
+	return !strchr(word, '=') && strcspn(last, "'\"") == strlen(name) &&
+	       strncmp(last, name, strlen(name)) == 0;
+}
+
+static const char *successor(const char *word)
+{
+	return strstr(word, SERVICE_BIN) ? SERVICE_BIN "cloudhsm-cli" : "cloudhsm-cli";
+}
+
+static bool begin_session(
+    struct script *script, enum old_tool tool, const struct script_words *words)
+{
+	const char *at = script->document;
+
+	bytes_append_format(&script->translation->text, "%s interactive", successor(words->at[0]));
+	script->n_replaced++;
+	if (!at || at[2] == '<') {
+		leave_open(script, "Translate the commands that this session reads, too");
+		return true;
+	}
+	script->document = NULL;
+	at += strspn(at, "<-" SCRIPT_BLANKS);
+	script->expands = strspn(at, "'\"\\") == 0;
+	at += strspn(at, "'\"\\");
+	(void)snprintf(script->delimiter, sizeof(script->delimiter), "%.*s",
+	    (int)strcspn(at, SCRIPT_BLANKS "\n'\";&|<>)"), at);
+	script->tools = tool;
+	return true;
+}
+
+static bool replace_configure(struct script *script, const struct script_words *words)
+{
+	if (words->count == 3 &&
+	    (strcmp(words->at[1], "-a") == 0 || strcmp(words->at[1], "--cmu") == 0)) {
+		bytes_append_format(
+		    &script->translation->text, SERVICE_BIN "configure-cli -a %s", words->at[2]);
+		script->n_replaced++;
+		return true;
+	}
+	leave_open(script, "Of configure, only -a and --cmu have an equivalent. cloudhsm-cli finds "
+			   "the other HSMs itself");
+	return false;
+}
+
+static bool replace_call(struct script *script, const struct script_words *words)
+{
+	const char *program = words->at[0], *next = words->count > 1 ? words->at[1] : "";
+	bool is_variable = program[strspn(program, "\"")] == '$';
+	struct step step = {script->translation, KMU, true, successor(program)};
+
+	if ((is_variable || names(program, "key_mgmt_util")) && strcmp(next, "singlecmd") == 0)
+		return replace(script, &step, words, 2);
+	if (words->count == 1 && names(program, "key_mgmt_util"))
+		return begin_session(script, KMU, words);
+	if (words->count == 2 && (names(program, "cloudhsm_mgmt_util") ||
+				     (is_variable && names(next, "cloudhsm_mgmt_util.cfg"))))
+		return begin_session(script, CMU, words);
+	return strcmp(program, SERVICE_BIN "configure") == 0 && replace_configure(script, words);
+}
+
+/* Whether a pipe or a command substitution takes the output of the command that ends here. */
+static bool is_read(const char *end)
+{
+	end += strspn(end, SCRIPT_BLANKS "12>&");
+	return (end[0] == '|' && end[1] != '|') || end[0] == ')' || end[0] == '`';
+}
+
+/* The line itself may be in a here-document, which the flow does not enter. */
+static void check_readers(struct script *script, const char *start, const char *end)
+{
+	const enum flow_verdict verdict =
+	    is_read(end) ? FLOW_READ : flow_follow(&script->flow, start);
+
+	if (verdict == FLOW_READ)
+		leave_open(script, "The script reads the answer, which is now JSON");
+	if (verdict == FLOW_UNKNOWN)
+		leave_open(script, "The script is too deep or too long to tell whether it reads "
+				   "the answer, which is now JSON");
+}
+
+static bool mentions_any(const struct script *script, const char *const *texts)
+{
+	while (*texts && !mentions(script, *texts))
+		texts++;
+	return *texts != NULL;
+}
+
+/* Whether the line searches a text for words of the old tools, in either dialect. */
+static bool looks_for_old_words(const struct script *script)
+{
+	static const char *const searches[] = {
+	    "grep", "awk ", "sed ", "expect", "=~", "*\"", "*'", NULL};
+	static const char *const words[] = {"Cfm2", "Cfm3", "HSM Return", "HSM Error",
+	    "Cluster Error Status", "Cluster Status:", "Node id ", "Key Handle", "key handle",
+	    "keys present", "keys matched", "matching keys", "keys found", "users found",
+	    "OBJ_ATTR_", "success on server", "failed on server", "E2E enabled", "continue(y/n)",
+	    "(R/I/A)", "user is already created", NULL};
+
+	return mentions_any(script, searches) && mentions_any(script, words);
+}
+
+/* cron takes % for a line break, and converted variables have one. */
+static void check_crontab(struct script *script, size_t from)
+{
+	const char *line = bytes_text(&script->translation->text) + from;
+
+	if (strspn(line, "0123456789*") > 0 && strstr(line, "$(printf "))
+		leave_open(script, "In a crontab, write each % as \\%");
+}
+
+static void replace_calls(struct script *script)
+{
+	const char *copied = script->at, *from = script->at;
+	struct script_scanner scanner;
+
+	script->document = memmem(script->at, (size_t)(script->end - script->at), "<<", 2);
+	script_scanner_init(&scanner, script->at, script->end);
+	while (script_next_command(&scanner, from)) {
+		struct script_words words;
+
+		copy(script, copied, scanner.at);
+		copied = scanner.at;
+		from = scanner.at + 1;
+		script_words_of_command(&words, &scanner);
+		if (words.count > 0 && replace_call(script, &words)) {
+			copied = from = words.end;
+			check_readers(script, scanner.at, words.end);
+		}
+		script_words_done(&words);
+	}
+	copy(script, copied, script->end);
+	if (script_is_too_deep(&scanner))
+		leave_open(script, "Quotes and brackets nest more than 30 deep. The rest of the "
+				   "line stays as it is");
+}
+
+static void take_shell_line(struct script *script)
+{
+	size_t before = script->n_replaced + script->translation->n_open;
+	size_t from = script->translation->text.len;
+	bool has_tool = !is_remark(script->at) &&
+			(mentions(script, "_mgmt_util") || mentions(script, "singlecmd") ||
+			    mentions(script, "cloudhsm-client"));
+
+	if (has_tool || mentions(script, SERVICE_BIN))
+		replace_calls(script);
+	else
+		copy(script, script->at, script->end);
+	if (has_tool)
+		check_crontab(script, from);
+	if (before != script->n_replaced + script->translation->n_open || is_remark(script->at))
+		return;
+	if (has_tool && mentions(script, "spawn"))
+		leave_open(
+		    script, "The expect script waits for the answers of Client SDK 3. Rewrite it");
+	else if (has_tool)
+		leave_open(script, "This line refers to Client SDK 3, and stays as it is");
+	else if (looks_for_old_words(script))
+		leave_open(script, "This line looks for words that cloudhsm-cli does not print");
+}
+
+bool translate_is_session(const struct old_grammar *grammar, const char *text)
+{
+	unsigned tools = 0;
+
+	if (strncmp(text, "#!", 2) == 0)
+		return false;
+	while (*text != '\0' && is_remark(text))
+		text += script_line_length(text);
+	text = skip_prompt(grammar, text, &tools);
+	return tools != 0 || knows(grammar, KMU, text) || knows(grammar, CMU, text);
+}
+
+/* Returns how many commands were replaced. */
+static size_t take_lines(struct translation *translation, const char *text, unsigned tools)
+{
+	struct script script = {translation, text, .tools = tools, .last_tool = KMU};
+
+	flow_init(&script.flow, text);
+	while (*script.at != '\0') {
+		script.end = script.at + script_line_length(script.at);
+		if (script.tools != 0)
+			take_session_line(&script);
+		else
+			take_shell_line(&script);
+		for (; script.at < script.end; script.at++) {
+			if (*script.at == '\n' && translation->line > 0)
+				translation->line++;
+		}
+	}
+	flow_done(&script.flow);
+	return script.n_replaced;
+}
+
+void translate_script(struct translation *translation, const char *script)
+{
+	size_t count;
+
+	translation->line = 1;
+	count = take_lines(translation, script,
+	    translate_is_session(translation->grammar, script) ? KMU | CMU : 0);
+	translation->line = 0;
+	if (count == 0 && translation->notes.len == 0)
+		translate_note(
+		    translation, "The input has no command of key_mgmt_util or cloudhsm_mgmt_util");
+}
+
+void translate_line(struct translation *translation, const char *line)
+{
+	bool is_shell = !translate_is_session(translation->grammar, line) &&
+			(strstr(line, "_mgmt_util") || strstr(line, SERVICE_BIN));
+
+	if (take_lines(translation, line, is_shell ? 0 : KMU | CMU) == 0)
+		bytes_wipe(&translation->text);
+}
+
+void translation_done(struct translation *translation)
+{
+	bytes_wipe(&translation->text);
+	bytes_done(&translation->notes);
+}

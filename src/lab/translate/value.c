@@ -1,0 +1,171 @@
+/* Converts values of the old tools: handles, numbers for names, user ids, files. */
+#include "lab/translate/rule.h"
+
+#include "base/files.h"
+#include "localhsm/user.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGITS "0123456789"
+#define AS_HEX "od -An -vtx1 | tr -dc 0-9a-f"
+#define FILE_MAX 65536
+
+static const char *next_item(const char *list)
+{
+	const char *comma = strchr(list, ',');
+
+	return comma ? comma + 1 : NULL;
+}
+
+static bool append_paired(const char *pairs, const char *key, size_t len, struct bytes *out)
+{
+	for (const char *at = pairs; at; at = next_item(at)) {
+		if (strcspn(at, "=") == len && strncmp(at, key, len) == 0) {
+			bytes_append(out, at + len + 1, strcspn(at + len + 1, ","));
+			return true;
+		}
+	}
+	return false;
+}
+
+bool translate_users_are_valid(const char *users)
+{
+	for (const char *at = users; at; at = next_item(at)) {
+		char name[USERNAME_MAX + 1] = "", normal[USERNAME_MAX + 1];
+		size_t digits = strspn(at, DIGITS), len = strcspn(at, ",");
+		struct error ignored = ERROR_INIT;
+
+		if (digits == 0 || at[digits] != '=' || len - digits > sizeof(name))
+			return false;
+		memcpy(name, at + digits + 1, len - digits - 1);
+		if (user_name_normalise(name, normal, &ignored) != 0)
+			return false;
+	}
+	return true;
+}
+
+static void leave_blank(struct step *step, const char *name, const char *meaning)
+{
+	bytes_append_format(&step->text, "'<%s>'", name);
+	translate_note(step->translation, "Replace '<%s>' with %s", name, meaning);
+	step->is_open = true;
+}
+
+static void append_key(struct step *step, const struct operand *handle)
+{
+	if (handle->text)
+		bytes_append_format(
+		    &step->text, "key-reference=0x%016llx", strtoull(handle->text, NULL, 10));
+	else
+		bytes_append_format(
+		    &step->text, "key-reference=$(printf 0x%%016x %s)", handle->word);
+}
+
+static void append_hex(struct step *step, const struct operand *id)
+{
+	bytes_append_text(&step->text, "0x");
+	if (id->text)
+		bytes_append_hex(&step->text, id->text, strlen(id->text));
+	else
+		bytes_append_format(&step->text, "$(printf %%s %s | " AS_HEX ")", id->word);
+}
+
+static void append_prefixed(struct step *step, const struct operand *digits)
+{
+	bytes_append_format(&step->text, "%s%s",
+	    digits->text && !strpbrk(digits->text, "xX") ? "0x" : "", digits->word);
+}
+
+static void append_file(struct step *step, const struct operand *path)
+{
+	if (step->program)
+		bytes_append_format(&step->text, "0x$(<%s " AS_HEX ")", path->word);
+	else
+		leave_blank(step, "HEX", "0x and the bytes of the file");
+}
+
+static void append_users(struct step *step, const struct operand *ids)
+{
+	for (const char *at = ids->text ? ids->text : ""; at; at = next_item(at)) {
+		if (!append_paired(step->translation->users, at, strcspn(at, ","), &step->text))
+			leave_blank(step, "USERNAME",
+			    "the name of the user, or give the names with --users");
+		if (next_item(at))
+			bytes_append_char(&step->text, ' ');
+	}
+}
+
+/* The old tool takes the type from the file. The new one must be told. */
+static void append_public(struct step *step, const struct operand *path)
+{
+	static const char rsa[] = "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01",
+			  ec[] = "\x2a\x86\x48\xce\x3d\x02\x01";
+	static const char begin[] = "-----BEGIN PUBLIC KEY-----";
+	struct bytes pem = BYTES_INIT, der = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	bool is_read = path->text && !step->translation->reads_no_files &&
+		       file_read_regular(path->text, FILE_MAX, &pem, &ignored) == 0;
+	const char *at = is_read ? strstr(bytes_text(&pem), begin) : NULL;
+
+	is_read =
+	    at && bytes_from_base64(&der, at + strlen(begin), strcspn(at + strlen(begin), "-"));
+	if (is_read && memmem(bytes_text(&der), der.len, rsa, strlen(rsa))) {
+		bytes_append_text(
+		    &step->text, "rsa-public --attributes encrypt=true wrap=true verify=true");
+	} else if (is_read && memmem(bytes_text(&der), der.len, ec, strlen(ec))) {
+		bytes_append_text(&step->text, "ec-public --attributes verify=true");
+	} else {
+		leave_blank(step, "TYPE",
+		    "ec-public or rsa-public, and add encrypt=true wrap=true for RSA. translate "
+		    "does that if it finds the file");
+		bytes_append_text(&step->text, " --attributes verify=true");
+	}
+	bytes_done(&der);
+	bytes_wipe(&pem);
+}
+
+/* cloudhsm-cli takes a value that begins with a dash only after "=". */
+static void append_typed(struct step *step, const struct operand *value)
+{
+	struct bytes *text = &step->text;
+
+	if (value->word[strspn(value->word, "'\"\\")] == '-' && text->len > 0 &&
+	    text->data[text->len - 1] == ' ')
+		text->data[text->len - 1] = '=';
+	bytes_append_text(text, value->word);
+}
+
+bool translate_value(struct step *step, const char *conversion, const struct operand *operand)
+{
+	static const struct {
+		const char *name;
+		void (*append)(struct step *step, const struct operand *operand);
+	} functions[] = {
+	    {"", append_typed},
+	    {"key", append_key},
+	    {"hex", append_hex},
+	    {"0x", append_prefixed},
+	    {"file", append_file},
+	    {"users", append_users},
+	    {"public", append_public},
+	};
+	const char *key = operand->word ? operand->text : "";
+
+	for (const struct numbering *list = translate_numberings; key && list->name; list++) {
+		if (strcmp(list->name, conversion) == 0 &&
+		    append_paired(list->pairs, key, strlen(key), &step->text))
+			return true;
+	}
+	if (!operand->word) {
+		leave_blank(step, "VALUE", "what the old tool would ask for");
+		return true;
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(functions); i++) {
+		if (strcmp(functions[i].name, conversion) == 0) {
+			functions[i].append(step, operand);
+			return true;
+		}
+	}
+	return false;
+}
