@@ -150,6 +150,13 @@ class Archive:
         self.compare_all(self.of_snapshot)
 
 
+class Version030Test(Archive, LabTest):
+    """Quorum, MFA and a network that apply made; and lists, plans, runbooks and a recording of the probe."""
+
+    ARCHIVE = "version-0.3.0.tar.xz"
+    ANSWERS = 13
+
+
 class Schema10Test(Archive, LabTest):
     """KMS in several regions, and a migration that is half done, with the lists and scripts of then."""
 

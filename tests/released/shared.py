@@ -61,8 +61,8 @@ class Shared(released.Archive):
         self.compare_all(self.of_shared_snapshot)
 
 
-class Schema10Test(Shared, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Schema10Test.ARCHIVE, released.Schema10Test.ANSWERS
+class Dumped(Shared):
+    """An archive that has each estate as a shared one, too."""
 
     def of_dump(self, name):
         """The invitation names the user lab, a database with the estate's name, and no host."""
@@ -79,6 +79,14 @@ class Schema10Test(Shared, lab.LabTest):
     def test_dumps_answer_as_they_did(self):
         self.server.sql("CREATE ROLE lab LOGIN")
         self.compare_all(self.of_dump)
+
+
+class Version030Test(Dumped, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Version030Test.ARCHIVE, released.Version030Test.ANSWERS
+
+
+class Schema10Test(Dumped, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Schema10Test.ARCHIVE, released.Schema10Test.ANSWERS
 
 
 class Schema9Test(Shared, lab.LabTest):
