@@ -43,6 +43,11 @@ class SuperviseTest(unittest.TestCase):
         self.assertEqual(128 + signal.SIGTERM, process.returncode)
         self.assertCleanedUp(line)
 
+    def test_the_processor_time_includes_daemons(self):
+        busy = f"{sys.executable} -c 'import time\nwhile time.process_time() < 0.3: pass'"
+        last = supervise(f"setsid -f {busy} | cat").stderr.splitlines()[-1]
+        self.assertGreater(float(last.removeprefix("Processor time: ").removesuffix(" s")), 0.25)
+
     def test_signals_reach_a_test(self):
         for number in (signal.SIGPIPE, signal.SIGTERM):
             self.assertEqual(128 + number, supervise(f"kill -{number:d} $$").returncode)
@@ -111,7 +116,7 @@ class UndeclaredTest(unittest.TestCase):
 
 class SummaryTest(unittest.TestCase):
     def summary(self, *results):
-        lines = [json.dumps(dict(zip(("name", "result", "stdout"), result))) for result in results]
+        lines = [json.dumps(dict(zip(("name", "result", "stdout", "duration"), result))) for result in results]
         done = subprocess.run([sys.executable, HERE / "summary.py"], input="\n".join(lines), capture_output=True,
                               text=True, check=False)
         return done.returncode, done.stdout.splitlines()
@@ -120,6 +125,12 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(
             (0, ["Skipped: a: no root", "Skipped in part: b: 1 case(s): no fish", "1 passed, 0 failed, 1 skipped"]),
             self.summary(("localhsm:unit / a", "SKIP", "no root\n"), ("b", "OK", "test_x ... skipped 'no fish'\n")))
+
+    def test_times_are_summed_up_by_suite(self):
+        _, lines = self.summary(("localhsm:unit+long / a", "OK", "Processor time: 1.00 s\n", 5),
+                                ("unit - localhsm:b", "SKIP", "no root\nProcessor time: 2.50 s\n", 3))
+        self.assertEqual(["3.5 8.0 all tests", "3.5 8.0 suite unit", "1.0 5.0 suite long", "2.5 3.0 b", "1.0 5.0 a", "",
+                          "Skipped: b: no root"], [" ".join(line.split()) for line in lines[1:-1]])
 
     def test_a_timeout_is_a_failure(self):
         self.assertEqual((1, ["Failed: a", "1 passed, 1 failed, 0 skipped"]),

@@ -1,43 +1,97 @@
-"""Names the tests that were skipped or failed, and prints the totals. Its status is 1 if a test failed or none ran.
+"""Prints where the time went, the tests that were skipped or failed, and the totals.
 
-A failure has the end of its output, because a CI service may keep only the end of a log.
+Its status is 1 if a test failed or none ran. A failure has the end of its output, because a CI service may keep only
+the end of a log.
 
-usage: summary.py <RESULTS
+usage: summary.py [TIMES] <RESULTS
 
-Each line of RESULTS is one result, as in Meson's testlog.json.
+Each line of RESULTS is one result, as in Meson's testlog.json, or {"part": NAME} before the results of a part of
+scripts/test. The file TIMES gets the times of all tests; the summary has those of the slowest.
 """
 
 import collections
 import json
+import pathlib
 import re
 import sys
 
 OUTCOMES = {"OK": "passed", "EXPECTEDFAIL": "passed", "SKIP": "skipped"}
 # A case within a test, as unittest reports it and as other tests do.
 SKIPPED_CASE = re.compile(r"(?:\.\.\. skipped|\bskipped:) ['\"]?(.*?)['\"]?$", re.M)
+# From supervise.py.
+PROCESSOR_TIME = re.compile(r"Processor time: ([\d.]+) s\n\Z")
+# Meson writes "localhsm:unit+long / name" or "unit+long - localhsm:name".
+SUITES = re.compile(r"([\w+]+) [/-] ")
 FAILURE_LINES = 30
+SLOWEST = 10
+
+Result = collections.namedtuple("Result", "name suites outcome output processor wall")
 
 
-def main(lines):
-    totals, failures = collections.Counter(), []
-    for result in map(json.loads, lines):
-        name = re.split(r" / |:", result["name"])[-1]
-        output = result.get("stdout", "") + result.get("stderr", "")
-        outcome = OUTCOMES.get(result["result"], "failed")
-        totals[outcome] += 1
-        if outcome == "failed":
-            failures.append((name, output.splitlines()[-FAILURE_LINES:]))
-        elif outcome == "skipped":
-            print(f"Skipped: {name}:", output.strip().rpartition("\n")[2])
-        for reason, count in collections.Counter(SKIPPED_CASE.findall(output)).items():
-            print(f"Skipped in part: {name}: {count} case(s): {reason}")
-    for name, lines in failures:
-        print(f"Failed: {name}")
-        for line in lines:
-            print("   ", line[:200])
+def result_of(logged):
+    output = logged.get("stdout", "") + logged.get("stderr", "")
+    processor, suites = PROCESSOR_TIME.search(output), SUITES.search(logged["name"])
+    return Result(re.split(r" / |:", logged["name"])[-1], suites[1].split("+") if suites else [],
+                  OUTCOMES.get(logged["result"], "failed"), PROCESSOR_TIME.sub("", output),
+                  float(processor[1]) if processor else 0, logged.get("duration", 0))
+
+
+def read_parts(lines):
+    parts, part = collections.defaultdict(list), "all"
+    for logged in map(json.loads, lines):
+        if "part" in logged:
+            part = logged["part"]
+        else:
+            parts[part].append(result_of(logged))
+    return parts
+
+
+def time_rows(groups):
+    """A line for each (name, results), the slowest first."""
+    sums = [(sum(each.processor for each in results), sum(each.wall for each in results), name)
+            for name, results in groups]
+    return [f"{processor:9.1f} {wall:7.1f}  {name}" for processor, wall, name in sorted(sums, reverse=True)]
+
+
+def times(parts, limit=None):
+    """A test counts in each of its suites. Tests overlap, so their wall times add up to more than the run took."""
+    for part, results in parts.items():
+        if any(result.wall for result in results):
+            suites = {suite for result in results for suite in result.suites}
+            yield f"processor    wall  seconds in the part {part}"
+            yield from time_rows([("all tests", results)])
+            yield from time_rows((f"suite {suite}", [result for result in results if suite in result.suites])
+                                 for suite in suites)
+            yield from time_rows((result.name, [result]) for result in results)[:limit]
+            yield ""
+
+
+def skips(results):
+    for result in results:
+        if result.outcome == "skipped":
+            yield f"Skipped: {result.name}: " + result.output.strip().rpartition("\n")[2]
+        for reason, count in collections.Counter(SKIPPED_CASE.findall(result.output)).items():
+            yield f"Skipped in part: {result.name}: {count} case(s): {reason}"
+
+
+def failures(results):
+    for result in results:
+        if result.outcome == "failed":
+            yield f"Failed: {result.name}"
+            yield from ("    " + line[:200] for line in result.output.splitlines()[-FAILURE_LINES:])
+
+
+def main(times_path=None):
+    parts = read_parts(sys.stdin)
+    results = [result for part in parts.values() for result in part]
+    if times_path:
+        pathlib.Path(times_path).write_text("\n".join(times(parts)), encoding="utf-8")
+    for line in (*times(parts, SLOWEST), *skips(results), *failures(results)):
+        print(line)
+    totals = collections.Counter(result.outcome for result in results)
     print(", ".join(f"{totals[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))
-    return 1 if failures or not totals else 0
+    return 1 if totals["failed"] or not totals else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.stdin))
+    sys.exit(main(*sys.argv[1:]))

@@ -7,6 +7,8 @@ is the test's whole PATH, and the test fails if it calls a trap there.
 
 A test also fails if a sanitizer reports something in any of its processes. The reports go to files, because a test may
 ignore the status and the output of a child or a daemon.
+
+The last line of standard error has the processor time of all the test's processes, for summary.py.
 """
 
 import contextlib
@@ -117,6 +119,7 @@ def main(command):
         return status
     finally:
         shutil.rmtree(scratch, ignore_errors=True)
+        print(f"Processor time: {sum(os.times()[:4]):.2f} s", file=sys.stderr)
 
 
 if __name__ == "__main__":
