@@ -183,7 +183,7 @@ struct movement {
 	size_t n_downgrades;
 	struct movement_loss *losses; /* by copy, cluster, kind and name */
 	size_t n_losses, n_lost;      /* n_lost of them are of the verdict */
-	struct inventory *inventory;  /* private: it owns the texts */
+	struct survey *survey;        /* private: it owns the texts */
 };
 
 /* began: that of the journal's report. The caller calls movement_done, also on failure. */

@@ -77,10 +77,10 @@ static bool spoils_migration(const struct movement *movement, const struct movem
 	return loss->copy == COPY_CLONE && loss->lack.kind != LACK_KEY;
 }
 
-int inventory_find_losses(
-    struct inventory *inventory, const struct note_row *notes, size_t count, struct error *err)
+int survey_find_losses(
+    struct survey *survey, const struct note_row *notes, size_t count, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {

@@ -8,38 +8,38 @@
 
 int movement_init(struct movement *movement, struct estate *estate, struct error *err)
 {
-	*movement = (struct movement){.inventory = calloc(1, sizeof(*movement->inventory))};
-	if (!movement->inventory)
+	*movement = (struct movement){.survey = calloc(1, sizeof(*movement->survey))};
+	if (!movement->survey)
 		return error_raise(err, ERR_MEMORY);
-	movement->inventory->estate = estate;
-	movement->inventory->movement = movement;
+	movement->survey->estate = estate;
+	movement->survey->movement = movement;
 	return 0;
 }
 
-static void inventory_free(struct inventory *inventory, size_t n_sites)
+static void survey_free(struct survey *survey, size_t n_sites)
 {
 	for (size_t i = 0; i < n_sites; i++) {
-		protections_done(&inventory->facts[i].first);
-		protections_done(&inventory->facts[i].last);
-		twin_index_done(&inventory->facts[i].listed);
+		protections_done(&survey->facts[i].first);
+		protections_done(&survey->facts[i].last);
+		twin_index_done(&survey->facts[i].listed);
 	}
-	for (size_t i = 0; i < inventory->n_occurrences; i++)
-		key_trace_done(&inventory->occurrences[i].trace);
-	twin_facts_done(&inventory->twins);
-	free(inventory->facts);
-	free(inventory->occurrences);
-	free(inventory->copies);
-	free(inventory->materials);
-	free(inventory->links);
-	free(inventory->moved);
-	free(inventory->gone);
-	free(inventory);
+	for (size_t i = 0; i < survey->n_occurrences; i++)
+		key_trace_done(&survey->occurrences[i].trace);
+	twin_facts_done(&survey->twins);
+	free(survey->facts);
+	free(survey->occurrences);
+	free(survey->copies);
+	free(survey->materials);
+	free(survey->links);
+	free(survey->moved);
+	free(survey->gone);
+	free(survey);
 }
 
 void movement_done(struct movement *movement)
 {
-	if (movement->inventory)
-		inventory_free(movement->inventory, movement->n_sites);
+	if (movement->survey)
+		survey_free(movement->survey, movement->n_sites);
 	for (size_t i = 0; i < movement->n_downgrades; i++)
 		free(movement->downgrades[i].detail);
 	free(movement->downgrades);
@@ -49,7 +49,7 @@ void movement_done(struct movement *movement)
 	free(movement->flows);
 	free(movement->keys);
 	free(movement->sites);
-	*movement = (struct movement){.inventory = NULL};
+	*movement = (struct movement){.survey = NULL};
 }
 
 /* A rollback leaves nothing in the row of a cluster, but the journal has noted the request. */
@@ -63,32 +63,32 @@ static bool was_asked_to_migrate(const struct note_row *notes, size_t count, con
 	return false;
 }
 
-static void find_in_place(struct inventory *inventory, const struct note_row *notes, size_t count)
+static void find_in_place(struct survey *survey, const struct note_row *notes, size_t count)
 {
-	for (size_t i = 0; i < inventory->movement->n_sites; i++) {
-		struct movement_site *site = &inventory->movement->sites[i];
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		struct movement_site *site = &survey->movement->sites[i];
 
 		if (site->in_place == IN_PLACE_RUNNING ||
 		    (site->type == site->first_type &&
 			!was_asked_to_migrate(notes, count, site->id)))
 			continue;
 		site->in_place =
-		    inventory->facts[i].migrated_at != 0 ? IN_PLACE_DONE : IN_PLACE_ROLLED_BACK;
+		    survey->facts[i].migrated_at != 0 ? IN_PLACE_DONE : IN_PLACE_ROLLED_BACK;
 		if (site->in_place == IN_PLACE_DONE)
 			site->first_type = HSM_TYPE_HSM1_MEDIUM;
 	}
 }
 
-static int read_notes(struct inventory *inventory, struct error *err)
+static int read_notes(struct survey *survey, struct error *err)
 {
 	struct note_row *notes = NULL;
 	size_t count = 0;
-	int rc = store_note_list(inventory->estate->store, &notes, &count, err);
+	int rc = store_note_list(survey->estate->store, &notes, &count, err);
 
 	if (rc != 0)
 		return rc;
-	find_in_place(inventory, notes, count);
-	rc = inventory_find_losses(inventory, notes, count, err);
+	find_in_place(survey, notes, count);
+	rc = survey_find_losses(survey, notes, count, err);
 	note_rows_free(notes, count);
 	return rc;
 }
@@ -187,27 +187,27 @@ static void sum_up(struct movement *movement)
 	sum_up_twins(movement);
 }
 
-static int analyse(struct inventory *inventory, int64_t began, struct error *err)
+static int analyse(struct survey *survey, int64_t began, struct error *err)
 {
-	int rc = inventory_estate(inventory, TRACE_PRESENT, err);
+	int rc = survey_estate(survey, TRACE_PRESENT, err);
 
 	if (rc == 0)
-		rc = inventory_read_records(inventory, began, err);
-	if (rc != 0 || !inventory->has_beginning)
+		rc = survey_read_records(survey, began, err);
+	if (rc != 0 || !survey->has_beginning)
 		return rc;
-	rc = read_notes(inventory, err);
+	rc = read_notes(survey, err);
 	if (rc == 0)
-		rc = inventory_find_origins(inventory, err);
+		rc = survey_find_origins(survey, err);
 	if (rc == 0)
-		rc = inventory_identify(inventory, err);
+		rc = survey_identify(survey, err);
 	if (rc == 0)
-		rc = inventory_find_outcomes(inventory, err);
+		rc = survey_find_outcomes(survey, err);
 	if (rc == 0)
-		rc = inventory_compare_clusters(inventory, err);
+		rc = survey_compare_clusters(survey, err);
 	if (rc == 0)
-		rc = inventory_find_ways_back(inventory, err);
+		rc = survey_find_ways_back(survey, err);
 	if (rc == 0)
-		sum_up(inventory->movement);
+		sum_up(survey->movement);
 	return rc;
 }
 
@@ -220,7 +220,7 @@ int movement_read(
 		rc = store_begin_read(estate->store, err);
 	if (rc != 0)
 		return rc;
-	rc = analyse(movement->inventory, began, err);
+	rc = analyse(movement->survey, began, err);
 	store_end_read(estate->store);
 	return rc;
 }

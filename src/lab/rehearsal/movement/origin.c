@@ -47,45 +47,45 @@ static void add_occurrence(struct key_copy *copy, const struct occurrence *occur
 	copy->has_carried |= event == TRACE_CARRIED;
 }
 
-static void make_copies(struct inventory *inventory)
+static void make_copies(struct survey *survey)
 {
-	array_sort(inventory->occurrences, inventory->n_occurrences,
-	    sizeof(*inventory->occurrences), by_copy);
-	for (size_t i = 0; i < inventory->n_occurrences; i++) {
-		const struct occurrence *at = &inventory->occurrences[i];
+	array_sort(
+	    survey->occurrences, survey->n_occurrences, sizeof(*survey->occurrences), by_copy);
+	for (size_t i = 0; i < survey->n_occurrences; i++) {
+		const struct occurrence *at = &survey->occurrences[i];
 
 		if (i == 0 || compare_material(&at[-1].trace, &at->trace) != 0)
-			inventory->materials[inventory->n_materials++].copies =
-			    &inventory->copies[inventory->n_copies];
+			survey->materials[survey->n_materials++].copies =
+			    &survey->copies[survey->n_copies];
 		if (i == 0 || compare_copy(&at[-1], at) != 0) {
-			inventory->copies[inventory->n_copies++] = (struct key_copy){
+			survey->copies[survey->n_copies++] = (struct key_copy){
 			    .first = &at->trace,
 			    .site = at->site,
 			    .order = order_of(at),
 			    .is_old =
-				inventory->facts[at->site].twin && at->trace.event != TRACE_ADDED,
+				survey->facts[at->site].twin && at->trace.event != TRACE_ADDED,
 			    .since = at->trace.event == TRACE_ADDED ? at->at : 0,
 			};
-			inventory->materials[inventory->n_materials - 1].count++;
+			survey->materials[survey->n_materials - 1].count++;
 		}
-		add_occurrence(&inventory->copies[inventory->n_copies - 1], at);
+		add_occurrence(&survey->copies[survey->n_copies - 1], at);
 	}
 }
 
-static bool is_in_kms(const struct inventory *inventory, const struct key_copy *copy)
+static bool is_in_kms(const struct survey *survey, const struct key_copy *copy)
 {
-	return inventory->movement->sites[copy->site].is_kms;
+	return survey->movement->sites[copy->site].is_kms;
 }
 
-bool inventory_is_copy(
-    const struct inventory *inventory, const struct key_copy *key, const struct key_copy *copy)
+bool survey_is_copy(
+    const struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
-	return is_in_kms(inventory, copy) ||
+	return is_in_kms(survey, copy) ||
 	       (key->last->class == copy->last->class && key->last->type == copy->last->type);
 }
 
 /* A second key of the same material in the cluster of the first is a key of that cluster, too. */
-static void find_owners(const struct inventory *inventory, const struct material *material)
+static void find_owners(const struct survey *survey, const struct material *material)
 {
 	const struct key_copy *first[KEY_CLASSES] = {NULL};
 	bool is_in_cluster = false;
@@ -93,7 +93,7 @@ static void find_owners(const struct inventory *inventory, const struct material
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i], **best = &first[at->last->class];
 
-		if (is_in_kms(inventory, at))
+		if (is_in_kms(survey, at))
 			continue;
 		is_in_cluster = true;
 		if (!*best || at->order < (*best)->order)
@@ -103,7 +103,7 @@ static void find_owners(const struct inventory *inventory, const struct material
 		struct key_copy *at = &material->copies[i];
 		const struct key_copy *best = first[at->last->class];
 
-		if (is_in_kms(inventory, at))
+		if (is_in_kms(survey, at))
 			at->is_own = !is_in_cluster;
 		else
 			at->is_own = at->is_old || (best && at->site == best->site);
@@ -112,28 +112,28 @@ static void find_owners(const struct inventory *inventory, const struct material
 
 /* Sources and destinations */
 
-static void add_link(struct inventory *inventory, size_t source, size_t destination)
+static void add_link(struct survey *survey, size_t source, size_t destination)
 {
-	*inventory_link(inventory, source, destination) = true;
-	inventory->movement->sites[source].is_source = true;
-	inventory->movement->sites[destination].is_destination = true;
+	*survey_link(survey, source, destination) = true;
+	survey->movement->sites[source].is_source = true;
+	survey->movement->sites[destination].is_destination = true;
 }
 
 /* If several clusters had a key, a copy is from the one that gave it out. */
 static const struct key_copy *find_origin(
-    const struct inventory *inventory, const struct material *material, const struct key_copy *copy)
+    const struct survey *survey, const struct material *material, const struct key_copy *copy)
 {
 	const struct key_copy *origin = NULL;
 	unsigned best = 0;
 
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i];
-		bool is_parent = at->site == inventory->facts[copy->site].parent;
+		bool is_parent = at->site == survey->facts[copy->site].parent;
 		bool was_restored = is_parent && copy->first->event != TRACE_ADDED;
 		unsigned rank = 1U + is_parent + 2U * at->was_exported + 4U * was_restored;
 
 		if (at->is_own && !at->is_transport && at->site != copy->site && rank > best &&
-		    (is_in_kms(inventory, copy) || at->last->class == copy->last->class)) {
+		    (is_in_kms(survey, copy) || at->last->class == copy->last->class)) {
 			origin = at;
 			best = rank;
 		}
@@ -141,32 +141,32 @@ static const struct key_copy *find_origin(
 	return origin;
 }
 
-static void link_copies(struct inventory *inventory, const struct material *material)
+static void link_copies(struct survey *survey, const struct material *material)
 {
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *copy = &material->copies[i], *origin;
 
 		if (copy->is_own || copy->is_old || copy->is_transport)
 			continue;
-		origin = find_origin(inventory, material, copy);
+		origin = find_origin(survey, material, copy);
 		if (origin && copy->is_present)
-			add_link(inventory, origin->site, copy->site);
+			add_link(survey, origin->site, copy->site);
 		else if (origin)
-			inventory->movement->n_undone++;
+			survey->movement->n_undone++;
 	}
 }
 
 /* A clone is a destination even if its backup had none of the keys. */
-static void link_clones(struct inventory *inventory)
+static void link_clones(struct survey *survey)
 {
-	for (size_t i = 0; i < inventory->movement->n_sites; i++) {
-		const struct site_facts *facts = &inventory->facts[i];
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		const struct site_facts *facts = &survey->facts[i];
 
 		if (facts->parent != NO_SITE && facts->has_contents && !facts->is_old &&
 		    !facts->twin &&
-		    (inventory->facts[facts->parent].is_old ||
-			inventory->facts[facts->parent].created >= inventory->began))
-			add_link(inventory, facts->parent, i);
+		    (survey->facts[facts->parent].is_old ||
+			survey->facts[facts->parent].created >= survey->began))
+			add_link(survey, facts->parent, i);
 	}
 }
 
@@ -179,7 +179,7 @@ struct traits {
 	bool is_old, has_carried, can_carry, is_spread, is_in_kms;
 };
 
-static struct traits find_traits(const struct inventory *inventory, const struct material *material)
+static struct traits find_traits(const struct survey *survey, const struct material *material)
 {
 	struct traits traits = {.home = material->copies};
 
@@ -195,7 +195,7 @@ static struct traits find_traits(const struct inventory *inventory, const struct
 		traits.can_carry |=
 		    trace_flag(at->last, ATTR_WRAP) || trace_flag(at->last, ATTR_UNWRAP);
 		traits.is_spread |= at->site != material->copies->site;
-		traits.is_in_kms |= is_in_kms(inventory, at);
+		traits.is_in_kms |= is_in_kms(survey, at);
 	}
 	return traits;
 }
@@ -211,9 +211,9 @@ static bool may_be_transport(const struct traits *traits)
 
 /* After the other keys have shown the sources. Only copies that are new can be transport keys. */
 static bool is_transport(
-    const struct inventory *inventory, const struct traits *traits, const struct key_copy *copy)
+    const struct survey *survey, const struct traits *traits, const struct key_copy *copy)
 {
-	const struct movement_site *sites = inventory->movement->sites;
+	const struct movement_site *sites = survey->movement->sites;
 	const struct movement_site *home = &sites[traits->home->site];
 
 	if (traits->is_old && home->is_source)
@@ -228,44 +228,44 @@ static bool is_transport(
 	return !home->is_source && (home->is_destination || traits->is_spread);
 }
 
-static void mark_transport(const struct inventory *inventory, const struct material *material)
+static void mark_transport(const struct survey *survey, const struct material *material)
 {
-	const struct traits traits = find_traits(inventory, material);
+	const struct traits traits = find_traits(survey, material);
 
 	for (size_t i = 0; may_be_transport(&traits) && i < material->count; i++) {
 		struct key_copy *at = &material->copies[i];
 
-		at->is_transport = !at->is_old && is_transport(inventory, &traits, at);
+		at->is_transport = !at->is_old && is_transport(survey, &traits, at);
 	}
 }
 
 /* Links the copies of the materials that may be transport keys, or of the others. */
-static void link_materials(struct inventory *inventory, bool doubtful)
+static void link_materials(struct survey *survey, bool doubtful)
 {
-	for (size_t i = 0; i < inventory->n_materials; i++) {
-		const struct traits traits = find_traits(inventory, &inventory->materials[i]);
+	for (size_t i = 0; i < survey->n_materials; i++) {
+		const struct traits traits = find_traits(survey, &survey->materials[i]);
 
 		if (may_be_transport(&traits) == doubtful)
-			link_copies(inventory, &inventory->materials[i]);
+			link_copies(survey, &survey->materials[i]);
 	}
 }
 
-int inventory_find_origins(struct inventory *inventory, struct error *err)
+int survey_find_origins(struct survey *survey, struct error *err)
 {
-	size_t n_sites = inventory->movement->n_sites;
+	size_t n_sites = survey->movement->n_sites;
 
-	inventory->copies = calloc(inventory->n_occurrences + 1, sizeof(*inventory->copies));
-	inventory->materials = calloc(inventory->n_occurrences + 1, sizeof(*inventory->materials));
-	inventory->links = calloc(n_sites * n_sites + 1, sizeof(*inventory->links));
-	if (!inventory->copies || !inventory->materials || !inventory->links)
+	survey->copies = calloc(survey->n_occurrences + 1, sizeof(*survey->copies));
+	survey->materials = calloc(survey->n_occurrences + 1, sizeof(*survey->materials));
+	survey->links = calloc(n_sites * n_sites + 1, sizeof(*survey->links));
+	if (!survey->copies || !survey->materials || !survey->links)
 		return error_raise(err, ERR_MEMORY);
-	make_copies(inventory);
-	for (size_t i = 0; i < inventory->n_materials; i++)
-		find_owners(inventory, &inventory->materials[i]);
-	link_clones(inventory);
-	link_materials(inventory, false);
-	for (size_t i = 0; i < inventory->n_materials; i++)
-		mark_transport(inventory, &inventory->materials[i]);
-	link_materials(inventory, true);
+	make_copies(survey);
+	for (size_t i = 0; i < survey->n_materials; i++)
+		find_owners(survey, &survey->materials[i]);
+	link_clones(survey);
+	link_materials(survey, false);
+	for (size_t i = 0; i < survey->n_materials; i++)
+		mark_transport(survey, &survey->materials[i]);
+	link_materials(survey, true);
 	return 0;
 }

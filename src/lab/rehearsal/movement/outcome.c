@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct movement_site *site_of(const struct inventory *inventory, const struct key_copy *copy)
+static struct movement_site *site_of(const struct survey *survey, const struct key_copy *copy)
 {
-	return &inventory->movement->sites[copy->site];
+	return &survey->movement->sites[copy->site];
 }
 
 static int count_flow(
@@ -34,16 +34,16 @@ static int count_flow(
 	return 0;
 }
 
-/* There is room for as many keys as the inventory has copies. */
+/* There is room for as many keys as the survey has copies. */
 static struct movement_key *add_key(
-    struct inventory *inventory, const struct key_copy *copy, enum movement_outcome outcome)
+    struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	struct movement_key *key = &movement->keys[movement->n_keys++];
 
 	*key = (struct movement_key){
 	    .outcome = outcome,
-	    .site = site_of(inventory, copy),
+	    .site = site_of(survey, copy),
 	    .reference = copy->last->reference,
 	    .label = copy->last->label,
 	    .owner = copy->last->owner,
@@ -57,35 +57,35 @@ static struct movement_key *add_key(
 
 /* A key of a source, or one that was deleted. */
 static struct movement_key *add_own_key(
-    struct inventory *inventory, const struct key_copy *copy, enum movement_outcome outcome)
+    struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
 {
-	site_of(inventory, copy)->n_keys++;
+	site_of(survey, copy)->n_keys++;
 	if (!copy->is_present)
-		inventory->gone[inventory->n_gone++] =
-		    (struct gone_key){.copy = copy, .key = inventory->movement->n_keys};
-	return add_key(inventory, copy, outcome);
+		survey->gone[survey->n_gone++] =
+		    (struct gone_key){.copy = copy, .key = survey->movement->n_keys};
+	return add_key(survey, copy, outcome);
 }
 
 static enum movement_route find_route(
-    const struct inventory *inventory, const struct key_copy *key, const struct key_copy *copy)
+    const struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
-	const struct site_facts *to = &inventory->facts[copy->site];
+	const struct site_facts *to = &survey->facts[copy->site];
 
 	if (copy->is_old)
 		return MOVED_EARLIER;
-	if (site_of(inventory, copy)->is_kms)
+	if (site_of(survey, copy)->is_kms)
 		return MOVED_TO_KMS;
 	if (copy->first->event != TRACE_ADDED)
 		return to->parent != NO_SITE ? MOVED_BY_RESTORE : MOVED_UNTRACED;
 	if (key != copy &&
-	    memcmp(inventory->facts[key->site].lineage, to->lineage, sizeof(to->lineage)) == 0 &&
+	    memcmp(survey->facts[key->site].lineage, to->lineage, sizeof(to->lineage)) == 0 &&
 	    (key->last->reference == copy->last->reference || trace_flag(copy->last, ATTR_LOCAL)))
 		return MOVED_BY_REPLICATE;
 	return copy->last->class == KEY_CLASS_PUBLIC ? MOVED_BY_IMPORT : MOVED_BY_WRAP;
 }
 
 /* The copy that a site has now. Of several, the one that is most like the key. */
-static const struct key_copy *find_copy(const struct inventory *inventory,
+static const struct key_copy *find_copy(const struct survey *survey,
     const struct material *material, const struct key_copy *key, size_t site)
 {
 	const struct key_copy *copy = NULL;
@@ -95,8 +95,8 @@ static const struct key_copy *find_copy(const struct inventory *inventory,
 		const struct key_copy *at = &material->copies[i];
 		unsigned rank;
 
-		if (at->site != site || !at->is_present || !inventory_is_copy(inventory, key, at) ||
-		    !inventory_is_proved(key, at))
+		if (at->site != site || !at->is_present || !survey_is_copy(survey, key, at) ||
+		    !survey_is_proved(key, at))
 			continue;
 		rank = 1U + (at->last->reference == key->last->reference) +
 		       2U * (strcmp(at->last->label, key->last->label) == 0) +
@@ -106,59 +106,57 @@ static const struct key_copy *find_copy(const struct inventory *inventory,
 			best = rank;
 		}
 	}
-	return copy ? copy : inventory_find_listed(inventory, key, site, MATCH_SAME);
+	return copy ? copy : survey_find_listed(survey, key, site, MATCH_SAME);
 }
 
-static int add_copy(struct inventory *inventory, const struct key_copy *key,
-    const struct key_copy *copy, enum movement_route route, struct error *err)
+static int add_copy(struct survey *survey, const struct key_copy *key, const struct key_copy *copy,
+    enum movement_route route, struct error *err)
 {
-	const struct movement_site *to = site_of(inventory, copy);
-	const struct movement_flow flow = {site_of(inventory, key), to, OUTCOME_MOVED, route, 0};
-	struct movement_copy *grown =
-	    array_grow(inventory->moved, inventory->n_moved, sizeof(*grown));
+	const struct movement_site *to = site_of(survey, copy);
+	const struct movement_flow flow = {site_of(survey, key), to, OUTCOME_MOVED, route, 0};
+	struct movement_copy *grown = array_grow(survey->moved, survey->n_moved, sizeof(*grown));
 
 	if (!grown)
 		return error_raise(err, ERR_MEMORY);
-	inventory->moved = grown;
-	inventory_note_presumed(inventory, key, route);
-	grown[inventory->n_moved++] = (struct movement_copy){
+	survey->moved = grown;
+	survey_note_presumed(survey, key, route);
+	grown[survey->n_moved++] = (struct movement_copy){
 	    to, route, copy->last->reference, to->is_kms ? copy->last->label : NULL};
-	return count_flow(inventory->movement, &flow, err);
+	return count_flow(survey->movement, &flow, err);
 }
 
-static bool went_in_place(const struct inventory *inventory, const struct key_copy *key)
+static bool went_in_place(const struct survey *survey, const struct key_copy *key)
 {
-	return site_of(inventory, key)->in_place == IN_PLACE_DONE && key->is_present &&
-	       key->since <= inventory->facts[key->site].migrated_at;
+	return site_of(survey, key)->in_place == IN_PLACE_DONE && key->is_present &&
+	       key->since <= survey->facts[key->site].migrated_at;
 }
 
-static int add_copies(struct inventory *inventory, const struct material *material,
+static int add_copies(struct survey *survey, const struct material *material,
     const struct key_copy *key, struct error *err)
 {
-	int rc =
-	    went_in_place(inventory, key) ? add_copy(inventory, key, key, MOVED_IN_PLACE, err) : 0;
+	int rc = went_in_place(survey, key) ? add_copy(survey, key, key, MOVED_IN_PLACE, err) : 0;
 
-	for (size_t site = 0; rc == 0 && site < inventory->movement->n_sites; site++) {
-		const struct key_copy *copy = *inventory_link(inventory, key->site, site)
-						  ? find_copy(inventory, material, key, site)
+	for (size_t site = 0; rc == 0 && site < survey->movement->n_sites; site++) {
+		const struct key_copy *copy = *survey_link(survey, key->site, site)
+						  ? find_copy(survey, material, key, site)
 						  : NULL;
 
 		if (!copy)
 			continue;
-		rc = add_copy(inventory, key, copy, find_route(inventory, key, copy), err);
+		rc = add_copy(survey, key, copy, find_route(survey, key, copy), err);
 		if (rc == 0 && !copy->is_old)
-			rc = inventory_compare_key(inventory, key, copy, err);
+			rc = survey_compare_key(survey, key, copy, err);
 	}
 	return rc;
 }
 
 static bool exists_anywhere(
-    const struct inventory *inventory, const struct material *material, const struct key_copy *key)
+    const struct survey *survey, const struct material *material, const struct key_copy *key)
 {
 	for (size_t i = 0; i < material->count; i++) {
 		if (material->copies[i].is_present &&
-		    inventory_is_copy(inventory, key, &material->copies[i]) &&
-		    inventory_is_proved(key, &material->copies[i]))
+		    survey_is_copy(survey, key, &material->copies[i]) &&
+		    survey_is_proved(key, &material->copies[i]))
 			return true;
 	}
 	return false;
@@ -166,30 +164,28 @@ static bool exists_anywhere(
 
 /* Whether a twin has a key that may be the same: any twin, or a destination of the key's cluster.
  */
-static bool may_have_copy(
-    const struct inventory *inventory, const struct key_copy *key, bool anywhere)
+static bool may_have_copy(const struct survey *survey, const struct key_copy *key, bool anywhere)
 {
-	for (size_t site = 0; site < inventory->movement->n_sites; site++) {
-		if (site != key->site &&
-		    (anywhere || *inventory_link(inventory, key->site, site)) &&
-		    (inventory_find_listed(inventory, key, site, MATCH_UNKNOWN) ||
-			inventory_find_listed(inventory, key, site, MATCH_SAME)))
+	for (size_t site = 0; site < survey->movement->n_sites; site++) {
+		if (site != key->site && (anywhere || *survey_link(survey, key->site, site)) &&
+		    (survey_find_listed(survey, key, site, MATCH_UNKNOWN) ||
+			survey_find_listed(survey, key, site, MATCH_SAME)))
 			return true;
 	}
 	return false;
 }
 
 static const char *explain(
-    const struct inventory *inventory, const struct material *material, const struct key_copy *key)
+    const struct survey *survey, const struct material *material, const struct key_copy *key)
 {
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i];
 
-		if (at->is_present && !site_of(inventory, at)->is_kms &&
+		if (at->is_present && !site_of(survey, at)->is_kms &&
 		    at->last->type != key->last->type)
 			return "its material was unwrapped as another type of key";
 	}
-	if (!key->is_present && exists_anywhere(inventory, material, key))
+	if (!key->is_present && exists_anywhere(survey, material, key))
 		return "deleted, but a copy is outside the destinations";
 	if (key->was_exported)
 		return "exported, but no destination has it";
@@ -202,18 +198,18 @@ static const char *explain(
 	return key->last->manage_quorum > QUORUM_OFF ? "needs approvals" : "";
 }
 
-static int add_unmoved(struct inventory *inventory, const struct material *material,
+static int add_unmoved(struct survey *survey, const struct material *material,
     const struct key_copy *key, enum movement_outcome outcome, struct error *err)
 {
-	const struct movement_flow flow = {.from = site_of(inventory, key), .outcome = outcome};
-	const char *note = explain(inventory, material, key);
+	const struct movement_flow flow = {.from = site_of(survey, key), .outcome = outcome};
+	const char *note = explain(survey, material, key);
 
 	if (outcome == OUTCOME_UNKNOWN)
 		note = "a destination had a key that may be the same; the lists do not tell";
-	else if (outcome == OUTCOME_DELETED && may_have_copy(inventory, key, true))
+	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
 		note = "another cluster has a key that may be the same";
-	add_own_key(inventory, key, outcome)->note = note;
-	return count_flow(inventory->movement, &flow, err);
+	add_own_key(survey, key, outcome)->note = note;
+	return count_flow(survey->movement, &flow, err);
 }
 
 /* Whether it is new, was not generated here, and is no half of a pair that a cluster had. */
@@ -232,81 +228,81 @@ static bool has_arrived(const struct material *material, const struct key_copy *
 	return true;
 }
 
-static int add_arrival(struct inventory *inventory, const struct key_copy *key, struct error *err)
+static int add_arrival(struct survey *survey, const struct key_copy *key, struct error *err)
 {
 	const struct movement_flow flow = {
-	    NULL, site_of(inventory, key), OUTCOME_ARRIVED, find_route(inventory, key, key), 0};
+	    NULL, site_of(survey, key), OUTCOME_ARRIVED, find_route(survey, key, key), 0};
 
 	/* It may have been generated while the journal was off. */
 	if (flow.route == MOVED_UNTRACED && trace_flag(key->last, ATTR_LOCAL))
 		return 0;
-	add_key(inventory, key, OUTCOME_ARRIVED);
-	return count_flow(inventory->movement, &flow, err);
+	add_key(survey, key, OUTCOME_ARRIVED);
+	return count_flow(survey->movement, &flow, err);
 }
 
-static int judge_own(struct inventory *inventory, const struct material *material,
+static int judge_own(struct survey *survey, const struct material *material,
     const struct key_copy *key, struct error *err)
 {
-	const struct movement_site *site = site_of(inventory, key);
-	size_t before = inventory->n_moved;
-	int rc = add_copies(inventory, material, key, err);
+	const struct movement_site *site = site_of(survey, key);
+	size_t before = survey->n_moved;
+	int rc = add_copies(survey, material, key, err);
 
 	if (rc != 0)
 		return rc;
-	if (inventory->n_moved > before) {
-		add_own_key(inventory, key, OUTCOME_MOVED)->n_copies = inventory->n_moved - before;
+	if (survey->n_moved > before) {
+		add_own_key(survey, key, OUTCOME_MOVED)->n_copies = survey->n_moved - before;
 		return 0;
 	}
-	if (exists_anywhere(inventory, material, key)) {
+	if (exists_anywhere(survey, material, key)) {
 		if (site->is_source)
-			return add_unmoved(inventory, material, key,
-			    may_have_copy(inventory, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT,
+			return add_unmoved(survey, material, key,
+			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT,
 			    err);
-		return has_arrived(material, key) ? add_arrival(inventory, key, err) : 0;
+		return has_arrived(material, key) ? add_arrival(survey, key, err) : 0;
 	}
 	if (site->is_kms)
 		return 0;
 	if (key->is_old || site->is_source || site->in_place != IN_PLACE_NONE || site->is_deleted)
-		return add_unmoved(inventory, material, key, OUTCOME_DELETED, err);
-	inventory->movement->n_temporary++;
+		return add_unmoved(survey, material, key, OUTCOME_DELETED, err);
+	survey->movement->n_temporary++;
 	return 0;
 }
 
-static int judge(struct inventory *inventory, const struct material *material,
+static int judge(struct survey *survey, const struct material *material,
     const struct key_copy *copy, struct error *err)
 {
-	int rc = copy->is_present ? inventory_compare_key(inventory, copy, copy, err) : 0;
+	int rc = copy->is_present ? survey_compare_key(survey, copy, copy, err) : 0;
 
 	if (rc != 0)
 		return rc;
 	if (copy->is_transport && copy->is_present)
-		add_key(inventory, copy, OUTCOME_LEFT_OVER);
+		add_key(survey, copy, OUTCOME_LEFT_OVER);
 	else if (copy->is_transport)
-		inventory->movement->n_temporary++;
+		survey->movement->n_temporary++;
 	else if (copy->is_own)
-		return judge_own(inventory, material, copy, err);
+		return judge_own(survey, material, copy, err);
 	return 0;
 }
 
-int inventory_find_outcomes(struct inventory *inventory, struct error *err)
+int survey_find_outcomes(struct survey *survey, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	int rc = 0;
 
-	movement->keys = calloc(inventory->n_copies + 1, sizeof(*movement->keys));
-	inventory->gone = calloc(inventory->n_copies + 1, sizeof(*inventory->gone));
-	if (!movement->keys || !inventory->gone)
+	movement->keys = calloc(survey->n_copies + 1, sizeof(*movement->keys));
+	survey->gone = calloc(survey->n_copies + 1, sizeof(*survey->gone));
+	if (!movement->keys || !survey->gone)
 		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; i < inventory->n_materials; i++) {
-		const struct material *material = &inventory->materials[i];
+	for (size_t i = 0; i < survey->n_materials; i++) {
+		const struct material *material = &survey->materials[i];
 
 		for (size_t j = 0; rc == 0 && j < material->count; j++)
-			rc = judge(inventory, material, &material->copies[j], err);
+			rc = judge(survey, material, &material->copies[j], err);
 	}
 	/* The array of moved copies does not grow any more. */
 	for (size_t i = 0, at = 0; rc == 0 && i < movement->n_keys; i++) {
 		if (movement->keys[i].n_copies > 0)
-			movement->keys[i].copies = &inventory->moved[at];
+			movement->keys[i].copies = &survey->moved[at];
 		at += movement->keys[i].n_copies;
 	}
 	return rc;

@@ -56,7 +56,7 @@ struct material {
 	size_t count;
 };
 
-struct inventory {
+struct survey {
 	struct estate *estate;
 	struct movement *movement;
 	struct twin_facts twins;
@@ -87,63 +87,60 @@ static inline bool trace_flag(const struct key_trace *trace, enum key_attribute 
 	return (trace->flags >> attribute) & 1U;
 }
 
-static inline bool *inventory_link(
-    const struct inventory *inventory, size_t source, size_t destination)
+static inline bool *survey_link(const struct survey *survey, size_t source, size_t destination)
 {
-	return &inventory->links[source * inventory->movement->n_sites + destination];
+	return &survey->links[source * survey->movement->n_sites + destination];
 }
 
 /* sites.c: the estate as it is. Adds the sites, and an occurrence with that event for each key. */
-MUST_CHECK int inventory_estate(
-    struct inventory *inventory, enum trace_event event, struct error *err);
+MUST_CHECK int survey_estate(struct survey *survey, enum trace_event event, struct error *err);
 /* *site is NO_SITE for a cluster that the estate does not know. KMS is added when it is new. */
-MUST_CHECK int inventory_find_site(
-    struct inventory *inventory, const char *id, size_t *site, struct error *err);
+MUST_CHECK int survey_find_site(
+    struct survey *survey, const char *id, size_t *site, struct error *err);
 /* Takes the trace over, also on failure. */
-MUST_CHECK int inventory_add(
-    struct inventory *inventory, struct key_trace *trace, int64_t at, struct error *err);
+MUST_CHECK int survey_add(
+    struct survey *survey, struct key_trace *trace, int64_t at, struct error *err);
 void protections_done(struct protections *protections);
 
 /* record.c: what the journal has recorded. */
-MUST_CHECK int inventory_read_records(
-    struct inventory *inventory, int64_t began, struct error *err);
+MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
 /* origin.c: groups occurrences into copies, and finds sources, destinations and transport keys. */
-MUST_CHECK int inventory_find_origins(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_find_origins(struct survey *survey, struct error *err);
 /* Whether copy can stand for key. KMS holds both halves of a pair in one key. */
-bool inventory_is_copy(
-    const struct inventory *inventory, const struct key_copy *key, const struct key_copy *copy);
+bool survey_is_copy(
+    const struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
 
 /* twins.c: what is a fact about the real clusters. */
 
 /* Of the last site, whose parent is known. */
-MUST_CHECK int inventory_describe_twin(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
 /* After the occurrences are grouped. */
-MUST_CHECK int inventory_identify(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
 /* Whether a key of equal material is a copy also on the real clusters. */
-bool inventory_is_proved(const struct key_copy *key, const struct key_copy *copy);
+bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy);
 /* A listed key of the site that is the same (with other made-up material), or may be; or NULL. */
-const struct key_copy *inventory_find_listed(const struct inventory *inventory,
-    const struct key_copy *key, size_t site, enum key_match match);
+const struct key_copy *survey_find_listed(
+    const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);
 /* Notes what the comparison of a key with its copy has to presume. */
-void inventory_note_presumed(
-    struct inventory *inventory, const struct key_copy *key, enum movement_route route);
+void survey_note_presumed(
+    struct survey *survey, const struct key_copy *key, enum movement_route route);
 
 /* outcome.c: fills the keys and the flows. */
-MUST_CHECK int inventory_find_outcomes(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_find_outcomes(struct survey *survey, struct error *err);
 
 /* protection.c: fills the downgrades. copy may be key itself. */
-MUST_CHECK int inventory_compare_key(struct inventory *inventory, const struct key_copy *key,
+MUST_CHECK int survey_compare_key(struct survey *survey, const struct key_copy *key,
     const struct key_copy *copy, struct error *err);
-MUST_CHECK int inventory_compare_clusters(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_compare_clusters(struct survey *survey, struct error *err);
 
 /* losses.c: fills the losses, once it is known which migrations in place have finished. */
 struct note_row;
-MUST_CHECK int inventory_find_losses(
-    struct inventory *inventory, const struct note_row *notes, size_t count, struct error *err);
+MUST_CHECK int survey_find_losses(
+    struct survey *survey, const struct note_row *notes, size_t count, struct error *err);
 
 /* way-back.c */
-MUST_CHECK int inventory_find_ways_back(struct inventory *inventory, struct error *err);
+MUST_CHECK int survey_find_ways_back(struct survey *survey, struct error *err);
 
 /* movement.c. The caller calls movement_done, also on failure. */
 MUST_CHECK int movement_init(struct movement *movement, struct estate *estate, struct error *err);

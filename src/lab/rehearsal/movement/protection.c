@@ -32,10 +32,10 @@ static const struct {
 };
 
 /* Adds a downgrade unless detail is empty, and empties that. key may be NULL. */
-static int add(struct inventory *inventory, enum downgrade_kind kind, size_t site,
+static int add(struct survey *survey, enum downgrade_kind kind, size_t site,
     const struct key_trace *key, struct bytes *detail, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	struct downgrade *grown;
 	char *text;
 
@@ -138,17 +138,16 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 }
 
 /* A transport key is new, so it lowers the protection only by being trusted. */
-static int check_transport(
-    struct inventory *inventory, const struct key_copy *key, struct error *err)
+static int check_transport(struct survey *survey, const struct key_copy *key, struct error *err)
 {
 	struct bytes detail = BYTES_INIT;
 
 	if (trace_flag(key->last, ATTR_TRUSTED))
 		bytes_append_text(&detail, "a transport key");
-	return add(inventory, DOWNGRADE_TRUSTED, key->site, key->last, &detail, err);
+	return add(survey, DOWNGRADE_TRUSTED, key->site, key->last, &detail, err);
 }
 
-int inventory_compare_key(struct inventory *inventory, const struct key_copy *key,
+int survey_compare_key(struct survey *survey, const struct key_copy *key,
     const struct key_copy *copy, struct error *err)
 {
 	/* A copy of one HSM may have undone the last change. */
@@ -156,20 +155,20 @@ int inventory_compare_key(struct inventory *inventory, const struct key_copy *ke
 	/* A key that was made during the rehearsal may have been set up in several steps. */
 	const struct versions versions = {
 	    key->is_old ? key->first : last, last, copy->last, key->identity.listed};
-	bool is_in_kms = inventory->movement->sites[copy->site].is_kms;
+	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/* KMS has no attributes and no owners. Its keys are listed under the labels that they had.
 	 */
 	enum downgrade_kind end = is_in_kms ? DOWNGRADE_KEY_QUORUM : DOWNGRADE_TRUSTED;
 	int rc = 0;
 
 	if (copy->is_transport)
-		return check_transport(inventory, copy, err);
+		return check_transport(survey, copy, err);
 	for (enum downgrade_kind kind = DOWNGRADE_KEY_QUORUM; rc == 0 && kind <= end; kind++) {
 		struct bytes detail = BYTES_INIT;
 
 		describe(kind, &versions, &detail);
-		rc = add(
-		    inventory, kind, copy->site, is_in_kms ? key->last : copy->last, &detail, err);
+		rc =
+		    add(survey, kind, copy->site, is_in_kms ? key->last : copy->last, &detail, err);
 	}
 	return rc;
 }
@@ -177,10 +176,10 @@ int inventory_compare_key(struct inventory *inventory, const struct key_copy *ke
 /* Clusters */
 
 /* The users of the destination that are in the list was, but not in the list now. */
-static int compare_users(struct inventory *inventory, enum downgrade_kind kind, size_t site,
+static int compare_users(struct survey *survey, enum downgrade_kind kind, size_t site,
     const char *was, const char *now, struct error *err)
 {
-	const char *users = inventory->facts[site].last.users;
+	const char *users = survey->facts[site].last.users;
 	char word[USERNAME_MAX + 3];
 	int rc = 0;
 
@@ -189,7 +188,7 @@ static int compare_users(struct inventory *inventory, enum downgrade_kind kind, 
 
 		if (strstr(was, word) && !strstr(now, word))
 			append_name(word, &detail);
-		rc = add(inventory, kind, site, NULL, &detail, err);
+		rc = add(survey, kind, site, NULL, &detail, err);
 	}
 	return rc;
 }
@@ -222,54 +221,54 @@ static void mark_presumed(
 }
 
 static int compare_protections(
-    struct inventory *inventory, size_t site, const struct baseline *baseline, struct error *err)
+    struct survey *survey, size_t site, const struct baseline *baseline, struct error *err)
 {
-	const struct protections *now = &inventory->facts[site].last;
+	const struct protections *now = &survey->facts[site].last;
 	struct bytes detail = BYTES_INIT;
 	int rc;
 
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		describe_quorum(
 		    quorum_service_name(i), baseline->quorum[i], 0, now->quorum[i], &detail);
-	mark_presumed(&inventory->movement->sites[site], PRESUMED_QUORUM, &detail);
-	rc = add(inventory, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail, err);
+	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
+	rc = add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail, err);
 	if (rc == 0 && baseline->enforces_mtls && !now->enforces_mtls) {
 		bytes_append_text(&detail, "cluster to none");
-		mark_presumed(&inventory->movement->sites[site], PRESUMED_MTLS, &detail);
-		rc = add(inventory, DOWNGRADE_MTLS, site, NULL, &detail, err);
+		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
+		rc = add(survey, DOWNGRADE_MTLS, site, NULL, &detail, err);
 	}
 	if (rc == 0)
-		rc = compare_users(inventory, DOWNGRADE_MFA, site, bytes_text(&baseline->with_mfa),
+		rc = compare_users(survey, DOWNGRADE_MFA, site, bytes_text(&baseline->with_mfa),
 		    now->with_mfa, err);
 	if (rc == 0)
-		rc = compare_users(inventory, DOWNGRADE_REGISTRATION, site,
+		rc = compare_users(survey, DOWNGRADE_REGISTRATION, site,
 		    bytes_text(&baseline->registered), now->registered, err);
 	return rc;
 }
 
-static int compare_cluster(struct inventory *inventory, size_t site, struct error *err)
+static int compare_cluster(struct survey *survey, size_t site, struct error *err)
 {
 	struct baseline baseline = {.with_mfa = BYTES_INIT, .registered = BYTES_INIT};
 	int rc;
 
-	for (size_t i = 0; i < inventory->movement->n_sites; i++) {
-		if (i != site && !*inventory_link(inventory, i, site))
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		if (i != site && !*survey_link(survey, i, site))
 			continue;
-		raise_baseline(&baseline, &inventory->facts[i].first);
-		raise_baseline(&baseline, &inventory->facts[i].last);
+		raise_baseline(&baseline, &survey->facts[i].first);
+		raise_baseline(&baseline, &survey->facts[i].last);
 	}
 	rc = bytes_failed(&baseline.with_mfa) || bytes_failed(&baseline.registered)
 		 ? error_raise(err, ERR_MEMORY)
-		 : compare_protections(inventory, site, &baseline, err);
+		 : compare_protections(survey, site, &baseline, err);
 	bytes_done(&baseline.with_mfa);
 	bytes_done(&baseline.registered);
 	return rc;
 }
 
 /* What all keys lose that went from one site to another. */
-static int compare_sites(struct inventory *inventory, size_t source, size_t site, struct error *err)
+static int compare_sites(struct survey *survey, size_t source, size_t site, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	const struct movement_site *from = &movement->sites[source], *to = &movement->sites[site];
 	struct bytes detail = BYTES_INIT;
 	size_t count = 0;
@@ -288,23 +287,23 @@ static int compare_sites(struct inventory *inventory, size_t source, size_t site
 	bytes_append_format(&detail, "from %s", from->id);
 	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
 		bytes_append_text(&detail, ", whose real mode is unknown");
-	rc = add(inventory, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail, err);
+	rc = add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail, err);
 	if (rc == 0)
 		movement->downgrades[movement->n_downgrades - 1].count = count;
 	return rc;
 }
 
-int inventory_compare_clusters(struct inventory *inventory, struct error *err)
+int survey_compare_clusters(struct survey *survey, struct error *err)
 {
-	size_t n_sites = inventory->movement->n_sites;
+	size_t n_sites = survey->movement->n_sites;
 	int rc = 0;
 
 	for (size_t site = 0; rc == 0 && site < n_sites; site++) {
-		if (inventory->facts[site].has_contents)
-			rc = compare_cluster(inventory, site, err);
+		if (survey->facts[site].has_contents)
+			rc = compare_cluster(survey, site, err);
 		for (size_t source = 0; rc == 0 && source < n_sites; source++) {
-			if (*inventory_link(inventory, source, site))
-				rc = compare_sites(inventory, source, site, err);
+			if (*survey_link(survey, source, site))
+				rc = compare_sites(survey, source, site, err);
 		}
 	}
 	return rc;

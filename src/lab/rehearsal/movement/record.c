@@ -21,21 +21,21 @@ static void write_cluster(
 		bytes_append_u32(out, protections->quorum[i]);
 }
 
-static void write_beginning(const struct inventory *inventory, struct bytes *out)
+static void write_beginning(const struct survey *survey, struct bytes *out)
 {
-	const struct movement *movement = inventory->movement;
+	const struct movement *movement = survey->movement;
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < movement->n_sites; i++)
-		count += inventory->facts[i].has_contents;
-	bytes_append_u64(out, (uint64_t)store_now(inventory->estate->store));
+		count += survey->facts[i].has_contents;
+	bytes_append_u64(out, (uint64_t)store_now(survey->estate->store));
 	bytes_append_u32(out, count);
 	for (size_t i = 0; i < movement->n_sites; i++) {
-		if (inventory->facts[i].has_contents)
-			write_cluster(&movement->sites[i], &inventory->facts[i].last, out);
+		if (survey->facts[i].has_contents)
+			write_cluster(&movement->sites[i], &survey->facts[i].last, out);
 	}
-	for (size_t i = 0; i < inventory->n_occurrences; i++)
-		key_trace_write(&inventory->occurrences[i].trace, out);
+	for (size_t i = 0; i < survey->n_occurrences; i++)
+		key_trace_write(&survey->occurrences[i].trace, out);
 }
 
 int movement_begin(struct estate *estate, struct error *err)
@@ -45,11 +45,11 @@ int movement_begin(struct estate *estate, struct error *err)
 	int rc = movement_init(&movement, estate, err);
 
 	if (rc == 0)
-		rc = inventory_estate(movement.inventory, TRACE_HELD, err);
+		rc = survey_estate(movement.survey, TRACE_HELD, err);
 	if (rc == 0)
 		rc = store_trace_begin(estate->store, err);
 	if (rc == 0) {
-		write_beginning(movement.inventory, &blob);
+		write_beginning(movement.survey, &blob);
 		rc = store_trace_add(estate->store, &blob, err);
 	}
 	bytes_done(&blob);
@@ -57,7 +57,7 @@ int movement_begin(struct estate *estate, struct error *err)
 	return rc;
 }
 
-static int read_cluster(struct inventory *inventory, struct bytes_reader *reader, struct error *err)
+static int read_cluster(struct survey *survey, struct bytes_reader *reader, struct error *err)
 {
 	char *id = trace_read_text(reader);
 	struct protections protections = {.users = trace_read_text(reader)};
@@ -76,20 +76,20 @@ static int read_cluster(struct inventory *inventory, struct bytes_reader *reader
 	else if (!id || !protections.users || !protections.with_mfa || !protections.registered)
 		rc = error_raise(err, ERR_MEMORY);
 	else
-		rc = inventory_find_site(inventory, id, &site, err);
+		rc = survey_find_site(survey, id, &site, err);
 	free(id);
 	if (site == NO_SITE) {
 		protections_done(&protections);
 		return rc;
 	}
-	inventory->movement->sites[site].first_type = type;
-	inventory->facts[site].first = protections;
-	inventory->facts[site].is_old = true;
+	survey->movement->sites[site].first_type = type;
+	survey->facts[site].first = protections;
+	survey->facts[site].is_old = true;
 	return 0;
 }
 
 struct reading {
-	struct inventory *inventory;
+	struct survey *survey;
 	int64_t began;
 	bool is_first;
 };
@@ -97,7 +97,7 @@ struct reading {
 static int read_record(void *context, int64_t at, const struct bytes *blob, struct error *err)
 {
 	struct reading *reading = context;
-	struct inventory *inventory = reading->inventory;
+	struct survey *survey = reading->survey;
 	struct bytes_reader reader;
 	int rc = 0;
 
@@ -105,26 +105,26 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 	if (reading->is_first) {
 		reading->is_first = false;
 		/* If an earlier release has begun another journal since, the records are stale. */
-		inventory->has_beginning = (int64_t)bytes_read_u64(&reader) == reading->began;
-		inventory->began = at;
+		survey->has_beginning = (int64_t)bytes_read_u64(&reader) == reading->began;
+		survey->began = at;
 		for (uint32_t n = bytes_read_u32(&reader); rc == 0 && n > 0; n--)
-			rc = read_cluster(inventory, &reader, err);
+			rc = read_cluster(survey, &reader, err);
 	}
 	while (rc == 0 && !bytes_reader_at_end(&reader)) {
 		struct key_trace trace;
 
 		rc = key_trace_read(&reader, &trace, err);
 		if (rc == 0)
-			rc = inventory_add(inventory, &trace, at, err);
+			rc = survey_add(survey, &trace, at, err);
 		else
 			key_trace_done(&trace);
 	}
 	return rc;
 }
 
-int inventory_read_records(struct inventory *inventory, int64_t began, struct error *err)
+int survey_read_records(struct survey *survey, int64_t began, struct error *err)
 {
-	struct reading reading = {inventory, began, true};
+	struct reading reading = {survey, began, true};
 
-	return store_trace_each(inventory->estate->store, read_record, &reading, err);
+	return store_trace_each(survey->estate->store, read_record, &reading, err);
 }

@@ -21,16 +21,15 @@ void protections_done(struct protections *protections)
 }
 
 /* The new site is the last one. */
-static int add_site(
-    struct inventory *inventory, const char *id, const char *region, struct error *err)
+static int add_site(struct survey *survey, const char *id, const char *region, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	size_t n = movement->n_sites;
 	struct movement_site *sites = array_grow(movement->sites, n, sizeof(*sites));
-	struct site_facts *facts = array_grow(inventory->facts, n, sizeof(*facts));
+	struct site_facts *facts = array_grow(survey->facts, n, sizeof(*facts));
 
 	movement->sites = sites ? sites : movement->sites;
-	inventory->facts = facts ? facts : inventory->facts;
+	survey->facts = facts ? facts : survey->facts;
 	if (!sites || !facts)
 		return error_raise(err, ERR_MEMORY);
 	sites[n] = (struct movement_site){.is_kms = false};
@@ -41,10 +40,9 @@ static int add_site(
 	return 0;
 }
 
-int inventory_find_site(
-    struct inventory *inventory, const char *id, size_t *site, struct error *err)
+int survey_find_site(struct survey *survey, const char *id, size_t *site, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	int rc;
 
 	for (*site = 0; *site < movement->n_sites; ++*site) {
@@ -54,7 +52,7 @@ int inventory_find_site(
 	*site = NO_SITE;
 	if (strncmp(id, kms_prefix, strlen(kms_prefix)) != 0)
 		return 0;
-	rc = add_site(inventory, id, id + strlen(kms_prefix), err);
+	rc = add_site(survey, id, id + strlen(kms_prefix), err);
 	if (rc == 0) {
 		*site = movement->n_sites - 1;
 		movement->sites[*site].is_kms = true;
@@ -62,32 +60,31 @@ int inventory_find_site(
 	return rc;
 }
 
-int inventory_add(
-    struct inventory *inventory, struct key_trace *trace, int64_t at, struct error *err)
+int survey_add(struct survey *survey, struct key_trace *trace, int64_t at, struct error *err)
 {
-	size_t site = NO_SITE, n = inventory->n_occurrences;
-	int rc = inventory_find_site(inventory, trace->place, &site, err);
+	size_t site = NO_SITE, n = survey->n_occurrences;
+	int rc = survey_find_site(survey, trace->place, &site, err);
 	struct occurrence *grown =
-	    site == NO_SITE ? NULL : array_grow(inventory->occurrences, n, sizeof(*grown));
+	    site == NO_SITE ? NULL : array_grow(survey->occurrences, n, sizeof(*grown));
 
 	if (!grown) {
 		key_trace_done(trace);
 		return site == NO_SITE ? rc : error_raise(err, ERR_MEMORY);
 	}
-	inventory->occurrences = grown;
-	grown[inventory->n_occurrences++] = (struct occurrence){*trace, site, n, at};
+	survey->occurrences = grown;
+	grown[survey->n_occurrences++] = (struct occurrence){*trace, site, n, at};
 	return 0;
 }
 
-static int add_key(struct inventory *inventory, const char *place, enum trace_event event,
+static int add_key(struct survey *survey, const char *place, enum trace_event event,
     const struct key_object *key, struct error *err)
 {
-	struct store *store = inventory->estate->store;
+	struct store *store = survey->estate->store;
 	struct key_trace trace;
 	int rc = key_trace_make(store, place, event, key, &trace, err);
 
 	if (rc == 0)
-		return inventory_add(inventory, &trace, store_monotonic_now(store), err);
+		return survey_add(survey, &trace, store_monotonic_now(store), err);
 	key_trace_done(&trace);
 	return rc;
 }
@@ -167,8 +164,8 @@ static int read_protections(
 	return rc;
 }
 
-static int add_keys(struct inventory *inventory, const char *cluster_id,
-    const struct contents *contents, enum trace_event event, struct error *err)
+static int add_keys(struct survey *survey, const char *cluster_id, const struct contents *contents,
+    enum trace_event event, struct error *err)
 {
 	struct merged_keys merged = {NULL, 0};
 	int rc = merged_keys_list(contents->hsms, contents->count, &merged, err);
@@ -180,7 +177,7 @@ static int add_keys(struct inventory *inventory, const char *cluster_id,
 		    &contents->hsms[merged.keys[i].newest], merged.keys[i].handle, &key, err);
 		if (rc != 0)
 			break;
-		rc = add_key(inventory, cluster_id, event, &key, err);
+		rc = add_key(survey, cluster_id, event, &key, err);
 		key_object_done(&key);
 	}
 	free(merged.keys);
@@ -189,22 +186,21 @@ static int add_keys(struct inventory *inventory, const char *cluster_id,
 
 /* Clusters are listed in the order of their creation, so the parent is known already. */
 static int find_parent(
-    struct inventory *inventory, const struct cluster_row *row, size_t *parent, struct error *err)
+    struct survey *survey, const struct cluster_row *row, size_t *parent, struct error *err)
 {
 	struct backup_row backup;
 	bool found = false;
 	int rc =
-	    store_backup_get(inventory->estate->store, row->source_backup_id, &backup, &found, err);
+	    store_backup_get(survey->estate->store, row->source_backup_id, &backup, &found, err);
 
-	return rc != 0 || !found ? rc
-				 : inventory_find_site(inventory, backup.cluster_id, parent, err);
+	return rc != 0 || !found ? rc : survey_find_site(survey, backup.cluster_id, parent, err);
 }
 
-static int describe(struct inventory *inventory, const struct cluster_row *row, struct error *err)
+static int describe(struct survey *survey, const struct cluster_row *row, struct error *err)
 {
-	struct movement_site *site = &inventory->movement->sites[inventory->movement->n_sites - 1];
-	struct site_facts *facts = &inventory->facts[inventory->movement->n_sites - 1];
-	int rc = find_parent(inventory, row, &facts->parent, err);
+	struct movement_site *site = &survey->movement->sites[survey->movement->n_sites - 1];
+	struct site_facts *facts = &survey->facts[survey->movement->n_sites - 1];
+	int rc = find_parent(survey, row, &facts->parent, err);
 
 	site->type = site->first_type = row->type;
 	site->mode = row->mode;
@@ -214,27 +210,27 @@ static int describe(struct inventory *inventory, const struct cluster_row *row, 
 	memcpy(facts->lineage, row->lineage, sizeof(facts->lineage));
 	facts->created = row->created;
 	facts->migrated_at = row->rollback_until != 0 ? row->rollback_until - ROLLBACK_WINDOW : 0;
-	return rc != 0 ? rc : inventory_describe_twin(inventory, err);
+	return rc != 0 ? rc : survey_describe_twin(survey, err);
 }
 
-static int add_cluster(struct inventory *inventory, const struct cluster_row *row,
-    enum trace_event event, struct error *err)
+static int add_cluster(
+    struct survey *survey, const struct cluster_row *row, enum trace_event event, struct error *err)
 {
-	size_t site = inventory->movement->n_sites;
+	size_t site = survey->movement->n_sites;
 	struct contents contents = {NULL, 0};
-	int rc = add_site(inventory, row->cluster_id, row->region, err);
+	int rc = add_site(survey, row->cluster_id, row->region, err);
 
 	if (rc == 0)
-		rc = describe(inventory, row, err);
+		rc = describe(survey, row, err);
 	if (rc == 0)
-		rc = open_contents(inventory->estate->store, row->cluster_id, &contents, err);
+		rc = open_contents(survey->estate->store, row->cluster_id, &contents, err);
 	if (rc == 0 && contents.count > 0)
-		rc = read_protections(&contents, &inventory->facts[site].last, err);
-	if (rc == 0 && inventory->facts[site].inherits_mtls)
-		inventory->facts[site].last.enforces_mtls = true;
-	if (rc == 0 && contents.count > 0 && !inventory->movement->sites[site].is_deleted) {
-		inventory->facts[site].has_contents = true;
-		rc = add_keys(inventory, row->cluster_id, &contents, event, err);
+		rc = read_protections(&contents, &survey->facts[site].last, err);
+	if (rc == 0 && survey->facts[site].inherits_mtls)
+		survey->facts[site].last.enforces_mtls = true;
+	if (rc == 0 && contents.count > 0 && !survey->movement->sites[site].is_deleted) {
+		survey->facts[site].has_contents = true;
+		rc = add_keys(survey, row->cluster_id, &contents, event, err);
 	}
 	free(contents.hsms);
 	return rc;
@@ -242,10 +238,10 @@ static int add_cluster(struct inventory *inventory, const struct cluster_row *ro
 
 /* KMS. Its keys are seen as keys of a cluster whose label is their id. */
 
-static int add_kms_secrets(struct inventory *inventory, const char *place,
-    const struct kms_key *kms, enum trace_event event, struct key_object *key, struct error *err)
+static int add_kms_secrets(struct survey *survey, const char *place, const struct kms_key *kms,
+    enum trace_event event, struct key_object *key, struct error *err)
 {
-	struct store *store = inventory->estate->store;
+	struct store *store = survey->estate->store;
 	struct kms_material *materials = NULL;
 	size_t count = 0;
 	int rc = kms_material_list(store, kms, &materials, &count, err);
@@ -255,15 +251,15 @@ static int add_kms_secrets(struct inventory *inventory, const char *place,
 			continue;
 		rc = kms_material_open(store, &materials[i], &key->material, err);
 		if (rc == 0)
-			rc = add_key(inventory, place, event, key, err);
+			rc = add_key(survey, place, event, key, err);
 		secret_done(&key->material);
 	}
 	kms_materials_free(materials, count);
 	return rc;
 }
 
-static int add_kms_key(struct inventory *inventory, const struct kms_key *kms,
-    enum trace_event event, struct error *err)
+static int add_kms_key(
+    struct survey *survey, const struct kms_key *kms, enum trace_event event, struct error *err)
 {
 	char place[SITE_ID_SIZE];
 	struct key_object key;
@@ -280,16 +276,16 @@ static int add_kms_key(struct inventory *inventory, const struct kms_key *kms,
 	if (bytes_failed(&key.public_material))
 		rc = error_raise(err, ERR_MEMORY);
 	else if (key.view.class == KEY_CLASS_PRIVATE)
-		rc = add_key(inventory, place, event, &key, err);
+		rc = add_key(survey, place, event, &key, err);
 	else
-		rc = add_kms_secrets(inventory, place, kms, event, &key, err);
+		rc = add_kms_secrets(survey, place, kms, event, &key, err);
 	key_object_done(&key);
 	return rc;
 }
 
-static int add_kms(struct inventory *inventory, enum trace_event event, struct error *err)
+static int add_kms(struct survey *survey, enum trace_event event, struct error *err)
 {
-	struct store *store = inventory->estate->store;
+	struct store *store = survey->estate->store;
 
 	for (int64_t after = 0;;) {
 		struct kms_row row;
@@ -305,7 +301,7 @@ static int add_kms(struct inventory *inventory, enum trace_event event, struct e
 		if (is_key)
 			rc = kms_key_at(store, after, &key, &is_key, err);
 		if (rc == 0 && is_key) {
-			rc = add_kms_key(inventory, &key, event, err);
+			rc = add_kms_key(survey, &key, event, err);
 			kms_key_done(&key);
 		}
 		if (rc != 0)
@@ -313,18 +309,18 @@ static int add_kms(struct inventory *inventory, enum trace_event event, struct e
 	}
 }
 
-int inventory_estate(struct inventory *inventory, enum trace_event event, struct error *err)
+int survey_estate(struct survey *survey, enum trace_event event, struct error *err)
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
-	int rc = twin_facts_read(inventory->estate->store, &inventory->twins, err);
+	int rc = twin_facts_read(survey->estate->store, &survey->twins, err);
 
 	if (rc == 0)
-		rc = store_cluster_list(inventory->estate->store, &rows, &count, err);
+		rc = store_cluster_list(survey->estate->store, &rows, &count, err);
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = add_cluster(inventory, &rows[i], event, err);
+		rc = add_cluster(survey, &rows[i], event, err);
 	cluster_rows_free(rows, count);
-	return rc != 0 ? rc : add_kms(inventory, event, err);
+	return rc != 0 ? rc : add_kms(survey, event, err);
 }

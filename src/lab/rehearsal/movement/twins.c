@@ -33,35 +33,35 @@ static unsigned find_presumed(const struct twin_record *twin, const struct twin_
 	return presumed;
 }
 
-int inventory_describe_twin(struct inventory *inventory, struct error *err)
+int survey_describe_twin(struct survey *survey, struct error *err)
 {
-	struct movement_site *site = &inventory->movement->sites[inventory->movement->n_sites - 1];
-	struct site_facts *facts = &inventory->facts[inventory->movement->n_sites - 1];
+	struct movement_site *site = &survey->movement->sites[survey->movement->n_sites - 1];
+	struct site_facts *facts = &survey->facts[survey->movement->n_sites - 1];
 	struct twin_gaps gaps;
 	int rc;
 
-	facts->twin = twin_record_of(&inventory->twins, site->id);
+	facts->twin = twin_record_of(&survey->twins, site->id);
 	if (!facts->twin) {
 		facts->inherits_mtls =
-		    facts->parent != NO_SITE && inventory->facts[facts->parent].inherits_mtls;
+		    facts->parent != NO_SITE && survey->facts[facts->parent].inherits_mtls;
 		return 0;
 	}
 	site->is_twin = true;
 	site->gaps = facts->twin->gaps;
 	facts->inherits_mtls = facts->twin->mtls_level != MTLS_NONE;
-	rc = twin_gaps_read(inventory->estate->store, site->id, &gaps, err);
+	rc = twin_gaps_read(survey->estate->store, site->id, &gaps, err);
 	site->presumed = find_presumed(facts->twin, &gaps);
 	twin_gaps_done(&gaps);
 	return rc;
 }
 
 /* Of a key in a twin without facts, a trace tells the type and no size. */
-static int identify(struct inventory *inventory, struct key_copy *copy, struct error *err)
+static int identify(struct survey *survey, struct key_copy *copy, struct error *err)
 {
 	const struct key_trace *trace = copy->first;
 	struct key_identity *identity = &copy->identity;
 	enum key_provenance provenance;
-	const struct listed_key *listed = twin_find_listed(&inventory->twins, trace->place,
+	const struct listed_key *listed = twin_find_listed(&survey->twins, trace->place,
 	    trace->reference, trace->class, trace->fingerprint, &provenance);
 
 	if (provenance == PROVENANCE_LISTED && copy->is_old)
@@ -87,45 +87,45 @@ static bool is_from_lists(const struct key_copy *copy)
 	return twin_is_from_lists(&copy->identity);
 }
 
-int inventory_identify(struct inventory *inventory, struct error *err)
+int survey_identify(struct survey *survey, struct error *err)
 {
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < inventory->n_copies; i++) {
-		struct key_copy *at = &inventory->copies[i];
+	for (size_t i = 0; rc == 0 && i < survey->n_copies; i++) {
+		struct key_copy *at = &survey->copies[i];
 
-		rc = identify(inventory, at, err);
+		rc = identify(survey, at, err);
 		if (rc == 0 && at->is_present && is_from_lists(at))
-			rc = twin_index_add(&inventory->facts[at->site].listed, &at->identity, err);
+			rc = twin_index_add(&survey->facts[at->site].listed, &at->identity, err);
 	}
-	for (size_t i = 0; i < inventory->movement->n_sites; i++)
-		twin_index_sort(&inventory->facts[i].listed);
+	for (size_t i = 0; i < survey->movement->n_sites; i++)
+		twin_index_sort(&survey->facts[i].listed);
 	return rc;
 }
 
-bool inventory_is_proved(const struct key_copy *key, const struct key_copy *copy)
+bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy)
 {
 	return key == copy || !is_from_lists(key) || !is_from_lists(copy) ||
 	       twin_pair(&key->identity, &copy->identity, NULL) == MATCH_SAME;
 }
 
-const struct key_copy *inventory_find_listed(const struct inventory *inventory,
-    const struct key_copy *key, size_t site, enum key_match match)
+const struct key_copy *survey_find_listed(
+    const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match)
 {
 	const struct key_identity *found =
 	    is_from_lists(key)
-		? twin_index_find(&inventory->facts[site].listed, &key->identity, match, NULL)
+		? twin_index_find(&survey->facts[site].listed, &key->identity, match, NULL)
 		: NULL;
 
 	return (const struct key_copy *)found;
 }
 
 /* Backups and replication carry all of a key, whatever it is. */
-void inventory_note_presumed(
-    struct inventory *inventory, const struct key_copy *key, enum movement_route route)
+void survey_note_presumed(
+    struct survey *survey, const struct key_copy *key, enum movement_route route)
 {
 	const struct listed_key *listed = key->identity.listed;
-	unsigned *presumed = &inventory->movement->sites[key->site].presumed;
+	unsigned *presumed = &survey->movement->sites[key->site].presumed;
 
 	if (!listed ||
 	    (route != MOVED_BY_WRAP && route != MOVED_BY_IMPORT && route != MOVED_TO_KMS))

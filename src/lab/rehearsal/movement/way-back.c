@@ -37,39 +37,39 @@ static int backup_has_key(
 
 /* Marks the gone keys that are in the backup and in no newer one. */
 static int search_backup(
-    struct inventory *inventory, size_t site, const struct backup_row *backup, struct error *err)
+    struct survey *survey, size_t site, const struct backup_row *backup, struct error *err)
 {
 	struct partition partition;
 	bool is_presumed = false;
-	int rc = partition_open(inventory->estate->store, backup->partition, &partition, err);
+	int rc = partition_open(survey->estate->store, backup->partition, &partition, err);
 
 	if (rc == 0)
-		rc = estate_backup_is_presumed(
-		    inventory->estate, backup->backup_id, &is_presumed, err);
-	for (size_t i = 0; rc == 0 && i < inventory->n_gone; i++) {
-		struct gone_key *gone = &inventory->gone[i];
+		rc =
+		    estate_backup_is_presumed(survey->estate, backup->backup_id, &is_presumed, err);
+	for (size_t i = 0; rc == 0 && i < survey->n_gone; i++) {
+		struct gone_key *gone = &survey->gone[i];
 
 		if (gone->copy->site != site || gone->is_backed_up)
 			continue;
 		rc = backup_has_key(&partition, gone->copy->last, &gone->is_backed_up, err);
 		if (rc != 0 || !gone->is_backed_up)
 			continue;
-		inventory->movement->sites[site].way_back.n_in_backups++;
-		inventory->movement->sites[site].way_back.presumes_contents |= is_presumed;
-		inventory->movement->keys[gone->key].is_backup_presumed = is_presumed;
-		memcpy(inventory->movement->keys[gone->key].backup_id, backup->backup_id,
+		survey->movement->sites[site].way_back.n_in_backups++;
+		survey->movement->sites[site].way_back.presumes_contents |= is_presumed;
+		survey->movement->keys[gone->key].is_backup_presumed = is_presumed;
+		memcpy(survey->movement->keys[gone->key].backup_id, backup->backup_id,
 		    sizeof(backup->backup_id));
 	}
 	return rc;
 }
 
 static int search_backups(
-    struct inventory *inventory, size_t site, const struct cluster_row *cluster, struct error *err)
+    struct survey *survey, size_t site, const struct cluster_row *cluster, struct error *err)
 {
-	struct way_back *way = &inventory->movement->sites[site].way_back;
-	struct store *store = inventory->estate->store;
+	struct way_back *way = &survey->movement->sites[site].way_back;
+	struct store *store = survey->estate->store;
 	/* The last backup of a cluster does not expire, but a live cluster makes a newer one. */
-	bool is_final = inventory->movement->sites[site].is_deleted;
+	bool is_final = survey->movement->sites[site].is_deleted;
 	struct backup_row *rows = NULL;
 	int64_t searched = 0;
 	size_t count = 0;
@@ -84,7 +84,7 @@ static int search_backups(
 			continue;
 		is_final = is_final && backup->state == BACKUP_PENDING_DELETION;
 		if (backup->partition != searched)
-			rc = search_backup(inventory, site, backup, err);
+			rc = search_backup(survey, site, backup, err);
 		searched = backup->partition;
 		way->n_backups += way->n_in_backups > before;
 		if (way->n_in_backups > before &&
@@ -93,7 +93,7 @@ static int search_backups(
 			way->backup_until = end;
 			way->presumes_retention =
 			    end != 0 &&
-			    !twin_record_shows(inventory->facts[site].twin, SHOWN_RETENTION);
+			    !twin_record_shows(survey->facts[site].twin, SHOWN_RETENTION);
 		}
 	}
 	free(rows);
@@ -114,31 +114,31 @@ static int find_rollback(
 	return rc;
 }
 
-static int find_way_back(struct inventory *inventory, size_t index, struct error *err)
+static int find_way_back(struct survey *survey, size_t index, struct error *err)
 {
-	struct movement_site *site = &inventory->movement->sites[index];
+	struct movement_site *site = &survey->movement->sites[index];
 	struct cluster_row cluster;
 	bool found = false;
-	int rc = store_cluster_get(inventory->estate->store, site->id, &cluster, &found, err);
+	int rc = store_cluster_get(survey->estate->store, site->id, &cluster, &found, err);
 
 	if (rc != 0 || !found)
 		return rc;
 	if (site->in_place == IN_PLACE_DONE || site->in_place == IN_PLACE_RUNNING)
-		rc = find_rollback(inventory->estate->store, &cluster, &site->way_back, err);
+		rc = find_rollback(survey->estate->store, &cluster, &site->way_back, err);
 	if (rc == 0)
-		rc = search_backups(inventory, index, &cluster, err);
+		rc = search_backups(survey, index, &cluster, err);
 	cluster_row_done(&cluster);
 	return rc;
 }
 
-int inventory_find_ways_back(struct inventory *inventory, struct error *err)
+int survey_find_ways_back(struct survey *survey, struct error *err)
 {
-	struct movement *movement = inventory->movement;
+	struct movement *movement = survey->movement;
 	int rc = 0;
 
-	for (size_t i = 0; i < inventory->n_gone; i++)
-		movement->sites[inventory->gone[i].copy->site].way_back.n_gone++;
+	for (size_t i = 0; i < survey->n_gone; i++)
+		movement->sites[survey->gone[i].copy->site].way_back.n_gone++;
 	for (size_t i = 0; rc == 0 && i < movement->n_sites; i++)
-		rc = find_way_back(inventory, i, err);
+		rc = find_way_back(survey, i, err);
 	return rc;
 }
