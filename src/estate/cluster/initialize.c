@@ -29,15 +29,15 @@ static int check_state(struct estate *estate, const struct cluster_row *row, str
 	bool is_active = false;
 	int rc;
 
+	if (row->source_backup_id[0] != '\0')
+		return error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "Cluster '%s' was created from a backup and cannot be initialized again.",
+		    row->cluster_id);
 	if (row->state != CLUSTER_UNINITIALIZED)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Cluster '%s' is in state %s. Only a cluster in state UNINITIALIZED can be "
 		    "initialized.",
 		    row->cluster_id, cluster_state_name(row->state));
-	if (row->source_backup_id[0] != '\0')
-		return error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "Cluster '%s' was created from a backup and cannot be initialized again.",
-		    row->cluster_id);
 	if (!row->csr)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Cluster '%s' does not contain an HSM. Create one before you initialize the "

@@ -45,12 +45,20 @@ int estate_move_cluster(struct estate *estate, const char *cluster_id, enum clus
 	return rc;
 }
 
+/* A cluster from a backup has its certificate and its admin, so it is ACTIVE without an HSM. */
 int estate_cluster_created(struct estate *estate, const char *cluster_id, struct error *err)
 {
-	bool moved;
+	struct cluster_row row;
+	bool found = false, moved, is_clone;
+	int rc = store_cluster_get(estate->store, cluster_id, &row, &found, err);
 
-	return estate_move_cluster(
-	    estate, cluster_id, CLUSTER_CREATE_IN_PROGRESS, CLUSTER_UNINITIALIZED, &moved, err);
+	if (rc != 0 || !found)
+		return rc;
+	is_clone = row.source_backup_id[0] != '\0';
+	cluster_row_done(&row);
+	rc = estate_move_cluster(estate, cluster_id, CLUSTER_CREATE_IN_PROGRESS,
+	    is_clone ? CLUSTER_ACTIVE : CLUSTER_UNINITIALIZED, &moved, err);
+	return rc == 0 && moved && is_clone ? estate_begin_routine(estate, cluster_id, err) : rc;
 }
 
 int estate_cluster_initialized(struct estate *estate, const char *cluster_id, struct error *err)

@@ -132,12 +132,12 @@ int estate_hsm_snapshot(struct estate *estate, const char *hsm_id, struct error 
 	return rc;
 }
 
-/* A cluster from a backup serves as soon as one of its HSMs does. */
 static int join(struct estate *estate, const struct cluster_row *cluster, struct error *err)
 {
 	bool moved = false;
 	int rc = 0;
 
+	/* Earlier releases left a cluster from a backup in this state until it had an HSM. */
 	if (cluster->state == CLUSTER_UNINITIALIZED && !is_original(cluster)) {
 		rc = estate_move_cluster(estate, cluster->cluster_id, CLUSTER_UNINITIALIZED,
 		    CLUSTER_ACTIVE, &moved, err);

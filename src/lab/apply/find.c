@@ -40,18 +40,43 @@ static int check_shape(
 	return 0;
 }
 
-/* A cluster that was never active, such as one of a command that was interrupted, holds nothing
- * that could be lost. An HSM of a cluster that is being initialised cannot be deleted. */
-static bool is_unfinished(const struct cluster_view *view)
+/* The first HSM of a cluster from a backup leaves a backup of that cluster. */
+static int find_unused_clone(
+    struct estate *estate, const struct cluster_view *view, bool *is_unused, struct error *err)
 {
-	return view->state == CLUSTER_CREATE_IN_PROGRESS || view->state == CLUSTER_UNINITIALIZED ||
-	       view->state == CLUSTER_INITIALIZED;
+	const char *id = view->cluster_id;
+	const struct describe_backups_request request = {.cluster_ids = &id, .n_cluster_ids = 1};
+	struct backup_view *backups = NULL;
+	char *next_token = NULL;
+	size_t count = 0;
+	int rc;
+
+	*is_unused = false;
+	if (view->source_backup_id[0] == '\0' || view->n_hsms > 0)
+		return 0;
+	rc = estate_describe_backups(estate, &request, &backups, &count, &next_token, err);
+	*is_unused = rc == 0 && count == 0;
+	backup_views_free(backups, count);
+	free(next_token);
+	return rc;
 }
 
-static int take_cluster(
-    struct declared_cluster *cluster, const struct cluster_view *view, struct error *err)
+/* A cluster that has never served, such as one of a command that was interrupted, holds nothing
+ * that could be lost. An HSM of a cluster that is being initialised cannot be deleted. */
+static int find_unfinished(
+    struct estate *estate, const struct cluster_view *view, bool *is_unfinished, struct error *err)
 {
-	bool has_unfinished = cluster->unfinished_id[0] != '\0';
+	if (view->state == CLUSTER_ACTIVE)
+		return find_unused_clone(estate, view, is_unfinished, err);
+	*is_unfinished = view->state == CLUSTER_CREATE_IN_PROGRESS ||
+			 view->state == CLUSTER_UNINITIALIZED || view->state == CLUSTER_INITIALIZED;
+	return 0;
+}
+
+static int take_cluster(struct estate *estate, struct declared_cluster *cluster,
+    const struct cluster_view *view, struct error *err)
+{
+	bool has_unfinished = cluster->unfinished_id[0] != '\0', is_unfinished = false;
 	int rc;
 
 	if (cluster->is_there || has_unfinished)
@@ -59,7 +84,10 @@ static int take_cluster(
 		    "two clusters have this name in their tag Name: %s and %s",
 		    has_unfinished ? cluster->unfinished_id : cluster->cluster_id,
 		    view->cluster_id);
-	if (is_unfinished(view)) {
+	rc = find_unfinished(estate, view, &is_unfinished, err);
+	if (rc != 0)
+		return rc;
+	if (is_unfinished) {
 		cluster->hsms_there = view->n_hsms;
 		memcpy(cluster->unfinished_id, view->cluster_id, sizeof(cluster->unfinished_id));
 		return 0;
@@ -73,14 +101,20 @@ static int take_cluster(
 	return 0;
 }
 
+struct search {
+	struct estate *estate;
+	struct lab_plan *plan;
+};
+
 static int take_declared(void *taker, const struct cluster_view *view, struct error *err)
 {
-	struct lab_plan *plan = taker;
+	const struct search *search = taker;
+	struct lab_plan *plan = search->plan;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters && !is_gone(view); i++) {
 		if (strcmp(cluster_name_in(view->tags, view->n_tags), plan->clusters[i].name) == 0)
-			rc = take_cluster(&plan->clusters[i], view, err);
+			rc = take_cluster(search->estate, &plan->clusters[i], view, err);
 	}
 	return rc;
 }
@@ -335,8 +369,9 @@ static void take_back_ca_files(const struct lab_plan *plan)
 
 int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
+	struct search search = {lab->estate, plan};
 	struct client *client = NULL;
-	int rc = estate_each_cluster(lab->estate, take_declared, plan, err);
+	int rc = estate_each_cluster(lab->estate, take_declared, &search, err);
 
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
 		if (!plan->clusters[i].is_there)

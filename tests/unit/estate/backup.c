@@ -18,8 +18,10 @@ START_TEST(clone_is_active_with_its_first_hsm)
 	request.source_backup_id = backup;
 	create_cluster(&request, id);
 	view = describe(id);
-	ck_assert_int_eq(view.state, CLUSTER_UNINITIALIZED);
+	ck_assert_int_eq(view.state, CLUSTER_ACTIVE);
+	ck_assert_uint_eq(view.n_hsms, 0);
 	ck_assert_str_eq(view.source_backup_id, backup);
+	ck_assert_ptr_nonnull(view.cluster_certificate);
 	ck_assert_ptr_null(view.csr);
 	cluster_view_done(&view);
 	bytes_append_text(&anchor, "x");
