@@ -6,6 +6,7 @@
 #include "base/quoted.h"
 #include "commands/localhsm/app.h"
 #include "lab/up.h"
+#include "localhsm/client-entry.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
@@ -100,33 +101,19 @@ static int configure(struct visit *visit, struct error *err)
 
 /* A configuration that stays */
 
-bool client_host_knows(const struct config *config, const struct cluster_view *cluster)
-{
-	for (size_t i = 0; i < config_cluster_count(config); i++) {
-		const char *id = config_cluster_id(config, i);
-
-		if (id[0] != '\0' && strcmp(id, cluster->cluster_id) == 0)
-			return true;
-		for (size_t j = 0; id[0] == '\0' && j < config_server_count(config, i); j++) {
-			for (size_t k = 0; k < cluster->n_hsms; k++) {
-				if (strcmp(config_server(config, i, j), cluster->hsms[k].eni_ip) ==
-				    0)
-					return true;
-			}
-		}
-	}
-	return false;
-}
-
 static int advise_adding(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
 	const struct config *config = visit->app->host.config;
 	bool has_ids = config_cluster_id(config, 0)[0] != '\0';
 	char *ca_file = NULL;
-	int rc;
+	struct client_entry entry;
+	int rc = client_entry_read(
+	    estate_store(visit->lab.estate), config, cluster->cluster_id, &entry, err);
 
-	if (client_host_knows(config, cluster)) {
-		visit->by_address = !has_ids;
+	if (rc != 0)
+		return rc;
+	if (entry.is_known) {
+		visit->by_address = entry.is_by_address;
 		return 0;
 	}
 	rc = lab_write_ca_file(&visit->lab, cluster->cluster_id, &ca_file, err);

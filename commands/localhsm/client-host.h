@@ -10,7 +10,6 @@ struct app;
 struct bytes;
 struct cluster_view;
 struct command_context;
-struct config;
 struct error;
 struct lab;
 
@@ -31,11 +30,5 @@ void client_host_take_back(const struct bytes *ca_files);
  */
 MUST_CHECK int client_host_configure(
     struct command_context *context, struct app *app, bool *done, struct error *err);
-
-/*
- * Whether the configuration has the cluster: by its id, or, where it was configured by address
- * alone, by one of its HSMs.
- */
-bool client_host_knows(const struct config *config, const struct cluster_view *cluster);
 
 #endif

@@ -130,8 +130,8 @@ static int compare(struct host *host, struct compare_request *request,
 				 "%s is the only cluster. To compare it with an earlier state, add "
 				 "--source-snapshot <FILE>",
 				 request->source_id);
-	compare_request_configure(request, host->config);
-	return compare_clusters(host->estate, request, comparison, err);
+	rc = compare_request_configure(host->estate, request, host->config, err);
+	return rc == 0 ? compare_clusters(host->estate, request, comparison, err) : rc;
 }
 
 /* The snapshot has every secret of an estate: an interrupt must not leave it lying there. */

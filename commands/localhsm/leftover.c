@@ -5,11 +5,12 @@
 #include "base/error.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/client-host.h"
+#include "localhsm/client-entry.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 
 struct leftovers {
+	struct estate *estate;
 	const struct config *config;
 	struct bytes unfinished, unknown; /* ids, each with a blank before it */
 	bool has_only_unknown;            /* the configuration has none of the clusters */
@@ -24,13 +25,18 @@ static bool is_unfinished(const struct cluster_view *cluster)
 static int take(void *taker, const struct cluster_view *cluster, struct error *err)
 {
 	struct leftovers *leftovers = taker;
+	struct client_entry entry;
+	int rc;
 
-	(void)err;
 	if (is_unfinished(cluster))
 		bytes_append_format(&leftovers->unfinished, " %s", cluster->cluster_id);
 	if (cluster->state != CLUSTER_ACTIVE)
 		return 0;
-	if (leftovers->config && client_host_knows(leftovers->config, cluster))
+	rc = client_entry_read(
+	    estate_store(leftovers->estate), leftovers->config, cluster->cluster_id, &entry, err);
+	if (rc != 0)
+		return rc;
+	if (entry.is_known)
 		leftovers->has_only_unknown = false;
 	else if (cluster->n_hsms > 0)
 		bytes_append_format(&leftovers->unknown, " %s", cluster->cluster_id);
@@ -78,8 +84,10 @@ static void report(
 void leftover_report(struct command_context *context, const struct app *app, struct estate *estate,
     struct bytes *screen)
 {
-	struct leftovers leftovers = {
-	    .config = app->host.config, .unfinished = BYTES_INIT, .unknown = BYTES_INIT};
+	struct leftovers leftovers = {.estate = estate,
+	    .config = app->host.config,
+	    .unfinished = BYTES_INIT,
+	    .unknown = BYTES_INIT};
 	struct config *loaded = NULL;
 	struct error ignored = ERROR_INIT;
 

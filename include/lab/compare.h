@@ -105,7 +105,8 @@ struct compare_request {
 	bool source_takes_one_hsm, destination_takes_one_hsm;
 };
 /* Sets the last two members from the configuration of a client host, which may be NULL. */
-void compare_request_configure(struct compare_request *request, const struct config *config);
+MUST_CHECK int compare_request_configure(struct estate *estate, struct compare_request *request,
+    const struct config *config, struct error *err);
 
 /*
  * Compares all HSMs of both clusters that are ACTIVE, also those that no client can reach, in one

@@ -79,6 +79,9 @@ MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint6
  */
 MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
+/* The id of a configured cluster, looked up by its addresses if need be; "" if that finds none. */
+MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, size_t cluster,
+    char id[RESOURCE_ID_MAX + 1], struct error *err);
 /* Whether the cluster is initialized, and has an HSM to connect to. */
 bool lab_can_enter(const struct cluster_view *cluster);
 /*

@@ -5,6 +5,7 @@ sources = files(
   'client.c',
   'connect-hints.c',
   'coverage.c',
+  'entry.c',
   'fault.c',
   'hsm-info.c',
   'links.c',

@@ -2,7 +2,7 @@
 #include "lab/check/contents.h"
 
 #include "kms/kms.h"
-#include "localhsm/config.h"
+#include "localhsm/client-entry.h"
 #include "store/rows/estate.h"
 
 #include <limits.h>
@@ -91,31 +91,6 @@ static int read_key_store(struct store *store, struct inventory *inventory, stru
 	return rc;
 }
 
-/* An entry without an id names its cluster by the addresses of HSMs. */
-static bool is_entry_of(
-    const struct config *config, size_t entry, const struct inventory *inventory)
-{
-	const char *id = config_cluster_id(config, entry);
-
-	for (size_t i = 0; id[0] == '\0' && i < config_server_count(config, entry); i++) {
-		for (size_t j = 0; j < inventory->n_hsms; j++) {
-			if (topology_is_address(
-				inventory->hsms[j].address, true, config_server(config, entry, i)))
-				return true;
-		}
-	}
-	return strcmp(id, inventory->cluster.cluster_id) == 0;
-}
-
-static bool takes_one_hsm(const struct config *config, const struct inventory *inventory)
-{
-	for (size_t i = 0; config && i < config_cluster_count(config); i++) {
-		if (is_entry_of(config, i, inventory))
-			return !config_key_availability_check(config, i);
-	}
-	return false;
-}
-
 /* Adds what the twin has smoothed over, and marks what it has made up. */
 static void see_through(
     struct inventory *inventory, const struct twin_gaps *gaps, const struct twin_record *record)
@@ -156,6 +131,7 @@ int inventory_read(struct estate *estate, const struct cluster_row *row, bool is
 	    read_name, read_subnets, read_hsms, read_backups, read_key_store,
 	    inventory_read_contents};
 	struct store *store = estate_store(estate);
+	struct client_entry entry = {.is_known = false};
 	int rc = 0;
 
 	*inventory = (struct inventory){.is_strict = estate_is_strict(estate),
@@ -174,11 +150,11 @@ int inventory_read(struct estate *estate, const struct cluster_row *row, bool is
 	SET_TEXT(inventory->cluster.region, row->region);
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(parts); i++)
 		rc = parts[i](store, inventory, err);
-	if (request->config && config_cluster_count(request->config) == 1 &&
-	    config_cluster_id(request->config, 0)[0] == '\0' &&
-	    is_entry_of(request->config, 0, inventory))
+	if (rc == 0)
+		rc = client_entry_find(store, request->config, row->cluster_id, &entry, err);
+	if (entry.is_by_address)
 		inventory->option_id = NULL;
-	inventory->takes_one_hsm = takes_one_hsm(request->config, inventory);
+	inventory->takes_one_hsm = entry.takes_one_hsm;
 	return rc == 0 ? read_twin(store, request->twins, inventory, err) : rc;
 }
 

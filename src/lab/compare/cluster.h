@@ -9,8 +9,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct config;
-
 struct compared_cluster {
 	struct topology_cluster cluster;
 	struct partition *hsms;  /* as many as the cluster has */
@@ -31,9 +29,5 @@ void compare_close_cluster(struct compared_cluster *side);
 
 /* Whether the HSM takes what it is told, and keeps it. */
 bool compare_is_sound(const struct topology_hsm *hsm);
-/* As the client host is configured. True if config is NULL, or does not know the cluster. */
-bool compare_takes_one_hsm(const struct config *config, const char *cluster_id);
-/* Whether the client host has a certificate for mutual TLS. True if that is not known, as above. */
-bool compare_has_certificate(const struct config *config, const char *cluster_id);
 
 #endif

@@ -1,33 +1,24 @@
 /* Takes the settings of a comparison from a client host. */
 #include "lab/compare.h"
 
-#include "lab/compare/cluster.h"
-#include "localhsm/config.h"
+#include "localhsm/client-entry.h"
+#include "localhsm/estate.h"
 
-#include <string.h>
-
-bool compare_takes_one_hsm(const struct config *config, const char *cluster_id)
+int compare_request_configure(struct estate *estate, struct compare_request *request,
+    const struct config *config, struct error *err)
 {
-	for (size_t i = 0; config && i < config_cluster_count(config); i++) {
-		if (strcmp(config_cluster_id(config, i), cluster_id) == 0)
-			return !config_key_availability_check(config, i);
-	}
-	return true;
-}
+	struct estate *source_estate = request->source_estate ? request->source_estate : estate;
+	struct client_entry source, destination;
+	int rc = client_entry_read(
+	    estate_store(source_estate), config, request->source_id, &source, err);
 
-bool compare_has_certificate(const struct config *config, const char *cluster_id)
-{
-	bool is_present = true;
-
-	for (size_t i = 0; config && i < config_cluster_count(config); i++) {
-		if (strcmp(config_cluster_id(config, i), cluster_id) == 0)
-			(void)config_mtls_certificate(config, i, &is_present);
-	}
-	return is_present;
-}
-
-void compare_request_configure(struct compare_request *request, const struct config *config)
-{
-	request->source_takes_one_hsm = compare_takes_one_hsm(config, request->source_id);
-	request->destination_takes_one_hsm = compare_takes_one_hsm(config, request->destination_id);
+	if (rc == 0)
+		rc = client_entry_read(
+		    estate_store(estate), config, request->destination_id, &destination, err);
+	if (rc != 0)
+		return rc;
+	/* The commands for a cluster that this host does not know will run on another. */
+	request->source_takes_one_hsm = source.takes_one_hsm || !source.is_known;
+	request->destination_takes_one_hsm = destination.takes_one_hsm || !destination.is_known;
+	return 0;
 }

@@ -32,16 +32,12 @@ static void target_describe(struct doctor *doctor, const char *cluster_id, struc
 
 void target_find(struct doctor *doctor, const struct entry *entry, struct target *target)
 {
-	const char *id = config_cluster_id(entry->config, entry->index);
+	const struct lab lab = {.estate = doctor->estate};
 	struct error ignored = ERROR_INIT;
-	char found[RESOURCE_ID_MAX + 1] = "";
+	char id[RESOURCE_ID_MAX + 1];
 
-	for (size_t i = 0; id[0] == '\0' && i < config_server_count(entry->config, entry->index);
-	     i++) {
-		if (estate_cluster_at(doctor->estate, config_server(entry->config, entry->index, i),
-			found, &ignored) == 0)
-			id = found;
-	}
+	if (lab_identify(&lab, entry->config, entry->index, id, &ignored) != 0)
+		id[0] = '\0';
 	target_describe(doctor, id, target);
 }
 

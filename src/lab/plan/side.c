@@ -2,6 +2,7 @@
 #include "lab/plan/private.h"
 
 #include "base/array.h"
+#include "localhsm/client-entry.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
@@ -39,30 +40,15 @@ int plan_locate(struct planner *planner, struct error *err)
 			     planner->estate, request->source_id, &planner->in_place_refusal, err);
 }
 
-/* After configure-cli -a, the only entry has no id, and names its cluster by an HSM's address. */
-static const char *id_in_config(const struct config *config, const struct topology_cluster *cluster)
-{
-	if (!config || config_cluster_count(config) != 1 || config_cluster_id(config, 0)[0] != '\0')
-		return cluster->cluster_id;
-	for (size_t i = 0; i < config_server_count(config, 0); i++) {
-		for (size_t j = 0; j < cluster->n_hsms; j++) {
-			if (topology_is_address(
-				cluster->hsms[j].ip, true, config_server(config, 0, i)))
-				return "";
-		}
-	}
-	return cluster->cluster_id;
-}
-
 /* Keeps the first reason why a client cannot work with the keys of a cluster. */
-static void find_obstacle(struct planner *planner, const struct plan_side *side)
+static void find_obstacle(
+    struct planner *planner, const struct plan_side *side, const struct client_entry *entry)
 {
 	const struct topology_cluster *cluster = &side->open.cluster;
 	char *obstacle = planner->obstacle;
 	const struct config *config = planner->request->config;
 	/* configure-cli changes no setting of a file with several clusters. */
 	const bool has_several = config && config_cluster_count(config) > 1;
-	const char *entry = id_in_config(config, cluster);
 	bool is_mutual;
 
 	for (size_t i = 0; i < cluster->n_hsms && !*obstacle; i++) {
@@ -72,15 +58,15 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 			    "fault list' shows it.",
 			    cluster->hsms[i].hsm_id);
 	}
-	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) &&
-	    !compare_takes_one_hsm(config, entry))
+	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
+	    !entry->takes_one_hsm)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s has one HSM, and the client uses only keys that are on two. Add an HSM, or "
 		    "%s.",
 		    cluster->cluster_id,
 		    has_several ? "set disable_key_availability_check in the configuration file"
 				: "run configure-cli with --disable-key-availability-check");
-	if (!*obstacle && !compare_has_certificate(config, entry) &&
+	if (!*obstacle && entry->is_known && !entry->has_certificate &&
 	    partition_admit(side->hsms, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s enforces mutual TLS, and the client has no certificate for it. Run "
@@ -96,6 +82,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	const struct check_request request = {
 	    id, planner->request->config, SEVERITY_WARNING, &planner->facts};
 	struct store *store = estate_store(planner->estate);
+	struct client_entry entry;
 	int rc = compare_open_cluster(store, id, "used in a plan", false, &side->open, err);
 
 	if (rc != 0)
@@ -104,7 +91,10 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	side->hsms = side->open.hsms;
 	side->n_hsms = cluster->n_hsms;
 	rc = check_in_transaction(planner->estate, &request, &side->checks, err);
-	find_obstacle(planner, side);
+	if (rc == 0)
+		rc = client_entry_find(store, planner->request->config, id, &entry, err);
+	if (rc == 0)
+		find_obstacle(planner, side, &entry);
 	if (rc == 0)
 		rc = merged_users_list(side->hsms, side->n_hsms, &side->users, err);
 	if (rc == 0)

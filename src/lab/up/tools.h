@@ -15,10 +15,6 @@ extern const struct tool lab_tools[LAB_TOOLS];
 /* NULL unless the tool has a valid file of its own. */
 struct config *tool_load(const struct lab *lab, const struct tool *tool);
 
-/* The id of a configured cluster, looked up by its addresses if need be; "" if that finds none. */
-MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, size_t cluster,
-    char id[RESOURCE_ID_MAX + 1], struct error *err);
-
 /*
  * Whether the file is missing, or holds a CA that the lab made and the estate (if any) does not
  * use.

@@ -1,0 +1,60 @@
+/* Finds the entry of a cluster in a configuration, by its id or by its addresses. */
+#include "localhsm/client-entry.h"
+
+#include "localhsm/config.h"
+#include "store/rows/estate.h"
+#include "topology/topology.h"
+
+#include <string.h>
+
+/* As for a connection, the first address that leads to an HSM decides. */
+static int leads_to(struct store *store, const struct config *config, size_t index,
+    const char *cluster_id, bool *leads, struct error *err)
+{
+	const char *id = config_cluster_id(config, index);
+	bool has_id = id[0] != '\0';
+	struct hsm_row hsm;
+
+	for (size_t i = 0; !has_id && i < config_server_count(config, index); i++) {
+		const int rc =
+		    topology_hsm_at(store, config_server(config, index, i), &hsm, &has_id, err);
+
+		if (rc != 0)
+			return rc;
+		id = hsm.cluster_id;
+	}
+	*leads = has_id && strcmp(id, cluster_id) == 0;
+	return 0;
+}
+
+int client_entry_find(struct store *store, const struct config *config, const char *cluster_id,
+    struct client_entry *entry, struct error *err)
+{
+	struct client_entry found = {.is_known = false};
+
+	for (size_t i = 0; config && !found.is_known && i < config_cluster_count(config); i++) {
+		const int rc = leads_to(store, config, i, cluster_id, &found.is_known, err);
+
+		if (rc != 0)
+			return rc;
+		if (!found.is_known)
+			continue;
+		found.is_by_address = config_cluster_id(config, i)[0] == '\0';
+		found.takes_one_hsm = !config_key_availability_check(config, i);
+		(void)config_mtls_certificate(config, i, &found.has_certificate);
+	}
+	*entry = found;
+	return 0;
+}
+
+int client_entry_read(struct store *store, const struct config *config, const char *cluster_id,
+    struct client_entry *entry, struct error *err)
+{
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = client_entry_find(store, config, cluster_id, entry, err);
+	store_end_read(store);
+	return rc;
+}
