@@ -16,6 +16,7 @@ unit_tests = {
   'key': ['table'],
   'kms': ['due', 'find', 'state'],
   'lab/apply': ['apply', 'estate-schema'],
+  'lab/check': ['steps'],
   'lab/compare': ['compare'],
   'lab/document': ['page'],
   'lab/drill': ['end', 'output'],

@@ -104,12 +104,6 @@ void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text)
 
 /* Commands */
 
-struct bytes *next_step(struct checker *checker)
-{
-	bytes_append_text(&checker->command, checker->command.len > 0 ? " &&" : "");
-	return &checker->command;
-}
-
 void name_cluster(struct checker *checker)
 {
 	if (checker->cluster->option_id)

@@ -4,7 +4,7 @@
 #define LOCALHSM_LAB_CHECK_CHECKER_H
 
 #include "base/bytes.h"
-#include "base/quoted.h"
+#include "lab/steps.h"
 #include "lab/check/inventory.h"
 
 #define ATTRIBUTE(name) (UINT64_C(1) << ATTR_##name)
@@ -39,14 +39,12 @@ void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text)
 
 /* Add a step to its command. The first two name the cluster; the control plane may be AWS's. */
 #define step_cli(checker, ...)                                                                     \
-	(quoted_append_words(next_step(checker), "cloudhsm-cli", __VA_ARGS__),                     \
-	    name_cluster(checker))
+	(steps_add(&(checker)->command, "cloudhsm-cli", __VA_ARGS__), name_cluster(checker))
 #define step_api(checker, ...)                                                                     \
-	(quoted_append_words(next_step(checker),                                                   \
-	     (checker)->cluster->is_from_lists ? "aws" : "localhsm", __VA_ARGS__),                 \
+	(steps_add(&(checker)->command, (checker)->cluster->is_from_lists ? "aws" : "localhsm",    \
+	     __VA_ARGS__),                                                                         \
 	    name_region(checker))
-#define step_localhsm(checker, ...) quoted_append_words(next_step(checker), "localhsm", __VA_ARGS__)
-struct bytes *next_step(struct checker *checker);
+#define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 void name_cluster(struct checker *checker);
 void name_region(struct checker *checker);
 /* Sets an attribute of the key of the finding. attribute NULL: deletes the key. */

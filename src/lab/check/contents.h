@@ -51,8 +51,6 @@ struct repair {
 	struct bytes command, advice;
 	bool has_fix;
 };
-/* Begins the next command of the line. */
-struct bytes *repair_next(struct repair *repair);
 /* Adds a command of cloudhsm-cli. Before the first one, it clears faults that would defeat it. */
 void repair_add_fix(struct repair *repair, const struct difference *fix);
 /* Moves the texts to the item if rc is 0, and frees them otherwise. Returns rc, or ERR_MEMORY. */

@@ -19,5 +19,6 @@ sources = files(
   'rules/durability.c',
   'rules/lock-out.c',
   'rules/protection.c',
+  'steps.c',
 )
 check = static_library('check', sources, kwargs: layer)

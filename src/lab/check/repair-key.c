@@ -1,7 +1,7 @@
 /* Repairs a key by repeating the change that some HSMs missed. */
 #include "lab/check/contents.h"
 
-#include "base/quoted.h"
+#include "lab/steps.h"
 #include "lab/compare.h"
 #include "localhsm/key-difference.h"
 #include "partition/audit-names.h"
@@ -128,8 +128,8 @@ static void repeat_deletion(struct key_repair *key, const struct key_view *view,
 	bytes_append_format(&key->repair.advice, "Some HSMs missed the deletion. Run this as %s.%s",
 	    view->owner, approval_advice(view));
 	if (is_on_one_hsm) {
-		quoted_append_words(
-		    repair_next(&key->repair), "configure-cli", "--disable-key-availability-check");
+		steps_add(
+		    &key->repair.command, "configure-cli", "--disable-key-availability-check");
 		bytes_append_text(&key->repair.advice,
 		    " Then turn the check on again with --enable-key-availability-check.");
 	}
@@ -181,8 +181,7 @@ static void await_copy(struct key_repair *key, const struct key_object *object)
 	} else {
 		bytes_append_text(
 		    advice, "The cluster copies the key within 5 minutes. This skips the wait.");
-		quoted_append_words(
-		    repair_next(&key->repair), "localhsm", "clock", "advance", "--by", "5m");
+		steps_add(&key->repair.command, "localhsm", "clock", "advance", "--by", "5m");
 	}
 }
 

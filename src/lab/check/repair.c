@@ -1,18 +1,11 @@
 /* Lines that repair what the HSMs of a cluster disagree on, and the repair of users. */
 #include "lab/check/contents.h"
 
-#include "base/quoted.h"
+#include "lab/steps.h"
 #include "lab/compare.h"
 #include "partition/audit-names.h"
 
 #include <string.h>
-
-struct bytes *repair_next(struct repair *repair)
-{
-	if (repair->command.len > 0)
-		bytes_append_text(&repair->command, " &&");
-	return &repair->command;
-}
 
 static bool defeats_changes(const struct inventory_hsm *hsm)
 {
@@ -29,11 +22,11 @@ void repair_add_fix(struct repair *repair, const struct difference *fix)
 
 	for (size_t i = 0; !repair->has_fix && i < cluster->n_hsms; i++) {
 		if (defeats_changes(&cluster->hsms[i]))
-			quoted_append_words(repair_next(repair), "localhsm", "fault", "clear",
-			    "--hsm-id", cluster->hsms[i].hsm_id);
+			steps_add(&repair->command, "localhsm", "fault", "clear", "--hsm-id",
+			    cluster->hsms[i].hsm_id);
 	}
 	repair->has_fix = true;
-	quoted_append_words(repair_next(repair), "cloudhsm-cli");
+	steps_add(&repair->command, "cloudhsm-cli");
 	compare_fix_line(fix, id, id, &repair->command);
 }
 

@@ -48,13 +48,6 @@ void doctor_append(struct doctor *doctor, const char *text)
 	bytes_append_text(doctor_command(doctor), text);
 }
 
-struct bytes *doctor_next_step(struct doctor *doctor)
-{
-	if (doctor_command(doctor)->len > 0)
-		doctor_append(doctor, " &&");
-	return doctor_command(doctor);
-}
-
 const char *doctor_variable(const struct doctor *doctor, const char *name)
 {
 	const char *value = doctor->host->variable(name);
@@ -89,7 +82,7 @@ static void append_program(struct doctor *doctor, const char *name)
 
 void doctor_program(struct doctor *doctor, const char *name)
 {
-	doctor_next_step(doctor);
+	steps_next(doctor_command(doctor));
 	append_program(doctor, name);
 }
 
@@ -97,24 +90,21 @@ void doctor_paste(struct doctor *doctor, const char *line)
 {
 	static const char *const programs[] = {"localhsm", "cloudhsm-cli", "configure-cli"};
 
-	while (*line) {
-		const char *next = strstr(line, " && ");
-		/* After a quote, that may be a part of a label. */
-		const bool is_last = !next || next > line + strcspn(line, "'\"");
-		const char *end = is_last ? line + strlen(line) : next;
-		const size_t len = strcspn(line, " ");
-		size_t i = 0;
+	while (*line != '\0') {
+		const char *step = line;
+		const size_t len = steps_take(&line);
+		size_t first = strcspn(step, " "), i = 0;
 
-		while (i < ARRAY_LENGTH(programs) && strncmp(line, programs[i], len) != 0)
+		while (i < ARRAY_LENGTH(programs) && strncmp(step, programs[i], first) != 0)
 			i++;
 		if (i < ARRAY_LENGTH(programs)) {
 			doctor_program(doctor, programs[i]);
-			line += len;
-		} else if (doctor_next_step(doctor)->len > 0) {
-			doctor_append(doctor, " ");
+		} else {
+			first = 0;
+			doctor_append(
+			    doctor, steps_next(doctor_command(doctor))->len > 0 ? " " : "");
 		}
-		bytes_append(doctor_command(doctor), line, (size_t)(end - line));
-		line = is_last ? end : end + strlen(" && ");
+		bytes_append(doctor_command(doctor), step + first, len - first);
 	}
 }
 

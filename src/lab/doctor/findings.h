@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "lab/check.h"
 #include "lab/doctor.h"
+#include "lab/steps.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -46,8 +47,7 @@ void doctor_append(struct doctor *doctor, const char *text);
 #define doctor_words(doctor, ...) quoted_append_words(doctor_command(doctor), __VA_ARGS__)
 struct bytes *doctor_command(struct doctor *doctor);
 /* Begins a step, which runs if those before it have succeeded, with words. */
-#define doctor_step(doctor, ...) quoted_append_words(doctor_next_step(doctor), __VA_ARGS__)
-struct bytes *doctor_next_step(struct doctor *doctor);
+#define doctor_step(doctor, ...) steps_add(doctor_command(doctor), __VA_ARGS__)
 /* Begins a step with one of our programs. It has a path if PATH would lead to another one. */
 void doctor_program(struct doctor *doctor, const char *name);
 #define doctor_localhsm(doctor, ...)                                                               \

@@ -1,0 +1,19 @@
+/*
+ * A repair command: one line for a shell, whose steps run while they succeed. Its words are quoted
+ * as in base/quoted.h.
+ */
+#ifndef LOCALHSM_LAB_STEPS_H
+#define LOCALHSM_LAB_STEPS_H
+
+#include "base/quoted.h"
+
+#include <stddef.h>
+
+/* Adds a step with these words. quoted_append_words adds more words to it. */
+#define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)
+/* Begins a step without words, and returns line. */
+struct bytes *steps_next(struct bytes *line);
+/* Returns the length of the step at *rest, and moves *rest to the next step or to the end. */
+size_t steps_take(const char **rest);
+
+#endif
