@@ -4,6 +4,7 @@ that differ in all that commands can fix. None of them fails, and what none can 
 
 import contextlib
 import itertools
+import json
 
 import lab
 from lab import PASSWORD, LabTest
@@ -151,6 +152,25 @@ class FixingTest(LabTest):
         self.must(self.source, "alice", "key share --filter attr.label=lent --username bob --role crypto-user")
         left = self.fix()["differences"]
         self.assertEqual([("password", "alice")], [(each["kind"], each["name"]) for each in left])
+
+
+class ClientEntryTest(LabTest):
+    def test_the_settings_of_an_entry_without_an_id_count(self):
+        estate = self.lab.estate("single")
+        estate.run("configure-cli", "--disable-key-availability-check", check=True)
+        config = estate.config()
+        estate.up("destination", "--source-backup-id", estate.newest_backup())
+        source, destination = estate.clusters["source"], estate.clusters["destination"]
+        estate.session(login("alice"), f"{GENERATE} alone", words=["--cluster-id", source])
+        entry = config["clusters"][0]["cluster"]
+        del entry["cluster_id"]
+        for takes_one_hsm in True, False:
+            entry["options"]["disable_key_availability_check"] = takes_one_hsm
+            with open(estate.config_path(), "w", encoding="utf-8") as file:
+                json.dump(config, file)
+            [key] = estate.lab_command("compare", "--source-cluster-id", source, "--destination-cluster-id",
+                                       destination).data["differences"]
+            self.assertEqual("command" in key, takes_one_hsm, key)
 
 
 class QuorumOrderTest(LabTest):
