@@ -50,6 +50,7 @@ libpq = dependency('libpq').partial_dependency(compile_args: true, includes: tru
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
 microhttpd = dependency('libmicrohttpd', version: '>=0.9.73')
+libcbor = dependency('libcbor', version: '>=0.8')
 libm = cc.find_library('m', required: false)
 threads = dependency('threads')
 

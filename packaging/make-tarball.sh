@@ -38,7 +38,7 @@ library_file() {
 check_system() {
 	check_glibc "$(library_file libcrypto libcrypto.so)" "$(library_file sqlite3 libsqlite3.so)" \
 		"$(library_file libcjson libcjson.so)" "$(library_file libedit libedit.so)" \
-		"$(library_file libmicrohttpd libmicrohttpd.so)"
+		"$(library_file libmicrohttpd libmicrohttpd.so)" "$(library_file libcbor libcbor.so)"
 }
 
 # loaded_libraries PROGRAM...: the paths of all that the programs load, except the C library.
@@ -75,7 +75,7 @@ check_needs() {
 # In another process, a shared OpenSSL or SQLite of ours would be mixed with that of the process.
 check_contents() {
 	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
-	check_needs '^lib(cjson|edit|microhttpd|sqlite3)\.' "$prefix"/bin/*
+	check_needs '^lib(cbor|cjson|edit|microhttpd|sqlite3)\.' "$prefix"/bin/*
 	for library in "$prefix"/lib/lib*.so "$scratch"/native/lib*; do
 		case ${library##*/} in
 		libcloudhsm_openssl_*) check_needs '^lib(cjson|crypto)\.' "$library" ;;

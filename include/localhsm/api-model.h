@@ -90,6 +90,7 @@ struct api_operation {
 	 * elements that a page has. 0: the shape of the limit says it.
 	 */
 	uint64_t page_max;
+	bool is_void; /* the model gives it no output, not even an empty structure */
 };
 
 bool api_takes_secret(const struct api_operation *operation);

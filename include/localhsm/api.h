@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 struct api_service;
+struct api_shape;
 struct bytes;
 struct estate;
 struct json;
@@ -25,6 +26,15 @@ struct json;
 #define API_USER_ID "AIDACKCEVSQ6C2EXAMPLE"
 #define API_USER_RESOURCE "user/" API_USER_NAME /* of its ARN */
 
+/* Another format than JSON for the inputs and answers of api_call. */
+struct api_codec {
+	/* The tree that the input has in JSON; NULL on failure, with the reason. */
+	struct json *(*read)(const struct bytes *input, const struct api_shape *shape, char *reason,
+	    size_t reason_size);
+	/* Not called for an operation that is void. */
+	void (*write)(const struct json *answer, struct bytes *output);
+};
+
 /* Who calls, and whom. */
 struct api_caller {
 	const char *source_ip;             /* for the record: "127.0.0.1" */
@@ -33,6 +43,12 @@ struct api_caller {
 	const struct api_service *service; /* NULL: api_cloudhsmv2 */
 	const char *request_id;            /* a UUID; NULL: a new one */
 	bool is_own; /* a tool of localhsm: it keeps all texts, and meets no fault of a drill */
+	const struct api_codec *codec; /* NULL: JSON */
+	/* Optional. It gets the checked input before the operation does, and may refuse the call.
+	 */
+	int (*prepare)(const struct api_caller *caller, struct estate *estate,
+	    const char *operation, const struct json *input, struct error *err);
+	const void *context; /* for prepare */
 };
 
 /*
@@ -56,12 +72,12 @@ MUST_CHECK int api_call_tree(struct estate *estate, const struct api_caller *cal
     const char *operation, const struct json *input, struct json **answer, struct error *err);
 
 /*
- * The same for the network. input is a text, "" for an object without members;
- * ERR_API_SERIALIZATION for one that is no JSON. On success the answer is appended to output, on
- * one line. While the journal is on, the call is an entry of it before this returns.
+ * The same for the network, in the caller's format. An empty input is an object without members;
+ * ERR_API_SERIALIZATION for one that cannot be read. On success the answer is appended to output,
+ * JSON on one line. While the journal is on, the call is an entry of it before this returns.
  */
 MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
-    const char *operation, const char *input, struct bytes *output, struct error *err);
+    const char *operation, const struct bytes *input, struct bytes *output, struct error *err);
 
 /*
  * The service's name for an error of a call: "CloudHsmInvalidRequestException". An error of the

@@ -1,6 +1,6 @@
 /*
  * An endpoint for AWS's clients: HTTP over an estate. It serves cloudhsmv2, kms and cloudhsm, which
- * the header X-Amz-Target tells apart. It has its own threads, which take no signals.
+ * the request names in JSON or CBOR. It has its own threads, which take no signals.
  */
 #ifndef LOCALHSM_SERVER_H
 #define LOCALHSM_SERVER_H

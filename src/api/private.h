@@ -49,7 +49,7 @@ struct trail_call {
 	const struct api_caller *caller;
 	const struct api_service *service;
 	const struct api_operation *operation; /* NULL only for journal_add_call: unknown */
-	const struct json *input;              /* NULL when it was no JSON */
+	const struct json *input;              /* NULL when it was unreadable */
 	const struct json *answer;             /* NULL when the call failed */
 	const struct error *error;
 	uint64_t transactions; /* store_transactions when the call began */

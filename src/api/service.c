@@ -32,12 +32,15 @@ static int order_kms_list(struct json *answer, struct error *err)
 	return 0;
 }
 
-static int run(struct estate *estate, const struct api_operation *operation,
-    const struct json *input, struct json **answer, struct error *err)
+static int run(struct estate *estate, const struct api_caller *caller,
+    const struct api_operation *operation, const struct json *input, struct json **answer,
+    struct error *err)
 {
 	struct json_writer writer;
 	int rc = input_check(&operation->input, input, err);
 
+	if (rc == 0 && caller->prepare)
+		rc = caller->prepare(caller, estate, operation->name, input, err);
 	if (rc != 0)
 		return rc;
 	json_writer_init_tree(&writer);
@@ -87,7 +90,7 @@ static const struct trial_port *trial_of(struct estate *estate, const struct tra
 		   : NULL;
 }
 
-/* The call of an operation that exists. input is NULL if it was no JSON, which err says already. */
+/* The call of an operation that exists. input is NULL if err says why it was unreadable. */
 static int call(struct estate *estate, const struct api_caller *caller,
     const struct api_operation *operation, const struct json *input, struct json **answer,
     struct error *err)
@@ -120,7 +123,7 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (change.fault == TRIAL_THROTTLED)
 		rc = error_raise(err, ERR_API_THROTTLED);
 	else
-		rc = input ? run(view, operation, input, answer, err) : (int)err->code;
+		rc = input ? run(view, caller, operation, input, answer, err) : (int)err->code;
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
 	/* localhsm's own tools expect some refusals, and pass on none. */
@@ -167,15 +170,19 @@ int api_call_tree(struct estate *estate, const struct api_caller *caller, const 
 	return rc == 0 ? call(estate, caller, found, input, answer, err) : rc;
 }
 
-/* The call of an operation that exists, with its input as text. */
-static int call_with_text(struct estate *estate, const struct trail_call *what, const char *text,
-    struct json **input, struct json **answer, struct error *err)
+/* The call of an operation that exists, with its input in the caller's format. */
+static int call_with_body(struct estate *estate, const struct trail_call *what,
+    const struct bytes *body, struct json **input, struct json **answer, struct error *err)
 {
+	const struct api_codec *codec = what->caller->codec;
 	char reason[REASON_MAX] = "";
 
-	if (text[0] == '\0')
-		text = "{}";
-	*input = json_parse(text, strlen(text), reason, sizeof(reason));
+	if (codec)
+		*input = codec->read(body, &what->operation->input, reason, sizeof(reason));
+	else if (body->len == 0)
+		*input = json_parse("{}", strlen("{}"), reason, sizeof(reason));
+	else
+		*input = json_parse(body->data, body->len, reason, sizeof(reason));
 	if (!*input)
 		error_raisef(err, ERR_API_SERIALIZATION, "%s", reason);
 	return call(estate, what->caller, what->operation, *input, answer, err);
@@ -200,7 +207,7 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 }
 
 int api_call(struct estate *estate, const struct api_caller *caller, const char *operation,
-    const char *input, struct bytes *output, struct error *err)
+    const struct bytes *input, struct bytes *output, struct error *err)
 {
 	struct error own = ERROR_INIT;
 	struct trail_call record = {
@@ -216,14 +223,16 @@ int api_call(struct estate *estate, const struct api_caller *caller, const char 
 	guess_clear_recorded();
 	rc = find(estate, caller, operation, &record.operation, err);
 	if (rc == 0)
-		rc = call_with_text(estate, &record, input, &tree, &answer, err);
+		rc = call_with_body(estate, &record, input, &tree, &answer, err);
 	record.input = tree && json_type_of(tree) == JSON_OBJECT ? tree : NULL;
 	record.answer = answer;
 	record.error = err;
 	add_entry(estate, &record);
 	estate_journal_begin(estate, outer);
-	if (rc == 0)
+	if (rc == 0 && !caller->codec)
 		json_print(answer, 0, output);
+	else if (rc == 0 && !record.operation->is_void)
+		caller->codec->write(answer, output);
 	json_free(answer);
 	json_free(tree);
 	return rc == 0 && bytes_failed(output) ? error_raise(err, ERR_MEMORY) : rc;

@@ -269,17 +269,19 @@ bool bytes_from_hex(struct bytes *out, const char *text, size_t len)
 	return true;
 }
 
+/* -1 for what is no digit. */
 static int base64_value(char c)
 {
-	if (c >= 'A' && c <= 'Z')
-		return c - 'A';
-	if (c >= 'a' && c <= 'z')
-		return c - 'a' + 26;
-	if (c >= '0' && c <= '9')
-		return c - '0' + 52;
-	if (c == '+')
-		return 62;
-	return c == '/' ? 63 : -1;
+	/* Each is one more than the digit's value. */
+	static const unsigned char values[256] = {
+	    ['A'] = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13,
+	    14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26,
+	    ['a'] = 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39,
+	    40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52,
+	    ['0'] = 53, 54, 55, 56, 57, 58, 59, 60, 61, 62,
+	    ['+'] = 63, ['/'] = 64};
+
+	return values[(unsigned char)c] - 1;
 }
 
 static bool is_blank(char c)
@@ -329,12 +331,36 @@ static bool base64_flush(struct base64_state *state, struct bytes *out)
 	return true;
 }
 
+/* Appends the groups of four digits that the text begins with, and returns their length. */
+static size_t base64_take_groups(struct bytes *out, const char *text, size_t len)
+{
+	const size_t len_before = out->len;
+	unsigned char *to = len >= 4 ? extend(out, len / 4 * 3) : NULL;
+	size_t i = 0;
+
+	if (!to)
+		return 0;
+	for (; i + 4 <= len; i += 4, to += 3) {
+		const int a = base64_value(text[i]), b = base64_value(text[i + 1]);
+		const int c = base64_value(text[i + 2]), d = base64_value(text[i + 3]);
+
+		if ((a | b | c | d) < 0)
+			break;
+		to[0] = (unsigned char)(a << 2 | b >> 4);
+		to[1] = (unsigned char)(b << 4 | c >> 2);
+		to[2] = (unsigned char)(c << 6 | d);
+	}
+	out->len = len_before + i / 4 * 3;
+	out->data[out->len] = '\0';
+	return i;
+}
+
 bool bytes_from_base64(struct bytes *out, const char *text, size_t len)
 {
 	struct base64_state state = {0, 0, 0};
 	size_t len_before = out->len;
 
-	for (size_t i = 0; i < len; i++) {
+	for (size_t i = base64_take_groups(out, text, len); i < len; i++) {
 		if (is_blank(text[i]))
 			continue;
 		if (!base64_take(&state, text[i]))

@@ -9,6 +9,7 @@ sources = files(
   'read.c',
   'scan.c',
   'text.c',
+  'typed.c',
   'writer.c',
   'writer-number.c',
   'query/expression.c',

@@ -82,12 +82,11 @@ static bool check_host(
 /* NULL: any, since the request is for none of the simulated services. */
 static const char *signing_name(const struct request *request)
 {
-	const char *target = request->headers[HEADER_TARGET];
-	const struct api_service *service = target ? server_find_service(target) : NULL;
+	struct call_target target;
 
-	if (!service)
+	if (!protocol_find_target(request, &target) || !target.service)
 		return NULL;
-	return service == &api_kms ? "kms" : "cloudhsm";
+	return target.service == &api_kms ? "kms" : "cloudhsm";
 }
 
 static bool check_signature(const struct host *host, const struct secret *secret,
@@ -102,11 +101,11 @@ static bool check_signature(const struct host *host, const struct secret *secret
 
 	if (verdict == SIGNATURE_VALID)
 		return true;
-	/* Without a target it is no call in JSON, and HTTP's usual status applies. */
+	/* To what is no call in JSON or CBOR, HTTP's usual status applies. */
 	if (!refuse_other_service(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
 		answer_refuse(answer,
-		    request->headers[HEADER_TARGET] ? refusal->json_status : refusal->xml_status,
+		    protocol_is_call(request) ? refusal->json_status : refusal->xml_status,
 		    refusal->json_type, check.reason);
 	return false;
 }

@@ -13,11 +13,18 @@
 
 #define SCHEME "AWS4-HMAC-SHA256 "
 
-static bool is_refused(const struct request *request, struct answer *answer)
+static bool is_refused(const struct request *request, bool has_target, struct answer *answer)
 {
 	const char *encoding = request->headers[HEADER_ENCODING];
 
-	if (!request->headers[HEADER_TARGET])
+	if (answer->is_cbor && (request->headers[HEADER_TARGET] ||
+				   fields_find(&request->all_headers, "X-Amzn-Target")))
+		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "SerializationException",
+		    "A request in " PROTOCOL_CBOR " must not have X-Amz-Target or X-Amzn-Target.");
+	else if (answer->is_cbor && !has_target)
+		answer_refuse(answer, MHD_HTTP_NOT_FOUND, "UnknownOperationException",
+		    "The path must end in /service/NAME/operation/NAME.");
+	else if (!has_target)
 		answer_refuse(answer, MHD_HTTP_NOT_FOUND, "UnknownOperationException",
 		    "The header X-Amz-Target is missing.");
 	else if (encoding && strcmp(encoding, "identity") != 0)
@@ -26,7 +33,7 @@ static bool is_refused(const struct request *request, struct answer *answer)
 	else if (bytes_failed(&request->body))
 		answer_refuse(
 		    answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", "Out of memory");
-	else if (request->body.len > 0 && memchr(request->body.data, 0, request->body.len))
+	else if (!answer->is_cbor && strlen(bytes_text(&request->body)) < request->body.len)
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "SerializationException",
 		    "The body has a zero byte.");
 	else
@@ -60,18 +67,6 @@ static bool read_region(
 	return false;
 }
 
-const struct api_service *server_find_service(const char *target)
-{
-	static const struct api_service *const services[] = {
-	    &api_kms, &api_cloudhsmv2, &api_cloudhsm};
-
-	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
-		if (strncmp(target, services[i]->target, strlen(services[i]->target)) == 0)
-			return services[i];
-	}
-	return NULL;
-}
-
 /* These two exceptions of KMS spell it unlike its others. */
 static const char *message_member(const struct api_service *service, enum error_code code)
 {
@@ -83,32 +78,38 @@ static const char *message_member(const struct api_service *service, enum error_
 
 int handle_aws(struct host *host, const struct request *request, struct answer *answer)
 {
-	const char *target = request->headers[HEADER_TARGET],
-		   *agent = request->headers[HEADER_AGENT];
-	const struct api_service *service = target ? server_find_service(target) : NULL;
+	const char *agent = request->headers[HEADER_AGENT];
+	struct call_target target;
+	const bool has_target = protocol_find_target(request, &target);
+	const struct api_service *service = target.service;
 	char region[REGION_MAX + 1];
 	struct api_caller caller = {.source_ip = request->peer,
 	    .user_agent = agent ? agent : "",
 	    .region = region,
 	    .service = service,
-	    .request_id = answer->request_id};
+	    .request_id = answer->request_id,
+	    .codec = answer->is_cbor ? &protocol_cbor_codec : NULL};
 	struct error err = ERROR_INIT;
 	bool is_theirs;
 	int rc;
 
-	if (is_refused(request, answer))
+	if (is_refused(request, has_target, answer))
 		return 0;
 	if (!service) {
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "UnknownOperationException",
-		    "This endpoint has the services kms, cloudhsmv2 and cloudhsm.");
+		    answer->is_cbor
+			? "This endpoint has the services kms and cloudhsmv2 in CBOR."
+			: "This endpoint has the services kms, cloudhsmv2 and cloudhsm.");
 		return 0;
 	}
 	if (!read_region(request, region, answer))
 		return 0;
 	rc = host_open_estate(host, false, &err);
 	if (rc == 0)
-		rc = api_call(host->estate, &caller, target + strlen(service->target),
-		    bytes_text(&request->body), &answer->body, &err);
+		rc = api_call(
+		    host->estate, &caller, target.operation, &request->body, &answer->body, &err);
+	if (rc == 0 && answer->body.len == 0)
+		answer->type = NULL;
 	if (rc == 0)
 		return 0;
 	is_theirs = error_class_of(err.code) == CLASS_API || err.code == ERR_API_ENDPOINT;

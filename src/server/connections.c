@@ -160,7 +160,7 @@ static struct http_client *client_of(struct MHD_Connection *connection)
 
 static void refuse_for_now(struct job *job, const char *text)
 {
-	job->answer.type = ANSWER_JSON;
+	protocol_begin_answer(&job->request, &job->answer);
 	answer_refuse(&job->answer, MHD_HTTP_SERVICE_UNAVAILABLE, "ServiceUnavailable", text);
 }
 
@@ -204,7 +204,10 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct ans
 		free(text);
 		return MHD_NO;
 	}
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
+	if (answer->type)
+		MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
+	if (answer->is_cbor)
+		MHD_add_response_header(response, "smithy-protocol", PROTOCOL_CBOR);
 	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
 	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
 		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
@@ -251,6 +254,21 @@ static enum MHD_Result hand_over(struct connections *connections, struct job *jo
 	return MHD_YES;
 }
 
+/* It has enough of the request to be refused in its protocol. */
+static struct job *new_job(struct MHD_Connection *connection, const char *method, const char *path)
+{
+	struct job *job = calloc(1, sizeof(*job));
+
+	if (!job)
+		return NULL;
+	job->connection = connection;
+	job->request.method = method;
+	job->request.path = path;
+	job->request.headers[HEADER_PROTOCOL] = MHD_lookup_connection_value(
+	    connection, MHD_HEADER_KIND, server_header_names[HEADER_PROTOCOL]);
+	return job;
+}
+
 /* Called when the headers are there, for each piece of the body, at its end, and for the reply. */
 static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
     const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
@@ -262,7 +280,7 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 		return MHD_NO;
 	if (!job) {
 		wait_for(context, client, false);
-		job = calloc(1, sizeof(*job));
+		job = new_job(connection, method, url);
 		*place = job;
 		return job ? MHD_YES : MHD_NO;
 	}
@@ -276,9 +294,6 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 		return send_answer(connection, &job->answer);
 	}
 	wait_no_more(client);
-	job->connection = connection;
-	job->request.method = method;
-	job->request.path = url;
 	job->request.peer = client->address;
 	return hand_over(context, job);
 }

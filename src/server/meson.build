@@ -9,9 +9,12 @@ sources = files(
   'listen.c',
   'metrics.c',
   'page.c',
+  'protocol.c',
   'routes.c',
   'server.c',
   'signature.c',
+  'smithy-read.c',
+  'smithy-write.c',
   'sts.c',
 )
-server = static_library('server', sources, dependencies: [microhttpd, threads], kwargs: layer)
+server = static_library('server', sources, dependencies: [libcbor, microhttpd, threads], kwargs: layer)

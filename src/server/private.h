@@ -10,15 +10,19 @@
 #include <stddef.h>
 
 struct MHD_Response;
+struct api_codec;
 struct api_service;
 struct host;
 struct server_access;
 
 #define ANSWER_JSON "application/x-amz-json-1.1"
+#define ANSWER_CBOR "application/cbor"
+#define PROTOCOL_CBOR "rpc-v2-cbor" /* the value of the header Smithy-Protocol */
 
 /* The headers that the endpoint reads. */
 enum header {
 	HEADER_TARGET,
+	HEADER_PROTOCOL,
 	HEADER_AUTHORIZATION,
 	HEADER_AGENT,
 	HEADER_ENCODING,
@@ -49,7 +53,9 @@ struct answer {
 	unsigned status;
 	struct bytes body;
 	char request_id[UUID_SIZE];
-	const char *type;
+	const char *type; /* NULL: it has no body */
+	bool is_cbor;
+	const struct api_service *service;   /* whose errors it has, in CBOR; NULL: none */
 	bool is_page;                        /* it is for a browser */
 	char etag[STATUS_PAGE_VERSION_SIZE]; /* of a page; empty: none */
 };
@@ -61,6 +67,23 @@ const char *fields_find(const struct fields *fields, const char *name);
 /* Answers a complete request. The caller frees the body of the answer. */
 void server_answer(struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
+
+/* protocol.c */
+
+extern const struct api_codec protocol_cbor_codec;
+/* header: Smithy-Protocol, or NULL. */
+bool protocol_is_cbor(const char *method, const char *header);
+/* Whether the request is in one of the two protocols. */
+bool protocol_is_call(const struct request *request);
+
+struct call_target {
+	const struct api_service *service; /* NULL: none of ours */
+	const char *operation;             /* borrowed from the request */
+};
+/* False if the request lacks the header or the path by which its protocol names an operation. */
+bool protocol_find_target(const struct request *request, struct call_target *target);
+/* Gives an empty answer the protocol of the request. */
+void protocol_begin_answer(const struct request *request, struct answer *answer);
 /* Answers {"__type":type,member:text}. An empty text is left out, as AWS does. */
 void answer_error(
     struct answer *answer, unsigned status, const char *type, const char *member, const char *text);
@@ -95,9 +118,6 @@ bool is_for_page(const struct request *request);
 /* Refuses in plain text, which a browser shows. */
 void page_refuse(struct answer *answer, unsigned status, const char *text);
 void page_add_headers(const struct answer *answer, struct MHD_Response *response);
-
-/* aws.c: the service that a value of X-Amz-Target belongs to; NULL: none. */
-const struct api_service *server_find_service(const char *target);
 
 /* sts.c */
 

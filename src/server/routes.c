@@ -2,7 +2,6 @@
 #include "server/private.h"
 
 #include "base/error.h"
-#include "json/json.h"
 #include "localhsm/host.h"
 
 #include <microhttpd.h>
@@ -37,6 +36,7 @@ static const struct route {
 
 const char *const server_header_names[HEADERS] = {
     [HEADER_TARGET] = "X-Amz-Target",
+    [HEADER_PROTOCOL] = "Smithy-Protocol",
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_AGENT] = "User-Agent",
     [HEADER_ENCODING] = "Content-Encoding",
@@ -51,27 +51,6 @@ const char *fields_find(const struct fields *fields, const char *name)
 			return fields->items[i].value;
 	}
 	return NULL;
-}
-
-void answer_error(
-    struct answer *answer, unsigned status, const char *type, const char *member, const char *text)
-{
-	answer->status = status;
-	bytes_clear(&answer->body);
-	bytes_append_text(&answer->body, "{\"__type\":");
-	json_print_string(type, &answer->body);
-	if (text[0] != '\0') {
-		bytes_append_char(&answer->body, ',');
-		json_print_string(member, &answer->body);
-		bytes_append_char(&answer->body, ':');
-		json_print_string(text, &answer->body);
-	}
-	bytes_append_char(&answer->body, '}');
-}
-
-void answer_refuse(struct answer *answer, unsigned status, const char *type, const char *text)
-{
-	answer_error(answer, status, type, "message", text);
 }
 
 static bool is_match(const struct route *route, const struct request *request)
@@ -112,7 +91,8 @@ void server_answer(struct host *host, const struct server_access *access,
 	const struct route *route = find_route(request);
 	struct error ignored = ERROR_INIT;
 
-	*answer = (struct answer){.status = MHD_HTTP_OK, .type = ANSWER_JSON};
+	*answer = (struct answer){.status = MHD_HTTP_OK};
+	protocol_begin_answer(request, answer);
 	if (ports_uuid(&host->ports, answer->request_id, &ignored) != 0)
 		answer->request_id[0] = '\0';
 	host_judge_leniencies(host);

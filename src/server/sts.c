@@ -20,6 +20,7 @@ struct call {
 	char service[NAME_SIZE]; /* from the credential's scope */
 	char region[NAME_SIZE];  /* the same */
 	char action[NAME_SIZE];
+	bool is_cbor;
 };
 
 static const char *find_action(const struct request *request)
@@ -39,13 +40,14 @@ static struct call read_call(const struct request *request)
 	const char *authorization = request->headers[HEADER_AUTHORIZATION];
 	const char *scope = authorization ? strstr(authorization, "Credential=")
 					  : fields_find(&request->query, "X-Amz-Credential");
-	struct call call = {"", "", ""};
+	struct call call = {
+	    .is_cbor = protocol_is_cbor(request->method, request->headers[HEADER_PROTOCOL])};
 
 	if (scope && sscanf(scope, "%*[^/]/%*[0-9]/%*[^/]/%63[a-z0-9-]", call.service) != 1)
 		call.service[0] = '\0';
 	if (scope && sscanf(scope, "%*[^/]/%*[0-9]/%63[a-z0-9-]", call.region) != 1)
 		call.region[0] = '\0';
-	if (request->headers[HEADER_TARGET] ||
+	if (protocol_is_call(request) ||
 	    sscanf(find_action(request), "%63[A-Za-z0-9]", call.action) != 1)
 		call.action[0] = '\0';
 	return call;
@@ -54,10 +56,10 @@ static struct call read_call(const struct request *request)
 bool is_for_other_service(const struct request *request)
 {
 	const struct call call = read_call(request);
-	const char *target = request->headers[HEADER_TARGET];
+	struct call_target target;
 
 	/* The target decides, whatever the scope says. */
-	if (target && server_find_service(target))
+	if (protocol_find_target(request, &target) && target.service)
 		return false;
 	if (call.service[0] == '\0')
 		return call.action[0] != '\0';
@@ -119,8 +121,8 @@ static bool expects_xml(const struct call *call)
 {
 	static const char *const rest_xml[] = {"cloudfront", "route53", "s3"};
 
-	return text_is_among(call->service, rest_xml, ARRAY_LENGTH(rest_xml)) ||
-	       call->action[0] != '\0';
+	return !call->is_cbor && (text_is_among(call->service, rest_xml, ARRAY_LENGTH(rest_xml)) ||
+				     call->action[0] != '\0');
 }
 
 bool refuse_other_service(const struct request *request, unsigned status, const char *code,
@@ -158,7 +160,7 @@ int handle_other_service(struct host *host, const struct request *request, struc
 		    "Request is missing Authentication Token");
 	else if (is_identity && strcmp(call.service, "sts") == 0)
 		return answer_identity(host, &call, answer);
-	else if (strcmp(call.service, "sts") == 0 && call.action[0] == '\0')
+	else if (strcmp(call.service, "sts") == 0 && call.action[0] == '\0' && !call.is_cbor)
 		refuse_in_xml(
 		    answer, MHD_HTTP_BAD_REQUEST, "sts", "MissingAction", "Missing Action");
 	else

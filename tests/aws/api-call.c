@@ -39,7 +39,7 @@ static int call(char **words, struct bytes *output, struct error *err)
 	if (rc == 0)
 		rc = estate_in_region(estate, words[1], &regional, err);
 	if (rc == 0)
-		rc = api_call(regional, &caller, words[2], bytes_text(&input), output, err);
+		rc = api_call(regional, &caller, words[2], &input, output, err);
 	estate_close(estate);
 	bytes_done(&input);
 	return rc;

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Prints how long requests to localhsm serve take, and what happens with many: see docs/design/performance.md."""
 
 import base64
@@ -7,20 +7,39 @@ import json
 import os
 import statistics
 import subprocess
+import tempfile
 import threading
 import time
 
+import cbor2
+
 from lab import Lab
-from serving import call, connect, kms, serve
+from serving import HEADERS, call, connect, kms, serve
 
 REQUESTS, BESIDE = os.environ["LOCALHSM_TEST_REQUESTS"], os.environ["LOCALHSM_TEST_BESIDE"]
 COUNT, MANY, CLIENTS, CONNECTIONS = 2000, 100000, 32, 800
+BLOBS = "Message", "Plaintext"
 
 
-def request(port, operation, count, **members):
+def in_json(operation, members):
+    body = json.dumps(members).encode()
+    return "/", f"X-Amz-Target: TrentService.{operation}\r\nContent-Type: application/x-amz-json-1.1", body
+
+
+def in_cbor(operation, members):
+    body = cbor2.dumps({name: base64.b64decode(value) if name in BLOBS else value for name, value in members.items()})
+    return (f"/service/TrentService/operation/{operation}",
+            "Smithy-Protocol: rpc-v2-cbor\r\nContent-Type: application/cbor", body)
+
+
+def request(port, operation, count, protocol=in_json, **members):
     """A client that has started."""
-    return subprocess.Popen([REQUESTS, str(port), f"TrentService.{operation}", json.dumps(members), str(count)],
-                            stdout=subprocess.PIPE, encoding="utf-8")
+    path, headers, body = protocol(operation, members)
+    with tempfile.TemporaryFile() as file:
+        file.write(f"POST {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {HEADERS['Authorization']}\r\n"
+                   f"{headers}\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
+        file.seek(0)
+        return subprocess.Popen([REQUESTS, str(port), str(count)], stdin=file, stdout=subprocess.PIPE, encoding="utf-8")
 
 
 def microseconds(client):
@@ -86,6 +105,19 @@ def both_logs(estate, server, encrypt):
           f"{changes / full:.2f} times (goal: 0.6)", flush=True)
 
 
+def both_protocols(server, operation, members):
+    """They take turns, too."""
+    used = {in_json: [], in_cbor: []}
+    for _ in range(25):
+        for protocol, times in used.items():
+            before = processor_time(server)
+            microseconds(request(server.port, operation, COUNT // 10, protocol, **members))
+            times.append((processor_time(server) - before) / (COUNT // 10))
+    of_json, of_cbor = map(statistics.median, used.values())
+    print(f"Processor time of {operation}: {of_json:.0f} µs in JSON, {of_cbor:.0f} µs in CBOR, "
+          f"{of_cbor / of_json:.2f} times (goal: 1)", flush=True)
+
+
 def main():
     with Lab() as lab, serve(estate := lab.estate("none")) as server:
         port = server.port
@@ -101,6 +133,8 @@ def main():
             took = microseconds(request(port, operation, COUNT, **members))
             used = (processor_time(server) - before) / COUNT
             print(f"| {what} | {took:.0f} µs | {used:.0f} µs | {float(bare):.0f} µs |", flush=True)
+        for operation, members in ("Sign", sign), ("Encrypt", encrypt), ("DescribeKey", {"KeyId": key}):
+            both_protocols(server, operation, members)
         both_logs(estate, server, encrypt)
         beside_slow_requests(port, encrypt)
         crowd = [request(port, "Encrypt", COUNT // 10, **encrypt) for _ in range(CLIENTS)]

@@ -2,7 +2,7 @@
  * A client of localhsm serve that keeps its connection, as SDKs do. Prints the median of the
  * microseconds that a request takes.
  *
- * usage: requests PORT OPERATION BODY COUNT        OPERATION: "TrentService.Sign"
+ * usage: requests PORT COUNT <REQUEST
  */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -75,27 +75,22 @@ static int compare(const void *left, const void *right)
 
 int main(int argc, char **argv)
 {
-	size_t count = argc == 5 ? strtoul(argv[4], NULL, 10) : 0;
+	size_t count = argc == 3 ? strtoul(argv[2], NULL, 10) : 0, len;
 	double *times = calloc(count + 1, sizeof(*times));
 	char request[REQUEST_MAX];
-	int end, len;
+	int end;
 
 	if (count == 0 || !times) {
-		(void)fputs("usage: requests PORT OPERATION BODY COUNT\n", stderr);
+		(void)fputs("usage: requests PORT COUNT <REQUEST\n", stderr);
 		free(times);
 		return 2;
 	}
-	len = snprintf(request, sizeof(request),
-	    "POST / HTTP/1.1\r\nHost: localhost\r\nX-Amz-Target: %s\r\n"
-	    "Authorization: AWS4-HMAC-SHA256 "
-	    "Credential=test/20260101/us-east-1/kms/aws4_request\r\n"
-	    "Content-Type: application/x-amz-json-1.1\r\nContent-Length: %zu\r\n\r\n%s",
-	    argv[2], strlen(argv[3]), argv[3]);
+	len = fread(request, 1, sizeof(request), stdin);
 	end = open_connection(argv[1]);
 	for (size_t i = 0; i < count; i++) {
 		double start = now();
 
-		if (write(end, request, (size_t)len) != len) {
+		if (write(end, request, len) != (ssize_t)len) {
 			perror("write");
 			exit(1);
 		}

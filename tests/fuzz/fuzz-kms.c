@@ -48,7 +48,7 @@ static struct json *call(const char *operation, const char *pattern, const struc
 			bytes_append_char(&input, *pattern);
 		}
 	}
-	if (api_call(host.estate, &caller, operation, bytes_text(&input), &output, &err) == 0)
+	if (api_call(host.estate, &caller, operation, &input, &output, &err) == 0)
 		answer = json_parse(output.data, output.len, err.text, sizeof(err.text));
 	REQUIRE(answer || error_class_of(err.code) == CLASS_API, err.text);
 	bytes_done(&output);

@@ -5,6 +5,7 @@ fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 're
 json_mutator = static_library('json-mutator', 'mutate-json.c')
 
 foreach name, target : {
+  'cbor': {'runs': 500},
   'http': {'runs': 200, 'mutator': json_mutator},
   'kms': {'runs': 300},
   'reference': {'runs': 150, 'loads': openssl_libraries},
@@ -22,7 +23,7 @@ foreach name, target : {
     link_depends: target.get('loads', []),
     link_whole: [fuzz_harness, has_libfuzzer ? target.get('mutator', []) : []],
     link_with: target.get('links', []) + engine,
-    dependencies: openssl)
+    dependencies: [libcbor, openssl])
   test('fuzz-' + name, bash, args: [files('run.sh'), fuzzer, '-seed=1', '-runs=@0@'.format(target['runs'])],
     depends: fuzzer, suite: 'fuzz', timeout: 60)
 endforeach

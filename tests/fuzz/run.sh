@@ -12,7 +12,7 @@ program=$(realpath -- "${1:?usage: run.sh PROGRAM [OPTION OF LIBFUZZER...]}")
 shift
 target=${program##*/fuzz-}
 case $target in
-http | kms) estate=kms ;;
+cbor | http | kms) estate=kms ;;
 reference) estate=libraries ;;
 *) estate=twin_sdk3_luna ;;
 esac

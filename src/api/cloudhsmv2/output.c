@@ -5,9 +5,8 @@
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/guess.h"
-#include "base/time.h"
+#include "json/json-typed.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 /* What is declared */
@@ -99,12 +98,8 @@ const struct reply_node backup_fields[BACKUP_FIELDS] = {
 
 void output_time(struct json_writer *answer, const char *name, int64_t microseconds)
 {
-	char seconds[32];
-
-	(void)snprintf(seconds, sizeof(seconds), "%" PRId64 ".%03d", microseconds / USEC_PER_SEC,
-	    (int)(microseconds % USEC_PER_SEC / USEC_PER_MSEC));
 	if (microseconds != 0)
-		json_write_raw(answer, name, seconds);
+		json_write_timestamp(answer, name, microseconds);
 }
 
 void output_tags(struct json_writer *answer, const struct tag *tags, size_t count)

@@ -199,9 +199,9 @@ static int list_aliases(
 }
 
 static const struct api_operation operations[] = {
-    {"CreateAlias", false, INPUT(alias_members), create_alias},
-    {"UpdateAlias", false, INPUT(alias_members), update_alias},
-    {"DeleteAlias", false, INPUT(delete_members), delete_alias},
+    {"CreateAlias", false, INPUT(alias_members), create_alias, .is_void = true},
+    {"UpdateAlias", false, INPUT(alias_members), update_alias, .is_void = true},
+    {"DeleteAlias", false, INPUT(delete_members), delete_alias, .is_void = true},
     {"ListAliases", true, INPUT(list_members), list_aliases},
 };
 const struct api_group kms_alias_operations = {operations, ARRAY_LENGTH(operations)};

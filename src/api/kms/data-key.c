@@ -71,9 +71,9 @@ static int make_data_key(struct estate *estate, const struct json *input, const 
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
-		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
+		json_write_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		if (shows_plain)
-			kms_put_blob(answer, "Plaintext", plain.data, plain.len);
+			json_write_blob(answer, "Plaintext", plain.data, plain.len);
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_text(answer, "KeyMaterialId", key.material);
 	}
@@ -133,11 +133,11 @@ static int make_pair(struct estate *estate, const struct json *input, const char
 		rc = kms_seal(estate, &key, &material, input_value(input, "EncryptionContext"),
 		    &private_key, &blob, err);
 	if (rc == 0) {
-		kms_put_blob(answer, "PrivateKeyCiphertextBlob", blob.data, blob.len);
+		json_write_blob(answer, "PrivateKeyCiphertextBlob", blob.data, blob.len);
 		if (shows_plain)
-			kms_put_blob(
+			json_write_blob(
 			    answer, "PrivateKeyPlaintext", private_key.data, private_key.len);
-		kms_put_blob(answer, "PublicKey", public_key.data, public_key.len);
+		json_write_blob(answer, "PublicKey", public_key.data, public_key.len);
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_text(answer, "KeyPairSpec", name);
 		json_write_text(answer, "KeyMaterialId", key.material);

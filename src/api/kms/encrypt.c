@@ -257,7 +257,7 @@ static int encrypt(
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
-		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
+		json_write_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_text(
 		    answer, "EncryptionAlgorithm", algorithm_of(input, "EncryptionAlgorithm"));
@@ -293,7 +293,7 @@ static int decrypt(
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_blob(answer, "Plaintext", plain.data, plain.len);
+		json_write_blob(answer, "Plaintext", plain.data, plain.len);
 		json_write_text(
 		    answer, "EncryptionAlgorithm", algorithm_of(input, "EncryptionAlgorithm"));
 		put_material(answer, "KeyMaterialId", &key);
@@ -335,7 +335,7 @@ static int reencrypt(
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
-		kms_put_blob(answer, "CiphertextBlob", blob.data, blob.len);
+		json_write_blob(answer, "CiphertextBlob", blob.data, blob.len);
 		kms_put_arn(answer, "SourceKeyId", &from);
 		kms_put_arn(answer, "KeyId", &to);
 		json_write_text(

@@ -15,9 +15,14 @@
 void kms_put_grant_token(struct json_writer *answer, const char *grant_id)
 {
 	char token[START_LEN + KMS_GRANT_ID_LEN + 1];
+	struct bytes text = BYTES_INIT;
 
 	(void)snprintf(token, sizeof(token), START "%s", grant_id);
-	kms_put_blob(answer, "GrantToken", token, strlen(token));
+	bytes_append_base64(&text, token, strlen(token));
+	/* The model has it as a string, not as a blob. */
+	json_write_text(answer, "GrantToken", bytes_text(&text));
+	answer->failed = answer->failed || bytes_failed(&text);
+	bytes_done(&text);
 }
 
 int kms_read_grant_token(const char *token, char grant_id[KMS_GRANT_ID_LEN + 1], struct error *err)

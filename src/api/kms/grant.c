@@ -314,7 +314,7 @@ static const struct api_operation operations[] = {
     {"CreateGrant", false, INPUT(create_members), create_grant},
     {"ListGrants", true, INPUT(list_members), list},
     {"ListRetirableGrants", true, INPUT(retirable_members), list_retirable},
-    {"RevokeGrant", false, INPUT(revoke_members), revoke},
-    {"RetireGrant", false, INPUT(retire_members), retire},
+    {"RevokeGrant", false, INPUT(revoke_members), revoke, .is_void = true},
+    {"RetireGrant", false, INPUT(retire_members), retire, .is_void = true},
 };
 const struct api_group kms_grant_operations = {operations, ARRAY_LENGTH(operations)};

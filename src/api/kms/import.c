@@ -96,9 +96,9 @@ static int get_parameters(
 		rc = import_token_seal(store, &token, &sealed, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_blob(answer, "ImportToken", sealed.data, sealed.len);
-		kms_put_blob(answer, "PublicKey", public_key.data, public_key.len);
-		kms_put_date(answer, "ParametersValidTo", date + TOKEN_LIFE);
+		json_write_blob(answer, "ImportToken", sealed.data, sealed.len);
+		json_write_blob(answer, "PublicKey", public_key.data, public_key.len);
+		json_write_timestamp(answer, "ParametersValidTo", date + TOKEN_LIFE);
 	}
 	secret_done(&token.private_key);
 	bytes_done(&public_key);

@@ -111,9 +111,9 @@ static int cancel_deletion(
 }
 
 static const struct api_operation operations[] = {
-    {"EnableKey", false, INPUT(key_members), enable_key},
-    {"DisableKey", false, INPUT(key_members), disable_key},
-    {"UpdateKeyDescription", false, INPUT(describe_members), update_description},
+    {"EnableKey", false, INPUT(key_members), enable_key, .is_void = true},
+    {"DisableKey", false, INPUT(key_members), disable_key, .is_void = true},
+    {"UpdateKeyDescription", false, INPUT(describe_members), update_description, .is_void = true},
     {"ScheduleKeyDeletion", false, INPUT(schedule_members), schedule_deletion},
     {"CancelKeyDeletion", false, INPUT(key_members), cancel_deletion},
 };

@@ -73,7 +73,7 @@ static int generate_mac(
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
-		kms_put_blob(answer, "Mac", mac.data, mac.len);
+		json_write_blob(answer, "Mac", mac.data, mac.len);
 		json_write_text(answer, "MacAlgorithm", input_text(input, "MacAlgorithm"));
 		kms_put_arn(answer, "KeyId", &key);
 	}
@@ -134,7 +134,7 @@ static int generate_random(
 		return error_raise(err, ERR_MEMORY);
 	rc = ports_random(store_ports(estate_store(estate)), bytes.data, bytes.len, err);
 	if (rc == 0)
-		kms_put_blob(answer, "Plaintext", bytes.data, bytes.len);
+		json_write_blob(answer, "Plaintext", bytes.data, bytes.len);
 	secret_done(&bytes);
 	return rc;
 }

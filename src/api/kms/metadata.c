@@ -8,30 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-void kms_put_blob(struct json_writer *answer, const char *name, const void *data, size_t len)
-{
-	struct bytes text = BYTES_INIT;
-
-	bytes_append_base64(&text, data, len);
-	json_write_string(answer, name, bytes_text(&text), text.len);
-	answer->failed = answer->failed || bytes_failed(&text);
-	bytes_wipe(&text);
-}
-
-void kms_put_date(struct json_writer *answer, const char *name, int64_t date)
-{
-	int64_t milliseconds = date / 1000;
-	char text[32];
-
-	(void)snprintf(
-	    text, sizeof(text), "%" PRId64 ".%03" PRId64, milliseconds / 1000, milliseconds % 1000);
-	json_write_raw(answer, name, text);
-}
-
 void kms_put_time(
     struct json_writer *answer, const char *name, struct store *store, int64_t monotonic)
 {
-	kms_put_date(answer, name, store_shown(store, monotonic));
+	json_write_timestamp(answer, name, store_shown(store, monotonic));
 }
 
 void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key)

@@ -223,6 +223,6 @@ static int update_primary_region(struct estate *estate, const struct json *input
 
 static const struct api_operation operations[] = {
     {"ReplicateKey", false, INPUT(replicate_members), replicate_key},
-    {"UpdatePrimaryRegion", false, INPUT(update_members), update_primary_region},
+    {"UpdatePrimaryRegion", false, INPUT(update_members), update_primary_region, .is_void = true},
 };
 const struct api_group kms_multi_region_operations = {operations, ARRAY_LENGTH(operations)};

@@ -200,7 +200,7 @@ static int list_policies(
 
 static const struct api_operation operations[] = {
     {"GetKeyPolicy", true, INPUT(get_members), get_policy},
-    {"PutKeyPolicy", false, INPUT(put_members), put_policy},
+    {"PutKeyPolicy", false, INPUT(put_members), put_policy, .is_void = true},
     {"ListKeyPolicies", true, INPUT(list_members), list_policies},
 };
 const struct api_group kms_policy_operations = {operations, ARRAY_LENGTH(operations)};

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "json/json-typed.h"
 #include "json/writer.h"
 #include "kms/kms.h"
 #include "localhsm/key.h"
@@ -89,9 +90,6 @@ MUST_CHECK int kms_end(struct estate *estate, int rc, struct kms_key *key, struc
 
 /* metadata.c: what answers consist of */
 
-void kms_put_blob(struct json_writer *answer, const char *name, const void *data, size_t len);
-/* date: of store_now */
-void kms_put_date(struct json_writer *answer, const char *name, int64_t date);
 /* monotonic: of store_stamp */
 void kms_put_time(
     struct json_writer *answer, const char *name, struct store *store, int64_t monotonic);

@@ -280,8 +280,8 @@ static int list_rotations(
 }
 
 static const struct api_operation operations[] = {
-    {"EnableKeyRotation", false, INPUT(enable_members), enable_rotation},
-    {"DisableKeyRotation", false, INPUT(key_members), disable_rotation},
+    {"EnableKeyRotation", false, INPUT(enable_members), enable_rotation, .is_void = true},
+    {"DisableKeyRotation", false, INPUT(key_members), disable_rotation, .is_void = true},
     {"GetKeyRotationStatus", true, INPUT(key_members), rotation_status},
     {"RotateKeyOnDemand", false, INPUT(key_members), rotate_on_demand},
     {"ListKeyRotations", true, INPUT(list_members), list_rotations},

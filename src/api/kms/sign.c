@@ -131,7 +131,7 @@ static int sign(
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_blob(answer, "Signature", signature.data, signature.len);
+		json_write_blob(answer, "Signature", signature.data, signature.len);
 		json_write_text(answer, "SigningAlgorithm", algorithm);
 	}
 	bytes_done(&signature);
@@ -229,7 +229,7 @@ static int get_public_key(
 	}
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_blob(answer, "PublicKey", key.public_key.data, key.public_key.len);
+		json_write_blob(answer, "PublicKey", key.public_key.data, key.public_key.len);
 		json_write_text(answer, "CustomerMasterKeySpec", kms_spec_names[key.spec]);
 		json_write_text(answer, "KeySpec", kms_spec_names[key.spec]);
 		json_write_text(answer, "KeyUsage", kms_usage_names[key.usage]);
@@ -297,7 +297,7 @@ static int derive_secret(
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
-		kms_put_blob(answer, "SharedSecret", shared.data, shared.len);
+		json_write_blob(answer, "SharedSecret", shared.data, shared.len);
 		json_write_text(answer, "KeyAgreementAlgorithm", algorithm);
 		json_write_text(answer, "KeyOrigin", kms_origin_names[key.origin]);
 	}

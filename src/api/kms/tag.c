@@ -170,8 +170,8 @@ static int list_tags(
 }
 
 static const struct api_operation operations[] = {
-    {"TagResource", false, INPUT(tag_resource_members), tag_resource},
-    {"UntagResource", false, INPUT(untag_resource_members), untag_resource},
+    {"TagResource", false, INPUT(tag_resource_members), tag_resource, .is_void = true},
+    {"UntagResource", false, INPUT(untag_resource_members), untag_resource, .is_void = true},
     {"ListResourceTags", true, INPUT(list_members), list_tags},
 };
 const struct api_group kms_tag_operations = {operations, ARRAY_LENGTH(operations)};

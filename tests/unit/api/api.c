@@ -12,8 +12,14 @@ static struct bytes output;
 
 static int call(const char *operation, const char *input)
 {
+	struct bytes body = BYTES_INIT;
+	int rc;
+
 	bytes_clear(&output);
-	return api_call(estate, &caller, operation, input, &output, &err);
+	bytes_append_text(&body, input);
+	rc = api_call(estate, &caller, operation, &body, &output, &err);
+	bytes_done(&body);
+	return rc;
 }
 
 /* What stands at a path of members, "Cluster.State", as JSON; "" when there is nothing. */

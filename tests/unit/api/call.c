@@ -29,15 +29,15 @@ static int make_cluster(
     struct estate *asked, const char *region, unsigned number, struct error *error)
 {
 	const struct api_caller caller = caller_in(region);
-	struct bytes output = BYTES_INIT;
-	char input[200];
+	struct bytes input = BYTES_INIT, output = BYTES_INIT;
 	int rc;
 
-	(void)snprintf(input, sizeof(input),
+	bytes_append_format(&input,
 	    "{\"HsmType\": \"hsm2m.medium\", \"Mode\": \"FIPS\", \"SubnetIds\": "
 	    "[\"subnet-%015u1a\"]}",
 	    number);
-	rc = api_call(asked, &caller, "CreateCluster", input, &output, error);
+	rc = api_call(asked, &caller, "CreateCluster", &input, &output, error);
+	bytes_done(&input);
 	bytes_done(&output);
 	return rc;
 }

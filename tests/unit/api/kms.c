@@ -12,7 +12,7 @@ static const struct api_caller caller = {"127.0.0.1", "test", .service = &api_km
 /* The answer, for json_free. */
 PRINTF_LIKE(2, 3) static struct json *call(const char *operation, const char *format, ...)
 {
-	struct bytes output = BYTES_INIT;
+	struct bytes body = BYTES_INIT, output = BYTES_INIT;
 	char input[2000], reason[160];
 	struct json *answer;
 	va_list values;
@@ -20,7 +20,9 @@ PRINTF_LIKE(2, 3) static struct json *call(const char *operation, const char *fo
 	va_start(values, format);
 	(void)vsnprintf(input, sizeof(input), format, values);
 	va_end(values);
-	succeed(api_call(estate, &caller, operation, input, &output, &err));
+	bytes_append_text(&body, input);
+	succeed(api_call(estate, &caller, operation, &body, &output, &err));
+	bytes_done(&body);
 	answer = json_parse(output.data, output.len, reason, sizeof(reason));
 	ck_assert_ptr_nonnull(answer);
 	bytes_done(&output);
@@ -105,7 +107,7 @@ END_TEST
 static int attempt(const char *operation, struct bytes *input)
 {
 	struct bytes output = BYTES_INIT;
-	int rc = api_call(estate, &caller, operation, bytes_text(input), &output, &err);
+	int rc = api_call(estate, &caller, operation, input, &output, &err);
 
 	bytes_done(&output);
 	bytes_done(input);

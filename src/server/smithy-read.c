@@ -1,0 +1,367 @@
+/*
+ * Reads inputs in CBOR (RFC 8949). It uses libcbor's streaming decoder, because cbor_load allocates
+ * whatever a container declares.
+ */
+#include "server/smithy.h"
+
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "json/json.h"
+#include "localhsm/api-model.h"
+
+#include <cbor.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#if CBOR_MAJOR_VERSION == 0 && CBOR_MINOR_VERSION < 9
+typedef size_t decoded_length;
+#else
+typedef uint64_t decoded_length;
+#endif
+
+/* The head of a data item, or the end of one whose length is indefinite. */
+struct token {
+	enum token_kind {
+		TOKEN_NULL,
+		TOKEN_BOOL,
+		TOKEN_NUMBER,
+		TOKEN_BYTES,
+		TOKEN_TEXT,
+		TOKEN_ARRAY,
+		TOKEN_MAP,
+		TOKEN_TAG,
+		TOKEN_BREAK
+	} kind;
+	bool is_indefinite;
+	uint64_t argument; /* the bytes, elements or pairs; the number of a tag; 1 for true */
+	double number;
+	const unsigned char *data;
+};
+
+/* The decoder's callbacks each fill a token. */
+#define CALLBACK(name, parameter, ...)                                                             \
+	static void name(void *token, parameter value)                                             \
+	{                                                                                          \
+		*(struct token *)token = (struct token){__VA_ARGS__};                              \
+	}
+#define PLAIN_CALLBACK(name, ...)                                                                  \
+	static void name(void *token)                                                              \
+	{                                                                                          \
+		*(struct token *)token = (struct token){__VA_ARGS__};                              \
+	}
+
+CALLBACK(on_uint8, uint8_t, TOKEN_NUMBER, .number = value)
+CALLBACK(on_uint16, uint16_t, TOKEN_NUMBER, .number = value)
+CALLBACK(on_uint32, uint32_t, TOKEN_NUMBER, .number = value)
+CALLBACK(on_uint64, uint64_t, TOKEN_NUMBER, .number = (double)value)
+CALLBACK(on_negint8, uint8_t, TOKEN_NUMBER, .number = -1.0 - value)
+CALLBACK(on_negint16, uint16_t, TOKEN_NUMBER, .number = -1.0 - value)
+CALLBACK(on_negint32, uint32_t, TOKEN_NUMBER, .number = -1.0 - value)
+CALLBACK(on_negint64, uint64_t, TOKEN_NUMBER, .number = -1.0 - (double)value)
+CALLBACK(on_float, float, TOKEN_NUMBER, .number = value)
+CALLBACK(on_double, double, TOKEN_NUMBER, .number = value)
+CALLBACK(on_bool, bool, TOKEN_BOOL, .argument = value)
+CALLBACK(on_tag, uint64_t, TOKEN_TAG, .argument = value)
+CALLBACK(on_array, decoded_length, TOKEN_ARRAY, .argument = value)
+CALLBACK(on_map, decoded_length, TOKEN_MAP, .argument = value)
+PLAIN_CALLBACK(on_open_bytes, TOKEN_BYTES, .is_indefinite = true)
+PLAIN_CALLBACK(on_open_text, TOKEN_TEXT, .is_indefinite = true)
+PLAIN_CALLBACK(on_open_array, TOKEN_ARRAY, .is_indefinite = true)
+PLAIN_CALLBACK(on_open_map, TOKEN_MAP, .is_indefinite = true)
+PLAIN_CALLBACK(on_break, TOKEN_BREAK)
+PLAIN_CALLBACK(on_null, TOKEN_NULL)
+
+static void on_bytes(void *token, cbor_data data, decoded_length len)
+{
+	*(struct token *)token = (struct token){TOKEN_BYTES, .argument = len, .data = data};
+}
+
+static void on_text(void *token, cbor_data data, decoded_length len)
+{
+	*(struct token *)token = (struct token){TOKEN_TEXT, .argument = len, .data = data};
+}
+
+static const struct cbor_callbacks callbacks = {
+    .uint8 = on_uint8,
+    .uint16 = on_uint16,
+    .uint32 = on_uint32,
+    .uint64 = on_uint64,
+    .negint8 = on_negint8,
+    .negint16 = on_negint16,
+    .negint32 = on_negint32,
+    .negint64 = on_negint64,
+    .float2 = on_float,
+    .float4 = on_float,
+    .float8 = on_double,
+    .boolean = on_bool,
+    .tag = on_tag,
+    .byte_string = on_bytes,
+    .string = on_text,
+    .array_start = on_array,
+    .map_start = on_map,
+    .byte_string_start = on_open_bytes,
+    .string_start = on_open_text,
+    .indef_array_start = on_open_array,
+    .indef_map_start = on_open_map,
+    .indef_break = on_break,
+    .null = on_null,
+    .undefined = on_null, /* as Smithy requires */
+};
+
+struct reader {
+	const struct bytes *body;
+	size_t start, end; /* of the last token */
+	size_t items;
+	const char *fault; /* NULL: none yet */
+};
+
+/* Returns false. */
+static bool fail(struct reader *reader, const char *fault)
+{
+	if (!reader->fault)
+		reader->fault = fault;
+	return false;
+}
+
+static bool next_token(struct reader *reader, struct token *token)
+{
+	struct cbor_decoder_result result;
+
+	*token = (struct token){TOKEN_NULL};
+	reader->start = reader->end;
+	result = cbor_stream_decode(
+	    reader->body->data + reader->end, reader->body->len - reader->end, &callbacks, token);
+	if (result.status == CBOR_DECODER_NEDATA)
+		return fail(reader, "the body ends too early");
+	if (result.status != CBOR_DECODER_FINISHED)
+		return fail(reader, "no item begins with this byte");
+	reader->end += result.read;
+	return token->kind == TOKEN_BREAK || ++reader->items <= SMITHY_ITEMS_MAX ||
+	       fail(reader, "the body has more than 10,000 items");
+}
+
+/* The next element, key or chunk. False at the end of the parent, and after a fault. */
+static bool next_child(struct reader *reader, struct token *parent, struct token *child)
+{
+	if (reader->fault || (!parent->is_indefinite && parent->argument-- == 0))
+		return false;
+	return next_token(reader, child) && !(parent->is_indefinite && child->kind == TOKEN_BREAK);
+}
+
+/* Checking */
+
+/* Each chunk of a text consists of whole characters. */
+static bool check_text(struct reader *reader, const struct token *token)
+{
+	const char *text = (const char *)token->data;
+	const size_t len = (size_t)token->argument;
+
+	for (size_t i = 0, n; i < len; i += n) {
+		if (text[i] == '\0')
+			return fail(reader, "this text has the character NUL");
+		n = (unsigned char)text[i] < 0x80 ? 1 : utf8_length(text + i, len - i);
+		if (n == 0)
+			return fail(reader, "this text is not UTF-8");
+	}
+	return true;
+}
+
+static bool skip_string(struct reader *reader, struct token *string)
+{
+	struct token chunk;
+
+	if (!string->is_indefinite)
+		return string->kind == TOKEN_BYTES || check_text(reader, string);
+	while (next_child(reader, string, &chunk)) {
+		if (chunk.kind != string->kind || chunk.is_indefinite)
+			return fail(reader, "this is no chunk of the string that it is in");
+		if (chunk.kind == TOKEN_TEXT)
+			(void)check_text(reader, &chunk);
+	}
+	return !reader->fault;
+}
+
+/* What calls itself here goes no deeper than SMITHY_DEPTH_MAX. */
+/* NOLINTBEGIN(misc-no-recursion) */
+
+/* Checks the rest of the item that the token begins. */
+static bool skip(struct reader *reader, struct token *token, unsigned depth)
+{
+	struct token child;
+
+	if (token->kind == TOKEN_BREAK)
+		return fail(reader, "a break stands in place of an item");
+	if (token->kind == TOKEN_BYTES || token->kind == TOKEN_TEXT)
+		return skip_string(reader, token);
+	if (token->kind != TOKEN_ARRAY && token->kind != TOKEN_MAP && token->kind != TOKEN_TAG)
+		return true;
+	if (depth == SMITHY_DEPTH_MAX)
+		return fail(reader, "the items are nested more than 32 levels deep");
+	if (token->kind == TOKEN_TAG)
+		return next_token(reader, &child) && skip(reader, &child, depth + 1);
+	if (token->argument > reader->body->len - reader->end)
+		return fail(reader, "this length is greater than the body");
+	while (next_child(reader, token, &child)) {
+		if (skip(reader, &child, depth + 1) && token->kind == TOKEN_MAP &&
+		    next_token(reader, &child))
+			(void)skip(reader, &child, depth + 1);
+	}
+	return !reader->fault;
+}
+
+/* Building, from a body that has been checked. NULL without a fault: memory ran out. */
+
+static struct json *read_value(
+    struct reader *reader, struct token *token, const struct api_shape *shape);
+
+static struct json *read_nothing(struct reader *reader, const char *fault)
+{
+	(void)fail(reader, fault);
+	return NULL;
+}
+
+static void append_string(struct reader *reader, struct token *string, struct bytes *out)
+{
+	struct token chunk;
+
+	if (!string->is_indefinite)
+		bytes_append(out, string->data, (size_t)string->argument);
+	while (string->is_indefinite && next_child(reader, string, &chunk))
+		bytes_append(out, chunk.data, (size_t)chunk.argument);
+}
+
+static struct json *read_string(
+    struct reader *reader, struct token *token, const struct api_shape *shape)
+{
+	const bool is_blob = token->kind == TOKEN_BYTES;
+	struct bytes content = BYTES_INIT, base64 = BYTES_INIT;
+	struct json *string = NULL;
+
+	if (is_blob != ((shape->flags & API_BLOB) != 0) && shape->type == JSON_STRING)
+		return read_nothing(reader, is_blob ? "this member is a text, not a byte string"
+						    : "this member is a byte string, not a text");
+	append_string(reader, token, &content);
+	if (is_blob)
+		bytes_append_base64(&base64, content.data, content.len);
+	if (!bytes_failed(&content) && !bytes_failed(&base64))
+		string = json_new_string(bytes_text(is_blob ? &base64 : &content));
+	bytes_wipe(&content);
+	bytes_wipe(&base64);
+	return string;
+}
+
+static struct json *read_number(
+    struct reader *reader, struct token *token, const struct api_shape *shape)
+{
+	const bool is_timestamp = token->kind == TOKEN_TAG;
+
+	if (is_timestamp && !(shape->flags & API_TIME))
+		return read_nothing(reader, "this member takes no tag");
+	if ((shape->flags & API_TIME) &&
+	    !(is_timestamp && token->argument == SMITHY_TAG_TIMESTAMP &&
+		next_token(reader, token) && token->kind == TOKEN_NUMBER))
+		return read_nothing(reader, "this member is a timestamp: tag 1 and a number");
+	if (!isfinite(token->number))
+		return read_nothing(reader, "this number is not finite");
+	return json_new_number(token->number);
+}
+
+static bool read_member(
+    struct reader *reader, struct token *key, const struct api_shape *within, struct json *object)
+{
+	struct bytes name = BYTES_INIT;
+	const struct api_shape *shape;
+	struct token value;
+	bool ok;
+
+	if (key->kind != TOKEN_TEXT)
+		return fail(reader, "this key is not a text");
+	append_string(reader, key, &name);
+	shape = api_member_shape(within, bytes_text(&name));
+	if (json_member(object, bytes_text(&name)))
+		ok = fail(reader, "the map has this key twice");
+	else if (bytes_failed(&name) || !next_token(reader, &value))
+		ok = false;
+	else if (shape)
+		ok = json_set(object, bytes_text(&name), read_value(reader, &value, shape));
+	else
+		ok = skip(reader, &value, 0);
+	bytes_done(&name);
+	return ok;
+}
+
+/* One that the shape does not expect stays empty: the check of the input refuses it. */
+static struct json *read_container(
+    struct reader *reader, struct token *token, const struct api_shape *shape)
+{
+	const bool is_map = token->kind == TOKEN_MAP;
+	struct json *container = is_map ? json_new_object() : json_new_array();
+	bool ok = container != NULL;
+	struct token child;
+
+	if (json_type_of(container) != shape->type || (!is_map && !shape->elements))
+		ok = ok && skip(reader, token, 0);
+	else
+		while (ok && next_child(reader, token, &child))
+			ok = is_map ? read_member(reader, &child, shape, container)
+				    : json_append(
+					  container, read_value(reader, &child, shape->elements));
+	if (ok)
+		return container;
+	json_free(container);
+	return NULL;
+}
+
+static struct json *read_value(
+    struct reader *reader, struct token *token, const struct api_shape *shape)
+{
+	switch (token->kind) {
+	case TOKEN_BOOL:
+		return json_new_bool(token->argument != 0);
+	case TOKEN_NUMBER:
+	case TOKEN_TAG:
+		return read_number(reader, token, shape);
+	case TOKEN_BYTES:
+	case TOKEN_TEXT:
+		return read_string(reader, token, shape);
+	case TOKEN_ARRAY:
+	case TOKEN_MAP:
+		return read_container(reader, token, shape);
+	case TOKEN_NULL:
+	case TOKEN_BREAK:
+		break;
+	}
+	return json_new_null();
+}
+/* NOLINTEND(misc-no-recursion) */
+
+static bool check_body(struct reader *reader)
+{
+	struct token token;
+
+	if (!next_token(reader, &token) || !skip(reader, &token, 0))
+		return false;
+	reader->start = reader->end;
+	return reader->end == reader->body->len || fail(reader, "the body goes on after its item");
+}
+
+struct json *smithy_read(
+    const struct bytes *body, const struct api_shape *shape, char *reason, size_t reason_size)
+{
+	struct reader reader = {.body = body};
+	struct json *input = NULL;
+	struct token token;
+
+	if (body->len == 0) {
+		input = json_new_object();
+	} else if (check_body(&reader)) {
+		reader = (struct reader){.body = body};
+		if (next_token(&reader, &token))
+			input = read_value(&reader, &token, shape);
+	}
+	if (!input)
+		(void)snprintf(reason, reason_size, "CBOR at offset %zu: %s", reader.start,
+		    reader.fault ? reader.fault : "out of memory");
+	return input;
+}
