@@ -175,7 +175,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct app *app = context->app;
 	const int fail_on = args_choice(args, OPT_FAIL_ON);
 	const char *ignores = args_text(args, OPT_IGNORE);
-	struct check_result result = {.ignore_text = BYTES_INIT};
+	struct check_result result = {0};
 	int rc = ignores ? check_read_ignores(ignores, &result, err) : 0;
 
 	if (rc == 0)
@@ -198,7 +198,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		output_end(&output, reply);
 		context_set_status(context, result.has_passed ? 0 : 1);
 	}
-	check_result_done(&result);
+	check_report_done(&result.report);
 	return rc;
 }
 

@@ -26,17 +26,15 @@ struct check_row {
 };
 enum check_list { CHECK_FOUND, CHECK_IGNORED, CHECK_OMITTED, CHECK_UNUSED, CHECK_LISTS };
 
-/* It begins as zeros. The caller calls check_result_done, also on failure. */
+/* It begins as zeros, and lives in its report's pool. */
 struct check_result {
 	struct check_report report;
-	struct bytes ignore_text; /* holds the texts of the entries */
 	struct check_ignore *ignores;
 	struct check_row *rows[CHECK_LISTS];
 	size_t n_ignores, n_rows[CHECK_LISTS], counts[SEVERITIES];
 	bool has_passed;
 	char verdict[200];
 };
-void check_result_done(struct check_result *result);
 
 /* ERR_FILE_READ; ERR_LAB with the number of the line. */
 MUST_CHECK int check_read_ignores(const char *path, struct check_result *result, struct error *err);

@@ -8,6 +8,7 @@
 #define LOCALHSM_LAB_CHECK_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "localhsm/estate.h"
 
 #include <stdbool.h>
@@ -40,19 +41,19 @@ struct check_finding {
 	enum severity severity;
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	/* A username, a key's reference, a quorum service, or the id of a cluster or of an HSM. */
-	char *name;
-	char *label;   /* of a key; NULL for other subjects */
-	char *subject; /* the name, and for a key with a label "NAME (LABEL)" */
-	char *message; /* what is wrong, in whole sentences */
-	char *advice;  /* the next step, and who may take it */
-	char *command; /* a line for a shell; NULL if none repairs it */
+	const char *name;
+	const char *label;   /* of a key; NULL for other subjects */
+	const char *subject; /* the name, and for a key with a label "NAME (LABEL)" */
+	const char *message; /* what is wrong, in whole sentences */
+	const char *advice;  /* the next step, and who may take it */
+	const char *command; /* a line for a shell; NULL if none repairs it */
 };
 
 /* A rule that was applied to only a part of a cluster, or not at all. */
 struct check_omission {
 	enum rule_id rule;                    /* RULE_COUNT: it concerns all rules */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": it concerns no single cluster */
-	char *reason;                         /* a sentence */
+	const char *reason;                   /* a sentence */
 };
 
 struct checked_cluster {
@@ -64,6 +65,7 @@ struct checked_cluster {
 
 /* It begins as zeros. The caller calls check_report_done, also on failure. */
 struct check_report {
+	struct pool pool;
 	bool is_from_lists;
 	int64_t now;
 	struct checked_cluster *clusters;

@@ -6,6 +6,7 @@
 #define LOCALHSM_LAB_COMPARE_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "localhsm/user.h"
 
 #include <stdbool.h>
@@ -71,19 +72,20 @@ enum fix {
 
 struct difference {
 	enum difference_kind kind;
-	char *name;
-	char *label, *member;       /* NULL where the kind has none */
-	char *source, *destination; /* as each has it, in words; never anything secret */
+	const char *name;
+	const char *label, *member;       /* NULL where the kind has none */
+	const char *source, *destination; /* as each has it, in words; never anything secret */
 	enum fix fix;
 	/* Of a key that is paired by material, else NULL. The command has this reference. */
-	char *destination_reference;
-	char *owner;         /* of the key, who alone may run the command; NULL: an admin runs it */
-	char *reason;        /* why there is no command; NULL where there is one */
+	const char *destination_reference;
+	const char *owner;   /* of the key, who alone may run the command; NULL: an admin runs it */
+	const char *reason;  /* why there is no command; NULL where there is one */
 	bool changes_source; /* it is the source that is to be changed */
 	enum user_role role; /* of the user, for the fixes of users */
 };
 
 struct comparison {
+	struct pool pool;
 	bool clones;
 	struct difference *differences; /* of one thing after the other, each by its name */
 	size_t count;

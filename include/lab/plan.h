@@ -7,6 +7,7 @@
 #define LOCALHSM_LAB_PLAN_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "lab/document.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
@@ -90,8 +91,8 @@ struct plan_request {
 /* A route with its reason, which many keys may share. */
 struct plan_decision {
 	enum route route;
-	char *reason;      /* sentences */
-	const char *guess; /* on which it rests, from guess_text; or NULL */
+	const char *reason; /* sentences */
+	const char *guess;  /* on which it rests, from guess_text; or NULL */
 	size_t n_keys;
 };
 
@@ -108,7 +109,7 @@ struct plan_user {
 
 struct plan_key {
 	uint64_t reference;
-	char *label;       /* its memory also holds sharees and values */
+	const char *label; /* its memory also holds sharees and values */
 	bool is_described; /* otherwise only an admin's list has it, without what follows */
 	char owner[USERNAME_MAX + 1];
 	struct key_spec spec;
@@ -163,7 +164,7 @@ enum note_kind {
 };
 struct plan_note {
 	enum note_kind kind;
-	char *text; /* sentences, with no text of users other than plain names */
+	const char *text; /* sentences, with no text of users other than plain names */
 };
 
 struct plan_place {
@@ -181,6 +182,7 @@ struct plan_place {
 #define PLAN_SUBNETS_MAX 3
 
 struct plan {
+	struct pool pool;
 	int64_t date, listed_at; /* the second is of the source's lists; 0: unknown */
 	struct plan_place source, destination;
 	enum destination_kind kind;

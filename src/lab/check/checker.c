@@ -1,8 +1,8 @@
 /* Applies the table of rules to a cluster, and collects the findings. */
 #include "lab/check/checker.h"
 
-#include "base/array.h"
 #include "base/error.h"
+#include "base/plural.h"
 
 #include <limits.h>
 #include <stdarg.h>
@@ -31,38 +31,24 @@ const char *severity_name(enum severity severity)
 
 /* Findings */
 
-static char *copy_text(struct checker *checker, const char *text)
-{
-	char *copy = strdup(text);
-
-	checker->no_memory |= !copy;
-	return copy;
-}
-
 static void add_finding(struct checker *checker)
 {
 	struct check_report *report = checker->report;
-	struct check_finding *all = array_add(report->findings, &report->n_findings, sizeof(*all));
-	char subject[KEY_REFERENCE_SIZE + KEY_LABEL_SIZE + sizeof(" ()")];
-	const bool has_label = checker->label && checker->label[0] != '\0';
+	struct pool *pool = &report->pool;
+	struct check_finding *added = POOL_ADD(pool, report->findings, report->n_findings);
 
-	checker->no_memory |= !all || bytes_failed(&checker->message) ||
-			      bytes_failed(&checker->advice) || bytes_failed(&checker->command);
-	if (!all)
-		return;
-	report->findings = all;
-	if (has_label)
-		(void)snprintf(subject, sizeof(subject), "%s (%s)", checker->name, checker->label);
-	all[report->n_findings - 1] = (struct check_finding){.rule = checker->rule,
-	    .severity = checker->severity,
-	    .name = copy_text(checker, checker->name),
-	    .label = checker->label ? copy_text(checker, checker->label) : NULL,
-	    .subject = copy_text(checker, has_label ? subject : checker->name),
-	    .message = copy_text(checker, bytes_text(&checker->message)),
-	    .advice = copy_text(checker, bytes_text(&checker->advice)),
-	    .command = checker->command.len > 0 ? copy_text(checker, bytes_text(&checker->command))
-						: NULL};
-	SET_TEXT(all[report->n_findings - 1].cluster_id, checker->cluster->cluster.cluster_id);
+	added->rule = checker->rule;
+	added->severity = checker->severity;
+	SET_TEXT(added->cluster_id, checker->cluster->cluster.cluster_id);
+	added->subject = added->name = pool_text(pool, checker->name);
+	added->label = pool_text(pool, checker->label);
+	if (added->label && added->label[0] != '\0')
+		added->subject = pool_format(pool, "%s (%s)", added->name, added->label);
+	added->message = pool_take(pool, &checker->message);
+	added->advice = pool_take(pool, &checker->advice);
+	added->command = pool_take(pool, &checker->command);
+	if (added->command[0] == '\0')
+		added->command = NULL;
 }
 
 static void end_finding(struct checker *checker)
@@ -70,9 +56,9 @@ static void end_finding(struct checker *checker)
 	if (checker->name && checker->severity >= checker->least)
 		add_finding(checker);
 	checker->name = checker->label = NULL;
-	bytes_clear(&checker->message);
-	bytes_clear(&checker->advice);
-	bytes_clear(&checker->command);
+	bytes_done(&checker->message);
+	bytes_done(&checker->advice);
+	bytes_done(&checker->command);
 }
 
 void found(struct checker *checker, const char *name)
@@ -151,30 +137,23 @@ void advise_admin(struct checker *checker, enum quorum_service service)
 
 /* What was not checked */
 
-bool check_omit(
+void check_omit(
     struct check_report *report, enum rule_id rule, const char *cluster_id, const char *format, ...)
 {
-	struct check_omission *all =
-	    array_add(report->omissions, &report->n_omissions, sizeof(*all));
-	struct check_omission *added;
+	struct check_omission *added =
+	    POOL_ADD(&report->pool, report->omissions, report->n_omissions);
 	va_list arguments;
 
-	if (!all)
-		return false;
-	report->omissions = all;
-	added = &all[report->n_omissions - 1];
 	added->rule = rule;
 	SET_TEXT(added->cluster_id, cluster_id);
 	va_start(arguments, format);
-	if (vasprintf(&added->reason, format, arguments) < 0)
-		added->reason = NULL;
+	added->reason = pool_vformat(&report->pool, format, arguments);
 	va_end(arguments);
-	return added->reason != NULL;
 }
 
 void not_checked(struct checker *checker, const char *reason)
 {
-	checker->no_memory |= !check_omit(
+	check_omit(
 	    checker->report, checker->rule, checker->cluster->cluster.cluster_id, "%s", reason);
 }
 
@@ -219,9 +198,8 @@ bool key_is_shown(const struct listed_key *key, uint64_t attributes)
 void keys_not_checked(struct checker *checker, size_t count)
 {
 	if (count > 0)
-		checker->no_memory |= !check_omit(checker->report, checker->rule,
-		    checker->cluster->cluster.cluster_id, "The lists show too little of %zu %s.",
-		    count, count == 1 ? "key" : "keys");
+		check_omit(checker->report, checker->rule, checker->cluster->cluster.cluster_id,
+		    "The lists show too little of %zu %s.", COUNTED(count, "key"));
 }
 
 void for_each_key(struct checker *checker, uint64_t attributes,
@@ -263,27 +241,21 @@ int check_apply(const struct inventory *inventory, enum severity least, struct c
     struct error *err)
 {
 	struct checker checker = {.cluster = inventory, .report = report, .least = least};
-	struct checked_cluster *all =
-	    array_add(report->clusters, &report->n_clusters, sizeof(*all));
+	struct checked_cluster *added =
+	    POOL_ADD(&report->pool, report->clusters, report->n_clusters);
 
-	if (!all)
-		return error_raise(err, ERR_MEMORY);
-	report->clusters = all;
-	all[report->n_clusters - 1] = inventory->cluster;
+	*added = inventory->cluster;
 	if (inventory->shown & SHOWN_HSMS)
-		all[report->n_clusters - 1].hsms = inventory->n_hsms;
-	all[report->n_clusters - 1].users = inventory->n_users;
-	all[report->n_clusters - 1].keys = inventory->n_keys;
+		added->hsms = inventory->n_hsms;
+	added->users = inventory->n_users;
+	added->keys = inventory->n_keys;
 	note_scope(&checker);
 	for (size_t i = 0; i < RULE_COUNT; i++) {
 		checker.rule = (enum rule_id)i;
 		functions[i](&checker);
 		end_finding(&checker);
 	}
-	bytes_done(&checker.message);
-	bytes_done(&checker.advice);
-	bytes_done(&checker.command);
-	return checker.no_memory ? error_raise(err, ERR_MEMORY) : 0;
+	return pool_check(&report->pool, err);
 }
 
 static size_t rank_of(const struct check_finding *finding)
@@ -305,9 +277,10 @@ int check_sort(struct check_report *report, struct error *err)
 		starts[i] += starts[i - 1];
 	for (size_t i = 0; i < report->n_findings; i++)
 		sorted[starts[rank_of(&report->findings[i])]++] = report->findings[i];
-	free(report->findings);
-	report->findings = sorted;
-	return 0;
+	if (report->n_findings > 0)
+		memcpy(report->findings, sorted, report->n_findings * sizeof(*sorted));
+	free(sorted);
+	return pool_check(&report->pool, err);
 }
 
 const struct check_finding *check_find(
@@ -339,20 +312,6 @@ bool check_next_group(
 
 void check_report_done(struct check_report *report)
 {
-	for (size_t i = 0; i < report->n_findings; i++) {
-		const struct check_finding *finding = &report->findings[i];
-
-		free(finding->name);
-		free(finding->label);
-		free(finding->subject);
-		free(finding->message);
-		free(finding->advice);
-		free(finding->command);
-	}
-	for (size_t i = 0; i < report->n_omissions; i++)
-		free(report->omissions[i].reason);
-	free(report->clusters);
-	free(report->findings);
-	free(report->omissions);
+	pool_done(&report->pool);
 	*report = (struct check_report){0};
 }

@@ -1,5 +1,4 @@
-/* What a rule reports with. These functions do not fail: a lack of memory is noted in the checker.
- */
+/* What a rule reports with. These functions do not fail: a lack of memory is noted in the pool. */
 #ifndef LOCALHSM_LAB_CHECK_CHECKER_H
 #define LOCALHSM_LAB_CHECK_CHECKER_H
 
@@ -7,7 +6,7 @@
 #include "lab/steps.h"
 #include "lab/check/inventory.h"
 
-#define ATTRIBUTE(name) (UINT64_C(1) << ATTR_##name)
+#define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
 #define REPLACE_ANCHOR "As an admin, move the clients to a newer anchor, and deregister this one."
 
 struct checker {
@@ -15,7 +14,6 @@ struct checker {
 	struct check_report *report;
 	enum rule_id rule;
 	enum severity least;
-	bool no_memory;
 	/* The finding that is being written. */
 	const char *name; /* NULL: there is none */
 	const char *label;

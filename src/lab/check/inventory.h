@@ -112,7 +112,7 @@ MUST_CHECK int check_apply(const struct inventory *inventory, enum severity leas
 /* After the last cluster. */
 MUST_CHECK int check_sort(struct check_report *report, struct error *err);
 /* Adds an omission. Returns false if memory runs out. */
-MUST_CHECK bool check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
+void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     const char *format, ...) PRINTF_LIKE(4, 5);
 
 #endif

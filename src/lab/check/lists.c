@@ -128,23 +128,22 @@ static bool take_cluster(struct inventory *inventory, struct listed_cluster *clu
 	return true;
 }
 
-static bool report_gaps(struct check_report *report, const struct lists *lists, const char *id)
+static void report_gaps(struct check_report *report, const struct lists *lists, const char *id)
 {
 	size_t count = 0;
-	bool ok = true;
 
-	for (size_t i = 0; ok && i < lists->n_notes; i++) {
+	for (size_t i = 0; i < lists->n_notes; i++) {
 		const struct lists_note *note = &lists->notes[i];
 		const size_t len = strlen(note->reason);
 
 		if (note->is_gap && strcmp(note->cluster_id, id) == 0 && count++ < GAPS_NAMED_MAX)
-			ok = check_omit(report, RULE_COUNT, id, "The lists have a gap. %s: %s%s",
+			check_omit(report, RULE_COUNT, id, "The lists have a gap. %s: %s%s",
 			    note->what, note->reason,
 			    len > 0 && note->reason[len - 1] == '.' ? "" : ".");
 	}
-	return ok && (count <= GAPS_NAMED_MAX ||
-			 check_omit(report, RULE_COUNT, id, "The lists have %zu more gaps.",
-			     count - GAPS_NAMED_MAX));
+	if (count > GAPS_NAMED_MAX)
+		check_omit(report, RULE_COUNT, id, "The lists have %zu more gaps.",
+		    count - GAPS_NAMED_MAX);
 }
 
 static int check_cluster(const struct lists *lists, struct listed_cluster *cluster,
@@ -166,21 +165,18 @@ static int check_cluster(const struct lists *lists, struct listed_cluster *clust
 						   : error_raise(err, ERR_MEMORY);
 
 	/* describe-clusters also shows the clusters that nobody has collected. */
-	if (rc == 0 && inventory.has_contents && cluster->cluster_id[0] != '\0' &&
-	    !report_gaps(report, lists, cluster->cluster_id))
-		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0 && inventory.has_contents && cluster->cluster_id[0] != '\0')
+		report_gaps(report, lists, cluster->cluster_id);
 	inventory_done(&inventory);
 	return rc;
 }
 
-static bool report_left_out(struct check_report *report, const struct lists *lists, const char *id)
+static void report_left_out(struct check_report *report, const struct lists *lists, const char *id)
 {
-	bool ok = report_gaps(report, lists, "");
-
-	for (size_t i = 0; ok && !id && i < lists->n_idle; i++)
-		ok = check_omit(report, RULE_COUNT, lists->idle[i],
+	report_gaps(report, lists, "");
+	for (size_t i = 0; !id && i < lists->n_idle; i++)
+		check_omit(report, RULE_COUNT, lists->idle[i],
 		    "The cluster is not in service: it is not activated yet, or is being deleted.");
-	return ok;
 }
 
 int check_lists(const char *directory, int64_t now, const struct check_request *request,
@@ -203,8 +199,8 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 		rc = error_raisef(err, ERR_LAB,
 		    "The lists show no cluster %s in service. Collect it too, with --cluster-id",
 		    id);
-	if (rc == 0 && !report_left_out(report, &lists, id))
-		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		report_left_out(report, &lists, id);
 	lists_done(&lists);
 	return rc == 0 ? check_sort(report, err) : rc;
 }

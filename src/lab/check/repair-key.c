@@ -1,8 +1,9 @@
 /* Repairs a key by repeating the change that some HSMs missed. */
 #include "lab/check/contents.h"
 
-#include "lab/steps.h"
+#include "base/array.h"
 #include "lab/compare.h"
+#include "lab/steps.h"
 #include "localhsm/key-difference.h"
 #include "partition/audit-names.h"
 #include "store/rows/summary.h"
@@ -112,7 +113,7 @@ static void set_attribute(
 
 static void repeat_deletion(struct key_repair *key, const struct key_view *view, bool is_protected)
 {
-	const struct key_view destroyable = {.flags = UINT64_C(1) << ATTR_DESTROYABLE};
+	const struct key_view destroyable = {.flags = ATTRIBUTE_BIT(ATTR_DESTROYABLE)};
 	const struct difference fix = {.name = key->name, .fix = FIX_KEY_DELETE};
 	bool is_on_one_hsm = (key->item->held_by & (key->item->held_by - 1)) == 0;
 
@@ -236,14 +237,14 @@ static void take_final_values(struct changes *changes)
 	struct key_view *model = &changes->model->view;
 
 	model->flags &= ~(changes->attributes &
-			  (UINT64_C(1) << ATTR_EXTRACTABLE | UINT64_C(1) << ATTR_MODIFIABLE));
-	model->flags |= changes->attributes & UINT64_C(1) << ATTR_WRAP_WITH_TRUSTED;
+			  (ATTRIBUTE_BIT(ATTR_EXTRACTABLE) | ATTRIBUTE_BIT(ATTR_MODIFIABLE)));
+	model->flags |= changes->attributes & ATTRIBUTE_BIT(ATTR_WRAP_WITH_TRUSTED);
 }
 
 static void repeat_changes(struct key_repair *key, const struct changes *changes)
 {
 	const struct key_view *model = &changes->model->view;
-	uint64_t trusted = changes->attributes & (UINT64_C(1) << ATTR_TRUSTED);
+	uint64_t trusted = changes->attributes & ATTRIBUTE_BIT(ATTR_TRUSTED);
 	/* An admin sets trusted, and the owner all else: one line cannot do both. */
 	uint64_t attributes = trusted ? trusted : changes->attributes;
 	char *change = (char *)changes->sharing.data;
@@ -293,24 +294,21 @@ static int read_changes(struct contents *contents, struct error *err)
 	rc = store_audit_latest(contents->store,
 	    AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT), INT32_MAX,
 	    &changes->rows, &changes->count, err);
-	if (rc == 0 && changes->count > 0)
-		qsort(changes->rows, changes->count, sizeof(*changes->rows), by_key_then_newest);
+	if (rc == 0)
+		array_sort(
+		    changes->rows, changes->count, sizeof(*changes->rows), by_key_then_newest);
 	return rc;
+}
+
+static int by_handle(const void *handle, const void *row)
+{
+	return COMPARE(*(const uint64_t *)handle, handle_of(row));
 }
 
 static size_t first_change(const struct key_changes *changes, uint64_t handle)
 {
-	size_t low = 0, high = changes->count;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (handle_of(&changes->rows[middle]) < handle)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return array_lower_bound(
+	    &handle, changes->rows, changes->count, sizeof(*changes->rows), by_handle);
 }
 
 /* Bit i stands for contents->hsms[i]. 0 for a refusal, and for a row of another HSM. */
@@ -362,7 +360,7 @@ static int even_out(struct key_repair *key, struct error *err)
 		rc = i == hsm ? 0 : note_changes(key, i, &changes, err);
 	if (rc == 0 && bytes_failed(&changes.sharing))
 		rc = error_raise(err, ERR_MEMORY);
-	if (rc == 0 && (changes.attributes & ~(UINT64_C(1) << ATTR_MODIFIABLE)))
+	if (rc == 0 && (changes.attributes & ~ATTRIBUTE_BIT(ATTR_MODIFIABLE)))
 		rc = find_without(key, ATTR_MODIFIABLE, &frozen, err);
 	if (rc == 0 && frozen != 0) {
 		advise_replacement(key, changes.unlike);

@@ -1,16 +1,13 @@
 /* Comparing two clusters: which they are, their quorum values, and the list of what is found. */
 #include "lab/compare/private.h"
 
-#include "base/array.h"
 #include "base/error.h"
-#include "base/text.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/quorum.h"
 #include "store/store.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 const char *difference_kind_name(enum difference_kind kind)
@@ -39,34 +36,10 @@ const char *difference_kind_name(enum difference_kind kind)
 
 /* The list */
 
-static void difference_done(struct difference *difference)
-{
-	free(difference->name);
-	free(difference->label);
-	free(difference->member);
-	free(difference->source);
-	free(difference->destination);
-	free(difference->destination_reference);
-	free(difference->owner);
-	free(difference->reason);
-}
-
 void comparison_done(struct comparison *comparison)
 {
-	for (size_t i = 0; i < comparison->count; i++)
-		difference_done(&comparison->differences[i]);
-	free(comparison->differences);
+	pool_done(&comparison->pool);
 	memset(comparison, 0, sizeof(*comparison));
-}
-
-static int grow(struct comparison *found, struct error *err)
-{
-	struct difference *grown = array_grow(found->differences, found->count, sizeof(*grown));
-
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	found->differences = grown;
-	return 0;
 }
 
 /* While a cluster is migrated, its HSMs refuse all that a command here could do. */
@@ -79,17 +52,22 @@ static bool is_limited(const struct compared_cluster *side)
 	return false;
 }
 
+static enum side changed_side(const struct difference *difference)
+{
+	return difference->changes_source ? SIDE_SOURCE : SIDE_DESTINATION;
+}
+
 /* Replicating takes both sides: what is on one HSM less may not be read, either. */
 static const struct topology_hsm *find_faulty(
-    const struct compare *compare, const struct finding *finding)
+    const struct compare *compare, const struct difference *difference)
 {
-	bool takes_both = finding->fix == FIX_USER_REPLICATE || finding->fix == FIX_KEY_REPLICATE;
+	bool takes_both = difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE;
 
 	for (enum side side = SIDE_SOURCE; side < SIDES; side++) {
 		const struct topology_cluster *cluster = &compare->sides[side].cluster;
 
 		for (size_t i = 0; i < cluster->n_hsms; i++) {
-			if ((takes_both || side == finding->changed) &&
+			if ((takes_both || side == changed_side(difference)) &&
 			    !compare_is_sound(&cluster->hsms[i]))
 				return &cluster->hsms[i];
 		}
@@ -97,81 +75,52 @@ static const struct topology_hsm *find_faulty(
 	return NULL;
 }
 
-#define REFUSAL_SIZE 160
-
-/* Why no command would do as things are, whatever it is; "" where one does. */
-static void ask_clusters(
-    const struct compare *compare, const struct finding *finding, char refusal[REFUSAL_SIZE])
+/* Why no command would do as things are, whatever it is; NULL where one does. */
+static const char *ask_clusters(const struct compare *compare, const struct difference *difference)
 {
-	const struct topology_hsm *faulty = find_faulty(compare, finding);
-	const char *doubt = compare_doubt_fix(compare, finding->fix);
+	const struct topology_hsm *faulty = find_faulty(compare, difference);
+	const char *doubt = compare_doubt_fix(compare, difference->fix);
 
-	refusal[0] = '\0';
-	if (finding->fix == FIX_NONE)
-		return;
 	if (doubt)
-		(void)snprintf(refusal, REFUSAL_SIZE, "%s", doubt);
-	else if (is_limited(&compare->sides[finding->changed]))
-		(void)snprintf(refusal, REFUSAL_SIZE, "%s", error_text(ERR_LIMITED_WRITE));
-	else if (faulty)
-		(void)snprintf(refusal, REFUSAL_SIZE,
-		    "%s has a fault, and the command must reach every HSM. 'localhsm fault list' "
-		    "shows it",
-		    faulty->hsm_id);
+		return doubt;
+	if (is_limited(&compare->sides[changed_side(difference)]))
+		return error_text(ERR_LIMITED_WRITE);
+	if (!faulty)
+		return NULL;
+	return pool_format(&compare->found->pool,
+	    "%s has a fault, and the command must reach every HSM. 'localhsm fault list' shows it",
+	    faulty->hsm_id);
 }
 
 /* Admins replicate keys and make them trusted; the rest is for the owner of the key. */
-static bool is_for_owner(const struct finding *finding)
+static bool is_for_owner(const struct difference *difference)
 {
-	return finding->fix == FIX_KEY_DELETE || finding->fix == FIX_KEY_SHARE ||
-	       finding->fix == FIX_KEY_UNSHARE ||
-	       (finding->fix == FIX_KEY_SET_ATTRIBUTE &&
-		   strcmp(finding->member, key_attribute_name(ATTR_TRUSTED)) != 0);
+	return difference->fix == FIX_KEY_DELETE || difference->fix == FIX_KEY_SHARE ||
+	       difference->fix == FIX_KEY_UNSHARE ||
+	       (difference->fix == FIX_KEY_SET_ATTRIBUTE &&
+		   strcmp(difference->member, key_attribute_name(ATTR_TRUSTED)) != 0);
 }
 
-static int add(struct compare *compare, const struct finding *finding, struct error *err)
+void compare_add(struct compare *compare, const struct difference *difference)
 {
 	struct comparison *found = compare->found;
-	struct difference *difference;
-	char refusal[REFUSAL_SIZE];
-	bool is_refused, failed = false;
-	int rc = grow(found, err);
+	struct pool *pool = &found->pool;
+	struct difference *added = POOL_ADD(pool, found->differences, found->count);
+	const bool has_reason = !compare->is_apart || difference->kind == DIFFERENCE_UNKNOWN;
+	const char *refusal = NULL;
 
-	if (rc != 0)
-		return rc;
-	ask_clusters(compare, finding, refusal);
-	is_refused = refusal[0] != '\0';
-	difference = &found->differences[found->count++];
-	*difference = (struct difference){
-	    .kind = finding->kind,
-	    .name = copy_optional_text(finding->name, &failed),
-	    .label = copy_optional_text(finding->label, &failed),
-	    .member = copy_optional_text(finding->member, &failed),
-	    .source = copy_optional_text(finding->source, &failed),
-	    .destination = copy_optional_text(finding->destination, &failed),
-	    .destination_reference = copy_optional_text(finding->destination_reference, &failed),
-	    .fix = is_refused ? FIX_NONE : finding->fix,
-	    .owner = !is_refused && is_for_owner(finding)
-			 ? copy_optional_text(finding->owner, &failed)
-			 : NULL,
-	    .reason = copy_optional_text(is_refused ? refusal : finding->reason, &failed),
-	    .changes_source = finding->changed == SIDE_SOURCE,
-	    .role = finding->role,
-	};
-	return failed ? error_raise(err, ERR_MEMORY) : 0;
-}
-
-int compare_add(struct compare *compare, const struct finding *finding, struct error *err)
-{
-	struct finding plain = *finding;
-
-	if (!compare->is_apart)
-		return add(compare, finding, err);
-	plain.fix = FIX_NONE;
-	plain.owner = NULL;
-	if (plain.kind != DIFFERENCE_UNKNOWN)
-		plain.reason = NULL;
-	return add(compare, &plain, err);
+	if (!compare->is_apart && difference->fix != FIX_NONE)
+		refusal = ask_clusters(compare, difference);
+	*added = *difference;
+	added->name = pool_text(pool, difference->name);
+	added->label = pool_text(pool, difference->label);
+	added->member = pool_text(pool, difference->member);
+	added->source = pool_text(pool, difference->source);
+	added->destination = pool_text(pool, difference->destination);
+	added->destination_reference = pool_text(pool, difference->destination_reference);
+	added->fix = refusal || compare->is_apart ? FIX_NONE : difference->fix;
+	added->owner = is_for_owner(added) ? pool_text(pool, difference->owner) : NULL;
+	added->reason = refusal ? refusal : pool_text(pool, has_reason ? difference->reason : NULL);
 }
 
 /* Quorum values */
@@ -231,29 +180,28 @@ static const char *refuse_value(const struct compare *compare, unsigned value, b
 	       "keys first";
 }
 
-static int compare_quorum_value(
-    struct compare *compare, enum quorum_service service, bool is_raised, struct error *err)
+static void compare_quorum_value(
+    struct compare *compare, enum quorum_service service, bool is_raised)
 {
 	unsigned a = compare->quorum[SIDE_SOURCE][service];
 	unsigned b = compare->quorum[SIDE_DESTINATION][service];
 	const char *reason = refuse_value(compare, a, is_raised);
 	char texts[SIDES][12];
-	const struct finding finding = {
+	const struct difference difference = {
 	    .kind = DIFFERENCE_QUORUM_VALUE,
 	    .name = quorum_service_name(service),
 	    .source = texts[SIDE_SOURCE],
 	    .destination = texts[SIDE_DESTINATION],
 	    .fix = reason ? FIX_NONE : FIX_SET_QUORUM_VALUE,
 	    .reason = reason,
-	    .changed = SIDE_DESTINATION,
 	};
 
 	if (a == b || (a > b) != is_raised || !has_service(compare, service) ||
 	    !compare_knows_quorum(compare))
-		return 0;
+		return;
 	(void)snprintf(texts[SIDE_SOURCE], sizeof(texts[SIDE_SOURCE]), "%u", a);
 	(void)snprintf(texts[SIDE_DESTINATION], sizeof(texts[SIDE_DESTINATION]), "%u", b);
-	return compare_add(compare, &finding, err);
+	compare_add(compare, &difference);
 }
 
 /*
@@ -270,17 +218,18 @@ static bool changes_quorum_first(const struct compare *compare, bool is_raised)
 	return is_raised ? is_reversed : !is_reversed;
 }
 
-static int compare_quorum_values(struct compare *compare, bool is_raised, struct error *err)
+static void compare_quorum_values(struct compare *compare, bool is_raised)
 {
 	bool is_first = changes_quorum_first(compare, is_raised);
-	int rc = is_first ? compare_quorum_value(compare, QUORUM_QUORUM, is_raised, err) : 0;
 
-	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
+	if (is_first)
+		compare_quorum_value(compare, QUORUM_QUORUM, is_raised);
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)
-			rc = compare_quorum_value(compare, i, is_raised, err);
+			compare_quorum_value(compare, i, is_raised);
 	}
-	return rc == 0 && !is_first ? compare_quorum_value(compare, QUORUM_QUORUM, is_raised, err)
-				    : rc;
+	if (!is_first)
+		compare_quorum_value(compare, QUORUM_QUORUM, is_raised);
 }
 
 static int compare_all(struct compare *compare, struct error *err)
@@ -299,17 +248,17 @@ static int compare_all(struct compare *compare, struct error *err)
 	    compare->clones && !(compare->by_lists && compare->listed[SIDE_SOURCE].facts->count > 1);
 	compare->found->has_passwords = compare->has_passwords;
 	compare->found->by_lists = compare->by_lists;
-	if (rc == 0)
-		rc = compare_tell_gaps(compare, err);
-	if (rc == 0)
-		rc = compare_quorum_values(compare, false, err);
-	if (rc == 0)
-		rc = compare_users(compare, false, err);
+	if (rc != 0)
+		return rc;
+	compare_tell_gaps(compare);
+	compare_quorum_values(compare, false);
+	rc = compare_users(compare, false, err);
 	if (rc == 0)
 		rc = compare_keys(compare, err);
 	if (rc == 0)
 		rc = compare_users(compare, true, err);
-	return rc == 0 ? compare_quorum_values(compare, true, err) : rc;
+	compare_quorum_values(compare, true);
+	return rc == 0 ? pool_check(&compare->found->pool, err) : rc;
 }
 
 static void close_all(struct compare *compare)
@@ -319,7 +268,6 @@ static void close_all(struct compare *compare)
 	compare_close_twins(compare);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		compare_close_cluster(&compare->sides[i]);
-	free(compare->keepers);
 }
 
 int compare_clusters(struct estate *estate, const struct compare_request *request,

@@ -2,12 +2,10 @@
  * One token key of two clusters that are compared, and the command that is next. It is opened only
  * if it is not one version on all HSMs.
  */
-#include "base/array.h"
 #include "base/error.h"
 #include "base/secret.h"
 #include "lab/compare/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool is_full(const struct merged_pair *pair, enum side side)
@@ -112,19 +110,13 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
 }
 
 /* Whoever has a key that stays is not deleted. */
-static int note_keeper(struct compare *compare, const char *owner, struct error *err)
+static void note_keeper(struct compare *compare, const char *owner)
 {
-	char(*grown)[USERNAME_MAX + 1];
-	size_t n = compare->n_keepers;
+	struct pool *pool = &compare->found->pool;
+	const size_t n = compare->n_keepers;
 
-	if (n > 0 && strcmp(compare->keepers[n - 1], owner) == 0)
-		return 0;
-	grown = array_grow(compare->keepers, n, sizeof(*grown));
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	compare->keepers = grown;
-	memcpy(compare->keepers[compare->n_keepers++], owner, strlen(owner) + 1);
-	return 0;
+	if (n == 0 || strcmp(compare->keepers[n - 1], owner) != 0)
+		*POOL_ADD(pool, compare->keepers, compare->n_keepers) = pool_text(pool, owner);
 }
 
 static void count_copy(struct compare *compare, enum side to, const struct key_view *key)
@@ -135,11 +127,11 @@ static void count_copy(struct compare *compare, enum side to, const struct key_v
 	counts->asymmetric += key->class != KEY_CLASS_SECRET;
 }
 
-static int report(const struct merged_pair *pair, const struct finding *finding, enum fix fix,
-    const struct error *refusal, struct error *err)
+static void report(const struct merged_pair *pair, const struct difference *difference,
+    enum fix fix, const struct error *refusal)
 {
 	const struct merged_key *destination = pair->merged[SIDE_DESTINATION];
-	struct finding complete = *finding;
+	struct difference complete = *difference;
 	char reference[KEY_REFERENCE_SIZE];
 
 	if (pair->compare->by_material && pair->merged[SIDE_SOURCE] && destination) {
@@ -148,14 +140,14 @@ static int report(const struct merged_pair *pair, const struct finding *finding,
 	}
 	complete.fix = refusal->code ? FIX_NONE : fix;
 	complete.reason = refusal->code ? compare_reason(refusal) : NULL;
-	return compare_add(pair->compare, &complete, err);
+	compare_add(pair->compare, &complete);
 }
 
 /* A key that one side has, and the other may have. */
-static int report_unknown(const struct merged_pair *pair, const char *name,
-    const struct key_object *key, const struct error *reason, struct error *err)
+static void report_unknown(const struct merged_pair *pair, const char *name,
+    const struct key_object *key, const struct error *reason)
 {
-	const struct finding finding = {
+	const struct difference difference = {
 	    .kind = DIFFERENCE_UNKNOWN,
 	    .name = name,
 	    .label = key->view.label,
@@ -163,22 +155,22 @@ static int report_unknown(const struct merged_pair *pair, const char *name,
 	    .source = pair->merged[SIDE_SOURCE] ? "present" : "unknown",
 	    .destination = pair->merged[SIDE_SOURCE] ? "unknown" : "present",
 	};
-	int rc = pair->merged[SIDE_SOURCE] ? 0 : note_keeper(pair->compare, key->view.owner, err);
 
-	return rc == 0 ? report(pair, &finding, FIX_NONE, reason, err) : rc;
+	if (!pair->merged[SIDE_SOURCE])
+		note_keeper(pair->compare, key->view.owner);
+	report(pair, &difference, FIX_NONE, reason);
 }
 
 static int report_absence(const struct merged_pair *pair, const char *name,
     const struct key_object *key, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	struct finding finding = {
+	struct difference difference = {
 	    .kind = DIFFERENCE_KEY,
 	    .name = name,
 	    .label = key->view.label,
 	    .source = "present",
 	    .destination = "absent",
-	    .changed = SIDE_DESTINATION,
 	};
 	int rc = 0;
 
@@ -193,7 +185,8 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 		rc = compare_ask_copy(pair->compare, SIDE_DESTINATION, key, false, &refusal, err);
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, SIDE_DESTINATION, &key->view);
-	return rc == 0 ? report(pair, &finding, FIX_KEY_REPLICATE, &refusal, err) : rc;
+	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
+	return rc;
 }
 
 static const char *coverage_text(const struct merged_pair *pair, enum side side)
@@ -203,16 +196,16 @@ static const char *coverage_text(const struct merged_pair *pair, enum side side)
 	return coverage_name(is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static struct finding coverage_of(const struct merged_pair *pair, const char *name,
+static struct difference coverage_of(const struct merged_pair *pair, const char *name,
     const struct key_object *key, enum side changed)
 {
-	return (struct finding){
+	return (struct difference){
 	    .kind = DIFFERENCE_KEY_COVERAGE,
 	    .name = name,
 	    .label = key->view.label,
 	    .source = coverage_text(pair, SIDE_SOURCE),
 	    .destination = coverage_text(pair, SIDE_DESTINATION),
-	    .changed = changed,
+	    .changes_source = changed == SIDE_SOURCE,
 	    .owner = key->view.owner,
 	};
 }
@@ -221,19 +214,18 @@ static int report_surplus(const struct merged_pair *pair, const char *name,
     const struct key_object *key, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	struct finding coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
-		       finding = coverage;
+	struct difference coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
+			  difference = coverage;
 	int rc = ask_deletions(pair, NULL, &refusal, err);
 
-	finding.kind = DIFFERENCE_KEY;
-	finding.source = "absent";
-	finding.destination = "present";
-	if (rc == 0 && refusal.code)
-		rc = note_keeper(pair->compare, key->view.owner, err);
-	if (rc == 0)
-		rc = report(pair, &finding, FIX_KEY_DELETE, &refusal, err);
-	if (rc == 0 && !is_full(pair, SIDE_DESTINATION))
-		rc = report(pair, &coverage, FIX_KEY_DELETE, &refusal, err);
+	difference.kind = DIFFERENCE_KEY;
+	difference.source = "absent";
+	difference.destination = "present";
+	if (refusal.code)
+		note_keeper(pair->compare, key->view.owner);
+	report(pair, &difference, FIX_KEY_DELETE, &refusal);
+	if (!is_full(pair, SIDE_DESTINATION))
+		report(pair, &coverage, FIX_KEY_DELETE, &refusal);
 	return rc;
 }
 
@@ -245,7 +237,7 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
     const struct key_object *other, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	struct finding finding = coverage_of(pair, name, other, side);
+	struct difference difference = coverage_of(pair, name, other, side);
 	int rc = 0;
 
 	if (pair->merged[side]->differs)
@@ -268,7 +260,8 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    "replicated");
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, side, &other->view);
-	return rc == 0 ? report(pair, &finding, FIX_KEY_REPLICATE, &refusal, err) : rc;
+	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
+	return rc;
 }
 
 /* A key that was wrapped is changed in place or not at all: nothing could replicate it again. */
@@ -330,32 +323,32 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 {
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
 	struct key_exchange exchange = {.refusal = ERROR_INIT};
-	struct finding finding = coverage_of(pair, name, source, SIDE_DESTINATION);
+	struct difference difference = coverage_of(pair, name, source, SIDE_DESTINATION);
 	bool is_replaced = false;
-	int rc = 0;
+	int rc;
 
 	if (pair->compare->by_lists) {
 		exchange.doubt =
 		    compare_doubt_keys(pair, (const struct key_object *[]){source, destination});
-		rc = compare_tell_doubt(pair, &exchange.doubt, source->view.label, err);
+		compare_tell_doubt(pair, &exchange.doubt, source->view.label);
 	}
-	if (rc == 0)
-		rc = plan_exchange(pair, source, &exchange, err);
+	rc = plan_exchange(pair, source, &exchange, err);
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
 		    &side->hsms[pair->merged[SIDE_DESTINATION]->first], source, destination,
 		    &exchange, &is_replaced, err);
 	if (rc == 0 && !is_replaced)
-		rc = note_keeper(pair->compare, destination->view.owner, err);
+		note_keeper(pair->compare, destination->view.owner);
 	if (rc != 0 || (is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION)))
 		return rc;
 	if (!is_full(pair, SIDE_SOURCE))
 		return report_coverage(pair, name, SIDE_SOURCE,
 		    pair->compare->by_material ? source : destination, err);
-	finding.owner = destination->view.owner;
-	if (is_replaced || exchange.is_due)
-		return report(pair, &finding, FIX_KEY_DELETE, &exchange.refusal, err);
-	return report_coverage(pair, name, SIDE_DESTINATION, source, err);
+	difference.owner = destination->view.owner;
+	if (!is_replaced && !exchange.is_due)
+		return report_coverage(pair, name, SIDE_DESTINATION, source, err);
+	report(pair, &difference, FIX_KEY_DELETE, &exchange.refusal);
+	return 0;
 }
 
 int compare_merged_pair(const struct merged_pair *pair, struct error *err)
@@ -375,7 +368,7 @@ int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 		return rc;
 	key_reference_text(key.view.reference, name);
 	if ((!a || !b) && pair->compare->by_lists && compare_doubt_absence(pair, &doubt)) {
-		rc = report_unknown(pair, name, &key, &doubt, err);
+		report_unknown(pair, name, &key, &doubt);
 	} else if (!a) {
 		rc = report_surplus(pair, name, &key, err);
 	} else if (!b) {

@@ -37,10 +37,10 @@ static bool is_replaced(const struct key_pair *pair)
 }
 
 /* What stays is better changed in part than not at all. */
-static int tell(struct key_pair *pair, const struct key_difference *difference, struct error *err)
+static void tell(struct key_pair *pair, const struct key_difference *difference)
 {
 	bool stays = pair->exchange->is_held || difference->fix == FIX_KEY_DELETE;
-	struct finding finding = {
+	struct difference told = {
 	    .kind = difference->kind,
 	    .name = pair->name,
 	    .label = pair->a->view.label,
@@ -52,23 +52,22 @@ static int tell(struct key_pair *pair, const struct key_difference *difference, 
 	    .fix = is_replaced(pair) ? FIX_KEY_DELETE
 		   : stays           ? FIX_NONE
 				     : difference->fix,
-	    .changed = SIDE_DESTINATION,
 	    .owner = pair->b->view.owner,
 	};
 
 	if (pair->is_dry) {
 		pair->must_go = pair->must_go || difference->fix == FIX_KEY_DELETE;
-		return 0;
+		return;
 	}
-	if (finding.fix == FIX_NONE)
-		finding.reason = difference->reason && !pair->exchange->is_held
+	if (told.fix == FIX_NONE)
+		told.reason = difference->reason && !pair->exchange->is_held
 				     ? difference->reason
 				     : compare_reason(&pair->exchange->refusal);
-	return compare_add(pair->compare, &finding, err);
+	compare_add(pair->compare, &told);
 }
 
 /* Both may be secret: nothing is told but that they differ. */
-static int compare_material(struct key_pair *pair, struct error *err)
+static void compare_material(struct key_pair *pair)
 {
 	static const struct key_difference difference = {
 	    .kind = DIFFERENCE_MATERIAL,
@@ -82,12 +81,11 @@ static int compare_material(struct key_pair *pair, struct error *err)
 
 	if (pair->compare->by_lists)
 		same = pair->exchange->doubt.match != MATCH_DIFFERENT;
-	if (same || pair->compare->has_other_keys || pair->compare->by_material)
-		return 0;
-	return tell(pair, &difference, err);
+	if (!same && !pair->compare->has_other_keys && !pair->compare->by_material)
+		tell(pair, &difference);
 }
 
-static int compare_owners(struct key_pair *pair, struct error *err)
+static void compare_owners(struct key_pair *pair)
 {
 	const struct key_difference difference = {
 	    .kind = DIFFERENCE_OWNER,
@@ -96,9 +94,8 @@ static int compare_owners(struct key_pair *pair, struct error *err)
 	    .fix = FIX_KEY_DELETE,
 	};
 
-	return strcmp(difference.source, difference.destination) == 0
-		   ? 0
-		   : tell(pair, &difference, err);
+	if (strcmp(difference.source, difference.destination) != 0)
+		tell(pair, &difference);
 }
 
 /* Attributes */
@@ -174,8 +171,7 @@ static void put_attribute(
 }
 
 /* Whether key set-attribute takes the source's value, or the key must be replicated again. */
-static int find_fix(
-    struct key_pair *pair, enum key_attribute attribute, enum fix *fix, struct error *err)
+static enum fix find_fix(struct key_pair *pair, enum key_attribute attribute)
 {
 	const struct key_view *source = &pair->a->view;
 	struct attribute_value value = {
@@ -184,17 +180,13 @@ static int find_fix(
 	    .flag = key_view_flag(source, attribute),
 	};
 	struct error refusal = ERROR_INIT;
-	int rc = 0;
+	int rc;
 
 	bytes_append(&value.binary, source->id, source->id_len);
-	if (bytes_failed(&value.binary))
-		rc = error_raise(err, ERR_MEMORY);
-	else if (partition_apply_attribute(pair->hsm, &pair->changed, &value, &refusal) == 0)
-		*fix = FIX_KEY_SET_ATTRIBUTE;
-	else
-		*fix = FIX_KEY_DELETE;
+	pair->compare->found->pool.failed |= bytes_failed(&value.binary);
+	rc = partition_apply_attribute(pair->hsm, &pair->changed, &value, &refusal);
 	bytes_done(&value.binary);
-	return rc;
+	return rc == 0 ? FIX_KEY_SET_ATTRIBUTE : FIX_KEY_DELETE;
 }
 
 /* Why a key that was wrapped keeps an attribute, if the reason is not the HSM's refusal. */
@@ -210,8 +202,8 @@ static const char *explain_moved(const struct key_pair *pair, enum key_attribute
 	return NULL;
 }
 
-static int tell_attribute(struct key_pair *pair, enum key_attribute attribute, const char *a,
-    const char *b, struct error *err)
+static void tell_attribute(
+    struct key_pair *pair, enum key_attribute attribute, const char *a, const char *b)
 {
 	struct key_difference difference = {
 	    .kind = DIFFERENCE_ATTRIBUTE,
@@ -220,14 +212,13 @@ static int tell_attribute(struct key_pair *pair, enum key_attribute attribute, c
 	    .destination = b,
 	    .reason = pair->compare->by_material ? explain_moved(pair, attribute) : NULL,
 	};
-	int rc = 0;
 
 	if (!pair->compare->is_apart && !difference.reason)
-		rc = find_fix(pair, attribute, &difference.fix, err);
+		difference.fix = find_fix(pair, attribute);
 	if (pair->compare->by_material && attribute == ATTR_KEY_TYPE)
 		difference.reason = "The key was unwrapped as another type. Unwrap it again with "
 				    "the source's type as --key-type-class";
-	return rc == 0 ? tell(pair, &difference, err) : rc;
+	tell(pair, &difference);
 }
 
 /* The encoded private key, whose length is shown, may be a byte longer than another. */
@@ -238,22 +229,19 @@ static bool is_of_material(const struct key_view *key, enum key_attribute attrib
 	       (attribute == ATTR_KEY_LENGTH_BYTES && key->class != KEY_CLASS_SECRET);
 }
 
-static int compare_attribute(struct key_pair *pair, enum key_attribute attribute, struct error *err)
+static void compare_attribute(struct key_pair *pair, enum key_attribute attribute)
 {
 	const struct key_view *const *listed = pair->exchange->doubt.material;
 	const bool is_listed = pair->compare->by_lists && is_of_material(&pair->a->view, attribute);
 	struct bytes a = BYTES_INIT, b = BYTES_INIT;
-	int rc = 0;
 
 	put_attribute(is_listed ? listed[SIDE_SOURCE] : &pair->a->view, attribute, &a);
 	put_attribute(is_listed ? listed[SIDE_DESTINATION] : &pair->b->view, attribute, &b);
-	if (bytes_failed(&a) || bytes_failed(&b))
-		rc = error_raise(err, ERR_MEMORY);
-	else if (strcmp(bytes_text(&a), bytes_text(&b)) != 0)
-		rc = tell_attribute(pair, attribute, bytes_text(&a), bytes_text(&b), err);
+	pair->compare->found->pool.failed |= bytes_failed(&a) || bytes_failed(&b);
+	if (strcmp(bytes_text(&a), bytes_text(&b)) != 0)
+		tell_attribute(pair, attribute, bytes_text(&a), bytes_text(&b));
 	bytes_done(&a);
 	bytes_done(&b);
-	return rc;
 }
 
 static bool is_printed(enum key_attribute attribute)
@@ -281,15 +269,13 @@ static bool is_compared(const struct key_pair *pair, enum key_attribute attribut
 }
 
 /* In the order of the table; modifiable last, for behind it nothing can be set any more. */
-static int compare_attributes(struct key_pair *pair, struct error *err)
+static void compare_attributes(struct key_pair *pair)
 {
-	int rc = 0;
-
-	for (enum key_attribute i = ATTR_KEY_TYPE; rc == 0 && i < ATTR_COUNT; i++) {
+	for (enum key_attribute i = ATTR_KEY_TYPE; i < ATTR_COUNT; i++) {
 		if (is_compared(pair, i) && i != ATTR_MODIFIABLE)
-			rc = compare_attribute(pair, i, err);
+			compare_attribute(pair, i);
 	}
-	return rc == 0 ? compare_attribute(pair, ATTR_MODIFIABLE, err) : rc;
+	compare_attribute(pair, ATTR_MODIFIABLE);
 }
 
 /* Sharees */
@@ -354,7 +340,9 @@ static int tell_sharee(
 	};
 	int rc = in_source ? share(pair, &difference, err) : unshare(pair, &difference, err);
 
-	return rc == 0 ? tell(pair, &difference, err) : rc;
+	if (rc == 0)
+		tell(pair, &difference);
+	return rc;
 }
 
 /* Skips the names that the key is shared with. NULL ends the list. */
@@ -396,8 +384,8 @@ static int compare_sharees(struct key_pair *pair, struct error *err)
 	return rc;
 }
 
-static int compare_quorum_value(
-    struct key_pair *pair, const char *member, unsigned a, unsigned b, struct error *err)
+static void compare_quorum_value(
+    struct key_pair *pair, const char *member, unsigned a, unsigned b)
 {
 	char source[12], destination[12];
 	const struct key_difference difference = {
@@ -410,29 +398,23 @@ static int compare_quorum_value(
 
 	if (a == b || pair->exchange->doubt.lacks_quorum_values[SIDE_SOURCE] ||
 	    pair->exchange->doubt.lacks_quorum_values[SIDE_DESTINATION])
-		return 0;
+		return;
 	(void)snprintf(source, sizeof(source), "%u", a);
 	(void)snprintf(destination, sizeof(destination), "%u", b);
-	return tell(pair, &difference, err);
+	tell(pair, &difference);
 }
 
 static int look(struct key_pair *pair, struct error *err)
 {
 	const struct key_view *a = &pair->a->view, *b = &pair->b->view;
-	int rc = compare_material(pair, err);
+	int rc;
 
-	if (rc == 0)
-		rc = compare_owners(pair, err);
-	if (rc == 0)
-		rc = compare_attributes(pair, err);
-	if (rc == 0)
-		rc = compare_sharees(pair, err);
-	if (rc == 0)
-		rc = compare_quorum_value(
-		    pair, "manage-key-quorum-value", a->manage_quorum, b->manage_quorum, err);
-	if (rc == 0)
-		rc = compare_quorum_value(
-		    pair, "use-key-quorum-value", a->use_quorum, b->use_quorum, err);
+	compare_material(pair);
+	compare_owners(pair);
+	compare_attributes(pair);
+	rc = compare_sharees(pair, err);
+	compare_quorum_value(pair, "manage-key-quorum-value", a->manage_quorum, b->manage_quorum);
+	compare_quorum_value(pair, "use-key-quorum-value", a->use_quorum, b->use_quorum);
 	return rc;
 }
 

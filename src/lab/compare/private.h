@@ -82,26 +82,15 @@ struct compare {
 	size_t missing_users;
 	/* Owners of keys that stay in the destination although the source has no such key of
 	 * theirs. */
-	char (*keepers)[USERNAME_MAX + 1];
+	const char **keepers;
 	size_t n_keepers;
 
 	bool deletes_last_copies;
 	struct comparison *found;
 };
 
-/* A difference whose texts are still others'. */
-struct finding {
-	enum difference_kind kind;
-	const char *name, *label, *member, *source, *destination;
-	const char *destination_reference; /* of a key that is paired by material */
-	enum fix fix;
-	enum side changed; /* the side that is to be changed */
-	enum user_role role;
-	const char *owner;  /* of the key that the command is about, where that is to be changed */
-	const char *reason; /* why there is no command */
-};
-MUST_CHECK int compare_add(
-    struct compare *compare, const struct finding *finding, struct error *err);
+/* Copies the texts. It takes away a command that the clusters would refuse. */
+void compare_add(struct compare *compare, const struct difference *difference);
 
 /* twins.c. Unless by_lists is set, these find no doubt. */
 
@@ -109,7 +98,7 @@ MUST_CHECK int compare_add(
 MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
 void compare_close_twins(struct compare *compare);
 /* Adds what is not known of the clusters as a whole. */
-MUST_CHECK int compare_tell_gaps(struct compare *compare, struct error *err);
+void compare_tell_gaps(struct compare *compare);
 /* Whether the side may have users and keys that its twin lacks. */
 bool compare_has_gaps(const struct compare *compare, enum side side);
 bool compare_knows_quorum(const struct compare *compare);
@@ -139,8 +128,8 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
 struct key_doubt compare_doubt_keys(
     const struct merged_pair *pair, const struct key_object *const keys[SIDES]);
 /* Adds a DIFFERENCE_UNKNOWN for each doubt. */
-MUST_CHECK int compare_tell_doubt(const struct merged_pair *pair, const struct key_doubt *doubt,
-    const char *label, struct error *err);
+void compare_tell_doubt(
+    const struct merged_pair *pair, const struct key_doubt *doubt, const char *label);
 /* Of a key that one side has: why the other may have it all the same; false if it does not. */
 bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason);
 /* Fills refusal if the destination's key is or may be one of the source, or is partly presumed. */
@@ -238,7 +227,5 @@ bool compare_is_of_origin(enum key_attribute attribute);
 /* Appends a text that is equal for keys with the same attributes, sharees and quorum values. */
 MUST_CHECK int compare_put_settings(
     const struct key_view *key, struct bytes *text, struct error *err);
-
-/* "0x…", as keys are named. */
 
 #endif

@@ -4,8 +4,6 @@
 #include "lab/compare/private.h"
 #include "localhsm/key-difference.h"
 
-#define BIT(attribute) (UINT64_C(1) << (attribute))
-
 static const struct key_identity *identity_of(const struct merged_pair *pair, enum side side)
 {
 	const struct compare *compare = pair->compare;
@@ -33,7 +31,8 @@ static uint64_t presumed_of(const struct key_identity *identity, const struct ke
 	if (identity->provenance != PROVENANCE_LISTED)
 		return 0;
 	return (listed->absent | listed->view.inconsistent) & ~(listed->view.flags ^ key->flags) &
-	       ~(BIT(ATTR_CHECK_VALUE) | BIT(ATTR_MODULUS) | BIT(ATTR_EC_POINT));
+	       ~(ATTRIBUTE_BIT(ATTR_CHECK_VALUE) | ATTRIBUTE_BIT(ATTR_MODULUS) |
+		   ATTRIBUTE_BIT(ATTR_EC_POINT));
 }
 
 static uint64_t compared_attributes(const struct compare *compare)
@@ -41,7 +40,7 @@ static uint64_t compared_attributes(const struct compare *compare)
 	uint64_t compared = 0;
 
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		compared |= compare->by_material && compare_is_of_origin(i) ? 0 : BIT(i);
+		compared |= compare->by_material && compare_is_of_origin(i) ? 0 : ATTRIBUTE_BIT(i);
 	return compared;
 }
 
@@ -97,18 +96,17 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
 	return doubt->match == MATCH_DIFFERENT;
 }
 
-/* One finding names them all: Client SDK 3 leaves out several of every key. */
-static int tell_presumed(struct compare *compare, const struct key_doubt *doubt,
-    struct finding finding, struct error *err)
+/* One difference names them all: Client SDK 3 leaves out several of every key. */
+static void tell_presumed(
+    struct compare *compare, const struct key_doubt *doubt, struct difference difference)
 {
 	const uint64_t presumed = doubt->presumed[SIDE_SOURCE] | doubt->presumed[SIDE_DESTINATION];
 	const char *texts[SIDES];
 	struct bytes reason = BYTES_INIT;
 	const char *separator = "The lists do not show ";
-	int rc = 0;
 
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
-		if (!(presumed & BIT(i)))
+		if (!(presumed & ATTRIBUTE_BIT(i)))
 			continue;
 		bytes_append_format(&reason, "%s%s", separator, key_attribute_name(i));
 		separator = ", ";
@@ -118,23 +116,21 @@ static int tell_presumed(struct compare *compare, const struct key_doubt *doubt,
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		texts[i] =
 		    doubt->presumed[i] || doubt->lacks_quorum_values[i] ? "unknown" : "known";
-	finding.member = difference_kind_name(DIFFERENCE_ATTRIBUTE);
-	finding.source = texts[SIDE_SOURCE];
-	finding.destination = texts[SIDE_DESTINATION];
-	finding.reason = bytes_text(&reason);
-	if (bytes_failed(&reason))
-		rc = error_raise(err, ERR_MEMORY);
-	else if (reason.len > 0)
-		rc = compare_add(compare, &finding, err);
+	difference.member = difference_kind_name(DIFFERENCE_ATTRIBUTE);
+	difference.source = texts[SIDE_SOURCE];
+	difference.destination = texts[SIDE_DESTINATION];
+	difference.reason = bytes_text(&reason);
+	compare->found->pool.failed |= bytes_failed(&reason);
+	if (reason.len > 0)
+		compare_add(compare, &difference);
 	bytes_done(&reason);
-	return rc;
 }
 
-int compare_tell_doubt(const struct merged_pair *pair, const struct key_doubt *doubt,
-    const char *label, struct error *err)
+void compare_tell_doubt(
+    const struct merged_pair *pair, const struct key_doubt *doubt, const char *label)
 {
 	char names[SIDES][KEY_REFERENCE_SIZE];
-	const struct finding finding = {
+	const struct difference difference = {
 	    .kind = DIFFERENCE_UNKNOWN,
 	    .name = names[SIDE_SOURCE],
 	    .destination_reference = pair->compare->by_material ? names[SIDE_DESTINATION] : NULL,
@@ -145,12 +141,12 @@ int compare_tell_doubt(const struct merged_pair *pair, const struct key_doubt *d
 	    .destination = "unknown",
 	    .reason = doubt->reason,
 	};
-	int rc;
 
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		key_reference_text(pair->merged[i]->handle, names[i]);
-	rc = doubt->reason ? compare_add(pair->compare, &finding, err) : 0;
-	return rc == 0 ? tell_presumed(pair->compare, doubt, finding, err) : rc;
+	if (doubt->reason)
+		compare_add(pair->compare, &difference);
+	tell_presumed(pair->compare, doubt, difference);
 }
 
 /* Fills reason if a key of the side may have the same material. */

@@ -172,11 +172,11 @@ const char *compare_doubt_user(
 }
 
 /* is_unknown says on which sides. */
-static int tell(struct compare *compare, const bool is_unknown[SIDES], const char *member,
-    const char *reason, struct error *err)
+static void tell(
+    struct compare *compare, const bool is_unknown[SIDES], const char *member, const char *reason)
 {
 	const enum side named = is_unknown[SIDE_SOURCE] ? SIDE_SOURCE : SIDE_DESTINATION;
-	const struct finding finding = {
+	const struct difference difference = {
 	    .kind = DIFFERENCE_UNKNOWN,
 	    .name = compare->sides[named].cluster.cluster_id,
 	    .member = member,
@@ -185,13 +185,13 @@ static int tell(struct compare *compare, const bool is_unknown[SIDES], const cha
 	    .reason = reason,
 	};
 
-	return is_unknown[named] ? compare_add(compare, &finding, err) : 0;
+	if (is_unknown[named])
+		compare_add(compare, &difference);
 }
 
-int compare_tell_gaps(struct compare *compare, struct error *err)
+void compare_tell_gaps(struct compare *compare)
 {
 	bool old[SIDES], gaps[SIDES], clones[SIDES], quorum[SIDES];
-	int rc;
 
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
 		const struct twin_record *record = record_of(compare, i);
@@ -202,25 +202,17 @@ int compare_tell_gaps(struct compare *compare, struct error *err)
 		quorum[i] =
 		    !compare_knows_quorum(compare) && !twin_record_shows(record, SHOWN_QUORUM);
 	}
-	rc = tell(compare, old, "facts",
+	tell(compare, old, "facts",
 	    "An earlier version made the twin, and did not keep what its lists showed. Make the "
-	    "twin again",
-	    err);
-	if (rc == 0)
-		rc = tell(compare, gaps, "lists",
-		    "The lists have gaps, so the real cluster may have more users and keys. "
-		    "'localhsm twin' names the gaps",
-		    err);
-	if (rc == 0)
-		rc = tell(compare, clones, "clones",
-		    "Only an equal key suggests that the clusters are clones. Save the whole "
-		    "answer "
-		    "of 'describe-clusters', which has their certificates",
-		    err);
-	if (rc == 0)
-		rc = tell(compare, quorum, difference_kind_name(DIFFERENCE_QUORUM_VALUE),
-		    "The twin has no record of the real quorum values. Save the answer of 'quorum "
-		    "token-sign list-quorum-values'",
-		    err);
-	return rc;
+	    "twin again");
+	tell(compare, gaps, "lists",
+	    "The lists have gaps, so the real cluster may have more users and keys. "
+	    "'localhsm twin' names the gaps");
+	tell(compare, clones, "clones",
+	    "Only an equal key suggests that the clusters are clones. Save the whole "
+	    "answer "
+	    "of 'describe-clusters', which has their certificates");
+	tell(compare, quorum, difference_kind_name(DIFFERENCE_QUORUM_VALUE),
+	    "The twin has no record of the real quorum values. Save the answer of 'quorum "
+	    "token-sign list-quorum-values'");
 }

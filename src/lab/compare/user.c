@@ -1,8 +1,8 @@
 /* Comparing the users of two clusters. */
 #include "base/error.h"
+#include "base/array.h"
 #include "lab/compare/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Why there is no command for a difference of which the step is not the first. */
@@ -28,23 +28,23 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 }
 
 /* Something of the user that is as a or as b; the step is told with what it is for. */
-static int tell(const struct user_pair *pair, const struct user_step *step,
-    enum difference_kind kind, const char *a, const char *b, struct error *err)
+static void tell(const struct user_pair *pair, const struct user_step *step,
+    enum difference_kind kind, const char *a, const char *b)
 {
-	struct finding finding = {
+	struct difference difference = {
 	    .kind = kind,
 	    .name = pair->name,
 	    .source = a,
 	    .destination = b,
 	    .fix = (step->fixes >> kind) & 1U ? step->fix : FIX_NONE,
-	    .changed = step->changed,
+	    .changes_source = step->changed == SIDE_SOURCE,
 	    .role = step->role,
 	};
 
-	if (finding.fix == FIX_NONE)
-		finding.reason = reason_of(step, kind);
+	if (difference.fix == FIX_NONE)
+		difference.reason = reason_of(step, kind);
 
-	return compare_add(pair->compare, &finding, err);
+	compare_add(pair->compare, &difference);
 }
 
 static const char *coverage_text(const struct user_pair *pair, enum side side)
@@ -54,15 +54,14 @@ static const char *coverage_text(const struct user_pair *pair, enum side side)
 	return coverage_name(user_pair_is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static int compare_coverage(
-    const struct user_pair *pair, const struct user_step *step, struct error *err)
+static void compare_coverage(
+    const struct user_pair *pair, const struct user_step *step)
 {
 	const char *a = coverage_text(pair, SIDE_SOURCE);
 	const char *b = coverage_text(pair, SIDE_DESTINATION);
 
-	if (strcmp(a, "inconsistent") != 0 && strcmp(b, "inconsistent") != 0)
-		return 0;
-	return tell(pair, step, DIFFERENCE_USER_COVERAGE, a, b, err);
+	if (strcmp(a, "inconsistent") == 0 || strcmp(b, "inconsistent") == 0)
+		tell(pair, step, DIFFERENCE_USER_COVERAGE, a, b);
 }
 
 static const char *role_text(const struct merged_user *merged)
@@ -73,16 +72,15 @@ static const char *role_text(const struct merged_user *merged)
 					     : user_role_name(merged->row.role);
 }
 
-static int compare_roles(
-    const struct user_pair *pair, const struct user_step *step, struct error *err)
+static void compare_roles(
+    const struct user_pair *pair, const struct user_step *step)
 {
 	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
 
 	if (!a || !b)
-		return tell(pair, step, DIFFERENCE_USER, role_text(a), role_text(b), err);
-	return strcmp(role_text(a), role_text(b)) == 0
-		   ? 0
-		   : tell(pair, step, DIFFERENCE_ROLE, role_text(a), role_text(b), err);
+		tell(pair, step, DIFFERENCE_USER, role_text(a), role_text(b));
+	else if (strcmp(role_text(a), role_text(b)) != 0)
+		tell(pair, step, DIFFERENCE_ROLE, role_text(a), role_text(b));
 }
 
 static const char *lock_text(const struct merged_user *merged)
@@ -92,29 +90,29 @@ static const char *lock_text(const struct merged_user *merged)
 	return partition_user_is_locked(&merged->row) ? "true" : "false";
 }
 
-static int compare_locks(
-    const struct user_pair *pair, const struct user_step *step, struct error *err)
+static void compare_locks(
+    const struct user_pair *pair, const struct user_step *step)
 {
 	const char *a = lock_text(pair->merged[SIDE_SOURCE]);
 	const char *b = lock_text(pair->merged[SIDE_DESTINATION]);
 
-	return strcmp(a, b) == 0 ? 0 : tell(pair, step, DIFFERENCE_LOCKED, a, b, err);
+	if (strcmp(a, b) != 0)
+		tell(pair, step, DIFFERENCE_LOCKED, a, b);
 }
 
 /* What stands for a password is never the same twice, unless it was copied. */
-static int compare_passwords(
-    const struct user_pair *pair, const struct user_step *step, struct error *err)
+static void compare_passwords(
+    const struct user_pair *pair, const struct user_step *step)
 {
-	return !pair->compare->has_passwords || user_pair_has_same_password(pair)
-		   ? 0
-		   : tell(pair, step, DIFFERENCE_PASSWORD, "not shown", "not shown", err);
+	if (pair->compare->has_passwords && !user_pair_has_same_password(pair))
+		tell(pair, step, DIFFERENCE_PASSWORD, "not shown", "not shown");
 }
 
 /* texts has what each side has. */
-static int tell_unknown(const struct user_pair *pair, enum difference_kind kind,
-    const char *const texts[SIDES], const char *reason, struct error *err)
+static void tell_unknown(const struct user_pair *pair, enum difference_kind kind,
+    const char *const texts[SIDES], const char *reason)
 {
-	const struct finding finding = {
+	const struct difference difference = {
 	    .kind = DIFFERENCE_UNKNOWN,
 	    .name = pair->name,
 	    .member = difference_kind_name(kind),
@@ -123,11 +121,11 @@ static int tell_unknown(const struct user_pair *pair, enum difference_kind kind,
 	    .reason = reason,
 	};
 
-	return compare_add(pair->compare, &finding, err);
+	compare_add(pair->compare, &difference);
 }
 
-static int compare_registration(const struct user_pair *pair, const struct user_step *step,
-    enum difference_kind kind, struct error *err)
+static void compare_registration(const struct user_pair *pair, const struct user_step *step,
+    enum difference_kind kind)
 {
 	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
 	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
@@ -135,33 +133,24 @@ static int compare_registration(const struct user_pair *pair, const struct user_
 	bool in_b = kind == DIFFERENCE_MFA ? b->mfa : b->quorum;
 
 	if (in_a && in_b && pair->compare->by_lists && !compare_has_rehearsed_clone(pair->compare))
-		return tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
-		    "The lists do not show whether the user has registered the same key", err);
-	if (in_a == in_b &&
-	    (!in_a || pair->compare->has_other_keys || user_pair_has_same_key(pair)))
-		return 0;
-	return tell(pair, step, kind, in_a ? "enabled" : "none",
-	    in_a && in_b ? "enabled with another key"
-	    : in_b       ? "enabled"
-			 : "none",
-	    err);
+		tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
+		    "The lists do not show whether the user has registered the same key");
+	else if (in_a != in_b)
+		tell(pair, step, kind, in_a ? "enabled" : "none", in_b ? "enabled" : "none");
+	else if (in_a && !pair->compare->has_other_keys && !user_pair_has_same_key(pair))
+		tell(pair, step, kind, "enabled", "enabled with another key");
 }
 
-static int tell_all(const struct user_pair *pair, const struct user_step *step, struct error *err)
+static void tell_all(const struct user_pair *pair, const struct user_step *step)
 {
-	int rc = compare_coverage(pair, step, err);
-
-	if (rc == 0)
-		rc = compare_roles(pair, step, err);
+	compare_coverage(pair, step);
+	compare_roles(pair, step);
 	if (!pair->merged[SIDE_SOURCE] || !pair->merged[SIDE_DESTINATION])
-		return rc;
-	if (rc == 0)
-		rc = compare_locks(pair, step, err);
-	if (rc == 0)
-		rc = compare_passwords(pair, step, err);
-	if (rc == 0)
-		rc = compare_registration(pair, step, DIFFERENCE_MFA, err);
-	return rc == 0 ? compare_registration(pair, step, DIFFERENCE_QUORUM, err) : rc;
+		return;
+	compare_locks(pair, step);
+	compare_passwords(pair, step);
+	compare_registration(pair, step, DIFFERENCE_MFA);
+	compare_registration(pair, step, DIFFERENCE_QUORUM);
 }
 
 /* What comes of the step */
@@ -215,7 +204,8 @@ static bool approves(const struct user_pair *pair, const struct user_step *step)
 static void note(const struct user_pair *pair, const struct user_step *step)
 {
 	struct compare *compare = pair->compare;
-	struct key_holder *holder = &compare->holders[compare->n_holders++];
+	struct key_holder *holder =
+	    POOL_ADD(&compare->found->pool, compare->holders, compare->n_holders);
 
 	holder->name = pair->name;
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
@@ -231,10 +221,8 @@ static int by_holder(const void *name, const void *holder)
 
 bool compare_is_ready(const struct compare *compare, enum side side, const char *name)
 {
-	const struct key_holder *holder = compare->n_holders == 0
-					      ? NULL
-					      : bsearch(name, compare->holders, compare->n_holders,
-						    sizeof(*compare->holders), by_holder);
+	const struct key_holder *holder = array_find(
+	    name, compare->holders, compare->n_holders, sizeof(*compare->holders), by_holder);
 
 	return holder && holder->is_ready[side];
 }
@@ -266,12 +254,15 @@ static int compare_pair(struct user_pair *pair, struct error *err)
 	    is_made(&step, step.changed) && !pair->merged[step.changed];
 	if (pair->merged[SIDE_SOURCE])
 		note(pair, &step);
-	return doubt ? tell_unknown(pair, DIFFERENCE_USER, texts, doubt, err)
-		     : tell_all(pair, &step, err);
+	if (doubt)
+		tell_unknown(pair, DIFFERENCE_USER, texts, doubt);
+	else
+		tell_all(pair, &step);
+	return 0;
 }
 
 /* Both are lists by name. */
-static int walk(struct compare *compare, bool extra, struct error *err)
+int compare_users(struct compare *compare, bool extra, struct error *err)
 {
 	const struct merged_users *source = &compare->users[SIDE_SOURCE];
 	const struct merged_users *other = &compare->users[SIDE_DESTINATION];
@@ -294,12 +285,4 @@ static int walk(struct compare *compare, bool extra, struct error *err)
 			rc = compare_pair(&pair, err);
 	}
 	return rc;
-}
-
-int compare_users(struct compare *compare, bool extra, struct error *err)
-{
-	if (!compare->holders)
-		compare->holders =
-		    calloc(compare->users[SIDE_SOURCE].count + 1, sizeof(*compare->holders));
-	return compare->holders ? walk(compare, extra, err) : error_raise(err, ERR_MEMORY);
 }

@@ -39,7 +39,6 @@ void compare_close_users(struct compare *compare)
 {
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		merged_users_done(&compare->users[i]);
-	free(compare->holders);
 }
 
 /* Pairs */

@@ -51,8 +51,7 @@ void name_list_add_key(struct name_list *list, const struct plan_key *key)
 
 const char *name_list_text(struct name_list *list)
 {
-	if (list->count > list->named)
-		(void)snprintf(list->text + list->len, sizeof(list->text) - list->len,
-		    " and %zu more", list->count - list->named);
+	(void)snprintf(list->text + list->len, sizeof(list->text) - list->len, "%s",
+	    and_more(list->count, list->named).text);
 	return list->text;
 }

@@ -1,7 +1,6 @@
 /* The steps of making a plan, and its lists of decisions and notes. */
 #include "lab/plan/private.h"
 
-#include "base/array.h"
 #include "store/store.h"
 
 #include <stdarg.h>
@@ -77,8 +76,7 @@ size_t plan_decide(
     struct planner *planner, enum route route, const char *guess, const char *format, ...)
 {
 	struct plan *plan = planner->plan;
-	struct plan_decision *grown;
-	char reason[2 * ERROR_TEXT_MAX], *copy;
+	char reason[2 * ERROR_TEXT_MAX];
 	va_list values;
 
 	va_start(values, format);
@@ -92,16 +90,9 @@ size_t plan_decide(
 		    strcmp(known->reason, reason) == 0)
 			return i;
 	}
-	copy = strdup(reason);
-	grown = copy ? array_add(plan->decisions, &plan->n_decisions, sizeof(*grown)) : NULL;
-	if (!grown) {
-		free(copy);
-		planner->no_memory = true;
-		return 0;
-	}
-	plan->decisions = grown;
-	grown[plan->n_decisions - 1] = (struct plan_decision){route, copy, guess, 0};
-	return plan->n_decisions - 1;
+	*POOL_ADD(&plan->pool, plan->decisions, plan->n_decisions) =
+	    (struct plan_decision){route, pool_text(&plan->pool, reason), guess, 0};
+	return plan->pool.failed ? 0 : plan->n_decisions - 1;
 }
 
 void plan_add_reason(struct planner *planner, struct plan_key *key, const char *sentence)
@@ -114,22 +105,12 @@ void plan_add_reason(struct planner *planner, struct plan_key *key, const char *
 void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
 {
 	struct plan *plan = planner->plan;
-	struct plan_note *grown;
-	char *text = NULL;
 	va_list values;
 
 	va_start(values, format);
-	if (vasprintf(&text, format, values) < 0)
-		text = NULL;
+	*POOL_ADD(&plan->pool, plan->notes, plan->n_notes) =
+	    (struct plan_note){kind, pool_vformat(&plan->pool, format, values)};
 	va_end(values);
-	grown = text ? array_add(plan->notes, &plan->n_notes, sizeof(*grown)) : NULL;
-	if (!grown) {
-		free(text);
-		planner->no_memory = true;
-		return;
-	}
-	plan->notes = grown;
-	grown[plan->n_notes - 1] = (struct plan_note){kind, text};
 }
 
 int plan_fault(int rc, const struct error *refusal, struct error *err)
@@ -142,19 +123,8 @@ int plan_fault(int rc, const struct error *refusal, struct error *err)
 
 void plan_done(struct plan *plan)
 {
-	plan_rows_free(plan->keys, plan->n_keys);
-	plan_rows_free(plan->other_keys.rows, plan->other_keys.count);
-	plan_rows_free(plan->destination_keys.rows, plan->destination_keys.count);
-	for (size_t i = 0; i < plan->n_decisions; i++)
-		free(plan->decisions[i].reason);
-	for (size_t i = 0; i < plan->n_notes; i++)
-		free(plan->notes[i].text);
 	free(plan->tags);
-	free(plan->differences);
-	free(plan->destination_users);
-	free(plan->users);
-	free(plan->decisions);
-	free(plan->notes);
+	pool_done(&plan->pool);
 	*plan = (struct plan){.n_keys = 0};
 }
 
@@ -169,19 +139,11 @@ static void count_routes(struct plan *plan)
 	}
 }
 
-static int check_memory(const struct planner *planner, int rc, struct error *err)
-{
-	return rc == 0 && planner->no_memory ? error_raise(err, ERR_MEMORY) : rc;
-}
-
 /* Those of the plan's clusters, and those that may concern any. */
-static int take_differences(struct plan *plan, const struct lists *lists, struct error *err)
+static void take_differences(struct plan *plan, const struct lists *lists)
 {
 	plan->is_from_lists = true;
 	plan->gaps = 0;
-	plan->differences = calloc(lists->n_notes + 1, sizeof(*plan->differences));
-	if (!plan->differences)
-		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < lists->n_notes; i++) {
 		const char *id = lists->notes[i].cluster_id;
 
@@ -191,10 +153,9 @@ static int take_differences(struct plan *plan, const struct lists *lists, struct
 		/* No plan looks into a backup. */
 		if (lists->notes[i].is_of_backups)
 			continue;
-		plan->differences[plan->n_differences++] = lists->notes[i];
+		*POOL_ADD(&plan->pool, plan->differences, plan->n_differences) = lists->notes[i];
 		plan->gaps += lists->notes[i].is_gap;
 	}
-	return 0;
 }
 
 static int decide_all(struct planner *planner, struct error *err)
@@ -203,9 +164,10 @@ static int decide_all(struct planner *planner, struct error *err)
 
 	/* Decision 0 stands in for those that memory did not suffice for. */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
-	rc = check_memory(planner, rc, err);
 	if (rc == 0 && planner->request->lists)
-		rc = take_differences(planner->plan, planner->request->lists, err);
+		take_differences(planner->plan, planner->request->lists);
+	if (rc == 0)
+		rc = pool_check(&planner->plan->pool, err);
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
@@ -220,7 +182,7 @@ static int decide_all(struct planner *planner, struct error *err)
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
 	plan_write_verdict(planner);
-	return check_memory(planner, 0, err);
+	return pool_check(&planner->plan->pool, err);
 }
 
 int plan_make(
@@ -241,10 +203,7 @@ int plan_make(
 	store_end_read(store);
 	plan_side_done(&planner.source);
 	plan_side_done(&planner.destination);
-	free(planner.is_needed);
 	twin_facts_done(&planner.facts);
-	free(planner.present);
-	free((void *)planner.by_label);
-	free(planner.halves.items);
+	pool_done(&planner.scratch);
 	return rc;
 }

@@ -87,7 +87,7 @@ struct planner {
 	struct fingerprints halves;     /* for KMS: of the source's pairs */
 	signed char imports[KEY_TYPES]; /* whether PEM files can bring the type; 0: not asked yet */
 	struct plan_tally tally;
-	bool no_memory;
+	struct pool scratch; /* for what the plan does not keep */
 };
 
 /* names.c */
@@ -99,7 +99,7 @@ void name_list_add(struct name_list *list, const char *name);
 void name_list_add_key(struct name_list *list, const struct plan_key *key);
 const char *name_list_text(struct name_list *list);
 
-/* plan.c. These set no_memory if they fail. */
+/* plan.c */
 
 /* The index of the decision, which is added if it is new. */
 size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
@@ -147,9 +147,8 @@ bool plan_may_have_key_store(const struct plan_side *side);
 /* The key with the material that the lists show, if it is a twin's. It borrows from both. */
 struct key_view plan_real_view(
     const struct plan_side *side, const struct key_view *key, const struct key_identity *identity);
-MUST_CHECK int plan_row_make(struct plan_key *row, const struct plan_side *side,
+MUST_CHECK int plan_row_make(struct pool *pool, struct plan_key *row, const struct plan_side *side,
     const struct key_view *key, const struct key_identity *identity, struct error *err);
-void plan_rows_free(struct plan_key *rows, size_t count);
 
 /* users.c */
 
@@ -194,8 +193,8 @@ MUST_CHECK int plan_run_steps(
 
 /* keys/fingerprints.c */
 
-MUST_CHECK int fingerprints_add(
-    struct fingerprints *list, const struct key_object *key, size_t index, struct error *err);
+MUST_CHECK int fingerprints_add(struct pool *pool, struct fingerprints *list,
+    const struct key_object *key, size_t index, struct error *err);
 void fingerprints_sort(struct fingerprints *list);
 /* In a sorted list, the first of that material and class; or NULL. */
 const struct fingerprint *fingerprints_find(

@@ -1,11 +1,11 @@
 /* The route of each user. */
 #include "lab/plan/private.h"
 
+#include "base/array.h"
 #include "base/guess.h"
 #include "base/secret.h"
 #include "localhsm/api-kms.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define FIRST_ADMIN "admin"
@@ -20,9 +20,7 @@ const struct merged_user *plan_find_user(const struct plan_side *side, const cha
 {
 	const struct merged_users *users = &side->users;
 
-	return users->count == 0
-		   ? NULL
-		   : bsearch(name, users->users, users->count, sizeof(*users->users), by_name);
+	return array_find(name, users->users, users->count, sizeof(*users->users), by_name);
 }
 
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user)
@@ -146,26 +144,22 @@ static int decide(
 	return 0;
 }
 
-static int list_destination_users(struct planner *planner, struct error *err)
+static void list_destination_users(struct planner *planner)
 {
 	const struct merged_users *users = &planner->destination.users;
 	struct plan *plan = planner->plan;
 
-	plan->destination_users = calloc(users->count + 1, sizeof(*plan->destination_users));
-	if (!plan->destination_users)
-		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < users->count; i++) {
 		const struct user_row *user = &users->users[i].row;
 		const struct merged_user *ours = plan_find_user(&planner->source, user->name);
-		struct plan_user *row = &plan->destination_users[plan->n_destination_users];
+		struct plan_user *row;
 
 		if (ours && ours->row.role == user->role)
 			continue;
+		row = POOL_ADD(&plan->pool, plan->destination_users, plan->n_destination_users);
 		row->role = user->role;
 		memcpy(row->name, user->name, sizeof(row->name));
-		plan->n_destination_users++;
 	}
-	return 0;
 }
 
 int plan_users(struct planner *planner, struct error *err)
@@ -174,21 +168,21 @@ int plan_users(struct planner *planner, struct error *err)
 	struct plan *plan = planner->plan;
 	int rc = 0;
 
-	plan->users = calloc(users->count + 1, sizeof(*plan->users));
-	planner->is_needed = calloc(users->count + 1, sizeof(*planner->is_needed));
-	if (!plan->users || !planner->is_needed)
+	planner->is_needed = pool_array(&planner->scratch, users->count, sizeof(bool));
+	if (!planner->is_needed)
 		return error_raise(err, ERR_MEMORY);
 	planner->new_users = plan->kind == DESTINATION_NEW_CLUSTER ? BUILT_IN_USERS : 0;
-	for (; rc == 0 && plan->n_users < users->count; plan->n_users++) {
-		const struct merged_user *user = &users->users[plan->n_users];
-		struct plan_user *row = &plan->users[plan->n_users];
+	for (size_t i = 0; rc == 0 && i < users->count; i++) {
+		const struct merged_user *user = &users->users[i];
+		struct plan_user *row = POOL_ADD(&plan->pool, plan->users, plan->n_users);
 
 		*row = (struct plan_user){
 		    .role = user->row.role, .mfa = user->row.mfa, .quorum = user->row.quorum};
 		memcpy(row->name, user->row.name, sizeof(row->name));
 		rc = decide(planner, user, &row->decision, err);
 	}
-	return rc == 0 ? list_destination_users(planner, err) : rc;
+	list_destination_users(planner);
+	return rc == 0 ? pool_check(&plan->pool, err) : rc;
 }
 
 void plan_drop_unneeded_users(struct planner *planner)

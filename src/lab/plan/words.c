@@ -2,6 +2,7 @@
 #include "lab/plan/words.h"
 
 #include "base/bytes.h"
+#include "base/plural.h"
 #include "lab/plan.h"
 #include "lab/twin.h"
 
@@ -54,15 +55,15 @@ void plan_write_summary(struct bytes *out, const struct plan *plan)
 	else
 		bytes_append_format(out, "%zu of %zu %s%s%s can move.", plan->n_moving,
 		    plan->n_keys, plan->gaps > 0 ? "known " : "", is_part ? "selected " : "",
-		    plan->n_keys == 1 ? "key" : "keys");
+		    plural(plan->n_keys, "key", "keys"));
 	if (never > 0)
 		bytes_append_format(out, " %zu cannot.", never);
 	if (undecided > 0)
 		bytes_append_format(
-		    out, " %zu %s undecided.", undecided, undecided == 1 ? "is" : "are");
+		    out, " %zu %s undecided.", undecided, plural(undecided, "is", "are"));
 	if (plan->n_labels_taken > 0)
 		bytes_append_format(out, " %zu %s taken.", plan->n_labels_taken,
-		    plan->n_labels_taken == 1 ? "label is" : "labels are");
+		    plural(plan->n_labels_taken, "label is", "labels are"));
 	if (is_part)
 		bytes_append_format(out, " The source has %zu in all.", plan->total_keys);
 }

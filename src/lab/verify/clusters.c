@@ -17,7 +17,7 @@ static enum identity identify(struct verification *verification, const struct si
 	if (!side->certificate || !side->cluster || !side->cluster->certificate)
 		return IDENTITY_UNKNOWN;
 	if (twin_certificate_sha256(side->cluster->certificate, listed, &failure) != 0) {
-		verification->no_memory = true;
+		verification->pool.failed = true;
 		return IDENTITY_UNKNOWN;
 	}
 	return strcmp(listed, side->certificate) == 0 ? IDENTITY_SAME : IDENTITY_OTHER;

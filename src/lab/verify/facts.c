@@ -24,7 +24,7 @@ const char *fact_name(unsigned fact)
 
 static const char *number(struct verification *verification, uint64_t value)
 {
-	return value == 0 ? "0" : verify_text(verification, "%" PRIu64, value);
+	return value == 0 ? "0" : pool_format(&verification->pool, "%" PRIu64, value);
 }
 
 static void take_bytes(struct verification *verification, struct key_facts *facts,
@@ -43,7 +43,7 @@ static void take_bytes(struct verification *verification, struct key_facts *fact
 	}
 	bytes_append_text(&text, "0x");
 	bytes_append_hex(&text, data, len);
-	facts->of[attribute] = verify_keep(verification, &text);
+	facts->of[attribute] = pool_take(&verification->pool, &text);
 }
 
 /* A word that this version does not know stays as it is, and so differs from all others. */
@@ -63,7 +63,7 @@ static const char *word(
 		return key_curve_name(curve);
 	if (attribute == ATTR_MLDSA_ALGORITHM && mldsa_algorithm_from_name(text, &algorithm))
 		return mldsa_algorithm_name(algorithm);
-	return verify_text(verification, "%s", text);
+	return pool_text(&verification->pool, text);
 }
 
 static bool take_hex(struct verification *verification, struct key_facts *facts,
@@ -74,7 +74,7 @@ static bool take_hex(struct verification *verification, struct key_facts *facts,
 
 	if (is_hex)
 		take_bytes(verification, facts, attribute, value.data, value.len);
-	verification->no_memory = verification->no_memory || bytes_failed(&value);
+	verification->pool.failed |= bytes_failed(&value);
 	bytes_done(&value);
 	return is_hex;
 }
@@ -123,7 +123,7 @@ void facts_take_sharees(
 	array_sort(all, n, sizeof(*all), by_username);
 	for (size_t i = 0; i < n; i++)
 		bytes_append_format(&names, "%s%s", i > 0 ? "," : "", all[i].username);
-	facts->of[FACT_SHAREES] = n > 0 ? verify_keep(verification, &names) : "";
+	facts->of[FACT_SHAREES] = n > 0 ? pool_take(&verification->pool, &names) : "";
 }
 
 static void take_view(
@@ -213,7 +213,7 @@ static void strip_point(struct verification *verification, struct key_facts *fac
 		if (bare.len < point.len)
 			take_bytes(verification, facts, ATTR_EC_POINT, bare.data, bare.len);
 	}
-	verification->no_memory = verification->no_memory || bytes_failed(&point);
+	verification->pool.failed |= bytes_failed(&point);
 	bytes_done(&point);
 }
 

@@ -64,7 +64,7 @@ static void put_findings(struct json_writer *out, const struct verification *ver
 
 	json_write_array(out, "findings");
 	for (size_t i = 0; i < verification->n_findings; i++) {
-		const struct finding *finding = &verification->findings[i];
+		const struct verify_finding *finding = &verification->findings[i];
 
 		json_write_object(out, NULL);
 		json_write_text(out, "topic", topics[finding->topic]);
@@ -87,7 +87,7 @@ static void put_outcome(struct json_writer *out, const struct row *row)
 		return;
 	json_write_array(out, "differences");
 	for (size_t i = 0; i < row->n_differences; i++) {
-		const struct difference *difference = &row->differences[i];
+		const struct mismatch *difference = &row->differences[i];
 
 		json_write_object(out, NULL);
 		json_write_text(out, "name", difference->name);

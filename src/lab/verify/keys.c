@@ -62,7 +62,7 @@ void verify_add_differences(struct verification *verification, struct row *row, 
 	for (unsigned fact = 0; fact < FACTS; fact++) {
 		if (which & FACT(fact))
 			verify_add_difference(verification, row,
-			    &(struct difference){
+			    &(struct mismatch){
 				fact_name(fact), expected->of[fact], actual->of[fact]});
 	}
 }
@@ -106,11 +106,11 @@ static void judge_copy(struct verification *verification, const struct planned_k
 	if (verify_keeps_reference(&verification->plan, key) &&
 	    copy->reference != key->facts.reference)
 		verify_add_difference(verification, row,
-		    &(struct difference){"key-reference", row->old_reference, row->new_reference});
+		    &(struct mismatch){"key-reference", row->old_reference, row->new_reference});
 	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, copy);
 	if (copy->is_inconsistent)
 		verify_add_difference(
-		    verification, row, &(struct difference){"coverage", "full", "inconsistent"});
+		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
 	row->proof = facts_proof(&key->wanted, copy);
 	row->result = row->proof ? RESULT_SAME : RESULT_UNPROVED;
 	if (!copy->of[ATTR_KEY_TYPE]) {
@@ -325,7 +325,7 @@ static void report_unshown(struct verification *verification, uint64_t unshown)
 			    fact_name(fact));
 	}
 	bytes_append_char(&text, '.');
-	verify_unchecked(verification, verify_keep(verification, &text));
+	verify_unchecked(verification, pool_take(&verification->pool, &text));
 }
 
 static void report(struct verification *verification, const struct tally *tally)

@@ -29,16 +29,14 @@ static void take_key(struct verification *verification, const struct json *objec
 	const struct json *metadata = json_member(object, "KeyMetadata");
 	const char *public_key = json_text(object, "PublicKey");
 	struct kms_key *key =
-	    VERIFY_ADD(verification, verification->kms_keys, verification->n_kms_keys);
+	    POOL_ADD(&verification->pool, verification->kms_keys, verification->n_kms_keys);
 	struct bytes spki = BYTES_INIT;
 
-	if (!key)
-		return;
-	key->arn = verify_text(verification, "%s", json_text(metadata, "Arn"));
-	key->description = verify_text(verification, "%s", json_text(metadata, "Description"));
-	key->state = verify_text(verification, "%s", json_text(metadata, "KeyState"));
-	key->spec = verify_text(verification, "%s", json_text(metadata, "KeySpec"));
-	key->usage = verify_text(verification, "%s", json_text(metadata, "KeyUsage"));
+	key->arn = pool_text(&verification->pool, json_text(metadata, "Arn"));
+	key->description = pool_text(&verification->pool, json_text(metadata, "Description"));
+	key->state = pool_text(&verification->pool, json_text(metadata, "KeyState"));
+	key->spec = pool_text(&verification->pool, json_text(metadata, "KeySpec"));
+	key->usage = pool_text(&verification->pool, json_text(metadata, "KeyUsage"));
 	key->expires = strcmp(json_text(metadata, "ExpirationModel"), "KEY_MATERIAL_EXPIRES") == 0;
 	key->facts.reference = described_reference(verification, key->description);
 	if (*key->arn == '\0' || *key->state == '\0' ||
@@ -131,8 +129,7 @@ static void compare(struct verification *verification, struct row *row, const ch
     const char *planned, const char *listed)
 {
 	if (differs(planned, listed))
-		verify_add_difference(
-		    verification, row, &(struct difference){name, planned, listed});
+		verify_add_difference(verification, row, &(struct mismatch){name, planned, listed});
 }
 
 void verify_judge_kms_key(

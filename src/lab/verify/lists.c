@@ -82,8 +82,7 @@ void verify_load_keys(struct verification *verification, struct side *side)
 	const struct listed_cluster *cluster = side->cluster;
 	const size_t count = cluster ? cluster->n_keys + cluster->n_omitted : 0;
 
-	side->keys = calloc(count + 1, sizeof(*side->keys));
-	verification->no_memory = verification->no_memory || !side->keys;
+	side->keys = pool_array(&verification->pool, count, sizeof(*side->keys));
 	for (size_t i = 0; side->keys && i < count; i++) {
 		struct key_facts *key = &side->keys[side->n_keys++];
 
@@ -141,13 +140,13 @@ static void report_gaps(struct verification *verification)
 			continue;
 		}
 		destination->has_gaps = destination->has_gaps || side != &verification->source;
-		verify_add_finding(verification,
-		    &(struct finding){TOPIC_LISTS, true,
-			side ? verify_text(
-				   verification, "The lists of the %s have a gap.", side->name)
-			     : "The lists have a gap.",
-			verify_text(verification, "%s: %s%s", note->what, note->reason,
-			    ends_sentence(note->reason) ? "" : ".")});
+		verify_add_finding(
+		    verification, &(struct verify_finding){TOPIC_LISTS, true,
+				      side ? pool_format(&verification->pool,
+						 "The lists of the %s have a gap.", side->name)
+					   : "The lists have a gap.",
+				      pool_format(&verification->pool, "%s: %s%s", note->what,
+					  note->reason, ends_sentence(note->reason) ? "" : ".")});
 	}
 	if (lacks_kms_user)
 		verify_unchecked(verification,
@@ -181,7 +180,7 @@ static void check_age(struct verification *verification, const struct side *side
 		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (dated == 0 || planned == 0)
 		verify_unchecked(verification,
-		    verify_text(verification,
+		    pool_format(&verification->pool,
 			"Whether the lists of the %s are newer than the plan: %s.", side->name,
 			planned > 0 ? "they have no date"
 				    : "it has no date, or that of an advanced clock"));
@@ -194,7 +193,7 @@ static void check_reach(struct verification *verification, const struct side *si
 
 	if (reached == 0)
 		verify_unchecked(verification,
-		    verify_text(verification,
+		    pool_format(&verification->pool,
 			"Whether the client reached every HSM of the %s: no file has the answer of "
 			"'cluster hsm-info'.",
 			side->name));
@@ -213,7 +212,7 @@ static void check_side(struct verification *verification, const struct side *sid
 		check_reach(verification, side);
 		if (side->cluster->evidence->relies_on_admin)
 			verify_unchecked(
-			    verification, verify_text(verification,
+			    verification, pool_format(&verification->pool,
 					      "Whether users of the %s without a list own keys "
 					      "that an admin does "
 					      "not see. Its list has all keys of the other users.",

@@ -68,7 +68,7 @@ static void say_claim(struct page *page, const struct row *row)
 static void say_outcome(struct page *page, const struct row *row)
 {
 	for (size_t i = 0; i < row->n_differences; i++) {
-		const struct difference *difference = &row->differences[i];
+		const struct mismatch *difference = &row->differences[i];
 
 		begin_sentence(page);
 		page_say(page, "%s%s is ", difference->is_on_source ? "On the source, " : "",
@@ -143,7 +143,7 @@ static bool put_findings(
 	size_t count = 0;
 
 	for (size_t i = 0; i < verification->n_findings; i++) {
-		const struct finding *finding = &verification->findings[i];
+		const struct verify_finding *finding = &verification->findings[i];
 
 		if (finding->fails != failing || count++ >= max)
 			continue;

@@ -180,7 +180,7 @@ void verify_pair_keys(struct verification *verification)
 	    verification->plan.n_keys + verification->destination.n_keys + 1, sizeof(*entries));
 
 	if (!entries) {
-		verification->no_memory = true;
+		verification->pool.failed = true;
 		return;
 	}
 	pair_by_reference(verification);

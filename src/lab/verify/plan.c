@@ -52,7 +52,7 @@ static int read_object(struct reading *reading, const struct json *object,
 /* The tree is freed before the lists are read, which are as large. */
 static const char *copy(const struct reading *reading, const char *text)
 {
-	return text ? verify_text(reading->verification, "%s", text) : NULL;
+	return pool_text(&reading->verification->pool, text);
 }
 
 static bool take_word(const struct json *value, void *place)
@@ -181,10 +181,10 @@ static int read_facts(struct reading *reading, const struct json *object, struct
 	facts->of[FACT_OWNER] = entry->owner[0] != '\0' ? copy(reading, entry->owner) : NULL;
 	if (entry->manage_quorum != NOT_GIVEN)
 		facts->of[FACT_MANAGE_QUORUM] =
-		    verify_text(verification, "%" PRIu64, entry->manage_quorum);
+		    pool_format(&verification->pool, "%" PRIu64, entry->manage_quorum);
 	if (entry->use_quorum != NOT_GIVEN)
 		facts->of[FACT_USE_QUORUM] =
-		    verify_text(verification, "%" PRIu64, entry->use_quorum);
+		    pool_format(&verification->pool, "%" PRIu64, entry->use_quorum);
 	facts_finish(verification, facts);
 	return 0;
 }
@@ -192,12 +192,10 @@ static int read_facts(struct reading *reading, const struct json *object, struct
 static int read_key(struct reading *reading, const struct json *object, bool has_route)
 {
 	struct migration_plan *plan = &reading->verification->plan;
-	struct planned_key *key = VERIFY_ADD(reading->verification, plan->keys, plan->n_keys);
+	struct planned_key *key = POOL_ADD(&reading->verification->pool, plan->keys, plan->n_keys);
 	struct key_entry entry;
 	int rc;
 
-	if (!key)
-		return error_raise(reading->err, ERR_MEMORY);
 	rc = read_facts(reading, object, &entry, &key->facts);
 	if (rc == 0 && has_route)
 		rc = READ(reading, object, route_fields, &entry);
@@ -238,14 +236,12 @@ static int read_foreign_keys(struct reading *reading, const struct json *keys)
 	int rc = 0;
 
 	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at)) {
-		struct key_facts *facts =
-		    VERIFY_ADD(reading->verification, plan->foreign_keys, plan->n_foreign_keys);
+		struct key_facts *facts = POOL_ADD(
+		    &reading->verification->pool, plan->foreign_keys, plan->n_foreign_keys);
 		struct key_entry entry;
 
-		rc = facts ? read_facts(reading, at, &entry, facts)
-			   : error_raise(reading->err, ERR_MEMORY);
-		if (rc == 0)
-			facts->may_be_copy = json_member(at, "may-be-same-as") != NULL;
+		rc = read_facts(reading, at, &entry, facts);
+		facts->may_be_copy = json_member(at, "may-be-same-as") != NULL;
 	}
 	array_sort(plan->foreign_keys, plan->n_foreign_keys, sizeof(*plan->foreign_keys),
 	    compare_references);
@@ -271,10 +267,8 @@ static int read_users(struct reading *reading, const struct json *users)
 
 	for (const struct json *at = json_first(users); rc == 0 && at; at = json_next(at)) {
 		struct planned_user *user =
-		    VERIFY_ADD(reading->verification, plan->users, plan->n_users);
+		    POOL_ADD(&reading->verification->pool, plan->users, plan->n_users);
 
-		if (!user)
-			return error_raise(reading->err, ERR_MEMORY);
 		rc = READ(reading, at, user_fields, user);
 		user->role = copy(reading, user->role);
 	}
@@ -412,5 +406,5 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	answer = json_member(tree, "data");
 	rc = read_root(&reading, answer && json_type_of(answer) == JSON_OBJECT ? answer : tree);
 	json_free(tree);
-	return rc;
+	return rc == 0 ? pool_check(&verification->pool, err) : rc;
 }

@@ -1,6 +1,6 @@
 /*
- * What the files of verify share. All texts belong to the verification. A lack of memory sets its
- * no_memory, and the steps go on with what there is.
+ * What the files of verify share.  All texts and arrays are in the verification's pool. If memory
+ * runs out, the steps go on with what there is.
  */
 #ifndef LOCALHSM_LAB_VERIFY_PRIVATE_H
 #define LOCALHSM_LAB_VERIFY_PRIVATE_H
@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/attributes.h"
 #include "base/plural.h"
+#include "base/pool.h"
 #include "lab/plan.h"
 #include "lab/twin.h"
 #include "lab/verify.h"
@@ -112,7 +113,7 @@ struct kms_key {
 
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
-struct difference {
+struct mismatch {
 	const char *name, *expected, *actual;
 	bool is_on_source;
 };
@@ -126,7 +127,7 @@ struct row {
 	const char *proof;
 	const char *detail; /* our own sentences, or NULL; of a left key, the plan's */
 	const struct claim *claim;
-	struct difference *differences;
+	struct mismatch *differences;
 	size_t n_differences;
 };
 
@@ -147,7 +148,7 @@ enum topic {
 	TOPIC_RESULTS,
 };
 
-struct finding {
+struct verify_finding {
 	enum topic topic;
 	bool fails;
 	const char *text;  /* without users' text */
@@ -178,27 +179,17 @@ struct verification {
 	struct rows keys, left, users;
 	size_t planned[RESULTS]; /* keys that must arrive, by their result */
 	size_t new_keys;         /* of the source, that neither the plan nor a clone has */
-	struct finding *findings;
+	struct verify_finding *findings;
 	size_t n_findings;
 	const char **unchecked;
 	size_t n_unchecked;
 	const char *headline, *outcome, *summary; /* the summary is both */
 
-	char **texts;
-	size_t n_texts;
-	bool no_memory;
+	struct pool pool;
 };
 
 /* store.c */
 
-/* Adds an item of zeros to an array, and returns it; NULL if memory runs out. */
-#define VERIFY_ADD(verification, items, count)                                                     \
-	verify_add(verification, (void *)&(items), &(count), sizeof(*(items)))
-void *verify_add(struct verification *verification, void *array, size_t *count, size_t size);
-/* These return a text that lasts as long as the verification; "" if memory runs out. */
-const char *verify_text(struct verification *verification, const char *format, ...)
-    PRINTF_LIKE(2, 3);
-const char *verify_keep(struct verification *verification, struct bytes *text); /* empties it */
 const char *verify_reference(struct verification *verification, uint64_t reference);
 const char *verify_sha256(struct verification *verification, const struct bytes *data);
 
@@ -207,12 +198,11 @@ void verify_fail(struct verification *verification, enum topic topic, const char
     PRINTF_LIKE(3, 4);
 void verify_warn(struct verification *verification, enum topic topic, const char *format, ...)
     PRINTF_LIKE(3, 4);
-void verify_add_finding(struct verification *verification, const struct finding *finding);
+void verify_add_finding(struct verification *verification, const struct verify_finding *finding);
 void verify_unchecked(struct verification *verification, const char *sentence);
 void verify_add_detail(struct verification *verification, struct row *row, const char *sentence);
 void verify_add_difference(
-    struct verification *verification, struct row *row, const struct difference *difference);
-/* Takes the row's differences over. */
+    struct verification *verification, struct row *row, const struct mismatch *difference);
 void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
 
 /* facts.c */

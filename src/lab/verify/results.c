@@ -78,7 +78,6 @@ static void read_row(struct verification *verification, struct table *table)
 {
 	const char *cells[COLUMNS] = {"", "", "", "", ""};
 	struct bytes cell = BYTES_INIT;
-	struct claim *claim = NULL;
 	uint64_t reference = 0;
 	bool goes_on = true;
 
@@ -86,15 +85,14 @@ static void read_row(struct verification *verification, struct table *table)
 		goes_on = read_cell(table, &cell);
 		for (enum column column = 0; column < COLUMNS; column++) {
 			if (table->places[column] == place && cell.len > 0)
-				cells[column] = verify_keep(verification, &cell);
+				cells[column] = pool_take(&verification->pool, &cell);
 		}
 	}
 	bytes_done(&cell);
 	if (read_reference(cells[OLD_REFERENCE], &reference))
-		claim = VERIFY_ADD(verification, verification->claims, verification->n_claims);
-	if (claim)
-		*claim = (struct claim){
-		    reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF], cells[DETAIL]};
+		*POOL_ADD(&verification->pool, verification->claims, verification->n_claims) =
+		    (struct claim){reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF],
+			cells[DETAIL]};
 }
 
 static int read_table(struct verification *verification, const char *path, struct error *err)
@@ -132,8 +130,8 @@ static const char *beside_plan(
 {
 	const char *plan = verification->plan_file.path, *slash = strrchr(plan, '/');
 
-	return verify_text(verification, "%.*s%s-%s.%s", slash ? (int)(slash + 1 - plan) : 0, plan,
-	    name, mode, extension);
+	return pool_format(&verification->pool, "%.*s%s-%s.%s", slash ? (int)(slash + 1 - plan) : 0,
+	    plan, name, mode, extension);
 }
 
 /* NULL if the run has saved none. */
@@ -144,8 +142,8 @@ static const char *read_new_cluster(struct verification *verification, const cha
 	struct bytes text = BYTES_INIT;
 
 	if (file_read_regular(path, ID_FILE_MAX, &text, &ignored) == 0)
-		id = verify_text(verification, "%.*s", (int)strcspn(bytes_text(&text), " \r\n"),
-		    bytes_text(&text));
+		id = pool_format(&verification->pool, "%.*s",
+		    (int)strcspn(bytes_text(&text), " \r\n"), bytes_text(&text));
 	bytes_done(&text);
 	return is_plain_word(id) ? id : NULL;
 }
@@ -189,7 +187,7 @@ int verify_read_results(
 		return read_table(verification, verification->request.results, err);
 	if (file_exists(path) && read_table(verification, path, &refusal) != 0)
 		verify_add_finding(verification,
-		    &(struct finding){TOPIC_RESULTS, false, "The run's CSV was not used:",
-			verify_text(verification, "%s", refusal.text)});
+		    &(struct verify_finding){TOPIC_RESULTS, false, "The run's CSV was not used:",
+			pool_text(&verification->pool, refusal.text)});
 	return 0;
 }

@@ -31,7 +31,7 @@ static const struct planned_user *find_planned(const struct migration_plan *plan
 }
 
 static void add_difference(struct verification *verification, struct row *row, bool fails,
-    const struct difference *difference)
+    const struct mismatch *difference)
 {
 	verify_add_difference(verification, row, difference);
 	row->result = RESULT_DIFFERS;
@@ -44,7 +44,7 @@ static bool compare_registration(struct verification *verification, struct row *
 {
 	if (planned != listed && (planned || is_copied))
 		add_difference(verification, row, is_copied,
-		    &(struct difference){name, truth(planned), truth(listed)});
+		    &(struct mismatch){name, truth(planned), truth(listed)});
 	return planned && !listed && !is_copied;
 }
 
@@ -59,14 +59,14 @@ static bool compare_user(struct verification *verification, const struct planned
 	row->result = RESULT_SAME;
 	if (strcmp(role, user->role) != 0)
 		add_difference(
-		    verification, row, true, &(struct difference){"role", user->role, role});
+		    verification, row, true, &(struct mismatch){"role", user->role, role});
 	if (copy->is_inconsistent)
 		add_difference(verification, row, true,
-		    &(struct difference){"coverage", "full", "inconsistent"});
+		    &(struct mismatch){"coverage", "full", "inconsistent"});
 	/* A plan does not say who was locked before. */
 	if (copy->is_locked && original && !original->is_locked)
 		add_difference(
-		    verification, row, true, &(struct difference){"locked", "false", "true"});
+		    verification, row, true, &(struct mismatch){"locked", "false", "true"});
 	else if (copy->is_locked)
 		row->detail = "The user is locked.";
 	lacks_mfa = compare_registration(verification, row, is_copied, "mfa", user->mfa, copy->mfa);
@@ -166,8 +166,9 @@ static bool check_quorum(struct verification *verification, enum quorum_service 
 	/* The plan lists as lost only what the destination lacked then. */
 	if (listed < wanted)
 		verify_add_finding(verification,
-		    &(struct finding){TOPIC_QUORUM, is_carried || listed < to->quorum[service],
-			verify_text(verification,
+		    &(struct verify_finding){TOPIC_QUORUM,
+			is_carried || listed < to->quorum[service],
+			pool_format(&verification->pool,
 			    "The quorum of the service %s is %" PRIu64
 			    ", and the source's is %" PRIu64
 			    ". Set it with 'quorum token-sign set-quorum-value --service %s "
@@ -193,7 +194,8 @@ static void check_mtls(struct verification *verification, bool is_carried)
 		    "The destination has fewer trust anchors for mutual TLS than the source. Add "
 		    "them with 'cluster mtls register-trust-anchor'.";
 	if (lost)
-		verify_add_finding(verification, &(struct finding){TOPIC_MTLS, is_carried, lost});
+		verify_add_finding(
+		    verification, &(struct verify_finding){TOPIC_MTLS, is_carried, lost});
 }
 
 static void check_policies(struct verification *verification)

@@ -38,7 +38,6 @@ const char *verify_summary(const struct verification *verification)
 	return verification->summary;
 }
 
-/* several is the form for any other count than 1. */
 static void say_count(struct bytes *out, size_t count, const char *one, const char *several)
 {
 	if (count > 0)
@@ -66,7 +65,7 @@ static void summarize(struct verification *verification)
 {
 	struct bytes text = BYTES_INIT;
 
-	verification->headline = verify_text(verification, "The %s is %s.",
+	verification->headline = pool_format(&verification->pool, "The %s is %s.",
 	    verification->is_rehearsal ? "rehearsal" : "migration",
 	    verify_is_complete(verification) ? "complete" : "not complete");
 	say_keys(&text, verification);
@@ -85,9 +84,9 @@ static void summarize(struct verification *verification)
 	    "keys stay behind, as planned");
 	say_count(&text, verification->new_keys, "key of the source is not in the plan",
 	    "keys of the source are not in the plan");
-	verification->outcome = verify_keep(verification, &text);
-	verification->summary =
-	    verify_text(verification, "%s %s", verification->headline, verification->outcome);
+	verification->outcome = pool_take(&verification->pool, &text);
+	verification->summary = pool_format(
+	    &verification->pool, "%s %s", verification->headline, verification->outcome);
 }
 
 static void note_limits(struct verification *verification)
@@ -134,7 +133,7 @@ static int take_steps(struct verification *verification, struct error *err)
 	verify_check_users(verification);
 	note_limits(verification);
 	summarize(verification);
-	return verification->no_memory ? error_raise(err, ERR_MEMORY) : 0;
+	return pool_check(&verification->pool, err);
 }
 
 int verify_migration(

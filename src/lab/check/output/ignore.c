@@ -1,7 +1,6 @@
 /* Reads the ignore file: RULE [CLUSTER-ID/]SUBJECT REASON, one entry a line. */
 #include "lab/check-output.h"
 
-#include "base/array.h"
 #include "base/encoding.h"
 #include "base/error.h"
 #include "base/files.h"
@@ -74,7 +73,7 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 
 static int read_line(char *at, size_t line, struct check_result *result, struct error *err)
 {
-	struct check_ignore *entries;
+	struct check_ignore *entry;
 	int rc;
 
 	/* Text that was pasted from a web page has no-break spaces. */
@@ -89,39 +88,33 @@ static int read_line(char *at, size_t line, struct check_result *result, struct 
 		return 0;
 	if (!utf8_is_text(at))
 		return error_raisef(err, ERR_LAB, "The line is not UTF-8. Save the file as UTF-8");
-	entries = array_add(result->ignores, &result->n_ignores, sizeof(*entries));
-	if (!entries)
-		return error_raise(err, ERR_MEMORY);
-	result->ignores = entries;
-	entries += result->n_ignores - 1;
-	entries->line = line;
-	rc = read_rule(&at, entries, err);
-	return rc == 0 ? read_subject(at ? at : (char[]){""}, entries, err) : rc;
+	entry = POOL_ADD(&result->report.pool, result->ignores, result->n_ignores);
+	entry->line = line;
+	rc = read_rule(&at, entry, err);
+	return rc == 0 ? read_subject(at ? at : (char[]){""}, entry, err) : rc;
 }
 
-static int read_text(const char *path, struct bytes *text, struct error *err)
+static int read_text(const char *path, struct pool *pool, char **text, struct error *err)
 {
 	struct bytes file = BYTES_INIT;
 	struct decoded decoded;
 	int rc = file_read(path, FILE_MAX, &file, err);
 
-	if (decoded_open(&decoded, bytes_text(&file), file.len) == 0)
-		bytes_append(text, decoded.start, decoded.len);
-	else
-		text->failed = true;
+	pool->failed |= decoded_open(&decoded, bytes_text(&file), file.len) != 0;
+	*text = pool_array(pool, decoded.len + 1, 1);
+	if (rc == 0)
+		rc = pool_check(pool, err);
+	if (rc == 0 && *text && strlen(memcpy(*text, decoded.start, decoded.len)) != decoded.len)
+		rc = error_raisef(err, ERR_LAB, "%s has a NUL byte. Save it as UTF-8 text", path);
 	decoded_done(&decoded);
 	bytes_done(&file);
-	if (rc == 0 && bytes_failed(text))
-		return error_raise(err, ERR_MEMORY);
-	if (rc == 0 && strlen(bytes_text(text)) != text->len)
-		return error_raisef(err, ERR_LAB, "%s has a NUL byte. Save it as UTF-8 text", path);
 	return rc;
 }
 
 int check_read_ignores(const char *path, struct check_result *result, struct error *err)
 {
-	int rc = read_text(path, &result->ignore_text, err);
-	char *rest = (char *)result->ignore_text.data, place[256];
+	char *rest = NULL, place[256];
+	int rc = read_text(path, &result->report.pool, &rest, err);
 
 	for (size_t line = 1; rc == 0 && rest; line++) {
 		const bool is_crlf = starts_with(rest + strcspn(rest, "\r\n"), "\r\n");

@@ -1,6 +1,7 @@
 /* A check as text, Markdown or HTML: the findings by rule, what was left out, and the verdict. */
 #include "lab/check-output.h"
 
+#include "base/plural.h"
 #include "base/time.h"
 #include "lab/document/page.h"
 
@@ -9,7 +10,6 @@
 #define SHOWN                                                                                      \
 	3 /* subjects of a rule; text leaves the others out, and the other forms fold them         \
 	   */
-#define COUNTED(count) (count), (count) == 1 ? "" : "s"
 
 static const enum page_tone tones[SEVERITIES] = {PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
 
@@ -29,8 +29,8 @@ static void put_cluster(struct page *page, const struct checked_cluster *cluster
 	page_quote(page, cluster->name);
 	page_say(page, "%s", cluster->region[0] != '\0' ? " in " : "");
 	page_say_visible(page, cluster->region);
-	page_say(page, ": %zu HSM%s, %zu user%s, %zu key%s", COUNTED(cluster->hsms),
-	    COUNTED(cluster->users), COUNTED(cluster->keys));
+	page_say(page, ": %zu %s, %zu %s, %zu %s", COUNTED(cluster->hsms, "HSM"),
+	    COUNTED(cluster->users, "user"), COUNTED(cluster->keys, "key"));
 	if (cluster->listed_at != 0)
 		page_say(page, ", listed %s", time_format(cluster->listed_at, TIME_RFC3339, date));
 	page_end_block(page, PAGE_ITEM);
@@ -122,7 +122,7 @@ static size_t put_rule(
 	}
 	if (count == 1)
 		shared.message = shared.advice = NULL;
-	page_say(page, "%s (%s, %zu finding%s)", rule->title, rule->name, COUNTED(count));
+	page_say(page, "%s (%s, %zu %s)", rule->title, rule->name, COUNTED(count, "finding"));
 	page_toned_heading(page, tones[shared.severity], severity_name(shared.severity));
 	page_say_visible(page, shared.message ? shared.message : "");
 	page_say(page, "%s", shared.message && shared.advice ? " " : "");

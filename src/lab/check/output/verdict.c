@@ -2,10 +2,9 @@
 #include "lab/check-output.h"
 
 #include "base/array.h"
-#include "base/error.h"
+#include "base/plural.h"
+#include "base/sentence.h"
 #include "base/text.h"
-
-#include <stdlib.h>
 
 /* Entries are looked up in a sorted index, because a file may have one for each key. */
 struct spelling {
@@ -26,13 +25,12 @@ static const char *match(const struct check_finding *finding, struct spelling *i
 	const char *reason = NULL;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
-		struct spelling *at =
-		    texts[i] ? array_find(&texts[i], index, count, sizeof(*index), compare_texts)
-			     : NULL;
+		const struct spelling *at =
+		    index + (texts[i] ? array_lower_bound(
+					    &texts[i], index, count, sizeof(*index), compare_texts)
+				      : count);
 
-		while (at && at > index && strcmp(at[-1].text, texts[i]) == 0)
-			at--;
-		for (; at && at < index + count && strcmp(at->text, texts[i]) == 0; at++) {
+		for (; at < index + count && strcmp(at->text, texts[i]) == 0; at++) {
 			if (at->entry->rule != finding->rule ||
 			    !overlap(at->entry->cluster_id, finding->cluster_id))
 				continue;
@@ -43,24 +41,20 @@ static const char *match(const struct check_finding *finding, struct spelling *i
 	return reason;
 }
 
-static bool add(struct check_result *result, enum check_list list, struct check_row row)
+static void add(struct check_result *result, enum check_list list, struct check_row row)
 {
-	struct check_row *rows = array_grow(result->rows[list], result->n_rows[list], sizeof(row));
-
-	if (!rows)
-		return false;
-	result->rows[list] = rows;
-	rows[result->n_rows[list]++] = row;
-	return true;
+	*POOL_ADD(&result->report.pool, result->rows[list], result->n_rows[list]) = row;
 }
 
-static bool add_findings(struct check_result *result)
+static void add_findings(struct check_result *result)
 {
-	struct spelling *index = calloc(2 * result->n_ignores + 1, sizeof(*index));
+	struct spelling *index =
+	    pool_array(&result->report.pool, 2 * result->n_ignores, sizeof(*index));
 	size_t count = 0;
-	bool fits = index;
 
-	for (size_t i = 0; fits && i < result->n_ignores; i++) {
+	if (!index)
+		return;
+	for (size_t i = 0; i < result->n_ignores; i++) {
 		struct check_ignore *entry = &result->ignores[i];
 
 		index[count++] = (struct spelling){entry->subject, entry};
@@ -68,17 +62,15 @@ static bool add_findings(struct check_result *result)
 			index[count++] = (struct spelling){entry->reference, entry};
 	}
 	array_sort(index, count, sizeof(*index), compare_texts);
-	for (size_t i = 0; fits && i < result->report.n_findings; i++) {
+	for (size_t i = 0; i < result->report.n_findings; i++) {
 		const struct check_finding *finding = &result->report.findings[i];
 		const char *reason = match(finding, index, count);
 
 		result->counts[finding->severity] += !reason;
-		fits = add(result, reason ? CHECK_IGNORED : CHECK_FOUND,
+		add(result, reason ? CHECK_IGNORED : CHECK_FOUND,
 		    (struct check_row){check_rules[finding->rule].name, finding->cluster_id,
 			finding->subject, reason, .finding = finding});
 	}
-	free(index);
-	return fits;
 }
 
 static bool was_checked(const struct check_report *report, const struct check_ignore *entry)
@@ -107,9 +99,8 @@ static void judge(struct check_result *result, enum severity fail_on)
 		sentence_print(
 		    ignored, sizeof(ignored), ", %zu ignored", result->n_rows[CHECK_IGNORED]);
 	sentence_print(result->verdict, sizeof(result->verdict),
-	    "%s: %zu critical, %zu warning%s, %zu advice%s%s.",
-	    fail_on == SEVERITIES ? "Found" : word, counts[SEVERITY_CRITICAL],
-	    counts[SEVERITY_WARNING], counts[SEVERITY_WARNING] == 1 ? "" : "s",
+	    "%s: %zu critical, %zu %s, %zu advice%s%s.", fail_on == SEVERITIES ? "Found" : word,
+	    counts[SEVERITY_CRITICAL], COUNTED(counts[SEVERITY_WARNING], "warning"),
 	    counts[SEVERITY_ADVICE], ignored,
 	    result->report.n_omissions > 0 ? "; parts not checked" : "");
 	if (result->report.n_clusters == 0)
@@ -121,20 +112,20 @@ int check_conclude(
     struct check_result *result, const char *cluster_id, enum severity fail_on, struct error *err)
 {
 	const struct check_report *report = &result->report;
-	bool fits = add_findings(result);
 
-	if (fits && report->n_clusters == 0)
-		fits = add(result, CHECK_OMITTED,
+	add_findings(result);
+	if (report->n_clusters == 0)
+		add(result, CHECK_OMITTED,
 		    (struct check_row){.cluster_id = "", .reason = "There is no cluster."});
-	for (size_t i = 0; fits && i < report->n_omissions; i++) {
+	for (size_t i = 0; i < report->n_omissions; i++) {
 		const struct check_omission *omission = &report->omissions[i];
 
-		fits = add(result, CHECK_OMITTED,
+		add(result, CHECK_OMITTED,
 		    (struct check_row){
 			omission->rule == RULE_COUNT ? NULL : check_rules[omission->rule].name,
 			omission->cluster_id, .reason = omission->reason});
 	}
-	for (size_t i = 0; fits && i < result->n_ignores; i++) {
+	for (size_t i = 0; i < result->n_ignores; i++) {
 		const struct check_ignore *entry = &result->ignores[i];
 		const char *own =
 		    entry->cluster_id[0] == '\0' && starts_with(entry->subject, "cluster-")
@@ -143,20 +134,11 @@ int check_conclude(
 
 		/* With cluster_id, an entry that names no cluster may be for another one. */
 		if (!entry->is_used && (!cluster_id || overlap(own, cluster_id)))
-			fits = add(result, CHECK_UNUSED,
+			add(result, CHECK_UNUSED,
 			    (struct check_row){check_rules[entry->rule].name, entry->cluster_id,
 				entry->subject, entry->reason, NULL, entry->line,
 				(!cluster_id || *own != '\0') && was_checked(report, entry)});
 	}
 	judge(result, fail_on);
-	return fits ? 0 : error_raise(err, ERR_MEMORY);
-}
-
-void check_result_done(struct check_result *result)
-{
-	check_report_done(&result->report);
-	bytes_done(&result->ignore_text);
-	free(result->ignores);
-	for (size_t i = 0; i < CHECK_LISTS; i++)
-		free(result->rows[i]);
+	return pool_check(&report->pool, err);
 }

@@ -51,8 +51,7 @@ bool found_expiry(struct checker *checker, const char *what, int64_t expires)
 	char date[TIME_TEXT_SIZE];
 
 	if (expires == 0)
-		checker->no_memory |= !check_omit(checker->report, checker->rule,
-		    checker->cluster->cluster.cluster_id,
+		check_omit(checker->report, checker->rule, checker->cluster->cluster.cluster_id,
 		    "%s is not in the lists, or cannot be read.", what);
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;

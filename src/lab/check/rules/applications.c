@@ -3,7 +3,6 @@
 
 #include "base/array.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A key as one user sees it. All users see a public key, so its user is "". */
@@ -26,13 +25,18 @@ static int by_name_and_user(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->user, y->user);
 }
 
-/* Returns their number. With sights NULL, it only counts. */
-static size_t list_sights(const struct inventory *cluster, enum key_attribute attribute,
-    struct sight *sights, size_t *unknown)
-{
-	size_t count = 0;
+struct sights {
+	struct pool pool;
+	struct sight *items;
+	size_t count;
+};
 
-	*unknown = 0;
+/* Returns the number of keys of which too little is known. */
+static size_t list_sights(
+    const struct inventory *cluster, enum key_attribute attribute, struct sights *sights)
+{
+	size_t unknown = 0;
+
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct listed_key *key = &cluster->keys[i];
 		const struct key_view *view = &key->view;
@@ -41,18 +45,16 @@ static size_t list_sights(const struct inventory *cluster, enum key_attribute at
 
 		if (attribute == ATTR_LABEL)
 			sight = (struct sight){key, sight.user, view->label, strlen(view->label)};
-		if (!key_is_shown(key, ATTRIBUTE(CLASS) | UINT64_C(1) << attribute)) {
-			++*unknown;
+		if (!key_is_shown(key, ATTRIBUTE(CLASS) | ATTRIBUTE_BIT(attribute))) {
+			unknown++;
 			continue;
 		}
 		for (size_t j = 0; sight.len > 0 && j <= (is_public ? 0 : view->n_sharees); j++) {
 			sight.user = j > 0 ? view->sharees[j - 1].username : sight.user;
-			if (sights)
-				sights[count] = sight;
-			count++;
+			*POOL_ADD(&sights->pool, sights->items, sights->count) = sight;
 		}
 	}
-	return count;
+	return unknown;
 }
 
 /* For each key: a user who sees several like it, and how many. */
@@ -79,15 +81,13 @@ void rule_duplicates(struct checker *checker)
 	const enum key_attribute attribute =
 	    checker->rule == RULE_DUPLICATE_ID ? ATTR_ID : ATTR_LABEL;
 	const struct inventory *cluster = checker->cluster;
-	size_t unknown = 0;
-	const size_t count = list_sights(cluster, attribute, NULL, &unknown);
-	struct sight *sights = calloc(count + 1, sizeof(*sights));
-	struct clash *clashes = calloc(cluster->n_keys + 1, sizeof(*clashes));
+	struct sights sights = {0};
+	const size_t unknown = list_sights(cluster, attribute, &sights);
+	struct clash *clashes = pool_array(&sights.pool, cluster->n_keys, sizeof(*clashes));
 
-	checker->no_memory |= !sights || !clashes;
-	if (sights && clashes)
-		find_clashes(
-		    cluster, sights, list_sights(cluster, attribute, sights, &unknown), clashes);
+	checker->report->pool.failed |= !clashes;
+	if (clashes)
+		find_clashes(cluster, sights.items, sights.count, clashes);
 	for (size_t i = 0; clashes && i < cluster->n_keys; i++) {
 		const struct key_view *key = &cluster->keys[i].view;
 
@@ -102,8 +102,7 @@ void rule_duplicates(struct checker *checker)
 		    key_attribute_name(attribute));
 	}
 	keys_not_checked(checker, unknown);
-	free(sights);
-	free(clashes);
+	pool_done(&sights.pool);
 }
 
 void rule_key_store(struct checker *checker)

@@ -3,7 +3,6 @@
 
 #include "base/array.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* In the place of a user: every key has an entry for ANYBODY, and a public key one for ALL. */
@@ -17,9 +16,9 @@ struct entry {
 };
 
 struct index {
+	struct pool *pool;
 	struct entry *entries;
 	size_t count;
-	bool no_memory;
 };
 
 /* The first few keys that a search has found. */
@@ -31,14 +30,7 @@ struct matches {
 static void add_entry(
     struct index *index, const char *text, const char *user, const struct plan_key *key)
 {
-	struct entry *grown = array_add(index->entries, &index->count, sizeof(*grown));
-
-	if (!grown) {
-		index->no_memory = true;
-		return;
-	}
-	index->entries = grown;
-	grown[index->count - 1] = (struct entry){text, user, key};
+	*POOL_ADD(index->pool, index->entries, index->count) = (struct entry){text, user, key};
 }
 
 /* A key whose owner no list shows may be anybody's. */
@@ -75,17 +67,18 @@ static void add_id(struct index *index, const struct plan_key *key)
 		add_entry(index, id_of(key), ANYBODY, key);
 }
 
-static int compare_entry(const struct entry *entry, const char *text, const char *user)
+static int by_text_and_user(const void *a, const void *b)
 {
-	const int order = strcmp(entry->text, text);
+	const struct entry *x = a, *y = b;
+	const int order = strcmp(x->text, y->text);
 
-	return order != 0 ? order : strcmp(entry->user, user);
+	return order != 0 ? order : strcmp(x->user, y->user);
 }
 
 static int by_text(const void *a, const void *b)
 {
 	const struct entry *x = a, *y = b;
-	const int order = compare_entry(x, y->text, y->user);
+	const int order = by_text_and_user(x, y);
 
 	return order != 0 ? order : COMPARE(x->key->reference, y->key->reference);
 }
@@ -107,18 +100,12 @@ static void add_match(struct matches *matches, uint64_t reference)
 static void find(const struct index *index, const char *text, const char *user,
     const struct plan_key *key, struct matches *matches)
 {
-	size_t low = 0;
+	const struct entry wanted = {text, user};
+	size_t low = array_lower_bound(
+	    &wanted, index->entries, index->count, sizeof(wanted), by_text_and_user);
 
-	for (size_t high = index->count; low < high;) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (compare_entry(&index->entries[middle], text, user) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	for (; low < index->count && matches->count < PLAN_TAKEN_MAX &&
-	       compare_entry(&index->entries[low], text, user) == 0;
+	       by_text_and_user(&wanted, &index->entries[low]) == 0;
 	     low++) {
 		if (index->entries[low].key != key)
 			add_match(matches, index->entries[low].key->reference);
@@ -146,15 +133,9 @@ static struct matches find_label(const struct index *index, const struct plan_ke
 
 static void note_taken(struct planner *planner, struct plan_key *key, const struct matches *matches)
 {
-	const size_t size = matches->count * sizeof(*matches->references);
-
-	key->label_taken_by = malloc(size);
-	if (!key->label_taken_by) {
-		planner->no_memory = true;
-		return;
-	}
-	memcpy(key->label_taken_by, matches->references, size);
-	key->n_label_taken_by = matches->count;
+	for (size_t i = 0; i < matches->count; i++)
+		*POOL_ADD(&planner->plan->pool, key->label_taken_by, key->n_label_taken_by) =
+		    matches->references[i];
 	planner->plan->n_labels_taken++;
 	plan_add_reason(planner, key, "Its label is taken there by another key.");
 }
@@ -195,7 +176,7 @@ static bool arrives(const struct plan *plan, const struct plan_key *key)
 
 void plan_find_clashes(struct planner *planner)
 {
-	struct index theirs = {.count = 0}, ours = {.count = 0}, ids = {.count = 0};
+	struct index theirs = {&planner->scratch}, ours = theirs, ids = theirs;
 	struct plan *plan = planner->plan;
 	const bool takes_all =
 	    plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_IN_PLACE;
@@ -226,9 +207,5 @@ void plan_find_clashes(struct planner *planner)
 		if (route_moves(plan->decisions[plan->keys[i].decision].route))
 			check_key(planner, &plan->keys[i], &theirs, &ours, &ids);
 	}
-	planner->no_memory =
-	    planner->no_memory || theirs.no_memory || ours.no_memory || ids.no_memory;
-	free(theirs.entries);
-	free(ours.entries);
-	free(ids.entries);
+	plan->pool.failed |= planner->scratch.failed;
 }

@@ -52,7 +52,8 @@ static int read_key(struct planner *planner, const struct merged_key *merged, st
 	rc = twin_identify(
 	    &planner->facts, side->open.cluster.cluster_id, &key, &present->identity, err);
 	if (rc == 0)
-		rc = plan_row_make(present->row, side, &key.view, &present->identity, err);
+		rc = plan_row_make(
+		    &planner->plan->pool, present->row, side, &key.view, &present->identity, err);
 	key_object_done(&key);
 	return rc;
 }
@@ -64,8 +65,8 @@ static int read_omitted_key(
 	int rc = twin_identify_listed(key, &present->identity, err);
 
 	return rc != 0 ? rc
-		       : plan_row_make(present->row, &planner->destination, &key->view,
-			     &present->identity, err);
+		       : plan_row_make(&planner->plan->pool, present->row, &planner->destination,
+			     &key->view, &present->identity, err);
 }
 
 /* identity may be NULL, which comes before all of that label. */
@@ -90,7 +91,7 @@ static int index_by_label(struct planner *planner, struct error *err)
 {
 	const size_t count = planner->plan->destination_keys.count;
 
-	planner->by_label = (struct present_key **)calloc(count + 1, sizeof(struct present_key *));
+	planner->by_label = pool_array(&planner->scratch, count, sizeof(struct present_key *));
 	if (!planner->by_label)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < count; i++)
@@ -107,8 +108,8 @@ int plan_read_destination(struct planner *planner, struct error *err)
 	const struct listed_key *omitted;
 	int rc = 0;
 
-	theirs->rows = calloc(most + 1, sizeof(*theirs->rows));
-	planner->present = calloc(most + 1, sizeof(*planner->present));
+	theirs->rows = pool_array(&planner->plan->pool, most, sizeof(*theirs->rows));
+	planner->present = pool_array(&planner->scratch, most, sizeof(*planner->present));
 	if (!theirs->rows || !planner->present)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < side->keys.count; i++) {
@@ -279,8 +280,6 @@ void plan_drop_copies(struct planner *planner)
 	for (size_t i = 0; i < theirs->count; i++) {
 		if (theirs->rows[i].copy == 0)
 			theirs->rows[kept++] = theirs->rows[i];
-		else
-			free(theirs->rows[i].label);
 	}
 	theirs->count = kept;
 }

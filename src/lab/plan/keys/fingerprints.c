@@ -5,16 +5,13 @@
 
 #include <string.h>
 
-int fingerprints_add(
-    struct fingerprints *list, const struct key_object *key, size_t index, struct error *err)
+int fingerprints_add(struct pool *pool, struct fingerprints *list, const struct key_object *key,
+    size_t index, struct error *err)
 {
-	struct fingerprint *grown = array_add(list->items, &list->count, sizeof(*grown));
+	struct fingerprint *added = POOL_ADD(pool, list->items, list->count);
 
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	list->items = grown;
-	grown[list->count - 1] = (struct fingerprint){.class = key->view.class, .index = index};
-	return key_object_digest(key, &grown[list->count - 1].digest, err);
+	*added = (struct fingerprint){.class = key->view.class, .index = index};
+	return pool->failed ? pool_check(pool, err) : key_object_digest(key, &added->digest, err);
 }
 
 static int by_material(const void *a, const void *b)
@@ -34,12 +31,9 @@ const struct fingerprint *fingerprints_find(
     const struct fingerprints *list, const struct key_digest *digest, enum key_class class)
 {
 	const struct fingerprint wanted = {*digest, class};
-	const struct fingerprint *at;
+	const size_t at =
+	    array_lower_bound(&wanted, list->items, list->count, sizeof(wanted), by_material);
 
-	at = array_find(&wanted, list->items, list->count, sizeof(*at), by_material);
-	if (!at)
-		return NULL;
-	while (at > list->items && by_material(at - 1, &wanted) == 0)
-		at--;
-	return at;
+	return at < list->count && by_material(&wanted, &list->items[at]) == 0 ? &list->items[at]
+									       : NULL;
 }

@@ -2,7 +2,6 @@
 #include "lab/plan/private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, struct error *err)
 {
@@ -143,8 +142,8 @@ static int add_row(struct candidate *candidate, const struct key_view *view, str
 
 	candidate->row = candidate->is_selected ? &plan->keys[plan->n_keys++]
 						: &plan->other_keys.rows[plan->other_keys.count++];
-	rc = plan_row_make(
-	    candidate->row, &candidate->planner->source, view, &candidate->identity, err);
+	rc = plan_row_make(&plan->pool, candidate->row, &candidate->planner->source, view,
+	    &candidate->identity, err);
 	if (rc == 0)
 		plan_find_copy(candidate);
 	return rc;
@@ -202,8 +201,9 @@ int plan_keys(struct planner *planner, struct error *err)
 	int rc = 0;
 
 	/* Only the pages of memory that are filled count. */
-	plan->keys = calloc(source->keys.count + 1, sizeof(*plan->keys));
-	plan->other_keys.rows = calloc(plan_count_known_keys(source) + 1, sizeof(*plan->keys));
+	plan->keys = pool_array(&plan->pool, source->keys.count, sizeof(*plan->keys));
+	plan->other_keys.rows =
+	    pool_array(&plan->pool, plan_count_known_keys(source), sizeof(*plan->keys));
 	if (!plan->keys || !plan->other_keys.rows)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < source->keys.count; i++) {

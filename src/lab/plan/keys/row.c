@@ -1,7 +1,6 @@
 /* A key as a plan keeps it. A key_view is several times as large, and a cluster has 16,666. */
 #include "lab/plan/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool add_text(struct bytes *texts, const char *text)
@@ -121,8 +120,8 @@ static struct plan_key describe(
 	return row;
 }
 
-int plan_row_make(struct plan_key *row, const struct plan_side *side, const struct key_view *key,
-    const struct key_identity *identity, struct error *err)
+int plan_row_make(struct pool *pool, struct plan_key *row, const struct plan_side *side,
+    const struct key_view *key, const struct key_identity *identity, struct error *err)
 {
 	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
 	const struct key_view real = plan_real_view(side, key, identity);
@@ -139,14 +138,12 @@ int plan_row_make(struct plan_key *row, const struct plan_side *side, const stru
 		if (is_fact(side, identity, order[i]) && add_value(&texts, &real, order[i]))
 			row->shown |= ATTRIBUTE_BIT(order[i]);
 	}
-	row->label = bytes_failed(&texts) ? NULL : malloc(texts.len);
-	if (row->label) {
-		memcpy(row->label, texts.data, texts.len);
-		row->sharees = row->label + sharees;
-		row->values = row->label + values;
-	}
-	bytes_done(&texts);
-	return row->label ? 0 : error_raise(err, ERR_MEMORY);
+	row->label = pool_take(pool, &texts);
+	if (pool->failed)
+		return error_raise(err, ERR_MEMORY);
+	row->sharees = row->label + sharees;
+	row->values = row->label + values;
+	return 0;
 }
 
 const char *plan_key_value(const struct plan_key *key, enum key_attribute attribute)
@@ -166,13 +163,4 @@ const char *plan_key_value(const struct plan_key *key, enum key_attribute attrib
 const char *plan_next_text(const char *text)
 {
 	return text + strlen(text) + 1;
-}
-
-void plan_rows_free(struct plan_key *rows, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		free(rows[i].label);
-		free(rows[i].label_taken_by);
-	}
-	free(rows);
 }

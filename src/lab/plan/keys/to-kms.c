@@ -39,7 +39,8 @@ static int step_public(struct candidate *candidate, struct error *err)
 	int rc = 0;
 
 	if (key->view.class != KEY_CLASS_SECRET)
-		rc = fingerprints_add(&planner->halves, key, planner->plan->n_keys - 1, err);
+		rc = fingerprints_add(
+		    &planner->scratch, &planner->halves, key, planner->plan->n_keys - 1, err);
 	if (rc != 0 || key->view.class != KEY_CLASS_PUBLIC)
 		return rc;
 	/* What cannot be wrapped for its type has to be replaced, with both halves. */

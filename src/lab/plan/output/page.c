@@ -1,6 +1,7 @@
 /* A plan as a document: the verdict on one page, then a row for each key and user. */
 #include "lab/plan/output/page.h"
 
+#include "base/plural.h"
 #include "base/time.h"
 #include "lab/plan/words.h"
 
@@ -113,9 +114,8 @@ static void say_labels(struct page *page, const struct plan *plan, size_t decisi
 		page_quote(page, label);
 		width += strlen(label);
 	}
-	if (named > 0 && named < plan->decisions[decision].n_keys)
-		page_say(page, " and %zu more", plan->decisions[decision].n_keys - named);
-	page_say(page, named > 0 ? ")" : "");
+	if (named > 0)
+		page_say(page, "%s)", and_more(plan->decisions[decision].n_keys, named).text);
 }
 
 static bool leaves_keys(const struct plan_decision *decision)
@@ -149,8 +149,7 @@ static const struct plan_decision *next_reason(
 
 static void say_group(struct page *page, const struct plan_decision *decision)
 {
-	page_say(page, "%s: %zu %s", route_name(decision->route), decision->n_keys,
-	    decision->n_keys == 1 ? "key" : "keys");
+	page_say(page, "%s: %zu %s", route_name(decision->route), COUNTED(decision->n_keys, "key"));
 }
 
 static void put_left(struct page *page, const struct plan *plan)
@@ -216,8 +215,8 @@ static void say_type(struct page *page, const struct plan_key *key)
 	else if (spec->size == 0)
 		page_say(page, "%s", key_type_name(spec->type));
 	else if (key->class == KEY_CLASS_SECRET)
-		page_say(page, "%s, %u %s", key_type_name(spec->type), (unsigned)spec->size,
-		    spec->size == 1 ? "byte" : "bytes");
+		page_say(page, "%s, %u %s", key_type_name(spec->type),
+		    (unsigned)COUNTED(spec->size, "byte"));
 	else
 		page_say(page, "%s %u", key_type_name(spec->type), (unsigned)spec->size);
 	if (key->class != KEY_CLASS_SECRET)

@@ -41,12 +41,10 @@ static void note_unknown_facts(
 		if (place->presumed & fact->shown)
 			bytes_append_format(&facts, "%s%s", facts.len > 0 ? ", " : "", fact->words);
 	}
-	if (facts.len > 0)
+	if (facts.len > 0 || bytes_failed(&facts))
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The lists of the %s do not show these, so defaults are presumed: %s.",
-		    plan_side_name(planner, side), bytes_text(&facts));
-	planner->no_memory = planner->no_memory || bytes_failed(&facts);
-	bytes_done(&facts);
+		    plan_side_name(planner, side), pool_take(&planner->plan->pool, &facts));
 }
 
 static void note_unknown_of_keys(struct planner *planner)

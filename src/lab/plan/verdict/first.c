@@ -95,7 +95,7 @@ static void note_disagreement(struct planner *planner, const struct plan_side *s
 		plan_note(planner, NOTE_FIRST,
 		    "The HSMs of the %s disagree about %s, so repair first. %s",
 		    plan_side_name(planner, side), bytes_text(&what), why);
-	planner->no_memory = planner->no_memory || bytes_failed(&what);
+	plan->pool.failed |= bytes_failed(&what);
 	bytes_done(&what);
 }
 
@@ -175,7 +175,7 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 {
 	const uint64_t most_clusters = limit_of(planner, quotas->clusters, DEFAULT_CLUSTERS);
 	const char *what = clusters > 0 ? "one more cluster and" : "the source's extra HSM:";
-	const char *unit = hsms == 1 ? "HSM" : "HSMs";
+	const char *unit = plural(hsms, "HSM", "HSMs");
 
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
 	    quotas->hsms_used + hsms <= limit_of(planner, quotas->hsms, DEFAULT_HSMS))

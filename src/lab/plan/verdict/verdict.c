@@ -96,7 +96,7 @@ static void note_new_destination(struct planner *planner)
 		    "Its backup retention is AWS's default, because the source's is unknown.");
 	if (plan->n_tags > 0)
 		plan_note(planner, NOTE_DESTINATION, "It gets %zu %s of the source%s.",
-		    plan->n_tags, plan->n_tags == 1 ? "tag" : "tags",
+		    COUNTED(plan->n_tags, "tag"),
 		    planner->tally.tags_left > 0 ? ", and the run's own in the place of the last"
 						 : "");
 }
