@@ -14,6 +14,11 @@
 /* What 80 columns leave behind the name of a program, and are not broken within. */
 #define SYNOPSIS_COLUMNS 58
 
+static bool takes_rest(const struct option_spec *option)
+{
+	return (option->flags & OPTION_REST) != 0;
+}
+
 /* "Fl \-role Ar ROLE"; of a word by itself "Ar FILE" */
 static void append_macro(const struct option_spec *option, struct bytes *out)
 {
@@ -22,6 +27,8 @@ static void append_macro(const struct option_spec *option, struct bytes *out)
 	if (option_is_positional(option)) {
 		bytes_append_text(out, "Ar ");
 		man_argument(option_metavar(option, metavar, sizeof(metavar)), out);
+		if (takes_rest(option))
+			bytes_append_text(out, " ...");
 		return;
 	}
 	bytes_append_text(out, "Fl ");
@@ -84,6 +91,17 @@ static void append_optional(const struct option_spec *option, struct bytes *out)
 	bytes_done(&usage);
 }
 
+static void append_single(const struct option_spec *option, struct bytes *out)
+{
+	if ((option->flags & OPTION_REQUIRED) == 0) {
+		append_optional(option, out);
+		return;
+	}
+	bytes_append_char(out, '.');
+	append_macro(option, out);
+	bytes_append_char(out, '\n');
+}
+
 static bool is_shared(const struct option_spec *option)
 {
 	return option_is_shown(option) &&
@@ -98,23 +116,24 @@ static bool is_own(const struct option_spec *option)
 static void append_synopsis(const struct command *command, const struct command *parent,
     bool (*is_wanted)(const struct option_spec *option), struct bytes *out)
 {
+	const struct option_spec *rest = NULL;
+
 	for (size_t i = 0; i < table_option_count(command); i++) {
 		const struct option_spec *option = table_option(command, i);
 
 		if (!is_wanted(option) || table_has_option(parent, option))
 			continue;
-		if (option->one_of != 0) {
-			if (first_of_group(command, i))
-				append_group(command, option->one_of, out);
-			continue;
-		}
-		if ((option->flags & OPTION_REQUIRED) == 0) {
-			append_optional(option, out);
-			continue;
-		}
-		bytes_append_char(out, '.');
-		append_macro(option, out);
-		bytes_append_char(out, '\n');
+		if (takes_rest(option))
+			rest = option;
+		else if (option->one_of == 0)
+			append_single(option, out);
+		else if (first_of_group(command, i))
+			append_group(command, option->one_of, out);
+	}
+	/* It would take the options that follow it. */
+	if (rest) {
+		bytes_append_text(out, ".Op Fl \\-\n");
+		append_single(rest, out);
 	}
 }
 

@@ -303,7 +303,7 @@ const struct command command_drill = {
     .summary = "Find the faults and guesses that break a script",
     .description =
 	"Runs the command many times from one estate, and compares the ends. Write -- before the "
-	"command. Each run is as under localhsm run --strict: it has a temporary estate and client "
+	"command. Each run is in strict mode, on a copy of that estate. It has its own client "
 	"host, no way to AWS, and no input. It also has its own copy of the current directory. "
 	"Files outside of that directory are shared by all runs, and are not restored.\n\n"
 	"Two clean runs come first. They must succeed and end alike. Then each trial gives one "

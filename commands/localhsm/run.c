@@ -50,7 +50,8 @@ static const struct option_spec options[] = {
 	.help = "Begin with the estate of this snapshot. Implies --fresh"},
     [OPT_STRICT] = {.name = "strict",
 	.type = OPTION_FLAG,
-	.help = "Refuse what only localhsm accepts, as after set strict on. Implies --fresh"},
+	.help = "Refuse what only localhsm accepts, as after set strict on. Implies --fresh, so "
+		"the estate is empty without --apply or --snapshot"},
     [OPT_NETWORK] = {.name = "network",
 	.type = OPTION_FLAG,
 	.help = "Let the command use the network"},
@@ -76,11 +77,23 @@ struct run {
 	struct child child;
 };
 
+/* The name of the option does not say that. */
+static void warn_of_empty_estate(const struct run *run)
+{
+	if (run->contents.is_strict && !run->contents.plan && !run->contents.snapshot &&
+	    !args_has(run->args, OPT_FRESH))
+		context_warn(run->context,
+		    "--strict gives the command an empty estate, not yours. Fill it with --apply "
+		    "FILE, or run 'localhsm snapshot save FILE' and add --snapshot FILE. --fresh "
+		    "turns this warning off");
+}
+
 static int prepare_estate(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
 	int rc;
 
+	warn_of_empty_estate(run);
 	if (args_has(run->args, OPT_FRESH) || run->contents.plan || run->contents.snapshot ||
 	    run->contents.is_strict)
 		rc = run_make_estate(run->context, &run->scratch, &run->contents, err);

@@ -2,14 +2,19 @@
 
 dumps = []
 dump_paths = []
+parsers = []
+parser_paths = []
 foreach name : program_names
   table = name == 'localhsm' ? 'derive_with_pages(&localhsm)' : '&' + name.underscorify()
-  foreach tool : ['faults', 'dump']
+  foreach tool : ['faults', 'dump', 'parse']
     built = executable('table-' + tool + '-' + name, 'table-' + tool + '.c',
       c_args: ['-DTABLE=' + table],
       link_with: [tables[name], table_faults, cli] + engine)
     if tool == 'faults'
       test('faults-' + name, built, suite: ['table', 'quick'])
+    elif tool == 'parse'
+      parsers += built
+      parser_paths += built.full_path()
     else
       dumps += built
       dump_paths += built.full_path()
@@ -26,6 +31,9 @@ judged = [programs, dumps]
 
 test('help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],
   depends: [judged, man_pages], env: table_env, suite: 'table', timeout: 120)
+test('synopsis', python, args: [files('synopsis.py'), meson.project_build_root() / 'man/man1'],
+  depends: [judged, parsers, man_pages], env: table_env + {'LOCALHSM_TEST_PARSERS': ':'.join(parser_paths)},
+  suite: 'table', timeout: 120)
 test('examples', python, args: files('examples.py'),
   depends: judged, env: table_env, suite: 'table', timeout: 300)
 test('permissions', python, args: [files('permissions.py'), permission_dump],

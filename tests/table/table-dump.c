@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "cli/command.h"
+#include "cli/table.h"
 #include "commands/localhsm/aws/derived-group.h"
 #include "json/writer.h"
 
@@ -20,14 +21,32 @@ static void write_bool(struct json_writer *writer, const char *name, bool value)
 	json_write_raw(writer, name, value ? "true" : "false");
 }
 
+/* A value that the option takes; "" if it takes none. */
+static const char *sample_of(const struct option_spec *option, char number[24])
+{
+	if (!option_takes_value(option))
+		return "";
+	if (option->n_choices > 0)
+		return option->choices[0].value;
+	(void)snprintf(number, 24, "%llu", (unsigned long long)option->min);
+	if (option->type == OPTION_U64)
+		return number;
+	return option->type == OPTION_HEX ? "0x01" : ".";
+}
+
 static void write_option(struct json_writer *writer, const struct option_spec *option)
 {
 	const char letter[2] = {option->short_name, '\0'};
+	char text[TABLE_PATH_MAX];
 
 	json_write_object(writer, NULL);
 	write_text(writer, "name", option->name);
 	write_text(writer, "short", letter);
 	write_text(writer, "metavar", option->metavar);
+	write_text(writer, "placeholder", option_takes_value(option) ? option_metavar(option, text, sizeof(text)) : "");
+	write_text(writer, "sample", sample_of(option, text));
+	(void)snprintf(text, sizeof(text), "%u", option->one_of);
+	json_write_raw(writer, "one_of", text);
 	write_bool(writer, "positional", option->flags & OPTION_POSITIONAL);
 	write_bool(writer, "required", option->flags & OPTION_REQUIRED);
 	write_bool(writer, "hidden", option->flags & OPTION_HIDDEN);

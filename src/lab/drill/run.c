@@ -119,7 +119,8 @@ static int refuse_failure(const struct setup *setup, const struct drill_run *run
 		    setup->limit_ms / 1000);
 	return error_raisef(err, ERR_RUN,
 	    "Without any fault, the command ends with status %d, so there is no clean end to "
-	    "compare with. Make it pass under 'localhsm run' in strict mode first",
+	    "compare with. The drill runs it in strict mode. To repeat that, use 'localhsm run "
+	    "--strict' with the drill's --apply or --snapshot, or with a snapshot of your estate",
 	    run->status);
 }
 

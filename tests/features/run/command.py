@@ -216,6 +216,12 @@ class EstateTest(RunTest):
         self.assertEqual("0\n1\n", said)
         self.assertEqual((False, config), (os.path.exists(self.estate.home), self.estate.config()))
 
+    def test_strict_says_that_its_estate_is_empty(self):
+        self.estate.lab_command("snapshot", "save", "saved")
+        for more, count, warns in ([], "0", True), (["--fresh"], "0", False), (["--snapshot", "saved"], "1", False):
+            result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)
+            self.assertEqual((count, warns), (result.stdout.strip(), "an empty estate" in result.stderr), more)
+
     def test_fresh_needs_no_home(self):
         self.assertEqual("0\n", self.script(self.COUNT, "--fresh", env={"LOCALHSM_HOME": None}))
 

@@ -1,0 +1,70 @@
+/*
+ * For each line of standard input, prints a line with what the parser of a program makes of it: the
+ * command, and each option that got something. Tabs divide them. TABLE points to the program.
+ */
+#include "commands/programs.h"
+
+#include "cli/parse.h"
+#include "cli/tokenise.h"
+#include "commands/localhsm/aws/derived-group.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void print_value(const struct option_spec *option, const struct value *value)
+{
+	if (option->name)
+		printf("\t%s=", option->name);
+	else if (option->short_name != '\0')
+		printf("\t%c=", option->short_name);
+	else
+		printf("\t%s=", option->metavar);
+	printf("%zu", option->type == OPTION_LIST ? value->n_list : 1);
+}
+
+/* Options that exclude each other or are missing say nothing about the order of the words. */
+static bool is_misread(const struct parsed *parsed)
+{
+	const enum usage_fault fault = parsed->usage.fault;
+
+	return parsed->outcome == PARSE_USAGE && fault != USAGE_CONFLICT &&
+	       fault != USAGE_REQUIRED_MISSING && fault != USAGE_TEXT;
+}
+
+static void print_parsed(const struct program *program, const struct words *words)
+{
+	struct error error = ERROR_INIT;
+	struct parsed parsed;
+
+	if (parse(program, words, &parsed, &error) != 0)
+		printf("%s: ", error.text);
+	else if (is_misread(&parsed))
+		printf("usage fault %d at word %zu: ", (int)parsed.usage.fault, parsed.usage.at);
+	printf("%s", parsed.path);
+	for (size_t i = 0; i < parsed.args.n_values; i++) {
+		if (parsed.args.values[i].given)
+			print_value(table_option(parsed.args.command, i), &parsed.args.values[i]);
+	}
+	printf("\n");
+	parsed_done(&parsed);
+}
+
+int main(void)
+{
+	const struct program *program = TABLE;
+	char *line = NULL;
+	size_t size = 0;
+	int rc = program ? 0 : 1;
+
+	while (rc == 0 && getline(&line, &size, stdin) > 0) {
+		struct words words = WORDS_INIT;
+
+		rc = tokenise(line, strcspn(line, "\n"), &words, NULL);
+		if (rc == 0)
+			print_parsed(program, &words);
+		words_done(&words);
+	}
+	free(line);
+	return rc == 0 ? 0 : 1;
+}
