@@ -5,6 +5,7 @@
 #ifndef LOCALHSM_LAB_APPLY_H
 #define LOCALHSM_LAB_APPLY_H
 
+#include "base/pool.h"
 #include "lab/up.h"
 
 struct json;
@@ -52,6 +53,7 @@ enum lab_kind {
 
 /* What was done, also if lab_apply failed halfway. Texts belong to the plan. */
 struct lab_report {
+	struct pool pool;
 	size_t created, changed, unchanged; /* remade items are created, untried ones unchanged */
 	size_t removed;                     /* clusters that were never finished */
 	struct lab_item {

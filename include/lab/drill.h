@@ -6,6 +6,7 @@
 #define LOCALHSM_LAB_DRILL_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "base/trial.h"
 #include "lab/document.h"
 
@@ -43,48 +44,48 @@ const char *drill_difference_name(enum drill_difference_kind kind); /* "left-ove
 /* How an end differs from the clean one. The texts may hold users' labels and names. */
 struct drill_difference {
 	enum drill_difference_kind kind;
-	char *subject; /* "the key data of alice in cluster-abc" */
-	char *detail;  /* continues the subject: "is on 2 of 3 HSMs" */
+	const char *subject; /* "the key data of alice in cluster-abc" */
+	const char *detail;  /* continues the subject: "is on 2 of 3 HSMs" */
 };
 struct drill_differences {
 	struct drill_difference *items; /* the worst kind first */
 	size_t count;
 };
-void drill_differences_done(struct drill_differences *differences);
 
 /* A change that the clean run made. */
 struct drill_change {
-	char *kind;       /* "user-create"; of the control plane and KMS "CreateHsm" */
-	unsigned ordinal; /* among the requests of that kind, from 1; refused ones count */
-	bool is_call;     /* of the control plane or KMS: the faults of one HSM do not apply */
-	char *subject;    /* a username or a label; "" if it is not known */
-	char *command;    /* the command or call, without secrets; of a library its program */
+	const char *kind;    /* "user-create"; of the control plane and KMS "CreateHsm" */
+	unsigned ordinal;    /* among the requests of that kind, from 1; refused ones count */
+	bool is_call;        /* of the control plane or KMS: the faults of one HSM do not apply */
+	const char *subject; /* a username or a label; "" if it is not known */
+	const char *command; /* the command or call, without secrets; of a library its program */
 };
 
 /* One run of the command. */
 struct drill_run {
-	int status;      /* as a shell has it */
-	bool timed_out;  /* by the limit on its time or on its output */
-	char *output;    /* standard output and error together: the end, or all with only */
-	bool has_waited; /* it made no change for long, so the clock was advanced */
+	int status;         /* as a shell has it */
+	bool timed_out;     /* by the limit on its time or on its output */
+	const char *output; /* standard output and error together: the end, or all with only */
+	bool has_waited;    /* it made no change for long, so the clock was advanced */
 };
 
 struct drill_trial {
-	char *name; /* for --only: "user-create:2:refuses", "guess:ADMIN_KEY_LIST" */
+	const char *name; /* for --only: "user-create:2:refuses", "guess:ADMIN_KEY_LIST" */
 	/* Either a change of the drill and its fault, or NULL, TRIAL_NO_FAULT and a guess. */
 	const struct drill_change *change;
 	enum trial_fault fault;
 	int guess; /* an enum guess_id, or -1 */
 
 	enum drill_verdict verdict;
-	bool is_met;   /* false: this time the command did not come to that change */
-	char *command; /* that met the fault, as in struct drill_change; NULL for a guess */
+	bool is_met;         /* false: this time the command did not come to that change */
+	const char *command; /* that met the fault, as in struct drill_change; NULL for a guess */
 	struct drill_run runs[2];
 	size_t n_runs;
 	struct drill_differences differences;
 };
 
 struct drill {
+	struct pool pool;
 	const char *const *words; /* the command */
 	size_t n_words;
 	struct drill_change *changes; /* in the order of the clean run */

@@ -9,6 +9,7 @@
 #define LOCALHSM_LAB_MOVEMENT_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "localhsm/estate.h"
 #include "localhsm/key-table.h"
 #include "localhsm/lack.h"
@@ -141,7 +142,7 @@ struct downgrade {
 	size_t count;                     /* of keys, for FIPS and KMS; otherwise 1 */
 	const char *label;                /* of the key; NULL if this is not about one key */
 	uint64_t reference;
-	char *detail; /* "manage 2 to 0", a username; "" */
+	const char *detail; /* "manage 2 to 0", a username; "" */
 };
 
 /* Something that a copy of one HSM lacked, in strict mode. */
@@ -167,6 +168,7 @@ enum movement_verdict {
 };
 
 struct movement {
+	struct pool pool;
 	enum movement_verdict verdict;
 	size_t gaps; /* of the twins that took part: the verdict is incomplete unless this is 0 */
 	unsigned presumed; /* of those twins */

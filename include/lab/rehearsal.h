@@ -3,6 +3,7 @@
 #define LOCALHSM_LAB_REHEARSAL_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "lab/document.h"
 #include "lab/movement.h"
 #include "localhsm/journal.h"
@@ -27,7 +28,7 @@ struct rehearsal_options {
 
 /* A guess or a leniency, and how many commands met it. */
 struct met_guess {
-	char *text;
+	const char *text;
 	const struct leniency *leniency; /* NULL for a guess, and for one of a later release */
 	bool is_refusal; /* text is what was said, in words that the service may not use */
 	size_t count;
@@ -40,6 +41,7 @@ struct met_list {
 
 /* What was done since the journal began. */
 struct rehearsal {
+	struct pool pool;
 	struct rehearsal_options options;
 	struct journal_report journal;
 	struct movement movement;

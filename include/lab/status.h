@@ -8,6 +8,7 @@
 #define LOCALHSM_LAB_STATUS_H
 
 #include "base/attributes.h"
+#include "base/pool.h"
 #include "lab/check.h"
 #include "localhsm/estate.h"
 #include "localhsm/fault.h"
@@ -84,9 +85,9 @@ struct status_item {
 	uint64_t held_by, missing_on; /* ACTIVE HSMs */
 	bool differs;                 /* among the HSMs that have it */
 	/* If it is missing or differs: a line for a shell that repairs it, or NULL. */
-	char *command;
+	const char *command;
 	/* Who runs the command and what comes first, or why there is none. NULL if consistent. */
-	char *advice;
+	const char *advice;
 };
 
 /* One page of a list. */
@@ -156,6 +157,7 @@ struct status_appliance {
 };
 
 struct status {
+	struct pool pool;
 	int64_t now, clock_offset; /* the offset from the machine's clock */
 	const char **regions;      /* that have a cluster, a backup or anything of KMS */
 	size_t n_regions;

@@ -7,14 +7,9 @@
 #include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 
-#include <stdlib.h>
-
 void lab_report_done(struct lab_report *report)
 {
-	free(report->items);
-	free(report->clusters);
-	free(report->key_stores);
-	free(report->kms_keys);
+	pool_done(&report->pool);
 	*report = (struct lab_report)LAB_REPORT_INIT;
 }
 
@@ -40,8 +35,8 @@ static int begin_report(const struct work *work, struct error *err)
 	const struct lab_plan *plan = work->plan;
 	struct lab_report *report = work->report;
 
-	report->items = calloc(work->n_items + 1, sizeof(*report->items));
-	report->clusters = calloc(plan->n_clusters + 1, sizeof(*report->clusters));
+	report->items = pool_array(&report->pool, work->n_items, sizeof(*report->items));
+	report->clusters = pool_array(&report->pool, plan->n_clusters, sizeof(*report->clusters));
 	if (!report->items || !report->clusters)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < plan->n_clusters; i++)

@@ -131,8 +131,8 @@ int apply_make_kms(const struct work *work, struct error *err)
 	struct lab_report *report = work->report;
 	int rc = 0;
 
-	report->key_stores = calloc(kms->n_stores + 1, sizeof(*report->key_stores));
-	report->kms_keys = calloc(kms->n_keys + 1, sizeof(*report->kms_keys));
+	report->key_stores = pool_array(&report->pool, kms->n_stores, sizeof(*report->key_stores));
+	report->kms_keys = pool_array(&report->pool, kms->n_keys, sizeof(*report->kms_keys));
 	if (!report->key_stores || !report->kms_keys)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)

@@ -11,7 +11,7 @@
 #define CHANGES_MAX ((size_t)256 << 20)
 
 /* The columns of TRIAL_CHANGES. */
-enum column { KIND, IS_CALL, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
+enum change_column { KIND, IS_CALL, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
 
 struct record {
 	struct bytes text;
@@ -46,7 +46,7 @@ static bool next_line(struct record *record, char *columns[COLUMNS])
 	while (record->rest) {
 		char *line = strsep(&record->rest, "\n");
 
-		for (enum column column = KIND; column < COLUMNS; column++)
+		for (enum change_column column = KIND; column < COLUMNS; column++)
 			columns[column] = strsep(&line, "\t");
 		if (columns[SUBJECT])
 			return true;
@@ -71,27 +71,24 @@ static const struct journal_command *find_command(struct record *record, const c
 	return NULL;
 }
 
-static char *describe(const struct journal_command *command, char *const columns[COLUMNS])
+static const char *describe(
+    struct pool *pool, const struct journal_command *command, char *const columns[COLUMNS])
 {
-	struct bytes text = BYTES_INIT;
-
 	if (command && strcmp(command->program, JOURNAL_ENDPOINT) == 0)
-		bytes_append_text(&text, command->line);
-	else if (command)
-		bytes_append_format(&text, "%s %s", command->program, command->line);
-	else
-		bytes_append_format(&text, "%s: %s%s%s", columns[PROGRAM], columns[KIND],
-		    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
-	return bytes_detach(&text, NULL);
+		return pool_text(pool, command->line);
+	if (command)
+		return pool_format(pool, "%s %s", command->program, command->line);
+	return pool_format(pool, "%s: %s%s%s", columns[PROGRAM], columns[KIND],
+	    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
 }
 
 /* Requests are counted by kind, refused ones too, as the engine counts them in a trial. */
-struct tally {
+struct request_counts {
 	const char *kinds[256];
 	unsigned counts[256];
 };
 
-static unsigned count_request(struct tally *tally, const char *kind)
+static unsigned count_request(struct request_counts *tally, const char *kind)
 {
 	size_t i = 0;
 
@@ -102,24 +99,17 @@ static unsigned count_request(struct tally *tally, const char *kind)
 	return ++tally->counts[i];
 }
 
-static int add_change(struct drill *drill, struct record *record, char *const columns[COLUMNS],
-    unsigned ordinal, struct error *err)
+static void add_change(
+    struct drill *drill, struct record *record, char *const columns[COLUMNS], unsigned ordinal)
 {
-	struct drill_change *changes =
-	    reallocarray(drill->changes, drill->n_changes + 1, sizeof(*changes));
-	struct drill_change *change;
+	struct pool *pool = &drill->pool;
 
-	if (!changes)
-		return error_raise(err, ERR_MEMORY);
-	drill->changes = changes;
-	change = &changes[drill->n_changes++];
-	*change = (struct drill_change){.kind = strdup(columns[KIND]),
-	    .ordinal = ordinal,
-	    .is_call = columns[IS_CALL][0] == '1',
-	    .subject = strdup(columns[SUBJECT]),
-	    .command = describe(find_command(record, columns[ENTRY]), columns)};
-	return change->kind && change->subject && change->command ? 0
-								  : error_raise(err, ERR_MEMORY);
+	*POOL_ADD(pool, drill->changes, drill->n_changes) =
+	    (struct drill_change){.kind = pool_text(pool, columns[KIND]),
+		.ordinal = ordinal,
+		.is_call = columns[IS_CALL][0] == '1',
+		.subject = pool_text(pool, columns[SUBJECT]),
+		.command = describe(pool, find_command(record, columns[ENTRY]), columns)};
 }
 
 static void add_guesses(const char *lines, struct guess_set *guesses)
@@ -138,7 +128,7 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
     struct drill *drill, struct guess_set *guesses, struct error *err)
 {
 	struct record record = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
-	struct tally tally = {.counts = {0}};
+	struct request_counts tally = {.counts = {0}};
 	char *columns[COLUMNS];
 	int rc = record_open(setup, number, estate, &record, err);
 
@@ -150,7 +140,7 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 			    "The command changes an estate of its own, which the drill cannot "
 			    "compare. Let it use the one in LOCALHSM_HOME");
 		else if (columns[IS_MADE][0] == '1')
-			rc = add_change(drill, &record, columns, ordinal, err);
+			add_change(drill, &record, columns, ordinal);
 	}
 	for (size_t i = 0; i < record.journal.n_commands; i++)
 		add_guesses(record.journal.commands[i].guesses, guesses);
@@ -173,7 +163,7 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 	if (trial->is_met)
 		command = find_command(&record, columns[ENTRY]);
 	/* The trial's own line has the ids and references that its output has. */
-	trial->command = command ? describe(command, columns) : strdup(trial->change->command);
+	trial->command = command ? describe(setup->pool, command, columns) : trial->change->command;
 	record_done(&record);
-	return rc == 0 && !trial->command ? error_raise(err, ERR_MEMORY) : rc;
+	return rc;
 }

@@ -23,8 +23,8 @@ MUST_CHECK int drill_end_read(struct estate *estate, const struct drill_end *sta
     struct drill_end **end, struct error *err);
 void drill_end_free(struct drill_end *end); /* takes NULL */
 
-/* Both ends have the same start. *differences is for drill_differences_done. ERR_MEMORY. */
-MUST_CHECK int drill_end_compare(const struct drill_end *clean, const struct drill_end *end,
-    struct drill_differences *differences, struct error *err);
+/* Both ends have the same start. The differences are in the pool. ERR_MEMORY. */
+MUST_CHECK int drill_end_compare(struct pool *pool, const struct drill_end *clean,
+    const struct drill_end *end, struct drill_differences *differences, struct error *err);
 
 #endif

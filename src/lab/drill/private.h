@@ -13,6 +13,7 @@
 /* What all trials share. */
 struct setup {
 	const struct drill_request *request;
+	struct pool *pool; /* the drill's */
 	/* The current directory: without links, and as the user's shell names it. */
 	char *directory, *logical_directory;
 	unsigned limit_ms; /* of a run */

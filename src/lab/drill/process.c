@@ -192,7 +192,8 @@ static int watch(
 }
 
 /* From the start of a line, if it is cut. */
-static int read_tail(int output, off_t most, struct drill_run *run, struct error *err)
+static int read_tail(
+    struct pool *pool, int output, off_t most, struct drill_run *run, struct error *err)
 {
 	const off_t size = lseek(output, 0, SEEK_END), from = size > most ? size - most : 0;
 	char *text = calloc((size_t)most + 1, 1);
@@ -206,9 +207,9 @@ static int read_tail(int output, off_t most, struct drill_run *run, struct error
 			text[i] = ' ';
 	}
 	line = from > 0 ? strchr(text, '\n') : NULL;
-	run->output = strdup(line && line[1] != '\0' ? line + 1 : text);
+	run->output = pool_text(pool, line && line[1] != '\0' ? line + 1 : text);
 	free(text);
-	return run->output ? 0 : error_raise(err, ERR_MEMORY);
+	return pool_check(pool, err);
 }
 
 int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
@@ -235,7 +236,8 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	if (run->timed_out)
 		run->status = STATUS_TIMED_OUT;
 	if (rc == 0)
-		rc = read_tail(output, setup->request->only ? TAIL_LONG : TAIL_SHORT, run, err);
+		rc = read_tail(
+		    setup->pool, output, setup->request->only ? TAIL_LONG : TAIL_SHORT, run, err);
 	if (output >= 0)
 		(void)close(output);
 	return rc;

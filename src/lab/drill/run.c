@@ -128,7 +128,7 @@ static int compare_clean_ends(const struct setup *setup, const struct drill_end 
     struct bytes *explanation, struct error *err)
 {
 	struct drill_differences differences = {.count = 0};
-	int rc = drill_end_compare(setup->clean, second, &differences, err);
+	int rc = drill_end_compare(setup->pool, setup->clean, second, &differences, err);
 
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
 		bytes_append_format(explanation, "In the second run, %s %s\n",
@@ -139,7 +139,6 @@ static int compare_clean_ends(const struct setup *setup, const struct drill_end 
 		    "judged. Give the command fixed labels and names, without times or random "
 		    "parts",
 		    differences.count);
-	drill_differences_done(&differences);
 	return rc;
 }
 
@@ -180,8 +179,6 @@ static int run_clean(struct setup *setup, struct drill *drill, struct guess_set 
 	for (size_t i = 0; i < CLEAN_RUNS; i++) {
 		if (rc == 0 && runs[i].runs[0].status != 0)
 			rc = refuse_failure(setup, &runs[i].runs[0], explanation, err);
-		free(runs[i].runs[0].output);
-		drill_differences_done(&runs[i].differences);
 	}
 	/* Generous, because a busy machine must not change a verdict. */
 	if (request->limit_seconds == 0)
@@ -207,35 +204,20 @@ static bool is_in_sample(const struct drill *drill, size_t index)
 	return before == 0 || before == count / 2 || before == count - 1;
 }
 
-/* Takes name. */
-static int add_trial(const struct drill_request *request, struct drill *drill,
-    struct drill_trial trial, struct bytes *name, struct error *err)
+static void add_trial(
+    const struct drill_request *request, struct drill *drill, struct drill_trial trial)
 {
-	struct drill_trial *trials;
-
-	trial.name = bytes_detach(name, NULL);
-	if (trial.name && request->only && strcmp(trial.name, request->only) != 0) {
-		free(trial.name);
-		return 0;
-	}
-	trials =
-	    trial.name ? reallocarray(drill->trials, drill->n_trials + 1, sizeof(trial)) : NULL;
-	if (!trials) {
-		free(trial.name);
-		return error_raise(err, ERR_MEMORY);
-	}
-	drill->trials = trials;
-	trials[drill->n_trials++] = trial;
-	return 0;
+	if (!request->only || strcmp(trial.name, request->only) == 0)
+		*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = trial;
 }
 
 static int choose_trials(const struct drill_request *request, const struct guess_set *guesses,
     struct drill *drill, struct error *err)
 {
-	struct bytes name = BYTES_INIT;
-	int rc = 0;
+	struct pool *pool = &drill->pool;
+	const char *example = "";
 
-	for (size_t i = 0; rc == 0 && i < drill->n_changes; i++) {
+	for (size_t i = 0; i < drill->n_changes; i++) {
 		const struct drill_change *change = &drill->changes[i];
 		enum trial_fault fault = change->is_call ? TRIAL_LOST_ANSWER : TRIAL_UNREACHABLE;
 
@@ -243,37 +225,34 @@ static int choose_trials(const struct drill_request *request, const struct guess
 			drill->n_skipped++;
 			continue;
 		}
-		for (; rc == 0 && fault < TRIAL_FAULTS; fault++) {
-			bytes_append_format(&name, "%s:%u:%s", change->kind, change->ordinal,
-			    trial_fault_name(fault));
-			rc = add_trial(request, drill,
-			    (struct drill_trial){.change = change, .fault = fault, .guess = -1},
-			    &name, err);
+		for (; fault < TRIAL_FAULTS; fault++) {
+			const char *name = pool_format(pool, "%s:%u:%s", change->kind,
+			    change->ordinal, trial_fault_name(fault));
+
+			add_trial(
+			    request, drill, (struct drill_trial){name, change, fault, .guess = -1});
 		}
 	}
-	for (enum guess_id id = 0; rc == 0 && id < GUESS_COUNT; id++) {
-		if (!guesses->has[id] || !guess_other_answer(id))
-			continue;
-		bytes_append_format(&name, "guess:%s", guess_name(id));
-		rc = add_trial(request, drill,
-		    (struct drill_trial){.fault = TRIAL_NO_FAULT, .guess = (int)id}, &name, err);
+	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
+		if (guesses->has[id] && guess_other_answer(id))
+			add_trial(request, drill,
+			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
+				.fault = TRIAL_NO_FAULT, .guess = (int)id});
 	}
-	if (rc != 0 || !request->only || drill->n_trials > 0)
-		return rc;
+	if (pool->failed || !request->only || drill->n_trials > 0)
+		return pool_check(pool, err);
 	if (drill->n_changes > 0)
-		bytes_append_format(&name, ", such as %s:%u:%s", drill->changes[0].kind,
+		example = pool_format(pool, ", such as %s:%u:%s", drill->changes[0].kind,
 		    drill->changes[0].ordinal, trial_fault_name(TRIAL_KILLED));
-	rc = error_raisef(err, ERR_RUN,
+	return error_raisef(err, ERR_RUN,
 	    "This command has no trial '%s'. Run the drill without --only to see the names%s",
-	    request->only, bytes_text(&name));
-	bytes_done(&name);
-	return rc;
+	    request->only, example);
 }
 
 int drill_run(const struct drill_request *request, struct drill *drill, struct bytes *explanation,
     struct error *err)
 {
-	struct setup setup = {.request = request};
+	struct setup setup = {.request = request, .pool = &drill->pool};
 	struct guess_set guesses = {.has = {false}};
 	int rc = prepare(&setup, err);
 

@@ -8,8 +8,6 @@
 #include "localhsm/estate.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* Joins, replacements, copies of keys and a migration of a few HSMs end within this time. */
 #define CATCH_UP_MINUTES (6 * 60)
@@ -75,7 +73,7 @@ static int judge(
 	if (rc == 0)
 		rc = drill_end_read(estate, setup->start, &end, err);
 	if (rc == 0)
-		rc = drill_end_compare(setup->clean, end, &trial->differences, err);
+		rc = drill_end_compare(setup->pool, setup->clean, end, &trial->differences, err);
 	trial->verdict = verdict_of(trial);
 	drill_end_free(end);
 	estate_close(estate);
@@ -146,45 +144,41 @@ void trial_work(const struct setup *setup, size_t number, struct drill_trial *tr
 	bytes_done(&out);
 }
 
-static char *read_text(struct bytes_reader *reader)
+static const char *read_text(struct pool *pool, struct bytes_reader *reader)
 {
 	size_t len = 0;
 	const unsigned char *text = bytes_read_blob(reader, &len);
-	char *copy = strndup(text ? (const char *)text : "", len);
 
-	reader->failed = reader->failed || !copy;
-	return copy;
+	return pool_copy(pool, text, len);
 }
 
-static bool read_result(struct bytes_reader *reader, struct drill_trial *trial)
+static bool read_result(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
 {
 	struct drill_differences *differences = &trial->differences;
 	size_t count;
 
 	trial->verdict = (enum drill_verdict)(bytes_read_u32(reader) % DRILL_VERDICTS);
 	trial->is_met = bytes_read_u32(reader) != 0;
-	trial->command = read_text(reader);
-	if (!trial->change) {
-		free(trial->command);
+	trial->command = read_text(pool, reader);
+	if (!trial->change)
 		trial->command = NULL;
-	}
 	trial->n_runs = bytes_read_u32(reader) == 1 ? 1 : 2;
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		trial->runs[i].status = (int)bytes_read_u32(reader);
 		trial->runs[i].timed_out = bytes_read_u32(reader) != 0;
 		trial->runs[i].has_waited = bytes_read_u32(reader) != 0;
-		trial->runs[i].output = read_text(reader);
+		trial->runs[i].output = read_text(pool, reader);
 	}
 	count = bytes_read_u32(reader);
-	differences->items = calloc(count + 1, sizeof(*differences->items));
-	while (differences->items && differences->count < count && !reader->failed) {
-		struct drill_difference *item = &differences->items[differences->count++];
+	for (size_t i = 0; i < count && !reader->failed; i++) {
+		struct drill_difference *item =
+		    POOL_ADD(pool, differences->items, differences->count);
 
 		item->kind = (enum drill_difference_kind)(bytes_read_u32(reader) % END_KINDS);
-		item->subject = read_text(reader);
-		item->detail = read_text(reader);
+		item->subject = read_text(pool, reader);
+		item->detail = read_text(pool, reader);
 	}
-	return differences->items && bytes_reader_at_end(reader);
+	return !pool->failed && bytes_reader_at_end(reader);
 }
 
 int trial_load(
@@ -193,19 +187,18 @@ int trial_load(
 	const char *name = trial->name ? trial->name : "without a fault";
 	struct bytes text = BYTES_INIT;
 	struct bytes_reader reader;
-	char path[PATH_MAX], *failure = NULL;
+	const char *failure;
+	char path[PATH_MAX];
 	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
 	bytes_reader_init(&reader, text.data, text.len);
-	if (rc == 0)
-		failure = read_text(&reader);
-	if (failure && failure[0] != '\0')
+	failure = read_text(setup->pool, &reader);
+	if (rc == 0 && failure[0] != '\0')
 		rc = error_raisef(err, ERR_RUN, "The trial %s could not be run: %s", name, failure);
-	else if (rc != 0 || !read_result(&reader, trial))
+	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
 		rc = error_raisef(err, ERR_RUN,
 		    "The trial %s left no result. Check the free memory, and the free space of %s",
 		    name, setup->request->workspace);
-	free(failure);
 	bytes_done(&text);
 	return rc;
 }

@@ -1,12 +1,9 @@
 /* Sums up the journal: refusals, guesses, leniencies and cost. */
 #include "lab/rehearsal/private.h"
 
-#include "base/array.h"
-#include "base/error.h"
 #include "base/time.h"
 #include "lab/rehearsal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* An old row may have a leniency in other words than a new one. */
@@ -17,89 +14,66 @@ static bool is_met(const struct met_guess *met, const struct journal_line *line)
 	return strlen(met->text) == line->len && memcmp(met->text, line->text, line->len) == 0;
 }
 
-static int add_met(
-    struct met_list *list, bool is_refusal, const struct journal_line *line, struct error *err)
+static void add_met(
+    struct pool *pool, struct met_list *list, bool is_refusal, const struct journal_line *line)
 {
-	struct met_guess *met;
-
 	for (size_t i = 0; i < list->count; i++) {
 		if (list->at[i].is_refusal == is_refusal && is_met(&list->at[i], line)) {
 			list->at[i].count++;
-			return 0;
+			return;
 		}
 	}
-	met = array_grow(list->at, list->count, sizeof(*met));
-	if (!met)
-		return error_raise(err, ERR_MEMORY);
-	list->at = met;
-	met[list->count] =
-	    (struct met_guess){strndup(line->text, line->len), line->leniency, is_refusal, 1};
-	return met[list->count++].text ? 0 : error_raise(err, ERR_MEMORY);
+	*POOL_ADD(pool, list->at, list->count) = (struct met_guess){
+	    pool_copy(pool, line->text, line->len), line->leniency, is_refusal, 1};
 }
 
-static int add_leniencies(struct met_list *list, const char *at, struct error *err)
+static void add_leniencies(struct pool *pool, struct met_list *list, const char *at)
 {
-	int rc = 0;
-
-	for (struct journal_line line; rc == 0 && rehearsal_next_line(&at, true, &line);)
-		rc = add_met(list, false, &line, err);
-	return rc;
+	for (struct journal_line line; rehearsal_next_line(&at, true, &line);)
+		add_met(pool, list, false, &line);
 }
 
 /* What the service did by itself is listed, but counts no command. */
-static int add_others(struct met_list *list, const char *at, struct error *err)
+static void add_others(struct pool *pool, struct met_list *list, const char *at)
 {
-	int rc = add_leniencies(list, at, err);
-
+	add_leniencies(pool, list, at);
 	for (size_t i = 0; i < list->count; i++)
 		list->at[i].count = 0;
-	return rc;
 }
 
 /* A refusal with guessed words is quoted. */
-static int add_guesses(
-    struct met_list *list, const struct journal_command *command, struct error *err)
+static void add_guesses(
+    struct pool *pool, struct met_list *list, const struct journal_command *command)
 {
 	const struct journal_line refusal = {command->refusal, strlen(command->refusal)};
 	const char *at = command->guesses;
 	bool is_guessed = error_is_guess(command->error);
-	int rc = 0;
 
-	for (struct journal_line line; rc == 0 && rehearsal_next_line(&at, false, &line);) {
+	for (struct journal_line line; rehearsal_next_line(&at, false, &line);) {
 		if (line.is_guessed_message)
 			is_guessed = true;
 		else
-			rc = add_met(list, false, &line, err);
+			add_met(pool, list, false, &line);
 	}
-	return rc == 0 && is_guessed ? add_met(list, true, &refusal, err) : rc;
+	if (is_guessed)
+		add_met(pool, list, true, &refusal);
 }
 
-static int summarise(struct rehearsal *rehearsal, struct error *err)
+static void summarise(struct rehearsal *rehearsal)
 {
-	int rc = add_others(&rehearsal->leniencies, rehearsal->journal.other_guesses, err);
-
-	for (size_t i = 0; rc == 0 && i < rehearsal->journal.n_commands; i++) {
+	add_others(&rehearsal->pool, &rehearsal->leniencies, rehearsal->journal.other_guesses);
+	for (size_t i = 0; i < rehearsal->journal.n_commands; i++) {
 		const struct journal_command *command = &rehearsal->journal.commands[i];
 
 		rehearsal->n_refused += command->status != 0;
-		rc = add_guesses(&rehearsal->guesses, command, err);
-		if (rc == 0)
-			rc = add_leniencies(&rehearsal->leniencies, command->guesses, err);
+		add_guesses(&rehearsal->pool, &rehearsal->guesses, command);
+		add_leniencies(&rehearsal->pool, &rehearsal->leniencies, command->guesses);
 	}
-	return rc;
-}
-
-static void met_list_done(struct met_list *list)
-{
-	for (size_t i = 0; i < list->count; i++)
-		free(list->at[i].text);
-	free(list->at);
 }
 
 void rehearsal_done(struct rehearsal *rehearsal)
 {
-	met_list_done(&rehearsal->guesses);
-	met_list_done(&rehearsal->leniencies);
+	pool_done(&rehearsal->pool);
 	movement_done(&rehearsal->movement);
 	journal_report_done(&rehearsal->journal);
 }
@@ -117,5 +91,8 @@ int rehearsal_read(struct estate *estate, const struct rehearsal_options *option
 	if (rc == 0)
 		rc = estate_log_gap(estate, rehearsal->journal.began, &rehearsal->gap, err);
 	rehearsal->cost = options->price * rehearsal->journal.hsm_hours;
-	return rc == 0 ? summarise(rehearsal, err) : rc;
+	if (rc != 0)
+		return rc;
+	summarise(rehearsal);
+	return pool_check(&rehearsal->pool, err);
 }

@@ -1,29 +1,23 @@
 /* Says how an end differs from the clean one. */
 #include "lab/drill/end/private.h"
 
-struct comparison {
+#include "base/plural.h"
+
+struct end_comparison {
+	struct pool *pool;
 	const struct drill_end *clean, *end;
 	struct drill_differences found;
 	struct bytes detail; /* of the next difference */
-	bool failed;
 };
 
-static void report(struct comparison *c, enum drill_difference_kind kind, const char *subject)
+static void report(struct end_comparison *c, enum drill_difference_kind kind, const char *subject)
 {
-	struct drill_difference *added = array_add(c->found.items, &c->found.count, sizeof(*added));
-
-	if (added) {
-		c->found.items = added;
-		added += c->found.count - 1;
-		*added = (struct drill_difference){
-		    kind, strdup(subject), bytes_detach(&c->detail, NULL)};
-	}
-	bytes_done(&c->detail);
-	c->failed = c->failed || !added || !added->subject || !added->detail;
+	*POOL_ADD(c->pool, c->found.items, c->found.count) = (struct drill_difference){
+	    kind, pool_text(c->pool, subject), pool_take(c->pool, &c->detail)};
 }
 
 /* A public key is no substitute for its private key, and no loss beside it. */
-static bool is_lost(const struct comparison *c, const struct value *old)
+static bool is_lost(const struct end_comparison *c, const struct value *old)
 {
 	const struct value *clean = end_find_value(c->clean, old->text);
 	const struct value *kept = end_find_value(c->end, old->text);
@@ -47,7 +41,7 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
 		bytes_append_text(out, ", unlike in the clean run");
 }
 
-static void report_pair(struct comparison *c, const struct item *clean, const struct item *item)
+static void report_pair(struct end_comparison *c, const struct item *clean, const struct item *item)
 {
 	const char *was = bytes_text(&clean->inconsistency), *is = bytes_text(&item->inconsistency);
 
@@ -67,14 +61,12 @@ static void report_pair(struct comparison *c, const struct item *clean, const st
 
 static size_t count_items(const struct drill_end *end, const char *subject)
 {
-	const struct item *first =
-	    array_find(&subject, end->items, end->n_items, sizeof(*end->items), compare_texts);
+	const size_t first = array_lower_bound(
+	    &subject, end->items, end->n_items, sizeof(*end->items), compare_texts);
 	size_t count = 0;
 
-	while (first && first > end->items && strcmp(first[-1].subject, subject) == 0)
-		first--;
-	while (first && first + count < end->items + end->n_items &&
-	       strcmp(first[count].subject, subject) == 0)
+	while (
+	    first + count < end->n_items && strcmp(end->items[first + count].subject, subject) == 0)
 		count++;
 	return count;
 }
@@ -88,7 +80,7 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /* The ends have different numbers of items with the subject of this one. */
-static void report_number(struct comparison *c, const struct item *item)
+static void report_number(struct end_comparison *c, const struct item *item)
 {
 	size_t wanted = count_items(c->clean, item->subject);
 	size_t count = count_items(c->end, item->subject);
@@ -101,8 +93,8 @@ static void report_number(struct comparison *c, const struct item *item)
 		bytes_append_text(&c->detail, count == 0 ? "is missing" : "is left over");
 	}
 	if (wanted == 0 && count == 1 && item->hsms > 0)
-		bytes_append_format(&c->detail, ", on %zu of %zu HSM%s", item->holders, item->hsms,
-		    item->hsms == 1 ? "" : "s");
+		bytes_append_format(
+		    &c->detail, ", on %zu of %zu %s", item->holders, COUNTED(item->hsms, "HSM"));
 	report(c, count < wanted ? END_MISSING : extra, item->subject);
 }
 
@@ -123,7 +115,8 @@ static const struct item **subtract(const struct drill_end *a, const struct dril
 }
 
 /* Pairs the items that only the clean end has with those that only the other has, by subject. */
-static void report_items(struct comparison *c, const struct item **clean, const struct item **end)
+static void report_items(
+    struct end_comparison *c, const struct item **clean, const struct item **end)
 {
 	while (*clean || *end) {
 		int order = *clean && *end ? compare_texts(*clean, *end) : *clean ? -1 : 1;
@@ -145,13 +138,14 @@ static int by_kind(const void *left, const void *right)
 	return order != 0 ? order : strcmp(a->detail, b->detail);
 }
 
-int drill_end_compare(const struct drill_end *clean, const struct drill_end *end,
+int drill_end_compare(struct pool *pool, const struct drill_end *clean, const struct drill_end *end,
     struct drill_differences *differences, struct error *err)
 {
 	const struct item **only_clean = subtract(clean, end), **only_end = subtract(end, clean);
-	struct comparison c = {.clean = clean, .end = end, .failed = !only_clean || !only_end};
+	struct end_comparison c = {pool, clean, end};
 
-	if (!c.failed)
+	pool->failed |= !only_clean || !only_end;
+	if (only_clean && only_end)
 		report_items(&c, only_clean, only_end);
 	free(only_clean);
 	free(only_end);
@@ -161,9 +155,7 @@ int drill_end_compare(const struct drill_end *clean, const struct drill_end *end
 		bytes_append_text(&c.detail, "is lost: its material is on no HSM and not in KMS");
 		report(&c, END_LOST, clean->start->items[old->item].subject);
 	}
-	if (c.failed)
-		drill_differences_done(&c.found);
 	array_sort(c.found.items, c.found.count, sizeof(*c.found.items), by_kind);
 	*differences = c.found;
-	return c.failed ? error_raise(err, ERR_MEMORY) : 0;
+	return pool_check(pool, err);
 }

@@ -22,22 +22,22 @@ const struct value *end_find_value(const struct drill_end *end, const char *text
 
 void end_add_value(struct reader *r, const char *text, enum material material)
 {
-	struct value *value = calloc(1, sizeof(*value)), **node = NULL;
+	struct drill_end *end = r->end;
+	struct value **node = tfind(text, &end->value_tree, end_compare_names);
+	struct value *value = node ? *node : pool_array(&end->pool, 1, sizeof(*value));
 
-	if (value) {
+	if (!value)
+		return;
+	if (!node) {
 		(void)snprintf(value->text, sizeof(value->text), "%s", text);
-		value->next = r->end->values;
-		node = tsearch(value, &r->end->value_tree, end_compare_names);
+		value->next = end->values;
+		end->values = value;
+		end->pool.failed |= !tsearch(value, &end->value_tree, end_compare_names);
 	}
-	r->failed |= !node;
-	if (node && material > (*node)->material) {
-		(*node)->material = material;
-		(*node)->item = r->end->n_items - 1;
+	if (material > value->material) {
+		value->material = material;
+		value->item = end->n_items - 1;
 	}
-	if (node && *node == value)
-		r->end->values = value;
-	else
-		free(value);
 }
 
 bool end_is_old(const struct reader *r, const char *id)
@@ -68,7 +68,6 @@ static void append_masked(struct reader *r, const char *text, struct bytes *out)
 void end_add_item(struct reader *r, const char *subject, ...)
 {
 	struct drill_end *end = r->end;
-	struct item *grown = array_add(end->items, &end->n_items, sizeof(*grown));
 	struct bytes masked = BYTES_INIT;
 	char text[TEXT_SIZE];
 	va_list args;
@@ -76,12 +75,11 @@ void end_add_item(struct reader *r, const char *subject, ...)
 	va_start(args, subject);
 	(void)vsnprintf(text, sizeof(text), subject, args);
 	va_end(args);
-	end->items = grown ? grown : end->items;
-	r->item = grown ? &grown[end->n_items - 1] : &r->spare;
-	end_item_done(r->item);
+	r->item = POOL_ADD(&end->pool, end->items, end->n_items);
 	append_masked(r, text, &masked);
-	*r->item = (struct item){.subject = bytes_detach(&masked, NULL), .holders = 1};
-	r->failed |= !grown || !r->item->subject;
+	*r->item = (struct item){.subject = pool_take(&end->pool, &masked), .holders = 1};
+	/* Nobody frees the buffers of a spare item. */
+	r->item->properties.failed = r->item->exact.failed = end->pool.failed;
 }
 
 void end_set(struct reader *r, const char *property, ...)
@@ -94,7 +92,7 @@ void end_set(struct reader *r, const char *property, ...)
 	va_end(args);
 	bytes_append(&r->item->exact, text, strlen(text) + 1);
 	append_masked(r, text, &r->item->properties);
-	r->failed |= r->item->exact.failed || r->item->properties.failed;
+	r->end->pool.failed |= r->item->exact.failed || r->item->properties.failed;
 }
 
 bool end_set_data(
@@ -105,7 +103,7 @@ bool end_set_data(
 	unsigned char digest[32] = {0};
 	const struct value *old;
 
-	r->failed |= crypto_sha256(data, len, digest, r->err) != 0;
+	r->end->pool.failed |= crypto_sha256(data, len, digest, r->err) != 0;
 	bytes_append_hex(&hex, digest, sizeof(digest));
 	end_add_value(r, bytes_text(&hex), material);
 	old = start ? end_find_value(start, bytes_text(&hex)) : NULL;
@@ -122,7 +120,7 @@ bool end_set_data(
 			    out, " (0x%016" PRIx64 ")", start->items[old->item].reference);
 	}
 	bytes_append_char(out, '\0');
-	r->failed |= hex.failed || r->item->exact.failed || out->failed;
+	r->end->pool.failed |= hex.failed || r->item->exact.failed || out->failed;
 	bytes_wipe(&hex);
 	return !old;
 }
@@ -134,7 +132,6 @@ const char *end_next_property(const char *property)
 
 void end_item_done(struct item *item)
 {
-	free(item->subject);
 	bytes_done(&item->properties);
 	bytes_wipe(&item->exact);
 	bytes_done(&item->inconsistency);
@@ -203,7 +200,7 @@ size_t end_merge(struct reader *r, size_t from, size_t hsms)
 	struct item *items = end->items;
 	size_t kept = from;
 
-	if (!end->start || r->failed)
+	if (!end->start || r->end->pool.failed)
 		return end->n_items;
 	qsort(items + from, end->n_items - from, sizeof(*items), by_identity);
 	for (size_t i = from, next; i < end->n_items; i = next) {
@@ -213,7 +210,7 @@ size_t end_merge(struct reader *r, size_t from, size_t hsms)
 			items[i].holders += items[next].holders;
 		items[i].hsms = hsms;
 		find_inconsistency(&items[i], next - i);
-		r->failed |= items[i].inconsistency.failed;
+		r->end->pool.failed |= items[i].inconsistency.failed;
 		for (size_t j = i + 1; j < next; j++)
 			end_item_done(&items[j]);
 		items[kept++] = items[i];

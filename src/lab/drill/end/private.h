@@ -27,12 +27,12 @@ struct value {
 	char text[65];          /* first, for searches */
 	enum material material; /* both halves of a pair have one digest: the private one counts */
 	size_t item;            /* of a start: the index of the item that has it */
-	char *name;             /* of a cluster that has the tag Name */
+	const char *name;       /* of a cluster that has the tag Name */
 	struct value *next;
 };
 
 struct item {
-	char *subject;              /* first, for compare_texts */
+	const char *subject;        /* first, for compare_texts */
 	struct bytes properties;    /* "name=value" and a NUL each; in one order for one kind */
 	struct bytes exact;         /* the same with the new values in it, to compare HSMs */
 	struct bytes inconsistency; /* "is on 1 of 2 HSMs"; empty if the HSMs agree */
@@ -42,6 +42,7 @@ struct item {
 };
 
 struct drill_end {
+	struct pool pool;
 	const struct drill_end *start; /* NULL: this is it, and its items stay as they were read */
 	struct item *items;
 	size_t n_items;
@@ -56,8 +57,7 @@ struct reader {
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
-	struct item *item, spare; /* the one that is being described; spare if there is no room */
-	bool failed;              /* memory ran out in a function without a result */
+	struct item *item; /* the one that is being described */
 };
 
 int end_compare_names(const void *a, const void *b); /* of structs that begin with a char[] */

@@ -112,7 +112,7 @@ static void describe_key(struct reader *r, struct key_object *key)
 	end_set(r, "use-key-quorum-value=%u", view->use_quorum);
 	end_set(r, "wrap-template=%s", key->wrap_template.len > 0 ? "set" : "");
 	end_set(r, "unwrap-template=%s", key->unwrap_template.len > 0 ? "set" : "");
-	r->failed |= id.failed || sharees.failed;
+	r->end->pool.failed |= id.failed || sharees.failed;
 	bytes_done(&id);
 	bytes_done(&sharees);
 }
@@ -178,10 +178,11 @@ static int add_cluster_id(struct reader *r, const struct cluster_row *row)
 	int rc = store_tag_list(r->store, row->cluster_id, &tags, &count, r->err);
 
 	end_add_value(r, row->cluster_id, NO_MATERIAL); /* it is new, so it heads the list */
-	for (size_t i = 0; !r->failed && row->state != CLUSTER_DELETED && i < count; i++) {
+	for (size_t i = 0; !r->end->pool.failed && row->state != CLUSTER_DELETED && i < count;
+	     i++) {
 		if (strcmp(tags[i].key, "Name") == 0 && tags[i].value[0] != '\0')
-			r->failed =
-			    asprintf(&r->end->values->name, "cluster %s", tags[i].value) < 0;
+			r->end->values->name =
+			    pool_format(&r->end->pool, "cluster %s", tags[i].value);
 	}
 	free(tags);
 	return rc;
@@ -217,9 +218,8 @@ static int add_cluster(struct reader *r, const struct cluster_row *row)
 	struct hsm_row *rows = NULL;
 	size_t count = 0, n_hsms = 0;
 	int rc = store_hsm_list(r->store, row->cluster_id, &rows, &count, r->err);
-	struct partition *hsms = calloc(count + 1, sizeof(*hsms));
+	struct partition *hsms = pool_array(&r->end->pool, count, sizeof(*hsms));
 
-	r->failed |= !hsms;
 	for (size_t i = 0; rc == 0 && hsms && i < count; i++) {
 		end_add_value(r, rows[i].hsm_id, NO_MATERIAL);
 		if (rows[i].state == HSM_ACTIVE)
@@ -234,7 +234,6 @@ static int add_cluster(struct reader *r, const struct cluster_row *row)
 	end_set(r, "backup-retention-days=%u", row->retention_days);
 	if (rc == 0 && n_hsms > 0)
 		rc = add_contents(r, name, hsms, n_hsms);
-	free(hsms);
 	free(rows);
 	return rc;
 }
@@ -304,7 +303,7 @@ static int add_kms_key(struct reader *r, struct kms_key *key)
 		rc = set_kms_materials(r, key);
 	if (rc == 0)
 		rc = kms_alias_list(r->store, &range, &aliases, &count, r->err);
-	for (size_t i = 0; !r->failed && i < count; i++) {
+	for (size_t i = 0; !r->end->pool.failed && i < count; i++) {
 		end_add_item(r, "the alias %s in %s", aliases[i].name, key->region);
 		end_set(r, "target=%s", subject);
 	}
@@ -357,8 +356,7 @@ static int read_items(struct reader *r)
 	free(regions);
 	free(backups);
 	cluster_rows_free(r->clusters, r->n_clusters);
-	end_item_done(&r->spare);
-	return rc == 0 && r->failed ? error_raise(r->err, ERR_MEMORY) : rc;
+	return rc == 0 ? pool_check(&r->end->pool, r->err) : rc;
 }
 
 int drill_end_read(
@@ -388,15 +386,17 @@ int drill_end_read(
 	return rc;
 }
 
+static void leave_to_pool(void *value UNUSED)
+{
+}
+
 void drill_end_free(struct drill_end *end)
 {
 	if (!end)
 		return;
 	for (size_t i = 0; i < end->n_items; i++)
 		end_item_done(&end->items[i]);
-	for (struct value *at = end->values; at; at = at->next)
-		free(at->name);
-	tdestroy(end->value_tree, free);
-	free(end->items);
+	tdestroy(end->value_tree, leave_to_pool);
+	pool_done(&end->pool);
 	free(end);
 }

@@ -9,24 +9,20 @@
 #include <string.h>
 
 /* Takes the names of the origin over. */
-static int add_losses(struct movement *movement, const struct note_row *note,
-    struct backup_origin *origin, struct error *err)
+static void add_losses(
+    struct movement *movement, const struct note_row *note, struct backup_origin *origin)
 {
 	for (size_t i = 0; i < origin->lacks.count; i++) {
 		struct movement_loss *loss =
-		    array_add(movement->losses, &movement->n_losses, sizeof(*loss));
+		    POOL_ADD(&movement->pool, movement->losses, movement->n_losses);
 
-		if (!loss)
-			return error_raise(err, ERR_MEMORY);
-		movement->losses = loss;
-		loss += movement->n_losses - 1;
 		loss->copy = (enum copy_kind)note->count;
 		memcpy(loss->cluster_id, note->cluster_id, sizeof(loss->cluster_id));
 		memcpy(loss->hsm_id, origin->hsm_id, sizeof(loss->hsm_id));
 		loss->lack = origin->lacks.items[i];
-		origin->lacks.items[i].name = NULL;
+		if (!movement->pool.failed)
+			origin->lacks.items[i].name = NULL;
 	}
-	return 0;
 }
 
 static int compare_things(const struct movement_loss *x, const struct movement_loss *y)
@@ -90,7 +86,7 @@ int survey_find_losses(
 			continue;
 		rc = origin_parse(notes[i].name, &origin, err);
 		if (rc == 0)
-			rc = add_losses(movement, &notes[i], &origin, err);
+			add_losses(movement, &notes[i], &origin);
 		lacks_done(&origin.lacks);
 	}
 	drop_repeats(movement);

@@ -8,7 +8,8 @@
 
 int movement_init(struct movement *movement, struct estate *estate, struct error *err)
 {
-	*movement = (struct movement){.survey = calloc(1, sizeof(*movement->survey))};
+	*movement = (struct movement){0};
+	movement->survey = pool_array(&movement->pool, 1, sizeof(*movement->survey));
 	if (!movement->survey)
 		return error_raise(err, ERR_MEMORY);
 	movement->survey->estate = estate;
@@ -16,39 +17,20 @@ int movement_init(struct movement *movement, struct estate *estate, struct error
 	return 0;
 }
 
-static void survey_free(struct survey *survey, size_t n_sites)
+void movement_done(struct movement *movement)
 {
-	for (size_t i = 0; i < n_sites; i++) {
-		protections_done(&survey->facts[i].first);
-		protections_done(&survey->facts[i].last);
+	struct survey *survey = movement->survey;
+
+	if (!survey)
+		return;
+	for (size_t i = 0; i < movement->n_sites; i++)
 		twin_index_done(&survey->facts[i].listed);
-	}
 	for (size_t i = 0; i < survey->n_occurrences; i++)
 		key_trace_done(&survey->occurrences[i].trace);
 	twin_facts_done(&survey->twins);
-	free(survey->facts);
-	free(survey->occurrences);
-	free(survey->copies);
-	free(survey->materials);
-	free(survey->links);
-	free(survey->moved);
-	free(survey->gone);
-	free(survey);
-}
-
-void movement_done(struct movement *movement)
-{
-	if (movement->survey)
-		survey_free(movement->survey, movement->n_sites);
-	for (size_t i = 0; i < movement->n_downgrades; i++)
-		free(movement->downgrades[i].detail);
-	free(movement->downgrades);
 	for (size_t i = 0; i < movement->n_losses; i++)
 		free(movement->losses[i].lack.name);
-	free(movement->losses);
-	free(movement->flows);
-	free(movement->keys);
-	free(movement->sites);
+	pool_done(&movement->pool);
 	*movement = (struct movement){.survey = NULL};
 }
 
@@ -203,7 +185,7 @@ static int analyse(struct survey *survey, int64_t began, struct error *err)
 	if (rc == 0)
 		rc = survey_find_outcomes(survey, err);
 	if (rc == 0)
-		rc = survey_compare_clusters(survey, err);
+		survey_compare_clusters(survey);
 	if (rc == 0)
 		rc = survey_find_ways_back(survey, err);
 	if (rc == 0)
@@ -222,5 +204,5 @@ int movement_read(
 		return rc;
 	rc = analyse(movement->survey, began, err);
 	store_end_read(estate->store);
-	return rc;
+	return rc == 0 ? pool_check(&movement->pool, err) : rc;
 }

@@ -2,7 +2,6 @@
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Copies */
@@ -252,11 +251,12 @@ static void link_materials(struct survey *survey, bool doubtful)
 
 int survey_find_origins(struct survey *survey, struct error *err)
 {
+	struct pool *pool = &survey->movement->pool;
 	size_t n_sites = survey->movement->n_sites;
 
-	survey->copies = calloc(survey->n_occurrences + 1, sizeof(*survey->copies));
-	survey->materials = calloc(survey->n_occurrences + 1, sizeof(*survey->materials));
-	survey->links = calloc(n_sites * n_sites + 1, sizeof(*survey->links));
+	survey->copies = pool_array(pool, survey->n_occurrences, sizeof(*survey->copies));
+	survey->materials = pool_array(pool, survey->n_occurrences, sizeof(*survey->materials));
+	survey->links = pool_array(pool, n_sites * n_sites, sizeof(*survey->links));
 	if (!survey->copies || !survey->materials || !survey->links)
 		return error_raise(err, ERR_MEMORY);
 	make_copies(survey);

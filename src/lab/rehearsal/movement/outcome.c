@@ -1,9 +1,7 @@
 /* Decides for each key whether it moved, was left, was deleted or arrived. */
-#include "base/array.h"
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static struct movement_site *site_of(const struct survey *survey, const struct key_copy *copy)
@@ -11,27 +9,19 @@ static struct movement_site *site_of(const struct survey *survey, const struct k
 	return &survey->movement->sites[copy->site];
 }
 
-static int count_flow(
-    struct movement *movement, const struct movement_flow *flow, struct error *err)
+static void count_flow(struct movement *movement, const struct movement_flow *flow)
 {
-	struct movement_flow *grown;
-
 	for (size_t i = 0; i < movement->n_flows; i++) {
 		struct movement_flow *at = &movement->flows[i];
 
 		if (at->from == flow->from && at->to == flow->to && at->outcome == flow->outcome &&
 		    at->route == flow->route) {
 			at->count++;
-			return 0;
+			return;
 		}
 	}
-	grown = array_grow(movement->flows, movement->n_flows, sizeof(*grown));
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	movement->flows = grown;
-	grown[movement->n_flows] = *flow;
-	grown[movement->n_flows++].count = 1;
-	return 0;
+	*POOL_ADD(&movement->pool, movement->flows, movement->n_flows) =
+	    (struct movement_flow){flow->from, flow->to, flow->outcome, flow->route, 1};
 }
 
 /* There is room for as many keys as the survey has copies. */
@@ -109,20 +99,16 @@ static const struct key_copy *find_copy(const struct survey *survey,
 	return copy ? copy : survey_find_listed(survey, key, site, MATCH_SAME);
 }
 
-static int add_copy(struct survey *survey, const struct key_copy *key, const struct key_copy *copy,
-    enum movement_route route, struct error *err)
+static void add_copy(struct survey *survey, const struct key_copy *key, const struct key_copy *copy,
+    enum movement_route route)
 {
 	const struct movement_site *to = site_of(survey, copy);
 	const struct movement_flow flow = {site_of(survey, key), to, OUTCOME_MOVED, route, 0};
-	struct movement_copy *grown = array_grow(survey->moved, survey->n_moved, sizeof(*grown));
 
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	survey->moved = grown;
 	survey_note_presumed(survey, key, route);
-	grown[survey->n_moved++] = (struct movement_copy){
+	*POOL_ADD(&survey->movement->pool, survey->moved, survey->n_moved) = (struct movement_copy){
 	    to, route, copy->last->reference, to->is_kms ? copy->last->label : NULL};
-	return count_flow(survey->movement, &flow, err);
+	count_flow(survey->movement, &flow);
 }
 
 static bool went_in_place(const struct survey *survey, const struct key_copy *key)
@@ -131,23 +117,22 @@ static bool went_in_place(const struct survey *survey, const struct key_copy *ke
 	       key->since <= survey->facts[key->site].migrated_at;
 }
 
-static int add_copies(struct survey *survey, const struct material *material,
-    const struct key_copy *key, struct error *err)
+static void add_copies(
+    struct survey *survey, const struct material *material, const struct key_copy *key)
 {
-	int rc = went_in_place(survey, key) ? add_copy(survey, key, key, MOVED_IN_PLACE, err) : 0;
-
-	for (size_t site = 0; rc == 0 && site < survey->movement->n_sites; site++) {
+	if (went_in_place(survey, key))
+		add_copy(survey, key, key, MOVED_IN_PLACE);
+	for (size_t site = 0; site < survey->movement->n_sites; site++) {
 		const struct key_copy *copy = *survey_link(survey, key->site, site)
 						  ? find_copy(survey, material, key, site)
 						  : NULL;
 
 		if (!copy)
 			continue;
-		rc = add_copy(survey, key, copy, find_route(survey, key, copy), err);
-		if (rc == 0 && !copy->is_old)
-			rc = survey_compare_key(survey, key, copy, err);
+		add_copy(survey, key, copy, find_route(survey, key, copy));
+		if (!copy->is_old)
+			survey_compare_key(survey, key, copy);
 	}
-	return rc;
 }
 
 static bool exists_anywhere(
@@ -198,8 +183,8 @@ static const char *explain(
 	return key->last->manage_quorum > QUORUM_OFF ? "needs approvals" : "";
 }
 
-static int add_unmoved(struct survey *survey, const struct material *material,
-    const struct key_copy *key, enum movement_outcome outcome, struct error *err)
+static void add_unmoved(struct survey *survey, const struct material *material,
+    const struct key_copy *key, enum movement_outcome outcome)
 {
 	const struct movement_flow flow = {.from = site_of(survey, key), .outcome = outcome};
 	const char *note = explain(survey, material, key);
@@ -209,7 +194,7 @@ static int add_unmoved(struct survey *survey, const struct material *material,
 	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
 		note = "another cluster has a key that may be the same";
 	add_own_key(survey, key, outcome)->note = note;
-	return count_flow(survey->movement, &flow, err);
+	count_flow(survey->movement, &flow);
 }
 
 /* Whether it is new, was not generated here, and is no half of a pair that a cluster had. */
@@ -228,82 +213,74 @@ static bool has_arrived(const struct material *material, const struct key_copy *
 	return true;
 }
 
-static int add_arrival(struct survey *survey, const struct key_copy *key, struct error *err)
+static void add_arrival(struct survey *survey, const struct key_copy *key)
 {
 	const struct movement_flow flow = {
 	    NULL, site_of(survey, key), OUTCOME_ARRIVED, find_route(survey, key, key), 0};
 
 	/* It may have been generated while the journal was off. */
 	if (flow.route == MOVED_UNTRACED && trace_flag(key->last, ATTR_LOCAL))
-		return 0;
+		return;
 	add_key(survey, key, OUTCOME_ARRIVED);
-	return count_flow(survey->movement, &flow, err);
+	count_flow(survey->movement, &flow);
 }
 
-static int judge_own(struct survey *survey, const struct material *material,
-    const struct key_copy *key, struct error *err)
+static void judge_own(
+    struct survey *survey, const struct material *material, const struct key_copy *key)
 {
 	const struct movement_site *site = site_of(survey, key);
 	size_t before = survey->n_moved;
-	int rc = add_copies(survey, material, key, err);
 
-	if (rc != 0)
-		return rc;
+	add_copies(survey, material, key);
 	if (survey->n_moved > before) {
 		add_own_key(survey, key, OUTCOME_MOVED)->n_copies = survey->n_moved - before;
-		return 0;
-	}
-	if (exists_anywhere(survey, material, key)) {
+	} else if (exists_anywhere(survey, material, key)) {
 		if (site->is_source)
-			return add_unmoved(survey, material, key,
-			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT,
-			    err);
-		return has_arrived(material, key) ? add_arrival(survey, key, err) : 0;
+			add_unmoved(survey, material, key,
+			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT);
+		else if (has_arrived(material, key))
+			add_arrival(survey, key);
+	} else if (!site->is_kms) {
+		if (key->is_old || site->is_source || site->in_place != IN_PLACE_NONE ||
+		    site->is_deleted)
+			add_unmoved(survey, material, key, OUTCOME_DELETED);
+		else
+			survey->movement->n_temporary++;
 	}
-	if (site->is_kms)
-		return 0;
-	if (key->is_old || site->is_source || site->in_place != IN_PLACE_NONE || site->is_deleted)
-		return add_unmoved(survey, material, key, OUTCOME_DELETED, err);
-	survey->movement->n_temporary++;
-	return 0;
 }
 
-static int judge(struct survey *survey, const struct material *material,
-    const struct key_copy *copy, struct error *err)
+static void judge(
+    struct survey *survey, const struct material *material, const struct key_copy *copy)
 {
-	int rc = copy->is_present ? survey_compare_key(survey, copy, copy, err) : 0;
-
-	if (rc != 0)
-		return rc;
+	if (copy->is_present)
+		survey_compare_key(survey, copy, copy);
 	if (copy->is_transport && copy->is_present)
 		add_key(survey, copy, OUTCOME_LEFT_OVER);
 	else if (copy->is_transport)
 		survey->movement->n_temporary++;
 	else if (copy->is_own)
-		return judge_own(survey, material, copy, err);
-	return 0;
+		judge_own(survey, material, copy);
 }
 
 int survey_find_outcomes(struct survey *survey, struct error *err)
 {
 	struct movement *movement = survey->movement;
-	int rc = 0;
 
-	movement->keys = calloc(survey->n_copies + 1, sizeof(*movement->keys));
-	survey->gone = calloc(survey->n_copies + 1, sizeof(*survey->gone));
+	movement->keys = pool_array(&movement->pool, survey->n_copies, sizeof(*movement->keys));
+	survey->gone = pool_array(&movement->pool, survey->n_copies, sizeof(*survey->gone));
 	if (!movement->keys || !survey->gone)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < survey->n_materials; i++) {
 		const struct material *material = &survey->materials[i];
 
-		for (size_t j = 0; rc == 0 && j < material->count; j++)
-			rc = judge(survey, material, &material->copies[j], err);
+		for (size_t j = 0; j < material->count; j++)
+			judge(survey, material, &material->copies[j]);
 	}
 	/* The array of moved copies does not grow any more. */
-	for (size_t i = 0, at = 0; rc == 0 && i < movement->n_keys; i++) {
+	for (size_t i = 0, at = 0; i < movement->n_keys; i++) {
 		if (movement->keys[i].n_copies > 0)
 			movement->keys[i].copies = &survey->moved[at];
 		at += movement->keys[i].n_copies;
 	}
-	return rc;
+	return pool_check(&movement->pool, err);
 }

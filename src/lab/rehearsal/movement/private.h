@@ -15,7 +15,7 @@
 struct protections {
 	unsigned quorum[QUORUM_VALUES];
 	bool enforces_mtls;
-	char *users, *with_mfa, *registered;
+	const char *users, *with_mfa, *registered;
 };
 
 /* What the analysis knows about a site, beside struct movement_site. */
@@ -100,7 +100,6 @@ MUST_CHECK int survey_find_site(
 /* Takes the trace over, also on failure. */
 MUST_CHECK int survey_add(
     struct survey *survey, struct key_trace *trace, int64_t at, struct error *err);
-void protections_done(struct protections *protections);
 
 /* record.c: what the journal has recorded. */
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
@@ -130,9 +129,9 @@ void survey_note_presumed(
 MUST_CHECK int survey_find_outcomes(struct survey *survey, struct error *err);
 
 /* protection.c: fills the downgrades. copy may be key itself. */
-MUST_CHECK int survey_compare_key(struct survey *survey, const struct key_copy *key,
-    const struct key_copy *copy, struct error *err);
-MUST_CHECK int survey_compare_clusters(struct survey *survey, struct error *err);
+void survey_compare_key(
+    struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
+void survey_compare_clusters(struct survey *survey);
 
 /* losses.c: fills the losses, once it is known which migrations in place have finished. */
 struct note_row;

@@ -1,10 +1,7 @@
 /* Compares keys and clusters with their origins, and lists the protection that they lack. */
-#include "base/array.h"
-#include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Attributes that lower the protection of a key when they get that value. */
@@ -32,26 +29,15 @@ static const struct {
 };
 
 /* Adds a downgrade unless detail is empty, and empties that. key may be NULL. */
-static int add(struct survey *survey, enum downgrade_kind kind, size_t site,
-    const struct key_trace *key, struct bytes *detail, struct error *err)
+static void add(struct survey *survey, enum downgrade_kind kind, size_t site,
+    const struct key_trace *key, struct bytes *detail)
 {
 	struct movement *movement = survey->movement;
-	struct downgrade *grown;
-	char *text;
 
-	if (detail->len == 0 && !bytes_failed(detail))
-		return 0;
-	text = bytes_detach(detail, NULL);
-	grown =
-	    text ? array_grow(movement->downgrades, movement->n_downgrades, sizeof(*grown)) : NULL;
-	if (!grown) {
-		free(text);
-		return error_raise(err, ERR_MEMORY);
-	}
-	movement->downgrades = grown;
-	grown[movement->n_downgrades++] = (struct downgrade){kind, &movement->sites[site], 1,
-	    key ? key->label : NULL, key ? key->reference : 0, text};
-	return 0;
+	if (detail->len > 0 || bytes_failed(detail))
+		*POOL_ADD(&movement->pool, movement->downgrades, movement->n_downgrades) =
+		    (struct downgrade){kind, &movement->sites[site], 1, key ? key->label : NULL,
+			key ? key->reference : 0, pool_take(&movement->pool, detail)};
 }
 
 static const char *comma(const struct bytes *list)
@@ -138,17 +124,17 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 }
 
 /* A transport key is new, so it lowers the protection only by being trusted. */
-static int check_transport(struct survey *survey, const struct key_copy *key, struct error *err)
+static void check_transport(struct survey *survey, const struct key_copy *key)
 {
 	struct bytes detail = BYTES_INIT;
 
 	if (trace_flag(key->last, ATTR_TRUSTED))
 		bytes_append_text(&detail, "a transport key");
-	return add(survey, DOWNGRADE_TRUSTED, key->site, key->last, &detail, err);
+	add(survey, DOWNGRADE_TRUSTED, key->site, key->last, &detail);
 }
 
-int survey_compare_key(struct survey *survey, const struct key_copy *key,
-    const struct key_copy *copy, struct error *err)
+void survey_compare_key(
+    struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
 	/* A copy of one HSM may have undone the last change. */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
@@ -159,38 +145,35 @@ int survey_compare_key(struct survey *survey, const struct key_copy *key,
 	/* KMS has no attributes and no owners. Its keys are listed under the labels that they had.
 	 */
 	enum downgrade_kind end = is_in_kms ? DOWNGRADE_KEY_QUORUM : DOWNGRADE_TRUSTED;
-	int rc = 0;
 
-	if (copy->is_transport)
-		return check_transport(survey, copy, err);
-	for (enum downgrade_kind kind = DOWNGRADE_KEY_QUORUM; rc == 0 && kind <= end; kind++) {
+	if (copy->is_transport) {
+		check_transport(survey, copy);
+		return;
+	}
+	for (enum downgrade_kind kind = DOWNGRADE_KEY_QUORUM; kind <= end; kind++) {
 		struct bytes detail = BYTES_INIT;
 
 		describe(kind, &versions, &detail);
-		rc =
-		    add(survey, kind, copy->site, is_in_kms ? key->last : copy->last, &detail, err);
+		add(survey, kind, copy->site, is_in_kms ? key->last : copy->last, &detail);
 	}
-	return rc;
 }
 
 /* Clusters */
 
 /* The users of the destination that are in the list was, but not in the list now. */
-static int compare_users(struct survey *survey, enum downgrade_kind kind, size_t site,
-    const char *was, const char *now, struct error *err)
+static void compare_users(
+    struct survey *survey, enum downgrade_kind kind, size_t site, const char *was, const char *now)
 {
 	const char *users = survey->facts[site].last.users;
 	char word[USERNAME_MAX + 3];
-	int rc = 0;
 
-	while (rc == 0 && next_name(&users, word)) {
+	while (next_name(&users, word)) {
 		struct bytes detail = BYTES_INIT;
 
 		if (strstr(was, word) && !strstr(now, word))
 			append_name(word, &detail);
-		rc = add(survey, kind, site, NULL, &detail, err);
+		add(survey, kind, site, NULL, &detail);
 	}
-	return rc;
 }
 
 /* The strictest of what a cluster and its sources have had. */
@@ -220,36 +203,29 @@ static void mark_presumed(
 		bytes_append_text(detail, "; presumed, the real value is unknown");
 }
 
-static int compare_protections(
-    struct survey *survey, size_t site, const struct baseline *baseline, struct error *err)
+static void compare_protections(struct survey *survey, size_t site, const struct baseline *baseline)
 {
 	const struct protections *now = &survey->facts[site].last;
 	struct bytes detail = BYTES_INIT;
-	int rc;
 
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		describe_quorum(
 		    quorum_service_name(i), baseline->quorum[i], 0, now->quorum[i], &detail);
 	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
-	rc = add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail, err);
-	if (rc == 0 && baseline->enforces_mtls && !now->enforces_mtls) {
+	add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail);
+	if (baseline->enforces_mtls && !now->enforces_mtls) {
 		bytes_append_text(&detail, "cluster to none");
 		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
-		rc = add(survey, DOWNGRADE_MTLS, site, NULL, &detail, err);
+		add(survey, DOWNGRADE_MTLS, site, NULL, &detail);
 	}
-	if (rc == 0)
-		rc = compare_users(survey, DOWNGRADE_MFA, site, bytes_text(&baseline->with_mfa),
-		    now->with_mfa, err);
-	if (rc == 0)
-		rc = compare_users(survey, DOWNGRADE_REGISTRATION, site,
-		    bytes_text(&baseline->registered), now->registered, err);
-	return rc;
+	compare_users(survey, DOWNGRADE_MFA, site, bytes_text(&baseline->with_mfa), now->with_mfa);
+	compare_users(survey, DOWNGRADE_REGISTRATION, site, bytes_text(&baseline->registered),
+	    now->registered);
 }
 
-static int compare_cluster(struct survey *survey, size_t site, struct error *err)
+static void compare_cluster(struct survey *survey, size_t site)
 {
 	struct baseline baseline = {.with_mfa = BYTES_INIT, .registered = BYTES_INIT};
-	int rc;
 
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
 		if (i != site && !*survey_link(survey, i, site))
@@ -257,25 +233,23 @@ static int compare_cluster(struct survey *survey, size_t site, struct error *err
 		raise_baseline(&baseline, &survey->facts[i].first);
 		raise_baseline(&baseline, &survey->facts[i].last);
 	}
-	rc = bytes_failed(&baseline.with_mfa) || bytes_failed(&baseline.registered)
-		 ? error_raise(err, ERR_MEMORY)
-		 : compare_protections(survey, site, &baseline, err);
+	survey->movement->pool.failed |=
+	    bytes_failed(&baseline.with_mfa) || bytes_failed(&baseline.registered);
+	compare_protections(survey, site, &baseline);
 	bytes_done(&baseline.with_mfa);
 	bytes_done(&baseline.registered);
-	return rc;
 }
 
 /* What all keys lose that went from one site to another. */
-static int compare_sites(struct survey *survey, size_t source, size_t site, struct error *err)
+static void compare_sites(struct survey *survey, size_t source, size_t site)
 {
 	struct movement *movement = survey->movement;
 	const struct movement_site *from = &movement->sites[source], *to = &movement->sites[site];
 	struct bytes detail = BYTES_INIT;
 	size_t count = 0;
-	int rc;
 
 	if (!to->is_kms && (from->mode != CLUSTER_MODE_FIPS || to->mode == CLUSTER_MODE_FIPS))
-		return 0;
+		return;
 	for (size_t i = 0; i < movement->n_flows; i++) {
 		const struct movement_flow *flow = &movement->flows[i];
 
@@ -283,28 +257,25 @@ static int compare_sites(struct survey *survey, size_t source, size_t site, stru
 			count += flow->count;
 	}
 	if (count == 0)
-		return 0;
+		return;
 	bytes_append_format(&detail, "from %s", from->id);
 	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
 		bytes_append_text(&detail, ", whose real mode is unknown");
-	rc = add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail, err);
-	if (rc == 0)
+	add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail);
+	if (!movement->pool.failed)
 		movement->downgrades[movement->n_downgrades - 1].count = count;
-	return rc;
 }
 
-int survey_compare_clusters(struct survey *survey, struct error *err)
+void survey_compare_clusters(struct survey *survey)
 {
 	size_t n_sites = survey->movement->n_sites;
-	int rc = 0;
 
-	for (size_t site = 0; rc == 0 && site < n_sites; site++) {
+	for (size_t site = 0; site < n_sites; site++) {
 		if (survey->facts[site].has_contents)
-			rc = compare_cluster(survey, site, err);
-		for (size_t source = 0; rc == 0 && source < n_sites; source++) {
+			compare_cluster(survey, site);
+		for (size_t source = 0; source < n_sites; source++) {
 			if (*survey_link(survey, source, site))
-				rc = compare_sites(survey, source, site, err);
+				compare_sites(survey, source, site);
 		}
 	}
-	return rc;
 }

@@ -57,31 +57,34 @@ int movement_begin(struct estate *estate, struct error *err)
 	return rc;
 }
 
+static const char *read_text(struct pool *pool, struct bytes_reader *reader)
+{
+	size_t len = 0;
+	const unsigned char *text = bytes_read_blob(reader, &len);
+
+	return pool_copy(pool, text, len);
+}
+
 static int read_cluster(struct survey *survey, struct bytes_reader *reader, struct error *err)
 {
-	char *id = trace_read_text(reader);
-	struct protections protections = {.users = trace_read_text(reader)};
+	struct pool *pool = &survey->movement->pool;
+	const char *id = read_text(pool, reader);
+	struct protections protections = {.users = read_text(pool, reader)};
 	enum hsm_type type;
 	size_t site = NO_SITE;
 	int rc;
 
-	protections.with_mfa = trace_read_text(reader);
-	protections.registered = trace_read_text(reader);
+	protections.with_mfa = read_text(pool, reader);
+	protections.registered = read_text(pool, reader);
 	type = (enum hsm_type)bytes_read_u32(reader);
 	protections.enforces_mtls = bytes_read_u32(reader) != 0;
 	for (size_t i = 0; i < QUORUM_VALUES; i++)
 		protections.quorum[i] = bytes_read_u32(reader);
 	if (reader->failed)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal");
-	else if (!id || !protections.users || !protections.with_mfa || !protections.registered)
-		rc = error_raise(err, ERR_MEMORY);
-	else
-		rc = survey_find_site(survey, id, &site, err);
-	free(id);
-	if (site == NO_SITE) {
-		protections_done(&protections);
+		return error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal");
+	rc = survey_find_site(survey, id, &site, err);
+	if (site == NO_SITE)
 		return rc;
-	}
 	survey->movement->sites[site].first_type = type;
 	survey->facts[site].first = protections;
 	survey->facts[site].is_old = true;

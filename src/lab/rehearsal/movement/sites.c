@@ -1,5 +1,4 @@
 /* Reads the clusters and KMS as they are now, with their keys. */
-#include "base/array.h"
 #include "base/error.h"
 #include "kms/kms.h"
 #include "lab/rehearsal/movement/private.h"
@@ -13,31 +12,18 @@
 
 static const char kms_prefix[] = "KMS in ";
 
-void protections_done(struct protections *protections)
-{
-	free(protections->users);
-	free(protections->with_mfa);
-	free(protections->registered);
-}
-
 /* The new site is the last one. */
 static int add_site(struct survey *survey, const char *id, const char *region, struct error *err)
 {
 	struct movement *movement = survey->movement;
 	size_t n = movement->n_sites;
-	struct movement_site *sites = array_grow(movement->sites, n, sizeof(*sites));
-	struct site_facts *facts = array_grow(survey->facts, n, sizeof(*facts));
+	struct movement_site *site;
 
-	movement->sites = sites ? sites : movement->sites;
-	survey->facts = facts ? facts : survey->facts;
-	if (!sites || !facts)
-		return error_raise(err, ERR_MEMORY);
-	sites[n] = (struct movement_site){.is_kms = false};
-	facts[n] = (struct site_facts){.parent = NO_SITE};
-	(void)snprintf(sites[n].id, sizeof(sites[n].id), "%s", id);
-	(void)snprintf(sites[n].region, sizeof(sites[n].region), "%s", region);
-	movement->n_sites++;
-	return 0;
+	POOL_ADD(&movement->pool, survey->facts, n)->parent = NO_SITE;
+	site = POOL_ADD(&movement->pool, movement->sites, movement->n_sites);
+	(void)snprintf(site->id, sizeof(site->id), "%s", id);
+	(void)snprintf(site->region, sizeof(site->region), "%s", region);
+	return pool_check(&movement->pool, err);
 }
 
 int survey_find_site(struct survey *survey, const char *id, size_t *site, struct error *err)
@@ -62,18 +48,17 @@ int survey_find_site(struct survey *survey, const char *id, size_t *site, struct
 
 int survey_add(struct survey *survey, struct key_trace *trace, int64_t at, struct error *err)
 {
-	size_t site = NO_SITE, n = survey->n_occurrences;
+	const size_t order = survey->n_occurrences;
+	struct pool *pool = &survey->movement->pool;
+	size_t site = NO_SITE;
 	int rc = survey_find_site(survey, trace->place, &site, err);
-	struct occurrence *grown =
-	    site == NO_SITE ? NULL : array_grow(survey->occurrences, n, sizeof(*grown));
 
-	if (!grown) {
+	if (site != NO_SITE)
+		*POOL_ADD(pool, survey->occurrences, survey->n_occurrences) =
+		    (struct occurrence){*trace, site, order, at};
+	if (survey->n_occurrences == order)
 		key_trace_done(trace);
-		return site == NO_SITE ? rc : error_raise(err, ERR_MEMORY);
-	}
-	survey->occurrences = grown;
-	grown[survey->n_occurrences++] = (struct occurrence){*trace, site, n, at};
-	return 0;
+	return rc == 0 ? pool_check(pool, err) : rc;
 }
 
 static int add_key(struct survey *survey, const char *place, enum trace_event event,
@@ -92,14 +77,14 @@ static int add_key(struct survey *survey, const char *place, enum trace_event ev
 /* Clusters */
 
 /* The partitions that hold what a cluster has. */
-struct contents {
+struct partitions {
 	struct partition *hsms;
 	size_t count;
 };
 
 /* A cluster without HSMs gets its contents back from its last backup. */
 static int open_last_backup(
-    struct store *store, const char *cluster_id, struct contents *contents, struct error *err)
+    struct store *store, const char *cluster_id, struct partitions *contents, struct error *err)
 {
 	struct backup_row *rows = NULL;
 	size_t count = 0;
@@ -115,7 +100,7 @@ static int open_last_backup(
 }
 
 static int open_contents(
-    struct store *store, const char *cluster_id, struct contents *contents, struct error *err)
+    struct store *store, const char *cluster_id, struct partitions *contents, struct error *err)
 {
 	struct topology_cluster cluster = {.n_hsms = 0};
 	bool found = false;
@@ -134,8 +119,8 @@ static int open_contents(
 					      : open_last_backup(store, cluster_id, contents, err);
 }
 
-static int read_protections(
-    const struct contents *contents, struct protections *protections, struct error *err)
+static int read_protections(struct pool *pool, const struct partitions *contents,
+    struct protections *protections, struct error *err)
 {
 	struct bytes users = BYTES_INIT, with_mfa = BYTES_INIT, registered = BYTES_INIT;
 	struct merged_users merged = {NULL, 0};
@@ -156,16 +141,14 @@ static int read_protections(
 			bytes_append_format(&registered, "%s ", user->name);
 	}
 	merged_users_done(&merged);
-	protections->users = bytes_detach(&users, NULL);
-	protections->with_mfa = bytes_detach(&with_mfa, NULL);
-	protections->registered = bytes_detach(&registered, NULL);
-	if (rc == 0 && (!protections->users || !protections->with_mfa || !protections->registered))
-		rc = error_raise(err, ERR_MEMORY);
-	return rc;
+	protections->users = pool_take(pool, &users);
+	protections->with_mfa = pool_take(pool, &with_mfa);
+	protections->registered = pool_take(pool, &registered);
+	return rc == 0 ? pool_check(pool, err) : rc;
 }
 
-static int add_keys(struct survey *survey, const char *cluster_id, const struct contents *contents,
-    enum trace_event event, struct error *err)
+static int add_keys(struct survey *survey, const char *cluster_id,
+    const struct partitions *contents, enum trace_event event, struct error *err)
 {
 	struct merged_keys merged = {NULL, 0};
 	int rc = merged_keys_list(contents->hsms, contents->count, &merged, err);
@@ -217,7 +200,7 @@ static int add_cluster(
     struct survey *survey, const struct cluster_row *row, enum trace_event event, struct error *err)
 {
 	size_t site = survey->movement->n_sites;
-	struct contents contents = {NULL, 0};
+	struct partitions contents = {NULL, 0};
 	int rc = add_site(survey, row->cluster_id, row->region, err);
 
 	if (rc == 0)
@@ -225,7 +208,8 @@ static int add_cluster(
 	if (rc == 0)
 		rc = open_contents(survey->estate->store, row->cluster_id, &contents, err);
 	if (rc == 0 && contents.count > 0)
-		rc = read_protections(&contents, &survey->facts[site].last, err);
+		rc = read_protections(
+		    &survey->movement->pool, &contents, &survey->facts[site].last, err);
 	if (rc == 0 && survey->facts[site].inherits_mtls)
 		survey->facts[site].last.enforces_mtls = true;
 	if (rc == 0 && contents.count > 0 && !survey->movement->sites[site].is_deleted) {

@@ -85,8 +85,7 @@ static void say_labels(
 		page_say(page, "%s", shown > 0 ? ", " : "");
 		page_quote(page, bytes_text(&label));
 	}
-	if (shown < count)
-		page_say(page, " and %zu more", count - shown);
+	page_say(page, "%s", and_more(count, shown).text);
 	page->block.failed = page->block.failed || bytes_failed(&label);
 	bytes_done(&label);
 }

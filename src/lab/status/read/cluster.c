@@ -99,7 +99,8 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 	cluster->users = inventory->n_users;
 	cluster->keys = inventory->n_keys;
 	memcpy(cluster->quorum, inventory->quorum, sizeof(cluster->quorum));
-	cluster->hsms = calloc(inventory->n_hsms + 1, sizeof(*cluster->hsms));
+	cluster->hsms =
+	    pool_array(&collector->status->pool, inventory->n_hsms, sizeof(*cluster->hsms));
 	if (!cluster->hsms)
 		return error_raise(err, ERR_MEMORY);
 	rc = check_apply(inventory, SEVERITY_WARNING, checks, err);
@@ -108,7 +109,7 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 	for (size_t i = 0; rc == 0 && i < inventory->n_hsms; i++)
 		rc = add_hsm(collector->store, cluster, &inventory->hsms[i], err);
 	if (rc == 0)
-		rc = status_add_items(collector, cluster, inventory, err);
+		status_add_items(collector, cluster, inventory);
 	return rc == 0 ? status_add_tokens(collector, cluster, inventory, err) : rc;
 }
 
@@ -148,7 +149,7 @@ int status_add_clusters(struct collector *collector, struct error *err)
 		return rc;
 	collector->has_one_cluster = count == 1;
 	/* Items and tokens point into the array, so it must not move. */
-	status->clusters = calloc(count + 1, sizeof(*status->clusters));
+	status->clusters = pool_array(&collector->status->pool, count, sizeof(*status->clusters));
 	if (!status->clusters) {
 		cluster_rows_free(rows, count);
 		return error_raise(err, ERR_MEMORY);

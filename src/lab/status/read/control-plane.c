@@ -13,16 +13,13 @@ int status_add_backups(struct collector *collector, struct error *err)
 	size_t count = 0;
 	int rc = store_backup_list(collector->store, &rows, &count, err);
 
-	if (rc != 0)
-		return rc;
-	status->backups = calloc(count + 1, sizeof(*status->backups));
-	while (status->backups && count-- > 0) {
+	while (rc == 0 && count-- > 0) {
 		const struct backup_row *row = &rows[count];
-		struct status_backup *backup = &status->backups[status->n_backups];
+		struct status_backup *backup;
 
 		if (row->state == BACKUP_DELETED)
 			continue;
-		status->n_backups++;
+		backup = POOL_ADD(&status->pool, status->backups, status->n_backups);
 		SET_TEXT(backup->backup_id, row->backup_id);
 		SET_TEXT(backup->cluster_id, row->cluster_id);
 		SET_TEXT(backup->region, row->region);
@@ -31,7 +28,7 @@ int status_add_backups(struct collector *collector, struct error *err)
 		backup->never_expires = row->never_expires;
 	}
 	free(rows);
-	return status->backups ? 0 : error_raise(err, ERR_MEMORY);
+	return rc;
 }
 
 /* The other kinds are periodic, are a step of one of these, or belong to KMS. */
@@ -74,22 +71,19 @@ int status_add_tasks(struct collector *collector, struct error *err)
 	size_t count = 0;
 	int rc = store_task_list(collector->store, &rows, &count, err);
 
-	if (rc != 0)
-		return rc;
-	status->tasks = calloc(count + 1, sizeof(*status->tasks));
-	for (size_t i = 0; status->tasks && i < count; i++) {
+	for (size_t i = 0; rc == 0 && i < count; i++) {
 		const char *what = task_texts[rows[i].kind];
 		const char *region = what ? region_of(status, rows[i].resource_id) : NULL;
-		struct status_task *task = &status->tasks[status->n_tasks];
+		struct status_task *task;
 
 		if (!region)
 			continue;
-		status->n_tasks++;
+		task = POOL_ADD(&status->pool, status->tasks, status->n_tasks);
 		SET_TEXT(task->resource_id, rows[i].resource_id);
 		SET_TEXT(task->region, region);
 		task->what = what;
 		task->due = status->now + (rows[i].due - now);
 	}
 	free(rows);
-	return status->tasks ? 0 : error_raise(err, ERR_MEMORY);
+	return rc;
 }

@@ -1,7 +1,6 @@
 /* The latest changes and refusals, from the HSMs' audit logs and from the record of API calls. */
 #include "lab/status/read/private.h"
 
-#include "base/array.h"
 #include "base/time.h"
 #include "json/json.h"
 #include "partition/audit-names.h"
@@ -11,18 +10,15 @@
 #include <string.h>
 
 /* Keeps the events in order of time, the newest first. The log's newest event is added first. */
-static int add_event(struct status *status, const struct status_event *event, struct error *err)
+static void add_event(struct status *status, const struct status_event *event)
 {
 	size_t at = status->n_events;
-	struct status_event *events = array_grow(status->events, at, sizeof(*events));
 
-	if (!events)
-		return error_raise(err, ERR_MEMORY);
-	status->events = events;
-	for (status->n_events++; at > 0 && events[at - 1].at < event->at; at--)
-		events[at] = events[at - 1];
-	events[at] = *event;
-	return 0;
+	*POOL_ADD(&status->pool, status->events, status->n_events) = *event;
+	for (; at > 0 && at < status->n_events && status->events[at - 1].at < event->at; at--) {
+		status->events[at] = status->events[at - 1];
+		status->events[at - 1] = *event;
+	}
 }
 
 /* A change has a row in the log of each HSM, of which a cluster has at most 28. */
@@ -111,7 +107,9 @@ static int add_change(
 			rc = ask_hsm(
 			    collector->store, cluster->hsms[j].partition, rows, count, &event, err);
 	}
-	return rc == 0 ? add_event(collector->status, &event, err) : rc;
+	if (rc == 0)
+		add_event(collector->status, &event);
+	return rc;
 }
 
 /* Moves the rows of the first row's change up to it, and returns how many it has. */
@@ -190,7 +188,8 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 	/* Half of an id would mislead. */
 	SET_TEXT(event.subject, strlen(subject) < sizeof(event.subject) ? subject : "");
 	json_free(record);
-	return add_event(status, &event, err);
+	add_event(status, &event);
+	return 0;
 }
 
 int status_add_events(struct collector *collector, struct error *err)

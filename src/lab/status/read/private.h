@@ -23,8 +23,8 @@ MUST_CHECK int status_add_events(struct collector *collector, struct error *err)
 MUST_CHECK int status_add_kms(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_appliances(struct collector *collector, struct error *err);
 /* These add those of one cluster. */
-MUST_CHECK int status_add_items(struct collector *collector, const struct status_cluster *cluster,
-    const struct inventory *inventory, struct error *err);
+void status_add_items(struct collector *collector, const struct status_cluster *cluster,
+    const struct inventory *inventory);
 MUST_CHECK int status_add_tokens(struct collector *collector, const struct status_cluster *cluster,
     const struct inventory *inventory, struct error *err);
 /* After the last cluster: keeps only the range. */

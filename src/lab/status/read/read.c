@@ -1,8 +1,6 @@
 /* Collects the parts of a status in one transaction. */
 #include "lab/status/read/private.h"
 
-#include "base/array.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,17 +46,11 @@ static int add_regions(struct collector *collector, struct error *err)
 	struct status *status = collector->status;
 
 	for (size_t i = 0; estate_region_at(i); i++) {
-		const char **regions;
-
-		if (!uses_region(status, estate_region_at(i)))
-			continue;
-		regions = array_grow(status->regions, status->n_regions, sizeof(*regions));
-		if (!regions)
-			return error_raise(err, ERR_MEMORY);
-		status->regions = regions;
-		regions[status->n_regions++] = estate_region_at(i);
+		if (uses_region(status, estate_region_at(i)))
+			*POOL_ADD(&status->pool, status->regions, status->n_regions) =
+			    estate_region_at(i);
 	}
-	return 0;
+	return pool_check(&status->pool, err);
 }
 
 static int add_clock(struct collector *collector, struct error *err)
@@ -70,7 +62,7 @@ static int add_clock(struct collector *collector, struct error *err)
 int status_read(struct estate *estate, const struct status_query *query, struct status *status,
     struct error *err)
 {
-	/* Tasks and regions are found among the parts before them. */
+	/* Tasks and regions are found among the parts before them. The last checks the pool. */
 	static int (*const parts[])(struct collector *, struct error *) = {add_clock,
 	    status_add_clusters, status_add_backups, status_add_kms, status_add_appliances,
 	    status_add_events, status_add_tasks, add_regions};
@@ -91,34 +83,12 @@ int status_read(struct estate *estate, const struct status_query *query, struct 
 	return rc;
 }
 
-static void page_done(struct status_list *page)
-{
-	for (size_t i = 0; i < page->count; i++) {
-		free(page->items[i].command);
-		free(page->items[i].advice);
-	}
-	free(page->items);
-}
-
 void status_done(struct status *status)
 {
-	for (size_t i = 0; i < status->n_clusters; i++)
-		free(status->clusters[i].hsms);
 	for (size_t i = 0; i < status->n_appliances; i++)
 		free(status->appliances[i].partitions);
-	page_done(&status->inconsistent);
-	page_done(&status->users);
-	page_done(&status->keys);
 	check_report_done(&status->checks);
-	free(status->regions);
-	free(status->clusters);
-	free(status->backups);
-	free(status->tasks);
-	free(status->tokens);
-	free(status->events);
-	free(status->kms);
-	free(status->key_stores);
-	free(status->appliances);
 	free(status->settings);
+	pool_done(&status->pool);
 	*status = (struct status){0};
 }

@@ -1,7 +1,6 @@
 /* KMS and the Luna appliances in a status. */
 #include "lab/status/read/private.h"
 
-#include "base/array.h"
 #include "kms/kms.h"
 #include "store/rows/summary.h"
 
@@ -24,23 +23,17 @@ static int count_keys(struct store *store, struct status_kms *kms, struct error 
 	return rc;
 }
 
-static int add_key_store(struct status *status, const struct key_store *row, struct error *err)
+static void add_key_store(struct status *status, const struct key_store *row)
 {
-	struct status_key_store *all =
-	    array_add(status->key_stores, &status->n_key_stores, sizeof(*all));
-	struct status_key_store *added;
+	struct status_key_store *added =
+	    POOL_ADD(&status->pool, status->key_stores, status->n_key_stores);
 
-	if (!all)
-		return error_raise(err, ERR_MEMORY);
-	status->key_stores = all;
-	added = &all[status->n_key_stores - 1];
 	SET_TEXT(added->key_store_id, row->id);
 	SET_TEXT(added->region, row->region);
 	SET_TEXT(added->name, row->name);
 	SET_TEXT(added->cluster_id, row->cluster_id);
 	SET_TEXT(added->error, row->error);
 	added->state = key_store_state_name(row->state);
-	return 0;
 }
 
 static int add_key_stores(struct collector *collector, const char *region, struct error *err)
@@ -50,7 +43,7 @@ static int add_key_stores(struct collector *collector, const char *region, struc
 	int rc = key_store_list(collector->store, region, &rows, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = add_key_store(collector->status, &rows[i], err);
+		add_key_store(collector->status, &rows[i]);
 	key_stores_free(rows, count);
 	return rc;
 }
@@ -62,11 +55,8 @@ int status_add_kms(struct collector *collector, struct error *err)
 	size_t count = 0;
 	int rc = store_kms_regions(collector->store, &rows, &count, err);
 
-	if (rc != 0)
-		return rc;
-	status->kms = calloc(count + 1, sizeof(*status->kms));
-	for (size_t i = 0; rc == 0 && status->kms && i < count; i++) {
-		struct status_kms *kms = &status->kms[status->n_kms++];
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct status_kms *kms = POOL_ADD(&status->pool, status->kms, status->n_kms);
 
 		SET_TEXT(kms->region, rows[i].region);
 		kms->aliases = rows[i].aliases;
@@ -75,7 +65,7 @@ int status_add_kms(struct collector *collector, struct error *err)
 			rc = add_key_stores(collector, kms->region, err);
 	}
 	free(rows);
-	return status->kms ? rc : error_raise(err, ERR_MEMORY);
+	return rc;
 }
 
 const char *status_appliance_state(const struct luna_appliance *appliance)
@@ -92,17 +82,17 @@ int status_add_appliances(struct collector *collector, struct error *err)
 	size_t count = 0;
 	int rc = luna_appliance_list(collector->store, &all, &count, err);
 
-	if (rc != 0)
-		return rc;
-	status->appliances = calloc(count + 1, sizeof(*status->appliances));
-	for (size_t i = 0; rc == 0 && status->appliances && i < count; i++) {
-		struct status_appliance *appliance = &status->appliances[status->n_appliances++];
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct status_appliance *appliance =
+		    POOL_ADD(&status->pool, status->appliances, status->n_appliances);
 
 		appliance->luna = all[i];
 		appliance->state = status_appliance_state(&all[i]);
-		rc = luna_partition_list(collector->store, all[i].serial, &appliance->partitions,
-		    &appliance->n_partitions, err);
+		rc = pool_check(&status->pool, err);
+		if (rc == 0)
+			rc = luna_partition_list(collector->store, all[i].serial,
+			    &appliance->partitions, &appliance->n_partitions, err);
 	}
 	free(all);
-	return status->appliances ? rc : error_raise(err, ERR_MEMORY);
+	return rc;
 }

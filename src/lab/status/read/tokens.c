@@ -1,7 +1,6 @@
 /* The quorum tokens that the HSMs of a cluster hold. */
 #include "lab/status/read/private.h"
 
-#include "base/array.h"
 #include "store/rows/held-token.h"
 
 #include <stdlib.h>
@@ -15,25 +14,18 @@ static bool is_same(const struct status_token *a, const struct status_token *b)
 }
 
 /* token has the cluster and what only Client SDK 3 knows; the rest comes from the row. */
-static int add_token(struct status *status, const struct partition *hsm,
-    const struct token_row *row, struct status_token token, struct error *err)
+static void add_token(struct status *status, const struct partition *hsm,
+    const struct token_row *row, struct status_token token)
 {
-	struct status_token *tokens;
-
 	SET_TEXT(token.username, row->username);
 	token.service = row->service;
 	token.key_reference = row->handle;
 	token.expires = status->now + partition_token_left(hsm, row);
 	for (size_t i = 0; i < status->n_tokens; i++) {
 		if (is_same(&status->tokens[i], &token))
-			return 0;
+			return;
 	}
-	tokens = array_grow(status->tokens, status->n_tokens, sizeof(*tokens));
-	if (!tokens)
-		return error_raise(err, ERR_MEMORY);
-	status->tokens = tokens;
-	tokens[status->n_tokens++] = token;
-	return 0;
+	*POOL_ADD(&status->pool, status->tokens, status->n_tokens) = token;
 }
 
 static int add_tokens_of(struct status *status, const struct status_cluster *cluster,
@@ -48,15 +40,13 @@ static int add_tokens_of(struct status *status, const struct status_cluster *clu
 		rc = store_held_token_list(hsm->store, hsm->row.id, &held, &n_held, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (rows[i].is_alive && partition_token_left(hsm, &rows[i]) > 0)
-			rc = add_token(
-			    status, hsm, &rows[i], (struct status_token){.cluster = cluster}, err);
+			add_token(status, hsm, &rows[i], (struct status_token){.cluster = cluster});
 	}
 	for (size_t i = 0; rc == 0 && i < n_held; i++)
-		rc = add_token(status, hsm, &held[i].token,
+		add_token(status, hsm, &held[i].token,
 		    (struct status_token){.cluster = cluster,
 			.is_sdk3 = true,
-			.approvals = (unsigned)held[i].approvers.count},
-		    err);
+			.approvals = (unsigned)held[i].approvers.count});
 	free(rows);
 	free(held);
 	return rc;

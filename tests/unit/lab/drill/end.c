@@ -119,11 +119,12 @@ static void run_again(void)
 static void expect(const char *wanted)
 {
 	struct drill_differences differences;
+	struct pool pool = {0};
 	struct drill_end *end = NULL;
 	struct bytes text = BYTES_INIT, shown = BYTES_INIT;
 
 	succeed(drill_end_read(estate, start, &end, &err));
-	succeed(drill_end_compare(clean, end, &differences, &err));
+	succeed(drill_end_compare(&pool, clean, end, &differences, &err));
 	drill_end_free(end);
 	for (size_t i = 0; i < differences.count; i++)
 		bytes_append_format(&text, "%s: %s %s\n",
@@ -145,7 +146,7 @@ static void expect(const char *wanted)
 	ck_assert_str_eq(bytes_text(&shown), wanted);
 	bytes_done(&shown);
 	bytes_done(&text);
-	drill_differences_done(&differences);
+	pool_done(&pool);
 }
 
 /* NULL: every HSM gets the writes again. */

@@ -19,29 +19,17 @@ static struct drill_trial trials[16];
 static struct drill drill;
 static struct drill_view view;
 static struct bytes out;
-static char *texts[128];
-static size_t n_texts;
-
-/* The texts of a drill are not const. */
-static char *own(const char *text)
-{
-	ck_assert_uint_lt(n_texts, ARRAY_LENGTH(texts));
-	texts[n_texts] = strdup(text);
-	return texts[n_texts++];
-}
 
 static void setup(void)
 {
-	changes[0] = (struct drill_change){own("user-create"), 1, false, own("alice"),
-	    own("cloudhsm-cli user create --username alice")};
-	changes[1] = (struct drill_change){
-	    own("user-create"), 2, false, own("<b>|`\033[2Jéééééééé"), own("java")};
-	changes[2] = (struct drill_change){own("CreateHsm"), 1, true, own(""), own("aws")};
-	changes[3] = (struct drill_change){
-	    own("AnOperationWithAVeryLongName"), 1, true, own("key"), own("aws")};
+	changes[0] = (struct drill_change){
+	    "user-create", 1, false, "alice", "cloudhsm-cli user create --username alice"};
+	changes[1] = (struct drill_change){"user-create", 2, false, "<b>|`\033[2Jéééééééé", "java"};
+	changes[2] = (struct drill_change){"CreateHsm", 1, true, "", "aws"};
+	changes[3] = (struct drill_change){"AnOperationWithAVeryLongName", 1, true, "key", "aws"};
 	for (size_t i = 0; i < ARRAY_LENGTH(differences); i++)
 		differences[i] = (struct drill_difference){
-		    END_INCONSISTENT, own("the user <alice>"), own("is on 2 of 3 HSMs")};
+		    END_INCONSISTENT, "the user <alice>", "is on 2 of 3 HSMs"};
 	drill = (struct drill){.words = words,
 	    .n_words = ARRAY_LENGTH(words),
 	    .changes = changes,
@@ -57,8 +45,6 @@ static void setup(void)
 
 static void teardown(void)
 {
-	while (n_texts > 0)
-		free(texts[--n_texts]);
 	bytes_done(&out);
 }
 
@@ -68,15 +54,14 @@ static struct drill_trial *add(
 	struct drill_trial *trial = &trials[drill.n_trials++];
 	bool has_failed = verdict == DRILL_RECOVERED || verdict == DRILL_STUCK;
 
-	*trial = (struct drill_trial){.name = own(name),
+	*trial = (struct drill_trial){.name = name,
 	    .change = &changes[change],
 	    .fault = fault,
 	    .guess = -1,
 	    .verdict = verdict,
 	    .is_met = true,
 	    .command = changes[change].command,
-	    .runs = {{has_failed, false, own("first\n")},
-		{verdict == DRILL_STUCK, false, own("second\n")}},
+	    .runs = {{has_failed, false, "first\n"}, {verdict == DRILL_STUCK, false, "second\n"}},
 	    .n_runs = has_failed ? 2 : 1,
 	    .differences = {differences, verdict >= DRILL_STUCK}};
 	return trial;
@@ -164,7 +149,7 @@ END_TEST
 START_TEST(second_runs_that_fail_alike_are_one_finding)
 {
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK);
-	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_STUCK)->runs[1].output = own("other");
+	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_STUCK)->runs[1].output = "other";
 	add("CreateHsm:1:throttled", 2, TRIAL_THROTTLED, DRILL_STUCK);
 	add("CreateHsm:1:killed", 2, TRIAL_KILLED, DRILL_RECOVERED);
 	find(find(page(PAGE_TEXT), "Also in       CreateHsm:1:throttled\n"),
@@ -180,7 +165,7 @@ START_TEST(a_finding_is_cut_and_a_single_trial_is_whole)
 	struct drill_trial *trial = add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_STUCK);
 
 	trial->differences.count = ARRAY_LENGTH(differences);
-	trial->runs[1].output = own("1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n");
+	trial->runs[1].output = "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n";
 	find(page(PAGE_TEXT), "3 more, which --only lists");
 	find(page(PAGE_TEXT), "The second run ended with:\n\n  | 3\n");
 	view.shows_output = true;
@@ -223,7 +208,7 @@ END_TEST
 START_TEST(text_of_users_stays_text)
 {
 	add_each_verdict();
-	trials[0].runs[1].output = own("```\n</pre><b>\033[2J\n");
+	trials[0].runs[1].output = "```\n</pre><b>\033[2J\n";
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<b>"));
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<alice>"));
 	find(page(PAGE_HTML), "<td><mark class=\"bad\">silent</mark></td>");
