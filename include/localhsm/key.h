@@ -20,7 +20,7 @@ struct quorum_approval;
 
 #define KEY_LABEL_MAX 127                     /* characters, of UTF-8 */
 #define KEY_LABEL_SIZE (4 * KEY_LABEL_MAX + 1) /* bytes, with the final NUL */
-#define KEY_ID_MAX 64 /* bytes */
+#define KEY_ID_MAX 128 /* bytes, as for certificates: see the guess KEY_LIMITS */
 #define KEY_SHAREES_MAX 7 /* keys that earlier releases stored can have more */
 
 #define DES3_BYTES 24

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "libraries/pkcs11/attribute.h"
 
-#include <limits.h>
 #include <string.h>
 
 static struct result copy_value(
@@ -232,7 +231,7 @@ static struct result read_condition(
 		return template_copy_label(attribute, conditions->label);
 	case CKA_ID:
 		*condition = (struct key_condition){.attribute = ATTR_ID};
-		result = template_check_length(attribute, ULONG_MAX);
+		result = template_check_length(attribute, KEY_ID_MAX);
 		if (is_ok(result))
 			bytes_append(&condition->binary, attribute->pValue, attribute->ulValueLen);
 		return bytes_failed(&condition->binary) ? refuse_memory() : result;

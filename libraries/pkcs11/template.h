@@ -7,7 +7,9 @@
 #include "libraries/pkcs11/names.h"
 #include "localhsm/key-numbers.h"
 
-#define TEMPLATE_FLAGS_MAX 24
+/* Room for each attribute of a key. */
+#define TEMPLATE_FLAGS_MAX 32
+_Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
 
 #define refuse_value(...) refuse(CKR_ATTRIBUTE_VALUE_INVALID, __VA_ARGS__)
 #define refuse_missing(type)                                                                       \

@@ -111,7 +111,7 @@ class LimitTest(p.Pkcs11Case):
     def test_attributes(self):
         certificate = {ck.CLASS: 1, 0x80: 0, 0x101: b"subject", ck.VALUE: b"certificate"}
         for make, limits in (
-                (self.aes, {ck.LABEL: 127, ck.ID: 64}),
+                (self.aes, {ck.LABEL: 127, ck.ID: 128}),
                 (lambda more: self.session.create({**certificate, **more}),
                  {ck.LABEL: 127, ck.ID: 128, ck.VALUE: 32768, 0x101: 16384, 0x81: 16384, 0x82: 128, 0x129: 16384})):
             for type_, most in limits.items():
@@ -120,6 +120,21 @@ class LimitTest(p.Pkcs11Case):
                     self.assertEqual(b"x" * most, self.session.get(made, type_))
                     self.assertIn(made, self.session.find({type_: b"x" * most}))
                     self.refuses(VALUE, f" {most} (bytes|characters)", lambda: make({type_: b"x" * (most + 1)}))
+
+    def test_a_wrap_template_takes_each_attribute_and_the_longest_id(self):
+        def wrapping(conditions, times=1):
+            kept = ck.template(conditions)
+            return self.aes({ck.WRAP: True, 0x40000211: bytes(kept) * times})
+
+        key = self.aes({ck.LABEL: "data", ck.ID: b"x" * 128})
+        flags = (0x1, 0x86, 0x103, 0x104, 0x105, 0x106, 0x107, 0x108, 0x10A, 0x10C, 0x162, 0x163, 0x164, 0x165, 0x170,
+                 0x172, 0x210)
+        every = {type_: self.session.get(key, type_)
+                 for type_ in (ck.CLASS, ck.KEY_TYPE, ck.LABEL, ck.ID, ck.VALUE_LEN, *flags)}
+        self.session.wrap(Mechanism(p.NO_PAD), wrapping(every), key)
+        self.refuses(VALUE, "128 bytes", lambda: wrapping({ck.ID: bytes(600)}))
+        wrapping({ck.TOKEN: False}, 32)
+        self.refuses(VALUE, "at most 32", lambda: wrapping({ck.TOKEN: False}, 33))
 
     def test_a_search_counts_without_a_buffer(self):
         keys, count, found = [self.aes({ck.LABEL: "three"}) for _ in range(3)], ck.ULONG(), (ck.ULONG * 5)()

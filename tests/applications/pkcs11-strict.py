@@ -78,6 +78,8 @@ class FipsTest(StrictCase):
             ("PKCS11_KDF_FIELDS", PARAMETER, derive((1, p.words(0, 32)))),
             ("PKCS11_KDF_FIELDS", PARAMETER, derive((4, COUNTER), (7, LENGTH), (8, b"skipped"))),
             ("PKCS11_LONG_HMAC", ck.DATA_LEN_RANGE, lambda: self.long_hmac(16289)),
+            ("PUBLIC_DERIVE", ck.ATTRIBUTE_VALUE_INVALID,
+             lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256, ck.DERIVE: True}, {})),
             ("SHORT_SECRET", ck.FUNCTION_FAILED, lambda: self.secret({ck.VALUE_LEN: 15})))
 
     def test_strict_accepts_what_aws_does(self):

@@ -156,7 +156,7 @@ class SessionTest(unittest.TestCase):
         self.start()
         user = self.user()
         key = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before"})
-        both = ck.template({ck.LABEL: "after", ck.ID: bytes(65)})
+        both = ck.template({ck.LABEL: "after", ck.ID: bytes(129)})
         self.assertEqual(0x13, user.ask("C_SetAttributeValue", key, both, 2))
         self.assertEqual(b"before", user.get(key, ck.LABEL))
         fixed = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.MODIFIABLE: False})
@@ -312,7 +312,7 @@ class SessionTest(unittest.TestCase):
                                                                             {ck.KEY_TYPE: ck.RSA}),
                            (ck.ATTRIBUTE_TYPE_INVALID, {0x40000600: b""}), (ck.ATTRIBUTE_VALUE_INVALID,
                                                                             {ck.LABEL: b"a\0b"}),
-                           (ck.ATTRIBUTE_VALUE_INVALID, {ck.ID: bytes(65)}), (ck.ATTRIBUTE_VALUE_INVALID,
+                           (ck.ATTRIBUTE_VALUE_INVALID, {ck.ID: bytes(129)}), (ck.ATTRIBUTE_VALUE_INVALID,
                                                                               {ck.TOKEN: b"12"})):
             with self.subTest(more):
                 template = {type_: value for type_, value in {ck.VALUE_LEN: 16, **more}.items() if value is not None}

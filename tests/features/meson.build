@@ -29,6 +29,7 @@ feature_tests = {
   'key/capacity': ['long'],
   'key/concurrent_changes': [],
   'key/filters': [],
+  'key/longest_names': ['long'],
   'key/paging': [],
   'key/random_walk': ['long'],
   'key/reservations': [],

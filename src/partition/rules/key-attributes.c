@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/leniency.h"
 #include "base/utf8.h"
 #include "partition/rules/policy.h"
 
@@ -95,6 +96,19 @@ const char *key_class_refusal(enum key_class class, const struct attribute_value
 	return NULL;
 }
 
+static int assign_flag(
+    struct key_object *key, const struct attribute_value *value, struct error *err)
+{
+	if (value->attribute == ATTR_DERIVE && value->flag && key->view.class == KEY_CLASS_PUBLIC &&
+	    !leniency_allows(LENIENCY_PUBLIC_DERIVE)) {
+		(void)refuse(value, err);
+		(void)leniency_blame(LENIENCY_PUBLIC_DERIVE, err);
+		return ERR_ATTRIBUTE_VALUE;
+	}
+	assign(key, value->attribute, value->flag);
+	return 0;
+}
+
 static int assign_id(struct key_object *key, const struct attribute_value *value, struct error *err)
 {
 	if (value->binary.len > KEY_ID_MAX)
@@ -125,8 +139,7 @@ static int apply_one(struct key_object *key, const struct attribute_value *value
 		return refuse(value, err);
 	if (value->attribute == ATTR_ID)
 		return assign_id(key, value, err);
-	assign(key, value->attribute, value->flag);
-	return 0;
+	return assign_flag(key, value, err);
 }
 
 int key_rules_apply(struct key_object *key, enum key_origin origin,
@@ -214,6 +227,5 @@ int key_rules_set(const struct partition *partition, enum user_role role, struct
 		return key_rules_label(key, value->text, err);
 	if (value->attribute == ATTR_ID)
 		return assign_id(key, value, err);
-	assign(key, value->attribute, value->flag);
-	return 0;
+	return assign_flag(key, value, err);
 }

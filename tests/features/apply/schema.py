@@ -85,7 +85,7 @@ BOTH_REFUSE = (
     ("clusters.0.keys.0.attributes.sensitive", False, "clusters[0].keys[0].attributes.sensitive"),
     ("clusters.0.keys.0.attributes.id", "01", "clusters[0].keys[0].attributes.id"),
     ("clusters.0.keys.0.attributes.id", "0x1", "clusters[0].keys[0].attributes.id"),
-    ("clusters.0.keys.0.attributes.id", "0x" + 65 * "00", "clusters[0].keys[0].attributes.id"),
+    ("clusters.0.keys.0.attributes.id", "0x" + 129 * "00", "clusters[0].keys[0].attributes.id"),
     ("clusters.0.keys.0.shared-with", "bob", "clusters[0].keys[0].shared-with"),
     ("clusters.0.keys.0.shared-with.0", 1, "clusters[0].keys[0].shared-with[0]"),
     ("clusters.0.keys.0.shared-with", ["bob", "bob"], "clusters[0].keys[0].shared-with[1]"),
@@ -401,7 +401,7 @@ class DeclaredTest(LabTest):
             "users": [{"username": "A" * 31, "role": "crypto-user", "password": "pass wrd"}],
             "keys": [
                 {"key-type": "generic-secret", "label": "é" * 127, "owner": "a" * 31,
-                 "key-length-bytes": 800, "attributes": {"id": "0x" + 64 * "ab", "private": True}},
+                 "key-length-bytes": 800, "attributes": {"id": "0x" + 128 * "ab", "private": True}},
                 {"key-type": "aes", "label": "it's \"data\"\n", "owner": "A" * 31, "key-length-bytes": 16,
                  "attributes": {"modifiable": False, "extractable": False}, "shared-with": []}]}]}
         self.assertEqual(list(self.validator.iter_errors(document)), [])

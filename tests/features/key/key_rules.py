@@ -12,7 +12,7 @@ AT_CREATION = ("encrypt", "decrypt", "derive", "destroyable", "extractable", "mo
                "sensitive", "sign", "unwrap", "verify", "wrap", "wrap-with-trusted", "id")
 BY_OWNER = ("label", "id", "encrypt", "decrypt", "derive", "destroyable", "extractable",
             "modifiable", "sign", "unwrap", "verify", "wrap", "wrap-with-trusted")
-ID_MAX, LABEL_MAX = 64, 127
+ID_MAX, LABEL_MAX = 128, 127
 USERS = ("alice", "bob")
 HASH_BYTES = {"sha1": 20, "sha224": 28, "sha256": 32, "sha384": 48, "sha512": 64}
 

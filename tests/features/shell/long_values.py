@@ -73,8 +73,8 @@ class LongValueTest(lab.LabTest):
         detail = {"LOCALHSM_ERROR_DETAIL": "1"}
         self.assertSays(self.kms("create-key", "--tags", *(f"TagKey={n},TagValue=a" for n in range(51)), env=detail),
                         "Too many tags", "at most 50 tags")
-        line = f"singlecmd loginHSM -u CU -s alice -p {PASSWORD} genSymKey -t 31 -s 16 -l a -id {'x' * 65}"
-        self.assertSays(self.estate.run("key_mgmt_util", *line.split(), env=detail), "at most 64 bytes")
+        line = f"singlecmd loginHSM -u CU -s alice -p {PASSWORD} genSymKey -t 31 -s 16 -l a -id {'x' * 129}"
+        self.assertSays(self.estate.run("key_mgmt_util", *line.split(), env=detail), "at most 128 bytes")
 
 
 if __name__ == "__main__":

@@ -36,6 +36,7 @@ TRIGGERS = {
     "ROLLBACK_ON_ALL_HSMS": (
         "keys", "fault_on_one lost-write; set_attribute alice data destroyable false; localhsm fault clear; "
         "alice key delete --filter attr.label=data || wrap aes-no-pad data kek", "Key is not destroyable"),
+    "PUBLIC_DERIVE": ("keys", "set_attribute alice wrapping derive true", "derive"),
     "ARN_PARTITION": (
         "hsm2m", "arn=$(localhsm kms create-key --region us-gov-west-1 --query KeyMetadata.Arn --output text); "
         "localhsm kms describe-key --region us-gov-west-1 --key-id ${arn/aws-us-gov/aws}", "Invalid arn"),
