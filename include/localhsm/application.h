@@ -24,6 +24,7 @@
 
 #include "base/attributes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/guess-set.h"
 #include "base/revision.h"
 #include "localhsm/client.h"
@@ -31,6 +32,7 @@
 #include "localhsm/use-cache.h"
 
 #include <pthread.h>
+#include <sys/types.h>
 
 /* What differs between the libraries. The callbacks may be NULL. */
 struct application_options {
@@ -55,6 +57,8 @@ struct application {
 	pthread_mutex_t mutex;
 	_Atomic bool is_usable; /* it is open, in this process, and the estate was not replaced */
 	bool is_inherited;      /* the process has forked since it was opened */
+	_Atomic pid_t process;  /* that opened it last */
+	struct file_id root;    /* the process's root directory at the start */
 	struct host host;
 	struct application_cluster *clusters; /* in the order of the configuration */
 	size_t n_clusters;                    /* 0 unless it is open */
@@ -87,6 +91,13 @@ MUST_CHECK int application_open(struct application *application, struct error *e
 /* End the logins, and then do as host_reset and host_close. They write nothing to the estate. */
 void application_reset(struct application *application);
 void application_close(struct application *application);
+
+/*
+ * For a library's destructor, outside the gate: leaves the estate's files as closing would. The
+ * application stays usable, because other threads and destructors may still run. It needs no
+ * OpenSSL.
+ */
+void application_exit(struct application *application);
 
 /*
  * Takes the mutex, also when it fails, and connects to the HSMs that there are now. It opens the

@@ -76,6 +76,8 @@ bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
 void estate_close(struct estate *estate); /* ignores NULL, and handles of other regions */
+/* Makes estate.db whole, as closing does, but the estate stays open. Outside of transactions. */
+void estate_checkpoint(struct estate *estate);
 /* Settles, and gives the revision. Take it before reading what you keep. Errors as estate_settle.
  */
 MUST_CHECK int estate_revision(struct estate *estate, struct revision *revision, struct error *err);

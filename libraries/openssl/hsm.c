@@ -22,6 +22,7 @@
 
 static struct application application;
 static bool is_started;
+static bool may_lose_estate; /* it was there at the start, and no loss was reported yet */
 static int error_library;
 static report_fn *_Atomic report_to_application;
 
@@ -56,8 +57,16 @@ static void start(void)
 	 */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
+	else
+		may_lose_estate = file_exists(application.host.home.estate);
 	is_started = hsm_result(crypto_context_start(&err), &err) &&
 		     hsm_result(login_start(&err), &err) && application_watch_forks(&application);
+}
+
+/* OpenSSL never tells the library that the process ends, and may have cleaned up by now. */
+__attribute__((destructor)) static void end(void)
+{
+	application_exit(&application);
 }
 
 bool hsm_start(report_fn *report)
@@ -359,6 +368,11 @@ int hsm_result(int rc, struct error *err)
 	joint = err->hint[0] != '\0' ? error_joint(err) : "";
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    joint, err->hint);
+	/* The log is lost with the estate, and HAProxy does not show OpenSSL's errors. */
+	if (may_lose_estate && !application.is_usable && !application.host.log) {
+		(void)fprintf(stderr, "%s: %s%s%s\n", front_end.name, err->text, joint, err->hint);
+		may_lose_estate = false;
+	}
 	application_unlock(&application);
 	application_end(&application);
 	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, err->hint);

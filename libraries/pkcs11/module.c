@@ -51,6 +51,15 @@ void module_init(void)
 	(void)application_watch_forks(&module.application);
 }
 
+/*
+ * Most programs never call C_Finalize. A destructor runs after their exit handlers, which may still
+ * make keys. It also runs at dlclose.
+ */
+__attribute__((destructor)) static void module_exit(void)
+{
+	application_exit(&module.application);
+}
+
 struct result module_open(void)
 {
 	struct error err = ERROR_INIT;

@@ -118,6 +118,11 @@ void *estate_attachment(struct estate *estate, const struct attachment_type *typ
 	return (*at)->state;
 }
 
+void estate_checkpoint(struct estate *estate)
+{
+	store_checkpoint(estate->store);
+}
+
 void estate_close(struct estate *estate)
 {
 	if (!estate || estate->whole != estate)

@@ -77,7 +77,7 @@ static int settle_events(struct estate *estate, struct error *err)
 static bool is_passing(int rc)
 {
 	return rc == ERR_ESTATE_WRITE || rc == ERR_ESTATE_REPLACED || rc == ERR_ESTATE_DAMAGED ||
-	       rc == ERR_MEMORY || rc == ERR_DATABASE || rc == ERR_DATABASE_LOST;
+	       rc == ERR_ESTATE_LOG || rc == ERR_MEMORY || rc == ERR_DATABASE || rc == ERR_DATABASE_LOST;
 }
 
 /* A task that cannot be carried out comes to nothing: it must not keep all the others waiting. */

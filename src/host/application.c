@@ -11,11 +11,15 @@
 #include "localhsm/client-wait.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
+#include "localhsm/estate.h"
 #include "localhsm/journal.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
 #endif
@@ -29,6 +33,11 @@ static _Thread_local unsigned delay;
 
 /* The application whose mutex this thread holds. */
 static _Thread_local struct application *locked;
+/* This thread ends the process, and the library's destructor has run. */
+static _Thread_local bool is_exiting;
+
+/* How long the end of the process waits for the request of another thread. */
+#define EXIT_WAIT_SECONDS 5
 
 void application_init(struct application *application, const struct application_options *options)
 {
@@ -38,6 +47,7 @@ void application_init(struct application *application, const struct application_
 	    .mutex = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP};
 	host_init(&application->host, options->find_prefix);
 	application->host.program = options->program;
+	(void)file_id_read(AT_FDCWD, "/", &application->root);
 }
 
 /* A leniency can be met with or without the mutex, which guards the estate and the log. */
@@ -149,6 +159,8 @@ void application_unlock(struct application *application)
 {
 	if (guess_any_recorded())
 		journal_guesses(application);
+	if (is_exiting && application->host.estate)
+		estate_checkpoint(application->host.estate);
 	client_set_waiter(NULL);
 	locked = NULL;
 	pthread_mutex_unlock(&application->mutex);
@@ -207,6 +219,27 @@ void application_close(struct application *application)
 	host_close(&application->host);
 }
 
+void application_exit(struct application *application)
+{
+	struct timespec limit = {0};
+
+	/* The estate of a child is its parent's. A signal handler may call exit during a request.
+	 */
+	if (application->process != getpid() || locked)
+		return;
+	is_exiting = true;
+	clock_gettime(CLOCK_REALTIME, &limit);
+	limit.tv_sec += EXIT_WAIT_SECONDS;
+	if (pthread_rwlock_timedrdlock(&application->gate, &limit) != 0)
+		return;
+	if (pthread_mutex_timedlock(&application->mutex, &limit) == 0) {
+		if (application->host.estate)
+			estate_checkpoint(application->host.estate);
+		pthread_mutex_unlock(&application->mutex);
+	}
+	pthread_rwlock_unlock(&application->gate);
+}
+
 static int connect_cluster(struct application *application, size_t index, struct error *err)
 {
 	const struct host *host = &application->host;
@@ -225,6 +258,7 @@ static int open_clusters(struct application *application, const char **warning, 
 	int rc;
 
 	application_reset(application);
+	application->process = getpid();
 	if (application->options.follows_environment && getenv(HOME_VARIABLE))
 		host_close(host);
 	rc = host_open_client(host, getenv(CONFIG_VARIABLE), warning, err);
@@ -278,6 +312,22 @@ static void print_detail(const struct application *application, const struct err
 	bytes_done(&lines);
 }
 
+/* A server may call chroot after it has loaded the library. The cause is then not a missing file.
+ */
+static int explain_chroot(const struct application *application, int rc, struct error *err)
+{
+	const struct home *home = &application->host.home;
+
+	if (application->root.inode == 0 || file_id_matches(&application->root, AT_FDCWD, "/") ||
+	    !home->estate || (file_exists(home->estate) && file_exists(home->client)))
+		return rc;
+	return error_raisef(err, ERR_LAB,
+	    "This process has changed its root directory (chroot), and cannot reach %s. Remove "
+	    "chroot from its configuration, or mount that directory at the same path in the new "
+	    "root",
+	    file_exists(home->estate) ? home->client : home->estate);
+}
+
 int application_open(struct application *application, struct error *err)
 {
 	/* The caller may be outside the gate. */
@@ -285,6 +335,8 @@ int application_open(struct application *application, struct error *err)
 	const char *warning = NULL;
 	int rc = open_clusters(application, &warning, err);
 
+	if (rc != 0)
+		rc = explain_chroot(application, rc, err);
 	if (rc != 0 && warning)
 		host_close_log(&application->host);
 	else if (rc != 0)

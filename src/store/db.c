@@ -21,6 +21,12 @@ void db_free(struct db *db)
 	db->driver->free(db);
 }
 
+void db_checkpoint(struct db *db)
+{
+	if (db->driver->checkpoint)
+		db->driver->checkpoint(db);
+}
+
 int db_open(struct db *db, struct error *err)
 {
 	return db->driver->open(db, err);

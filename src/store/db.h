@@ -41,6 +41,8 @@ struct db_place {
 /* Makes the handle alone. */
 MUST_CHECK int db_new(const struct db_place *place, struct db **db, struct error *err);
 void db_free(struct db *db); /* takes NULL; rolls back what is open */
+/* Leaves the files as db_free would, but the connection stays open. Outside of transactions. */
+void db_checkpoint(struct db *db);
 /* ERR_ESTATE_MISSING if there is none. */
 MUST_CHECK int db_open(struct db *db, struct error *err);
 /* ERR_ESTATE_REPLACED if a file of the open database was removed, replaced or truncated. */

@@ -96,6 +96,7 @@ struct db_driver {
 	/* These may be NULL. */
 	bool (*now)(struct db *handle, int64_t *now);
 	void (*expect)(struct db *handle, const struct db_query *query);
+	void (*checkpoint)(struct db *handle);
 	void (*warm_up)(struct db *handle);
 	int (*slot_check)(struct db *handle, struct error *err);
 	int (*explain)(struct db_rows *handle, struct bytes *plan, struct error *err);

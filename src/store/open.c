@@ -116,6 +116,11 @@ int store_open(const char *home, bool create, const struct file_owner *owner,
 	return rc;
 }
 
+void store_checkpoint(struct store *store)
+{
+	db_checkpoint(store->db);
+}
+
 void store_close(struct store *store)
 {
 	if (!store)

@@ -31,7 +31,8 @@ struct store;
  */
 MUST_CHECK int store_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct store **store, struct error *err);
-void store_close(struct store *store); /* takes NULL; rolls back what is open */
+void store_close(struct store *store);      /* takes NULL; rolls back what is open */
+void store_checkpoint(struct store *store); /* see estate_checkpoint */
 const struct ports *store_ports(const struct store *store);
 
 /*

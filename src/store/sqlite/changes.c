@@ -80,6 +80,8 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 		return;
 	epoch = epoch_of(db, &now);
 	db->changes.others++;
+	if (now.is_known && db->header.is_known && epoch != db->epoch)
+		db->has_seen_change = true;
 	if (!now.is_known || !db->header.is_known || epoch != db->epoch) {
 		db->changes.others_beyond_logs++;
 		db->revision = db_new_revision();

@@ -67,9 +67,19 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	return SQLITE_OK;
 }
 
+/* Another writer may have had to leave its changes in the log, because this connection was busy. */
+static bool may_have_hindered(struct sqlite_db *db)
+{
+	if (!db->header.is_known || index_is_cut(db, false))
+		return false;
+	changes_observe(db, NULL);
+	return db->has_seen_change && db->header.words[WAL_HEADER_FRAMES] > 0;
+}
+
 void checkpoint_end(struct sqlite_db *db)
 {
-	if (db->has_flushed || db->has_long_log || db->frames >= FRAMES_MAX)
+	if (db->has_flushed || db->has_long_log || db->frames >= FRAMES_MAX ||
+	    may_have_hindered(db))
 		checkpoint(db);
 }
 

@@ -1,4 +1,5 @@
 /* The driver for an estate in a file. */
 #include "store/sqlite/private.h"
 
-const struct db_driver sqlite_driver = {DB_FUNCTIONS(DB_ENTRY, sqlite).explain = sqlite_explain};
+const struct db_driver sqlite_driver = {
+    DB_FUNCTIONS(DB_ENTRY, sqlite).checkpoint = sqlite_checkpoint, .explain = sqlite_explain};

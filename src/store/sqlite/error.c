@@ -85,6 +85,8 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 	case SQLITE_MISMATCH:
 		return error_raise(err, ERR_ESTATE_ALTERED, reason);
 	default:
+		if ((result & 0xff) == SQLITE_CORRUPT && log_is_cause_of_damage(db))
+			return error_raise(err, ERR_ESTATE_LOG, db->home);
 		return error_raise(err, ERR_ESTATE_DAMAGED, db->path, reason);
 	}
 }

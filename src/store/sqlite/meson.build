@@ -6,6 +6,7 @@ sources = files(
   'counter.c',
   'driver.c',
   'error.c',
+  'foreign-log.c',
   'image.c',
   'loading.c',
   'lock.c',

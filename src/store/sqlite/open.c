@@ -60,20 +60,26 @@ static void checkpoint_anew(const struct sqlite_db *db)
 	db_free(&fresh->base);
 }
 
-void sqlite_free(struct db *handle)
+/* A writer leaves a database that is complete by itself, for those who copy it or open it next. */
+void sqlite_checkpoint(struct db *handle)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 
 	/* A child process lets go of what its parent has opened, and nothing more. */
-	if (vfs_verify(&db->vfs)) {
-		db_rollback(&db->base);
-		/* A writer leaves a database that is complete by itself, for those who copy it or
-		 * open it next. */
-		checkpoint_end(db);
-		log_restore(db);
-		if (db->has_flushed && database_is_in_place(db) && !sqlite_is_in_place(handle))
-			checkpoint_anew(db);
-	}
+	if (!vfs_verify(&db->vfs))
+		return;
+	db_rollback(&db->base);
+	checkpoint_end(db);
+	log_restore(db);
+	if (db->has_flushed && database_is_in_place(db) && !sqlite_is_in_place(handle))
+		checkpoint_anew(db);
+}
+
+void sqlite_free(struct db *handle)
+{
+	struct sqlite_db *db = sqlite_of(handle);
+
+	sqlite_checkpoint(handle);
 	results_free(db);
 	statements_free(db);
 	sqlite3_close(db->sqlite);
@@ -191,8 +197,9 @@ static int connect_to(struct sqlite_db *db, enum medium medium, struct error *er
 	int result = medium == MEDIUM_WRITABLE
 			 ? vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READWRITE, &db->sqlite)
 			 : medium_open(db, medium);
+	int rc = result == SQLITE_OK ? configure(db, err) : sqlite_fail(db, result, err);
 
-	return result == SQLITE_OK ? configure(db, err) : sqlite_fail(db, result, err);
+	return rc ? rc : log_confirm(db, err);
 }
 
 /* Those of a database that is gone: they must not be taken for the new one's. */

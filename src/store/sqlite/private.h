@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <time.h>
 
 #define STATEMENT_CACHE 64
 #define RESULT_CACHE 32
@@ -77,6 +78,7 @@ struct sqlite_db {
 	struct wal_header header; /* the last one that was seen */
 	uint64_t epoch;           /* of that header */
 	uint64_t shared_epoch;    /* as all connections know it, when this one began to write */
+	bool has_seen_change;     /* another connection has changed more than logins and logs */
 	bool commits_logs;        /* during db_commit_logs */
 	struct db_changes changes;
 	uint64_t revision;
@@ -95,6 +97,7 @@ static inline struct sqlite_rows *rows_of(struct db_rows *handle)
 
 /* The functions of sqlite_driver. */
 DB_FUNCTIONS(DB_PROTOTYPE, sqlite)
+void sqlite_checkpoint(struct db *handle);
 int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err);
 
 /* error.c: turns a result of SQLite into an error, and returns its code. */
@@ -146,6 +149,13 @@ bool database_is_in_place(const struct sqlite_db *db); /* whatever became of its
 
 /* restore.c: does nothing unless the log was removed or replaced. */
 void log_restore(struct sqlite_db *db);
+bool file_time_is_later(const struct timespec *a, const struct timespec *b);
+
+/* foreign-log.c */
+/* For a new connection, before it writes: ERR_ESTATE_LOG if the log ruins the database. */
+MUST_CHECK int log_confirm(struct sqlite_db *db, struct error *err);
+/* After SQLite has met damage. */
+bool log_is_cause_of_damage(const struct sqlite_db *db);
 
 /* medium.c: media that cannot be written. */
 enum medium {
@@ -195,7 +205,7 @@ void lock_end_timeout(
 void checkpoint(struct sqlite_db *db);
 /* From now on, after each commit that leaves a long log. */
 void checkpoint_start(struct sqlite_db *db);
-/* Before the database is closed. */
+/* Before the database is closed, or the process ends. */
 void checkpoint_end(struct sqlite_db *db);
 
 /* schema.c */

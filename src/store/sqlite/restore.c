@@ -10,7 +10,7 @@
 #define WAIT_MS 5000
 #define PIECE 4096
 
-static bool is_later(const struct timespec *a, const struct timespec *b)
+bool file_time_is_later(const struct timespec *a, const struct timespec *b)
 {
 	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
 }
@@ -48,7 +48,7 @@ static bool restore(struct sqlite_db *db)
 		return false;
 	/* The log would ruin a database that has gone on without it. */
 	if (!database_is_in_place(db) || log.st_size == 0 ||
-	    is_later(&database.st_ctim, &log.st_mtim))
+	    file_time_is_later(&database.st_ctim, &log.st_mtim))
 		return true;
 	if (file_exists(path) &&
 	    !(vfs_index_is_in_place(vfs) && vfs_log_state(vfs) == VFS_LOG_AS_INDEXED))

@@ -20,6 +20,7 @@
 #define WAL_HEADER_WORDS 12
 #define WAL_HEADER_COMMITS 2 /* the word that counts commits */
 #define WAL_HEADER_FRAMES 4
+#define WAL_HEADER_PAGES 5 /* of the database */
 #define WAL_HEADER_SALT 8
 
 /* The index of the log, estate.db-shm. */

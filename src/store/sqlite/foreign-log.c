@@ -1,0 +1,86 @@
+/*
+ * Finds a log that does not belong to its database, as after estate.db was put back from a copy.
+ * SQLite does not tie the two together: it lays the log's pages over any database. The proof is
+ * that the database is sound alone, and damaged with the log.
+ */
+#include "store/sqlite/private.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum soundness { SOUND, DAMAGED, UNKNOWN };
+
+static enum soundness examine(sqlite3 *sqlite)
+{
+	sqlite3_stmt *check = NULL;
+	int result = sqlite3_prepare_v2(sqlite, "PRAGMA integrity_check(1)", -1, &check, NULL);
+	enum soundness found = UNKNOWN;
+
+	if (result == SQLITE_OK)
+		result = sqlite3_step(check);
+	if (result == SQLITE_ROW) {
+		const char *first_fault = (const char *)sqlite3_column_text(check, 0);
+
+		if (first_fault)
+			found = strcmp(first_fault, "ok") == 0 ? SOUND : DAMAGED;
+	} else if ((result & 0xff) == SQLITE_CORRUPT) {
+		found = DAMAGED;
+	}
+	sqlite3_finalize(check);
+	return found;
+}
+
+/* False if the log is missing or empty. */
+static bool stat_log(const struct sqlite_db *db, struct stat *log)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s-wal", db->path);
+	return stat(path, log) == 0 && log->st_size > 0;
+}
+
+bool log_is_cause_of_damage(const struct sqlite_db *db)
+{
+	const struct db_place place = {db->home, NULL, db->ports};
+	struct sqlite_db *alone = NULL;
+	struct stat log;
+	bool is_sound;
+
+	if (db->is_in_memory || !stat_log(db, &log) || sqlite_new(&place, &alone, NULL) != 0)
+		return false;
+	is_sound =
+	    medium_open(alone, MEDIUM_WITHOUT_LOG) == SQLITE_OK && examine(alone->sqlite) == SOUND;
+	db_free(&alone->base);
+	return is_sound;
+}
+
+/* Each commit in the log has the size of the database, and so has its first page. */
+static bool sizes_differ(struct sqlite_db *db)
+{
+	struct error ignored = ERROR_INIT;
+	struct wal_header before, after;
+	int64_t pages = 0;
+
+	wal_header_read(db, &before);
+	if (!before.is_known || before.words[WAL_HEADER_FRAMES] == 0 ||
+	    sqlite_number(db, "PRAGMA page_count", &pages, &ignored) != 0)
+		return false;
+	wal_header_read(db, &after);
+	return memcmp(before.words, after.words, sizeof(before.words)) == 0 &&
+	       pages != before.words[WAL_HEADER_PAGES];
+}
+
+int log_confirm(struct sqlite_db *db, struct error *err)
+{
+	struct stat database, log;
+
+	/* Usually the log is newer, and that saves reading the whole estate. */
+	if (!stat_log(db, &log) || stat(db->path, &database) != 0 ||
+	    file_time_is_later(&log.st_mtim, &database.st_ctim))
+		return 0;
+	if ((sizes_differ(db) || examine(db->sqlite) == DAMAGED) && log_is_cause_of_damage(db))
+		return error_raise(err, ERR_ESTATE_LOG, db->home);
+	return 0;
+}
