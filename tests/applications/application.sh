@@ -11,6 +11,9 @@ export MODULE=$LOCALHSM_TEST_PKCS11 PIN=cu1:Password123
 localhsm set password-cost fast >/dev/null
 localhsm up --hsms 2 --admin-password 'Passw0rd!' >/dev/null
 as admin admin cloudhsm-cli user create --username cu1 --role crypto-user --password Password123 >/dev/null
+# The suite thorough repeats some tests with a setting, such as "strict on".
+read -ra setting <<<"${LOCALHSM_TEST_SETTING-}"
+[ ${#setting[@]} -eq 0 ] || localhsm set "${setting[@]}" >/dev/null
 printf 'what is signed\n' >data
 
 # key ARGUMENT...: a command of cu1.

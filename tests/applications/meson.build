@@ -97,3 +97,26 @@ foreach name : ['host_process', 'kills']
   test(name.replace('_', '-'), python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
     suite: 'applications', timeout: 120)
 endforeach
+
+unsanitized += [['its programs end without freeing what they have opened', ['program-exit']], [foreign_host, ['node']]]
+if not is_sanitized
+  test('program-exit', python, args: files('program_exit.py'), depends: openssl_tested, env: openssl_env,
+    suite: 'applications', timeout: 120)
+  test('node', bash, args: files('node.sh'), depends: openssl_tested, env: openssl_env,
+    suite: ['applications', 'openssl'], timeout: 120)
+
+  # The same programs under the settings that change what the libraries do.
+  foreach setting : ['strict on', 'logs changes']
+    foreach name, arguments : {
+      'java': files('java.sh'),
+      'nginx': files('nginx.sh'),
+      'node': files('node.sh'),
+      'pkcs11-tool': files('pkcs11-tool.sh'),
+      'provider-haproxy': [files('openssl-server.sh'), 'provider', 'haproxy'],
+      'provider-nginx': [files('openssl-server.sh'), 'provider', 'nginx'],
+    }
+      test('setting-' + setting.split()[0] + '-' + name, bash, args: arguments, depends: openssl_tested,
+        env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'thorough'], timeout: 180)
+    endforeach
+  endforeach
+endif

@@ -52,6 +52,15 @@ localhsm snapshot load --replace before >/dev/null
 serves -sigalgs ecdsa_secp256r1_sha256
 stop
 
+if [ "$2" = haproxy ] && [ "$(id -u)" -eq 0 ]; then
+	step 'after chroot the library says once what it has lost'
+	mkdir jail
+	jail=$PWD/jail start_haproxy
+	fails_with alert request
+	same 'lines with the cause' 1 "$(grep -c "changed its root directory (chroot), and cannot reach $LOCALHSM_HOME" server.log)"
+	stop
+fi
+
 step 'a wrong PIN does not lock the user'
 CLOUDHSM_PIN=cu1:wrong-password "start_$2"
 for _ in 1 2 3 4 5 6; do

@@ -4,7 +4,7 @@
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "${BASH_SOURCE[0]}")/references.sh"
 
-server='' reload='' address=(-unix "$PWD/s.sock")
+server='' reload='' jail='' address=(-unix "$PWD/s.sock")
 
 stop() {
 	[ -n "$server" ] || return 0
@@ -122,7 +122,7 @@ start_apache() {
 	launch apache2 -d "$PWD" -f apache.conf -DFOREGROUND
 }
 
-# HAProxy loads the provider itself. One key is in each of the two forms.
+# HAProxy loads the provider itself, and changes its root if jail is set. One key is in each of the two forms.
 start_haproxy() {
 	[ "$way" = provider-first ] || providers default
 	key_files rsa cloudhsm-reference-pem
@@ -132,6 +132,7 @@ start_haproxy() {
 		global
 			ssl-provider cloudhsm
 			maxconn 100
+			${jail:+chroot $jail}
 			$(for_root 'user nobody' 'group www-data')
 		frontend web
 			mode http

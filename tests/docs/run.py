@@ -28,8 +28,9 @@ TIMES = re.compile(r"\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d
 COMMENT = re.compile(r"(?m)(?:^|\s)#(?:\s|$)")
 JAR_OF_THE_PAGE = "/opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
 HOME_OF_THE_PAGE = "/home/you"
-# Where a package puts the library.
-LIBRARY_OF_THE_PAGE = "/opt/cloudhsm/lib/libcloudhsm_pkcs11.so"
+# Where a package puts the libraries.
+LIBRARIES_OF_THE_PAGE = {"LOCALHSM_TEST_PKCS11": "/opt/cloudhsm/lib/libcloudhsm_pkcs11.so",
+                         "LOCALHSM_TEST_PROVIDER": "/opt/cloudhsm/lib/libcloudhsm_openssl_provider.so"}
 # And its scripts and examples.
 SHARED_FILE = re.compile(r"/usr/share/localhsm/([\w.-]+)")
 
@@ -79,7 +80,9 @@ def run(shell, text):
         text = SHARED_FILE.sub(in_the_tree, text)
         typed = os.path.join(top, "typed")
         with open(typed, "w", encoding="utf-8") as file:
-            file.write(text.replace(LIBRARY_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_PKCS11", LIBRARY_OF_THE_PAGE)))
+            for variable, library in LIBRARIES_OF_THE_PAGE.items():
+                text = text.replace(library, os.environ.get(variable, library))
+            file.write(text)
         environment = sanitizers.inherited()
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8"}
         environment |= {"HOME": home, "TMPDIR": scratch}

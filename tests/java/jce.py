@@ -89,6 +89,17 @@ class Services(JavaTest):
         self.java("-Xms48m", "-Xmx48m", "-XX:+AlwaysPreTouch", "Load")
 
 
+class Settings(JavaTest):
+    def test_an_application_under_each_setting(self):
+        for setting in ("strict", "off"), ("strict", "on"), ("logs", "changes"):
+            with self.subTest(setting):
+                self.start("hsm2m")
+                self.estate.lab_command("set", *setting)
+                self.assertEqual("1\n", self.java("Tls", "Gcm", "Life").stdout)
+                # The JVM has closed the estate.
+                self.assertEqual(0, os.path.getsize(self.estate.database() + "-wal"))
+
+
 class Estates(JavaTest):
     def keys_after(self, *words, **more):
         return int(self.java("Life", *words, **more).stdout)

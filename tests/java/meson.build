@@ -30,3 +30,5 @@ foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
     env: java_env, suite: ['applications', 'long'], timeout: 240, priority: 5)
 endforeach
+test('jce-settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
+  env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)

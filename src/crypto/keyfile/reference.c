@@ -9,7 +9,8 @@
  *
  * EC: "EC PRIVATE KEY", ECPrivateKey of RFC 5915, section 3. parameters names the curve, publicKey
  * is the key's point, and privateKey is the reference, big-endian, with zero bytes before it up to
- * the length of the curve's order.
+ * the length of the curve's order. OpenSSL signs with any number of that length. It refuses a much
+ * longer one, but then cannot pass the key to a provider or give an EC_KEY for an engine either.
  *
  * Any private key may have the other form, "CLOUDHSM KEY REFERENCE":
  *

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Node.js with the configuration and the check of docs/applications.md.
+# shellcheck source=tests/applications/references.sh
+. "$(dirname -- "$0")/references.sh" provider
+
+certify rsa
+certify ec
+unset OPENSSL_MODULES OPENSSL_ENGINES
+
+# from_manual FILE: runs the lines of the page that write it.
+from_manual() {
+	sed -n "/^cat >$1 /,/^END/p" "$applications/../../docs/applications.md" | bash
+	[ -s "$1" ] || fail "the manual has no $1"
+}
+
+configured() {
+	OPENSSL_CONF=$PWD/hsm.cnf node "$@"
+}
+
+PROVIDER=$LOCALHSM_TEST_PROVIDER from_manual hsm.cnf
+from_manual check.js
+cat >tls.js <<'END'
+const fs = require('fs'), tls = require('tls'), [name, version] = process.argv.slice(2);
+const cert = fs.readFileSync(name + '.crt');
+const server = tls.createServer({cert, key: fs.readFileSync(name + '.key'), maxVersion: version},
+    socket => socket.end('served'));
+server.on('tlsClientError', error => { throw error; });
+server.listen('s.sock', () =>
+    tls.connect({path: 's.sock', ca: cert, servername: 'localhost'}).on('end', () => server.close()).pipe(process.stdout));
+END
+
+step 'the check finds a program that has not loaded the provider'
+fails_with 'the HSM did not sign' node check.js ec.key ec.crt
+
+for encoding in reference-pem cloudhsm-reference-pem; do
+	step "signatures and TLS with $encoding"
+	for name in rsa ec; do
+		rm "$name.key" "$name.pub"
+		key_files "$name" $encoding
+		configured check.js "$name.key" "$name.crt"
+	done
+	says served configured tls.js rsa TLSv1.2
+	says served configured tls.js ec TLSv1.3
+done
+
+step 'what goes wrong is an error'
+CLOUDHSM_PIN=nobody:Password123 fails_with 'Incorrect authentication credentials' configured check.js ec.key ec.crt
+fails_with DECODER node check.js ec.key ec.crt
+PROVIDER=$lab/none.so from_manual hsm.cnf
+fails_with DECODER configured check.js ec.key ec.crt
