@@ -108,6 +108,7 @@ static void finish_table(struct bytes *out, struct json *rows)
 static void put_list(
     const struct screen *screen, const char *title, const struct json *list, size_t most)
 {
+	const struct json *row = json_first(list);
 	struct json *rows;
 	size_t count = json_count(list);
 
@@ -115,8 +116,8 @@ static void put_list(
 		return;
 	bytes_append_format(screen->out, "\n\n%s", title);
 	rows = json_new_array();
-	for (size_t i = 0; i < count && i < most; i++)
-		add_row(screen->out, rows, json_copy(json_at(list, i)));
+	for (size_t i = 0; row && i < most; i++, row = json_next(row))
+		add_row(screen->out, rows, json_copy(row));
 	finish_table(screen->out, rows);
 	put_rest(screen, most, count);
 }

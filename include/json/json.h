@@ -32,7 +32,10 @@ struct json *json_parse_wrapped(const void *data, size_t len, char *reason, size
 /* The root of a tree; takes NULL. Strings are wiped: one may be a password. */
 void json_free(struct json *json);
 
-/* Reading. All but json_next and json_line take NULL, and treat it as null. */
+/*
+ * Reading. All but json_next and json_line take NULL, and treat it as null. Children are a linked
+ * list: json_count, json_at and json_member search it, so loops use json_first and json_next.
+ */
 enum json_type { JSON_NULL, JSON_BOOL, JSON_NUMBER, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
 enum json_type json_type_of(const struct json *json);
 const char *json_type_name(enum json_type type); /* "an object" */
@@ -45,6 +48,7 @@ const struct json *json_at(const struct json *container, size_t index);
 const struct json *json_first(const struct json *container);
 const struct json *json_next(const struct json *sibling);
 struct json *json_at_mutable(struct json *container, size_t index);
+struct json *json_next_mutable(struct json *sibling);
 const char *json_name(const struct json *member); /* of a member of an object */
 /* The line of the parsed text where the value begins; that of a member begins with its name. */
 size_t json_line(const struct json *json);
@@ -75,6 +79,7 @@ MUST_CHECK bool json_append(struct json *array, struct json *value);
 struct json *json_object_in(struct json *object, const char *name);
 void json_remove(struct json *object, const char *name);
 void json_remove_at(struct json *array, size_t index);
+void json_reverse(struct json *array);
 
 /* Appends the text with indent blanks a level (0: all on one line), and no newline at the end. */
 void json_print(const struct json *json, unsigned indent, struct bytes *out);

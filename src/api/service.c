@@ -17,19 +17,12 @@
 #define REASON_MAX 160
 
 /* The other answer to LIST_ORDER. Each page is reversed, so that the markers stay right. */
-static int order_kms_list(struct json *answer, struct error *err)
+static void order_kms_list(struct json *answer)
 {
 	struct json *list = json_member(answer, "Truncated") ? json_at_mutable(answer, 0) : NULL;
 
-	if (json_type_of(list) != JSON_ARRAY || json_count(list) < 2 ||
-	    guess_holds(GUESS_LIST_ORDER))
-		return 0;
-	for (size_t i = json_count(list) - 1; i-- > 0;) {
-		if (!json_append(list, json_copy(json_at(list, i))))
-			return error_raise(err, ERR_MEMORY);
-		json_remove_at(list, i);
-	}
-	return 0;
+	if (json_type_of(list) == JSON_ARRAY && json_at(list, 1) && !guess_holds(GUESS_LIST_ORDER))
+		json_reverse(list);
 }
 
 static int run(struct estate *estate, const struct api_caller *caller,
@@ -50,9 +43,9 @@ static int run(struct estate *estate, const struct api_caller *caller,
 	*answer = json_writer_take(&writer);
 	if (rc == 0 && !*answer)
 		return error_raise(err, ERR_MEMORY);
-	if (rc == 0)
-		rc = order_kms_list(*answer, err);
-	if (rc != 0) {
+	if (rc == 0) {
+		order_kms_list(*answer);
+	} else {
 		json_free(*answer);
 		*answer = NULL;
 	}

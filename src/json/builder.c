@@ -55,8 +55,12 @@ static void add(struct json_writer *writer, const char *name, struct json *value
 		writer->tree = value;
 	} else if (name) {
 		append_characters(&characters, name, strlen(name));
-		writer->failed =
-		    !json_set(parent, bytes_text(&characters), value) || bytes_failed(&characters);
+		/* Not json_set, which would search all members for each new one. */
+		writer->failed = bytes_failed(&characters) || json_type_of(parent) != JSON_OBJECT ||
+				 !cJSON_AddItemToObject(
+				     (cJSON *)parent, bytes_text(&characters), (cJSON *)value);
+		if (writer->failed)
+			json_free(value);
 		bytes_done(&characters);
 	} else {
 		writer->failed = !json_append(parent, value);

@@ -143,6 +143,11 @@ struct json *json_at_mutable(struct json *container, size_t index)
 	return wrap(find_at(container, index));
 }
 
+struct json *json_next_mutable(struct json *sibling)
+{
+	return wrap(node_of(sibling)->next);
+}
+
 const char *json_name(const struct json *member)
 {
 	return member ? const_node_of(member)->string : NULL;
@@ -283,4 +288,13 @@ void json_remove_at(struct json *array, size_t index)
 
 	if (element)
 		cJSON_Delete(cJSON_DetachItemViaPointer(node_of(array), element));
+}
+
+void json_reverse(struct json *array)
+{
+	cJSON *last = find_at(array, json_count(array) - 1);
+
+	while (last && last != node_of(array)->child)
+		(void)cJSON_AddItemToArray(
+		    node_of(array), cJSON_DetachItemViaPointer(node_of(array), last->prev));
 }

@@ -32,8 +32,8 @@ static bool is_rows(const struct json *value)
 {
 	if (json_type_of(value) != JSON_ARRAY)
 		return false;
-	for (size_t i = 0; i < json_count(value); i++) {
-		if (json_type_of(json_at(value, i)) != JSON_OBJECT)
+	for (const struct json *at = json_first(value); at; at = json_next(at)) {
+		if (json_type_of(at) != JSON_OBJECT)
 			return false;
 	}
 	return true;
@@ -57,10 +57,10 @@ static void append_cell(const struct json *value, struct bytes *out)
 	} else if (value && json_count(value) > 0 && !is_plain(json_at(value, 0))) {
 		bytes_append_format(out, "%zu", json_count(value));
 	} else if (value) {
-		for (size_t i = 0; i < json_count(value); i++) {
-			if (i > 0)
+		for (const struct json *at = json_first(value); at; at = json_next(at)) {
+			if (at != json_first(value))
 				bytes_append_char(out, ',');
-			append_plain(json_at(value, i), out);
+			append_plain(at, out);
 		}
 	}
 	if (out->len == before)
@@ -94,18 +94,16 @@ static void measure(const struct json *rows, struct columns *columns)
 {
 	struct bytes cell = BYTES_INIT;
 
-	for (size_t i = 0; i < json_count(rows); i++) {
-		const struct json *row = json_at(rows, i);
-
-		for (size_t j = 0; j < json_count(row) && !columns->failed; j++)
-			add_column(columns, json_name(json_at(row, j)));
+	for (const struct json *row = json_first(rows); row; row = json_next(row)) {
+		for (const struct json *at = json_first(row); at && !columns->failed; at = json_next(at))
+			add_column(columns, json_name(at));
 	}
-	for (size_t i = 0; i < json_count(rows); i++) {
+	for (const struct json *row = json_first(rows); row; row = json_next(row)) {
 		for (size_t j = 0; j < columns->count; j++) {
 			size_t width;
 
 			bytes_clear(&cell);
-			append_cell(json_member(json_at(rows, i), columns->names[j]), &cell);
+			append_cell(json_member(row, columns->names[j]), &cell);
 			width = text_width(bytes_text(&cell));
 			if (width > columns->widths[j])
 				columns->widths[j] = width;
@@ -145,9 +143,9 @@ static void append_rows(const char *name, const struct json *rows, struct bytes 
 	measure(rows, &columns);
 	out->failed = out->failed || columns.failed;
 	append_row(NULL, &columns, out);
-	for (size_t i = 0; i < json_count(rows); i++) {
+	for (const struct json *row = json_first(rows); row; row = json_next(row)) {
 		bytes_append_char(out, '\n');
-		append_row(json_at(rows, i), &columns, out);
+		append_row(row, &columns, out);
 	}
 	free(columns.names);
 	free(columns.widths);
@@ -157,9 +155,7 @@ static void append_members(const struct json *data, struct bytes *out)
 {
 	bool first = true;
 
-	for (size_t i = 0; i < json_count(data); i++) {
-		const struct json *member = json_at(data, i);
-
+	for (const struct json *member = json_first(data); member; member = json_next(member)) {
 		if (is_rows(member))
 			continue;
 		bytes_append_text(out, first ? "" : "\n");
@@ -168,9 +164,7 @@ static void append_members(const struct json *data, struct bytes *out)
 		append_cell(member, out);
 		first = false;
 	}
-	for (size_t i = 0; i < json_count(data); i++) {
-		const struct json *member = json_at(data, i);
-
+	for (const struct json *member = json_first(data); member; member = json_next(member)) {
 		if (!is_rows(member))
 			continue;
 		if (!first)

@@ -52,9 +52,8 @@ bool aws_answer_convert_times(struct json *answer)
 {
 	bool good = true;
 
-	for (size_t i = 0, count = json_count(answer); i < count && good; i++) {
-		struct json *part = json_at_mutable(answer, i);
-
+	for (struct json *part = json_at_mutable(answer, 0), *next; part && good; part = next) {
+		next = json_next_mutable(part); /* a time is replaced */
 		if (json_type_of(part) == JSON_NUMBER && json_name(part))
 			good = convert_time(answer, part);
 		else

@@ -116,8 +116,10 @@ int paging_cut(const struct args *args, struct json *answer, struct error *err)
 		json_remove_at(items, 0);
 	if (json_count(items) <= most)
 		return 0;
-	while (json_count(items) > most)
-		json_remove_at(items, (size_t)most);
+	json_reverse(items);
+	for (size_t count = json_count(items); count > most; count--)
+		json_remove_at(items, 0);
+	json_reverse(items);
 	return write_cut(answer, shown + most) ? 0 : error_raise(err, ERR_MEMORY);
 }
 

@@ -11,6 +11,7 @@
 #include "commands/localhsm/aws/file.h"
 #include "json/json.h"
 
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -374,19 +375,14 @@ static int read_values(struct scan *scan, bool lists, struct bytes *out)
 	return rc;
 }
 
-/* Keys that were there, each behind a NUL. */
-static bool is_known(const struct bytes *keys, const char *key)
+static int compare_keys(const void *a, const void *b)
 {
-	for (size_t i = 0; i < keys->len; i += strlen((const char *)keys->data + i) + 1) {
-		if (strcmp((const char *)keys->data + i, key) == 0)
-			return true;
-	}
-	return false;
+	return strcmp(a, b);
 }
 
-/* a=b. from is where the pair before it ended. */
+/* a=b. from is where the pair before it ended. keys is a tree of tsearch, with those before it. */
 static int read_pair(
-    struct scan *scan, bool lists, const char *from, struct bytes *keys, struct bytes *out)
+    struct scan *scan, bool lists, const char *from, void **keys, struct bytes *out)
 {
 	char *key;
 	int rc;
@@ -398,10 +394,12 @@ static int read_pair(
 	rc = read_equals(scan);
 	if (rc == 0)
 		rc = read_values(scan, lists, out);
-	if (rc == 0 && is_known(keys, key))
+	if (rc == 0 && tfind(key, keys, compare_keys))
 		rc = repeated(scan, key, from + 1);
-	bytes_append(keys, key, strlen(key) + 1);
-	free(key);
+	if (rc == 0 && !tsearch(key, keys, compare_keys))
+		rc = error_raise(scan->err, ERR_MEMORY);
+	if (rc != 0)
+		free(key);
 	return rc;
 }
 
@@ -409,7 +407,7 @@ int shorthand_read(
     const char *flag, const char *text, bool lists, struct bytes *out, struct error *err)
 {
 	struct scan scan = {.flag = flag, .text = text, .at = text, .err = err};
-	struct bytes keys = BYTES_INIT;
+	void *keys = NULL;
 	const char *end;
 	int rc;
 
@@ -423,8 +421,7 @@ int shorthand_read(
 			rc = read_pair(&scan, lists, end, &keys, out);
 	}
 	bytes_append_char(out, '}');
-	out->failed = out->failed || keys.failed;
-	bytes_done(&keys);
+	tdestroy(keys, free);
 	return rc;
 }
 /* NOLINTEND(misc-no-recursion) */

@@ -107,9 +107,8 @@ struct json *json_run_reverse(struct json_call *call)
 
 	if (json_string(value))
 		return reverse_text(call, json_string(value));
-	reversed = new_array(call);
-	for (size_t i = json_count(value); reversed && i > 0; i--)
-		append_copy(call, reversed, json_at(value, i - 1));
+	reversed = take(&call->arguments[0]);
+	json_reverse(reversed);
 	return reversed;
 }
 

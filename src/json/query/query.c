@@ -121,7 +121,7 @@ static struct json *evaluate_slice(
 {
 	long count = (long)json_count(current);
 	bool down = slice->step < 0;
-	long at = down ? count - 1 : 0, end = down ? -1 : count;
+	long at = down ? count - 1 : 0, end = down ? -1 : count, place = 0;
 	struct json *part;
 
 	if (!is_array(current))
@@ -131,9 +131,16 @@ static struct json *evaluate_slice(
 	if (slice->has_stop)
 		end = clip(slice->stop, count, down);
 	part = json_evaluation_made(evaluation, json_new_array());
-	for (; part && !evaluation->failed && (down ? at > end : at < end); at += slice->step)
-		json_evaluation_append(evaluation, part,
-		    json_evaluation_copy(evaluation, json_at(current, (size_t)at)));
+	for (const struct json *element = json_first(current); element && part && !evaluation->failed;
+	     element = json_next(element), place++) {
+		bool is_within = down ? place <= at && place > end : place >= at && place < end;
+
+		if (is_within && (place - at) % slice->step == 0)
+			json_evaluation_append(
+			    evaluation, part, json_evaluation_copy(evaluation, element));
+	}
+	if (down)
+		json_reverse(part);
 	return part;
 }
 

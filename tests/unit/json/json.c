@@ -350,6 +350,38 @@ START_TEST(writer_makes_a_tree)
 }
 END_TEST
 
+/* A search for each new member would make a large object quadratic. */
+START_TEST(writer_adds_a_member_without_a_search)
+{
+	struct json_writer writer;
+	struct json *json;
+
+	json_writer_init_tree(&writer);
+	json_write_object(&writer, NULL);
+	json_write_raw(&writer, "a", "1");
+	json_write_raw(&writer, "a", "2");
+	json_write_end(&writer);
+	json = json_writer_take(&writer);
+	ck_assert_uint_eq(json_count(json), 2);
+	json_free(json);
+}
+END_TEST
+
+static const char *const reversals[][2] = {
+    {"[]", "[]"}, {"[1]", "[1]"}, {"[1,2]", "[2,1]"}, {"[1,[2,3],4,5]", "[5,4,[2,3],1]"}};
+
+START_TEST(reverses)
+{
+	struct json *json = parse(reversals[_i][0]);
+
+	json_reverse(json);
+	assert_prints(json, 0, reversals[_i][1]);
+	json_reverse(json);
+	assert_prints(json, 0, reversals[_i][0]);
+	json_free(json);
+}
+END_TEST
+
 START_TEST(writer_makes_no_tree_beyond_its_depth)
 {
 	struct json_writer writer;
@@ -386,6 +418,8 @@ int main(void)
 	tcase_add_test(tests, writer_escapes_what_is_not_seen);
 	tcase_add_test(tests, writer_fails_beyond_its_depth);
 	tcase_add_test(tests, writer_makes_a_tree);
+	tcase_add_test(tests, writer_adds_a_member_without_a_search);
+	tcase_add_loop_test(tests, reverses, 0, ARRAY_LENGTH(reversals));
 	tcase_add_test(tests, writer_makes_no_tree_beyond_its_depth);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
