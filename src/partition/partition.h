@@ -81,9 +81,10 @@ MUST_CHECK int partition_copy(struct store *store, int64_t from, enum hsm_type t
  */
 MUST_CHECK int partition_synchronise(
     const struct partition *from, struct partition *to, size_t *copied, struct error *err);
-/* Whether that would bring this key. It writes nothing. */
-MUST_CHECK int partition_would_synchronise(const struct partition *from, const struct partition *to,
-    uint64_t handle, bool *would, struct error *err);
+/* The keys that it would bring, in order of their handles. It writes nothing. *refs is for free().
+ */
+MUST_CHECK int partition_keys_to_synchronise(const struct partition *from,
+    const struct partition *to, struct key_ref **refs, size_t *count, struct error *err);
 /* audit.c: the HSM writes down that it was backed up, or restored from a backup. */
 MUST_CHECK int partition_audit_backup(const struct partition *partition, struct error *err);
 MUST_CHECK int partition_audit_restore(const struct partition *partition, struct error *err);

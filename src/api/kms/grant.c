@@ -185,37 +185,40 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
 	return 0;
 }
 
-/* The store cannot filter by principal, so a filtered page is taken from all rows that follow. */
+/* The store cannot filter by principal, so a filtered page may take several reads. */
 static int put_page(struct estate *estate, const struct json *input, const struct kms_page *page,
     int64_t owner, struct json_writer *answer, struct error *err)
 {
-	bool is_filtered =
-	    input_text(input, "GranteePrincipal") || input_text(input, "RetiringPrincipal");
-	const struct kms_range range = {
-	    estate_chosen_region(estate), owner, page->after, is_filtered ? 0 : page->limit + 1};
-	struct kms_grant *rows = NULL;
-	size_t count = 0, wanted = 0;
+	struct kms_range range = {
+	    estate_chosen_region(estate), owner, page->after, page->limit + 1};
+	size_t count = range.most, wanted = 0;
 	int64_t last = 0;
-	int rc = kms_grant_list(
-	    estate_store(estate), &range, input_text(input, "GrantId"), &rows, &count, err);
+	int rc = 0;
 
-	if (rc != 0)
-		return rc;
 	json_write_array(answer, "Grants");
-	for (size_t i = 0; i < count && wanted <= page->limit && rc == 0; i++) {
-		struct json *grant = parse(&rows[i]);
+	while (rc == 0 && count == range.most && wanted <= page->limit) {
+		struct kms_grant *rows = NULL;
 
-		if (!grant) {
-			rc = error_raise(err, ERR_MEMORY);
-		} else if (is_wanted(grant, input) && ++wanted <= page->limit) {
-			rc = put_grant(estate_store(estate), &rows[i], grant, answer, err);
-			last = rows[i].number;
+		rc = kms_grant_list(
+		    estate_store(estate), &range, input_text(input, "GrantId"), &rows, &count, err);
+		if (rc != 0)
+			break;
+		for (size_t i = 0; i < count && wanted <= page->limit && rc == 0; i++) {
+			struct json *grant = parse(&rows[i]);
+
+			if (!grant) {
+				rc = error_raise(err, ERR_MEMORY);
+			} else if (is_wanted(grant, input) && ++wanted <= page->limit) {
+				rc = put_grant(estate_store(estate), &rows[i], grant, answer, err);
+				last = rows[i].number;
+			}
+			range.after = rows[i].number;
+			json_free(grant);
 		}
-		json_free(grant);
+		kms_grants_free(rows, count);
 	}
 	json_write_end(answer);
 	kms_page_end(answer, wanted > page->limit ? last : 0);
-	kms_grants_free(rows, count);
 	return rc;
 }
 

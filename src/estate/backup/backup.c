@@ -7,7 +7,6 @@
 #include "store/rows/audit.h"
 #include "store/rows/origin.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Removes a frozen partition that no backup needs any more. */
@@ -118,16 +117,15 @@ static int find_source(struct estate *estate, const struct cluster_row *cluster,
 int estate_latest_backup(struct estate *estate, const struct cluster_row *cluster,
     struct backup_row *backup, struct error *err)
 {
-	struct backup_row *rows = NULL;
-	size_t count = 0;
-	bool found = false;
-	int rc = store_backup_list_of(estate->store, cluster->cluster_id, &rows, &count, err);
+	bool found = false, exists = true;
+	int rc = 0;
 
-	for (size_t i = count; i > 0 && rc == 0 && !found; i--) {
-		rc = is_of_use(estate, cluster, &rows[i - 1], &found, err);
-		*backup = rows[i - 1];
+	for (size_t i = 0; rc == 0 && exists && !found; i++) {
+		rc = store_backup_newest_of(
+		    estate->store, cluster->cluster_id, i, backup, &exists, err);
+		if (rc == 0 && exists)
+			rc = is_of_use(estate, cluster, backup, &found, err);
 	}
-	free(rows);
 	if (rc == 0 && !found)
 		rc = find_source(estate, cluster, backup, &found, err);
 	if (rc != 0 || found)

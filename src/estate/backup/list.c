@@ -78,68 +78,81 @@ static int check_request(const struct describe_backups_request *request, struct 
 
 /* What one page is made of while it is made. */
 struct backup_page {
+	struct page_mark begin; /* of the request's token */
 	struct backup_view *views;
 	size_t count, limit;
+	int64_t last_created; /* as in the row of the last view */
 	char *next_token;
 };
 
-/* Fills page from rows, which are in order of creation. */
+/* Takes from rows, which are in the request's order, until the page has its token. */
 static int fill_page(struct estate *estate, const struct describe_backups_request *request,
     const struct backup_row *rows, size_t n_rows, struct backup_page *page, struct error *err)
 {
-	struct page_mark mark;
-	const struct backup_row *last = NULL;
-	int rc = page_mark_read(request->next_token, &mark, err);
+	int rc = 0;
 
 	for (size_t i = 0; i < n_rows && rc == 0; i++) {
-		const struct backup_row *row = &rows[request->sort_ascending ? i : n_rows - 1 - i];
+		const struct backup_row *row = &rows[i];
+		struct backup_view *view = &page->views[page->count];
 
-		if (!page_mark_passed(&mark, row->created, row->backup_id, request->sort_ascending))
-			continue;
-		if (!is_wanted(request, row))
+		if (strcmp(row->region, estate->region) != 0 ||
+		    !page_mark_passed(
+			&page->begin, row->created, row->backup_id, request->sort_ascending) ||
+		    !is_wanted(request, row))
 			continue;
 		if (page->count == page->limit)
 			return page_mark_write(
-			    last->created, last->backup_id, &page->next_token, err);
-		rc = estate_view_backup(estate, row, &page->views[page->count], err);
+			    page->last_created, view[-1].backup_id, &page->next_token, err);
+		rc = estate_view_backup(estate, row, view, err);
 		if (rc == 0)
-			rc = store_tag_list(estate->store, row->backup_id,
-			    &page->views[page->count].tags, &page->views[page->count].n_tags, err);
+			rc = store_tag_list(
+			    estate->store, row->backup_id, &view->tags, &view->n_tags, err);
 		page->count += rc == 0;
-		last = row;
+		page->last_created = row->created;
 	}
 	return rc;
 }
 
-/* Leaves those of the chosen region; returns how many. */
-static size_t choose(const struct estate *estate, struct backup_row *rows, size_t n_rows)
+/* Reads from the token on, and more at a time if the filters leave few. */
+static int search(struct estate *estate, const struct describe_backups_request *request,
+    struct backup_page *page, struct error *err)
 {
-	size_t n = 0;
+	struct backup_cursor cursor = {request->sort_ascending, page->begin.created};
+	bool has_more = true;
+	int rc = 0;
 
-	for (size_t i = 0; i < n_rows; i++) {
-		if (strcmp(rows[i].region, estate->region) == 0)
-			rows[n++] = rows[i];
+	if (!request->next_token)
+		cursor.created = cursor.ascends ? INT64_MIN : INT64_MAX;
+	/* With the backup of the token, and the one that shows that there is another page. */
+	for (size_t most = page->limit + 2; rc == 0 && has_more && !page->next_token; most *= 4) {
+		struct backup_row *rows = NULL;
+		size_t count = 0;
+
+		rc = store_backup_list_next(estate->store, &cursor, most, &rows, &count, err);
+		if (rc == 0)
+			rc = fill_page(estate, request, rows, count, page, err);
+		has_more = count == most;
+		free(rows);
 	}
-	return n;
+	return rc;
 }
 
 static int describe(struct estate *estate, const struct describe_backups_request *request,
     struct backup_page *page, struct error *err)
 {
-	struct backup_row *rows = NULL;
-	size_t n_rows = 0;
-	int rc = store_backup_list(estate->store, &rows, &n_rows, err);
+	struct backup_row row;
+	bool found = false;
+	int rc = page_mark_read(request->next_token, &page->begin, err);
 
 	if (rc != 0)
 		return rc;
-	n_rows = choose(estate, rows, n_rows);
 	page->views = calloc(page->limit, sizeof(*page->views));
 	if (!page->views)
-		rc = error_raise(err, ERR_MEMORY);
-	else
-		rc = fill_page(estate, request, rows, n_rows, page, err);
-	free(rows);
-	return rc;
+		return error_raise(err, ERR_MEMORY);
+	if (request->n_backup_ids != 1 || request->next_token)
+		return search(estate, request, page, err);
+	rc = store_backup_get(estate->store, request->backup_ids[0], &row, &found, err);
+	return rc == 0 && found ? fill_page(estate, request, &row, 1, page, err) : rc;
 }
 
 int estate_describe_backups(struct estate *estate, const struct describe_backups_request *request,

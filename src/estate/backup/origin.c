@@ -5,6 +5,7 @@
  */
 #include "estate/backup/origin.h"
 
+#include "base/array.h"
 #include "base/error.h"
 #include "partition/partition.h"
 #include "store/rows/journal.h"
@@ -162,18 +163,22 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
     struct lacks *lacks, struct error *err)
 {
 	struct lacks kept = {NULL, 0};
-	int rc = 0;
+	struct key_ref *coming = NULL;
+	size_t count = 0;
+	int rc =
+	    lacks->count > 0 ? partition_keys_to_synchronise(from, to, &coming, &count, err) : 0;
 
 	for (size_t i = 0; rc == 0 && i < lacks->count; i++) {
 		const struct lack *lack = &lacks->items[i];
-		bool comes = false;
+		const bool comes =
+		    lack->kind == LACK_KEY && array_find(&lack->reference, coming, count,
+						  sizeof(*coming), compare_references);
 
-		if (lack->kind == LACK_KEY)
-			rc = partition_would_synchronise(from, to, lack->reference, &comes, err);
-		if (rc == 0 && !comes &&
+		if (!comes &&
 		    !lacks_add(&kept, lack->kind, lack->reference, lack->name, strlen(lack->name)))
 			rc = error_raise(err, ERR_MEMORY);
 	}
+	free(coming);
 	lacks_done(lacks);
 	*lacks = kept;
 	return rc;

@@ -1,6 +1,7 @@
 /* What a journal says: its commands with what each changed, and what that comes to. */
 #include "estate/journal/private.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/guess.h"
 #include "store/rows/journal.h"
@@ -94,23 +95,23 @@ static bool are_all_standing(const char *lines)
 static int set_aside_standing(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
 {
+	struct bytes lines = BYTES_INIT;
 	size_t kept = 0;
-	int rc;
 
-	report->other_guesses = strdup("");
-	rc = report->other_guesses ? 0 : error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < *count; i++) {
+	bytes_append_text(&lines, "");
+	for (size_t i = 0; i < *count; i++) {
 		const struct journal_row row = rows[i];
 
 		if (strcmp(row.program, JOURNAL_LIBRARY) == 0 && are_all_standing(row.guesses)) {
-			rc = add_lines(&report->other_guesses, row.guesses, err);
+			bytes_append_format(&lines, "%s%s", lines.len > 0 ? "\n" : "", row.guesses);
 		} else {
 			rows[i] = rows[kept];
 			rows[kept++] = row;
 		}
 	}
 	*count = kept;
-	return rc;
+	report->other_guesses = bytes_detach(&lines, NULL);
+	return report->other_guesses ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 static int take_commands(

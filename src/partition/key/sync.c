@@ -1,21 +1,10 @@
 /* Token keys that one HSM of a cluster lacks come from another, without a client. */
 #include "base/error.h"
+#include "partition/gather/gather.h"
 #include "partition/private.h"
 #include "store/rows/audit.h"
 
 #include <stdlib.h>
-
-/* Whether the last that an HSM of the cluster was told of the key's coming and going is its going.
- */
-static int is_deleted(const struct partition *to, uint64_t handle, bool *deleted, struct error *err)
-{
-	int opcode = 0;
-	int rc = store_audit_last_of_key(to->store, to->row.id,
-	    AUDIT_KEY_ARRIVALS | AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT), handle, &opcode, deleted, err);
-
-	*deleted = *deleted && opcode == AUDIT_TOMBSTONE_OBJECT;
-	return rc;
-}
 
 int partition_people_are_known(const struct partition *from, const struct partition *to,
     uint64_t handle, bool *known, struct error *err)
@@ -40,48 +29,46 @@ int partition_people_are_known(const struct partition *from, const struct partit
  * A key whose people are not on the other HSM stays away from it, or it would be theirs who come to
  * the names next; so does one that an HSM of the cluster was told to delete.
  */
-static int may_come(const struct partition *from, const struct partition *to, uint64_t handle,
-    bool *may, struct error *err)
+int partition_keys_to_synchronise(const struct partition *from, const struct partition *to,
+    struct key_ref **refs, size_t *count, struct error *err)
 {
-	bool deleted = false;
-	int rc = is_deleted(to, handle, &deleted, err);
+	struct audit_words words = {NULL, 0};
+	struct key_ref *missing = NULL;
+	size_t n_missing = 0;
+	int rc = store_key_missing(to->store, from->row.id, to->row.id, &missing, &n_missing, err);
 
-	*may = false;
-	return rc != 0 || deleted ? rc : partition_people_are_known(from, to, handle, may, err);
-}
+	*count = 0;
+	if (rc == 0 && n_missing > 0)
+		rc = store_audit_words_of_keys(to->store, to->row.id,
+		    AUDIT_KEY_ARRIVALS | AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT), &words, err);
+	for (size_t i = 0; rc == 0 && i < n_missing; i++) {
+		bool comes = false;
 
-int partition_would_synchronise(const struct partition *from, const struct partition *to,
-    uint64_t handle, bool *would, struct error *err)
-{
-	struct key_row row;
-	int rc = store_key_get(from->store, from->row.id, handle, &row, would, err);
-
-	return rc != 0 || !*would ? rc : may_come(from, to, handle, would, err);
-}
-
-static int bring(const struct partition *from, struct partition *to, uint64_t handle,
-    size_t *copied, struct error *err)
-{
-	bool may = false;
-	int rc = may_come(from, to, handle, &may, err);
-
-	if (rc != 0 || !may)
-		return rc;
-	rc = store_key_copy(to->store, from->row.id, to->row.id, handle, err);
-	*copied += rc == 0;
+		if (!gathering_was_deleted(&words, NULL, missing[i].handle))
+			rc = partition_people_are_known(from, to, missing[i].handle, &comes, err);
+		if (comes)
+			missing[(*count)++] = missing[i];
+	}
+	free(words.items);
+	if (rc == 0)
+		*refs = missing;
+	else
+		free(missing);
 	return rc;
 }
 
 int partition_synchronise(
     const struct partition *from, struct partition *to, size_t *copied, struct error *err)
 {
-	struct key_ref *missing = NULL;
+	struct key_ref *refs = NULL;
 	size_t count = 0;
-	int rc = store_key_missing(to->store, from->row.id, to->row.id, &missing, &count, err);
+	int rc = partition_keys_to_synchronise(from, to, &refs, &count, err);
 
 	*copied = 0;
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = bring(from, to, missing[i].handle, copied, err);
-	free(missing);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		rc = store_key_copy(to->store, from->row.id, to->row.id, refs[i].handle, err);
+		*copied += rc == 0;
+	}
+	free(refs);
 	return rc;
 }

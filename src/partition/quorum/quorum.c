@@ -135,7 +135,7 @@ static bool is_active(const struct partition *partition, const struct token_row 
 }
 
 /* Drops what nobody can use any more, and looks whether there is room for one more. */
-static int make_room(struct partition *partition, const struct partition_session *session,
+static int sweep(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, struct error *err)
 {
 	struct token_row *tokens = NULL;
@@ -155,6 +155,23 @@ static int make_room(struct partition *partition, const struct partition_session
 	}
 	free(tokens);
 	return rc != 0 || active < TOKENS_MAX ? rc : error_raise(err, ERR_QUORUM_TOKEN_LIMIT);
+}
+
+/* A user may have many tokens for keys. A new one reads the others only if it must. */
+static int make_room(struct partition *partition, const struct partition_session *session,
+    enum quorum_service service, struct error *err)
+{
+	struct token_row oldest = {.id = 0};
+	size_t count = 0;
+	int rc =
+	    store_token_count(partition->store, partition->row.id, &count, &oldest.created, err);
+
+	if (rc != 0 || count == 0)
+		return rc;
+	if (service >= QUORUM_VALUES && count < TOKENS_MAX &&
+	    !partition_token_expired(partition, &oldest))
+		return 0;
+	return sweep(partition, session, service, err);
 }
 
 /* The service's numbers; that of the cluster service is a guess. */

@@ -1,6 +1,7 @@
 /* Rows of audit logs: adding one costs an insert, and no search. */
 #include "store/rows/audit.h"
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "store/private.h"
 #include "store/rows/estate.h"
@@ -252,20 +253,22 @@ static int list_streams(struct store *store, const char *cluster_id, const char 
 		      " WHERE cluster_id = ? AND hsm_id = coalesce(?, hsm_id) ORDER BY partition",
 		      "tt", cluster_id, hsm_id)
 		: db_query(store->db, err, &s,
-		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream", "");
+		      "SELECT partition, cluster_id, hsm_id, mac FROM audit_stream"
+		      " ORDER BY partition",
+		      "");
 
 	return rc ? rc : sql_collect(store, s, &stream_reader, NULL, streams, err);
 }
 
+static int by_partition(const void *partition, const void *stream)
+{
+	return COMPARE(*(const int64_t *)partition, ((const struct stream *)stream)->partition);
+}
+
 static struct stream *stream_of(const struct sql_items *streams, int64_t partition)
 {
-	struct stream *list = streams->items;
-
-	for (size_t i = 0; i < streams->count; i++) {
-		if (list[i].partition == partition)
-			return &list[i];
-	}
-	return NULL;
+	return array_find(
+	    &partition, streams->items, streams->count, sizeof(struct stream), by_partition);
 }
 
 /* Listing */
@@ -411,24 +414,5 @@ int store_audit_check(struct store *store, struct error *err)
 	if (!rc)
 		rc = check_rows(store, &streams, err);
 	free(streams.items);
-	return rc;
-}
-
-int store_audit_last_of_key(struct store *store, int64_t partition, uint64_t opcodes,
-    uint64_t handle, int *opcode, bool *found, struct error *err)
-{
-	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT opcode FROM audit WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND "
-	    "(secret_handle = ?2 OR public_handle = ?2) AND partition IN (SELECT others.partition "
-	    "FROM audit_stream AS own JOIN audit_stream AS others USING (cluster_id) WHERE "
-	    "own.partition = ?3) ORDER BY number DESC LIMIT 1",
-	    "iii", (int64_t)opcodes, (int64_t)handle, partition);
-
-	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	*opcode = !rc && *found ? sql_int(s, 0) : 0;
-	db_done(s);
 	return rc;
 }

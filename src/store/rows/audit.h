@@ -39,12 +39,6 @@ void store_audit_keep(struct store *store, const struct audit_row *row);
 #define AUDIT_ALIKE_MAX 16
 MUST_CHECK int store_audit_write_kept(struct store *store, struct error *err);
 /*
- * The last event of the key, of some opcodes (bits 1 << opcode), in the logs of all HSMs of the
- * partition's cluster.
- */
-MUST_CHECK int store_audit_last_of_key(struct store *store, int64_t partition, uint64_t opcodes,
-    uint64_t handle, int *opcode, bool *found, struct error *err);
-/*
  * audit-last.c: the last event about a user, or a key, that succeeded and is of some opcodes,
  * in the log of each HSM that the partition's cluster ever had.
  */

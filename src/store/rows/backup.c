@@ -132,16 +132,57 @@ int store_backup_list(
 	return rc ? rc : sql_list(store, s, &backup_reader, NULL, rows, count, err);
 }
 
+int store_backup_list_next(struct store *store, struct backup_cursor *cursor, size_t most,
+    struct backup_row **rows, size_t *count, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    cursor->ascends
+		? "SELECT " BACKUP_COLUMNS " FROM backup WHERE number IN (SELECT number FROM backup"
+		  " WHERE created >= ? ORDER BY created, number LIMIT ? OFFSET ?)"
+		  " ORDER BY created, number"
+		: "SELECT " BACKUP_COLUMNS " FROM backup WHERE number IN (SELECT number FROM backup"
+		  " WHERE created <= ? ORDER BY created DESC, number DESC LIMIT ? OFFSET ?)"
+		  " ORDER BY created DESC, number DESC",
+	    "iii", cursor->created, (int64_t)most, cursor->skipped);
+
+	if (!rc)
+		rc = sql_list(store, s, &backup_reader, NULL, rows, count, err);
+	for (size_t i = 0; !rc && i < *count; i++) {
+		cursor->skipped = (*rows)[i].created == cursor->created ? cursor->skipped + 1 : 1;
+		cursor->created = (*rows)[i].created;
+	}
+	return rc;
+}
+
+#define BACKUPS_OF_CLUSTER                                                                         \
+	"SELECT " BACKUP_COLUMNS " FROM backup WHERE cluster_id = ? AND copied = 0 AND state <> ?"
+
 int store_backup_list_of(struct store *store, const char *cluster_id, struct backup_row **rows,
     size_t *count, struct error *err)
 {
 	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    "SELECT " BACKUP_COLUMNS " FROM backup WHERE cluster_id = ? AND copied = 0"
-	    " ORDER BY number",
-	    "t", cluster_id);
+	int rc = db_query(store->db, err, &s, BACKUPS_OF_CLUSTER " ORDER BY number", "ti",
+	    cluster_id, (int64_t)BACKUP_DELETED);
 
 	return rc ? rc : sql_list(store, s, &backup_reader, NULL, rows, count, err);
+}
+
+int store_backup_newest_of(struct store *store, const char *cluster_id, size_t skipped,
+    struct backup_row *row, bool *found, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    BACKUPS_OF_CLUSTER " ORDER BY number DESC LIMIT 1 OFFSET ?", "tii", cluster_id,
+	    (int64_t)BACKUP_DELETED, (int64_t)skipped);
+
+	*found = false;
+	if (!rc)
+		rc = db_next(s, found, err);
+	if (!rc && *found)
+		rc = read_backup(store, s, NULL, row, err);
+	db_done(s);
+	return rc;
 }
 
 int store_backup_count_of(

@@ -87,9 +87,22 @@ MUST_CHECK int store_backup_get(struct store *store, const char *backup_id, stru
 MUST_CHECK int store_backup_list(
     struct store *store, struct backup_row **rows, size_t *count, struct error *err);
 
-/* Of one cluster; of the cluster's own, not of those that were copied from it. */
+/* A place in the order of store_backup_list. */
+struct backup_cursor {
+	bool ascends;
+	int64_t created; /* the next backup was made then, or comes after that time */
+	int64_t skipped; /* so many from that time have been read */
+};
+/* The next backups, at most so many. It moves the cursor past them. */
+MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor *cursor,
+    size_t most, struct backup_row **rows, size_t *count, struct error *err);
+
+/* Of one cluster, except those that are deleted and those that were copied from it. */
 MUST_CHECK int store_backup_list_of(struct store *store, const char *cluster_id,
     struct backup_row **rows, size_t *count, struct error *err);
+/* One of those: the newest, after skipping so many. */
+MUST_CHECK int store_backup_newest_of(struct store *store, const char *cluster_id, size_t skipped,
+    struct backup_row *row, bool *found, struct error *err);
 /* How many backups have frozen this partition. */
 MUST_CHECK int store_backup_count_of(
     struct store *store, int64_t partition, uint64_t *count, struct error *err);

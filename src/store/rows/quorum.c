@@ -78,6 +78,24 @@ int store_token_list(struct store *store, int64_t partition, struct token_row **
 	return rc ? rc : sql_list(store, s, &reader, &partition, rows, count, err);
 }
 
+int store_token_count(
+    struct store *store, int64_t partition, size_t *count, int64_t *oldest, struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT (SELECT count(*) FROM token WHERE partition = ?1), created FROM token"
+	    " WHERE partition = ?1 ORDER BY id LIMIT 1",
+	    "i", partition);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	*count = !rc && found ? (size_t)db_int64(s, 0) : 0;
+	*oldest = !rc && found ? db_int64(s, 1) : 0;
+	db_done(s);
+	return rc;
+}
+
 int store_token_remove(struct store *store, int64_t id, struct error *err)
 {
 	return db_run(store->db, err, "DELETE FROM token WHERE id = ?", "i", id);

@@ -27,6 +27,9 @@ MUST_CHECK int store_token_add(
 /* In the order in which they were made. *rows is for the caller to free(). */
 MUST_CHECK int store_token_list(struct store *store, int64_t partition, struct token_row **rows,
     size_t *count, struct error *err);
+/* How many there are, and when the oldest was made, without reading them. */
+MUST_CHECK int store_token_count(
+    struct store *store, int64_t partition, size_t *count, int64_t *oldest, struct error *err);
 MUST_CHECK int store_token_remove(struct store *store, int64_t id, struct error *err);
 
 struct anchor_row {

@@ -262,6 +262,41 @@ START_TEST(a_clock_that_is_set_back_keeps_no_backup_longer)
 }
 END_TEST
 
+/* Three clusters make their backups at the same times, and the filter skips two of them. */
+START_TEST(pages_of_any_size_have_each_backup_once)
+{
+	const struct hsm_view hsms[] = {make_cluster(), make_cluster(), make_cluster()};
+	const char *cluster_id = hsms[_i % 3].cluster_id;
+	struct describe_backups_request request = {.cluster_ids = &cluster_id,
+	    .n_cluster_ids = 1,
+	    .sort_ascending = _i % 2 == 0,
+	    .max_results = (unsigned)_i + 1};
+	struct backup_view *all;
+	size_t count = 0, seen = 0;
+	char *token = NULL;
+
+	machine.now += 20 * DAY;
+	all = backups_of(cluster_id, &count);
+	ck_assert_uint_ge(count, 20);
+	do {
+		struct backup_view *page = NULL;
+		char *before = token;
+		size_t n = 0;
+
+		request.next_token = before;
+		succeed(estate_describe_backups(estate, &request, &page, &n, &token, &err));
+		ck_assert_uint_le(seen + n, count);
+		for (size_t i = 0; i < n; i++, seen++)
+			ck_assert_str_eq(page[i].backup_id,
+			    all[request.sort_ascending ? seen : count - 1 - seen].backup_id);
+		backup_views_free(page, n);
+		free(before);
+	} while (token);
+	ck_assert_uint_eq(seen, count);
+	backup_views_free(all, count);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("estate-retention");
@@ -276,6 +311,7 @@ int main(void)
 	tcase_add_test(tests, a_backup_goes_to_another_region_and_a_clone_comes_of_it);
 	tcase_add_test(tests, backups_take_their_time_where_there_is_lag);
 	tcase_add_test(tests, a_clock_that_is_set_back_keeps_no_backup_longer);
+	tcase_add_loop_test(tests, pages_of_any_size_have_each_backup_once, 0, 6);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
