@@ -344,8 +344,12 @@ MUST_CHECK int key_unshare(struct connection *connection, const struct key_filte
     struct error *err);
 MUST_CHECK int key_delete(struct connection *connection, const struct key_filter *filter,
     struct error *err);
-/* Deletes a session key whose session ends, even one that is not destroyable. */
-MUST_CHECK int key_end_session_key(struct connection *connection, uint64_t handle, struct error *err);
+/*
+ * Deletes the session keys of a session that ends, even those that are not destroyable, with one
+ * request to each HSM that has any. It skips keys that have gone. No handle may be there twice.
+ */
+MUST_CHECK int key_end_session_keys(
+    struct connection *connection, const uint64_t *handles, size_t count, struct error *err);
 
 /* Of the quorums for key-management of both keys; NULL where there is none. */
 struct wrap_approvals {

@@ -1,5 +1,5 @@
 /*
- * The handles of this run, in a hash table with linear probing.
+ * The handles of this run, in a hash table.
  *
  * By default a handle is the object's number. In strict mode it is that number under a mask, which
  * is random for each run, so that a stored handle names nothing in the next one. A handle stays
@@ -7,6 +7,7 @@
  */
 #include "libraries/pkcs11/handle.h"
 
+#include "base/hash-table.h"
 #include "base/ports.h"
 #include "base/revision.h"
 #include "libraries/pkcs11/attribute.h"
@@ -17,18 +18,16 @@
 /* The two highest bits of a masked handle are 01, and those of an object's number 00. */
 #define MARK_SHIFT 62
 #define MARK (UINT64_C(1) << MARK_SHIFT)
-#define FIRST_SIZE 64
 
 struct entry {
-	CK_OBJECT_HANDLE handle; /* CK_INVALID_HANDLE: the place is free */
+	struct hash_link link; /* its hash is the handle */
 	size_t slot;
 	bool is_given;    /* otherwise the application came with it, and that was tolerated */
 	uint64_t changes; /* the module's, when it was tolerated last */
 };
 
 static struct table {
-	struct entry *entries;
-	size_t size, count; /* size is a power of 2, and at least twice count */
+	struct hash_table entries;
 	uint64_t mask;
 	bool is_strict;
 	struct revision revision; /* the application's, when the mode was read */
@@ -36,80 +35,36 @@ static struct table {
 
 /* The table */
 
-static size_t next(size_t place)
-{
-	return (place + 1) & (table.size - 1);
-}
-
-static size_t home(CK_OBJECT_HANDLE handle)
-{
-	return (size_t)(handle * UINT64_C(0x9e3779b97f4a7c15) >> 32) & (table.size - 1);
-}
-
-/* The entry, or the free place for it. */
-static struct entry *probe(size_t slot, CK_OBJECT_HANDLE handle)
-{
-	size_t i = home(handle);
-
-	while (table.entries[i].handle != CK_INVALID_HANDLE &&
-	       (table.entries[i].handle != handle || table.entries[i].slot != slot))
-		i = next(i);
-	return &table.entries[i];
-}
-
 static struct entry *find(size_t slot, CK_OBJECT_HANDLE handle)
 {
-	struct entry *entry = table.count > 0 ? probe(slot, handle) : NULL;
+	struct hash_link *link = hash_table_find(&table.entries, handle);
 
-	return entry && entry->handle != CK_INVALID_HANDLE ? entry : NULL;
-}
-
-static bool grow(void)
-{
-	const struct table old = table;
-	const size_t size = old.size > 0 ? 2 * old.size : FIRST_SIZE;
-	struct entry *entries = calloc(size, sizeof(*entries));
-
-	if (!entries)
-		return false;
-	table.entries = entries;
-	table.size = size;
-	for (size_t i = 0; i < old.size; i++) {
-		if (old.entries[i].handle != CK_INVALID_HANDLE)
-			*probe(old.entries[i].slot, old.entries[i].handle) = old.entries[i];
-	}
-	free(old.entries);
-	return true;
+	while (link && HASH_ITEM(link, struct entry, link)->slot != slot)
+		link = hash_table_find_next(link);
+	return link ? HASH_ITEM(link, struct entry, link) : NULL;
 }
 
 static struct result put(size_t slot, CK_OBJECT_HANDLE handle, bool is_given)
 {
-	struct entry *entry;
+	struct entry *entry = find(slot, handle);
 
-	if (2 * (table.count + 1) > table.size && !grow())
-		return refuse_memory();
-	entry = probe(slot, handle);
-	table.count += entry->handle == CK_INVALID_HANDLE;
-	*entry = (struct entry){handle, slot, is_given, module.changes};
+	if (!entry) {
+		entry = hash_table_reserve(&table.entries) ? malloc(sizeof(*entry)) : NULL;
+		if (!entry)
+			return refuse_memory();
+		entry->slot = slot;
+		hash_table_add(&table.entries, &entry->link, handle);
+	}
+	entry->is_given = is_given;
+	entry->changes = module.changes;
 	return RESULT_OK;
 }
 
-/* The entries behind it move up, so that no search ends early at the gap. */
-static void drop(size_t slot, CK_OBJECT_HANDLE handle)
+static void drop(struct entry *entry)
 {
-	struct entry *entry = find(slot, handle);
-
-	if (!entry)
-		return;
-	entry->handle = CK_INVALID_HANDLE;
-	table.count--;
-	for (size_t i = next((size_t)(entry - table.entries));
-	     table.entries[i].handle != CK_INVALID_HANDLE; i = next(i)) {
-		const struct entry moved = table.entries[i];
-
-		table.entries[i].handle = CK_INVALID_HANDLE;
-		*probe(moved.slot, moved.handle) = moved;
-	}
+	if (entry)
+		hash_table_remove(&table.entries, &entry->link);
+	free(entry);
 }
 
 /* Runs */
@@ -128,8 +83,13 @@ struct result handles_open(void)
 
 void handles_close(void)
 {
-	free(table.entries);
-	table = (struct table){.entries = NULL};
+	for (struct hash_link *link = hash_table_walk(&table.entries, NULL), *next; link;
+	     link = next) {
+		next = hash_table_walk(&table.entries, link);
+		drop(HASH_ITEM(link, struct entry, link));
+	}
+	hash_table_done(&table.entries);
+	table = (struct table){.mask = 0};
 }
 
 /* Handles */
@@ -193,6 +153,6 @@ CK_OBJECT_HANDLE handle_shown(uint64_t object)
 
 void handle_forget(size_t slot, uint64_t object)
 {
-	drop(slot, object);
-	drop(slot, object ^ table.mask);
+	drop(find(slot, object));
+	drop(find(slot, object ^ table.mask));
 }

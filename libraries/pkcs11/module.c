@@ -33,9 +33,7 @@ static void on_close(void)
 			module.n_lost = module.lost_logins != 0 ? module.n_lost + 1 : 1;
 			module.lost_logins |= SLOT_BIT(session->slot);
 		}
-		session_end_operations(session);
-		session_forget_keys(session);
-		*session = (struct session){.turn = session->turn};
+		session_drop(session);
 	}
 }
 
@@ -84,5 +82,7 @@ void module_close(void)
 		session_close(&module.sessions[i]);
 	application_close(&module.application);
 	handles_close();
+	hash_table_done(&module.open);
+	hash_table_done(&module.owned_keys);
 	module.is_open = false;
 }

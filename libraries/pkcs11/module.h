@@ -8,6 +8,7 @@
 
 #include "base/attributes.h"
 #include "base/error.h"
+#include "base/hash-table.h"
 #include "libraries/pkcs11/cryptoki.h"
 #include "libraries/pkcs11/result.h"
 #include "localhsm/application.h"
@@ -19,6 +20,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 struct connection;
 struct mechanism;
@@ -46,10 +48,10 @@ struct session {
 	bool is_open, is_rw;
 	uint16_t turn; /* so that the handle of one that was closed is not that of the next */
 	size_t slot;
+	struct hash_link link; /* in module.open */
 	struct operation sign, verify, digest, encrypt, decrypt;
 	/* Session keys that were made here, and end with it. */
-	uint64_t *own;
-	size_t n_own;
+	TAILQ_HEAD(, owned_key) own;
 	/* C_FindObjects: what is still to be told. */
 	bool is_finding;
 	uint64_t *found;
@@ -75,6 +77,9 @@ struct module {
 	bool is_open;
 	bool logs_all; /* the log is to have each call */
 	struct session sessions[SESSIONS_MAX];
+	size_t first_free;            /* all sessions before it are open */
+	struct hash_table open;       /* the open sessions, by slot */
+	struct hash_table owned_keys; /* of all sessions, by object */
 	/*
 	 * Sessions that ended with a login when the estate was opened again, and a bit for each of
 	 * their slots. Until the application closes them, it may take new ones for logged in.
@@ -99,7 +104,8 @@ void module_close(void);
 
 struct result session_open(CK_SLOT_ID slot_id, CK_FLAGS flags, CK_SESSION_HANDLE *handle);
 void session_close(struct session *session);
-void session_end_operations(struct session *session);
+/* The same without a word to the HSMs. The session must be open. */
+void session_drop(struct session *session);
 void session_close_all(size_t slot);
 #define refuse_read_only()                                                                         \
 	refuse(CKR_SESSION_READ_ONLY,                                                              \
@@ -107,9 +113,7 @@ void session_close_all(size_t slot);
 /* From now on the key ends with the session. */
 struct result session_own(struct session *session, uint64_t handle);
 /* After a key was destroyed, by this session or another. */
-void session_disown(struct session *session, uint64_t handle);
-/* After the session's keys have ended. */
-void session_forget_keys(struct session *session);
+void session_disown(size_t slot, uint64_t handle);
 /* CKR_SESSION_HANDLE_INVALID */
 struct result session_find(CK_SESSION_HANDLE handle, struct session **session);
 struct result session_info(const struct session *session, CK_SESSION_INFO *info);

@@ -240,7 +240,7 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 	cache_clear();
 	if (key_delete(session_connection(session), KEY_HANDLE(handle), &err) != 0)
 		return refuse_object(session, &err, handle);
-	session_disown(session, handle);
+	session_disown(session->slot, handle);
 	handle_forget(session->slot, handle);
 	return RESULT_OK;
 }
@@ -254,6 +254,7 @@ struct search {
 	struct key_condition conditions[CONDITIONS_MAX];
 	size_t count;
 	char label[KEY_LABEL_SIZE];
+	bool has_id;
 };
 
 /* False: no key can have such a value. */
@@ -268,6 +269,12 @@ static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
 			return true;
 		memcpy(search->label, wanted->pValue, wanted->ulValueLen);
 		*condition = (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
+		search->count++;
+	} else if (wanted->type == CKA_ID && wanted->ulValueLen > 0 && !search->has_id) {
+		/* The value is borrowed from the template. */
+		*condition = (struct key_condition){.attribute = ATTR_ID,
+		    .binary = {.data = wanted->pValue, .len = wanted->ulValueLen}};
+		search->has_id = true;
 		search->count++;
 	}
 	return true;

@@ -9,6 +9,14 @@
 #include <stdlib.h>
 
 #define TURN_SHIFT 16
+/* So many keys end in one transaction, during which other writers wait. */
+#define ENDING_MAX 256
+
+struct owned_key {
+	struct hash_link link; /* its hash is the object */
+	TAILQ_ENTRY(owned_key) in_session;
+	struct session *session;
+};
 
 void operation_end(struct operation *operation)
 {
@@ -55,8 +63,10 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 	if ((flags & CKF_SERIAL_SESSION) == 0)
 		return refuse(
 		    CKR_SESSION_PARALLEL_NOT_SUPPORTED, "flags must have CKF_SERIAL_SESSION");
-	for (size_t i = 0; i < SESSIONS_MAX; i++) {
-		struct session *session = &module.sessions[i];
+	if (!hash_table_reserve(&module.open))
+		return refuse_memory();
+	for (; module.first_free < SESSIONS_MAX; module.first_free++) {
+		struct session *session = &module.sessions[module.first_free];
 
 		if (session->is_open)
 			continue;
@@ -64,6 +74,8 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 		    .is_rw = (flags & CKF_RW_SESSION) != 0,
 		    .turn = (uint16_t)(session->turn + 1),
 		    .slot = slot};
+		TAILQ_INIT(&session->own);
+		hash_table_add(&module.open, &session->link, slot);
 		*handle = handle_of(session);
 		return RESULT_OK;
 	}
@@ -71,81 +83,91 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 	    "An application can have %d sessions. End some with C_CloseSession", SESSIONS_MAX);
 }
 
-static bool has_sessions(size_t slot)
+static void disown(struct owned_key *key)
 {
-	for (size_t i = 0; i < SESSIONS_MAX; i++) {
-		if (module.sessions[i].is_open && module.sessions[i].slot == slot)
-			return true;
-	}
-	return false;
+	hash_table_remove(&module.owned_keys, &key->link);
+	TAILQ_REMOVE(&key->session->own, key, in_session);
+	free(key);
+}
+
+void session_disown(size_t slot, uint64_t handle)
+{
+	struct hash_link *link = hash_table_find(&module.owned_keys, handle);
+
+	while (link && HASH_ITEM(link, struct owned_key, link)->session->slot != slot)
+		link = hash_table_find_next(link);
+	if (link)
+		disown(HASH_ITEM(link, struct owned_key, link));
 }
 
 struct result session_own(struct session *session, uint64_t handle)
 {
-	uint64_t *grown = reallocarray(session->own, session->n_own + 1, sizeof(*grown));
+	struct owned_key *key =
+	    hash_table_reserve(&module.owned_keys) ? malloc(sizeof(*key)) : NULL;
 
-	if (!grown)
+	if (!key)
 		return refuse_memory();
-	session->own = grown;
-	grown[session->n_own++] = handle;
+	/* A key that has gone with its HSM may have had this handle. */
+	session_disown(session->slot, handle);
+	key->session = session;
+	hash_table_add(&module.owned_keys, &key->link, handle);
+	TAILQ_INSERT_TAIL(&session->own, key, in_session);
 	return RESULT_OK;
 }
 
-/* From the end: the newest key is usually the first to go. */
-static bool disown(struct session *session, uint64_t handle)
+/* Forgets the oldest keys of the session, and gives their handles. Returns how many. */
+static size_t take_keys(struct session *session, uint64_t handles[ENDING_MAX])
 {
-	for (size_t i = session->n_own; i-- > 0;) {
-		if (session->own[i] == handle) {
-			session->own[i] = session->own[--session->n_own];
-			return true;
-		}
+	struct owned_key *key = TAILQ_FIRST(&session->own), *next;
+	size_t count = 0;
+
+	for (; key && count < ENDING_MAX; key = next) {
+		next = TAILQ_NEXT(key, in_session);
+		handles[count++] = key->link.hash;
+		handle_forget(session->slot, key->link.hash);
+		disown(key);
 	}
-	return false;
+	return count;
 }
 
-void session_disown(struct session *session, uint64_t handle)
+static void forget_keys(struct session *session)
 {
-	bool is_done = disown(session, handle);
+	uint64_t handles[ENDING_MAX];
 
-	for (size_t i = 0; i < SESSIONS_MAX && !is_done; i++)
-		is_done =
-		    module.sessions[i].slot == session->slot && disown(&module.sessions[i], handle);
+	while (!TAILQ_EMPTY(&session->own))
+		(void)take_keys(session, handles);
 }
 
-void session_forget_keys(struct session *session)
-{
-	for (size_t i = 0; i < session->n_own; i++)
-		handle_forget(session->slot, session->own[i]);
-	free(session->own);
-	session->own = NULL;
-	session->n_own = 0;
-}
-
-/* Some may have gone with their HSM. */
 static void end_keys(struct session *session)
 {
-	if (session->n_own > 0)
-		cache_clear();
-	for (size_t i = 0; i < session->n_own; i++) {
-		struct error ignored = ERROR_INIT;
-		int rc =
-		    key_end_session_key(session_connection(session), session->own[i], &ignored);
+	uint64_t handles[ENDING_MAX];
 
-		(void)rc;
+	while (!TAILQ_EMPTY(&session->own)) {
+		struct error ignored = ERROR_INIT;
+		const size_t count = take_keys(session, handles);
+
+		cache_clear();
+		if (key_end_session_keys(session_connection(session), handles, count, &ignored) !=
+		    0)
+			error_clear(&ignored);
 	}
-	session_forget_keys(session);
 }
 
-void session_end_operations(struct session *session)
+void session_drop(struct session *session)
 {
+	const size_t number = (size_t)(session - module.sessions);
+
+	forget_keys(session);
 	operation_end(&session->sign);
 	operation_end(&session->verify);
 	operation_end(&session->digest);
 	operation_end(&session->encrypt);
 	operation_end(&session->decrypt);
 	free(session->found);
-	session->found = NULL;
-	session->is_finding = false;
+	hash_table_remove(&module.open, &session->link);
+	*session = (struct session){.turn = session->turn, .slot = session->slot};
+	if (number < module.first_free)
+		module.first_free = number;
 }
 
 /* The last session of a slot ends its login. */
@@ -157,9 +179,8 @@ void session_close(struct session *session)
 	if (!session->is_open)
 		return;
 	end_keys(session);
-	session_end_operations(session);
-	*session = (struct session){.turn = session->turn, .slot = session->slot};
-	if (has_sessions(session->slot))
+	session_drop(session);
+	if (hash_table_find(&module.open, session->slot))
 		return;
 	module.application.clusters[session->slot].expects_login = false;
 	connection = session_connection(session);
@@ -229,7 +250,7 @@ struct result session_logout(const struct session *session)
 	/* Session keys end with the login. */
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {
 		if (module.sessions[i].slot == session->slot)
-			session_forget_keys(&module.sessions[i]);
+			forget_keys(&module.sessions[i]);
 	}
 	return client_logout(session_connection(session), &err) == 0 ? RESULT_OK
 								     : refuse_error(&err);

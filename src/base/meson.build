@@ -8,6 +8,7 @@ sources = files(
   'encoding.c',
   'error.c',
   'guess.c',
+  'hash-table.c',
   'hints.c',
   'leniency.c',
   'locks.c',

@@ -24,6 +24,7 @@ sources = files(
   'key/object.c',
   'key/replicate.c',
   'key/room.c',
+  'key/session-keys.c',
   'key/sign.c',
   'key/sync.c',
   'key/trace.c',

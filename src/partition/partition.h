@@ -17,6 +17,7 @@
 #include "localhsm/use.h"
 #include "localhsm/user.h"
 #include "partition/key/object.h"
+#include "partition/key/session-keys.h"
 #include "partition/quorum/approval.h"
 #include "store/rows/partition.h"
 #include "store/rows/quorum.h"
@@ -47,8 +48,8 @@ struct partition_session {
 	char username[USERNAME_MAX + 1];
 	enum user_role role; /* ROLE_NONE: nobody is logged in */
 	int64_t login;       /* the store's row */
-	struct key_object *keys;
-	size_t n_keys;
+	/* No transaction undoes a change to them: the client does. */
+	struct session_keys keys;
 	struct reservation reserved;
 	/* What the HSM last asked to be signed: good for one answer. */
 	bool is_asked;
@@ -417,19 +418,6 @@ enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
-/*
- * The session's own keys, which no transaction undoes: what was done to them inside one is undone
- * with these. What the HSM counts of them goes with the transaction.
- */
-MUST_CHECK int partition_session_key_remove(
-    struct partition_session *session, uint64_t handle, struct error *err);
-/* The session's own key of this handle; NULL: none. */
-struct key_object *partition_session_key(const struct partition_session *session, uint64_t handle);
-/*
- * Undoes the last change or removal of a key of the session: the key, moved out of *key, is in the
- * session again as it was. It takes the place that it had, so that no memory is wanted.
- */
-void partition_session_key_restore(struct partition_session *session, struct key_object *key);
 
 /*
  * key/change.c: of a key that the session sees (ERR_KEY_NOT_SINGLE "0") and owns
@@ -468,9 +456,12 @@ MUST_CHECK int partition_key_unshare(struct partition *partition, struct partiti
 /* ERR_KEY_NOT_DESTROYABLE. */
 MUST_CHECK int partition_key_delete(struct partition *partition, struct partition_session *session,
     uint64_t handle, struct error *err);
-/* The same, but a session key need not be destroyable. */
-MUST_CHECK int partition_key_end(struct partition *partition, struct partition_session *session,
-    uint64_t handle, struct error *err);
+/*
+ * Writes down that session keys end with their session, destroyable or not, and gives back their
+ * room. It skips handles that the session lacks. The caller removes the keys after the commit.
+ */
+MUST_CHECK int partition_keys_end(struct partition *partition, struct partition_session *session,
+    const uint64_t *handles, size_t count, struct error *err);
 
 /* key/wrap.c: keys leave and enter under other keys */
 

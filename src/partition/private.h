@@ -158,6 +158,9 @@ bool partition_owns(const struct partition_session *session, const struct key_ob
  */
 MUST_CHECK int partition_session_room_change(const struct partition *partition,
     struct partition_session *session, const struct key_view *key, int change, struct error *err);
+/* The same, for any change: keys is how many the session will have. */
+MUST_CHECK int partition_session_room_set(const struct partition *partition,
+    struct partition_session *session, const struct key_counts *keys, struct error *err);
 /* After a new token key: gives back the session's unused room, if the key has taken some of it. */
 MUST_CHECK int partition_yield_room(
     const struct partition *partition, struct partition_session *session, struct error *err);

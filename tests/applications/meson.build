@@ -30,8 +30,8 @@ walk_env = base_env + {
 test('walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
   env: walk_env, suite: 'applications', timeout: 120)
 
-foreach name : ['mechanisms', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits', 'pkcs11-null',
-  'pkcs11-strict', 'sessions']
+foreach name : ['mechanisms', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits', 'pkcs11-logs',
+  'pkcs11-null', 'pkcs11-strict', 'sessions']
   test(name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
     env: applications_env, suite: 'applications', timeout: 120)
 endforeach

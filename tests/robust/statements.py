@@ -64,6 +64,64 @@ class StatementsTest(lab.LabTest):
                 with self.subTest(way):
                     self.assertAtMost(min((once() for _ in range(sql_trace.TRIES)), key=len), SIGNING)
 
+    def test_the_keys_of_a_session_end_together(self):
+        with sql_trace.Application(self.lab.estate("hsm2m")) as application:
+            application.session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32})
+            session = application.module.open()
+            for _ in range(600):
+                session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32})
+            statements = sql_trace.traced(application.path, lambda: session.call("C_CloseSession"))
+            self.assertEqual(len(application.session.find({ck.TOKEN: False})), 1)
+            self.assertEqual(application.estate.sql("SELECT sum(keys) FROM login"), [(1,)])
+        self.assertEqual(sum(line.startswith("INSERT INTO audit") for line in statements), 600)
+        self.assertAtMost([line for line in statements if line == "COMMIT"], 5)
+
+    def test_a_search_by_id_opens_no_other_key(self):
+        with sql_trace.Application(self.lab.estate("hsm2m")) as application:
+            session, found = application.session, []
+            keys = [session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.ID: b"%d" % number})
+                    for number in range(20)]
+            statements = sql_trace.traced(application.path, lambda: found.extend(session.find({ck.ID: b"1"})))
+        self.assertEqual(found, [keys[1]])
+        self.assertEqual([line for line in statements if "sealed" in line], [])
+
+    def test_a_new_quorum_token_reads_no_other_token(self):
+        estate = self.lab.estate("hsm2m")
+        path = estate.path("session.sql")
+        tokens = [f"quorum token-sign generate --service key-usage --filter attr.label=k --token {name}"
+                  for name in "abc"]
+        statements = sql_trace.traced(path, lambda: estate.session(
+            lab.LOGIN_ALICE, f"{GENERATE} k", *tokens, env={"LD_PRELOAD": sql_trace.TRACER, "TRACE_SQL": path}))
+        self.assertEqual(sum(line.startswith("INSERT INTO token") for line in statements), 6)
+        self.assertEqual([line for line in statements if "FROM token JOIN" in line], [])
+
+    def test_keys_that_an_hsm_has_missed_take_one_search_of_the_logs(self):
+        estate = self.lab.estate("hsm2m")
+        hsm = estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
+        estate.run("configure-cli", "--disable-key-availability-check", check=True)
+        estate.lab_command("fault", "set", "--kind", "lost-write", "--hsm-id", hsm)
+        estate.session(lab.LOGIN_ALICE, *[f"{GENERATE} k"] * 20, check=True)
+        env = {"LD_PRELOAD": sql_trace.TRACER, "TRACE_SQL": estate.path("sync.sql")}
+        statements = sql_trace.traced(env["TRACE_SQL"], lambda: [
+            estate.lab_command(*words.split(), env=env) for words in ("fault clear", "clock advance --by 1h")])
+        self.assertEqual(sum(line.startswith("INSERT INTO key ") for line in statements), 20)
+        self.assertAtMost([line for line in statements if "JOIN audit_stream" in line], 1)
+
+    def test_a_page_of_backups_and_a_new_hsm_read_no_old_backup(self):
+        """Whatever reads the altered row fails."""
+        estate = self.lab.estate("hsm2m")
+        estate.lab_command("clock", "advance", "--by", "10d")
+        describe = ("localhsm", "cloudhsmv2", "describe-backups")
+        newest = estate.run(*describe).answer["Backups"][0]["BackupId"]
+        estate.sql("UPDATE backup SET never_expires = 1 WHERE number = 1")
+        self.assertIn("altered from outside", estate.run(*describe).stderr)
+        estate.run(*describe, "--max-results", "2", check=True)
+        estate.run(*describe, "--filters", f"backupIds={newest}", check=True)
+        for hsm in estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]:
+            estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", hsm["ClusterId"], "--hsm-id", hsm["HsmId"])
+        estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", estate.clusters["source"],
+                           "--availability-zone", estate.zone())
+
     def test_a_session_key_that_is_not_logged_meets_each_change(self):
         estate = self.lab.estate("hsm2m")
         estate.lab_command("set", "logs", "changes")

@@ -2,8 +2,8 @@
 
 unit_tests = {
   'api': ['api', 'call', 'kms'],
-  'base': ['array', 'bytes', 'encoding', 'error', 'files', 'files-draft', 'files-refused', 'names', 'plural',
-    'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible'],
+  'base': ['array', 'bytes', 'encoding', 'error', 'files', 'files-draft', 'files-refused', 'hash-table',
+    'names', 'plural', 'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible'],
   'cli': ['complete', 'faults', 'help', 'man', 'parse', 'reply', 'tokenise'],
   'client': ['change', 'client', 'crypto', 'gather', 'handle', 'key', 'key-replicate', 'mtls', 'quorum', 'token-file',
     'token-proof', 'topology', 'user-replicate', 'wait'],
@@ -28,7 +28,7 @@ unit_tests = {
   'lab/verify': ['verify'],
   'luna': ['appliance'],
   'partition': ['approval', 'attribute', 'audit', 'audit-quorum', 'key', 'key-quorum', 'limited', 'mtls', 'partition',
-    'permission', 'policy', 'quorum', 'sign', 'user-key', 'user-replicate', 'wrap'],
+    'permission', 'policy', 'quorum', 'session-keys', 'sign', 'user-key', 'user-replicate', 'wrap'],
   'server': ['address', 'routes', 'signature'],
   'store': ['changes', 'clock', 'key-count', 'locks', 'lost', 'medium', 'store', 'transaction'],
 }

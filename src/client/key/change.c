@@ -50,8 +50,8 @@ static int send_change(struct connection *connection, struct change *change,
 	fan_out->approvals[0] = change->approval;
 	rc = connection_fan_out(connection, fan_out, err);
 	if (!fan_out->committed && change->before.view.reference)
-		partition_session_key_restore(
-		    &holder_of(connection, &change->key)->session, &change->before);
+		session_keys_replace(
+		    &holder_of(connection, &change->key)->session.keys, &change->before);
 	key_object_done(&change->before);
 	key_object_done(&change->promoted);
 	return rc;
@@ -180,23 +180,58 @@ static int delete_each(struct hsm_link *link, void *context, struct error *err)
 	return partition_key_delete(&link->partition, &link->session, change->key.handle, err);
 }
 
-static int end_each(struct hsm_link *link, void *context, struct error *err)
+/* The first HSM that has one of these session keys; NULL: none. */
+static struct hsm_link *session_holder(
+    struct connection *connection, const uint64_t *handles, size_t count)
 {
-	struct change *change = context;
-
-	return partition_key_end(&link->partition, &link->session, change->key.handle, err);
+	for (size_t at = 0; at < connection->n_links; at++) {
+		for (size_t i = 0; i < count; i++) {
+			if (session_keys_get(&connection->links[at].session.keys, handles[i]))
+				return &connection->links[at];
+		}
+	}
+	return NULL;
 }
 
-int key_end_session_key(struct connection *connection, uint64_t handle, struct error *err)
-{
-	struct change change = {.filter = KEY_HANDLE(handle)};
-	struct fan_out fan_out = {.before = select_before,
-	    .each = end_each,
-	    .absent = ERR_KEY_NOT_SINGLE,
-	    .durability = STORE_NO_FLUSH,
-	    .may_skip_write = true};
+struct ending {
+	const uint64_t *handles;
+	size_t count;
+};
 
-	return send_change(connection, &change, &fan_out, err);
+static int end_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	const struct ending *ending = fan_out->context;
+
+	fan_out->only = session_holder(connection, ending->handles, ending->count);
+	return fan_out->only ? 0 : error_raise(err, ERR_KEY_NOT_SINGLE, "0");
+}
+
+static int end_each(struct hsm_link *link, void *context, struct error *err)
+{
+	const struct ending *ending = context;
+
+	return partition_keys_end(
+	    &link->partition, &link->session, ending->handles, ending->count, err);
+}
+
+int key_end_session_keys(
+    struct connection *connection, const uint64_t *handles, size_t count, struct error *err)
+{
+	struct ending ending = {handles, count};
+	int rc = 0;
+
+	while (rc == 0 && session_holder(connection, handles, count)) {
+		struct fan_out fan_out = {.before = end_before,
+		    .each = end_each,
+		    .context = &ending,
+		    .durability = STORE_NO_FLUSH,
+		    .may_skip_write = true};
+
+		rc = connection_fan_out(connection, &fan_out, err);
+		for (size_t i = 0; rc == 0 && i < count; i++)
+			session_keys_remove(&fan_out.only->session.keys, handles[i]);
+	}
+	return rc;
 }
 
 static int change_sharing(struct connection *connection, const char *kind, const struct key_filter *filter,
@@ -243,16 +278,10 @@ static int delete_before(struct connection *connection, struct fan_out *fan_out,
 }
 
 /* Whether the filter names a session key by its handle, as applications do. */
-static bool names_session_key(const struct connection *connection, const struct key_filter *filter)
+static bool names_session_key(struct connection *connection, const struct key_filter *filter)
 {
-	if (filter->count == 0 || !filter->conditions[0].is_reference)
-		return false;
-	for (size_t i = 0; i < connection->n_links; i++) {
-		if (partition_session_key(
-			&connection->links[i].session, filter->conditions[0].reference))
-			return true;
-	}
-	return false;
+	return filter->count > 0 && filter->conditions[0].is_reference &&
+	       session_holder(connection, &filter->conditions[0].reference, 1);
 }
 
 int key_delete(struct connection *connection, const struct key_filter *filter, struct error *err)

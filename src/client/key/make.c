@@ -96,37 +96,33 @@ static size_t count_session_keys(const struct making *making)
 	return count;
 }
 
-static struct hsm_link *find_reserved(struct connection *connection, const struct key_counts *more)
+static bool has_reserved(
+    const struct connection *connection, const struct hsm_link *link, const struct key_counts *more)
 {
-	for (size_t i = 0; i < connection->n_links && connection->logs_only_changes; i++) {
-		struct hsm_link *link = &connection->links[i];
-
-		if (partition_has_reserved(&link->partition, &link->session, more))
-			return link;
-	}
-	return NULL;
+	return connection->logs_only_changes &&
+	       partition_has_reserved(&link->partition, &link->session, more);
 }
 
 /*
  * The first HSM that has room for all of the keys: session keys that belong together lie together.
- * Room that is reserved already comes first.
+ * A reservation saves the question, but must not choose the HSM: that decides which keys can be
+ * used together, whatever is logged.
  */
 static int find_room(struct connection *connection, const struct key_counts *more,
     struct hsm_link **holder, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
 
-	*holder = find_reserved(connection, more);
-	if (*holder)
-		return 0;
-	error_raise(&refusal, ERR_USER_REQUIRED);
+	*holder = NULL;
 	for (size_t i = 0; i < connection->n_links; i++) {
 		struct hsm_link *link = &connection->links[i];
 		int rc;
 
 		if (link->session.role == ROLE_NONE)
 			continue;
-		rc = partition_check_room(&link->partition, &link->session, more, &refusal);
+		rc = has_reserved(connection, link, more)
+			 ? 0
+			 : partition_check_room(&link->partition, &link->session, more, &refusal);
 		if (rc == ERR_KEY_LIMIT)
 			continue;
 		if (rc)
@@ -134,6 +130,8 @@ static int find_room(struct connection *connection, const struct key_counts *mor
 		*holder = link;
 		return 0;
 	}
+	if (refusal.code == ERR_OK)
+		return error_raise(err, ERR_USER_REQUIRED);
 	*err = refusal;
 	return (int)refusal.code;
 }
@@ -141,14 +139,10 @@ static int find_room(struct connection *connection, const struct key_counts *mor
 /* A session key that went in before its other half, or the commit, failed does not stay. */
 static void undo_session_keys(struct connection *connection, const struct making *making)
 {
-	struct error ignored = ERROR_INIT;
-
 	for (size_t at = 0; making->holder && at < connection->n_links; at++) {
-		for (size_t i = 0; i < making->count; i++) {
-			if (partition_session_key_remove(&connection->links[at].session,
-				making->keys[i]->view.reference, &ignored) != 0)
-				error_clear(&ignored);
-		}
+		for (size_t i = 0; i < making->count; i++)
+			session_keys_remove(
+			    &connection->links[at].session.keys, making->keys[i]->view.reference);
 	}
 }
 
@@ -380,8 +374,10 @@ static int check_room_for_pair(
 	static const struct key_counts pair = {.total = 2, .asymmetric = 2};
 	int rc;
 
-	if (template->session && find_reserved(connection, &pair))
-		return 0;
+	for (size_t i = 0; template->session && i < connection->n_links; i++) {
+		if (has_reserved(connection, &connection->links[i], &pair))
+			return 0;
+	}
 	rc = connection_begin_read(connection, err);
 	if (rc)
 		return rc;

@@ -15,6 +15,25 @@ struct wrapping {
 	struct wrapped_key wrapped;
 };
 
+/* No command brings a session key to another HSM, so the usual repairs do not help. */
+static int refuse_apart(struct connection *connection, const struct selected_key *a,
+    const struct selected_key *b, struct error *err)
+{
+	int rc = error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
+
+	if (a->version == 0 && b->version == 0)
+		error_advise(err,
+		    "One session key is on %s, and the other on %s. Session keys stay on the HSM "
+		    "that made them. Make the older key again, or use a token key.",
+		    holder_of(connection, a)->hsm.hsm_id, holder_of(connection, b)->hsm.hsm_id);
+	else if (a->version == 0 || b->version == 0)
+		error_advise(err,
+		    "The session key is on %s, which does not have the token key. Wait until the "
+		    "token key is copied there.",
+		    holder_of(connection, a->version == 0 ? a : b)->hsm.hsm_id);
+	return rc;
+}
+
 /* The two keys, and an HSM that holds both. */
 static int choose(struct connection *connection, struct wrapping *wrapping, struct hsm_link **link,
     struct error *err)
@@ -26,10 +45,9 @@ static int choose(struct connection *connection, struct wrapping *wrapping, stru
 		rc = select_one(connection, wrapping->wrapping, &wrapping_key, err);
 	if (rc)
 		return rc;
-	/* Two session keys on two HSMs have none in common either. */
 	*link = serving_holder(connection, &payload_key, &wrapping_key);
 	if (!*link)
-		return error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
+		return refuse_apart(connection, &payload_key, &wrapping_key, err);
 	wrapping->wrapped.payload_reference = payload_key.handle;
 	wrapping->wrapped.wrapping_reference = wrapping_key.handle;
 	return 0;

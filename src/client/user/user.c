@@ -1,6 +1,8 @@
 /* Users of a cluster: what its HSMs say of them taken together, and changes sent to each HSM. */
 #include "client/private.h"
 
+#include "base/hash-table.h"
+#include "base/names.h"
 #include "crypto/crypto.h"
 #include "partition/merged/merged.h"
 
@@ -9,6 +11,7 @@
 
 /* What has been heard of a user so far. */
 struct heard {
+	struct hash_link link; /* by name, while one HSM is heard */
 	struct user_view view;
 	struct user_row first; /* as the first HSM that has the user holds it */
 	size_t holders;
@@ -52,6 +55,39 @@ static void hear(struct heard *heard, const struct user_row *row)
 		view->quorum = STRATEGY_INCONSISTENT;
 }
 
+static uint64_t hash_name(const char *name)
+{
+	return names_hash(name, strlen(name));
+}
+
+static struct heard *find_heard(const struct hash_table *names, const char *name)
+{
+	struct hash_link *link = hash_table_find(names, hash_name(name));
+
+	while (link && strcmp(HASH_ITEM(link, struct heard, link)->view.username, name) != 0)
+		link = hash_table_find_next(link);
+	return link ? HASH_ITEM(link, struct heard, link) : NULL;
+}
+
+/* list has room for all of the rows. False without memory. */
+static bool hear_rows(struct heard *list, size_t *count, const struct user_row *rows, size_t n_rows)
+{
+	struct hash_table names = {.buckets = NULL};
+	bool has_room = true;
+
+	for (size_t i = 0; i < *count && (has_room = hash_table_reserve(&names)); i++)
+		hash_table_add(&names, &list[i].link, hash_name(list[i].view.username));
+	for (size_t i = 0; has_room && i < n_rows; i++) {
+		struct heard *heard = find_heard(&names, rows[i].name);
+
+		if (!heard)
+			heard = memset(&list[(*count)++], 0, sizeof(*list));
+		hear(heard, &rows[i]);
+	}
+	hash_table_done(&names);
+	return has_room;
+}
+
 static int hear_one_hsm(
     const struct hsm_link *link, struct heard **list, size_t *count, struct error *err)
 {
@@ -62,25 +98,13 @@ static int hear_one_hsm(
 
 	if (rc)
 		return rc;
-	grown = reallocarray(*list, *count + n, sizeof(*grown));
-	if (!grown && *count + n) {
-		free(rows);
-		return error_raise(err, ERR_MEMORY);
-	}
-	*list = grown;
-	for (size_t i = 0; i < n; i++) {
-		size_t at = 0;
-
-		while (at < *count && strcmp(grown[at].view.username, rows[i].name) != 0)
-			at++;
-		if (at == *count) {
-			memset(&grown[at], 0, sizeof(*grown));
-			(*count)++;
-		}
-		hear(&grown[at], &rows[i]);
-	}
+	grown = reallocarray(*list, *count + n + 1, sizeof(*grown));
+	if (grown)
+		*list = grown;
+	if (!grown || !hear_rows(grown, count, rows, n))
+		rc = error_raise(err, ERR_MEMORY);
 	free(rows);
-	return 0;
+	return rc;
 }
 
 static void write_views(

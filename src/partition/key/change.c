@@ -8,14 +8,9 @@
 static int save_changed(struct partition *partition, struct partition_session *session,
     struct key_object *changed, struct error *err)
 {
-	struct key_object *own = partition_session_key(session, changed->view.reference);
-	struct key_object before;
-
-	if (!own)
+	if (!session_keys_get(&session->keys, changed->view.reference))
 		return partition_token_key_save(partition, changed, err);
-	before = *own;
-	*own = *changed;
-	*changed = before;
+	session_keys_replace(&session->keys, changed);
 	return 0;
 }
 
@@ -71,11 +66,21 @@ int partition_key_set_attribute(struct partition *partition, struct partition_se
 	return rc;
 }
 
+static int remove_session_key(const struct partition *partition, struct partition_session *session,
+    const struct key_view *key, struct error *err)
+{
+	int rc = partition_session_room_change(partition, session, key, -1, err);
+
+	if (rc == 0)
+		session_keys_remove(&session->keys, key->reference);
+	return rc;
+}
+
 int partition_key_promote(struct partition *partition, struct partition_session *session,
     uint64_t handle, const struct attribute_value *value, struct key_object *promoted,
     struct error *err)
 {
-	const struct key_object *own = partition_session_key(session, handle);
+	const struct key_object *own = session_keys_get(&session->keys, handle);
 	int rc;
 
 	if (!own || !value->flag)
@@ -92,8 +97,7 @@ int partition_key_promote(struct partition *partition, struct partition_session 
 	if (rc != 0)
 		return rc;
 	promoted->view.flags |= UINT64_C(1) << ATTR_TOKEN;
-	rc = partition_session_room_change(partition, session, &own->view, -1, err);
-	return rc != 0 ? rc : partition_session_key_remove(session, handle, err);
+	return remove_session_key(partition, session, &own->view, err);
 }
 
 int partition_apply_share(struct key_object *key, const char *username, struct error *err)
@@ -164,43 +168,50 @@ int partition_check_deletable(const struct key_object *key, struct error *err)
 }
 
 static int remove_key(struct partition *partition, struct partition_session *session,
-    const struct key_object *key, bool session_ends, struct error *err)
+    const struct key_object *key, struct error *err)
 {
 	uint64_t handle = key->view.reference;
-	bool is_own = partition_session_key(session, handle) != NULL;
-	int rc = is_own && session_ends ? 0 : partition_check_deletable(key, err);
+	bool is_own = session_keys_get(&session->keys, handle) != NULL;
+	int rc = partition_check_deletable(key, err);
 
 	if (rc == 0 && partition_logs_key(partition, &key->view))
 		rc = partition_audit_key(partition, session,
 		    is_own ? AUDIT_DESTROY_OBJECT : AUDIT_TOMBSTONE_OBJECT, &key->view, err);
-	if (rc == 0 && !is_own)
-		return store_key_remove(partition->store, partition->row.id, handle, err);
-	if (rc == 0)
-		rc = partition_session_room_change(partition, session, &key->view, -1, err);
-	return rc != 0 ? rc : partition_session_key_remove(session, handle, err);
+	if (rc != 0)
+		return rc;
+	return is_own ? remove_session_key(partition, session, &key->view, err)
+		      : store_key_remove(partition->store, partition->row.id, handle, err);
 }
 
-static int delete_key(struct partition *partition, struct partition_session *session,
-    uint64_t handle, bool session_ends, struct error *err)
+int partition_key_delete(struct partition *partition, struct partition_session *session,
+    uint64_t handle, struct error *err)
 {
 	struct key_object key;
 	int rc = load_for(partition, session, PERMIT_KEY_DELETE, handle, NULL, &key, err);
 
 	if (rc != 0)
 		return rc;
-	rc = remove_key(partition, session, &key, session_ends, err);
+	rc = remove_key(partition, session, &key, err);
 	key_object_done(&key);
 	return rc;
 }
 
-int partition_key_delete(struct partition *partition, struct partition_session *session,
-    uint64_t handle, struct error *err)
+int partition_keys_end(struct partition *partition, struct partition_session *session,
+    const uint64_t *handles, size_t count, struct error *err)
 {
-	return delete_key(partition, session, handle, false, err);
-}
+	struct key_counts left = session->keys.counts;
+	int rc = 0;
 
-int partition_key_end(struct partition *partition, struct partition_session *session,
-    uint64_t handle, struct error *err)
-{
-	return delete_key(partition, session, handle, true, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const struct key_object *key = session_keys_get(&session->keys, handles[i]);
+
+		if (!key)
+			continue;
+		left.total--;
+		left.asymmetric -= key->view.class != KEY_CLASS_SECRET;
+		if (partition_logs_key(partition, &key->view))
+			rc = partition_audit_key(
+			    partition, session, AUDIT_DESTROY_OBJECT, &key->view, err);
+	}
+	return rc != 0 ? rc : partition_session_room_set(partition, session, &left, err);
 }

@@ -135,15 +135,6 @@ static int may_be_token(
 
 /* Finding */
 
-struct key_object *partition_session_key(const struct partition_session *session, uint64_t handle)
-{
-	for (size_t i = 0; i < session->n_keys; i++) {
-		if (session->keys[i].view.reference == handle)
-			return &session->keys[i];
-	}
-	return NULL;
-}
-
 /*
  * What the store's columns can answer goes into the query; returns whether something is left that
  * needs the key itself.
@@ -196,26 +187,26 @@ static int keep_matching(const struct partition *partition, const struct key_fil
 	return rc;
 }
 
-static int add_session_keys(const struct partition_session *session,
+/* refs is of array_grow, as all lists of the store are. */
+static int add_session_keys(const struct session_keys *keys, const struct key_query *query,
     const struct key_filter *filter, struct key_ref **refs, size_t *count, struct error *err)
 {
-	struct key_ref *grown;
+	const struct key_object *key = NULL;
 	size_t before = *count;
 
-	if (!session->n_keys)
-		return 0;
-	grown = reallocarray(*refs, *count + session->n_keys, sizeof(*grown));
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	*refs = grown;
-	for (size_t i = 0; i < session->n_keys; i++) {
-		if (!key_filter_matches(filter, &session->keys[i].view))
+	while ((key = session_keys_next(keys, query, key)) != NULL) {
+		struct key_ref *grown;
+
+		if (!key_filter_matches(filter, &key->view))
 			continue;
-		grown[*count].handle = session->keys[i].view.reference;
-		grown[(*count)++].version = 0;
+		grown = array_grow(*refs, *count, sizeof(*grown));
+		if (!grown)
+			return error_raise(err, ERR_MEMORY);
+		*refs = grown;
+		grown[(*count)++] = (struct key_ref){.handle = key->view.reference};
 	}
 	if (*count > before)
-		qsort(grown, *count, sizeof(*grown), compare_references);
+		array_sort(*refs, *count, sizeof(**refs), compare_references);
 	return 0;
 }
 
@@ -241,7 +232,7 @@ int partition_key_find(const struct partition *partition, const struct partition
 	if (!rc && needs_key)
 		rc = keep_matching(partition, filter, found, &n, err);
 	if (!rc)
-		rc = add_session_keys(session, filter, &found, &n, err);
+		rc = add_session_keys(&session->keys, &query, filter, &found, &n, err);
 	if (rc) {
 		free(found);
 		return rc;
@@ -254,7 +245,7 @@ int partition_key_find(const struct partition *partition, const struct partition
 int partition_key_load(const struct partition *partition, const struct partition_session *session,
     uint64_t handle, struct key_object *key, struct error *err)
 {
-	const struct key_object *own = partition_session_key(session, handle);
+	const struct key_object *own = session_keys_get(&session->keys, handle);
 	int rc = own ? key_object_copy(key, own, err)
 		     : partition_token_key_load(partition, handle, key, err);
 
@@ -288,6 +279,6 @@ int partition_handle_is_free(const struct partition *partition,
 
 	if (!rc && found)
 		rc = store_key_get(partition->store, partition->row.id, handle, &row, &found, err);
-	*is_free = !found && !partition_session_key(session, handle);
+	*is_free = !found && !session_keys_get(&session->keys, handle);
 	return rc;
 }

@@ -1,5 +1,4 @@
 /* Keys come into one HSM: what may be asked for, whether there is room, and taking them in. */
-#include "base/array.h"
 #include "base/error.h"
 #include "base/leniency.h"
 #include "partition/key/conditions.h"
@@ -116,6 +115,7 @@ int partition_check_id(const struct partition *partition, const struct partition
     const struct key_object *key, struct error *err)
 {
 	const struct key_query query = {.id = key->view.id, .id_len = key->view.id_len};
+	const struct key_object *other = NULL;
 	struct key_ref *refs = NULL;
 	size_t count = 0;
 	int rc;
@@ -128,9 +128,7 @@ int partition_check_id(const struct partition *partition, const struct partition
 			rc = check_token_id(partition, refs[i].handle, key, err);
 	}
 	free(refs);
-	for (size_t i = 0; rc == 0 && i < session->n_keys; i++) {
-		const struct key_object *other = &session->keys[i];
-
+	while (rc == 0 && (other = session_keys_next(&session->keys, &query, other)) != NULL) {
 		if (other->view.reference != key->view.reference &&
 		    other->view.id_len == query.id_len &&
 		    memcmp(other->view.id, query.id, query.id_len) == 0 &&
@@ -275,48 +273,6 @@ int partition_check_people(const struct partition *partition, const struct key_o
 	return rc;
 }
 
-static int session_key_add(
-    struct partition_session *session, const struct key_object *key, struct error *err)
-{
-	struct key_object *grown = array_grow(session->keys, session->n_keys, sizeof(*grown));
-	int rc;
-
-	if (!grown)
-		return error_raise(err, ERR_MEMORY);
-	session->keys = grown;
-	rc = key_object_copy(&grown[session->n_keys], key, err);
-	if (rc == 0)
-		session->n_keys++;
-	return rc;
-}
-
-int partition_session_key_remove(
-    struct partition_session *session, uint64_t handle, struct error *err)
-{
-	struct key_object *key = partition_session_key(session, handle);
-	size_t index;
-
-	if (!key)
-		return error_raise(err, ERR_KEY_NOT_SINGLE, "0");
-	index = (size_t)(key - session->keys);
-	key_object_done(key);
-	memmove(key, key + 1, (session->n_keys - index - 1) * sizeof(*key));
-	session->n_keys--;
-	return 0;
-}
-
-void partition_session_key_restore(struct partition_session *session, struct key_object *key)
-{
-	struct key_object *place = partition_session_key(session, key->view.reference);
-
-	if (place)
-		key_object_done(place);
-	else
-		place = &session->keys[session->n_keys++]; /* which its removal left free */
-	*place = *key;
-	key_object_init(key);
-}
-
 static enum audit_opcode opcode_of(const struct key_object *key)
 {
 	const enum key_class class = key->view.class;
@@ -398,5 +354,5 @@ int partition_key_insert(struct partition *partition, struct partition_session *
 	if (rc != 0)
 		return rc;
 	return is_token ? partition_yield_room(partition, session, err)
-			: session_key_add(session, key, err);
+			: session_keys_add(&session->keys, key, err);
 }

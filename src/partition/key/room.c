@@ -11,19 +11,10 @@
 #define BLOCK_MAX 64
 #define BLOCKS_IN_FREE_ROOM 16
 
-static struct key_counts count_session_keys(const struct partition_session *session)
-{
-	struct key_counts counts = {.total = session->n_keys};
-
-	for (size_t i = 0; i < session->n_keys; i++)
-		counts.asymmetric += session->keys[i].view.class != KEY_CLASS_SECRET;
-	return counts;
-}
-
 static int add_session_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err)
 {
-	struct key_counts own = session ? count_session_keys(session) : (struct key_counts){0};
+	struct key_counts own = session ? session->keys.counts : (struct key_counts){0};
 
 	counts->total += own.total;
 	counts->asymmetric += own.asymmetric;
@@ -83,7 +74,7 @@ static bool covers(const struct partition *partition, const struct partition_ses
 bool partition_has_reserved(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *more)
 {
-	struct key_counts keys = count_session_keys(session);
+	struct key_counts keys = session->keys.counts;
 
 	keys.total += more->total;
 	keys.asymmetric += more->asymmetric;
@@ -147,30 +138,38 @@ static int reserve(const struct partition *partition, struct partition_session *
 	return rc;
 }
 
-int partition_session_room_change(const struct partition *partition,
-    struct partition_session *session, const struct key_view *key, int change, struct error *err)
+int partition_session_room_set(const struct partition *partition, struct partition_session *session,
+    const struct key_counts *keys, struct error *err)
 {
 	const struct reservation *reserved = &session->reserved;
 	const bool reserves = store_logs_only_changes(partition->store);
-	const uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
-	struct key_counts keys = count_session_keys(session), block = {0};
+	struct key_counts block = {0};
 	int rc = 0;
+
+	if (reserves && covers(partition, session, keys) &&
+	    reserved->room.total - keys->total <= reserved->block.total &&
+	    reserved->room.asymmetric - keys->asymmetric <= reserved->block.asymmetric)
+		return 0;
+	if (reserves)
+		rc = choose_block(partition, session, keys, &block, err);
+	return rc != 0 ? rc : reserve(partition, session, keys, &block, err);
+}
+
+int partition_session_room_change(const struct partition *partition,
+    struct partition_session *session, const struct key_view *key, int change, struct error *err)
+{
+	const uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
+	struct key_counts keys = session->keys.counts;
 
 	keys.total += more;
 	keys.asymmetric += key->class != KEY_CLASS_SECRET ? more : 0;
-	if (reserves && covers(partition, session, &keys) &&
-	    reserved->room.total - keys.total <= reserved->block.total &&
-	    reserved->room.asymmetric - keys.asymmetric <= reserved->block.asymmetric)
-		return 0;
-	if (reserves)
-		rc = choose_block(partition, session, &keys, &block, err);
-	return rc != 0 ? rc : reserve(partition, session, &keys, &block, err);
+	return partition_session_room_set(partition, session, &keys, err);
 }
 
 int partition_release_room(
     const struct partition *partition, struct partition_session *session, struct error *err)
 {
-	const struct key_counts keys = count_session_keys(session), none = {0};
+	const struct key_counts keys = session->keys.counts, none = {0};
 
 	return reserve(partition, session, &keys, &none, err);
 }
@@ -184,7 +183,7 @@ int partition_yield_room(
 
 	if (session->reserved.block.total == 0)
 		return 0;
-	keys = count_session_keys(session);
+	keys = session->keys.counts;
 	unused = (struct key_counts){room->total - keys.total, room->asymmetric - keys.asymmetric};
 	rc = partition_check_room(partition, session, &unused, err);
 	if (rc != ERR_KEY_LIMIT)

@@ -302,11 +302,7 @@ int partition_session_check(
 
 void partition_session_done(struct partition_session *session)
 {
-	for (size_t i = 0; i < session->n_keys; i++)
-		key_object_done(&session->keys[i]);
-	free(session->keys);
-	session->keys = NULL;
-	session->n_keys = 0;
+	session_keys_done(&session->keys);
 	session->reserved = (struct reservation){.undos = 0};
 	memset(session->username, 0, sizeof(session->username));
 	session->role = ROLE_NONE;

@@ -582,7 +582,7 @@ START_TEST(an_undone_session_key_takes_no_room)
 	succeed(add_for(&bob, KEY_AES, KEY_CLASS_SECRET, true, 100));
 	refuse(room(1, 0), ERR_KEY_LIMIT);
 	succeed(store_part_undo(store, &err));
-	succeed(partition_session_key_remove(&bob, 100, &err));
+	session_keys_remove(&bob.keys, 100);
 	succeed(room(1, 0));
 }
 END_TEST
