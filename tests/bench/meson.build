@@ -28,8 +28,9 @@ benchmark('plan', python, args: files('plan.py'), depends: [programs, beside, re
   env: bench_env, timeout: 900)
 benchmark('check', python, args: files('check.py'), depends: [programs, beside, requests, pkcs11_module],
   env: bench_env, timeout: 900)
-benchmark('scaling', python, args: files('scaling.py'), depends: [programs, beside, requests, pkcs11_module],
-  env: bench_env, timeout: 900)
+benchmark('growth', python, args: files('growth/growth.py'),
+  depends: openssl_tested + (tests_java ? [jce, java_programs] : []),
+  env: openssl_env + (tests_java ? java_env : {}), timeout: 1800)
 if tests_java
   benchmark('java', python, args: files('java.py'), depends: [programs, beside, pkcs11_module, jce, java_programs],
     env: java_env + {'LOCALHSM_TEST_BESIDE': beside.full_path(), 'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},

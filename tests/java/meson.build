@@ -14,7 +14,8 @@ foreach name : ['Advised', 'AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Contro
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)
-java_programs = custom_target('java-programs', input: sources + files('../bench/Timing.java'), output: 'Program.class',
+java_programs = custom_target('java-programs', input: sources + files('../bench/Timing.java', '../bench/growth/Growth.java'),
+  output: 'Program.class',
   depends: jce,
   command: [jdk / 'bin' / 'javac', javac_args, '-cp', class_path, '-d', '@OUTDIR@', '@INPUT@'],
   build_by_default: true)
