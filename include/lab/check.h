@@ -17,7 +17,7 @@
 
 struct config;
 struct error;
-struct twin_facts;
+struct inventory;
 
 /* Critical means unusable now, or locked out. */
 enum severity { SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITIES };
@@ -95,21 +95,23 @@ struct check_request {
 	/* Of the client that is to use the clusters of the estate. NULL: one with the defaults. */
 	const struct config *config;
 	enum severity least; /* findings below it are left out */
-	/*
-	 * If not NULL, a twin stands for its real cluster: the disagreements that its lists showed
-	 * count, and what it has presumed does not.
-	 */
-	const struct twin_facts *twins;
 };
 
 /* In one transaction. ERR_LAB if there is no such cluster. */
 MUST_CHECK int check_estate(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err);
-/* The same in a transaction of the caller. */
-MUST_CHECK int check_in_transaction(struct estate *estate, const struct check_request *request,
-    struct check_report *report, struct error *err);
 /* now is in microseconds since 1970. ERR_FILE_READ; ERR_LAB if the lists lack the cluster. */
 MUST_CHECK int check_lists(const char *directory, int64_t now, const struct check_request *request,
     struct check_report *report, struct error *err);
+
+/* The steps of those, for a tool that has read the cluster. */
+
+/* Adds commands and advice to what the HSMs of an estate disagree on. In its transaction. */
+MUST_CHECK int check_find_repairs(struct inventory *inventory, struct error *err);
+/* Adds the cluster, with the findings and omissions of all rules. */
+MUST_CHECK int check_apply(const struct inventory *inventory, enum severity least,
+    struct check_report *report, struct error *err);
+/* After the last cluster. */
+MUST_CHECK int check_sort(struct check_report *report, struct error *err);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "lab/key.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
 #include "localhsm/mtls.h"
@@ -35,14 +36,9 @@ struct listed_user {
 	const struct secret *password; /* borrowed; NULL until twin_write */
 };
 
-#define KEY_FINGERPRINT_LEN 16
-
-/* A key of a real cluster. */
+/* A key as it was read, and as a twin makes it. Tools compare its record. */
 struct listed_key {
-	/*
-	 * As the lists show it, with the real check value, modulus and point. A member is a fact
-	 * only if listed_key_shows says so. owner is "" if no list shows the key's users.
-	 */
+	/* With the real check value, modulus and point. owner is "" if no list shows it. */
 	struct key_view view;   /* first, for compare_references */
 	uint64_t absent;        /* bit 1 << ATTR_x for each attribute whose default is presumed */
 	bool has_quorum_values; /* clients before 5.14 do not list them */
@@ -56,10 +52,7 @@ struct listed_key {
 	const char *refusal; /* what keeps it out of the twin; NULL: nothing */
 	bool has_der_point;  /* the list has view.ec_point within an OCTET STRING */
 };
-/* Whether the lists have one value of this attribute, which is then in the key's view. */
-bool listed_key_shows(const struct listed_key *key, enum key_attribute attribute);
-/* The label that a copy of the key has: a migration names a key without one by its reference. */
-const char *listed_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE]);
+void listed_key_record(struct pool *pool, const struct listed_key *key, struct key_record *record);
 
 /* A custom key store of KMS that is bound to a cluster. */
 struct listed_key_store {
@@ -135,7 +128,7 @@ struct listed_cluster {
 	int64_t listed_at;               /* when the lists were saved; 0: not known */
 	unsigned shown;                  /* enum shown_fact; set after all files are read */
 	size_t lineage;                  /* clones have the same number */
-	struct lists_evidence *evidence; /* private to the readers of lists */
+	struct lists_evidence *evidence; /* for the readers of lists, and the inventory */
 };
 
 /* Something in the lists that the twin does not have, or has in another way. */
@@ -174,6 +167,10 @@ void lists_note(struct lists *lists, const struct listed_cluster *cluster, const
     const char *reason, ...) PRINTF_LIKE(4, 5);
 void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...) PRINTF_LIKE(4, 5);
+/* NULL if they show none with that id. */
+struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
+/* Whether they have its users or keys: describe-clusters also shows those that nobody collected. */
+bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 /* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 

@@ -9,6 +9,7 @@
 #include "base/attributes.h"
 #include "base/pool.h"
 #include "lab/document.h"
+#include "lab/key.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
 #include "localhsm/quorum.h"
@@ -24,12 +25,21 @@
 /* The id of a transport key has at least so many. */
 #define TRANSPORT_ID_BYTES 16
 
-static inline bool plan_is_transport_label(const char *label, const char *owner)
+static inline bool plan_has_transport_label(const struct key_record *key)
 {
 	static const char prefix[] = RUNBOOK_MARK "-";
 
-	return strncmp(label, prefix, sizeof(prefix) - 1) == 0 &&
-	       strcmp(label + sizeof(prefix) - 1, owner) == 0;
+	return key_knows(key, FACT(ATTR_LABEL) | FACT(FACT_OWNER)) &&
+	       strncmp(key->label, prefix, sizeof(prefix) - 1) == 0 &&
+	       strcmp(key->label + sizeof(prefix) - 1, key->owner) == 0;
+}
+
+static inline bool plan_is_transport_key(const struct key_record *key)
+{
+	const char *id = key_value(key, ATTR_ID);
+
+	return plan_has_transport_label(key) && id &&
+	       strlen(id) >= strlen("0x") + (size_t)2 * TRANSPORT_ID_BYTES;
 }
 
 struct bytes;
@@ -108,19 +118,7 @@ struct plan_user {
 #define PLAN_TAKEN_MAX 10
 
 struct plan_key {
-	uint64_t reference;
-	const char *label; /* its memory also holds sharees and values */
-	bool is_described; /* otherwise only an admin's list has it, without what follows */
-	char owner[USERNAME_MAX + 1];
-	struct key_spec spec;
-	enum key_class class;
-	const char *sharees; /* sorted, one text after the other; the last is empty */
-	unsigned manage_quorum, use_quorum;
-	bool shows_quorum; /* these two are facts */
-	/* An ATTRIBUTE_BIT for each true flag, and for each attribute whose value is a fact. */
-	uint64_t flags, shown;
-	uint64_t presumed;      /* the attributes that a twin's lists lack */
-	const char *values;     /* see plan_key_value */
+	const struct key_record *record;
 	uint64_t copy;          /* the reference that it has on the other side; or 0 */
 	uint64_t possible_copy; /* the same, if the lists cannot tell whether it is this key */
 
@@ -135,10 +133,6 @@ struct plan_key {
 	uint64_t *label_taken_by;
 	size_t n_label_taken_by; /* up to PLAN_TAKEN_MAX */
 };
-/* Of an attribute that is no flag, as key list prints it. NULL if it is not shown. */
-const char *plan_key_value(const struct plan_key *key, enum key_attribute attribute);
-/* The text that follows the NUL of this one. */
-const char *plan_next_text(const char *text);
 
 struct plan_keys {
 	struct plan_key *rows;

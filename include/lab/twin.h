@@ -10,7 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct key_object;
 struct lab;
 struct store;
 
@@ -40,6 +39,8 @@ MUST_CHECK int twin_read_passwords(
 MUST_CHECK int twin_give_passwords(
     struct lists *twin, const struct twin_passwords *passwords, struct error *err);
 
+/* Sets the material of each key, from 1 and without holes. twin_write begins with it. */
+MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
 /*
  * Makes the clusters of a twin, adds them to the configuration of the client host, and saves that.
  * Private keys of users are written as localhsm/kept-key.h says. What the HSMs refuse is added to
@@ -94,7 +95,7 @@ struct twin_record {
 	struct listed_key_store *key_stores; /* the twin has none of them */
 	size_t n_key_stores;
 	/* All token keys of the lists by reference, also the omitted. Points are as listed. */
-	struct listed_key *keys;
+	struct key_record *keys;
 	size_t n_keys;
 };
 
@@ -103,94 +104,30 @@ struct twin_facts {
 	struct twin_record *records;
 	size_t count;
 	/* For the functions below. */
-	struct store *store;
-	const struct listed_key **by_fingerprint;
+	const struct key_record **by_fingerprint;
 	size_t n_fingerprints;
 };
 /* Keeps the facts of a cluster that has been written. */
 MUST_CHECK int twin_write_facts(
     struct estate *estate, const struct listed_cluster *cluster, struct error *err);
-/* In a transaction of the store. The caller calls twin_facts_done, also on failure. */
-MUST_CHECK int twin_facts_read(struct store *store, struct twin_facts *facts, struct error *err);
-void twin_facts_done(struct twin_facts *facts);
+/* In a transaction of the store. The facts last as long as the pool. */
+MUST_CHECK int twin_facts_read(
+    struct store *store, struct pool *pool, struct twin_facts *facts, struct error *err);
 /* NULL if the cluster is no twin. */
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
 /* Whether all of these enum shown_fact are facts. They are if record is NULL. */
 bool twin_record_shows(const struct twin_record *record, unsigned shown);
 /* NULL if the lists have no key of that reference. */
-const struct listed_key *twin_record_key(const struct twin_record *record, uint64_t reference);
+const struct key_record *twin_record_key(const struct twin_record *record, uint64_t reference);
 /* Of a PEM text without its white space, in lower case. */
 MUST_CHECK int twin_certificate_sha256(
     const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
 
-/* Pairing: whether two keys are the same on the real clusters. */
-
-enum key_provenance {
-	PROVENANCE_OWN,        /* made or imported in this estate: all of it is a fact */
-	PROVENANCE_LISTED,     /* a twin made it for a key of the lists */
-	PROVENANCE_COPY,       /* a rehearsal copied it from such a key, in whatever way */
-	PROVENANCE_UNRECORDED, /* it is in a twin without facts, so it may be any of these */
-};
-
-/* What is known of a key's real material. It borrows from the facts, and needs no freeing. */
-struct key_identity {
-	enum key_provenance provenance;
-	/* The key of the lists that it is, or is a copy of; otherwise NULL. */
-	const struct listed_key *listed;
-	/* For the functions below. */
-	bool has_fingerprint, has_shape, has_public, has_check_value, is_generated;
-	unsigned char fingerprint[KEY_FINGERPRINT_LEN], mark[KEY_FINGERPRINT_LEN], name[8];
-	unsigned char check_value[3];
-	enum key_class class;
-	enum key_type type;
-	uint32_t size;
-	uint64_t reference;
-};
-/* Of a key that a cluster of the estate holds, twin or not. In a transaction of the store. */
-MUST_CHECK int twin_identify(const struct twin_facts *facts, const char *cluster_id,
-    const struct key_object *key, struct key_identity *identity, struct error *err);
-/* Of a key of the lists, also one that is omitted. It needs no estate. */
-MUST_CHECK int twin_identify_listed(
-    const struct listed_key *key, struct key_identity *identity, struct error *err);
 /*
- * The key of the lists that has this made-up material, or NULL. *provenance says whether it is the
- * one that the cluster has under this reference.
+ * Says where a key of a cluster has come from, by its reference, class and fingerprint: sets its
+ * provenance, and the key of the lists that has the same made-up material.
  */
-const struct listed_key *twin_find_listed(const struct twin_facts *facts, const char *cluster_id,
-    uint64_t reference, enum key_class class, const unsigned char fingerprint[KEY_FINGERPRINT_LEN],
-    enum key_provenance *provenance);
-
-enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
-/*
- * Whether two keys have the same class and material. An equal modulus or point proves it. A check
- * value has only 24 bits, so the label or the reference must be equal, too. Nothing proves it of
- * two listed generic secrets. A rehearsal's copy is the same as its original.
- *
- * For MATCH_UNKNOWN, *reason is a static sentence without full stop. reason may be NULL.
- */
-enum key_match twin_pair(
-    const struct key_identity *a, const struct key_identity *b, const char **reason);
-/* Whether it is a key of the real cluster, and not one that was made or copied here. */
-bool twin_is_from_lists(const struct key_identity *key);
-/*
- * An order for qsort and bsearch. Keys of one type that are MATCH_SAME compare as equal, and so do
- * those that have only their check value in common: ask twin_pair about each.
- */
-int twin_identity_order(const struct key_identity *a, const struct key_identity *b);
-
-#define TWIN_INDEX_GROUPS 4
-/* Keys among which to search. Zeros are an empty index. It borrows the identities. */
-struct twin_index {
-	const struct key_identity **items;
-	size_t count, groups[TWIN_INDEX_GROUPS];
-};
-/* Add all keys, then sort. */
-MUST_CHECK int twin_index_add(
-    struct twin_index *index, const struct key_identity *identity, struct error *err);
-void twin_index_sort(struct twin_index *index);
-void twin_index_done(struct twin_index *index);
-/* A key of which twin_pair says match, which is not MATCH_DIFFERENT; or NULL. */
-const struct key_identity *twin_index_find(const struct twin_index *index,
-    const struct key_identity *key, enum key_match match, const char **reason);
+void twin_find_origin(
+    const struct twin_facts *facts, const char *cluster_id, struct key_record *key);
 
 #endif

@@ -35,6 +35,7 @@ feature_tests = {
   'key/reservations': [],
   'key/single_match': [],
   'migration/collect': ['long'],
+  'migration/copies': [],
   'migration/in_place': [],
   'migration/runbook': ['long'],
   'migration/runbook_faults': ['long'],

@@ -72,6 +72,7 @@ bool fuzz_input(const struct bytes *input)
 	bool has_cluster;
 
 	REQUIRE(lists_read_files(files, count, &twin, &err) == 0, err.text);
+	REQUIRE(twin_number_materials(&twin, &err) == 0, err.text);
 	/* The twin must not borrow from the files. */
 	for (size_t i = 0; i < count; i++) {
 		free(files[i].path);

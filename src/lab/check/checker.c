@@ -39,7 +39,7 @@ static void add_finding(struct checker *checker)
 
 	added->rule = checker->rule;
 	added->severity = checker->severity;
-	SET_TEXT(added->cluster_id, checker->cluster->cluster.cluster_id);
+	SET_TEXT(added->cluster_id, checker->cluster->cluster_id);
 	added->subject = added->name = pool_text(pool, checker->name);
 	added->label = pool_text(pool, checker->label);
 	if (added->label && added->label[0] != '\0')
@@ -64,11 +64,11 @@ static void end_finding(struct checker *checker)
 void found(struct checker *checker, const char *name)
 {
 	end_finding(checker);
-	checker->name = name ? name : checker->cluster->cluster.cluster_id;
+	checker->name = name ? name : checker->cluster->cluster_id;
 	checker->severity = check_rules[checker->rule].severity;
 }
 
-void found_key(struct checker *checker, const struct key_view *key)
+void found_key(struct checker *checker, const struct key_record *key)
 {
 	found(checker, checker->reference);
 	key_reference_text(key->reference, checker->reference);
@@ -98,9 +98,8 @@ void name_cluster(struct checker *checker)
 
 void name_region(struct checker *checker)
 {
-	if (checker->cluster->cluster.region[0] != '\0')
-		quoted_append_words(
-		    &checker->command, "--region", checker->cluster->cluster.region);
+	if (checker->cluster->region[0] != '\0')
+		quoted_append_words(&checker->command, "--region", checker->cluster->region);
 }
 
 void step_key(struct checker *checker, const char *attribute, const char *value)
@@ -121,7 +120,7 @@ const char *migration_note(const struct inventory *cluster)
 							  : "";
 }
 
-void advise_owner(struct checker *checker, const struct key_view *key)
+void advise_owner(struct checker *checker, const struct key_record *key)
 {
 	advise(checker, " Run this as %s.%s%s", key->owner,
 	    key->manage_quorum >= QUORUM_MIN ? NEEDS_APPROVAL : "",
@@ -153,8 +152,7 @@ void check_omit(
 
 void not_checked(struct checker *checker, const char *reason)
 {
-	check_omit(
-	    checker->report, checker->rule, checker->cluster->cluster.cluster_id, "%s", reason);
+	check_omit(checker->report, checker->rule, checker->cluster->cluster_id, "%s", reason);
 }
 
 bool shows(struct checker *checker, unsigned facts)
@@ -189,27 +187,26 @@ bool shows(struct checker *checker, unsigned facts)
 	return true;
 }
 
-bool key_is_shown(const struct listed_key *key, uint64_t attributes)
+bool key_is_shown(const struct key_record *key, uint64_t attributes)
 {
-	return key->view.owner[0] != '\0' && !key->has_conflict &&
-	       !((key->absent | key->view.inconsistent) & attributes);
+	return key_knows(key, FACT(FACT_OWNER) | attributes) && !key->has_conflict;
 }
 
 void keys_not_checked(struct checker *checker, size_t count)
 {
 	if (count > 0)
-		check_omit(checker->report, checker->rule, checker->cluster->cluster.cluster_id,
+		check_omit(checker->report, checker->rule, checker->cluster->cluster_id,
 		    "The lists show too little of %zu %s.", COUNTED(count, "key"));
 }
 
 void for_each_key(struct checker *checker, uint64_t attributes,
-    void (*judge)(struct checker *checker, const struct key_view *key))
+    void (*judge)(struct checker *checker, const struct key_record *key))
 {
 	size_t unknown = 0;
 
 	for (size_t i = 0; i < checker->cluster->n_keys; i++) {
 		if (key_is_shown(&checker->cluster->keys[i], attributes))
-			judge(checker, &checker->cluster->keys[i].view);
+			judge(checker, &checker->cluster->keys[i]);
 		else
 			unknown++;
 	}
@@ -228,8 +225,8 @@ static void note_scope(struct checker *checker)
 					 ? "Its users, keys and policies are not in the lists. Run "
 					   "collect for it, with --cluster-id."
 					 : "Its users, keys and policies cannot be read now.");
-	else if (cluster->n_reached > 0 &&
-		 cluster->n_reached < count_hsms(inventory_hsms(cluster, HSM_ACTIVE)))
+	else if (cluster->lists.n_serials > 0 &&
+		 cluster->lists.n_serials < count_hsms(inventory_hsms(cluster, HSM_ACTIVE)))
 		not_checked(
 		    checker, "The lists do not show what the HSMs that did not answer hold.");
 	if (cluster->is_twin)
@@ -244,7 +241,10 @@ int check_apply(const struct inventory *inventory, enum severity least, struct c
 	struct checked_cluster *added =
 	    POOL_ADD(&report->pool, report->clusters, report->n_clusters);
 
-	*added = inventory->cluster;
+	SET_TEXT(added->cluster_id, inventory->cluster_id);
+	SET_TEXT(added->region, inventory->region);
+	SET_TEXT(added->name, inventory->name);
+	added->listed_at = inventory->lists.saved_at;
 	if (inventory->shown & SHOWN_HSMS)
 		added->hsms = inventory->n_hsms;
 	added->users = inventory->n_users;

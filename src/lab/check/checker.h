@@ -4,9 +4,12 @@
 
 #include "base/bytes.h"
 #include "lab/steps.h"
-#include "lab/check/inventory.h"
+#include "lab/check.h"
+#include "lab/inventory/inventory.h"
 
 #define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
+/* A token ends with its login, so a single command cannot use one. */
+#define NEEDS_APPROVAL " It needs a quorum: type it in an interactive session, and add --approval."
 #define REPLACE_ANCHOR "As an admin, move the clients to a newer anchor, and deregister this one."
 
 struct checker {
@@ -28,7 +31,7 @@ struct checker {
 
 /* Begin a finding of the rule's usual severity. name NULL: it is about the cluster. */
 void found(struct checker *checker, const char *name);
-void found_key(struct checker *checker, const struct key_view *key);
+void found_key(struct checker *checker, const struct key_record *key);
 /* Append to its texts. */
 #define say(checker, ...) bytes_append_format(&(checker)->message, __VA_ARGS__)
 #define advise(checker, ...) bytes_append_format(&(checker)->advice, __VA_ARGS__)
@@ -50,19 +53,21 @@ void step_key(struct checker *checker, const char *attribute, const char *value)
 /* A sentence for advice that a migrating cluster refuses, or "". */
 const char *migration_note(const struct inventory *cluster);
 /* Advises who runs the command, and with what approval. */
-void advise_owner(struct checker *checker, const struct key_view *key);
+void advise_owner(struct checker *checker, const struct key_record *key);
 void advise_admin(struct checker *checker, enum quorum_service service);
 
+void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
+    const char *format, ...) PRINTF_LIKE(4, 5);
 /* Says that the rule was not applied, or only in part. */
 void not_checked(struct checker *checker, const char *reason);
 /* Whether these enum shown_fact are facts. If not, the rule is reported as not checked. */
 bool shows(struct checker *checker, unsigned facts);
 /* Whether the owner and these attributes of the key are facts. */
-bool key_is_shown(const struct listed_key *key, uint64_t attributes);
+bool key_is_shown(const struct key_record *key, uint64_t attributes);
 void keys_not_checked(struct checker *checker, size_t count);
 /* Calls judge for each key that is shown so, and reports the others as not checked. */
 void for_each_key(struct checker *checker, uint64_t attributes,
-    void (*judge)(struct checker *checker, const struct key_view *key));
+    void (*judge)(struct checker *checker, const struct key_record *key));
 
 /* availability.c */
 bool is_in_service(const struct inventory *cluster);

@@ -2,9 +2,7 @@
 
 sources = files(
   'checker.c',
-  'contents.c',
   'estate.c',
-  'inventory.c',
   'lists.c',
   'output/csv.c',
   'output/ignore.c',

@@ -1,5 +1,5 @@
 /* Repairs a key by repeating the change that some HSMs missed. */
-#include "lab/check/contents.h"
+#include "lab/check/repair.h"
 
 #include "base/array.h"
 #include "lab/compare.h"
@@ -13,7 +13,7 @@
 
 struct key_repair {
 	struct repair repair;
-	struct contents *contents;
+	struct repairer *repairer;
 	struct spread *item;
 	uint64_t handle;
 	char name[KEY_REFERENCE_SIZE];
@@ -23,12 +23,13 @@ struct key_repair {
 static int find_last_event(
     const struct key_repair *key, const struct audit_word **last, struct error *err)
 {
-	struct contents *contents = key->contents;
-	struct event_history *lives = &contents->key_lives;
+	struct repairer *repairer = key->repairer;
+	struct event_history *lives = &repairer->key_lives;
 	int rc =
 	    lives->is_read
 		? 0
-		: store_audit_words_of_keys(contents->store, contents->hsms[0].row.id,
+		: store_audit_words_of_keys(repairer->cluster->store,
+		      repairer->cluster->partitions[0].row.id,
 		      AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT),
 		      &lives->words, err);
 
@@ -37,26 +38,27 @@ static int find_last_event(
 	return rc;
 }
 
-static const char *approval_advice(const struct key_view *view)
+static const char *approval_advice(unsigned quorum)
 {
-	return view->manage_quorum >= QUORUM_MIN ? NEEDS_APPROVAL : "";
+	return quorum >= QUORUM_MIN ? NEEDS_APPROVAL : "";
 }
 
 /* The HSMs on which the key has this attribute set to false, as in held_by. */
 static int find_without(
     const struct key_repair *key, enum key_attribute attribute, uint64_t *hsms, struct error *err)
 {
-	const struct contents *contents = key->contents;
+	const struct repairer *repairer = key->repairer;
 	int rc = 0;
 
 	*hsms = 0;
-	for (size_t i = 0; rc == 0 && i < contents->n_hsms; i++) {
-		const uint64_t bit = UINT64_C(1) << contents->places[i];
+	for (size_t i = 0; rc == 0 && i < repairer->cluster->n_partitions; i++) {
+		const uint64_t bit = UINT64_C(1) << repairer->cluster->places[i];
 		struct key_object object;
 
 		if (!(key->item->held_by & bit))
 			continue;
-		rc = partition_inspect_key(&contents->hsms[i], key->handle, &object, err);
+		rc = partition_inspect_key(
+		    &repairer->cluster->partitions[i], key->handle, &object, err);
 		if (rc != 0)
 			break;
 		*hsms |= key_view_flag(&object.view, attribute) ? 0 : bit;
@@ -67,7 +69,7 @@ static int find_without(
 
 static void advise_replacement(struct key_repair *key, uint64_t hsms)
 {
-	const struct inventory *cluster = key->contents->cluster;
+	const struct inventory *cluster = key->repairer->cluster;
 	struct bytes *advice = &key->repair.advice;
 	const char *separator = "";
 
@@ -111,23 +113,24 @@ static void set_attribute(
 
 /* Missing keys */
 
-static void repeat_deletion(struct key_repair *key, const struct key_view *view, bool is_protected)
+static void repeat_deletion(
+    struct key_repair *key, const struct key_record *record, bool is_protected)
 {
 	const struct key_view destroyable = {.flags = ATTRIBUTE_BIT(ATTR_DESTROYABLE)};
 	const struct difference fix = {.name = key->name, .fix = FIX_KEY_DELETE};
 	bool is_on_one_hsm = (key->item->held_by & (key->item->held_by - 1)) == 0;
 
 	/* configure-cli cannot change a configuration that has several clusters. */
-	if (is_on_one_hsm && key->contents->cluster->option_id) {
+	if (is_on_one_hsm && key->repairer->cluster->option_id) {
 		bytes_append_format(&key->repair.advice,
 		    "One HSM missed the deletion. Delete that HSM and then add another, or delete "
 		    "the key as %s from a client that has only this cluster and "
 		    "--disable-key-availability-check.",
-		    view->owner);
+		    record->owner);
 		return;
 	}
 	bytes_append_format(&key->repair.advice, "Some HSMs missed the deletion. Run this as %s.%s",
-	    view->owner, approval_advice(view));
+	    record->owner, approval_advice(record->manage_quorum));
 	if (is_on_one_hsm) {
 		steps_add(
 		    &key->repair.command, "configure-cli", "--disable-key-availability-check");
@@ -140,7 +143,8 @@ static void repeat_deletion(struct key_repair *key, const struct key_view *view,
 }
 
 /* Some HSMs may have refused the deletion, because the key is not destroyable there. */
-static int finish_deletion(struct key_repair *key, const struct key_view *view, struct error *err)
+static int finish_deletion(
+    struct key_repair *key, const struct key_record *record, struct error *err)
 {
 	uint64_t protected = 0, frozen = 0;
 	int rc = find_without(key, ATTR_DESTROYABLE, &protected, err);
@@ -150,28 +154,30 @@ static int finish_deletion(struct key_repair *key, const struct key_view *view, 
 	if (rc == 0 && frozen != 0)
 		advise_replacement(key, key->item->held_by);
 	else if (rc == 0)
-		repeat_deletion(key, view, protected != 0);
+		repeat_deletion(key, record, protected != 0);
 	return rc;
 }
 
 /* The first of the key's owner and sharees whom some HSM lacks, or NULL. */
-static const char *find_missing_user(const struct contents *contents, const struct key_object *key)
+static const char *find_missing_user(const struct inventory *cluster, const struct key_record *key)
 {
-	for (size_t i = 0; i < contents->users.count; i++) {
-		const struct merged_user *user = &contents->users.users[i];
+	const char *first = NULL;
 
-		if (user->holders < contents->n_hsms &&
-		    (strcmp(user->row.name, key->view.owner) == 0 ||
-			key_object_is_shared_with(key, user->row.name)))
-			return user->row.name;
+	for (size_t i = 0; i <= key->n_sharees; i++) {
+		const struct inventory_user *user =
+		    inventory_user(cluster, i < key->n_sharees ? key->sharees[i] : key->owner);
+
+		if (user && user->spread.missing_on != 0 &&
+		    (!first || strcmp(user->name, first) < 0))
+			first = user->name;
 	}
-	return NULL;
+	return first;
 }
 
-static void await_copy(struct key_repair *key, const struct key_object *object)
+static void await_copy(struct key_repair *key, const struct key_record *record)
 {
-	const char *user = find_missing_user(key->contents, object);
-	enum cluster_state state = key->contents->cluster->state;
+	const char *user = find_missing_user(key->repairer->cluster, record);
+	enum cluster_state state = key->repairer->cluster->state;
 	struct bytes *advice = &key->repair.advice;
 
 	if (user) {
@@ -217,14 +223,15 @@ static int note_changes(
 	const struct key_view *model = &changes->model->view;
 	struct key_object other;
 	uint64_t differences;
-	int rc = partition_inspect_key(&key->contents->hsms[hsm], key->handle, &other, err);
+	int rc = partition_inspect_key(
+	    &key->repairer->cluster->partitions[hsm], key->handle, &other, err);
 
 	if (rc != 0)
 		return rc;
 	differences = key_view_differences(model, &other.view);
 	changes->attributes |= differences;
 	if (differences != 0)
-		changes->unlike |= UINT64_C(1) << key->contents->places[hsm];
+		changes->unlike |= UINT64_C(1) << key->repairer->cluster->places[hsm];
 	note_sharees(changes, &other, changes->model, '-');
 	note_sharees(changes, changes->model, &other, '+');
 	key_object_done(&other);
@@ -266,7 +273,8 @@ static void repeat_changes(struct key_repair *key, const struct changes *changes
 	else
 		bytes_append_format(&key->repair.advice,
 		    "Some HSMs missed a change. Run this as %s to make the key as %s has it.%s",
-		    trusted ? "an admin" : model->owner, changes->hsm_id, approval_advice(model));
+		    trusted ? "an admin" : model->owner, changes->hsm_id,
+		    approval_advice(model->manage_quorum));
 }
 
 static uint64_t handle_of(const struct audit_row *row)
@@ -283,15 +291,15 @@ static int by_key_then_newest(const void *a, const void *b)
 	return (x->number < y->number) - (x->number > y->number);
 }
 
-static int read_changes(struct contents *contents, struct error *err)
+static int read_changes(struct repairer *repairer, struct error *err)
 {
-	struct key_changes *changes = &contents->key_changes;
+	struct key_changes *changes = &repairer->key_changes;
 	int rc;
 
 	if (changes->is_read)
 		return 0;
 	changes->is_read = true;
-	rc = store_audit_latest(contents->store,
+	rc = store_audit_latest(repairer->cluster->store,
 	    AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT), INT32_MAX,
 	    &changes->rows, &changes->count, err);
 	if (rc == 0)
@@ -311,11 +319,13 @@ static size_t first_change(const struct key_changes *changes, uint64_t handle)
 	    &handle, changes->rows, changes->count, sizeof(*changes->rows), by_handle);
 }
 
-/* Bit i stands for contents->hsms[i]. 0 for a refusal, and for a row of another HSM. */
-static uint64_t changed_hsm(const struct contents *contents, const struct audit_row *row)
+/* Bit i stands for repairer->cluster->partitions[i]. 0 for a refusal, and for a row of another HSM.
+ */
+static uint64_t changed_hsm(const struct repairer *repairer, const struct audit_row *row)
 {
-	for (size_t i = 0; row->response == AUDIT_SUCCESS && i < contents->n_hsms; i++) {
-		if (contents->hsms[i].row.id == row->partition)
+	for (size_t i = 0; row->response == AUDIT_SUCCESS && i < repairer->cluster->n_partitions;
+	     i++) {
+		if (repairer->cluster->partitions[i].row.id == row->partition)
 			return UINT64_C(1) << i;
 	}
 	return 0;
@@ -327,12 +337,12 @@ static uint64_t changed_hsm(const struct contents *contents, const struct audit_
  */
 static size_t find_model(const struct key_repair *key)
 {
-	const struct key_changes *changes = &key->contents->key_changes;
+	const struct key_changes *changes = &key->repairer->key_changes;
 	const size_t end = first_change(changes, key->handle + 1);
 	uint64_t candidates = UINT64_MAX, told = 0;
 
 	for (size_t i = first_change(changes, key->handle); i < end; i++) {
-		told |= changed_hsm(key->contents, &changes->rows[i]);
+		told |= changed_hsm(key->repairer, &changes->rows[i]);
 		if (i + 1 < end && changes->rows[i + 1].at == changes->rows[i].at)
 			continue;
 		if (candidates & told)
@@ -348,15 +358,16 @@ static int even_out(struct key_repair *key, struct error *err)
 	struct key_object model;
 	struct changes changes = {.model = &model, .sharing = BYTES_INIT};
 	uint64_t frozen = 0;
-	int rc = read_changes(key->contents, err);
+	int rc = read_changes(key->repairer, err);
 	const size_t hsm = rc == 0 ? find_model(key) : 0;
 
-	changes.hsm_id = key->contents->cluster->hsms[key->contents->places[hsm]].hsm_id;
+	changes.hsm_id = key->repairer->cluster->hsms[key->repairer->cluster->places[hsm]].hsm_id;
 	if (rc == 0)
-		rc = partition_inspect_key(&key->contents->hsms[hsm], key->handle, &model, err);
+		rc = partition_inspect_key(
+		    &key->repairer->cluster->partitions[hsm], key->handle, &model, err);
 	if (rc != 0)
 		return rc;
-	for (size_t i = 0; rc == 0 && i < key->contents->n_hsms; i++)
+	for (size_t i = 0; rc == 0 && i < key->repairer->cluster->n_partitions; i++)
 		rc = i == hsm ? 0 : note_changes(key, i, &changes, err);
 	if (rc == 0 && bytes_failed(&changes.sharing))
 		rc = error_raise(err, ERR_MEMORY);
@@ -373,11 +384,12 @@ static int even_out(struct key_repair *key, struct error *err)
 	return rc;
 }
 
-int repair_key(
-    struct contents *contents, const struct key_object *key, struct spread *item, struct error *err)
+int repair_key(struct repairer *repairer, size_t index, struct error *err)
 {
+	const struct key_record *key = &repairer->cluster->keys[index];
+	struct spread *item = &repairer->cluster->key_spreads[index];
 	struct key_repair repair = {
-	    {contents, BYTES_INIT, BYTES_INIT, false}, contents, item, key->view.reference};
+	    {repairer, BYTES_INIT, BYTES_INIT, false}, repairer, item, key->reference};
 	const struct audit_word *last = NULL;
 	int rc;
 
@@ -387,7 +399,7 @@ int repair_key(
 	/* Only replication brings a deleted key back under its reference. */
 	rc = find_last_event(&repair, &last, err);
 	if (rc == 0 && last && last->opcode == AUDIT_TOMBSTONE_OBJECT)
-		rc = finish_deletion(&repair, &key->view, err);
+		rc = finish_deletion(&repair, key, err);
 	else
 		await_copy(&repair, key);
 	return repair_finish(&repair.repair, rc, item, err);

@@ -1,10 +1,11 @@
 /* Lines that repair what the HSMs of a cluster disagree on, and the repair of users. */
-#include "lab/check/contents.h"
+#include "lab/check/repair.h"
 
 #include "lab/steps.h"
 #include "lab/compare.h"
 #include "partition/audit-names.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool defeats_changes(const struct inventory_hsm *hsm)
@@ -17,8 +18,8 @@ static bool defeats_changes(const struct inventory_hsm *hsm)
 
 void repair_add_fix(struct repair *repair, const struct difference *fix)
 {
-	const struct inventory *cluster = repair->contents->cluster;
-	const char *id = repair->contents->cluster->option_id;
+	const struct inventory *cluster = repair->repairer->cluster;
+	const char *id = repair->repairer->cluster->option_id;
 
 	for (size_t i = 0; !repair->has_fix && i < cluster->n_hsms; i++) {
 		if (defeats_changes(&cluster->hsms[i]))
@@ -32,15 +33,12 @@ void repair_add_fix(struct repair *repair, const struct difference *fix)
 
 int repair_finish(struct repair *repair, int rc, struct spread *item, struct error *err)
 {
-	if (rc == 0 && (bytes_failed(&repair->command) || bytes_failed(&repair->advice)))
-		rc = error_raise(err, ERR_MEMORY);
-	if (rc == 0 && repair->command.len > 0)
-		item->command = bytes_detach(&repair->command, NULL);
-	if (rc == 0)
-		item->advice = bytes_detach(&repair->advice, NULL);
-	bytes_done(&repair->command);
-	bytes_done(&repair->advice);
-	return rc;
+	struct pool *pool = repair->repairer->cluster->pool;
+	const char *command = pool_take(pool, &repair->command);
+
+	item->command = command[0] != '\0' ? command : NULL;
+	item->advice = pool_take(pool, &repair->advice);
+	return rc == 0 ? pool_check(pool, err) : rc;
 }
 
 const struct audit_word *repair_last_event(
@@ -62,25 +60,25 @@ const struct audit_word *repair_last_event(
 
 /* Whether some HSMs missed the user's deletion, and it can still be completed. */
 static int is_half_deleted(
-    struct contents *contents, const char *username, bool *is_deleted, struct error *err)
+    struct repairer *repairer, const char *username, bool *is_deleted, struct error *err)
 {
-	struct event_history *lives = &contents->user_lives;
+	struct event_history *lives = &repairer->user_lives;
 	const struct audit_word *last;
-	int rc = lives->is_read
-		     ? 0
-		     : store_audit_words_of_users(contents->store, contents->hsms[0].row.id,
-			   AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) |
-			       AUDIT_BIT(AUDIT_DELETE_USER),
-			   &lives->words, err);
+	int rc = lives->is_read ? 0
+				: store_audit_words_of_users(repairer->cluster->store,
+				      repairer->cluster->partitions[0].row.id,
+				      AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) |
+					  AUDIT_BIT(AUDIT_DELETE_USER),
+				      &lives->words, err);
 
 	lives->is_read = true;
 	last = repair_last_event(lives, username, 0);
 	*is_deleted = last && last->opcode == AUDIT_DELETE_USER;
-	for (size_t i = 0; rc == 0 && *is_deleted && i < contents->n_hsms; i++) {
+	for (size_t i = 0; rc == 0 && *is_deleted && i < repairer->cluster->n_partitions; i++) {
 		uint64_t keys = 0;
 
-		rc = store_key_owned_by(
-		    contents->store, contents->hsms[i].row.id, username, &keys, err);
+		rc = store_key_owned_by(repairer->cluster->store,
+		    repairer->cluster->partitions[i].row.id, username, &keys, err);
 		*is_deleted = keys == 0;
 	}
 	return rc;
@@ -116,10 +114,10 @@ static const char *choose_user_fix(
 }
 
 /* A change reaches only the HSMs that accept the login. */
-static bool is_admin_everywhere(const struct contents *contents, const struct merged_user *user)
+static bool is_admin_everywhere(const struct repairer *repairer, const struct merged_user *user)
 {
 	return user->row.role == ROLE_ADMIN && user->other_role == ROLE_NONE &&
-	       user->holders == contents->n_hsms && !user->lock_differs &&
+	       user->holders == repairer->cluster->n_partitions && !user->lock_differs &&
 	       !partition_user_is_locked(&user->row);
 }
 
@@ -131,20 +129,20 @@ static bool may_differ_in_password(const struct merged_user *user)
 
 /* The advice if no admin is sure to log in to all HSMs, and otherwise NULL. */
 static const char *advise_without_admin(
-    const struct contents *contents, const struct merged_user *user, enum fix *fix)
+    const struct repairer *repairer, const struct merged_user *user, enum fix *fix)
 {
 	bool has_candidate = false;
 
-	for (size_t i = 0; i < contents->users.count; i++) {
-		const struct merged_user *admin = &contents->users.users[i];
+	for (size_t i = 0; i < repairer->cluster->merged_users.count; i++) {
+		const struct merged_user *admin = &repairer->cluster->merged_users.users[i];
 
-		if (!is_admin_everywhere(contents, admin))
+		if (!is_admin_everywhere(repairer, admin))
 			continue;
 		if (!may_differ_in_password(admin))
 			return NULL;
 		has_candidate = true;
 	}
-	if (is_admin_everywhere(contents, user))
+	if (is_admin_everywhere(repairer, user))
 		return "The HSMs got this admin's password from different commands. If it is the "
 		       "same password, run this as that admin. Otherwise delete the HSMs that are "
 		       "wrong, and create new ones.";
@@ -155,24 +153,46 @@ static const char *advise_without_admin(
 			       "Delete the HSMs that are wrong, and create new ones.";
 }
 
-int repair_user(struct contents *contents, const struct merged_user *user, struct spread *item,
-    struct error *err)
+static int repair_user(struct repairer *repairer, const struct merged_user *user,
+    struct spread *item, struct error *err)
 {
-	struct repair repair = {contents, BYTES_INIT, BYTES_INIT, false};
+	struct repair repair = {repairer, BYTES_INIT, BYTES_INIT, false};
 	char name[USERNAME_MAX + 1];
 	struct difference fix = {
 	    .name = memcpy(name, user->row.name, sizeof(name)), .role = user->row.role};
 	bool is_missing = item->missing_on != 0, is_deleted = false;
-	int rc = is_missing ? is_half_deleted(contents, name, &is_deleted, err) : 0;
+	int rc = is_missing ? is_half_deleted(repairer, name, &is_deleted, err) : 0;
 	const char *advice = choose_user_fix(user, is_missing, is_deleted, &fix.fix);
 	const char *instead =
-	    fix.fix != FIX_NONE ? advise_without_admin(contents, user, &fix.fix) : NULL;
+	    fix.fix != FIX_NONE ? advise_without_admin(repairer, user, &fix.fix) : NULL;
 
 	bytes_append_text(&repair.advice, instead ? instead : advice);
 	if (fix.fix != FIX_NONE) {
 		repair_add_fix(&repair, &fix);
-		if (contents->cluster->quorum[QUORUM_USER] >= QUORUM_MIN)
+		if (repairer->cluster->quorum[QUORUM_USER] >= QUORUM_MIN)
 			bytes_append_text(&repair.advice, NEEDS_APPROVAL);
 	}
 	return repair_finish(&repair, rc, item, err);
+}
+
+int check_find_repairs(struct inventory *inventory, struct error *err)
+{
+	struct repairer repairer = {inventory};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < inventory->n_users; i++) {
+		struct inventory_user *user = &inventory->users[i];
+
+		if (user->is_inconsistent || user->spread.differs)
+			rc = repair_user(
+			    &repairer, &inventory->merged_users.users[i], &user->spread, err);
+	}
+	for (size_t i = 0; rc == 0 && i < inventory->n_keys; i++) {
+		if (inventory->keys[i].is_inconsistent)
+			rc = repair_key(&repairer, i, err);
+	}
+	free(repairer.user_lives.words.items);
+	free(repairer.key_lives.words.items);
+	free(repairer.key_changes.rows);
+	return rc;
 }

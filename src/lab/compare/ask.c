@@ -37,7 +37,8 @@ static struct partition_outlook outlook_of(
 	const struct compared_cluster *side = &compare->sides[to];
 	/* A place that is free now is not to be taken by a key that waits for one. */
 	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
-	struct partition_outlook outlook = {.keys = side->keys[hsm], .is_free = is_free};
+	struct partition_outlook outlook = {
+	    .keys = side->cluster.key_counts[hsm], .is_free = is_free};
 
 	outlook.keys.total += more->total;
 	outlook.keys.asymmetric += more->asymmetric;
@@ -50,7 +51,7 @@ static struct partition_outlook outlook_of(
 
 static bool is_enough(const struct compared_cluster *side)
 {
-	return side->takes_one_hsm || side->cluster.n_hsms > 1;
+	return side->takes_one_hsm || side->cluster.n_partitions > 1;
 }
 
 int compare_ask_copy(struct compare *compare, enum side to, const struct key_object *key,
@@ -61,11 +62,11 @@ int compare_ask_copy(struct compare *compare, enum side to, const struct key_obj
 	if (!is_enough(&compare->sides[SIDE_SOURCE]) ||
 	    !is_enough(&compare->sides[SIDE_DESTINATION]))
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
-	for (size_t i = 0; i < compare->sides[to].cluster.n_hsms && !refusal->code; i++) {
+	for (size_t i = 0; i < compare->sides[to].cluster.n_partitions && !refusal->code; i++) {
 		const struct partition_outlook outlook =
 		    outlook_of(compare, to, i, is_free, is_asymmetric);
-		int rc =
-		    partition_check_insertable(&compare->sides[to].hsms[i], key, &outlook, refusal);
+		int rc = partition_check_insertable(
+		    &compare->sides[to].cluster.partitions[i], key, &outlook, refusal);
 
 		if (rc != 0 && error_is_fault((enum error_code)rc)) {
 			*err = *refusal;

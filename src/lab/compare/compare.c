@@ -45,8 +45,8 @@ void comparison_done(struct comparison *comparison)
 /* While a cluster is migrated, its HSMs refuse all that a command here could do. */
 static bool is_limited(const struct compared_cluster *side)
 {
-	for (size_t i = 0; i < side->cluster.n_hsms; i++) {
-		if (side->hsms[i].row.limited_write)
+	for (size_t i = 0; i < side->cluster.n_partitions; i++) {
+		if (side->cluster.partitions[i].row.limited_write)
 			return true;
 	}
 	return false;
@@ -58,27 +58,23 @@ static enum side changed_side(const struct difference *difference)
 }
 
 /* Replicating takes both sides: what is on one HSM less may not be read, either. */
-static const struct topology_hsm *find_faulty(
+static const struct inventory_hsm *find_faulty(
     const struct compare *compare, const struct difference *difference)
 {
 	bool takes_both = difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE;
+	const struct inventory_hsm *faulty = NULL;
 
-	for (enum side side = SIDE_SOURCE; side < SIDES; side++) {
-		const struct topology_cluster *cluster = &compare->sides[side].cluster;
-
-		for (size_t i = 0; i < cluster->n_hsms; i++) {
-			if ((takes_both || side == changed_side(difference)) &&
-			    !compare_is_sound(&cluster->hsms[i]))
-				return &cluster->hsms[i];
-		}
+	for (enum side side = SIDE_SOURCE; !faulty && side < SIDES; side++) {
+		if (takes_both || side == changed_side(difference))
+			faulty = inventory_faulty_hsm(&compare->sides[side].cluster);
 	}
-	return NULL;
+	return faulty;
 }
 
 /* Why no command would do as things are, whatever it is; NULL where one does. */
 static const char *ask_clusters(const struct compare *compare, const struct difference *difference)
 {
-	const struct topology_hsm *faulty = find_faulty(compare, difference);
+	const struct inventory_hsm *faulty = find_faulty(compare, difference);
 	const char *doubt = compare_doubt_fix(compare, difference->fix);
 
 	if (doubt)
@@ -125,18 +121,6 @@ void compare_add(struct compare *compare, const struct difference *difference)
 
 /* Quorum values */
 
-/* The highest where HSMs disagree, as a client is told it. */
-static unsigned quorum_value(const struct compared_cluster *side, enum quorum_service service)
-{
-	unsigned value = 0;
-
-	for (size_t i = 0; i < side->cluster.n_hsms; i++) {
-		if (side->hsms[i].row.quorum[service] > value)
-			value = side->hsms[i].row.quorum[service];
-	}
-	return value;
-}
-
 /* An hsm1.medium has no such service, and lacks nothing for it. */
 static bool has_service(const struct compare *compare, enum quorum_service service)
 {
@@ -144,18 +128,10 @@ static bool has_service(const struct compare *compare, enum quorum_service servi
 	       hsm_type_has_quorum(compare->sides[SIDE_DESTINATION].cluster.type, service);
 }
 
-static void read_quorum_values(struct compare *compare)
-{
-	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		for (enum quorum_service j = 0; j < QUORUM_VALUES; j++)
-			compare->quorum[i][j] = quorum_value(&compare->sides[i], j);
-	}
-}
-
 /* Admins of the destination who can approve, as it is. */
 static unsigned count_approvers(const struct compare *compare)
 {
-	const struct merged_users *merged = &compare->users[SIDE_DESTINATION];
+	const struct merged_users *merged = &compare->sides[SIDE_DESTINATION].cluster.merged_users;
 	unsigned count = 0;
 
 	for (size_t i = 0; i < merged->count; i++) {
@@ -163,7 +139,7 @@ static unsigned count_approvers(const struct compare *compare)
 
 		count += partition_user_approves(&user->row) && user->other_role == ROLE_NONE &&
 			 !user->registration_differs &&
-			 user->holders == compare->sides[SIDE_DESTINATION].cluster.n_hsms;
+			 user->holders == compare->sides[SIDE_DESTINATION].cluster.n_partitions;
 	}
 	return count;
 }
@@ -183,8 +159,8 @@ static const char *refuse_value(const struct compare *compare, unsigned value, b
 static void compare_quorum_value(
     struct compare *compare, enum quorum_service service, bool is_raised)
 {
-	unsigned a = compare->quorum[SIDE_SOURCE][service];
-	unsigned b = compare->quorum[SIDE_DESTINATION][service];
+	unsigned a = compare->sides[SIDE_SOURCE].cluster.quorum[service];
+	unsigned b = compare->sides[SIDE_DESTINATION].cluster.quorum[service];
 	const char *reason = refuse_value(compare, a, is_raised);
 	char texts[SIDES][12];
 	const struct difference difference = {
@@ -210,8 +186,8 @@ static void compare_quorum_value(
  */
 static bool changes_quorum_first(const struct compare *compare, bool is_raised)
 {
-	const unsigned *low = compare->quorum[is_raised ? SIDE_DESTINATION : SIDE_SOURCE];
-	const unsigned *high = compare->quorum[is_raised ? SIDE_SOURCE : SIDE_DESTINATION];
+	const unsigned *low = compare->sides[is_raised ? SIDE_DESTINATION : SIDE_SOURCE].cluster.quorum;
+	const unsigned *high = compare->sides[is_raised ? SIDE_SOURCE : SIDE_DESTINATION].cluster.quorum;
 	bool is_reversed =
 	    low[QUORUM_QUORUM] >= QUORUM_MIN && high[QUORUM_USER] > low[QUORUM_QUORUM];
 
@@ -234,18 +210,16 @@ static void compare_quorum_values(struct compare *compare, bool is_raised)
 
 static int compare_all(struct compare *compare, struct error *err)
 {
-	int rc = compare_open_users(compare, err);
+	int rc;
 
-	compare->clones = memcmp(compare->sides[SIDE_SOURCE].cluster.lineage,
-			      compare->sides[SIDE_DESTINATION].cluster.lineage,
-			      sizeof(compare->sides[SIDE_SOURCE].cluster.lineage)) == 0;
+	compare->clones = inventory_are_clones(
+	    &compare->sides[SIDE_SOURCE].cluster, &compare->sides[SIDE_DESTINATION].cluster);
 	compare->found->clones = compare->clones;
-	read_quorum_values(compare);
-	if (rc == 0)
-		rc = compare_open_keys(compare, err);
+	compare_count_missing_users(compare);
+	rc = compare_open_keys(compare, err);
 	/* Each twin hashes its own passwords, and a clone of it has those. */
 	compare->has_passwords =
-	    compare->clones && !(compare->by_lists && compare->listed[SIDE_SOURCE].facts->count > 1);
+	    compare->clones && !(compare->by_lists && compare->facts[SIDE_SOURCE].count > 1);
 	compare->found->has_passwords = compare->has_passwords;
 	compare->found->by_lists = compare->by_lists;
 	if (rc != 0)
@@ -261,24 +235,13 @@ static int compare_all(struct compare *compare, struct error *err)
 	return rc == 0 ? pool_check(&compare->found->pool, err) : rc;
 }
 
-static void close_all(struct compare *compare)
-{
-	compare_close_users(compare);
-	compare_close_keys(compare);
-	compare_close_twins(compare);
-	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
-		compare_close_cluster(&compare->sides[i]);
-}
-
 int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err)
 {
-	struct store *store = estate_store(estate);
-	struct store *source =
-	    request->source_estate ? estate_store(request->source_estate) : store;
+	struct estate *source_estate = request->source_estate ? request->source_estate : estate;
+	struct store *store = estate_store(estate), *source = estate_store(source_estate);
 	struct compare compare = {
 	    .store = store,
-	    .source_store = source,
 	    .is_apart = source != store,
 	    .found = comparison,
 	    .deletes_last_copies = request->deletes_last_copies,
@@ -295,14 +258,16 @@ int compare_clusters(struct estate *estate, const struct compare_request *reques
 	if (rc == 0 && compare.is_apart)
 		rc = store_begin_read(source, err);
 	if (rc == 0)
-		rc = compare_open_cluster(source, request->source_id, "compared", compare.is_apart,
-		    &compare.sides[SIDE_SOURCE], err);
+		rc = inventory_open_active(&compare.pool, source_estate, request->source_id, "compared", compare.is_apart,
+		    &compare.sides[SIDE_SOURCE].cluster, err);
 	if (rc == 0)
-		rc = compare_open_cluster(store, request->destination_id, "compared", false,
-		    &compare.sides[SIDE_DESTINATION], err);
+		rc = inventory_open_active(&compare.pool, estate, request->destination_id, "compared", false,
+		    &compare.sides[SIDE_DESTINATION].cluster, err);
 	if (rc == 0)
 		rc = compare_all(&compare, err);
-	close_all(&compare);
+	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
+		inventory_done(&compare.sides[i].cluster);
+	pool_done(&compare.pool);
 	store_end_read(source);
 	store_end_read(store);
 	if (rc != 0)

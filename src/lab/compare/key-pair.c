@@ -12,7 +12,7 @@ static bool is_full(const struct merged_pair *pair, enum side side)
 {
 	const struct merged_key *merged = pair->merged[side];
 
-	return merged && merged->holders == pair->compare->sides[side].cluster.n_hsms &&
+	return merged && merged->holders == pair->compare->sides[side].cluster.n_partitions &&
 	       !merged->differs;
 }
 
@@ -21,8 +21,8 @@ static int open_key(
 {
 	const struct merged_key *merged = pair->merged[side];
 
-	return partition_inspect_key(
-	    &pair->compare->sides[side].hsms[merged->first], merged->handle, key, err);
+	return partition_inspect_key(&pair->compare->sides[side].cluster.partitions[merged->first],
+	    merged->handle, key, err);
 }
 
 /* What differs between HSMs of the source comes first: which of them is right is not for us to say.
@@ -41,7 +41,7 @@ static bool has_same_material(const struct key_object *a, const struct key_objec
 	       (x->len == 0 || memcmp(x->data, y->data, x->len) == 0);
 }
 
-void compare_refuse_copy(uint64_t reference, struct error *refusal)
+static void refuse_copy(uint64_t reference, struct error *refusal)
 {
 	char name[KEY_REFERENCE_SIZE];
 
@@ -59,18 +59,19 @@ void compare_refuse_copy(uint64_t reference, struct error *refusal)
 static int ask_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
 {
-	const struct merged_key *original = NULL;
+	const struct key_record *original = NULL;
+	struct key_record record;
 	int rc = 0;
 
 	if (partition_check_deletable(key, refusal) != 0 ||
 	    (source && has_same_material(source, key)))
 		return 0;
-	if (compare->by_lists)
-		rc = compare_doubt_deletion(compare, key, refusal, err);
-	else if (!compare->is_apart)
-		rc = compare_find_in_source(compare, key, &original, err);
+	if (compare->by_lists || !compare->is_apart)
+		rc = compare_find_in_source(compare, key, &record, &original, err);
+	if (rc == 0 && compare->by_lists && !original)
+		compare_doubt_deletion(compare, &record, refusal);
 	if (original) {
-		compare_refuse_copy(original->handle, refusal);
+		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
 		    "Only the destination has %s. localhsm compare --delete offers to delete it",
@@ -90,10 +91,11 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
 	if (merged->holders < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	/* Where all have the same, one is enough. */
-	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_hsms; i++) {
+	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_partitions;
+	     i++) {
 		struct key_object key;
 
-		rc = partition_inspect_key(&side->hsms[i], merged->handle, &key, err);
+		rc = partition_inspect_key(&side->cluster.partitions[i], merged->handle, &key, err);
 		if (rc == ERR_KEY_NOT_SINGLE) {
 			error_clear(err);
 			rc = 0;
@@ -274,7 +276,7 @@ static void refuse_exchange(const struct merged_pair *pair, struct key_exchange 
 		ask_source(pair, refusal);
 	else if (!is_full(pair, SIDE_DESTINATION))
 		error_raisef(refusal, ERR_LAB, "HSMs of the destination disagree about the key");
-	else if (side->cluster.n_hsms < 2 && !side->takes_one_hsm)
+	else if (side->cluster.n_partitions < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	exchange->is_held = refusal->code != ERR_OK;
 	if (!exchange->is_held)
@@ -335,8 +337,8 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	rc = plan_exchange(pair, source, &exchange, err);
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
-		    &side->hsms[pair->merged[SIDE_DESTINATION]->first], source, destination,
-		    &exchange, &is_replaced, err);
+		    &side->cluster.partitions[pair->merged[SIDE_DESTINATION]->first], source,
+		    destination, &exchange, &is_replaced, err);
 	if (rc == 0 && !is_replaced)
 		note_keeper(pair->compare, destination->view.owner);
 	if (rc != 0 || (is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION)))
@@ -351,6 +353,21 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	return 0;
 }
 
+/* Whether both clusters have the key alike on all HSMs, as far as that shows without opening it. */
+static bool is_equal(const struct merged_pair *pair)
+{
+	const struct compare *compare = pair->compare;
+
+	if (compare->by_lists || !is_full(pair, SIDE_SOURCE) || !is_full(pair, SIDE_DESTINATION))
+		return false;
+	if (compare->by_material)
+		return key_order(compare_record_of(pair, SIDE_SOURCE),
+			   compare_record_of(pair, SIDE_DESTINATION),
+			   ALL_FACTS & ~ORIGIN_FACTS) == 0;
+	return !compare->is_apart &&
+	       pair->merged[SIDE_SOURCE]->version == pair->merged[SIDE_DESTINATION]->version;
+}
+
 int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 {
 	const struct merged_key *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
@@ -359,9 +376,7 @@ int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 	struct key_object key, other;
 	int rc;
 
-	if (a && b && !pair->compare->is_apart && !pair->compare->by_lists &&
-	    a->version == b->version && is_full(pair, SIDE_SOURCE) &&
-	    is_full(pair, SIDE_DESTINATION))
+	if (is_equal(pair))
 		return 0;
 	rc = open_key(pair, a ? SIDE_SOURCE : SIDE_DESTINATION, &key, err);
 	if (rc != 0)

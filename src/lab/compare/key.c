@@ -1,22 +1,20 @@
 /* Compares the two keys of a pair, one from each cluster. */
-#include "base/array.h"
 #include "base/error.h"
 #include "base/secret.h"
 #include "lab/compare/private.h"
 
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /*
  * Looked at twice: first for whether the destination's must be deleted, to be replicated again.
  * Then that is what fixes each of its differences.
  */
-struct key_pair {
+struct object_pair {
 	struct compare *compare;
 	const struct partition *hsm; /* of the destination */
 	const struct key_object *a, *b;
+	struct key_record held[SIDES]; /* the same two, with what a twin has made up */
 	struct key_object changed; /* the destination's, as the commands so far leave it */
 	const struct key_exchange *exchange;
 	char name[KEY_REFERENCE_SIZE], destination_reference[KEY_REFERENCE_SIZE];
@@ -31,13 +29,13 @@ struct key_difference {
 	const char *reason; /* why there is none, in place of the exchange's refusal */
 };
 
-static bool is_replaced(const struct key_pair *pair)
+static bool is_replaced(const struct object_pair *pair)
 {
 	return pair->must_go && !pair->exchange->refusal.code;
 }
 
 /* What stays is better changed in part than not at all. */
-static void tell(struct key_pair *pair, const struct key_difference *difference)
+static void tell(struct object_pair *pair, const struct key_difference *difference)
 {
 	bool stays = pair->exchange->is_held || difference->fix == FIX_KEY_DELETE;
 	struct difference told = {
@@ -67,7 +65,7 @@ static void tell(struct key_pair *pair, const struct key_difference *difference)
 }
 
 /* Both may be secret: nothing is told but that they differ. */
-static void compare_material(struct key_pair *pair)
+static void compare_material(struct object_pair *pair)
 {
 	static const struct key_difference difference = {
 	    .kind = DIFFERENCE_MATERIAL,
@@ -85,7 +83,7 @@ static void compare_material(struct key_pair *pair)
 		tell(pair, &difference);
 }
 
-static void compare_owners(struct key_pair *pair)
+static void compare_owners(struct object_pair *pair)
 {
 	const struct key_difference difference = {
 	    .kind = DIFFERENCE_OWNER,
@@ -100,78 +98,20 @@ static void compare_owners(struct key_pair *pair)
 
 /* Attributes */
 
-/* NULL for an attribute that is no text. */
-static const char *text_of(const struct key_view *key, enum key_attribute attribute)
+/* As key list prints it, and empty if such a key has none. */
+static const char *value_of(const struct key_record *key, enum key_attribute attribute)
 {
-	switch ((int)attribute) {
-	case ATTR_KEY_TYPE:
-		return key_type_name(key->type);
-	case ATTR_CLASS:
-		return key_class_name(key->class);
-	case ATTR_CURVE:
-		return key_curve_name(key->curve);
-	case ATTR_MLDSA_ALGORITHM:
-		return mldsa_algorithm_name(key->mldsa_algorithm);
-	case ATTR_LABEL:
-		return key->label;
-	default:
-		return NULL;
-	}
-}
+	const char *value = key_value(key, attribute);
 
-struct blob {
-	const void *data;
-	size_t len;
-};
-
-static struct blob blob_of(const struct key_view *key, enum key_attribute attribute)
-{
-	switch ((int)attribute) {
-	case ATTR_ID:
-		return (struct blob){key->id, key->id_len};
-	case ATTR_CHECK_VALUE:
-		return (struct blob){
-		    key->check_value, key->has_check_value ? sizeof(key->check_value) : 0};
-	case ATTR_EC_POINT:
-		return (struct blob){key->ec_point.data, key->ec_point.len};
-	case ATTR_PUBLIC_EXPONENT:
-		return (struct blob){key->public_exponent.data, key->public_exponent.len};
-	case ATTR_MODULUS:
-		return (struct blob){key->modulus.data, key->modulus.len};
-	default:
-		return (struct blob){NULL, 0};
-	}
-}
-
-/* As key list prints it. */
-static void put_attribute(
-    const struct key_view *key, enum key_attribute attribute, struct bytes *out)
-{
-	const char *text = text_of(key, attribute);
-	struct blob blob = blob_of(key, attribute);
-	uint32_t number =
-	    attribute == ATTR_KEY_LENGTH_BYTES ? key->key_length_bytes : key->modulus_size_bits;
-
-	switch (key_attribute_kind(attribute)) {
-	case ATTRIBUTE_BOOL:
-		bytes_append_text(out, key_view_flag(key, attribute) ? "true" : "false");
-		break;
-	case ATTRIBUTE_HEX:
-		bytes_append_text(out, "0x");
-		bytes_append_hex(out, blob.data, blob.len);
-		break;
-	case ATTRIBUTE_NUMBER:
-		bytes_append_format(out, "%" PRIu32, number);
-		break;
-	case ATTRIBUTE_TEXT:
-	case ATTRIBUTE_WORD:
-		bytes_append_text(out, text ? text : "");
-		break;
-	}
+	if (value)
+		return value;
+	if (key_attribute_kind(attribute) == ATTRIBUTE_HEX)
+		return "0x";
+	return key_attribute_kind(attribute) == ATTRIBUTE_NUMBER ? "0" : "";
 }
 
 /* Whether key set-attribute takes the source's value, or the key must be replicated again. */
-static enum fix find_fix(struct key_pair *pair, enum key_attribute attribute)
+static enum fix find_fix(struct object_pair *pair, enum key_attribute attribute)
 {
 	const struct key_view *source = &pair->a->view;
 	struct attribute_value value = {
@@ -190,7 +130,7 @@ static enum fix find_fix(struct key_pair *pair, enum key_attribute attribute)
 }
 
 /* Why a key that was wrapped keeps an attribute, if the reason is not the HSM's refusal. */
-static const char *explain_moved(const struct key_pair *pair, enum key_attribute attribute)
+static const char *explain_moved(const struct object_pair *pair, enum key_attribute attribute)
 {
 	const struct key_view *source = &pair->a->view;
 
@@ -203,7 +143,7 @@ static const char *explain_moved(const struct key_pair *pair, enum key_attribute
 }
 
 static void tell_attribute(
-    struct key_pair *pair, enum key_attribute attribute, const char *a, const char *b)
+    struct object_pair *pair, enum key_attribute attribute, const char *a, const char *b)
 {
 	struct key_difference difference = {
 	    .kind = DIFFERENCE_ATTRIBUTE,
@@ -229,33 +169,19 @@ static bool is_of_material(const struct key_view *key, enum key_attribute attrib
 	       (attribute == ATTR_KEY_LENGTH_BYTES && key->class != KEY_CLASS_SECRET);
 }
 
-static void compare_attribute(struct key_pair *pair, enum key_attribute attribute)
+static void compare_attribute(struct object_pair *pair, enum key_attribute attribute)
 {
-	const struct key_view *const *listed = pair->exchange->doubt.material;
+	const struct key_record *const *real = pair->exchange->doubt.real;
 	const bool is_listed = pair->compare->by_lists && is_of_material(&pair->a->view, attribute);
-	struct bytes a = BYTES_INIT, b = BYTES_INIT;
+	const char *a = value_of(is_listed ? real[SIDE_SOURCE] : &pair->held[SIDE_SOURCE], attribute);
+	const char *b =
+	    value_of(is_listed ? real[SIDE_DESTINATION] : &pair->held[SIDE_DESTINATION], attribute);
 
-	put_attribute(is_listed ? listed[SIDE_SOURCE] : &pair->a->view, attribute, &a);
-	put_attribute(is_listed ? listed[SIDE_DESTINATION] : &pair->b->view, attribute, &b);
-	pair->compare->found->pool.failed |= bytes_failed(&a) || bytes_failed(&b);
-	if (strcmp(bytes_text(&a), bytes_text(&b)) != 0)
-		tell_attribute(pair, attribute, bytes_text(&a), bytes_text(&b));
-	bytes_done(&a);
-	bytes_done(&b);
+	if (strcmp(a, b) != 0)
+		tell_attribute(pair, attribute, a, b);
 }
 
-static bool is_printed(enum key_attribute attribute)
-{
-	return attribute != ATTR_WRAP_TEMPLATE && attribute != ATTR_UNWRAP_TEMPLATE;
-}
-
-bool compare_is_of_origin(enum key_attribute attribute)
-{
-	return attribute == ATTR_LOCAL || attribute == ATTR_ALWAYS_SENSITIVE ||
-	       attribute == ATTR_NEVER_EXTRACTABLE;
-}
-
-static bool is_compared(const struct key_pair *pair, enum key_attribute attribute)
+static bool is_compared(const struct object_pair *pair, enum key_attribute attribute)
 {
 	const struct compare *compare = pair->compare;
 	const struct key_doubt *doubt = &pair->exchange->doubt;
@@ -265,11 +191,11 @@ static bool is_compared(const struct key_pair *pair, enum key_attribute attribut
 	if (is_of_material(&pair->a->view, attribute))
 		return !compare->has_other_keys && !compare->by_material &&
 		       (!compare->by_lists || compare_shows_material(doubt, attribute));
-	return is_printed(attribute) && !(compare->by_material && compare_is_of_origin(attribute));
+	return !(compare->by_material && (ORIGIN_FACTS & FACT(attribute)));
 }
 
 /* In the order of the table; modifiable last, for behind it nothing can be set any more. */
-static void compare_attributes(struct key_pair *pair)
+static void compare_attributes(struct object_pair *pair)
 {
 	for (enum key_attribute i = ATTR_KEY_TYPE; i < ATTR_COUNT; i++) {
 		if (is_compared(pair, i) && i != ATTR_MODIFIABLE)
@@ -280,19 +206,7 @@ static void compare_attributes(struct key_pair *pair)
 
 /* Sharees */
 
-/* The names, sorted; for free(). NULL when memory runs out. */
-static const char **sorted_sharees(const struct key_view *key)
-{
-	const char **names = calloc(key->n_sharees + 1, sizeof(*names));
-
-	for (size_t i = 0; names && i < key->n_sharees; i++)
-		names[i] = key->sharees[i].username;
-	if (names)
-		qsort(names, key->n_sharees, sizeof(*names), compare_texts);
-	return names;
-}
-
-static int share(struct key_pair *pair, struct key_difference *difference, struct error *err)
+static int share(struct object_pair *pair, struct key_difference *difference, struct error *err)
 {
 	int rc;
 
@@ -316,7 +230,7 @@ static int share(struct key_pair *pair, struct key_difference *difference, struc
 }
 
 /* The key's quorum may want as many users as there are. */
-static int unshare(struct key_pair *pair, struct key_difference *difference, struct error *err)
+static int unshare(struct object_pair *pair, struct key_difference *difference, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
 
@@ -330,7 +244,7 @@ static int unshare(struct key_pair *pair, struct key_difference *difference, str
 }
 
 static int tell_sharee(
-    struct key_pair *pair, const char *username, bool in_source, struct error *err)
+    struct object_pair *pair, const char *username, bool in_source, struct error *err)
 {
 	struct key_difference difference = {
 	    .kind = DIFFERENCE_SHAREE,
@@ -355,7 +269,7 @@ static const char *const *skip_shared(const char *const *names, const struct key
 
 /* In the order of the names, except that a key without room for a sharee is unshared first. */
 static int walk_sharees(
-    struct key_pair *pair, const char *const *a, const char *const *b, struct error *err)
+    struct object_pair *pair, const char *const *a, const char *const *b, struct error *err)
 {
 	int rc = 0;
 
@@ -374,18 +288,8 @@ static int walk_sharees(
 	return rc;
 }
 
-static int compare_sharees(struct key_pair *pair, struct error *err)
-{
-	const char **a = sorted_sharees(&pair->a->view), **b = sorted_sharees(&pair->b->view);
-	int rc = a && b ? walk_sharees(pair, a, b, err) : error_raise(err, ERR_MEMORY);
-
-	free(a);
-	free(b);
-	return rc;
-}
-
 static void compare_quorum_value(
-    struct key_pair *pair, const char *member, unsigned a, unsigned b)
+    struct object_pair *pair, const char *member, unsigned a, unsigned b)
 {
 	char source[12], destination[12];
 	const struct key_difference difference = {
@@ -404,7 +308,7 @@ static void compare_quorum_value(
 	tell(pair, &difference);
 }
 
-static int look(struct key_pair *pair, struct error *err)
+static int look(struct object_pair *pair, struct error *err)
 {
 	const struct key_view *a = &pair->a->view, *b = &pair->b->view;
 	int rc;
@@ -412,14 +316,14 @@ static int look(struct key_pair *pair, struct error *err)
 	compare_material(pair);
 	compare_owners(pair);
 	compare_attributes(pair);
-	rc = compare_sharees(pair, err);
+	rc = walk_sharees(pair, pair->held[SIDE_SOURCE].sharees, pair->held[SIDE_DESTINATION].sharees, err);
 	compare_quorum_value(pair, "manage-key-quorum-value", a->manage_quorum, b->manage_quorum);
 	compare_quorum_value(pair, "use-key-quorum-value", a->use_quorum, b->use_quorum);
 	return rc;
 }
 
 /* On a copy of the destination's key, which the commands change. */
-static int look_at_copy(struct key_pair *pair, bool is_dry, struct error *err)
+static int look_at_copy(struct object_pair *pair, bool is_dry, struct error *err)
 {
 	int rc = key_object_copy(&pair->changed, pair->b, err);
 
@@ -435,33 +339,25 @@ int compare_key_objects(struct compare *compare, const struct partition *destina
     const struct key_object *a, const struct key_object *b, const struct key_exchange *exchange,
     bool *is_gone, struct error *err)
 {
-	struct key_pair pair = {.compare = compare,
+	struct object_pair pair = {.compare = compare,
 	    .hsm = destination,
 	    .a = a,
 	    .b = b,
 	    .exchange = exchange,
 	    .must_go = exchange->is_due};
-	int rc = look_at_copy(&pair, true, err);
+	struct pool texts = {0};
+	int rc;
 
+	key_record_make(&texts, &pair.held[SIDE_SOURCE], &a->view, ALL_FACTS);
+	key_record_make(&texts, &pair.held[SIDE_DESTINATION], &b->view, ALL_FACTS);
 	key_reference_text(a->view.reference, pair.name);
 	key_reference_text(b->view.reference, pair.destination_reference);
+	rc = pool_check(&texts, err);
+	if (rc == 0)
+		rc = look_at_copy(&pair, true, err);
 	*is_gone = is_replaced(&pair);
-	return rc == 0 ? look_at_copy(&pair, false, err) : rc;
-}
-
-int compare_put_settings(const struct key_view *key, struct bytes *text, struct error *err)
-{
-	const char **sharees = sorted_sharees(key);
-	uint64_t flags = 0;
-
-	if (!sharees)
-		return error_raise(err, ERR_MEMORY);
-	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		flags = flags << 1 | (key_view_flag(key, i) && !compare_is_of_origin(i));
-	bytes_append_format(text, "%" PRIx64 " %u %u ", flags, key->manage_quorum, key->use_quorum);
-	bytes_append_hex(text, key->id, key->id_len);
-	for (size_t i = 0; sharees[i]; i++)
-		bytes_append_format(text, " %s", sharees[i]);
-	free(sharees);
-	return bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
+	if (rc == 0)
+		rc = look_at_copy(&pair, false, err);
+	pool_done(&texts);
+	return rc;
 }

@@ -3,21 +3,21 @@
 #include "base/ports.h"
 #include "lab/compare/private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-static int reserve_pairs(const struct compare *compare, struct key_pairs *pairs, struct error *err)
+static int reserve_pairs(struct compare *compare, struct key_pairs *pairs, struct error *err)
 {
-	size_t most = compare->keys[SIDE_SOURCE].count + compare->keys[SIDE_DESTINATION].count;
+	const size_t most = compare->sides[SIDE_SOURCE].cluster.merged_keys.count +
+			    compare->sides[SIDE_DESTINATION].cluster.merged_keys.count;
 
-	pairs->items = calloc(most + 1, sizeof(*pairs->items));
-	return pairs->items ? 0 : error_raise(err, ERR_MEMORY);
+	pairs->items = pool_array(&compare->pool, most, sizeof(*pairs->items));
+	return pool_check(&compare->pool, err);
 }
 
 static void pair_by_reference(struct compare *compare, struct key_pairs *pairs)
 {
-	const struct merged_keys *source = &compare->keys[SIDE_SOURCE];
-	const struct merged_keys *other = &compare->keys[SIDE_DESTINATION];
+	const struct merged_keys *source = &compare->sides[SIDE_SOURCE].cluster.merged_keys;
+	const struct merged_keys *other = &compare->sides[SIDE_DESTINATION].cluster.merged_keys;
 	size_t i = 0, j = 0;
 
 	while (i < source->count || j < other->count) {
@@ -40,7 +40,7 @@ static void pair_by_reference(struct compare *compare, struct key_pairs *pairs)
 /* A twin is no clone of its original, and a snapshot of this estate holds no such original. */
 static int may_be_twins(const struct compare *compare, bool *may, struct error *err)
 {
-	const struct topology_cluster *source = &compare->sides[SIDE_SOURCE].cluster;
+	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
 	struct topology_cluster own;
 	bool found = false;
 	int rc;
@@ -76,11 +76,8 @@ static int pair_unrelated(struct compare *compare, struct error *err)
 		rc = compare_pair_by_material(compare, &pairs, err);
 	/* The shorter list has more keys that both sides hold. */
 	compare->has_other_keys = twins && compare->pairs.count <= pairs.count;
-	if (rc != 0 || compare->has_other_keys) {
-		free(pairs.items);
+	if (rc != 0 || compare->has_other_keys)
 		return rc;
-	}
-	free(compare->pairs.items);
 	compare->pairs = pairs;
 	compare->by_material = true;
 	return 0;
@@ -88,13 +85,8 @@ static int pair_unrelated(struct compare *compare, struct error *err)
 
 int compare_open_keys(struct compare *compare, struct error *err)
 {
-	int rc = 0;
+	int rc = compare_open_twins(compare, err);
 
-	for (enum side i = SIDE_SOURCE; rc == 0 && i < SIDES; i++)
-		rc = merged_keys_list(compare->sides[i].hsms, compare->sides[i].cluster.n_hsms,
-		    &compare->keys[i], err);
-	if (rc == 0)
-		rc = compare_open_twins(compare, err);
 	if (rc == 0)
 		rc = reserve_pairs(compare, &compare->pairs, err);
 	if (rc != 0)
@@ -104,15 +96,6 @@ int compare_open_keys(struct compare *compare, struct error *err)
 	/* Beside its original, a twin stands for itself. */
 	compare->by_lists = compare->by_lists && !compare->has_other_keys;
 	return rc;
-}
-
-void compare_close_keys(struct compare *compare)
-{
-	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		material_index_done(&compare->materials[i]);
-		free(compare->keys[i].keys);
-	}
-	free(compare->pairs.items);
 }
 
 typedef int visit_fn(const struct merged_pair *pair, struct error *err);
@@ -147,7 +130,7 @@ int compare_keys(struct compare *compare, struct error *err)
 	int rc = may_exchange(compare) ? walk(compare, compare_count_missing, err) : 0;
 
 	compare->found->by_material = compare->by_material;
-	compare->found->paired_keys = compare->keys[SIDE_SOURCE].count +
-				      compare->keys[SIDE_DESTINATION].count - compare->pairs.count;
+	compare->found->paired_keys = compare->sides[SIDE_SOURCE].cluster.merged_keys.count +
+				      compare->sides[SIDE_DESTINATION].cluster.merged_keys.count - compare->pairs.count;
 	return rc == 0 ? walk(compare, compare_merged_pair, err) : rc;
 }

@@ -2,7 +2,6 @@
 
 sources = files(
   'ask.c',
-  'cluster.c',
   'compare.c',
   'fix.c',
   'json.c',

@@ -5,12 +5,9 @@
 #include "base/attributes.h"
 #include "base/error.h"
 #include "lab/compare.h"
-#include "lab/compare/cluster.h"
-#include "lab/twin.h"
+#include "lab/inventory/inventory.h"
 #include "localhsm/quorum.h"
-#include "partition/merged/merged.h"
 #include "partition/partition.h"
-#include "topology/topology.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -36,28 +33,19 @@ struct key_pairs {
 	size_t count;
 };
 
-/* The keys of one side, sorted by material. */
-struct material_index {
-	struct material_entry *entries; /* NULL until they are needed */
-	size_t count;
-};
-
-/* One side, where either is a twin. */
-struct listed_side {
-	const struct twin_facts *facts;
-	const struct twin_record *record; /* NULL: this side is no twin */
-	struct twin_gaps gaps;
-	/* Of its keys, in their order. Those that a twin lacks are among its gaps. */
-	struct key_identity *identities;
-	struct twin_index index;
+struct compared_cluster {
+	struct inventory cluster; /* its keys are read only when they are needed */
+	struct key_index index;   /* of those keys */
+	bool takes_one_hsm;       /* clients use keys that are on one HSM only */
+	/* What the commands that have been found bring. */
+	struct key_counts new_keys;
+	size_t new_users;
 };
 
 struct compare {
+	struct pool pool;    /* for what the comparison does not keep */
 	struct store *store; /* that has the destination */
-	struct store *source_store;
 	struct compared_cluster sides[SIDES];
-	struct merged_users users[SIDES];
-	unsigned quorum[SIDES][QUORUM_VALUES];
 	bool clones;
 	bool is_apart;       /* the source is in another estate: nothing can be replicated */
 	bool has_other_keys; /* the source is that of a twin: all key material is different */
@@ -65,10 +53,7 @@ struct compare {
 	bool by_lists;       /* a side is a twin, and stands for its real cluster */
 	bool has_passwords;  /* password records are compared */
 
-	struct twin_facts facts[SIDES]; /* the source has its own only if it is apart */
-	struct listed_side listed[SIDES];
-	struct merged_keys keys[SIDES];
-	struct material_index materials[SIDES];
+	struct twin_facts facts[SIDES]; /* of their estates */
 	struct key_pairs pairs;
 
 	/* What the users of the source have come to, once they are compared. */
@@ -94,9 +79,8 @@ void compare_add(struct compare *compare, const struct difference *difference);
 
 /* twins.c. Unless by_lists is set, these find no doubt. */
 
-/* After the keys are listed. compare_close_twins frees it all, also after a failure. */
+/* Sets by_lists, and reads what that needs. */
 MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
-void compare_close_twins(struct compare *compare);
 /* Adds what is not known of the clusters as a whole. */
 void compare_tell_gaps(struct compare *compare);
 /* Whether the side may have users and keys that its twin lacks. */
@@ -107,8 +91,7 @@ bool compare_has_rehearsed_clone(const struct compare *compare);
 /* Why the command would rest on a presumption about the clusters; or NULL. */
 const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
 /* Why what the side has of a user, or that it has no such user, is no fact; or NULL. */
-const char *compare_doubt_user(
-    const struct compare *compare, enum side side, const char *name, bool is_there);
+const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
 
 /* twin-keys.c, for by_lists */
 
@@ -119,8 +102,7 @@ struct key_doubt {
 	uint64_t presumed[SIDES]; /* 1 << ATTR_x */
 	bool lacks_quorum_values[SIDES];
 	bool is_partial; /* an attribute or quorum value of either is presumed */
-	const struct key_identity *identities[SIDES];
-	const struct key_view *material[SIDES]; /* with the real check value, modulus and point */
+	const struct key_record *real[SIDES]; /* with the real check value, modulus and point */
 };
 /* Whether the keys differ, and both sides have the real value of this attribute of material. */
 bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute attribute);
@@ -132,13 +114,12 @@ void compare_tell_doubt(
     const struct merged_pair *pair, const struct key_doubt *doubt, const char *label);
 /* Of a key that one side has: why the other may have it all the same; false if it does not. */
 bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason);
-/* Fills refusal if the destination's key is or may be one of the source, or is partly presumed. */
-MUST_CHECK int compare_doubt_deletion(const struct compare *compare, const struct key_object *key,
-    struct error *refusal, struct error *err);
+/* Fills refusal if the destination's key may be one of the source, or is partly presumed. */
+void compare_doubt_deletion(
+    const struct compare *compare, const struct key_record *key, struct error *refusal);
 
-/* users.c: fills in users, which compare_close_users wipes and frees. */
-MUST_CHECK int compare_open_users(struct compare *compare, struct error *err);
-void compare_close_users(struct compare *compare);
+/* users.c */
+void compare_count_missing_users(struct compare *compare);
 
 /* One user, of whom one side may have nothing. */
 struct user_pair {
@@ -175,9 +156,8 @@ MUST_CHECK int compare_users(struct compare *compare, bool extra, struct error *
 /* Behind compare_users: whether keys can be given to name. */
 bool compare_is_ready(const struct compare *compare, enum side side, const char *name);
 
-/* keys.c: lists the keys and pairs them. compare_close_keys frees them, also after a failure. */
+/* keys.c: pairs the keys. */
 MUST_CHECK int compare_open_keys(struct compare *compare, struct error *err);
-void compare_close_keys(struct compare *compare);
 MUST_CHECK int compare_keys(struct compare *compare, struct error *err);
 
 /*
@@ -186,15 +166,18 @@ MUST_CHECK int compare_keys(struct compare *compare, struct error *err);
  */
 MUST_CHECK int compare_pair_by_material(
     struct compare *compare, struct key_pairs *pairs, struct error *err);
-/* A key of the source with the material and class of key; *found is NULL if there is none. */
+/* Of a key of the destination: its record, and a key of the source that is the same, or NULL. */
 MUST_CHECK int compare_find_in_source(struct compare *compare, const struct key_object *key,
-    const struct merged_key **found, struct error *err);
-void material_index_done(struct material_index *index);
+    struct key_record *record, const struct key_record **found, struct error *err);
+/* Opens every key of a side, unless that has been done. */
+MUST_CHECK int compare_read_keys(struct compare *compare, enum side side, struct error *err);
+/* The same, with their index. */
+MUST_CHECK int compare_index_keys(struct compare *compare, enum side side, struct error *err);
+/* Of a key of a pair, after either. */
+const struct key_record *compare_record_of(const struct merged_pair *pair, enum side side);
 
 /* key-pair.c */
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
-/* Refuses to delete a key whose material the source has under this reference. */
-void compare_refuse_copy(uint64_t reference, struct error *refusal);
 /* Notes a key that the destination lacks, and would take if it had room for it. */
 MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
@@ -222,10 +205,5 @@ struct key_exchange {
 MUST_CHECK int compare_key_objects(struct compare *compare, const struct partition *destination,
     const struct key_object *a, const struct key_object *b, const struct key_exchange *exchange,
     bool *is_gone, struct error *err);
-/* Whether it tells where a key was made, which no wrapping carries. */
-bool compare_is_of_origin(enum key_attribute attribute);
-/* Appends a text that is equal for keys with the same attributes, sharees and quorum values. */
-MUST_CHECK int compare_put_settings(
-    const struct key_view *key, struct bytes *text, struct error *err);
 
 #endif

@@ -30,7 +30,7 @@ static int ask_copy(
 	const struct compare *compare = pair->compare;
 	const struct compared_cluster *side = &compare->sides[1 - from];
 	const unsigned *values[SIDES] = {
-	    compare->quorum[SIDE_SOURCE], compare->quorum[SIDE_DESTINATION]};
+	    compare->sides[SIDE_SOURCE].cluster.quorum, compare->sides[SIDE_DESTINATION].cluster.quorum};
 	unsigned value = values[1 - from][QUORUM_USER];
 	struct user_copy copy = {.type = compare->sides[from].cluster.type};
 	int64_t more = users_to_come(pair, 1 - from);
@@ -38,8 +38,8 @@ static int ask_copy(
 	if (from == SIDE_SOURCE && values[SIDE_SOURCE][QUORUM_USER] < value)
 		value = values[SIDE_SOURCE][QUORUM_USER];
 	memcpy(copy.lineage, compare->sides[from].cluster.lineage, sizeof(copy.lineage));
-	for (size_t i = 0; i < side->cluster.n_hsms && !refusal->code; i++) {
-		struct partition hsm = side->hsms[i];
+	for (size_t i = 0; i < side->cluster.n_partitions && !refusal->code; i++) {
+		struct partition hsm = side->cluster.partitions[i];
 		int rc;
 
 		hsm.row.quorum[QUORUM_USER] = value;
@@ -58,8 +58,8 @@ static int ask_room(const struct user_pair *pair, struct error *refusal, struct 
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
 	int64_t more = users_to_come(pair, SIDE_DESTINATION);
 
-	for (size_t i = 0; i < side->cluster.n_hsms && !refusal->code; i++) {
-		int rc = partition_check_user_room(&side->hsms[i], more, refusal);
+	for (size_t i = 0; i < side->cluster.n_partitions && !refusal->code; i++) {
+		int rc = partition_check_user_room(&side->cluster.partitions[i], more, refusal);
 
 		if (rc != 0 && error_is_fault((enum error_code)rc)) {
 			*err = *refusal;
@@ -112,8 +112,8 @@ static int find_keys(const struct user_pair *pair, bool *has_keys, struct error 
 	int rc = 0;
 
 	*has_keys = false;
-	for (size_t i = 0; rc == 0 && !*has_keys && i < side->cluster.n_hsms; i++) {
-		int64_t hsm = side->hsms[i].row.id;
+	for (size_t i = 0; rc == 0 && !*has_keys && i < side->cluster.n_partitions; i++) {
+		int64_t hsm = side->cluster.partitions[i].row.id;
 		struct key_ref *refs = NULL;
 		size_t shared = 0;
 		uint64_t owned = 0;

@@ -4,44 +4,25 @@
 #include "lab/compare/private.h"
 #include "localhsm/key-difference.h"
 
-static const struct key_identity *identity_of(const struct merged_pair *pair, enum side side)
-{
-	const struct compare *compare = pair->compare;
-
-	return &compare->listed[side].identities[pair->merged[side] - compare->keys[side].keys];
-}
-
 /* Why even what the lists show of the key is no fact; or NULL. */
-static const char *doubt_listing(const struct key_identity *identity)
+static const char *doubt_listing(const struct key_record *key)
 {
-	if (identity->provenance != PROVENANCE_LISTED)
+	if (key->provenance != PROVENANCE_LISTED)
 		return NULL;
-	if (identity->listed->has_conflict)
+	if (key->listed->has_conflict)
 		return "The lists disagree about the key";
-	return identity->listed->is_inconsistent
+	return key->listed->is_inconsistent
 		   ? "The real HSMs disagree about the key, and the lists do not show what each has"
 		   : NULL;
 }
 
-/* A flag that a rehearsal has changed is no longer presumed. twin_pair judges the material. */
-static uint64_t presumed_of(const struct key_identity *identity, const struct key_view *key)
+/* A flag that a rehearsal has changed is no longer presumed. key_same_material judges material. */
+static uint64_t presumed_of(const struct key_record *key)
 {
-	const struct listed_key *listed = identity->listed;
-
-	if (identity->provenance != PROVENANCE_LISTED)
+	if (key->provenance != PROVENANCE_LISTED)
 		return 0;
-	return (listed->absent | listed->view.inconsistent) & ~(listed->view.flags ^ key->flags) &
-	       ~(ATTRIBUTE_BIT(ATTR_CHECK_VALUE) | ATTRIBUTE_BIT(ATTR_MODULUS) |
-		   ATTRIBUTE_BIT(ATTR_EC_POINT));
-}
-
-static uint64_t compared_attributes(const struct compare *compare)
-{
-	uint64_t compared = 0;
-
-	for (enum key_attribute i = 0; i < ATTR_COUNT; i++)
-		compared |= compare->by_material && compare_is_of_origin(i) ? 0 : ATTRIBUTE_BIT(i);
-	return compared;
+	return (key->presumed | key->disputed) & ~(key->listed->flags ^ key->flags) &
+	       ~(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT));
 }
 
 /* A rehearsal's copy has taken over what was presumed, so what is equal in them is no news. */
@@ -59,21 +40,20 @@ static void forget_inherited(struct key_doubt *doubt, const struct key_object *c
 struct key_doubt compare_doubt_keys(
     const struct merged_pair *pair, const struct key_object *const keys[SIDES])
 {
-	const struct key_identity *a = identity_of(pair, SIDE_SOURCE);
-	const struct key_identity *b = identity_of(pair, SIDE_DESTINATION);
-	struct key_doubt doubt = {.identities = {a, b}};
+	const struct key_record *a = compare_record_of(pair, SIDE_SOURCE);
+	const struct key_record *b = compare_record_of(pair, SIDE_DESTINATION);
+	struct key_doubt doubt = {0};
 
-	doubt.match = twin_pair(a, b, &doubt.reason);
+	doubt.match = key_same_material(a, b, &doubt.reason);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		const struct key_identity *identity = doubt.identities[i];
-		const char *reason = doubt_listing(identity);
+		const struct key_record *key = i == SIDE_SOURCE ? a : b;
 
-		doubt.reason = doubt.reason ? doubt.reason : reason;
-		doubt.material[i] = identity->listed ? &identity->listed->view : &keys[i]->view;
+		doubt.reason = doubt.reason ? doubt.reason : doubt_listing(key);
+		doubt.real[i] = key->listed ? key->listed : key;
 		doubt.presumed[i] =
-		    presumed_of(identity, &keys[i]->view) & compared_attributes(pair->compare);
-		doubt.lacks_quorum_values[i] = identity->provenance == PROVENANCE_LISTED &&
-					       !identity->listed->has_quorum_values;
+		    presumed_of(key) & ~(pair->compare->by_material ? ORIGIN_FACTS : 0);
+		doubt.lacks_quorum_values[i] =
+		    key->provenance == PROVENANCE_LISTED && !key_knows(key, QUORUM_FACTS);
 	}
 	if (doubt.match == MATCH_SAME &&
 	    (a->provenance == PROVENANCE_COPY || b->provenance == PROVENANCE_COPY))
@@ -87,10 +67,8 @@ struct key_doubt compare_doubt_keys(
 bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute attribute)
 {
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		const struct key_identity *identity = doubt->identities[i];
-
-		if (identity->provenance == PROVENANCE_UNRECORDED ||
-		    (identity->listed && !listed_key_shows(identity->listed, attribute)))
+		if (doubt->real[i]->provenance != PROVENANCE_OWN &&
+		    !key_knows(doubt->real[i], FACT(attribute)))
 			return false;
 	}
 	return doubt->match == MATCH_DIFFERENT;
@@ -151,17 +129,16 @@ void compare_tell_doubt(
 
 /* Fills reason if a key of the side may have the same material. */
 static bool find_lookalike(const struct compare *compare, enum side side,
-    const struct key_identity *key, struct error *reason)
+    const struct key_record *key, struct error *reason)
 {
 	const char *why = NULL;
-	const struct key_identity *other =
-	    twin_index_find(&compare->listed[side].index, key, MATCH_UNKNOWN, &why);
+	const struct key_record *other =
+	    key_index_find(&compare->sides[side].index, key, MATCH_UNKNOWN, &why);
 	char name[KEY_REFERENCE_SIZE];
 
 	if (!other)
 		return false;
-	key_reference_text(
-	    compare->keys[side].keys[other - compare->listed[side].identities].handle, name);
+	key_reference_text(other->reference, name);
 	error_raisef(reason, ERR_LAB, "It is unknown whether key %s of the %s is the same. %s",
 	    name, side == SIDE_SOURCE ? "source" : "destination", why);
 	return true;
@@ -172,10 +149,10 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	const struct compare *compare = pair->compare;
 	const enum side has = pair->merged[SIDE_SOURCE] ? SIDE_SOURCE : SIDE_DESTINATION;
 	const enum side lacks = has == SIDE_SOURCE ? SIDE_DESTINATION : SIDE_SOURCE;
-	const struct key_identity *key = identity_of(pair, has);
+	const struct key_record *key = compare_record_of(pair, has);
 
 	if (compare->by_material &&
-	    !twin_index_find(&compare->listed[lacks].index, key, MATCH_SAME, NULL) &&
+	    !key_index_find(&compare->sides[lacks].index, key, MATCH_SAME, NULL) &&
 	    find_lookalike(compare, lacks, key, reason))
 		return true;
 	/* The real cluster cannot have a key that was generated here. */
@@ -187,27 +164,13 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	return true;
 }
 
-int compare_doubt_deletion(const struct compare *compare, const struct key_object *key,
-    struct error *refusal, struct error *err)
+void compare_doubt_deletion(
+    const struct compare *compare, const struct key_record *key, struct error *refusal)
 {
-	const struct listed_side *source = &compare->listed[SIDE_SOURCE];
-	const struct key_identity *original;
-	struct key_identity identity;
-	int rc = twin_identify(compare->listed[SIDE_DESTINATION].facts,
-	    compare->sides[SIDE_DESTINATION].cluster.cluster_id, key, &identity, err);
-
-	if (rc != 0)
-		return rc;
-	original = twin_index_find(&source->index, &identity, MATCH_SAME, NULL);
-	if (original)
-		compare_refuse_copy(
-		    compare->keys[SIDE_SOURCE].keys[original - source->identities].handle, refusal);
-	else if (doubt_listing(&identity))
-		error_raisef(refusal, ERR_LAB, "%s", doubt_listing(&identity));
-	else if (!find_lookalike(compare, SIDE_SOURCE, &identity, refusal) &&
-		 presumed_of(&identity, &key->view) != 0)
+	if (doubt_listing(key))
+		error_raisef(refusal, ERR_LAB, "%s", doubt_listing(key));
+	else if (!find_lookalike(compare, SIDE_SOURCE, key, refusal) && presumed_of(key) != 0)
 		error_raisef(refusal, ERR_LAB,
 		    "The lists lack attributes of the key, so it is unknown whether it may be "
 		    "deleted");
-	return 0;
 }

@@ -1,93 +1,36 @@
 /* Where a cluster is a twin: what its lists do not show of the cluster and its users. */
 #include "base/error.h"
-#include "base/ports.h"
 #include "lab/compare/private.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-static int identify_key(struct compare *compare, enum side side, size_t index, struct error *err)
-{
-	const struct compared_cluster *cluster = &compare->sides[side];
-	const struct merged_key *merged = &compare->keys[side].keys[index];
-	struct listed_side *listed = &compare->listed[side];
-	struct key_identity *identity = &listed->identities[index];
-	struct key_object key;
-	int rc = partition_inspect_key(&cluster->hsms[merged->first], merged->handle, &key, err);
-
-	if (rc != 0)
-		return rc;
-	rc = twin_identify(listed->facts, cluster->cluster.cluster_id, &key, identity, err);
-	key_object_done(&key);
-	/* A rehearsal's copy stands for its original, and for no other key that is missing. */
-	if (rc != 0 || (side == SIDE_DESTINATION && identity->provenance == PROVENANCE_COPY))
-		return rc;
-	return twin_index_add(&listed->index, identity, err);
-}
-
-static int identify_keys(struct compare *compare, enum side side, struct error *err)
-{
-	struct listed_side *listed = &compare->listed[side];
-	const size_t count = compare->keys[side].count;
-	int rc = 0;
-
-	listed->identities = calloc(count + 1, sizeof(*listed->identities));
-	if (!listed->identities)
-		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		ports_progress(store_ports(compare->store), "Reading keys", i, count);
-		rc = identify_key(compare, side, i, err);
-	}
-	twin_index_sort(&listed->index);
-	return rc;
-}
-
-static int open_side(struct compare *compare, enum side side, struct error *err)
-{
-	const char *id = compare->sides[side].cluster.cluster_id;
-	struct listed_side *listed = &compare->listed[side];
-
-	listed->facts = &compare->facts[compare->is_apart ? side : SIDE_DESTINATION];
-	listed->record = twin_record_of(listed->facts, id);
-	return identify_keys(compare, side, err);
-}
 
 int compare_open_twins(struct compare *compare, struct error *err)
 {
-	struct store *const stores[SIDES] = {compare->source_store, compare->store};
-	const char *const ids[SIDES] = {compare->sides[SIDE_SOURCE].cluster.cluster_id,
-	    compare->sides[SIDE_DESTINATION].cluster.cluster_id};
-	int rc = 0;
+	struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
+	struct inventory *destination = &compare->sides[SIDE_DESTINATION].cluster;
+	struct twin_facts *facts = compare->facts;
+	int rc;
 
 	/* Beside its original or its own earlier state, a twin stands for itself. */
-	if (strcmp(ids[SIDE_SOURCE], ids[SIDE_DESTINATION]) == 0)
+	compare->by_lists = (source->is_twin || destination->is_twin) &&
+			    strcmp(source->cluster_id, destination->cluster_id) != 0;
+	if (!compare->by_lists)
 		return 0;
+	rc = twin_facts_read(destination->store, &compare->pool, &facts[SIDE_DESTINATION], err);
+	facts[SIDE_SOURCE] = facts[SIDE_DESTINATION];
+	if (rc == 0 && compare->is_apart)
+		rc = twin_facts_read(source->store, &compare->pool, &facts[SIDE_SOURCE], err);
 	for (enum side i = SIDE_SOURCE; rc == 0 && i < SIDES; i++) {
-		rc = twin_gaps_read(stores[i], ids[i], &compare->listed[i].gaps, err);
-		compare->by_lists = compare->by_lists || compare->listed[i].gaps.is_twin;
+		inventory_use_facts(&compare->sides[i].cluster, &facts[i]);
+		rc = compare_index_keys(compare, i, err);
 	}
-	for (enum side i = compare->is_apart ? SIDE_SOURCE : SIDE_DESTINATION;
-	     compare->by_lists && rc == 0 && i < SIDES; i++)
-		rc = twin_facts_read(stores[i], &compare->facts[i], err);
-	for (enum side i = SIDE_SOURCE; compare->by_lists && rc == 0 && i < SIDES; i++)
-		rc = open_side(compare, i, err);
 	return rc;
-}
-
-void compare_close_twins(struct compare *compare)
-{
-	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		twin_index_done(&compare->listed[i].index);
-		twin_gaps_done(&compare->listed[i].gaps);
-		free(compare->listed[i].identities);
-		twin_facts_done(&compare->facts[i]);
-	}
 }
 
 /* NULL if the side stands for itself. */
 static const struct twin_record *record_of(const struct compare *compare, enum side side)
 {
-	return compare->by_lists ? compare->listed[side].record : NULL;
+	return compare->by_lists ? compare->sides[side].cluster.twin : NULL;
 }
 
 static bool is_shown(const struct compare *compare, enum shown_fact what)
@@ -151,24 +94,22 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 	return NULL;
 }
 
-const char *compare_doubt_user(
-    const struct compare *compare, enum side side, const char *name, bool is_there)
+const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name)
 {
 	const struct twin_record *record = record_of(compare, side);
-	const struct twin_gaps *gaps = &compare->listed[side].gaps;
+	const struct inventory_user *user = inventory_user(&compare->sides[side].cluster, name);
 
 	if (!record)
 		return NULL;
-	if (!is_there)
+	if (!user)
 		return record->gaps > 0 && !twin_record_shows(record, SHOWN_USERS)
 			   ? "The lists of one cluster may lack users"
 			   : NULL;
-	if (twin_gaps_user_is_inconsistent(gaps, name))
+	if (user->is_disputed)
 		return "The real HSMs disagree about the user, and the lists do not show what each "
 		       "has";
-	return twin_gaps_user_is_presumed(gaps, name)
-		   ? "The lists do not show the user's role, lock or registration"
-		   : NULL;
+	return user->is_presumed ? "The lists do not show the user's role, lock or registration"
+				 : NULL;
 }
 
 /* is_unknown says on which sides. */

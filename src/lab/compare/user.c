@@ -234,7 +234,7 @@ static const char *find_doubt(const struct user_pair *pair, const char *texts[SI
 
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
 		const char *doubt =
-		    compare_doubt_user(pair->compare, i, pair->name, pair->merged[i] != NULL);
+		    compare_doubt_user(pair->compare, i, pair->name);
 
 		texts[i] = doubt ? "unknown" : role_text(pair->merged[i]);
 		reason = reason ? reason : doubt;
@@ -264,8 +264,8 @@ static int compare_pair(struct user_pair *pair, struct error *err)
 /* Both are lists by name. */
 int compare_users(struct compare *compare, bool extra, struct error *err)
 {
-	const struct merged_users *source = &compare->users[SIDE_SOURCE];
-	const struct merged_users *other = &compare->users[SIDE_DESTINATION];
+	const struct merged_users *source = &compare->sides[SIDE_SOURCE].cluster.merged_users;
+	const struct merged_users *other = &compare->sides[SIDE_DESTINATION].cluster.merged_users;
 	size_t i = 0, j = 0;
 	int rc = 0;
 

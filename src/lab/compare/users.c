@@ -7,38 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static size_t count_missing(const struct merged_users *source, const struct merged_users *destination)
+void compare_count_missing_users(struct compare *compare)
 {
-	size_t count = 0, j = 0;
+	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
 
-	for (size_t i = 0; i < source->count; i++) {
-		const char *name = source->users[i].row.name;
-
-		while (j < destination->count && strcmp(destination->users[j].row.name, name) < 0)
-			j++;
-		count +=
-		    j == destination->count || strcmp(destination->users[j].row.name, name) != 0;
-	}
-	return count;
-}
-
-int compare_open_users(struct compare *compare, struct error *err)
-{
-	int rc = 0;
-
-	for (enum side i = SIDE_SOURCE; rc == 0 && i < SIDES; i++)
-		rc = merged_users_list(compare->sides[i].hsms, compare->sides[i].cluster.n_hsms,
-		    &compare->users[i], err);
-	if (rc == 0)
-		compare->missing_users =
-		    count_missing(&compare->users[SIDE_SOURCE], &compare->users[SIDE_DESTINATION]);
-	return rc;
-}
-
-void compare_close_users(struct compare *compare)
-{
-	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
-		merged_users_done(&compare->users[i]);
+	for (size_t i = 0; i < source->n_users; i++)
+		compare->missing_users +=
+		    !inventory_user(&compare->sides[SIDE_DESTINATION].cluster, source->users[i].name);
 }
 
 /* Pairs */
@@ -47,7 +22,7 @@ bool user_pair_is_missing(const struct user_pair *pair, enum side side)
 {
 	const struct merged_user *merged = pair->merged[side];
 
-	return merged->holders < pair->compare->sides[side].cluster.n_hsms;
+	return merged->holders < pair->compare->sides[side].cluster.n_partitions;
 }
 
 bool user_pair_is_full(const struct user_pair *pair, enum side side)

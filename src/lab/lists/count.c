@@ -200,7 +200,7 @@ static bool is_admin_whole(const struct census *census)
 
 		if (!census->admin_saw[i] || key->view.owner[0] == '\0')
 			return false;
-		if (listed_key_shows(key, ATTR_CLASS) &&
+		if (!(key->absent & FACT(ATTR_CLASS)) &&
 		    (key->view.class == KEY_CLASS_SECRET || key->view.class == KEY_CLASS_PRIVATE))
 			is_wide = true;
 	}

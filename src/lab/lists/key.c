@@ -240,40 +240,24 @@ struct listed_key *lists_add_key(
 	return key;
 }
 
-bool listed_key_shows(const struct listed_key *key, enum key_attribute attribute)
+void listed_key_record(struct pool *pool, const struct listed_key *key, struct key_record *record)
 {
 	const struct key_view *view = &key->view;
+	const uint64_t unknown =
+	    key->absent | view->inconsistent | (key->has_quorum_values ? 0 : QUORUM_FACTS) |
+	    (view->owner[0] != '\0' ? 0 : FACT(FACT_OWNER)) |
+	    (key->refusal ? FACT(FACT_SHAREES) : 0) |
+	    (view->key_length_bytes > 0 ? 0 : FACT(ATTR_KEY_LENGTH_BYTES)) |
+	    (view->modulus_size_bits > 0 ? 0 : FACT(ATTR_MODULUS_SIZE_BITS)) |
+	    (view->curve != CURVE_NONE ? 0 : FACT(ATTR_CURVE)) |
+	    (view->mldsa_algorithm != MLDSA_NONE ? 0 : FACT(ATTR_MLDSA_ALGORITHM));
 
-	if (((key->absent | view->inconsistent) >> attribute) & 1U)
-		return false;
-	switch ((int)attribute) {
-	case ATTR_CHECK_VALUE:
-		return view->has_check_value;
-	case ATTR_KEY_LENGTH_BYTES:
-		return view->key_length_bytes > 0;
-	case ATTR_EC_POINT:
-		return view->ec_point.len > 0;
-	case ATTR_CURVE:
-		return view->curve != CURVE_NONE;
-	case ATTR_PUBLIC_EXPONENT:
-		return view->public_exponent.len > 0;
-	case ATTR_MODULUS:
-		return view->modulus.len > 0;
-	case ATTR_MODULUS_SIZE_BITS:
-		return view->modulus_size_bits > 0;
-	case ATTR_MLDSA_ALGORITHM:
-		return view->mldsa_algorithm != MLDSA_NONE;
-	case ATTR_WRAP_TEMPLATE:
-	case ATTR_UNWRAP_TEMPLATE:
-		return false;
-	default:
-		return true;
-	}
-}
-
-const char *listed_label_of(const struct key_view *key, char reference[KEY_REFERENCE_SIZE])
-{
-	if (key->label[0] != '\0')
-		return key->label;
-	return key_reference_text(key->reference, reference);
+	key_record_make(pool, record, view, ~unknown);
+	record->provenance = PROVENANCE_LISTED;
+	record->presumed = key->absent;
+	record->disputed = view->inconsistent;
+	record->is_inconsistent = key->is_inconsistent;
+	record->has_conflict = key->has_conflict;
+	record->is_omitted = key->is_omitted;
+	memcpy(record->fingerprint, key->fingerprint, sizeof(record->fingerprint));
 }

@@ -98,6 +98,11 @@ void lists_mark_keys_of(struct lists *lists, const char *username)
 		lists_copy_username(username, lists->notes[lists->n_notes - 1].keys_of);
 }
 
+bool listed_cluster_has_contents(const struct listed_cluster *cluster)
+{
+	return cluster->evidence->has_users || cluster->n_keys + cluster->n_omitted > 0;
+}
+
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster)
 {
 	size_t count = 0;

@@ -120,7 +120,7 @@ static void note_absent(
 static void omit_key(struct lists *lists, struct listed_cluster *cluster, struct listed_key *key)
 {
 	const bool is_session_key =
-	    listed_key_shows(key, ATTR_TOKEN) && !key_view_flag(&key->view, ATTR_TOKEN);
+	    !((key->absent | key->view.inconsistent | key->view.flags) & FACT(ATTR_TOKEN));
 	struct listed_key *omitted =
 	    is_session_key ? NULL : LISTS_ADD(lists, cluster->omitted, cluster->n_omitted);
 

@@ -2,6 +2,7 @@
 
 sources = files(
   'answer.c',
+  'clones.c',
   'cluster.c',
   'collected.c',
   'count.c',
@@ -12,7 +13,6 @@ sources = files(
   'json.c',
   'key.c',
   'lists.c',
-  'match.c',
   'merge.c',
   'origin.c',
   'prefix.c',

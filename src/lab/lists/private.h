@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "lab/lists.h"
+#include "lab/lists/evidence.h"
 #include "lab/lists/text.h"
 
 #include <stdbool.h>
@@ -27,36 +28,6 @@ struct lists_page {
 	bool is_merged;                 /* by collect, which names the users in it */
 	bool is_admins;                 /* and has seen that an admin's list has all these keys */
 	size_t first_lister, n_listers; /* those users, in listed_by of the evidence */
-};
-
-/* What the lists of a cluster have shown, and what remains to be put together. */
-struct lists_evidence {
-	bool is_described;            /* by the control plane */
-	bool is_active, is_migrating; /* by that description */
-	bool has_type, has_mode, has_hsms, has_users, has_anchors;
-	bool users_are_cut, anchors_are_cut; /* so an entry does not stand for a whole list */
-	char *certificate;                   /* the cluster's, as it is described */
-	uint64_t torn_anchors;               /* a bit for each anchor that some HSMs lack */
-	char **two_roles;                    /* users about whose role the HSMs disagree */
-	size_t n_two_roles;
-	size_t described_hsms;
-	unsigned quorum_services; /* a bit for each whose value is known */
-	struct lists_page *pages;
-	size_t n_pages;
-	char **listed_by; /* users whose keys are known to be all there */
-	size_t n_listed_by;
-	bool relies_on_admin; /* for the keys of a user without a list */
-	char **serials;       /* of HSMs */
-	size_t n_serials;
-	char **folders; /* taken for this cluster without having its id */
-	size_t n_folders;
-	char **described_in; /* the folders of the files that describe it, with their last slash */
-	size_t n_described_in;
-	char only_unlisted[USERNAME_MAX + 1]; /* the crypto user without a list, if there is one */
-	struct sdk3_answer *answers;
-	size_t n_answers;
-	const char *numbered_file; /* one whose name was taken for a handle or a user's id */
-	uint64_t sdk3_users;       /* how many the last listUsers found */
 };
 
 /* Answers of one operation of the control plane. */
@@ -200,8 +171,7 @@ bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1]);
 void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
     enum quorum_service service, uint64_t value);
 
-/* By its id, or the user's name; NULL: the lists have shown none so far. */
-struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
+/* NULL: the lists have shown none so far. */
 struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name);
 
 /* count.c */
@@ -221,7 +191,7 @@ void lists_presume(struct lists *lists, struct listed_cluster *cluster);
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster);
 /* merge.c: removes the keys that cannot be made, and names what is presumed of the others. */
 void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster);
-/* match.c: which clusters are clones, and which keys have the same material. */
-void lists_match(struct lists *lists);
+/* clones.c */
+void lists_find_clones(struct lists *lists);
 
 #endif

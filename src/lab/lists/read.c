@@ -43,7 +43,7 @@ static void finish(const struct lists_reader *reader)
 	if (lists->n_clusters > 0 && backups == 0 && !reader->backups.has_last)
 		lists_note_backups(
 		    lists, NULL, "no file has the answer of 'describe-backups'; none are presumed");
-	lists_match(lists);
+	lists_find_clones(lists);
 }
 
 int lists_read_files(

@@ -45,8 +45,9 @@ void name_list_add_key(struct name_list *list, const struct plan_key *key)
 {
 	char reference[KEY_REFERENCE_SIZE];
 
-	name_list_add(list,
-	    name_is_plain(key->label) ? key->label : key_reference_text(key->reference, reference));
+	name_list_add(list, name_is_plain(key->record->label)
+				? key->record->label
+				: key_reference_text(key->record->reference, reference));
 }
 
 const char *name_list_text(struct name_list *list)

@@ -5,7 +5,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 const char *route_name(enum route route)
@@ -123,7 +122,6 @@ int plan_fault(int rc, const struct error *refusal, struct error *err)
 
 void plan_done(struct plan *plan)
 {
-	free(plan->tags);
 	pool_done(&plan->pool);
 	*plan = (struct plan){.n_keys = 0};
 }
@@ -171,13 +169,11 @@ static int decide_all(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
-		rc = plan_read_destination(planner, err);
-	if (rc == 0)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
 	plan_find_presumed(planner);
-	plan_drop_copies(planner);
+	plan_list_destination_keys(planner);
 	plan_find_clashes(planner);
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
@@ -203,7 +199,6 @@ int plan_make(
 	store_end_read(store);
 	plan_side_done(&planner.source);
 	plan_side_done(&planner.destination);
-	twin_facts_done(&planner.facts);
 	pool_done(&planner.scratch);
 	return rc;
 }

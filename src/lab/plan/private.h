@@ -6,10 +6,8 @@
 #include "base/error.h"
 #include "base/plural.h"
 #include "lab/check.h"
-#include "lab/compare/cluster.h"
+#include "lab/inventory/inventory.h"
 #include "lab/plan.h"
-#include "lab/twin.h"
-#include "partition/merged/merged.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,31 +24,10 @@ struct name_list {
 
 /* A cluster as it is now. One that is yet to be made has a single, empty HSM without a row. */
 struct plan_side {
-	struct compared_cluster open;
-	struct merged_users users;
-	struct merged_keys keys;
-	struct twin_gaps gaps;
+	struct inventory cluster;
 	struct check_report checks;
-	const struct twin_record *record; /* NULL: it is no twin */
 	struct partition new_hsm;
-	const struct partition *hsms;
-	size_t n_hsms;
-	unsigned retention_days;     /* 0: unknown */
-	char vpc_id[32];             /* as this estate has it */
-	char security_group[32];     /* "": unknown */
 	struct name_list key_stores; /* that are bound to it */
-	enum mtls_level mtls_level;  /* of the real cluster */
-};
-
-/* A key by its material. */
-struct fingerprint {
-	struct key_digest digest;
-	enum key_class class;
-	size_t index; /* of the key in the plan */
-};
-struct fingerprints {
-	struct fingerprint *items;
-	size_t count;
 };
 
 /* How many of the moving keys the verdict has to mention. */
@@ -80,11 +57,9 @@ struct planner {
 	bool *is_needed; /* for each user: a moving key names it */
 	int64_t new_users;
 	struct key_counts arrivals; /* keys that the destination will have more */
-	/* The keys of the destination: first those that it holds, by reference. See keys/copies.c.
-	 */
-	struct present_key *present, **by_label;
-	size_t n_held;
-	struct fingerprints halves;     /* for KMS: of the source's pairs */
+	struct key_pairing copies;  /* of the keys of both sides, in their order */
+	struct plan_key **halves;   /* for KMS: of the source's pairs */
+	size_t n_halves;
 	signed char imports[KEY_TYPES]; /* whether PEM files can bring the type; 0: not asked yet */
 	struct plan_tally tally;
 	struct pool scratch; /* for what the plan does not keep */
@@ -123,32 +98,16 @@ void plan_side_done(struct plan_side *side);
 struct partition plan_new_hsm(
     const struct planner *planner, enum hsm_type type, enum cluster_mode mode);
 
-/* NULL if the side has no such key. */
-const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle);
-bool plan_key_is_consistent(const struct plan_side *side, const struct merged_key *key);
-/* The keys that the lists show and the twin lacks. *position begins as 0. NULL after the last. */
-const struct listed_key *plan_next_omitted_key(const struct plan_side *side, size_t *position);
-size_t plan_count_known_keys(const struct plan_side *side); /* with those */
 const char *plan_side_name(const struct planner *planner, const struct plan_side *side);
 
 /* place.c */
 
-/* Of a cluster that is open, and whose gaps are read. */
-MUST_CHECK int plan_read_place(
-    struct store *store, struct plan_side *side, struct plan_place *place, struct error *err);
+void plan_take_place(struct plan_side *side, struct plan_place *place);
 MUST_CHECK int plan_shape_new_cluster(struct planner *planner, struct error *err);
 /* Once the kind of destination is known. */
 void plan_find_presumed(struct planner *planner);
 /* Also true if that is unknown, unless the cluster lacks the user that a key store needs. */
 bool plan_may_have_key_store(const struct plan_side *side);
-
-/* keys/row.c */
-
-/* The key with the material that the lists show, if it is a twin's. It borrows from both. */
-struct key_view plan_real_view(
-    const struct plan_side *side, const struct key_view *key, const struct key_identity *identity);
-MUST_CHECK int plan_row_make(struct pool *pool, struct plan_key *row, const struct plan_side *side,
-    const struct key_view *key, const struct key_identity *identity, struct error *err);
 
 /* users.c */
 
@@ -171,15 +130,14 @@ enum copy_state { COPY_NONE, COPY_POSSIBLE, COPY_DIFFERENT, COPY_UNFINISHED, COP
 /* A key of the source, while its route is chosen. */
 struct candidate {
 	struct planner *planner;
-	const struct merged_key *merged;
-	const struct key_object *key;
+	size_t index;                 /* in the source's inventory */
+	const struct key_object *key; /* its outline */
 	struct plan_key *row;
 	bool is_selected, is_decided;
-	struct key_identity identity;
 	enum copy_state copy;
 	const char *doubt; /* why the copy's material may be another; or NULL */
 	/* What steps have found. */
-	bool is_consistent, needs_trust, is_present;
+	bool needs_trust, is_present;
 };
 /* Each step of a decision returns 0 also if it leaves the key to the next step. */
 typedef int plan_step_fn(struct candidate *candidate, struct error *err);
@@ -191,27 +149,18 @@ typedef int plan_step_fn(struct candidate *candidate, struct error *err);
 MUST_CHECK int plan_run_steps(
     struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
 
-/* keys/fingerprints.c */
-
-MUST_CHECK int fingerprints_add(struct pool *pool, struct fingerprints *list,
-    const struct key_object *key, size_t index, struct error *err);
-void fingerprints_sort(struct fingerprints *list);
-/* In a sorted list, the first of that material and class; or NULL. */
-const struct fingerprint *fingerprints_find(
-    const struct fingerprints *list, const struct key_digest *digest, enum key_class class);
-
 /* keys/copies.c */
 
 /* Before the keys of the source. */
-MUST_CHECK int plan_read_destination(struct planner *planner, struct error *err);
-/* A copy that is unfinished or equal stands for this key, and is not found again. */
+void plan_pair_keys(struct planner *planner);
+/* Tells the candidate and its row what that has found. */
 void plan_find_copy(struct candidate *candidate);
-/* After the keys of the source: keeps of the destination's those that only it has. */
-void plan_drop_copies(struct planner *planner);
+/* Lists the keys that only the destination has, or may be alone to have. */
+void plan_list_destination_keys(struct planner *planner);
 
 /* keys/clashes.c */
 
-/* After plan_drop_copies. */
+/* After plan_list_destination_keys. */
 void plan_find_clashes(struct planner *planner);
 
 /* keys/export.c: the steps by which a key leaves the source. */

@@ -1,12 +1,9 @@
 /* Finds the source and the destination, and chooses how a new cluster comes to be. */
 #include "lab/plan/private.h"
 
-#include "base/array.h"
-#include "localhsm/client-entry.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 int plan_locate(struct planner *planner, struct error *err)
@@ -41,23 +38,22 @@ int plan_locate(struct planner *planner, struct error *err)
 }
 
 /* Keeps the first reason why a client cannot work with the keys of a cluster. */
-static void find_obstacle(
-    struct planner *planner, const struct plan_side *side, const struct client_entry *entry)
+static void find_obstacle(struct planner *planner, const struct plan_side *side)
 {
-	const struct topology_cluster *cluster = &side->open.cluster;
+	const struct inventory *cluster = &side->cluster;
+	const struct inventory_hsm *faulty = inventory_faulty_hsm(cluster);
+	const struct client_entry *entry = &cluster->client;
 	char *obstacle = planner->obstacle;
 	const struct config *config = planner->request->config;
 	/* configure-cli changes no setting of a file with several clusters. */
 	const bool has_several = config && config_cluster_count(config) > 1;
 	bool is_mutual;
 
-	for (size_t i = 0; i < cluster->n_hsms && !*obstacle; i++) {
-		if (!compare_is_sound(&cluster->hsms[i]))
-			(void)snprintf(obstacle, sizeof(planner->obstacle),
-			    "%s has a fault, and the commands must reach every HSM. 'localhsm "
-			    "fault list' shows it.",
-			    cluster->hsms[i].hsm_id);
-	}
+	if (!*obstacle && faulty)
+		(void)snprintf(obstacle, sizeof(planner->obstacle),
+		    "%s has a fault, and the commands must reach every HSM. 'localhsm fault list' "
+		    "shows it.",
+		    faulty->hsm_id);
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
 	    !entry->takes_one_hsm)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
@@ -67,7 +63,7 @@ static void find_obstacle(
 		    has_several ? "set disable_key_availability_check in the configuration file"
 				: "run configure-cli with --disable-key-availability-check");
 	if (!*obstacle && entry->is_known && !entry->has_certificate &&
-	    partition_admit(side->hsms, NULL, &is_mutual, NULL) != 0)
+	    partition_admit(side->cluster.partitions, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    "%s enforces mutual TLS, and the client has no certificate for it. Run "
 		    "configure-cli %swith --client-cert-hsm-tls-file and "
@@ -75,77 +71,55 @@ static void find_obstacle(
 		    cluster->cluster_id, has_several ? "remove-cluster, then add-cluster " : "");
 }
 
+/* The plan keeps the records of the keys. */
 static int open_side(struct planner *planner, const char *id, struct plan_side *side,
     struct plan_place *place, struct error *err)
 {
-	const struct topology_cluster *cluster = &side->open.cluster;
-	const struct check_request request = {
-	    id, planner->request->config, SEVERITY_WARNING, &planner->facts};
-	struct store *store = estate_store(planner->estate);
-	struct client_entry entry;
-	int rc = compare_open_cluster(store, id, "used in a plan", false, &side->open, err);
+	struct inventory *cluster = &side->cluster;
+	int rc = inventory_open_active(
+	    &planner->plan->pool, planner->estate, id, "used in a plan", false, cluster, err);
 
+	if (rc == 0)
+		rc = inventory_read_surroundings(
+		    cluster, planner->estate, planner->request->config, err);
 	if (rc != 0)
 		return rc;
-	side->record = twin_record_of(&planner->facts, id);
-	side->hsms = side->open.hsms;
-	side->n_hsms = cluster->n_hsms;
-	rc = check_in_transaction(planner->estate, &request, &side->checks, err);
+	inventory_use_facts(cluster, &planner->facts);
+	planner->plan->gaps += cluster->gaps.count;
+	plan_take_place(side, place);
+	return 0;
+}
+
+/* Fingerprints take time. They find copies, and for KMS the halves of pairs. */
+static bool needs_fingerprints(const struct planner *planner)
+{
+	const struct inventory *source = &planner->source.cluster;
+
+	for (size_t i = 0; planner->request->to_kms && i < source->n_partitions; i++) {
+		if (source->key_counts[i].asymmetric > 0)
+			return true;
+	}
+	return planner->destination.cluster.merged_keys.count > 0;
+}
+
+static int read_side(struct planner *planner, struct plan_side *side, struct error *err)
+{
+	struct inventory *cluster = &side->cluster;
+	int rc =
+	    inventory_read_keys(cluster, needs_fingerprints(planner) ? cluster->store : NULL, err);
+
 	if (rc == 0)
-		rc = client_entry_find(store, planner->request->config, id, &entry, err);
+		rc = check_apply(cluster, SEVERITY_WARNING, &side->checks, err);
 	if (rc == 0)
-		find_obstacle(planner, side, &entry);
-	if (rc == 0)
-		rc = merged_users_list(side->hsms, side->n_hsms, &side->users, err);
-	if (rc == 0)
-		rc = merged_keys_list(side->hsms, side->n_hsms, &side->keys, err);
-	if (rc == 0)
-		rc = twin_gaps_read(store, id, &side->gaps, err);
-	planner->plan->gaps += side->gaps.count;
-	return rc == 0 ? plan_read_place(store, side, place, err) : rc;
+		rc = check_sort(&side->checks, err);
+	find_obstacle(planner, side);
+	return rc;
 }
 
 void plan_side_done(struct plan_side *side)
 {
-	compare_close_cluster(&side->open);
-	merged_users_done(&side->users);
-	free(side->keys.keys);
-	twin_gaps_done(&side->gaps);
+	inventory_done(&side->cluster);
 	check_report_done(&side->checks);
-}
-
-const struct merged_key *plan_find_key(const struct plan_side *side, uint64_t handle)
-{
-	const struct merged_keys *keys = &side->keys;
-
-	return array_find(
-	    &handle, keys->keys, keys->count, sizeof(*keys->keys), compare_references);
-}
-
-bool plan_key_is_consistent(const struct plan_side *side, const struct merged_key *key)
-{
-	return key->holders == side->n_hsms && !key->differs &&
-	       !twin_gaps_key_is_inconsistent(&side->gaps, key->handle);
-}
-
-const struct listed_key *plan_next_omitted_key(const struct plan_side *side, size_t *position)
-{
-	while (side->record && *position < side->record->n_keys) {
-		const struct listed_key *key = &side->record->keys[(*position)++];
-
-		if (key->is_omitted && !plan_find_key(side, key->view.reference))
-			return key;
-	}
-	return NULL;
-}
-
-size_t plan_count_known_keys(const struct plan_side *side)
-{
-	size_t count = side->keys.count;
-
-	for (size_t at = 0; plan_next_omitted_key(side, &at);)
-		count++;
-	return count;
 }
 
 const char *plan_side_name(const struct planner *planner, const struct plan_side *side)
@@ -159,22 +133,8 @@ struct partition plan_new_hsm(
 	struct partition hsm = {
 	    .store = estate_store(planner->estate), .row = {.type = type, .mode = mode}};
 
-	memcpy(hsm.row.lineage, planner->source.open.cluster.lineage, sizeof(hsm.row.lineage));
+	memcpy(hsm.row.lineage, planner->source.cluster.lineage, sizeof(hsm.row.lineage));
 	return hsm;
-}
-
-static int open_destination(struct planner *planner, struct error *err)
-{
-	const struct topology_cluster *source = &planner->source.open.cluster,
-				      *destination = &planner->destination.open.cluster;
-	int rc = open_side(planner, planner->request->destination_id, &planner->destination,
-	    &planner->plan->destination, err);
-
-	planner->plan->kind =
-	    memcmp(source->lineage, destination->lineage, sizeof(source->lineage)) == 0
-		? DESTINATION_CLONE
-		: DESTINATION_CLUSTER;
-	return rc;
 }
 
 /* The backup may be of any HSM. */
@@ -184,9 +144,9 @@ static int can_restore(const struct planner *planner, bool *can, struct error *e
 	struct error refusal = ERROR_INIT;
 	int rc = estate_check_backup_copy(planner->plan->source.region, to->region, &refusal);
 
-	for (size_t i = 0; rc == 0 && i < planner->source.n_hsms; i++)
-		rc = estate_check_restore(
-		    planner->estate, planner->source.hsms[i].row.id, to->type, to->mode, &refusal);
+	for (size_t i = 0; rc == 0 && i < planner->source.cluster.n_partitions; i++)
+		rc = estate_check_restore(planner->estate,
+		    planner->source.cluster.partitions[i].row.id, to->type, to->mode, &refusal);
 	*can = rc == 0;
 	return plan_fault(rc, &refusal, err);
 }
@@ -217,8 +177,8 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 	to->mode = request->has_mode ? request->mode : plan->source.mode;
 	to->n_hsms = plan->source.n_hsms;
 	planner->destination.new_hsm = plan_new_hsm(planner, to->type, to->mode);
-	planner->destination.hsms = &planner->destination.new_hsm;
-	planner->destination.n_hsms = 1;
+	planner->destination.cluster.partitions = &planner->destination.new_hsm;
+	planner->destination.cluster.n_partitions = 1;
 	rc = check_kind(planner, err);
 	if (rc == 0)
 		rc = can_restore(planner, &is_clone, err);
@@ -235,17 +195,27 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 int plan_open_sides(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
-	int rc = twin_facts_read(estate_store(planner->estate), &planner->facts, err);
+	struct plan_side *source = &planner->source, *destination = &planner->destination;
+	struct plan *plan = planner->plan;
+	const bool has_cluster = request->destination_id && !request->to_kms;
+	int rc = twin_facts_read(estate_store(planner->estate), &plan->pool, &planner->facts, err);
 
+	plan->kind = DESTINATION_KMS;
 	if (rc == 0)
+		rc = open_side(planner, request->source_id, source, &plan->source, err);
+	if (rc == 0 && has_cluster)
 		rc = open_side(
-		    planner, request->source_id, &planner->source, &planner->plan->source, err);
-	if (planner->source.record)
-		planner->plan->listed_at = planner->source.record->listed_at;
-	planner->plan->total_keys = planner->source.keys.count;
-	planner->plan->kind = DESTINATION_KMS;
+		    planner, request->destination_id, destination, &plan->destination, err);
+	if (rc == 0)
+		rc = read_side(planner, source, err);
+	plan->listed_at = source->cluster.lists.saved_at;
+	plan->total_keys = source->cluster.n_keys;
 	if (rc != 0 || request->to_kms)
 		return rc;
-	return request->destination_id ? open_destination(planner, err)
-				       : choose_new_cluster(planner, err);
+	if (!has_cluster)
+		return choose_new_cluster(planner, err);
+	plan->kind = inventory_are_clones(&source->cluster, &destination->cluster)
+			 ? DESTINATION_CLONE
+			 : DESTINATION_CLUSTER;
+	return read_side(planner, destination, err);
 }

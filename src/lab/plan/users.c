@@ -11,22 +11,17 @@
 #define FIRST_ADMIN "admin"
 #define BUILT_IN_USERS 2 /* of a new HSM */
 
-static int by_name(const void *name, const void *user)
-{
-	return strcmp(name, ((const struct merged_user *)user)->row.name);
-}
-
 const struct merged_user *plan_find_user(const struct plan_side *side, const char *name)
 {
-	const struct merged_users *users = &side->users;
+	const struct inventory_user *user = inventory_user(&side->cluster, name);
 
-	return array_find(name, users->users, users->count, sizeof(*users->users), by_name);
+	return user ? &side->cluster.merged_users.users[user - side->cluster.users] : NULL;
 }
 
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user)
 {
-	return user->holders == side->n_hsms && user->other_role == ROLE_NONE &&
-	       !user->lock_differs && !twin_gaps_user_is_inconsistent(&side->gaps, user->row.name);
+	return user->holders == side->cluster.n_partitions && user->other_role == ROLE_NONE &&
+	       !user->lock_differs && !inventory_user(&side->cluster, user->row.name)->is_disputed;
 }
 
 bool plan_has_admin(const struct plan_side *side)
@@ -55,14 +50,14 @@ static size_t decide_existing(
 static int ask_replicate(const struct planner *planner, const struct merged_user *user,
     struct error *refusal, struct error *err)
 {
-	const struct partition_row *from = &planner->source.hsms[user->first].row;
+	const struct partition_row *from = &planner->source.cluster.partitions[user->first].row;
 	struct user_copy copy = {.row = user->row, .type = from->type};
 	int rc = 0;
 
 	memcpy(copy.lineage, from->lineage, sizeof(copy.lineage));
-	for (size_t i = 0; rc == 0 && i < planner->destination.n_hsms; i++)
-		rc = partition_check_user_insertable(
-		    &planner->destination.hsms[i], &copy, planner->new_users, refusal);
+	for (size_t i = 0; rc == 0 && i < planner->destination.cluster.n_partitions; i++)
+		rc = partition_check_user_insertable(&planner->destination.cluster.partitions[i],
+		    &copy, planner->new_users, refusal);
 	secret_wipe(&copy, sizeof(copy));
 	return plan_fault(rc, refusal, err);
 }
@@ -78,7 +73,8 @@ static int decide_missing(
 {
 	const bool is_clone = planner->plan->kind == DESTINATION_CLONE;
 	struct error refusal = ERROR_INIT;
-	int rc = partition_check_user_room(planner->destination.hsms, planner->new_users, &refusal);
+	int rc = partition_check_user_room(
+	    planner->destination.cluster.partitions, planner->new_users, &refusal);
 
 	if (rc != 0) {
 		*decision =
@@ -146,7 +142,7 @@ static int decide(
 
 static void list_destination_users(struct planner *planner)
 {
-	const struct merged_users *users = &planner->destination.users;
+	const struct merged_users *users = &planner->destination.cluster.merged_users;
 	struct plan *plan = planner->plan;
 
 	for (size_t i = 0; i < users->count; i++) {
@@ -164,7 +160,7 @@ static void list_destination_users(struct planner *planner)
 
 int plan_users(struct planner *planner, struct error *err)
 {
-	const struct merged_users *users = &planner->source.users;
+	const struct merged_users *users = &planner->source.cluster.merged_users;
 	struct plan *plan = planner->plan;
 	int rc = 0;
 

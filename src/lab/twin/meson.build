@@ -4,9 +4,10 @@ sources = files(
   'password.c',
   'facts/facts.c',
   'facts/gaps.c',
-  'facts/pair.c',
+  'facts/origin.c',
   'write/cluster.c',
   'write/material.c',
+  'write/share.c',
   'write/write.c',
 )
 twin = static_library('twin', sources, kwargs: layer)

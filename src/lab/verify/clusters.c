@@ -2,25 +2,18 @@
 #include "lab/verify/private.h"
 
 #include "base/error.h"
-#include "lab/lists/private.h"
 
 #include <string.h>
 
 enum identity { IDENTITY_UNKNOWN, IDENTITY_SAME, IDENTITY_OTHER };
 
 /* A twin has the id of its original, and only the certificate tells them apart. */
-static enum identity identify(struct verification *verification, const struct side *side)
+static enum identity identify(const struct side *side)
 {
-	struct error failure = ERROR_INIT;
-	char listed[TWIN_SHA256_SIZE];
-
-	if (!side->certificate || !side->cluster || !side->cluster->certificate)
+	if (!side->certificate || !side->cluster || side->cluster->certificate_sha256[0] == '\0')
 		return IDENTITY_UNKNOWN;
-	if (twin_certificate_sha256(side->cluster->certificate, listed, &failure) != 0) {
-		verification->pool.failed = true;
-		return IDENTITY_UNKNOWN;
-	}
-	return strcmp(listed, side->certificate) == 0 ? IDENTITY_SAME : IDENTITY_OTHER;
+	return strcmp(side->cluster->certificate_sha256, side->certificate) == 0 ? IDENTITY_SAME
+										 : IDENTITY_OTHER;
 }
 
 static void refuse_other_cluster(struct verification *verification, const struct side *side)
@@ -35,11 +28,11 @@ static void refuse_other_cluster(struct verification *verification, const struct
 static bool has_planned_material(const struct verification *verification, const struct side *side)
 {
 	for (size_t i = 0; i < verification->plan.n_keys; i++) {
-		const struct key_facts *planned = &verification->plan.keys[i].facts;
-		const struct key_facts *listed =
+		const struct key_record *planned = &verification->plan.keys[i].facts;
+		const struct key_record *listed =
 		    FIND_REFERENCE(side->keys, side->n_keys, planned->reference);
 
-		if (listed && facts_proof(planned, listed))
+		if (listed && key_same_material(planned, listed, NULL) == MATCH_SAME)
 			return true;
 	}
 	return false;
@@ -50,9 +43,8 @@ void verify_find_source(struct verification *verification)
 	struct side *source = &verification->source;
 	enum identity identity;
 
-	source->cluster = verify_find_lists(verification, source->id);
-	verify_load_keys(verification, source);
-	identity = identify(verification, source);
+	verify_load_side(verification, source);
+	identity = identify(source);
 	verification->is_rehearsal = source->is_twin && identity == IDENTITY_OTHER;
 	verification->knows_material =
 	    !source->is_twin || identity == IDENTITY_SAME ||
@@ -83,11 +75,12 @@ static const char *find_only_other(const struct verification *verification, bool
 {
 	const char *found = NULL;
 
-	for (size_t i = 0; i < verification->twin.n_clusters; i++) {
-		const struct listed_cluster *cluster = &verification->twin.clusters[i];
+	for (size_t i = 0; i < verification->listed.n_clusters; i++) {
+		const struct listed_cluster *cluster = &verification->listed.clusters[i];
 
 		if (!is_plain_word(cluster->cluster_id) ||
-		    cluster == verification->source.cluster || !verify_has_lists(cluster) ||
+		    strcmp(cluster->cluster_id, verification->source.id) == 0 ||
+		    !listed_cluster_has_contents(cluster) ||
 		    (needs_tag && !has_runbook_tag(cluster)))
 			continue;
 		if (found)
@@ -146,14 +139,13 @@ static void compare_setting(struct verification *verification, enum shown_fact f
 static void check_destination(struct verification *verification)
 {
 	const struct side *side = &verification->destination;
-	const struct listed_cluster *cluster = side->cluster,
-				    *source = verification->source.cluster;
+	const struct inventory *cluster = side->cluster, *source = verification->source.cluster;
 
-	if (!(side->is_twin && verification->is_rehearsal) &&
-	    identify(verification, side) == IDENTITY_OTHER)
+	if (!(side->is_twin && verification->is_rehearsal) && identify(side) == IDENTITY_OTHER)
 		refuse_other_cluster(verification, side);
-	if (is_clone(&verification->plan) && source && source->certificate &&
-	    cluster->certificate && strcmp(source->certificate, cluster->certificate) != 0)
+	if (is_clone(&verification->plan) && source && source->certificate_sha256[0] != '\0' &&
+	    cluster->certificate_sha256[0] != '\0' &&
+	    strcmp(source->certificate_sha256, cluster->certificate_sha256) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination is no clone of the source: their certificates differ.");
 	compare_setting(
@@ -161,7 +153,7 @@ static void check_destination(struct verification *verification)
 	compare_setting(
 	    verification, SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
 	compare_setting(verification, SHOWN_REGION, "region", side->region, cluster->region);
-	if (cluster->evidence->is_described && !cluster->evidence->is_active)
+	if (cluster->lists.is_inactive)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination is not ACTIVE. Wait until it is, and run collect again.");
 	/* The run has an option for their number. */
@@ -178,6 +170,7 @@ static void take_source_as_destination(struct verification *verification)
 
 	destination->cluster = source->cluster;
 	destination->keys = source->keys;
+	destination->is_paired = source->is_paired;
 	destination->n_keys = source->n_keys;
 	source->cluster = NULL;
 	source->keys = NULL;
@@ -188,8 +181,8 @@ int verify_find_destination(
     struct verification *verification, const char *new_cluster, struct error *err)
 {
 	struct side *side = &verification->destination;
-	int rc = lists_resolve_name(
-	    &verification->twin, &verification->named, &verification->request.destination_id, err);
+	int rc = lists_resolve_name(&verification->listed, &verification->named,
+	    &verification->request.destination_id, err);
 
 	if (rc == 0)
 		rc = check_given_id(verification, err);
@@ -200,8 +193,7 @@ int verify_find_destination(
 	} else {
 		if (!side->id)
 			find_new_cluster(verification, new_cluster);
-		side->cluster = verify_find_lists(verification, side->id);
-		verify_load_keys(verification, side);
+		verify_load_side(verification, side);
 	}
 	if (side->cluster)
 		check_destination(verification);

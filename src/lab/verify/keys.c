@@ -34,36 +34,34 @@ static void prepare(struct verification *verification, struct planned_key *key)
 	const uint64_t reference = key->facts.reference;
 
 	if (!verification->knows_material)
-		facts_forget(&key->facts, MATERIAL_FACTS);
+		key->facts.known &= ~MATERIAL_FACTS;
 	key->claim = FIND_REFERENCE(verification->claims, verification->n_claims, reference);
 	key->on_source = FIND_REFERENCE(source->keys, source->n_keys, reference);
 	key->wanted = key->facts;
-	for (unsigned fact = 0; key->on_source && fact < FACTS; fact++) {
-		if (!key->wanted.of[fact])
-			key->wanted.of[fact] = key->on_source->of[fact];
+	if (key->on_source) {
+		key_record_complete(&key->wanted, key->on_source, ALL_FACTS);
+		source->is_paired[key->on_source - source->keys] = true;
 	}
-	if (key->on_source)
-		key->on_source->is_paired = true;
 	/* A plan that was made after a killed run has that run's transport keys. */
-	key->is_transport_key = facts_are_of_transport_key(&key->wanted);
+	key->is_transport_key = plan_is_transport_key(&key->wanted);
 	key->must_arrive =
 	    !key->is_transport_key && (route_moves(key->route) || is_in_place(verification));
 	if (!verify_keeps_reference(&verification->plan, key)) {
-		facts_forget(&key->wanted, ORIGIN_FACTS);
+		key->wanted.known &= ~ORIGIN_FACTS;
 		if (key->new_label)
-			key->wanted.of[ATTR_LABEL] = key->new_label;
+			key_record_set_label(&key->wanted, key->new_label);
 	}
 }
 
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
-    const struct key_facts *expected, const struct key_facts *actual)
+    const struct key_record *expected, const struct key_record *actual)
 {
-	which &= facts_differing(expected, actual);
-	for (unsigned fact = 0; fact < FACTS; fact++) {
+	which = key_differences(expected, actual, which);
+	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
 		if (which & FACT(fact))
 			verify_add_difference(verification, row,
-			    &(struct mismatch){
-				fact_name(fact), expected->of[fact], actual->of[fact]});
+			    &(struct mismatch){key_fact_name(fact), key_value(expected, fact),
+				key_value(actual, fact)});
 	}
 }
 
@@ -100,7 +98,7 @@ static void judge_absent(struct verification *verification, struct row *row)
 static void judge_copy(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
-	const struct key_facts *copy = key->copy;
+	const struct key_record *copy = key->copy;
 
 	row->new_reference = verify_reference(verification, copy->reference);
 	if (verify_keeps_reference(&verification->plan, key) &&
@@ -111,17 +109,16 @@ static void judge_copy(struct verification *verification, const struct planned_k
 	if (copy->is_inconsistent)
 		verify_add_difference(
 		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
-	row->proof = facts_proof(&key->wanted, copy);
-	row->result = row->proof ? RESULT_SAME : RESULT_UNPROVED;
-	if (!copy->of[ATTR_KEY_TYPE]) {
+	verify_prove(verification, row, &key->wanted, copy);
+	if (!key_value(copy, ATTR_KEY_TYPE)) {
 		verify_add_detail(
 		    verification, row, "The lists show only its reference and its label.");
 		return;
 	}
-	tally->unshown |= facts_known(&key->wanted) & ~facts_known(copy);
-	if (!facts_proof(copy, copy))
+	tally->unshown |= key->wanted.known & ~copy->known;
+	if (!key_evidence(copy).digits)
 		verify_add_detail(verification, row, "The lists show nothing of its material.");
-	else if (!facts_proof(&key->wanted, &key->wanted))
+	else if (!key_evidence(&key->wanted).digits)
 		verify_add_detail(verification, row, "Nothing shows the material of the original.");
 }
 
@@ -147,14 +144,15 @@ static void weigh_claim(struct verification *verification, struct row *row, stru
 
 static struct row begin_row(struct verification *verification, const struct planned_key *key)
 {
-	const struct key_facts *original = key->facts.of[ATTR_LABEL] ? &key->facts : &key->wanted;
-	const char *owner = key->wanted.of[FACT_OWNER];
+	const struct key_record *original =
+	    key_value(&key->facts, ATTR_LABEL) ? &key->facts : &key->wanted;
+	const char *owner = key_value(&key->wanted, FACT_OWNER);
 
 	return (struct row){
-	    .name = or_empty(original->of[ATTR_LABEL]),
+	    .name = or_empty(key_value(original, ATTR_LABEL)),
 	    .old_reference = verify_reference(verification, key->facts.reference),
 	    .new_reference = "",
-	    .owner = owner || !key->copy ? owner : key->copy->of[FACT_OWNER],
+	    .owner = owner || !key->copy ? owner : key_value(key->copy, FACT_OWNER),
 	    .route = key->route < ROUTES ? route_name(key->route) : NULL,
 	    .is_planned = key->must_arrive,
 	    .claim = key->claim,
@@ -179,7 +177,7 @@ static void leave(struct verification *verification, const struct planned_key *k
 {
 	row->detail = key->reason ? key->reason : "The plan does not select the key.";
 	verify_add_row(verification, &verification->left, row);
-	if (facts_are_of_kms_user(&key->wanted)) {
+	if (is_of_kms_user(&key->wanted)) {
 		row->result = RESULT_UNPROVED;
 		row->detail = "The plan does not move it.";
 		end_row(verification, row);
@@ -213,34 +211,34 @@ static void judge(
 	end_row(verification, &row);
 }
 
-static struct row begin_extra_row(const struct key_facts *key)
+static struct row begin_extra_row(const struct key_record *key)
 {
-	return (struct row){.name = or_empty(key->of[ATTR_LABEL]),
+	return (struct row){.name = or_empty(key_value(key, ATTR_LABEL)),
 	    .old_reference = "",
 	    .new_reference = "",
-	    .owner = key->of[FACT_OWNER],
+	    .owner = key_value(key, FACT_OWNER),
 	    .result = RESULT_EXTRA};
 }
 
 /* The label suffices if the key is newer than the plan. Early plans do not have all keys. */
 static bool may_be_transport_key(
-    const struct verification *verification, const struct key_facts *key)
+    const struct verification *verification, const struct key_record *key)
 {
-	return verification->plan.has_attributes && !key->is_paired &&
-	       facts_have_transport_label(key) && !verify_was_there(verification, key);
+	return verification->plan.has_attributes && plan_has_transport_label(key) &&
+	       !verify_was_there(verification, key);
 }
 
 static void add_transport_keys(struct verification *verification, const struct side *side)
 {
 	for (size_t i = 0; i < side->n_keys; i++) {
-		struct key_facts *key = &side->keys[i];
+		const struct key_record *key = &side->keys[i];
 		struct row row = begin_extra_row(key);
-		const bool is_certain = facts_are_of_transport_key(key);
+		const bool is_certain = plan_is_transport_key(key);
 		const char *reference;
 
-		if (!is_certain && !may_be_transport_key(verification, key))
+		if (!is_certain && (side->is_paired[i] || !may_be_transport_key(verification, key)))
 			continue;
-		key->is_paired = true;
+		side->is_paired[i] = true;
 		reference = verify_reference(verification, key->reference);
 		*(side == &verification->source ? &row.old_reference : &row.new_reference) =
 		    reference;
@@ -259,35 +257,32 @@ static void add_transport_keys(struct verification *verification, const struct s
 }
 
 /* A backup also carries a key that is newer than the plan. */
-static struct key_facts *find_in_clone(
-    const struct verification *verification, const struct key_facts *key)
+static bool take_from_clone(const struct verification *verification, const struct key_record *key)
 {
 	const struct side *side = &verification->destination;
-	struct key_facts *copy = FIND_REFERENCE(side->keys, side->n_keys, key->reference);
+	const struct key_record *copy = FIND_REFERENCE(side->keys, side->n_keys, key->reference);
 
-	return is_clone(&verification->plan) && copy && !copy->is_paired &&
-		       facts_differing(key, copy) == 0
-		   ? copy
-		   : NULL;
+	if (!is_clone(&verification->plan) || !copy || side->is_paired[copy - side->keys] ||
+	    key_differences(key, copy, ALL_FACTS) != 0)
+		return false;
+	side->is_paired[copy - side->keys] = true;
+	return true;
 }
 
 static void add_unplanned_keys(struct verification *verification, struct tally *tally)
 {
 	for (size_t i = 0; i < verification->source.n_keys; i++) {
-		const struct key_facts *key = &verification->source.keys[i];
+		const struct key_record *key = &verification->source.keys[i];
 		struct row row = begin_extra_row(key);
-		struct key_facts *copy;
 
-		if (key->is_paired)
+		if (verification->source.is_paired[i])
 			continue;
 		row.old_reference = verify_reference(verification, key->reference);
 		row.detail = "The source has this key, and the plan lacks it.";
-		copy = find_in_clone(verification, key);
-		if (copy) {
-			copy->is_paired = true;
+		if (take_from_clone(verification, key)) {
 			row.new_reference = row.old_reference;
 			verify_add_detail(verification, &row, "The clone has it, too.");
-		} else if (!facts_are_of_kms_user(key)) {
+		} else if (!is_of_kms_user(key)) {
 			tally->new_keys++;
 		}
 		end_row(verification, &row);
@@ -297,10 +292,10 @@ static void add_unplanned_keys(struct verification *verification, struct tally *
 static void add_extra_keys(struct verification *verification)
 {
 	for (size_t i = 0; i < verification->destination.n_keys; i++) {
-		const struct key_facts *key = &verification->destination.keys[i];
+		const struct key_record *key = &verification->destination.keys[i];
 		struct row row = begin_extra_row(key);
 
-		if (key->is_paired)
+		if (verification->destination.is_paired[i])
 			continue;
 		row.new_reference = verify_reference(verification, key->reference);
 		row.detail =
@@ -317,12 +312,12 @@ static void report_unshown(struct verification *verification, uint64_t unshown)
 {
 	struct bytes text = BYTES_INIT;
 
-	for (unsigned fact = 0; fact < FACTS; fact++) {
+	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
 		if (unshown & FACT(fact))
 			bytes_append_format(&text, "%s%s",
 			    text.len > 0 ? ", "
 					 : "What the destination's lists lack of some keys: ",
-			    fact_name(fact));
+			    key_fact_name(fact));
 	}
 	bytes_append_char(&text, '.');
 	verify_unchecked(verification, pool_take(&verification->pool, &text));

@@ -3,7 +3,6 @@
 
 #include "base/array.h"
 #include "json/json.h"
-#include "lab/lists/private.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,8 +39,9 @@ static void take_key(struct verification *verification, const struct json *objec
 	key->expires = strcmp(json_text(metadata, "ExpirationModel"), "KEY_MATERIAL_EXPIRES") == 0;
 	key->facts.reference = described_reference(verification, key->description);
 	if (*key->arn == '\0' || *key->state == '\0' ||
-	    (*public_key != '\0' && !(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
-					facts_from_public_key(verification, &key->facts, &spki))))
+	    (*public_key != '\0' &&
+		!(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
+		    record_from_public_key(&verification->pool, &spki, &key->facts))))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The KMS key in line %zu of " KMS_LIST " cannot be read. Save the list again.",
 		    json_line(object));
@@ -89,7 +89,7 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 {
 	const bool fits = !differs(key->kms_spec, candidate->spec) &&
 			  !differs(key->kms_usage, candidate->usage) &&
-			  facts_differing(&key->wanted, &candidate->facts) == 0;
+			  key_differences(&key->wanted, &candidate->facts, ALL_FACTS) == 0;
 
 	return 4U * has_material(candidate) + 2U * fits + is_claimed(key, candidate);
 }
@@ -118,10 +118,10 @@ void verify_pair_kms_keys(struct verification *verification)
 		const struct kms_key wanted = {.arn = key->claim ? key->claim->new_reference : ""};
 		struct kms_key *claimed = bsearch(&wanted, all, count, sizeof(*all), compare_texts);
 
-		if (claimed && claimed->facts.reference == 0 && !claimed->facts.is_paired)
+		if (claimed && claimed->facts.reference == 0 && !claimed->is_paired)
 			offer(key, claimed);
 		if (key->kms_key)
-			key->kms_key->facts.is_paired = true;
+			key->kms_key->is_paired = true;
 	}
 }
 
@@ -141,6 +141,7 @@ void verify_judge_kms_key(
 	    key->private_key != 0 ? FIND_REFERENCE(plan->keys, plan->n_keys, key->private_key)
 				  : key;
 	const struct kms_key *copy = holder ? holder->kms_key : NULL;
+	struct key_record held;
 
 	row->result = verification->has_kms_list ? RESULT_MISSING : RESULT_UNPROVED;
 	if (!verification->has_kms_list)
@@ -159,11 +160,13 @@ void verify_judge_kms_key(
 		compare(verification, row, "expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE",
 		    "KEY_MATERIAL_EXPIRES");
 	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, &copy->facts);
-	row->proof = facts_proof(&key->wanted, &copy->facts);
-	row->result = row->proof ? RESULT_SAME : RESULT_UNPROVED;
-	if (!facts_proof(&copy->facts, &copy->facts))
+	/* A KMS key has both halves of a pair. */
+	held = copy->facts;
+	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
+	verify_prove(verification, row, &key->wanted, &held);
+	if (!key_evidence(&copy->facts).digits)
 		row->detail = "The list of KMS shows nothing of its material.";
-	else if (!facts_proof(&key->wanted, &key->wanted))
+	else if (!key_evidence(&key->wanted).digits)
 		row->detail = "Nothing shows the material of the original.";
 }
 
@@ -172,7 +175,7 @@ void verify_add_extra_kms_keys(struct verification *verification)
 	for (size_t i = 0; i < verification->n_kms_keys; i++) {
 		const struct kms_key *key = &verification->kms_keys[i];
 
-		if (!key->facts.is_paired)
+		if (!key->is_paired)
 			verify_add_row(verification, &verification->keys,
 			    &(struct row){.name = key->description,
 				.old_reference = "",

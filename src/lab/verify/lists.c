@@ -1,4 +1,4 @@
-/* Reads the lists as a twin does, and says where they are incomplete or old. */
+/* Reads the lists and says where they are incomplete or old. */
 #include "lab/verify/private.h"
 
 #include "base/array.h"
@@ -6,7 +6,6 @@
 #include "base/files.h"
 #include "base/time.h"
 #include "json/json.h"
-#include "lab/lists/private.h"
 #include "localhsm/api-kms.h"
 
 #include <stdlib.h>
@@ -43,14 +42,14 @@ static void read_kms_list(struct verification *verification, const struct lists_
 
 int verify_read_lists(struct verification *verification, struct error *err)
 {
-	struct lists *twin = &verification->twin;
+	struct lists *lists = &verification->listed;
 	struct lists_file *files = NULL;
 	size_t count = 0;
-	int rc = lists_load_files(verification->lists.path, twin, &files, &count, err);
+	int rc = lists_load_files(verification->lists.path, lists, &files, &count, err);
 
 	if (rc == 0) {
 		verification->lists.sha256 = digest_files(verification, files, count);
-		rc = lists_read_files(files, count, twin, err);
+		rc = lists_read_files(files, count, lists, err);
 	}
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (i == 0 || files[i].modified < verification->oldest_file)
@@ -62,43 +61,47 @@ int verify_read_lists(struct verification *verification, struct error *err)
 	return rc;
 }
 
-/* describe-clusters also shows the other clusters of a region. */
-bool verify_has_lists(const struct listed_cluster *cluster)
-{
-	return cluster->evidence->has_users || cluster->n_keys + cluster->n_omitted > 0;
-}
-
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id)
 {
 	const struct listed_cluster *cluster =
-	    id ? lists_find_cluster(&verification->twin, id) : NULL;
+	    id ? lists_find_cluster(&verification->listed, id) : NULL;
 
-	return cluster && verify_has_lists(cluster) ? cluster : NULL;
+	return cluster && listed_cluster_has_contents(cluster) ? cluster : NULL;
 }
 
-void verify_load_keys(struct verification *verification, struct side *side)
+void verify_load_side(struct verification *verification, struct side *side)
 {
-	const struct listed_cluster *cluster = side->cluster;
-	const size_t count = cluster ? cluster->n_keys + cluster->n_omitted : 0;
+	const struct lists *lists = &verification->listed;
+	const struct listed_cluster *listed = verify_find_lists(verification, side->id);
+	struct pool *pool = &verification->pool;
+	struct error failure = ERROR_INIT;
+	struct inventory *cluster;
 
-	side->keys = pool_array(&verification->pool, count, sizeof(*side->keys));
-	for (size_t i = 0; side->keys && i < count; i++) {
-		struct key_facts *key = &side->keys[side->n_keys++];
-
-		facts_from_list(verification, key,
-		    i < cluster->n_keys ? &cluster->keys[i]
-					: &cluster->omitted[i - cluster->n_keys]);
-		/* All other users have listed their keys, so the rest is this user's. */
-		if (!key->of[FACT_OWNER] && strcmp(cluster->evidence->only_unlisted, KMS_USER) == 0)
-			key->of[FACT_OWNER] = KMS_USER;
+	if (!listed)
+		return;
+	cluster = pool_array(pool, 1, sizeof(*cluster));
+	if (cluster && inventory_from_lists(pool, lists, listed, 0, cluster, &failure) == 0)
+		side->is_paired = pool_array(pool, cluster->n_keys, sizeof(*side->is_paired));
+	if (!cluster || !side->is_paired) {
+		pool->failed = true;
+		return;
 	}
-	array_sort(side->keys, side->n_keys, sizeof(*side->keys), compare_references);
+	side->cluster = cluster;
+	side->keys = cluster->keys;
+	side->n_keys = cluster->n_keys;
+	for (struct key_record *key = cluster->keys; key < cluster->keys + cluster->n_keys; key++) {
+		key_record_normalize(pool, key);
+		/* All other users have listed their keys, so the rest is this user's. */
+		if (!key_knows(key, FACT(FACT_OWNER)) &&
+		    strcmp(cluster->lists.only_unlisted, KMS_USER) == 0)
+			key_record_set_owner(key, KMS_USER);
+	}
 }
 
 bool verify_would_show(const struct side *side, const char *owner)
 {
-	const struct listed_cluster *cluster = side->cluster;
+	const struct inventory *cluster = side->cluster;
 
 	if (!cluster || !(cluster->shown & SHOWN_USERS))
 		return false;
@@ -126,8 +129,8 @@ static void report_gaps(struct verification *verification)
 	struct side *destination = &verification->destination;
 	bool lacks_kms_user = false;
 
-	for (size_t i = 0; i < verification->twin.n_notes; i++) {
-		const struct lists_note *note = &verification->twin.notes[i];
+	for (size_t i = 0; i < verification->listed.n_notes; i++) {
+		const struct lists_note *note = &verification->listed.notes[i];
 		const struct side *side = is_about(note, destination) ? destination
 					  : is_about(note, &verification->source)
 					      ? &verification->source
@@ -167,7 +170,7 @@ static int64_t time_of_plan(const struct verification *verification)
 
 static void check_age(struct verification *verification, const struct side *side)
 {
-	const int64_t planned = time_of_plan(verification), dated = side->cluster->listed_at;
+	const int64_t planned = time_of_plan(verification), dated = side->cluster->lists.saved_at;
 	/* Copying makes a file younger, so its time can only show that it is too old. */
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];
@@ -189,7 +192,7 @@ static void check_age(struct verification *verification, const struct side *side
 /* Coverage is "full" if all HSMs have a key that the client has reached. */
 static void check_reach(struct verification *verification, const struct side *side)
 {
-	const size_t reached = side->cluster->evidence->n_serials, all = side->cluster->n_hsms;
+	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
 
 	if (reached == 0)
 		verify_unchecked(verification,
@@ -210,7 +213,7 @@ static void check_side(struct verification *verification, const struct side *sid
 	if (side->cluster) {
 		check_age(verification, side);
 		check_reach(verification, side);
-		if (side->cluster->evidence->relies_on_admin)
+		if (side->cluster->lists.relies_on_admin)
 			verify_unchecked(
 			    verification, pool_format(&verification->pool,
 					      "Whether users of the %s without a list own keys "
@@ -228,13 +231,13 @@ static void check_side(struct verification *verification, const struct side *sid
 /* A clone looks like its source, and so would the source's lists under the clone's name. */
 static void check_hsms_differ(struct verification *verification)
 {
-	const struct listed_cluster *from = verification->source.cluster,
-				    *to = verification->destination.cluster;
+	const struct inventory *from = verification->source.cluster,
+			       *to = verification->destination.cluster;
 
-	if (!from || !to || to->evidence->n_serials == 0)
+	if (!from || !to || to->lists.n_serials == 0)
 		return;
-	for (size_t i = 0; i < from->evidence->n_serials; i++) {
-		if (strcmp(from->evidence->serials[i], to->evidence->serials[0]) != 0)
+	for (size_t i = 0; i < from->lists.n_serials; i++) {
+		if (strcmp(from->lists.serials[i], to->lists.serials[0]) != 0)
 			continue;
 		verify_fail(verification, TOPIC_LISTS,
 		    "The lists of both sides have the serial number of one HSM, so they are of one "

@@ -2,7 +2,6 @@
 
 sources = files(
   'clusters.c',
-  'facts.c',
   'json.c',
   'keys.c',
   'kms.c',
@@ -10,6 +9,7 @@ sources = files(
   'page.c',
   'pair.c',
   'plan.c',
+  'record.c',
   'results.c',
   'store.c',
   'users.c',

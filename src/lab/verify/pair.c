@@ -1,196 +1,143 @@
-/*
- * Finds the copy of each key on a cluster. A wrapped key has a new reference, and labels need not
- * be unique. So the rounds go from keys that are equal in everything to those that only look alike,
- * and a key that was changed cannot take the copy of another.
- */
+/* Finds the copy of each key on a cluster. */
 #include "lab/verify/private.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #define NAME_FACTS (FACT(FACT_OWNER) | FACT(ATTR_LABEL))
+#define NAMESAKE (NAME_FACTS | KIND_FACTS)
 
-struct round {
-	uint64_t facts;
-	enum {
-		ANY_KEY,
-		CLAIMED_KEY,   /* the one that the CSV names, by the facts that are known of both */
-		WITH_MATERIAL, /* keys whose material is shown */
-		BRIEF_KEY,     /* keys of which the lists show only the label */
-	} among;
+enum purpose {
+	ANY_KEY,
+	CLAIMED_KEY, /* the one that the CSV names, by the facts that are known of both */
+	BRIEF_KEY,   /* keys of which the lists show only the label */
 };
 
-static const struct round rounds[] = {
-    {ALL_FACTS, CLAIMED_KEY},
-    {ALL_FACTS & ~ORIGIN_FACTS, ANY_KEY},
+static const struct key_round rounds[] = {
+    {ALL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
+    {NAMESAKE | SETTING_FACTS, SAME_MATERIAL},
     /* Attributes were changed. */
-    {NAME_FACTS | KIND_FACTS | MATERIAL_FACTS, CLAIMED_KEY},
-    {NAME_FACTS | KIND_FACTS | MATERIAL_FACTS, ANY_KEY},
+    {NAMESAKE | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
+    {NAMESAKE, SAME_MATERIAL},
     /* So was the label. */
-    {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, CLAIMED_KEY},
-    {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, WITH_MATERIAL},
+    {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
+    {FACT(FACT_OWNER) | KIND_FACTS, ALIKE_MATERIAL},
+    /* The lists show too little of the material. */
+    {NAMESAKE | SETTING_FACTS, POSSIBLE_MATERIAL},
+    {NAMESAKE, POSSIBLE_MATERIAL},
     /* Another key took its place. */
-    {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_KEY},
-    {NAME_FACTS | FACT(ATTR_CLASS), ANY_KEY},
-    {FACT(ATTR_LABEL), BRIEF_KEY},
+    {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
+    {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
+    {FACT(ATTR_LABEL), ANY_MATERIAL, BRIEF_KEY},
 };
 
-/* A key that lacks its copy, or one of the destination that is free. */
-struct entry {
-	const struct key_facts *facts;
-	uint64_t compared;
-	struct planned_key *planned; /* NULL: of the destination */
-	struct key_facts *listed;
-};
-
-static void pair(struct planned_key *key, struct key_facts *copy)
-{
-	key->copy = copy;
-	copy->is_paired = true;
-}
-
-static int compare_facts(const struct entry *a, const struct entry *b)
-{
-	for (unsigned fact = 0; fact < FACTS; fact++) {
-		const char *one = a->facts->of[fact], *other = b->facts->of[fact];
-		int order;
-
-		if (!(a->compared & FACT(fact)) || one == other)
-			continue;
-		order = one && other ? strcmp(one, other) : (one != NULL) - (other != NULL);
-		if (order != 0)
-			return order;
-	}
-	return 0;
-}
-
-/* Among equal keys, those of the plan come first. */
-static int by_facts(const void *a, const void *b)
-{
-	const struct entry *one = a, *other = b;
-	int order = compare_facts(one, other);
-
-	if (order == 0)
-		order = (one->planned == NULL) - (other->planned == NULL);
-	if (order == 0)
-		order = COMPARE(one->facts->reference, other->facts->reference);
-	return order;
-}
-
-static bool shows_material(const struct key_facts *facts)
-{
-	return facts_proof(facts, facts) != NULL;
-}
-
-/* The run has compared such a key with the original, and only its CSV tells what it found. */
-static bool may_be_earlier_copy(
-    const struct verification *verification, const struct key_facts *key)
+static const struct foreign_key *find_foreign(
+    const struct verification *verification, const struct key_record *key)
 {
 	const struct migration_plan *plan = &verification->plan;
-	const struct key_facts *before =
-	    FIND_REFERENCE(plan->foreign_keys, plan->n_foreign_keys, key->reference);
 
-	return before && before->may_be_copy && verification->n_claims == 0;
+	return FIND_REFERENCE(plan->foreign_keys, plan->n_foreign_keys, key->reference);
 }
 
-static bool is_candidate(
-    const struct verification *verification, const struct round *round, const struct key_facts *key)
+static bool is_candidate(void *context, const struct key_round *round, size_t copy)
 {
-	const bool is_by_material = (round->facts & MATERIAL_FACTS) && shows_material(key);
+	const struct verification *verification = context;
+	const struct key_record *key = &verification->destination.keys[copy];
 
-	if (key->is_paired || facts_are_of_transport_key(key) ||
-	    (round->among == WITH_MATERIAL && !is_by_material) ||
-	    (round->among == BRIEF_KEY && key->of[ATTR_KEY_TYPE]))
+	if (round->purpose == BRIEF_KEY && key_knows(key, FACT(ATTR_KEY_TYPE)))
 		return false;
-	return is_by_material || !verify_was_there(verification, key) ||
-	       may_be_earlier_copy(verification, key);
+	if (round->material == SAME_MATERIAL || round->material == ALIKE_MATERIAL ||
+	    !verify_was_there(verification, key))
+		return true;
+	/* The run has compared such a key with the original, and only its CSV tells what it found.
+	 */
+	return find_foreign(verification, key)->may_be_copy && verification->n_claims == 0;
 }
 
-static bool lacks_copy(const struct planned_key *key)
+/* NULL if the destination has no such key, or it is paired or left out. */
+static struct key_slot *find_free(
+    const struct side *side, const struct key_pairing *pairing, uint64_t reference)
 {
-	return key->must_arrive && !key->copy;
+	const struct key_record *key = FIND_REFERENCE(side->keys, side->n_keys, reference);
+	struct key_slot *slot = key ? &pairing->copies[key - side->keys] : NULL;
+
+	return slot && slot->key && !slot->partner ? slot : NULL;
 }
 
-static void pair_equal(
-    struct verification *verification, const struct round *round, struct entry *entries)
+static void pair_claimed(
+    const struct verification *verification, struct key_pairing *pairing, uint64_t facts)
 {
-	const struct migration_plan *plan = &verification->plan;
-	const struct side *side = &verification->destination;
-	size_t count = 0, waiting = 0;
-
-	for (size_t i = 0; i < plan->n_keys; i++) {
-		struct planned_key *key = &plan->keys[i];
-
-		if (lacks_copy(key))
-			entries[count++] = (struct entry){&key->wanted, round->facts, key};
-	}
-	for (size_t i = 0; count > 0 && i < side->n_keys; i++) {
-		struct key_facts *key = &side->keys[i];
-
-		if (is_candidate(verification, round, key))
-			entries[count++] = (struct entry){key, round->facts, NULL, key};
-	}
-	qsort(entries, count, sizeof(*entries), by_facts);
-	for (size_t i = 1; i < count; i++) {
-		if (compare_facts(&entries[i - 1], &entries[i]) != 0)
-			waiting = i;
-		else if (entries[i].listed && entries[waiting].planned)
-			pair(entries[waiting++].planned, entries[i].listed);
-	}
-}
-
-static void pair_claimed(const struct verification *verification, const struct round *round)
-{
-	const struct side *side = &verification->destination;
-
-	for (size_t i = 0; i < verification->plan.n_keys; i++) {
-		struct planned_key *key = &verification->plan.keys[i];
-		struct key_facts *copy = NULL;
+	for (size_t i = 0; i < pairing->n_originals; i++) {
+		const struct claim *claim = verification->plan.keys[i].claim;
+		struct key_slot *original = &pairing->originals[i], *copy = NULL;
 		uint64_t reference = 0;
 
-		if (lacks_copy(key) && key->claim &&
-		    read_reference(key->claim->new_reference, &reference))
-			copy = FIND_REFERENCE(side->keys, side->n_keys, reference);
-		if (copy && !copy->is_paired && !facts_are_of_transport_key(copy) &&
-		    !(facts_differing(&key->wanted, copy) & round->facts))
-			pair(key, copy);
+		if (original->key && !original->partner && claim &&
+		    read_reference(claim->new_reference, &reference))
+			copy = find_free(&verification->destination, pairing, reference);
+		if (copy && key_differences(original->key, copy->key, facts) == 0)
+			key_pair(original, copy);
 	}
 }
 
 /* After a clone was made, it can give a free reference to a key of its own. */
-static void pair_by_reference(const struct verification *verification)
+static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
+{
+	for (size_t i = 0; i < pairing->n_originals; i++) {
+		const struct planned_key *key = &verification->plan.keys[i];
+		struct key_slot *copy =
+		    find_free(&verification->destination, pairing, key->facts.reference);
+
+		pairing->originals[i].key = key->must_arrive ? &key->wanted : NULL;
+		if (copy && verify_keeps_reference(&verification->plan, key) &&
+		    (key->must_arrive || key_differences(&key->wanted, copy->key, ALL_FACTS) == 0))
+			key_pair(&pairing->originals[i], copy);
+	}
+}
+
+/* Neither a transport key nor the copy of a key that does not move can stand for a key that does.
+ */
+static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {
 	const struct side *side = &verification->destination;
 
-	for (size_t i = 0; i < verification->plan.n_keys; i++) {
-		struct planned_key *key = &verification->plan.keys[i];
-		struct key_facts *copy =
-		    FIND_REFERENCE(side->keys, side->n_keys, key->facts.reference);
+	for (size_t i = 0; i < pairing->n_originals; i++) {
+		const struct planned_key *key = &verification->plan.keys[i];
+		struct key_slot *copy = find_free(side, pairing, key->earlier_copy);
 
-		if (!copy || !verify_keeps_reference(&verification->plan, key))
-			continue;
-		if (key->must_arrive || facts_differing(&key->wanted, copy) == 0)
-			pair(key, copy);
+		if (copy && !key->must_arrive &&
+		    key_same_material(&key->wanted, copy->key, NULL) != MATCH_DIFFERENT)
+			copy->key = NULL;
+	}
+	for (size_t i = 0; i < side->n_keys; i++) {
+		if (plan_is_transport_key(&side->keys[i]))
+			pairing->copies[i].key = NULL;
 	}
 }
 
 void verify_pair_keys(struct verification *verification)
 {
-	struct entry *entries = calloc(
-	    verification->plan.n_keys + verification->destination.n_keys + 1, sizeof(*entries));
+	const struct migration_plan *plan = &verification->plan;
+	const struct side *side = &verification->destination;
+	struct pool *pool = &verification->pool;
+	struct key_pairing pairing = {pool_array(pool, plan->n_keys, sizeof(struct key_slot)),
+	    key_slots(pool, side->keys, side->n_keys), plan->n_keys, side->n_keys, is_candidate,
+	    NULL, verification};
 
-	if (!entries) {
-		verification->pool.failed = true;
+	if (!pairing.originals || !pairing.copies)
 		return;
-	}
-	pair_by_reference(verification);
+	pair_by_reference(verification, &pairing);
+	leave_out(verification, &pairing);
 	for (size_t i = 0; i < ARRAY_LENGTH(rounds); i++) {
-		if (rounds[i].among == CLAIMED_KEY)
-			pair_claimed(verification, &rounds[i]);
+		if (rounds[i].purpose == CLAIMED_KEY)
+			pair_claimed(verification, &pairing, rounds[i].facts);
 		else
-			pair_equal(verification, &rounds[i], entries);
+			key_pair_rounds(pool, &pairing, &rounds[i], 1);
 	}
-	free(entries);
+	for (size_t i = 0; i < side->n_keys; i++) {
+		const struct key_slot *original = pairing.copies[i].partner;
+
+		side->is_paired[i] = original != NULL;
+		if (original)
+			plan->keys[original - pairing.originals].copy = &side->keys[i];
+	}
 }
 
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key)
@@ -200,11 +147,9 @@ bool verify_keeps_reference(const struct migration_plan *plan, const struct plan
 	return plan->kind == DESTINATION_IN_PLACE || is_clone(plan);
 }
 
-bool verify_was_there(const struct verification *verification, const struct key_facts *key)
+bool verify_was_there(const struct verification *verification, const struct key_record *key)
 {
-	const struct migration_plan *plan = &verification->plan;
-	const struct key_facts *before =
-	    FIND_REFERENCE(plan->foreign_keys, plan->n_foreign_keys, key->reference);
+	const struct foreign_key *before = find_foreign(verification, key);
 
-	return before && !(facts_differing(before, key) & (NAME_FACTS | KIND_FACTS));
+	return before && key_differences(&before->facts, key, NAMESAKE) == 0;
 }

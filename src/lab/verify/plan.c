@@ -105,7 +105,7 @@ static bool take_date(const struct json *value, void *place)
 /* Keys */
 
 struct key_entry {
-	uint64_t reference, private_key, manage_quorum, use_quorum;
+	uint64_t reference, private_key, earlier_copy, manage_quorum, use_quorum;
 	char owner[USERNAME_MAX + 1];
 	enum route route;
 	const char *reason, *new_label, *kms_spec, *kms_usage;
@@ -117,6 +117,8 @@ struct key_entry {
 static const struct json_field key_fields[] = {
     {"key-reference", JSON_STRING, JSON_REQUIRED, IN_KEY(reference), .take = take_reference},
     {"owner", JSON_STRING, 0, IN_KEY(owner), .take = take_username},
+    {"destination-reference", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
+    {"may-be-same-as", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
     {"attributes", JSON_OBJECT, 0, IN_KEY(attributes)},
     {"sharees", JSON_ARRAY, 0, IN_KEY(sharees), .max = HSM_USERS_MAX},
     {"manage-quorum", JSON_NUMBER, 0, IN_KEY(manage_quorum)},
@@ -134,35 +136,32 @@ static const struct json_field route_fields[] = {
 };
 
 static int read_sharees(
-    const struct reading *reading, const struct json *names, struct key_facts *facts)
+    const struct reading *reading, const struct json *names, struct key_view *view)
 {
-	struct key_sharee *all = calloc(json_count(names) + 1, sizeof(*all));
-	size_t count = 0;
-	int rc = 0;
-
-	if (!all)
+	view->sharees = calloc(json_count(names) + 1, sizeof(*view->sharees));
+	if (!view->sharees)
 		return error_raise(reading->err, ERR_MEMORY);
-	for (const struct json *at = json_first(names); rc == 0 && at; at = json_next(at))
-		rc = take_username(at, all[count++].username) ? 0 : refuse(reading, at, "sharees");
-	facts_take_sharees(reading->verification, facts, all, count);
-	free(all);
-	return rc;
+	for (const struct json *at = json_first(names); at; at = json_next(at)) {
+		if (!take_username(at, view->sharees[view->n_sharees++].username))
+			return refuse(reading, at, "sharees");
+	}
+	return 0;
 }
 
 static int read_attributes(
-    const struct reading *reading, const struct json *object, struct key_facts *facts)
+    const struct reading *reading, const struct json *object, struct key_draft *draft)
 {
 	for (const struct json *at = json_first(object); at; at = json_next(at)) {
-		if (!facts_take_attribute(reading->verification, facts, at))
+		if (!draft_take_attribute(draft, at))
 			return refuse(reading, at, json_name(at));
 	}
 	return 0;
 }
 
 static int read_facts(struct reading *reading, const struct json *object, struct key_entry *entry,
-    struct key_facts *facts)
+    struct key_record *facts)
 {
-	struct verification *verification = reading->verification;
+	struct key_draft draft = {.known = 0};
 	int rc;
 
 	*entry = (struct key_entry){
@@ -170,23 +169,21 @@ static int read_facts(struct reading *reading, const struct json *object, struct
 	rc = READ(reading, object, key_fields, entry);
 	/* Label, type and class stand beside the other attributes. */
 	if (rc == 0)
-		rc = read_attributes(reading, object, facts);
+		rc = read_attributes(reading, object, &draft);
 	if (rc == 0)
-		rc = read_attributes(reading, entry->attributes, facts);
+		rc = read_attributes(reading, entry->attributes, &draft);
 	if (rc == 0 && entry->sharees)
-		rc = read_sharees(reading, entry->sharees, facts);
-	if (rc != 0)
-		return rc;
-	facts->reference = entry->reference;
-	facts->of[FACT_OWNER] = entry->owner[0] != '\0' ? copy(reading, entry->owner) : NULL;
-	if (entry->manage_quorum != NOT_GIVEN)
-		facts->of[FACT_MANAGE_QUORUM] =
-		    pool_format(&verification->pool, "%" PRIu64, entry->manage_quorum);
-	if (entry->use_quorum != NOT_GIVEN)
-		facts->of[FACT_USE_QUORUM] =
-		    pool_format(&verification->pool, "%" PRIu64, entry->use_quorum);
-	facts_finish(verification, facts);
-	return 0;
+		rc = read_sharees(reading, entry->sharees, &draft.view);
+	draft.view.reference = entry->reference;
+	draft.view.manage_quorum = (unsigned)entry->manage_quorum;
+	draft.view.use_quorum = (unsigned)entry->use_quorum;
+	SET_TEXT(draft.view.owner, entry->owner);
+	draft.known |= (entry->owner[0] != '\0' ? FACT(FACT_OWNER) : 0) |
+		       (entry->sharees ? FACT(FACT_SHAREES) : 0) |
+		       (entry->manage_quorum != NOT_GIVEN ? FACT(FACT_MANAGE_QUORUM) : 0) |
+		       (entry->use_quorum != NOT_GIVEN ? FACT(FACT_USE_QUORUM) : 0);
+	draft_finish(&reading->verification->pool, &draft, facts);
+	return rc;
 }
 
 static int read_key(struct reading *reading, const struct json *object, bool has_route)
@@ -203,6 +200,7 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 		return rc;
 	key->route = entry.route;
 	key->private_key = entry.private_key;
+	key->earlier_copy = entry.earlier_copy;
 	key->reason = route_moves(entry.route) ? NULL : copy(reading, entry.reason);
 	key->new_label = copy(reading, entry.new_label);
 	key->kms_spec = copy(reading, entry.kms_spec);
@@ -236,12 +234,12 @@ static int read_foreign_keys(struct reading *reading, const struct json *keys)
 	int rc = 0;
 
 	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at)) {
-		struct key_facts *facts = POOL_ADD(
+		struct foreign_key *key = POOL_ADD(
 		    &reading->verification->pool, plan->foreign_keys, plan->n_foreign_keys);
 		struct key_entry entry;
 
-		rc = read_facts(reading, at, &entry, facts);
-		facts->may_be_copy = json_member(at, "may-be-same-as") != NULL;
+		rc = read_facts(reading, at, &entry, &key->facts);
+		key->may_be_copy = json_member(at, "may-be-same-as") != NULL;
 	}
 	array_sort(plan->foreign_keys, plan->n_foreign_keys, sizeof(*plan->foreign_keys),
 	    compare_references);

@@ -10,7 +10,8 @@
 #include "base/plural.h"
 #include "base/pool.h"
 #include "lab/plan.h"
-#include "lab/twin.h"
+#include "lab/inventory/inventory.h"
+#include "lab/lists.h"
 #include "lab/verify.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/key.h"
@@ -29,27 +30,6 @@ static inline const char *truth(bool value)
 	return value ? "true" : "false";
 }
 
-/* What can be known of a key: each enum key_attribute, and these. */
-enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, FACTS };
-
-#define FACT(fact) (UINT64_C(1) << (fact))
-#define ALL_FACTS (FACT(FACTS) - 1)
-#define KIND_FACTS (FACT(ATTR_KEY_TYPE) | FACT(ATTR_CLASS))
-#define MATERIAL_FACTS                                                                             \
-	(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_PUBLIC_EXPONENT) |                \
-	    FACT(ATTR_EC_POINT))
-/* A key that is unwrapped or imported cannot keep these. */
-#define ORIGIN_FACTS (FACT(ATTR_LOCAL) | FACT(ATTR_ALWAYS_SENSITIVE) | FACT(ATTR_NEVER_EXTRACTABLE))
-
-struct key_facts {
-	uint64_t reference;
-	const char *of[FACTS]; /* each in one spelling; NULL: not known */
-	bool may_be_copy; /* the destination had it, and the plan could not tell it from its own */
-	/* Of a key in the lists: */
-	bool is_inconsistent; /* HSMs disagree about it */
-	bool is_paired;       /* with a key of the plan */
-};
-
 /* A row of the run's CSV. It helps to find a key, and proves nothing. */
 struct claim {
 	uint64_t reference;
@@ -57,14 +37,15 @@ struct claim {
 };
 
 struct planned_key {
-	struct key_facts facts;
+	struct key_record facts;
 	enum route route; /* ROUTES: the plan only knows of the key */
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	uint64_t private_key;
+	uint64_t earlier_copy; /* that the plan found on the destination, or may have; or 0 */
 	bool must_arrive, is_transport_key;
-	struct key_facts wanted; /* of its copy */
+	struct key_record wanted; /* of its copy */
 	const struct claim *claim;
-	struct key_facts *on_source, *copy; /* in the lists, or NULL */
+	const struct key_record *on_source, *copy; /* in the lists, or NULL */
 	struct kms_key *kms_key;
 };
 
@@ -81,11 +62,18 @@ struct side {
 	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
 	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
 	bool is_twin;                              /* the plan was made on a twin of it */
-	const struct listed_cluster *cluster;      /* NULL: there are no lists of it */
+	const struct inventory *cluster;           /* NULL: there are no lists of it */
 	bool has_gaps;
 	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
-	struct key_facts *keys;         /* sorted by reference */
+	const struct key_record *keys;  /* sorted by reference */
+	bool *is_paired;                /* for each of them: a row has it */
 	size_t n_keys;
+};
+
+/* A key that the destination had before. */
+struct foreign_key {
+	struct key_record facts; /* first, for compare_references */
+	bool may_be_copy;        /* the plan could not tell it from a key of the source */
 };
 
 struct migration_plan {
@@ -96,7 +84,7 @@ struct migration_plan {
 	uint64_t hsms;            /* of the destination */
 	struct planned_key *keys; /* sorted by reference */
 	size_t n_keys;
-	struct key_facts *foreign_keys; /* that the destination had before; sorted by reference */
+	struct foreign_key *foreign_keys; /* sorted by reference */
 	size_t n_foreign_keys;
 	struct planned_user *users;
 	size_t n_users;
@@ -105,8 +93,8 @@ struct migration_plan {
 struct kms_key {
 	const char *arn; /* first, for compare_texts */
 	const char *description, *state, *spec, *usage;
-	bool expires;
-	struct key_facts facts; /* the public key; reference is that of the source's key, or 0 */
+	bool expires, is_paired;
+	struct key_record facts; /* the public key; reference is that of the source's key, or 0 */
 };
 
 /* The outcome */
@@ -166,7 +154,7 @@ struct verification {
 	struct input plan_file, lists, results;
 	int64_t oldest_file; /* of the lists */
 	struct migration_plan plan;
-	struct lists twin;
+	struct lists listed;
 	struct side source, destination; /* in place, only the destination has lists */
 	struct claim *claims;            /* sorted by reference */
 	size_t n_claims;
@@ -205,31 +193,23 @@ void verify_add_difference(
     struct verification *verification, struct row *row, const struct mismatch *difference);
 void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
 
-/* facts.c */
+/* record.c */
 
-const char *fact_name(unsigned fact);
+/* A key of the plan, while it is read. */
+struct key_draft {
+	struct key_view view;
+	uint64_t known;
+};
 /* Takes a member of "attributes" of `key list`. False: the value is not of that attribute. */
-MUST_CHECK bool facts_take_attribute(
-    struct verification *verification, struct key_facts *facts, const struct json *member);
-/* Takes names, in any order. */
-void facts_take_sharees(
-    struct verification *verification, struct key_facts *facts, struct key_sharee *all, size_t n);
-void facts_from_list(
-    struct verification *verification, struct key_facts *facts, const struct listed_key *key);
+MUST_CHECK bool draft_take_attribute(struct key_draft *draft, const struct json *member);
+/* Frees what the draft has. */
+void draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key);
 /* False: spki is no public key. */
-bool facts_from_public_key(
-    struct verification *verification, struct key_facts *facts, const struct bytes *spki);
-/* Forgets what must not be compared, after all facts are taken. */
-void facts_finish(struct verification *verification, struct key_facts *facts);
-void facts_forget(struct key_facts *facts, uint64_t which);
-uint64_t facts_known(const struct key_facts *facts);
-/* Those that are known of both, and differ. */
-uint64_t facts_differing(const struct key_facts *a, const struct key_facts *b);
-/* "check value" or "public key" if both show the material, and it is equal. Otherwise NULL. */
-const char *facts_proof(const struct key_facts *a, const struct key_facts *b);
-bool facts_have_transport_label(const struct key_facts *facts);
-bool facts_are_of_transport_key(const struct key_facts *facts);
-bool facts_are_of_kms_user(const struct key_facts *facts);
+bool record_from_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key);
+/* Sets the proof of the row, and its result unless there are differences. */
+void verify_prove(struct verification *verification, struct row *row,
+    const struct key_record *original, const struct key_record *copy);
+bool is_of_kms_user(const struct key_record *key);
 
 /* For arrays whose items begin with a reference. */
 #define FIND_REFERENCE(items, count, reference)                                                    \
@@ -255,11 +235,12 @@ void verify_check_keys(struct verification *verification);
 void verify_check_users(struct verification *verification);
 
 /* lists.c */
-bool verify_has_lists(const struct listed_cluster *cluster);
+
 /* NULL unless there are lists of its users or keys. */
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
-void verify_load_keys(struct verification *verification, struct side *side);
+/* Reads the cluster of a side, if there are such lists. */
+void verify_load_side(struct verification *verification, struct side *side);
 /* Whether the lists would show a key of this owner, who may be NULL. */
 bool verify_would_show(const struct side *side, const char *owner);
 
@@ -269,7 +250,7 @@ bool verify_would_show(const struct side *side, const char *owner);
 void verify_pair_keys(struct verification *verification);
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
 /* Whether the destination had the key when the plan was made. */
-bool verify_was_there(const struct verification *verification, const struct key_facts *key);
+bool verify_was_there(const struct verification *verification, const struct key_record *key);
 
 /* kms.c */
 void verify_take_kms_keys(struct verification *verification, const struct json *list);
@@ -281,7 +262,7 @@ void verify_add_extra_kms_keys(struct verification *verification);
 
 /* keys.c: adds the facts of which to the row's differences. */
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
-    const struct key_facts *expected, const struct key_facts *actual);
+    const struct key_record *expected, const struct key_record *actual);
 
 /* json.c */
 const char *verify_result_name(enum result result);

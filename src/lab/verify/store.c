@@ -79,7 +79,7 @@ void verify_free(struct verification *verification)
 {
 	if (!verification)
 		return;
-	lists_done(&verification->twin);
+	lists_done(&verification->listed);
 	pool_done(&verification->pool);
 	free(verification);
 }

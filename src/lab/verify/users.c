@@ -9,16 +9,12 @@
 
 static bool shows(const struct side *side, unsigned what)
 {
-	return side->cluster && (side->cluster->shown & what) == what;
+	return side->cluster && inventory_shows(side->cluster, what);
 }
 
-static const struct listed_user *find_listed(const struct side *side, const char *name)
+static const struct inventory_user *find_listed(const struct side *side, const char *name)
 {
-	for (size_t i = 0; shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++) {
-		if (strcmp(side->cluster->users[i].name, name) == 0)
-			return &side->cluster->users[i];
-	}
-	return NULL;
+	return shows(side, SHOWN_USERS) ? inventory_user(side->cluster, name) : NULL;
 }
 
 static const struct planned_user *find_planned(const struct migration_plan *plan, const char *name)
@@ -49,9 +45,9 @@ static bool compare_registration(struct verification *verification, struct row *
 }
 
 static bool compare_user(struct verification *verification, const struct planned_user *user,
-    const struct listed_user *copy, struct row *row)
+    const struct inventory_user *copy, struct row *row)
 {
-	const struct listed_user *original = find_listed(&verification->source, user->name);
+	const struct inventory_user *original = find_listed(&verification->source, user->name);
 	const bool is_copied = route_copies(user->route) || !route_moves(user->route);
 	const char *role = user_role_name(copy->role);
 	bool lacks_mfa, lacks_quorum;
@@ -64,7 +60,7 @@ static bool compare_user(struct verification *verification, const struct planned
 		add_difference(verification, row, true,
 		    &(struct mismatch){"coverage", "full", "inconsistent"});
 	/* A plan does not say who was locked before. */
-	if (copy->is_locked && original && !original->is_locked)
+	if (copy->is_locked && !copy->lock_differs && original && !original->is_locked)
 		add_difference(
 		    verification, row, true, &(struct mismatch){"locked", "false", "true"});
 	else if (copy->is_locked)
@@ -94,7 +90,7 @@ static void check_planned_users(struct verification *verification)
 
 	for (size_t i = 0; i < plan->n_users; i++) {
 		const struct planned_user *user = &plan->users[i];
-		const struct listed_user *copy = find_listed(side, user->name);
+		const struct inventory_user *copy = find_listed(side, user->name);
 		struct row row = {.name = user->name,
 		    .role = user->role,
 		    .route = route_name(user->route),
@@ -131,7 +127,7 @@ static void add_extra_users(struct verification *verification, const struct side
 	const bool is_source = side == &verification->source;
 
 	for (size_t i = 0; shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++) {
-		const struct listed_user *user = &side->cluster->users[i];
+		const struct inventory_user *user = &side->cluster->users[i];
 		const struct planned_user *planned = find_planned(&verification->plan, user->name);
 		struct row row = {
 		    .name = user->name, .role = user_role_name(user->role), .result = RESULT_EXTRA};

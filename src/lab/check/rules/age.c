@@ -18,25 +18,24 @@ void rule_old_hsm_type(struct checker *checker)
 			    : "Migrate it to hsm2m.medium. 'localhsm plan' shows how.");
 }
 
-static void judge_algorithm(struct checker *checker, const struct key_view *key)
+static void judge_algorithm(struct checker *checker, const struct key_record *key)
 {
-	const uint32_t bits =
-	    key->type == KEY_RSA ? key->modulus_size_bits : 8 * key->key_length_bytes;
+	const uint64_t bits = key->spec.size * (key->class == KEY_CLASS_SECRET ? 8 : 1);
 	const bool is_short =
 	    bits > 0 &&
-	    ((key->type == KEY_RSA && bits < RSA_BITS_MIN) ||
-		(key->type == KEY_GENERIC_SECRET && key->key_length_bytes < SECRET_BYTES_MIN));
+	    ((key->spec.type == KEY_RSA && bits < RSA_BITS_MIN) ||
+		(key->spec.type == KEY_GENERIC_SECRET && key->spec.size < SECRET_BYTES_MIN));
 
-	if (!is_short && key->type != KEY_DES3 && key->type != KEY_DSA)
+	if (!is_short && key->spec.type != KEY_DES3 && key->spec.type != KEY_DSA)
 		return;
 	found_key(checker, key);
-	if (key->type == KEY_GENERIC_SECRET)
+	if (key->spec.type == KEY_GENERIC_SECRET)
 		checker->severity = SEVERITY_ADVICE;
 	if (is_short)
 		say(checker, "The key has only %u bits.", (unsigned)bits);
 	else
 		say(checker, "The key is for %s, which is retired.",
-		    key->type == KEY_DES3 ? "3DES" : "DSA");
+		    key->spec.type == KEY_DES3 ? "3DES" : "DSA");
 	advise(checker, "Have %s replace it, and keep it only for data that it has protected.",
 	    key->owner);
 }
@@ -51,7 +50,7 @@ bool found_expiry(struct checker *checker, const char *what, int64_t expires)
 	char date[TIME_TEXT_SIZE];
 
 	if (expires == 0)
-		check_omit(checker->report, checker->rule, checker->cluster->cluster.cluster_id,
+		check_omit(checker->report, checker->rule, checker->cluster->cluster_id,
 		    "%s is not in the lists, or cannot be read.", what);
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;

@@ -7,21 +7,18 @@
 
 /* A key as one user sees it. All users see a public key, so its user is "". */
 struct sight {
-	const struct listed_key *key;
+	const struct key_record *key;
 	const char *user;
-	const void *name; /* its label or its id */
-	size_t len;
+	const char *name; /* its label or its id */
 };
 
 static int by_name_and_user(const void *a, const void *b)
 {
 	const struct sight *x = a, *y = b;
-	int order = COMPARE(x->len, y->len);
+	int order = strcmp(x->name, y->name);
 
 	if (order == 0)
-		order = memcmp(x->name, y->name, x->len);
-	if (order == 0)
-		order = COMPARE(x->key->view.class, y->key->view.class);
+		order = COMPARE(x->key->class, y->key->class);
 	return order != 0 ? order : strcmp(x->user, y->user);
 }
 
@@ -38,19 +35,18 @@ static size_t list_sights(
 	size_t unknown = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct listed_key *key = &cluster->keys[i];
-		const struct key_view *view = &key->view;
-		const bool is_public = view->class == KEY_CLASS_PUBLIC;
-		struct sight sight = {key, is_public ? "" : view->owner, view->id, view->id_len};
+		const struct key_record *key = &cluster->keys[i];
+		const bool is_public = key->class == KEY_CLASS_PUBLIC;
+		struct sight sight = {key, is_public ? "" : key->owner, key_value(key, attribute)};
 
-		if (attribute == ATTR_LABEL)
-			sight = (struct sight){key, sight.user, view->label, strlen(view->label)};
 		if (!key_is_shown(key, ATTRIBUTE(CLASS) | ATTRIBUTE_BIT(attribute))) {
 			unknown++;
 			continue;
 		}
-		for (size_t j = 0; sight.len > 0 && j <= (is_public ? 0 : view->n_sharees); j++) {
-			sight.user = j > 0 ? view->sharees[j - 1].username : sight.user;
+		if (strcmp(sight.name, attribute == ATTR_ID ? "0x" : "") == 0)
+			continue;
+		for (size_t j = 0; j <= (is_public ? 0 : key->n_sharees); j++) {
+			sight.user = j > 0 ? key->sharees[j - 1] : sight.user;
 			*POOL_ADD(&sights->pool, sights->items, sights->count) = sight;
 		}
 	}
@@ -89,7 +85,7 @@ void rule_duplicates(struct checker *checker)
 	if (clashes)
 		find_clashes(cluster, sights.items, sights.count, clashes);
 	for (size_t i = 0; clashes && i < cluster->n_keys; i++) {
-		const struct key_view *key = &cluster->keys[i].view;
+		const struct key_record *key = &cluster->keys[i];
 
 		if (clashes[i].count == 0)
 			continue;
@@ -107,10 +103,9 @@ void rule_duplicates(struct checker *checker)
 
 void rule_key_store(struct checker *checker)
 {
-	const struct listed_key_store *store = &checker->cluster->key_store;
+	const struct listed_key_store *store = checker->cluster->key_stores;
 
-	if (!shows(checker, SHOWN_KEY_STORES) || store->id[0] == '\0' ||
-	    strcmp(store->state, "CONNECTED") == 0)
+	if (!shows(checker, SHOWN_KEY_STORES) || !store || strcmp(store->state, "CONNECTED") == 0)
 		return;
 	if (store->state[0] == '\0') {
 		not_checked(checker, "The lists do not show the state of the key store.");

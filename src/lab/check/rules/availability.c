@@ -77,8 +77,8 @@ void repair_by_new_hsm(struct checker *checker)
 	advise(checker, "Add an HSM%s.%s",
 	    cluster->is_from_lists ? ", which AWS bills by the hour" : "", migration_note(cluster));
 	if (zone)
-		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id",
-		    cluster->cluster.cluster_id, "--availability-zone", zone);
+		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
+		    "--availability-zone", zone);
 }
 
 void rule_not_ready(struct checker *checker)
@@ -147,7 +147,7 @@ static void judge_fault(
 	if (kind == FAULT_TAMPER) {
 		advise(checker, "It has wiped itself. Delete it.");
 		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id",
-		    checker->cluster->cluster.cluster_id, "--hsm-id", hsm->hsm_id);
+		    checker->cluster->cluster_id, "--hsm-id", hsm->hsm_id);
 		return;
 	}
 	advise(checker, "Clear the fault.");
@@ -162,10 +162,10 @@ static void judge_listed_hsms(struct checker *checker)
 
 	not_checked(
 	    checker, "Lists do not show whether an HSM is slow, or refuses or loses changes.");
-	if (cluster->n_reached > 0 && cluster->n_reached < active) {
+	if (cluster->lists.n_serials > 0 && cluster->lists.n_serials < active) {
 		found(checker, NULL);
 		say(checker, "The client that made the lists reached only %zu of %zu HSMs.",
-		    cluster->n_reached, active);
+		    cluster->lists.n_serials, active);
 		advise(checker, "Check its routes and security group, and run collect again.");
 	}
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
@@ -195,12 +195,12 @@ void rule_key_availability(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
-	const size_t answering = cluster->n_reached > 0
-				     ? cluster->n_reached
+	const size_t answering = cluster->lists.n_serials > 0
+				     ? cluster->lists.n_serials
 				     : count_hsms(active & ~unreachable_hsms(cluster));
 
-	if (!is_in_service(cluster) || cluster->takes_one_hsm || answering != HSMS_FOR_KEYS - 1 ||
-	    !shows(checker, SHOWN_HSMS))
+	if (!is_in_service(cluster) || cluster->client.takes_one_hsm ||
+	    answering != HSMS_FOR_KEYS - 1 || !shows(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
 		not_checked(checker, "With one HSM, a client can use no key unless it has "

@@ -122,7 +122,7 @@ void rule_inconsistent_key(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
-		found_key(checker, &cluster->keys[i].view);
+		found_key(checker, &cluster->keys[i]);
 		say(checker, "The HSMs disagree about the key.");
 		if (cluster->is_from_lists)
 			advise(checker, "AWS copies a missing key by itself. ");
@@ -147,7 +147,7 @@ void rule_locked_user(struct checker *checker)
 	}
 }
 
-static void judge_owner(struct checker *checker, const struct key_view *key)
+static void judge_owner(struct checker *checker, const struct key_record *key)
 {
 	const struct inventory_user *owner = inventory_user(checker->cluster, key->owner);
 	bool is_usable = key->class == KEY_CLASS_PUBLIC;
@@ -156,8 +156,8 @@ static void judge_owner(struct checker *checker, const struct key_view *key)
 	if (can_log_in(owner, ROLE_CRYPTO_USER) || (owner && owner->role == ROLE_INCONSISTENT))
 		return;
 	for (size_t i = 0; i < key->n_sharees; i++)
-		is_usable |= can_log_in(
-		    inventory_user(checker->cluster, key->sharees[i].username), ROLE_CRYPTO_USER);
+		is_usable |=
+		    can_log_in(inventory_user(checker->cluster, key->sharees[i]), ROLE_CRYPTO_USER);
 	found_key(checker, key);
 	if (!is_usable)
 		checker->severity = SEVERITY_CRITICAL;

@@ -80,15 +80,14 @@ void rule_backup_age(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const int64_t newest = cluster->newest_backup.created;
-	const int64_t now =
-	    cluster->cluster.listed_at > 0 ? cluster->cluster.listed_at : cluster->now;
+	const int64_t now = cluster->lists.saved_at > 0 ? cluster->lists.saved_at : cluster->now;
 	char date[TIME_TEXT_SIZE];
 
 	/* A cluster without HSMs does not change, and gets no backups. */
 	if (!shows_backups(checker) || count_active(checker) == 0 ||
 	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
 		return;
-	if (cluster->is_from_lists && cluster->cluster.listed_at == 0) {
+	if (cluster->is_from_lists && cluster->lists.saved_at == 0) {
 		not_checked(checker, "The lists have no date, so their backups may only seem old.");
 		return;
 	}
@@ -112,8 +111,8 @@ void rule_backup_retention(struct checker *checker)
 	found(checker, NULL);
 	say(checker, "Backups are deleted after %u days.", cluster->retention_days);
 	advise(checker, "Keep them longer.");
-	step_api(checker, "cloudhsmv2", "modify-cluster", "--cluster-id",
-	    cluster->cluster.cluster_id, "--backup-retention-policy", "Type=DAYS,Value=90");
+	step_api(checker, "cloudhsmv2", "modify-cluster", "--cluster-id", cluster->cluster_id,
+	    "--backup-retention-policy", "Type=DAYS,Value=90");
 }
 
 void rule_backup_copy(struct checker *checker)
@@ -152,7 +151,7 @@ void rule_key_capacity(struct checker *checker)
 	uint64_t asymmetric = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++)
-		asymmetric += cluster->keys[i].view.class != KEY_CLASS_SECRET;
+		asymmetric += cluster->keys[i].class != KEY_CLASS_SECRET;
 	if (cluster->has_contents && shows(checker, SHOWN_TYPE) &&
 	    !found_full(checker, cluster->n_keys, limits->keys, "keys"))
 		(void)found_full(checker, asymmetric, limits->asymmetric_keys, "asymmetric keys");

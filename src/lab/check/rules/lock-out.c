@@ -76,7 +76,7 @@ static void repair_without_admins(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		if ((admin->locked_on >> i) & 1U)
 			step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id",
-			    cluster->cluster.cluster_id, "--hsm-id", cluster->hsms[i].hsm_id);
+			    cluster->cluster_id, "--hsm-id", cluster->hsms[i].hsm_id);
 	}
 }
 
@@ -229,7 +229,7 @@ void rule_service_quorum(struct checker *checker)
 	}
 }
 
-static void judge_key(struct checker *checker, const struct key_view *key)
+static void judge_key(struct checker *checker, const struct key_record *key)
 {
 	const unsigned value =
 	    key->use_quorum > key->manage_quorum ? key->use_quorum : key->manage_quorum;
@@ -237,8 +237,8 @@ static void judge_key(struct checker *checker, const struct key_view *key)
 
 	for (size_t i = 0; value >= QUORUM_MIN && i <= key->n_sharees; i++)
 		add_approver(&approvers,
-		    inventory_user(checker->cluster,
-			i < key->n_sharees ? key->sharees[i].username : key->owner),
+		    inventory_user(
+			checker->cluster, i < key->n_sharees ? key->sharees[i] : key->owner),
 		    ROLE_CRYPTO_USER);
 	if (approvers.is_presumed || !is_short(checker, &approvers, value))
 		return;
@@ -262,7 +262,8 @@ void rule_key_quorum(struct checker *checker)
 	if (!shows(checker, SHOWN_USERS))
 		return;
 	for (size_t i = 0; i < cluster->n_keys; i++)
-		is_known &= cluster->keys[i].has_quorum_values || cluster->keys[i].is_omitted;
+		is_known &=
+		    key_knows(&cluster->keys[i], QUORUM_FACTS) || cluster->keys[i].is_omitted;
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)

@@ -65,20 +65,20 @@ void rule_admin_mfa(struct checker *checker)
 /* Keys */
 
 /* Only KMS may change its keys. */
-static bool is_of_kms(const struct key_view *key)
+static bool is_of_kms(const struct key_record *key)
 {
 	return strcmp(key->owner, KMS_USER) == 0;
 }
 
-static bool is_exportable(const struct key_view *key)
+static bool is_exportable(const struct key_record *key)
 {
-	return key->class != KEY_CLASS_PUBLIC && key_view_flag(key, ATTR_EXTRACTABLE);
+	return key->class != KEY_CLASS_PUBLIC && key_flag(key, ATTR_EXTRACTABLE);
 }
 
 /* Returns whether the owner can repair the key. */
-static bool advise_change(struct checker *checker, const struct key_view *key, const char *advice)
+static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
-	if (!key_view_flag(key, ATTR_MODIFIABLE)) {
+	if (!key_flag(key, ATTR_MODIFIABLE)) {
 		advise(checker, "It is not modifiable, so only a new key can replace it.");
 		return false;
 	}
@@ -87,9 +87,9 @@ static bool advise_change(struct checker *checker, const struct key_view *key, c
 	return true;
 }
 
-static void judge_extractable(struct checker *checker, const struct key_view *key)
+static void judge_extractable(struct checker *checker, const struct key_record *key)
 {
-	if (!is_exportable(key) || key_view_flag(key, ATTR_WRAP_WITH_TRUSTED) || is_of_kms(key))
+	if (!is_exportable(key) || key_flag(key, ATTR_WRAP_WITH_TRUSTED) || is_of_kms(key))
 		return;
 	found_key(checker, key);
 	say(checker, "Its owner can wrap it with any key, and so take it out of the HSMs.");
@@ -104,11 +104,11 @@ void rule_extractable_key(struct checker *checker)
 	    judge_extractable);
 }
 
-static void judge_usage(struct checker *checker, const struct key_view *key)
+static void judge_usage(struct checker *checker, const struct key_record *key)
 {
-	const bool is_trusted = key_view_flag(key, ATTR_TRUSTED);
+	const bool is_trusted = key_flag(key, ATTR_TRUSTED);
 
-	if (!key_view_flag(key, ATTR_WRAP) || !key_view_flag(key, ATTR_DECRYPT) || is_of_kms(key))
+	if (!key_flag(key, ATTR_WRAP) || !key_flag(key, ATTR_DECRYPT) || is_of_kms(key))
 		return;
 	found_key(checker, key);
 	if (is_trusted)
@@ -125,18 +125,18 @@ void rule_wrap_and_decrypt(struct checker *checker)
 	    checker, ATTRIBUTE(WRAP) | ATTRIBUTE(DECRYPT) | ATTRIBUTE(TRUSTED), judge_usage);
 }
 
-static void judge_trusted(struct checker *checker, const struct key_view *key)
+static void judge_trusted(struct checker *checker, const struct key_record *key)
 {
-	const bool is_modifiable = key_view_flag(key, ATTR_MODIFIABLE);
+	const bool is_modifiable = key_flag(key, ATTR_MODIFIABLE);
 
-	if (!key_view_flag(key, ATTR_TRUSTED) || !(is_exportable(key) || is_modifiable))
+	if (!key_flag(key, ATTR_TRUSTED) || !(is_exportable(key) || is_modifiable))
 		return;
 	found_key(checker, key);
 	say(checker, "The key is trusted, but its owner can %s.",
 	    !is_exportable(key) ? "change what it may do"
 	    : is_modifiable     ? "export it, and change what it may do"
 				: "export it");
-	if (is_exportable(key) && !key_attribute_can_become(checker->cluster->type, key->type,
+	if (is_exportable(key) && !key_attribute_can_become(checker->cluster->type, key->spec.type,
 				      &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
 		advise(checker, "On %s it stays extractable, so only a new key can replace it.",
 		    hsm_type_name(checker->cluster->type));
@@ -156,9 +156,9 @@ void rule_trusted_key(struct checker *checker)
 	    judge_trusted);
 }
 
-static void judge_transport(struct checker *checker, const struct key_view *key)
+static void judge_transport(struct checker *checker, const struct key_record *key)
 {
-	if (!plan_is_transport_label(key->label, key->owner) || key->id_len < TRANSPORT_ID_BYTES)
+	if (!plan_is_transport_key(key))
 		return;
 	found_key(checker, key);
 	say(checker, "It has the label and the id of a temporary key of a migration runbook.");

@@ -1,7 +1,9 @@
 /* Reads what an estate holds, in one transaction. */
 #include "lab/drill/end/private.h"
 
+#include "base/pool.h"
 #include "kms/kms.h"
+#include "lab/key.h"
 #include "partition/merged/merged.h"
 #include "store/rows/certificate.h"
 #include "store/rows/estate.h"
@@ -82,39 +84,39 @@ static bool set_material(struct reader *r, const struct secret *key, const struc
 	    key->len > 0 ? SECRET_MATERIAL : PUBLIC_MATERIAL);
 }
 
-static void describe_key(struct reader *r, struct key_object *key)
+static void describe_key(struct reader *r, const struct key_object *object)
 {
-	struct key_view *view = &key->view;
-	struct key_spec spec = key_view_spec(view);
-	struct bytes id = BYTES_INIT, sharees = BYTES_INIT;
+	struct pool texts = {0};
+	struct key_record key;
+	const char *id;
 
-	end_set(r, "label=%s", view->label);
-	end_set(r, "key-type=%s", key_type_name(spec.type));
-	end_set(r, "size=%" PRIu64, spec.size);
-	end_set(r, "public-exponent=%" PRIu64, spec.public_exponent);
-	end_set(r, "parameters=%s%s", key_curve_name(spec.curve),
-	    mldsa_algorithm_name(spec.mldsa_algorithm));
-	bytes_append_hex(&id, view->id, view->id_len);
-	if (set_material(r, &key->material, &key->public_material) && id.len > 0)
-		end_set(r, "id=" END_PHRASE "an id"); /* scripts draw that of a new key at random */
-	else
-		end_set(r, "id=%s%s", id.len > 0 ? "0x" : "", bytes_text(&id));
-	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
-		if (key_attribute_kind(i) == ATTRIBUTE_BOOL)
-			end_set(
-			    r, "%s=%s", key_attribute_name(i), booleans[key_view_flag(view, i)]);
+	key_record_make(&texts, &key, &object->view, ALL_FACTS & ~MATERIAL_FACTS);
+	id = object->view.id_len > 0 ? key_value(&key, ATTR_ID) : "";
+	r->end->pool.failed |= texts.failed;
+	if (texts.failed) {
+		pool_done(&texts);
+		return;
 	}
-	array_sort(view->sharees, view->n_sharees, sizeof(*view->sharees), end_compare_names);
-	for (size_t i = 0; i < view->n_sharees; i++)
-		bytes_append_format(&sharees, "%s%s", i > 0 ? "," : "", view->sharees[i].username);
-	end_set(r, "shared-users=%s", bytes_text(&sharees));
-	end_set(r, "manage-key-quorum-value=%u", view->manage_quorum);
-	end_set(r, "use-key-quorum-value=%u", view->use_quorum);
-	end_set(r, "wrap-template=%s", key->wrap_template.len > 0 ? "set" : "");
-	end_set(r, "unwrap-template=%s", key->unwrap_template.len > 0 ? "set" : "");
-	r->end->pool.failed |= id.failed || sharees.failed;
-	bytes_done(&id);
-	bytes_done(&sharees);
+	end_set(r, "label=%s", key.label);
+	end_set(r, "key-type=%s", key_value(&key, ATTR_KEY_TYPE));
+	end_set(r, "size=%" PRIu64, key.spec.size);
+	end_set(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
+	end_set(r, "parameters=%s%s", key_curve_name(key.spec.curve),
+	    mldsa_algorithm_name(key.spec.mldsa_algorithm));
+	/* Scripts draw the id of a new key at random. */
+	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
+		id = END_PHRASE "an id";
+	end_set(r, "id=%s", id);
+	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
+		if (FLAG_FACTS & FACT(i))
+			end_set(r, "%s=%s", key_attribute_name(i), key_value(&key, i));
+	}
+	end_set(r, "shared-users=%s", key_value(&key, FACT_SHAREES));
+	end_set(r, "manage-key-quorum-value=%u", key.manage_quorum);
+	end_set(r, "use-key-quorum-value=%u", key.use_quorum);
+	end_set(r, "wrap-template=%s", object->wrap_template.len > 0 ? "set" : "");
+	end_set(r, "unwrap-template=%s", object->unwrap_template.len > 0 ? "set" : "");
+	pool_done(&texts);
 }
 
 static int add_key(struct reader *r, const char *cluster, const struct partition *hsm,

@@ -36,27 +36,27 @@ static void add_entry(
 /* A key whose owner no list shows may be anybody's. */
 static bool is_seen_by_all(const struct plan_key *key)
 {
-	return !key->is_described || key->class == KEY_CLASS_PUBLIC;
+	return !key_is_described(key->record) || key->record->class == KEY_CLASS_PUBLIC;
 }
 
 static void add_label(struct index *index, const struct plan_key *key)
 {
-	if (key->label[0] == '\0')
+	if (key->record->label[0] == '\0')
 		return;
-	add_entry(index, key->label, ANYBODY, key);
+	add_entry(index, key->record->label, ANYBODY, key);
 	if (is_seen_by_all(key)) {
-		add_entry(index, key->label, ALL, key);
+		add_entry(index, key->record->label, ALL, key);
 		return;
 	}
-	add_entry(index, key->label, key->owner, key);
-	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
-		add_entry(index, key->label, name, key);
+	add_entry(index, key->record->label, key->record->owner, key);
+	for (const char *const *name = key->record->sharees; *name; name++)
+		add_entry(index, key->record->label, *name, key);
 }
 
 /* NULL if it is empty or unknown. */
 static const char *id_of(const struct plan_key *key)
 {
-	const char *id = plan_key_value(key, ATTR_ID);
+	const char *id = key_value(key->record, ATTR_ID);
 
 	return id && strcmp(id, "0x") != 0 ? id : NULL;
 }
@@ -80,7 +80,7 @@ static int by_text(const void *a, const void *b)
 	const struct entry *x = a, *y = b;
 	const int order = by_text_and_user(x, y);
 
-	return order != 0 ? order : COMPARE(x->key->reference, y->key->reference);
+	return order != 0 ? order : COMPARE(x->key->record->reference, y->key->record->reference);
 }
 
 static void sort(struct index *index)
@@ -108,7 +108,7 @@ static void find(const struct index *index, const char *text, const char *user,
 	       by_text_and_user(&wanted, &index->entries[low]) == 0;
 	     low++) {
 		if (index->entries[low].key != key)
-			add_match(matches, index->entries[low].key->reference);
+			add_match(matches, index->entries[low].key->record->reference);
 	}
 }
 
@@ -116,18 +116,16 @@ static void find(const struct index *index, const char *text, const char *user,
 static struct matches find_label(const struct index *index, const struct plan_key *key)
 {
 	struct matches matches = {.count = 0};
-	char reference[KEY_REFERENCE_SIZE];
-	const char *label =
-	    key->needs_label ? key_reference_text(key->reference, reference) : key->label;
+	const char *label = key->needs_label ? key->record->name : key->record->label;
 
 	if (is_seen_by_all(key)) {
 		find(index, label, ANYBODY, key, &matches);
 		return matches;
 	}
-	find(index, label, key->owner, key, &matches);
+	find(index, label, key->record->owner, key, &matches);
 	find(index, label, ALL, key, &matches);
-	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
-		find(index, label, name, key, &matches);
+	for (const char *const *name = key->record->sharees; *name; name++)
+		find(index, label, *name, key, &matches);
 	return matches;
 }
 
@@ -156,7 +154,7 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 	struct matches same_id = {.count = 0};
 
 	/* A replica does not replace a copy that was wrapped into the clone. */
-	if (route == ROUTE_REPLICATE && key->copy != 0 && key->copy != key->reference &&
+	if (route == ROUTE_REPLICATE && key->copy != 0 && key->copy != key->record->reference &&
 	    taken.count < PLAN_TAKEN_MAX)
 		add_match(&taken, key->copy);
 	if (taken.count > 0)

@@ -26,7 +26,7 @@ int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The owner %s is locked. An admin has to run user change-password first.",
 		    name);
-	if (twin_gaps_user_is_unlisted(&source->gaps, name))
+	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The twin lacks the key list of the owner %s. Collect it, and plan again.",
 		    name);
@@ -35,8 +35,11 @@ int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 
 int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal)
 {
-	return partition_check_wrap(&candidate->planner->source.hsms[candidate->merged->first],
-	    WRAP_RSA_AES, candidate->key, is_trusted, refusal);
+	const struct inventory *source = &candidate->planner->source.cluster;
+
+	return partition_check_wrap(
+	    &source->partitions[source->merged_keys.keys[candidate->index].first], WRAP_RSA_AES,
+	    candidate->key, is_trusted, refusal);
 }
 
 int step_wrappable(struct candidate *candidate, struct error *err)
@@ -61,9 +64,9 @@ int plan_ask_room(
 	const struct key_counts none = {0};
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < side->n_hsms; i++)
-		rc = partition_check_limits(
-		    &side->hsms[i], side->open.keys ? &side->open.keys[i] : &none, more, refusal);
+	for (size_t i = 0; rc == 0 && i < side->cluster.n_partitions; i++)
+		rc = partition_check_limits(&side->cluster.partitions[i],
+		    side->cluster.key_counts ? &side->cluster.key_counts[i] : &none, more, refusal);
 	return rc;
 }
 
@@ -88,7 +91,7 @@ int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 
 int step_approvers(struct candidate *candidate, struct error *err UNUSED)
 {
-	const struct merged_users *users = &candidate->planner->source.users;
+	const struct merged_users *users = &candidate->planner->source.cluster.merged_users;
 	const unsigned needed = candidate->key->view.manage_quorum;
 	unsigned approvers = 0;
 

@@ -24,35 +24,36 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 }
 
 /* Asks the reader of key import pem, once for each type: parsing is slow. */
-static int ask_import(const struct candidate *candidate, bool *imports, struct error *err)
+static int ask_import(const struct candidate *candidate, signed char *imports, struct error *err)
 {
-	const struct bytes *spki = &candidate->key->public_material;
-	signed char *known = &candidate->planner->imports[candidate->key->view.type];
 	struct bytes pem = BYTES_INIT, read = BYTES_INIT;
 	struct error refusal = ERROR_INIT;
-	int rc = 0;
+	struct key_object key;
+	int rc =
+	    inventory_open_key(&candidate->planner->source.cluster, candidate->index, &key, err);
 
-	if (*known == 0) {
-		rc = crypto_public_to_pem(spki->data, spki->len, &pem, &refusal);
-		if (rc == 0)
-			rc = crypto_public_from_pem("", pem.data, pem.len, &read, &refusal);
-		*known = rc == 0 ? 1 : -1;
-	}
-	*imports = *known > 0;
+	if (rc != 0)
+		return rc;
+	rc =
+	    crypto_public_to_pem(key.public_material.data, key.public_material.len, &pem, &refusal);
+	if (rc == 0)
+		rc = crypto_public_from_pem("", pem.data, pem.len, &read, &refusal);
+	*imports = rc == 0 ? 1 : -1;
 	bytes_done(&pem);
 	bytes_done(&read);
+	key_object_done(&key);
 	return plan_fault(rc, &refusal, err);
 }
 
 static int step_can_leave(struct candidate *candidate, struct error *err)
 {
-	bool imports = false;
+	signed char *imports = &candidate->planner->imports[candidate->key->view.type];
 	int rc;
 
 	if (!is_public(candidate))
 		return step_wrappable(candidate, err);
-	rc = ask_import(candidate, &imports, err);
-	if (rc != 0 || imports)
+	rc = *imports == 0 ? ask_import(candidate, imports, err) : 0;
+	if (rc != 0 || *imports > 0)
 		return rc;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
 	    "key import pem takes no public key of the type %s.",
@@ -63,7 +64,8 @@ static int step_destination_takes_it(struct candidate *candidate, struct error *
 {
 	const struct key_view *view = &candidate->key->view;
 	struct error refusal = ERROR_INIT;
-	int rc = partition_check_remake(candidate->planner->destination.hsms, view, &refusal);
+	int rc = partition_check_remake(
+	    candidate->planner->destination.cluster.partitions, view, &refusal);
 
 	if (rc == 0 || plan_fault(rc, &refusal, err) != 0)
 		return rc;
@@ -85,7 +87,9 @@ static bool user_arrives(const struct planner *planner, const char *name)
 
 	return user &&
 	       route_moves(
-		   plan->decisions[plan->users[user - planner->source.users.users].decision].route);
+		   plan->decisions[plan->users[user - planner->source.cluster.merged_users.users]
+				       .decision]
+		       .route);
 }
 
 static int refuse_for_user(struct candidate *candidate, const char *relation, const char *name)
@@ -192,16 +196,38 @@ static int ask_replica(const struct partition *hsms, size_t count, const struct 
 	return rc;
 }
 
+/* Only the whole key can be compared with the one that stands under its reference. */
+static int ask_replacement(const struct candidate *candidate, struct error *refusal)
+{
+	const struct inventory *clone = &candidate->planner->destination.cluster;
+	struct key_object key;
+	int rc = inventory_open_key(
+	    &candidate->planner->source.cluster, candidate->index, &key, refusal);
+
+	if (rc != 0)
+		return rc;
+	rc = ask_replica(clone->partitions, clone->n_partitions, &key, false, refusal);
+	key_object_done(&key);
+	return rc;
+}
+
 static int step_replica(struct candidate *candidate, struct error *err)
 {
-	const struct plan_side *clone = &candidate->planner->destination;
-	const struct merged_key *there = plan_find_key(clone, candidate->merged->handle);
+	const struct inventory *clone = &candidate->planner->destination.cluster;
+	const struct merged_key *ours =
+	    &candidate->planner->source.cluster.merged_keys.keys[candidate->index];
+	const struct key_record *replica = inventory_key(clone, ours->handle);
+	const struct merged_key *there =
+	    replica ? &clone->merged_keys.keys[replica - clone->keys] : NULL;
 	struct error refusal = ERROR_INIT;
 	int rc = 0;
 
 	/* Equal versions are equal keys, and opening them takes time. */
-	if (!there || there->differs || there->version != candidate->merged->version)
-		rc = ask_replica(clone->hsms, clone->n_hsms, candidate->key, !there, &refusal);
+	if (!there)
+		rc = ask_replica(
+		    clone->partitions, clone->n_partitions, candidate->key, true, &refusal);
+	else if (there->differs || there->version != ours->version)
+		rc = ask_replacement(candidate, &refusal);
 	if (plan_fault(rc, &refusal, err) != 0)
 		return rc;
 	if (rc == ERR_KEY_EXISTS)
@@ -211,8 +237,8 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	if (rc != 0)
 		return remake(candidate, err);
 	candidate->is_present = there != NULL;
-	if (there && there->holders == clone->n_hsms &&
-	    !twin_gaps_key_is_inconsistent(&clone->gaps, there->handle))
+	if (there && there->holders == clone->n_partitions &&
+	    (there->differs || !replica->is_inconsistent))
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
 		    candidate->doubt ? "The clone has a key of this reference and these attributes."
 				     : "The clone has the key already.");
@@ -276,7 +302,8 @@ int plan_count_split(const struct candidate *candidate, struct error *err)
 	hsm = plan_new_hsm(planner, HSM_TYPE_HSM2M_MEDIUM, plan->source.mode);
 	rc = ask_replica(&hsm, 1, candidate->key, true, &refusal);
 	if (rc == 0 || plan_fault(rc, &refusal, err) != 0) {
-		planner->tally.left_by_split += candidate->is_selected && !candidate->is_consistent;
+		planner->tally.left_by_split +=
+		    candidate->is_selected && candidate->row->record->is_inconsistent;
 		return rc;
 	}
 	planner->tally.refused_by_clone++;
@@ -287,6 +314,6 @@ int plan_count_split(const struct candidate *candidate, struct error *err)
 	rc = plan_ask_wrap(candidate, true, &refusal);
 	if (rc == 0)
 		rc = partition_check_remake(&hsm, &candidate->key->view, &refusal);
-	planner->tally.left_by_split += rc != 0 || !candidate->is_consistent;
+	planner->tally.left_by_split += rc != 0 || candidate->row->record->is_inconsistent;
 	return plan_fault(rc, &refusal, err);
 }

@@ -1,6 +1,7 @@
 /* The route of a key to KMS, and the kind of KMS key that takes it. */
 #include "lab/plan/private.h"
 
+#include "base/array.h"
 #include "base/guess.h"
 #include "localhsm/api-kms.h"
 
@@ -36,13 +37,11 @@ static int step_public(struct candidate *candidate, struct error *err)
 {
 	struct planner *planner = candidate->planner;
 	const struct key_object *key = candidate->key;
-	int rc = 0;
 
 	if (key->view.class != KEY_CLASS_SECRET)
-		rc = fingerprints_add(
-		    &planner->scratch, &planner->halves, key, planner->plan->n_keys - 1, err);
-	if (rc != 0 || key->view.class != KEY_CLASS_PUBLIC)
-		return rc;
+		*POOL_ADD(&planner->scratch, planner->halves, planner->n_halves) = candidate->row;
+	if (key->view.class != KEY_CLASS_PUBLIC)
+		return 0;
 	/* What cannot be wrapped for its type has to be replaced, with both halves. */
 	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return step_wrappable(candidate, err);
@@ -52,7 +51,7 @@ static int step_public(struct candidate *candidate, struct error *err)
 
 static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUSED)
 {
-	const struct key_spec *spec = &candidate->row->spec;
+	const struct key_spec *spec = &candidate->row->record->spec;
 	const char *type = key_type_name(spec->type);
 
 	if (list_imports(spec).count > 0)
@@ -66,7 +65,7 @@ static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUS
 
 static int choose(struct candidate *candidate, const struct kms_import *import, const char *remark)
 {
-	const char *guess = candidate->row->spec.curve == CURVE_ED25519
+	const char *guess = candidate->row->record->spec.curve == CURVE_ED25519
 				? guess_text(GUESS_KMS_ED25519)
 			    : candidate->needs_trust ? guess_text(GUESS_TRUSTED_RSA)
 						     : NULL;
@@ -130,7 +129,7 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 
 static int step_choose(struct candidate *candidate, struct error *err UNUSED)
 {
-	const struct imports imports = list_imports(&candidate->row->spec);
+	const struct imports imports = list_imports(&candidate->row->record->spec);
 
 	if (candidate->key->view.class == KEY_CLASS_PRIVATE)
 		return choose_usage(candidate, &imports);
@@ -154,7 +153,7 @@ static void follow(struct planner *planner, struct plan_key *public, const struc
 	const struct plan_decision *decision = &planner->plan->decisions[private->decision];
 
 	if (decision->route == ROUTE_KMS) {
-		public->private_key = private->reference;
+		public->private_key = private->record->reference;
 		public->decision = plan_decide(planner, ROUTE_KMS, decision->guess,
 		    "The public key comes with its private key.");
 	} else if (decision->route == ROUTE_UNDECIDED) {
@@ -163,23 +162,37 @@ static void follow(struct planner *planner, struct plan_key *public, const struc
 	}
 }
 
+static int compare_material(const struct plan_key *a, const struct plan_key *b)
+{
+	return memcmp(a->record->fingerprint, b->record->fingerprint, KEY_FINGERPRINT_LEN);
+}
+
+/* The private keys of a material come before its public keys. */
+static int by_material(const void *left, const void *right)
+{
+	const struct plan_key *a = *(struct plan_key *const *)left,
+			      *b = *(struct plan_key *const *)right;
+	int order = compare_material(a, b);
+
+	if (order == 0)
+		order = COMPARE(b->record->class, a->record->class);
+	return order != 0 ? order : COMPARE(a, b);
+}
+
 void plan_pair_public_keys(struct planner *planner)
 {
-	const struct fingerprints *halves = &planner->halves;
-	struct plan_key *keys = planner->plan->keys;
+	struct plan_key **halves = planner->halves;
 
-	fingerprints_sort(&planner->halves);
-	for (size_t i = 0; i < halves->count; i++) {
-		const struct fingerprint *half = &halves->items[i], *private;
-
-		if (half->class != KEY_CLASS_PUBLIC)
-			continue;
+	array_sort((void *)halves, planner->n_halves, sizeof(struct plan_key *), by_material);
+	for (size_t i = 0, first = 0; i < planner->n_halves; i++) {
+		if (compare_material(halves[first], halves[i]) != 0)
+			first = i;
 		/* Several private keys can have the material. The first that moves counts. */
-		private = fingerprints_find(halves, &half->digest, KEY_CLASS_PRIVATE);
-		for (; private && private < halves->items + halves->count &&
-		       memcmp(&private->digest, &half->digest, sizeof(half->digest)) == 0 &&
-		       keys[half->index].private_key == 0;
-		     private ++)
-			follow(planner, &keys[half->index], &keys[private->index]);
+		for (size_t j = first;
+		     halves[i]->record->class == KEY_CLASS_PUBLIC &&
+		     halves[j]->record->class == KEY_CLASS_PRIVATE && halves[i]->private_key == 0;
+		     j++)
+			follow(planner, halves[i], halves[j]);
 	}
+	planner->plan->pool.failed |= planner->scratch.failed;
 }

@@ -17,11 +17,12 @@ void plan_write_csv(struct bytes *out, const struct plan *plan, bool for_termina
 		const struct plan_key *key = &plan->keys[i];
 		const struct plan_decision *decision = &plan->decisions[key->decision];
 
-		csv_put_row(&csv,
-		    (const char *const[COLUMNS]){key_reference_text(key->reference, reference),
-			key->label, key->owner, route_name(decision->route), decision->reason,
-			key_class_name(key->class), key_type_name(key->spec.type),
-			decision->guess});
+		csv_put_row(
+		    &csv, (const char *const[COLUMNS]){
+			      key_reference_text(key->record->reference, reference),
+			      key->record->label, key->record->owner, route_name(decision->route),
+			      decision->reason, key_class_name(key->record->class),
+			      key_type_name(key->record->spec.type), decision->guess});
 	}
 	for (size_t i = 0; i < plan->n_users; i++) {
 		const struct plan_user *user = &plan->users[i];

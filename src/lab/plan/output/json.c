@@ -30,19 +30,21 @@ static void put_reference(struct json_writer *out, const char *name, uint64_t re
 static void put_attributes(struct json_writer *out, const struct plan_key *key)
 {
 	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
+	/* Label, type and class stand beside the attributes. */
+	const uint64_t facts = key->record->known & ~(KIND_FACTS | FACT(ATTR_LABEL));
 
 	json_write_object(out, "attributes");
 	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
 		const struct key_attribute_row *row = &key_attribute_rows[order[i]];
 
-		if (!(key->shown & ATTRIBUTE_BIT(order[i])))
+		if (!(facts & FACT(order[i])))
 			continue;
 		if (row->kind == ATTRIBUTE_BOOL)
-			json_write_bool(out, row->name, key->flags & ATTRIBUTE_BIT(order[i]));
+			json_write_bool(out, row->name, key_flag(key->record, order[i]));
 		else if (row->kind == ATTRIBUTE_NUMBER)
-			json_write_raw(out, row->name, plan_key_value(key, order[i]));
+			json_write_raw(out, row->name, key_value(key->record, order[i]));
 		else
-			json_write_text(out, row->name, plan_key_value(key, order[i]));
+			json_write_text(out, row->name, key_value(key->record, order[i]));
 	}
 	json_write_end(out);
 }
@@ -52,12 +54,12 @@ static void put_listed(struct json_writer *out, const struct plan_key *key)
 {
 	put_attributes(out, key);
 	json_write_array(out, "sharees");
-	for (const char *name = key->sharees; *name != '\0'; name = plan_next_text(name))
-		json_write_text(out, NULL, name);
+	for (const char *const *name = key->record->sharees; *name; name++)
+		json_write_text(out, NULL, *name);
 	json_write_end(out);
-	if (key->shows_quorum) {
-		json_write_unsigned(out, "manage-quorum", key->manage_quorum);
-		json_write_unsigned(out, "use-quorum", key->use_quorum);
+	if (key_knows(key->record, QUORUM_FACTS)) {
+		json_write_unsigned(out, "manage-quorum", key->record->manage_quorum);
+		json_write_unsigned(out, "use-quorum", key->record->use_quorum);
 	}
 }
 
@@ -76,12 +78,12 @@ static void put_other_keys(struct json_writer *out, const struct plan_keys *keys
 		const struct plan_key *key = &keys->rows[i];
 
 		json_write_object(out, NULL);
-		put_reference(out, "key-reference", key->reference);
-		json_write_text(out, "label", key->label);
-		if (key->is_described) {
-			json_write_text(out, "owner", key->owner);
-			json_write_text(out, "key-type", key_type_name(key->spec.type));
-			json_write_text(out, "class", key_class_name(key->class));
+		put_reference(out, "key-reference", key->record->reference);
+		json_write_text(out, "label", key->record->label);
+		if (key_is_described(key->record)) {
+			json_write_text(out, "owner", key->record->owner);
+			json_write_text(out, "key-type", key_type_name(key->record->spec.type));
+			json_write_text(out, "class", key_class_name(key->record->class));
 			put_listed(out, key);
 		}
 		put_copy(out, key);
@@ -253,14 +255,14 @@ static void put_routes(struct json_writer *out, const struct plan *plan)
 static void put_key(struct json_writer *out, const struct plan *plan, const struct plan_key *key)
 {
 	json_write_object(out, NULL);
-	put_reference(out, "key-reference", key->reference);
-	json_write_text(out, "label", key->label);
-	json_write_text(out, "owner", key->owner);
+	put_reference(out, "key-reference", key->record->reference);
+	json_write_text(out, "label", key->record->label);
+	json_write_text(out, "owner", key->record->owner);
 	put_decision(out, &plan->decisions[key->decision]);
-	json_write_text(out, "key-type", key_type_name(key->spec.type));
-	json_write_text(out, "class", key_class_name(key->class));
+	json_write_text(out, "key-type", key_type_name(key->record->spec.type));
+	json_write_text(out, "class", key_class_name(key->record->class));
 	if (key->needs_label)
-		put_reference(out, "new-label", key->reference);
+		put_reference(out, "new-label", key->record->reference);
 	if (key->approvals > 0)
 		json_write_unsigned(out, "approvals", key->approvals);
 	json_write_optional(out, "key-spec", key->kms_spec);

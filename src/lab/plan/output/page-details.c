@@ -98,13 +98,13 @@ static void put_destination_keys(struct page *page, const struct plan_keys *keys
 	page_put(page, PAGE_HEADING, "Other keys of the destination");
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (const struct plan_key *key = keys->rows; key < keys->rows + keys->count; key++) {
-		page_put_quoted(page, key_reference_text(key->reference, reference));
-		page_put_quoted(page, key->owner);
+		page_put_quoted(page, key_reference_text(key->record->reference, reference));
+		page_put_quoted(page, key->record->owner);
 		plan_put_type_cell(page, key);
 		if (key->possible_copy != 0)
 			page_quote(page, key_reference_text(key->possible_copy, reference));
 		page_end_block(page, PAGE_CELL);
-		page_put_quoted(page, key->label);
+		page_put_quoted(page, key->record->label);
 	}
 	page_end_table(page);
 }

@@ -105,7 +105,7 @@ static void say_labels(struct page *page, const struct plan *plan, size_t decisi
 	size_t named = 0, width = 0;
 
 	for (size_t i = 0; i < plan->n_keys && named < LABELS_MAX; i++) {
-		const char *label = plan->keys[i].label;
+		const char *label = plan->keys[i].record->label;
 
 		if (plan->keys[i].decision != decision || *label == '\0' ||
 		    width + strlen(label) > LABELS_WIDTH)
@@ -206,7 +206,7 @@ static void put_notes(struct page *page, const struct plan *plan)
 
 static void say_type(struct page *page, const struct plan_key *key)
 {
-	const struct key_spec *spec = &key->spec;
+	const struct key_spec *spec = &key->record->spec;
 
 	if (spec->type == KEY_EC)
 		page_say(page, "%s", key_curve_name(spec->curve));
@@ -214,18 +214,18 @@ static void say_type(struct page *page, const struct plan_key *key)
 		page_say(page, "%s", mldsa_algorithm_name(spec->mldsa_algorithm));
 	else if (spec->size == 0)
 		page_say(page, "%s", key_type_name(spec->type));
-	else if (key->class == KEY_CLASS_SECRET)
+	else if (key->record->class == KEY_CLASS_SECRET)
 		page_say(page, "%s, %u %s", key_type_name(spec->type),
 		    (unsigned)COUNTED(spec->size, "byte"));
 	else
 		page_say(page, "%s %u", key_type_name(spec->type), (unsigned)spec->size);
-	if (key->class != KEY_CLASS_SECRET)
-		page_say(page, key->class == KEY_CLASS_PUBLIC ? ", public" : ", private");
+	if (key->record->class != KEY_CLASS_SECRET)
+		page_say(page, key->record->class == KEY_CLASS_PUBLIC ? ", public" : ", private");
 }
 
 void plan_put_type_cell(struct page *page, const struct plan_key *key)
 {
-	if (key->is_described)
+	if (key_is_described(key->record))
 		say_type(page, key);
 	else
 		page_say(page, "unknown");
@@ -236,14 +236,14 @@ static void put_key(struct page *page, const struct plan_key *key, enum route ro
 {
 	char reference[KEY_REFERENCE_SIZE];
 
-	page_put_quoted(page, key_reference_text(key->reference, reference));
+	page_put_quoted(page, key_reference_text(key->record->reference, reference));
 	page_put(page, PAGE_CELL, "%s", route_name(route));
-	page_put_quoted(page, key->owner);
+	page_put_quoted(page, key->record->owner);
 	plan_put_type_cell(page, key);
 	if (key->approvals > 0)
 		page_say(page, "%u", key->approvals);
 	page_end_block(page, PAGE_CELL);
-	page_put_quoted(page, key->label);
+	page_put_quoted(page, key->record->label);
 }
 
 static void put_group(struct page *page, const struct plan *plan, size_t index)

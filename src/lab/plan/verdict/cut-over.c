@@ -33,7 +33,10 @@ static void note_key_stores(struct planner *planner)
 
 static void note_clients(struct planner *planner)
 {
-	const char *group = planner->destination.security_group;
+	const struct inventory *to = &planner->destination.cluster;
+	const bool is_known =
+	    inventory_shows(to, SHOWN_SECURITY_GROUP) && name_is_plain(to->security_group);
+	const char *group = is_known ? to->security_group : "";
 
 	plan_note(planner, NOTE_CUT_OVER,
 	    "Security group: attach %s to the instance of each client. Across VPCs or regions, "
@@ -48,7 +51,7 @@ static void note_clients(struct planner *planner)
 static void note_certificates(struct planner *planner)
 {
 	const bool is_unrelated = plan_is_unrelated(planner->plan);
-	const bool uses_mtls = planner->source.mtls_level != MTLS_NONE;
+	const bool uses_mtls = planner->source.cluster.mtls_level != MTLS_NONE;
 
 	plan_note(planner, NOTE_CUT_OVER, "Certificates: %s%s",
 	    is_unrelated ? "give each client the destination's CA certificate as customerCA.crt."

@@ -29,7 +29,7 @@ static void note_unknown_facts(
 {
 	struct bytes facts = BYTES_INIT;
 
-	if (side->record && !side->record->has_facts) {
+	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
 		    "An earlier version made the twin of the %s, and kept no record of what its "
 		    "lists showed. Its attributes, HSMs, retention, quorum values, mutual TLS and "
@@ -51,14 +51,14 @@ static void note_unknown_of_keys(struct planner *planner)
 {
 	struct name_list attributes = NAME_LIST_INIT, possible = NAME_LIST_INIT;
 	const struct plan *plan = planner->plan;
-	const struct twin_record *record = planner->source.record;
+	const struct twin_record *record = planner->source.cluster.twin;
 	size_t lacking = 0, without_quorum = 0;
 	uint64_t presumed = 0;
 
 	for (const struct plan_key *key = plan->keys; key < plan->keys + plan->n_keys; key++) {
-		presumed |= key->presumed;
-		lacking += key->presumed != 0;
-		without_quorum += !key->shows_quorum;
+		presumed |= key->record->presumed;
+		lacking += key->record->presumed != 0;
+		without_quorum += !key_knows(key->record, QUORUM_FACTS);
 		if (key->possible_copy != 0)
 			name_list_add_key(&possible, key);
 	}
@@ -132,7 +132,7 @@ static void note_unchecked(struct planner *planner)
 {
 	plan_note(planner, NOTE_UNCHECKED,
 	    "Session keys and certificate objects are not planned. %s",
-	    planner->source.record
+	    planner->source.cluster.twin
 		? "Lists show no templates, client versions or mechanisms in use."
 		: "The mechanisms that applications use are not checked.");
 	if (plan_find_user(&planner->source, KMS_USER))

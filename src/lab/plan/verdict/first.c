@@ -59,13 +59,13 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 static void say_disagreement(const struct plan_side *side, struct bytes *out)
 {
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
-	const struct listed_key *omitted;
+	const struct inventory *cluster = &side->cluster;
 
 	add_subjects(side, RULE_INCONSISTENT_USER, SEVERITY_WARNING, &users);
 	add_subjects(side, RULE_INCONSISTENT_PASSWORD, SEVERITY_WARNING, &users);
 	add_subjects(side, RULE_INCONSISTENT_KEY, SEVERITY_WARNING, &keys);
-	for (size_t at = 0; (omitted = plan_next_omitted_key(side, &at)) != NULL;)
-		keys.count += omitted->is_inconsistent;
+	for (size_t i = 0; i < cluster->n_omitted; i++)
+		keys.count += cluster->keys[cluster->n_keys + i].is_inconsistent;
 	if (users.count > 0)
 		bytes_append_format(
 		    out, "%zu %s (%s)", COUNTED(users.count, "user"), name_list_text(&users));
@@ -131,7 +131,7 @@ static void note_clashes(struct planner *planner)
 /* A twin's client host is configured to fit, which says nothing about the real one. */
 static void note_client(struct planner *planner, const struct plan_side *side)
 {
-	if (!side->record)
+	if (!side->cluster.twin)
 		return;
 	if (check_find(&side->checks, RULE_ONE_HSM, NULL))
 		plan_note(planner, NOTE_FIRST,
@@ -139,7 +139,7 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 		    "HSM, "
 		    "or make sure that the client has --disable-key-availability-check.",
 		    plan_side_name(planner, side));
-	if (side->mtls_level == MTLS_CLUSTER)
+	if (side->cluster.mtls_level == MTLS_CLUSTER)
 		plan_note(planner, NOTE_FIRST,
 		    "The %s enforces mutual TLS. Make sure that the client has a certificate for "
 		    "it.",
@@ -166,7 +166,7 @@ static void note_in_place(struct planner *planner)
 /* A twin's quotas were raised until its clusters fitted, in all regions. They are no facts. */
 static uint64_t limit_of(const struct planner *planner, uint64_t quota, uint64_t by_default)
 {
-	return planner->source.record && quota > by_default ? by_default : quota;
+	return planner->source.cluster.twin && quota > by_default ? by_default : quota;
 }
 
 /* Asks for so many more in the region. */
@@ -180,7 +180,7 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
 	    quotas->hsms_used + hsms <= limit_of(planner, quotas->hsms, DEFAULT_HSMS))
 		return;
-	if (!planner->source.record)
+	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_FIRST,
 		    "Raise the quotas of %s for %s %zu more %s: here with %s'localhsm set "
 		    "quota-hsms', on AWS with Service Quotas.",

@@ -208,10 +208,11 @@ static void note_admins(struct planner *planner)
 		    !on_destination ? "the source"
 		    : on_source     ? "each cluster"
 				    : "the destination");
-	if (creates && planner->destination.hsms->row.quorum[QUORUM_USER] >= QUORUM_MIN)
+	if (creates &&
+	    planner->destination.cluster.partitions->row.quorum[QUORUM_USER] >= QUORUM_MIN)
 		plan_note(planner, NOTE_PRESENT,
 		    "%u admins of the destination approve each new user.",
-		    planner->destination.hsms->row.quorum[QUORUM_USER]);
+		    planner->destination.cluster.partitions->row.quorum[QUORUM_USER]);
 }
 
 static void note_present(struct planner *planner)
@@ -234,16 +235,16 @@ static void note_present(struct planner *planner)
 
 static void note_lost_policies(struct planner *planner)
 {
-	const struct partition_row *from = &planner->source.hsms->row,
-				   *to = &planner->destination.hsms->row;
+	const struct inventory *from = &planner->source.cluster,
+			       *to = &planner->destination.cluster;
 
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (from->quorum[i] >= QUORUM_MIN && from->quorum[i] > to->quorum[i])
 			plan_note(planner, NOTE_LOST, "The quorum of %u for the service %s.",
 			    from->quorum[i], quorum_service_name(i));
 	}
-	if (planner->source.mtls_level == MTLS_CLUSTER &&
-	    planner->destination.mtls_level != MTLS_CLUSTER)
+	if (planner->source.cluster.mtls_level == MTLS_CLUSTER &&
+	    planner->destination.cluster.mtls_level != MTLS_CLUSTER)
 		plan_note(
 		    planner, NOTE_LOST, "The enforcement of mutual TLS, and its trust anchors.");
 }

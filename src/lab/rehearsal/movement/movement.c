@@ -23,11 +23,8 @@ void movement_done(struct movement *movement)
 
 	if (!survey)
 		return;
-	for (size_t i = 0; i < movement->n_sites; i++)
-		twin_index_done(&survey->facts[i].listed);
 	for (size_t i = 0; i < survey->n_occurrences; i++)
 		key_trace_done(&survey->occurrences[i].trace);
-	twin_facts_done(&survey->twins);
 	for (size_t i = 0; i < movement->n_losses; i++)
 		free(movement->losses[i].lack.name);
 	pool_done(&movement->pool);

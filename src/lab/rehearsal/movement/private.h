@@ -26,7 +26,7 @@ struct site_facts {
 	bool has_contents;
 	const struct twin_record *twin; /* NULL: it is none */
 	bool inherits_mtls;             /* the real cluster enforces it, or would */
-	struct twin_index listed;       /* the keys of its lists that it still has */
+	struct key_index listed;        /* the keys of its lists that it still has */
 	size_t parent;                  /* whose backup it was made from, or NO_SITE */
 	int64_t created;                /* by store_monotonic_now, like the next */
 	int64_t migrated_at;            /* when its migration in place began */
@@ -40,7 +40,9 @@ struct occurrence {
 
 /* One key in one site, from all its occurrences. */
 struct key_copy {
-	struct key_identity identity; /* it has the material only of a twin's listed key */
+	const struct key_record
+	    *listed; /* the key of the lists that it is, or is a copy of; or NULL */
+	const struct key_record *record; /* NULL unless it is a key of a real cluster */
 	const struct key_trace *first, *last;
 	const struct key_trace *changed; /* after its last change; NULL: there was none */
 	size_t site, order;

@@ -81,8 +81,7 @@ static void describe_quorum(
 /* A key as it is now, and its origin when the journal began and when it was last seen. */
 struct versions {
 	const struct key_trace *first, *last, *now;
-	const struct listed_key
-	    *listed; /* what the lists showed of the origin; NULL: it is no twin's */
+	const struct key_record *listed; /* the origin in the lists; NULL: it is no twin's */
 };
 
 static void describe_attributes(
@@ -97,7 +96,7 @@ static void describe_attributes(
 			trace_flag(key->last, attribute) != value))
 			bytes_append_format(out, "%s%s=%s%s", comma(out),
 			    key_attribute_name(attribute), value ? "true" : "false",
-			    key->listed && !listed_key_shows(key->listed, attribute)
+			    key->listed && !key_knows(key->listed, FACT(attribute))
 				? " from unknown"
 				: "");
 	}
@@ -140,7 +139,7 @@ void survey_compare_key(
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/* A key that was made during the rehearsal may have been set up in several steps. */
 	const struct versions versions = {
-	    key->is_old ? key->first : last, last, copy->last, key->identity.listed};
+	    key->is_old ? key->first : last, last, copy->last, key->listed};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/* KMS has no attributes and no owners. Its keys are listed under the labels that they had.
 	 */

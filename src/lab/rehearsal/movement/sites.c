@@ -297,7 +297,8 @@ int survey_estate(struct survey *survey, enum trace_event event, struct error *e
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
-	int rc = twin_facts_read(survey->estate->store, &survey->twins, err);
+	int rc =
+	    twin_facts_read(survey->estate->store, &survey->movement->pool, &survey->twins, err);
 
 	if (rc == 0)
 		rc = store_cluster_list(survey->estate->store, &rows, &count, err);

@@ -2,10 +2,13 @@
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
-#include <stddef.h>
 #include <string.h>
 
-_Static_assert(offsetof(struct key_copy, identity) == 0, "an index of identities finds copies");
+/* An index has records, and this leads back to the copy. */
+struct real_key {
+	struct key_record record; /* first */
+	const struct key_copy *copy;
+};
 
 static unsigned find_presumed(const struct twin_record *twin, const struct twin_gaps *gaps)
 {
@@ -56,81 +59,66 @@ int survey_describe_twin(struct survey *survey, struct error *err)
 }
 
 /* Of a key in a twin without facts, a trace tells the type and no size. */
-static int identify(struct survey *survey, struct key_copy *copy, struct error *err)
+static void identify(struct survey *survey, struct key_copy *copy)
 {
 	const struct key_trace *trace = copy->first;
-	struct key_identity *identity = &copy->identity;
-	enum key_provenance provenance;
-	const struct listed_key *listed = twin_find_listed(&survey->twins, trace->place,
-	    trace->reference, trace->class, trace->fingerprint, &provenance);
+	struct key_record record = {.reference = trace->reference,
+	    .known = KIND_FACTS,
+	    .spec.type = trace->type,
+	    .class = trace->class};
+	struct real_key *real;
 
-	if (provenance == PROVENANCE_LISTED && copy->is_old)
-		return twin_identify_listed(listed, identity, err);
-	if (provenance == PROVENANCE_LISTED)
-		provenance = PROVENANCE_COPY;
-	if (provenance == PROVENANCE_UNRECORDED && !copy->is_old)
-		provenance = PROVENANCE_OWN;
-	*identity = (struct key_identity){.provenance = provenance,
-	    .listed = listed,
-	    .has_shape = true,
-	    .has_fingerprint = true,
-	    .has_check_value = trace->type != KEY_GENERIC_SECRET,
-	    .class = trace->class,
-	    .type = trace->type};
-	memcpy(identity->fingerprint, trace->fingerprint, sizeof(identity->fingerprint));
-	memcpy(identity->mark, trace->fingerprint, sizeof(identity->mark));
-	return 0;
-}
-
-static bool is_from_lists(const struct key_copy *copy)
-{
-	return twin_is_from_lists(&copy->identity);
+	memcpy(record.fingerprint, trace->fingerprint, sizeof(record.fingerprint));
+	twin_find_origin(&survey->twins, trace->place, &record);
+	copy->listed = record.listed;
+	real = copy->is_old && key_is_from_lists(&record)
+		   ? pool_array(&survey->movement->pool, 1, sizeof(*real))
+		   : NULL;
+	if (!real)
+		return;
+	*real = (struct real_key){record, copy};
+	copy->record = &real->record;
+	if (copy->is_present)
+		key_index_add(
+		    &survey->movement->pool, &survey->facts[copy->site].listed, copy->record);
 }
 
 int survey_identify(struct survey *survey, struct error *err)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < survey->n_copies; i++) {
-		struct key_copy *at = &survey->copies[i];
-
-		rc = identify(survey, at, err);
-		if (rc == 0 && at->is_present && is_from_lists(at))
-			rc = twin_index_add(&survey->facts[at->site].listed, &at->identity, err);
-	}
+	for (size_t i = 0; i < survey->n_copies; i++)
+		identify(survey, &survey->copies[i]);
 	for (size_t i = 0; i < survey->movement->n_sites; i++)
-		twin_index_sort(&survey->facts[i].listed);
-	return rc;
+		key_index_sort(&survey->facts[i].listed);
+	return pool_check(&survey->movement->pool, err);
 }
 
 bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy)
 {
-	return key == copy || !is_from_lists(key) || !is_from_lists(copy) ||
-	       twin_pair(&key->identity, &copy->identity, NULL) == MATCH_SAME;
+	return key == copy || !key->record || !copy->record ||
+	       key_same_material(key->record, copy->record, NULL) == MATCH_SAME;
 }
 
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match)
 {
-	const struct key_identity *found =
-	    is_from_lists(key)
-		? twin_index_find(&survey->facts[site].listed, &key->identity, match, NULL)
-		: NULL;
+	const struct key_record *found =
+	    key->record ? key_index_find(&survey->facts[site].listed, key->record, match, NULL)
+			: NULL;
 
-	return (const struct key_copy *)found;
+	return found ? ((const struct real_key *)found)->copy : NULL;
 }
 
 /* Backups and replication carry all of a key, whatever it is. */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route)
 {
-	const struct listed_key *listed = key->identity.listed;
+	const struct key_record *listed = key->listed;
 	unsigned *presumed = &survey->movement->sites[key->site].presumed;
 
 	if (!listed ||
 	    (route != MOVED_BY_WRAP && route != MOVED_BY_IMPORT && route != MOVED_TO_KMS))
 		return;
-	if (listed->absent != 0 || listed->is_inconsistent || !listed->has_quorum_values)
+	if (listed->presumed != 0 || listed->is_inconsistent || !key_knows(listed, QUORUM_FACTS))
 		*presumed |= 1U << PRESUMED_ATTRIBUTES;
 	if (trace_flag(key->first, ATTR_WRAP) || trace_flag(key->first, ATTR_UNWRAP))
 		*presumed |= 1U << PRESUMED_TEMPLATES;

@@ -94,7 +94,7 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 	const size_t first = checks->n_findings;
 	int rc;
 
-	SET_TEXT(cluster->name, inventory->cluster.name);
+	SET_TEXT(cluster->name, inventory->name);
 	cluster->has_contents = inventory->has_contents;
 	cluster->users = inventory->n_users;
 	cluster->keys = inventory->n_keys;
@@ -116,12 +116,12 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 static int add_cluster(
     struct collector *collector, const struct cluster_row *row, struct error *err)
 {
-	const struct check_request request = {.config = collector->query->config};
 	struct status *status = collector->status;
 	struct status_cluster *cluster = &status->clusters[status->n_clusters++];
+	struct pool pool = {0};
 	struct inventory inventory;
-	int rc = inventory_read(
-	    collector->estate, row, collector->has_one_cluster, &request, &inventory, err);
+	int rc = inventory_read(&pool, collector->estate, row, collector->has_one_cluster,
+	    collector->query->config, &inventory, err);
 
 	SET_TEXT(cluster->cluster_id, row->cluster_id);
 	SET_TEXT(cluster->region, row->region);
@@ -133,8 +133,11 @@ static int add_cluster(
 	if (rc == 0)
 		rc = find_source(collector->store, cluster, err);
 	if (rc == 0)
+		rc = check_find_repairs(&inventory, err);
+	if (rc == 0)
 		rc = add_contents(collector, cluster, &inventory, err);
 	inventory_done(&inventory);
+	pool_done(&pool);
 	return rc;
 }
 

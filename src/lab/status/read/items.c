@@ -43,7 +43,7 @@ static void add_user(struct collector *collector, struct status_item item,
 }
 
 static void add_key(struct collector *collector, struct status_item item,
-    const struct key_view *key, const struct spread *spread, const char *search)
+    const struct key_record *key, const struct spread *spread, const char *search)
 {
 	struct status *status = collector->status;
 
@@ -54,7 +54,7 @@ static void add_key(struct collector *collector, struct status_item item,
 	item.is_key = true;
 	SET_TEXT(item.label, key->label);
 	SET_TEXT(item.owner, key->owner);
-	item.kind = key_type_name(key->type);
+	item.kind = key_type_name(key->spec.type);
 	item.key_class = key_class_name(key->class);
 	add_item(&status->pool, &status->keys, &collector->query->keys, &item, spread);
 	if (spread->advice)
@@ -74,8 +74,7 @@ void status_add_items(struct collector *collector, const struct status_cluster *
 	for (size_t i = 0; i < inventory->n_users; i++)
 		add_user(collector, item, &inventory->users[i], search);
 	for (size_t i = 0; i < inventory->n_keys; i++)
-		add_key(
-		    collector, item, &inventory->keys[i].view, &inventory->key_spreads[i], search);
+		add_key(collector, item, &inventory->keys[i], &inventory->key_spreads[i], search);
 }
 
 static int by_label(const void *a, const void *b)

@@ -3,7 +3,7 @@
 #define LOCALHSM_LAB_STATUS_READ_PRIVATE_H
 
 #include "base/error.h"
-#include "lab/check/inventory.h"
+#include "lab/inventory/inventory.h"
 #include "lab/status.h"
 #include "partition/partition.h"
 

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/pool.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
 #include "localhsm/hsm-rules.h"
@@ -174,8 +175,8 @@ static void get_numbers(struct bytes_reader *in, struct listed_key *key)
 	view->use_quorum = bytes_read_u32(in);
 }
 
-/* This and the next return false if memory runs out. */
-static bool get_key(struct bytes_reader *in, struct listed_key *key)
+/* Returns false if memory runs out. */
+static bool get_listed_key(struct bytes_reader *in, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	size_t count;
@@ -203,7 +204,7 @@ static bool get_key(struct bytes_reader *in, struct listed_key *key)
 	return true;
 }
 
-static bool get_cluster(struct bytes_reader *in, struct twin_record *record)
+static void get_cluster(struct bytes_reader *in, struct pool *pool, struct twin_record *record)
 {
 	size_t count;
 
@@ -211,27 +212,27 @@ static bool get_cluster(struct bytes_reader *in, struct twin_record *record)
 	record->listed_at = (int64_t)bytes_read_u64(in);
 	bytes_read_text(in, record->certificate_sha256, sizeof(record->certificate_sha256));
 	record->mtls_level = (enum mtls_level)get_below(in, MTLS_INCONSISTENT + 1);
-	count = get_below(in, in->len);
-	record->key_stores = calloc(count + 1, sizeof(*record->key_stores));
-	if (!record->key_stores)
-		return false;
-	while (record->n_key_stores < count) {
-		struct listed_key_store *store = &record->key_stores[record->n_key_stores++];
+	for (count = get_below(in, in->len); count > 0 && !in->failed; count--) {
+		struct listed_key_store *store =
+		    POOL_ADD(pool, record->key_stores, record->n_key_stores);
 
 		bytes_read_text(in, store->id, sizeof(store->id));
 		bytes_read_text(in, store->name, sizeof(store->name));
 	}
 	count = get_below(in, in->len);
-	record->keys = calloc(count + 1, sizeof(*record->keys));
-	while (record->keys && record->n_keys < count) {
-		if (!get_key(in, &record->keys[record->n_keys++]))
-			return false;
+	record->keys = pool_array(pool, count, sizeof(*record->keys));
+	while (record->keys && record->n_keys < count && !in->failed) {
+		struct listed_key key = {0};
+
+		pool->failed |= !get_listed_key(in, &key);
+		listed_key_record(pool, &key, &record->keys[record->n_keys++]);
+		key_view_done(&key.view);
 	}
-	return record->keys != NULL;
 }
 
 /* Facts in a format of a later version count as none. */
-static int read_record(struct store *store, struct twin_record *record, struct error *err)
+static int read_record(
+    struct store *store, struct pool *pool, struct twin_record *record, struct error *err)
 {
 	struct bytes data = BYTES_INIT;
 	struct bytes_reader in;
@@ -245,7 +246,9 @@ static int read_record(struct store *store, struct twin_record *record, struct e
 	free(text);
 	bytes_reader_init(&in, data.data, data.len);
 	record->has_facts = is_base64 && bytes_read_u32(&in) == FORMAT;
-	if (bytes_failed(&data) || (record->has_facts && !get_cluster(&in, record)))
+	if (record->has_facts)
+		get_cluster(&in, pool, record);
+	if (bytes_failed(&data) || pool->failed)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (!is_base64 || in.failed)
 		rc = error_raise(err, ERR_ESTATE_ALTERED, "the facts of a twin");
@@ -255,17 +258,18 @@ static int read_record(struct store *store, struct twin_record *record, struct e
 	return rc;
 }
 
-static int add_record(struct twin_facts *facts, const char *cluster_id, struct error *err)
+static int add_record(struct store *store, struct pool *pool, struct twin_facts *facts,
+    const char *cluster_id, struct error *err)
 {
 	struct twin_gaps gaps;
-	int rc = twin_gaps_read(facts->store, cluster_id, &gaps, err);
+	int rc = twin_gaps_read(store, cluster_id, &gaps, err);
 
 	if (rc == 0 && gaps.is_twin) {
-		struct twin_record *record = &facts->records[facts->count++];
+		struct twin_record *record = POOL_ADD(pool, facts->records, facts->count);
 
 		(void)snprintf(record->cluster_id, sizeof(record->cluster_id), "%s", cluster_id);
 		record->gaps = gaps.count;
-		rc = read_record(facts->store, record, err);
+		rc = read_record(store, pool, record, err);
 	}
 	twin_gaps_done(&gaps);
 	return rc;
@@ -274,64 +278,41 @@ static int add_record(struct twin_facts *facts, const char *cluster_id, struct e
 /* Those of one material are in the order of their references. */
 static int by_fingerprint(const void *a, const void *b)
 {
-	const struct listed_key *x = *(const struct listed_key *const *)a;
-	const struct listed_key *y = *(const struct listed_key *const *)b;
+	const struct key_record *x = *(const struct key_record *const *)a;
+	const struct key_record *y = *(const struct key_record *const *)b;
 	int order = memcmp(x->fingerprint, y->fingerprint, sizeof(x->fingerprint));
 
 	return order != 0 ? order : compare_references(x, y);
 }
 
-static int index_keys(struct twin_facts *facts, struct error *err)
+static void index_keys(struct pool *pool, struct twin_facts *facts)
 {
-	size_t count = 0;
+	for (size_t i = 0; i < facts->count; i++) {
+		const struct twin_record *record = &facts->records[i];
 
-	for (size_t i = 0; i < facts->count; i++)
-		count += facts->records[i].n_keys;
-	facts->by_fingerprint =
-	    (const struct listed_key **)calloc(count + 1, sizeof(const struct listed_key *));
-	if (!facts->by_fingerprint)
-		return error_raise(err, ERR_MEMORY);
-	for (const struct twin_record *at = facts->records; at < facts->records + facts->count;
-	     at++) {
-		for (size_t i = 0; i < at->n_keys; i++) {
-			if (!at->keys[i].is_omitted)
-				facts->by_fingerprint[facts->n_fingerprints++] = &at->keys[i];
+		for (size_t j = 0; j < record->n_keys; j++) {
+			if (!record->keys[j].is_omitted)
+				*POOL_ADD(pool, facts->by_fingerprint, facts->n_fingerprints) =
+				    &record->keys[j];
 		}
 	}
-	qsort((void *)facts->by_fingerprint, facts->n_fingerprints,
-	    sizeof(const struct listed_key *), by_fingerprint);
-	return 0;
+	array_sort((void *)facts->by_fingerprint, facts->n_fingerprints,
+	    sizeof(const struct key_record *), by_fingerprint);
 }
 
-int twin_facts_read(struct store *store, struct twin_facts *facts, struct error *err)
+int twin_facts_read(
+    struct store *store, struct pool *pool, struct twin_facts *facts, struct error *err)
 {
 	struct cluster_row *clusters = NULL;
 	size_t count = 0;
 	int rc = store_cluster_list(store, &clusters, &count, err);
 
-	*facts = (struct twin_facts){.store = store};
-	if (rc != 0)
-		return rc;
-	facts->records = calloc(count + 1, sizeof(*facts->records));
-	for (size_t i = 0; facts->records && rc == 0 && i < count; i++)
-		rc = add_record(facts, clusters[i].cluster_id, err);
+	*facts = (struct twin_facts){0};
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_record(store, pool, facts, clusters[i].cluster_id, err);
 	cluster_rows_free(clusters, count);
-	if (!facts->records)
-		return error_raise(err, ERR_MEMORY);
-	return rc == 0 ? index_keys(facts, err) : rc;
-}
-
-void twin_facts_done(struct twin_facts *facts)
-{
-	for (size_t i = 0; i < facts->count; i++) {
-		for (size_t j = 0; j < facts->records[i].n_keys; j++)
-			key_view_done(&facts->records[i].keys[j].view);
-		free(facts->records[i].keys);
-		free(facts->records[i].key_stores);
-	}
-	free(facts->records);
-	free((void *)facts->by_fingerprint);
-	*facts = (struct twin_facts){.count = 0};
+	index_keys(pool, facts);
+	return rc == 0 ? pool_check(pool, err) : rc;
 }
 
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id)
@@ -348,10 +329,8 @@ bool twin_record_shows(const struct twin_record *record, unsigned shown)
 	return !record || (record->shown & shown) == shown;
 }
 
-const struct listed_key *twin_record_key(const struct twin_record *record, uint64_t reference)
+const struct key_record *twin_record_key(const struct twin_record *record, uint64_t reference)
 {
-	const struct listed_key wanted = {.view.reference = reference};
-
 	return array_find(
-	    &wanted, record->keys, record->n_keys, sizeof(wanted), compare_references);
+	    &reference, record->keys, record->n_keys, sizeof(*record->keys), compare_references);
 }

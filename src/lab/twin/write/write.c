@@ -200,6 +200,8 @@ int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
 	struct making making = {.lab = lab, .twin = twin};
 	int rc = lab_check_config(lab->config, err);
 
+	if (rc == 0)
+		rc = twin_number_materials(twin, err);
 	/* The slow part first: nobody else can use the estate during the change. */
 	if (rc == 0)
 		rc = twin_make_materials(lab->estate, twin, &making.materials, err);

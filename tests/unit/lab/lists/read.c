@@ -1,4 +1,5 @@
 /* What a twin takes from lists, and when it says that they are incomplete. */
+#include "base/pool.h"
 #include "lists-fixture.h"
 
 static struct list_files lists;
@@ -62,6 +63,16 @@ static void save_page(const char *name, size_t first, size_t end, size_t total)
 static struct json *attributes_of(size_t key)
 {
 	return json_member_mutable(json_at_mutable(lists.keys, key), "attributes");
+}
+
+static bool shows(const struct listed_key *key, enum key_attribute attribute)
+{
+	struct pool pool = {0};
+	struct key_record record;
+
+	listed_key_record(&pool, key, &record);
+	pool_done(&pool);
+	return key_knows(&record, FACT(attribute));
 }
 
 START_TEST(whole_lists_have_no_gap)
@@ -132,8 +143,8 @@ START_TEST(what_is_presumed_is_no_fact)
 	json_remove(lists.description, "Mode");
 	save_lists(&lists);
 	cluster = read_lists();
-	ck_assert(!listed_key_shows(&cluster->keys[0], ATTR_WRAP_WITH_TRUSTED));
-	ck_assert(listed_key_shows(&cluster->keys[1], ATTR_WRAP_WITH_TRUSTED));
+	ck_assert(!shows(&cluster->keys[0], ATTR_WRAP_WITH_TRUSTED));
+	ck_assert(shows(&cluster->keys[1], ATTR_WRAP_WITH_TRUSTED));
 	ck_assert_uint_eq(cluster->shown & (SHOWN_TYPE | SHOWN_MODE), SHOWN_TYPE);
 	ck_assert_uint_gt(lists_count_gaps(&twin, cluster), 0);
 }
@@ -161,6 +172,7 @@ START_TEST(the_certificate_decides_which_clusters_are_clones)
 	ck_assert(!is_clone("another"));
 	ck_assert(is_clone("one"));
 	ck_assert(twin.clusters[1].shown & SHOWN_CLONES);
+	ck_assert_int_eq(twin_number_materials(&twin, &err), 0);
 	ck_assert_uint_eq(twin.clusters[0].keys[0].material, twin.clusters[1].keys[0].material);
 	/* Without it, an equal key only suggests that. */
 	ck_assert(is_clone(NULL));

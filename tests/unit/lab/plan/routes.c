@@ -110,7 +110,7 @@ static void make(struct plan_request request)
 static const struct plan_key *key_of(const char *label)
 {
 	for (size_t i = 0; i < plan.n_keys; i++) {
-		if (strcmp(plan.keys[i].label, label) == 0)
+		if (strcmp(plan.keys[i].record->label, label) == 0)
 			return &plan.keys[i];
 	}
 	ck_abort_msg("no key %s", label);
@@ -182,7 +182,7 @@ START_TEST(only_3des_and_trusted_wrapping_rest_on_guesses)
 
 		ck_assert_msg(!plan.decisions[key->decision].guess ==
 				  (key != key_of("des3") && key != key_of("guarded")),
-		    "%s", key->label);
+		    "%s", key->record->label);
 	}
 }
 END_TEST
@@ -228,7 +228,7 @@ START_TEST(a_kms_key_has_one_usage_and_one_hash)
 	expect_kms_key("signer", "ECC_NIST_P256", "SIGN_VERIFY");
 	expect_kms_key("hmac-128", "HMAC_512", "GENERATE_VERIFY_MAC");
 	expect_key("hmac-28", "stays");
-	ck_assert_uint_eq(key_of("both-public")->private_key, key_of("both")->reference);
+	ck_assert_uint_eq(key_of("both-public")->private_key, key_of("both")->record->reference);
 }
 END_TEST
 

@@ -1,0 +1,257 @@
+/* Reads what the control plane of an estate, and a client, know of a cluster. */
+#include "lab/inventory/private.h"
+
+#include "kms/kms.h"
+#include "store/rows/estate.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Step 1 */
+
+static int read_hsms(struct inventory *inventory, struct error *err)
+{
+	struct hsm_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_hsm_list(inventory->store, inventory->cluster_id, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		store_fault_expect(inventory->store, rows[i].hsm_id);
+		if (rows[i].partition != 0 && rows[i].state == HSM_ACTIVE)
+			store_partition_expect(inventory->store, rows[i].partition);
+	}
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct inventory_hsm *hsm =
+		    POOL_ADD(inventory->pool, inventory->hsms, inventory->n_hsms);
+
+		SET_TEXT(hsm->hsm_id, rows[i].hsm_id);
+		SET_TEXT(hsm->zone, rows[i].zone);
+		SET_TEXT(hsm->address, rows[i].ip);
+		hsm->state = rows[i].state;
+		hsm->partition = rows[i].partition;
+		rc = topology_faults(inventory->store, hsm->hsm_id, &hsm->faults, err);
+	}
+	free(rows);
+	return rc;
+}
+
+int inventory_open(struct pool *pool, struct estate *estate, const struct cluster_row *row,
+    struct inventory *inventory, struct error *err)
+{
+	struct store *store = estate_store(estate);
+	int rc;
+
+	*inventory = (struct inventory){.pool = pool,
+	    .type = row->type,
+	    .mode = row->mode,
+	    .state = row->state,
+	    .now = store_now(store),
+	    .created = store_shown(store, row->created),
+	    .shown = UINT_MAX,
+	    .name = "",
+	    .retention_days = row->retention_days,
+	    .certificate = pool_text(pool, row->cluster_certificate),
+	    .ca_certificate = pool_text(pool, row->trust_anchor),
+	    .store = store};
+	SET_TEXT(inventory->cluster_id, row->cluster_id);
+	SET_TEXT(inventory->region, row->region);
+	SET_TEXT(inventory->vpc_id, row->vpc_id);
+	SET_TEXT(inventory->security_group, row->security_group);
+	memcpy(inventory->lineage, row->lineage, sizeof(inventory->lineage));
+	rc = read_hsms(inventory, err);
+	if (rc == 0)
+		rc = inventory_open_hsms(inventory, err);
+	if (rc == 0)
+		rc = twin_gaps_read(store, row->cluster_id, &inventory->gaps, err);
+	inventory->is_twin = inventory->gaps.is_twin;
+	return rc == 0 ? pool_check(pool, err) : rc;
+}
+
+static int count_keys(struct inventory *inventory, struct error *err)
+{
+	int rc;
+
+	inventory->key_counts =
+	    pool_array(inventory->pool, inventory->n_partitions, sizeof(*inventory->key_counts));
+	rc = pool_check(inventory->pool, err);
+	for (size_t i = 0; rc == 0 && i < inventory->n_partitions; i++)
+		rc = partition_count_keys(
+		    &inventory->partitions[i], NULL, &inventory->key_counts[i], err);
+	return rc;
+}
+
+int inventory_open_active(struct pool *pool, struct estate *estate, const char *id,
+    const char *purpose, bool in_snapshot, struct inventory *inventory, struct error *err)
+{
+	struct cluster_row row;
+	bool found = false;
+	int rc = *id ? store_cluster_get(estate_store(estate), id, &row, &found, err) : 0;
+
+	*inventory = (struct inventory){.state = CLUSTER_DELETED};
+	if (rc == 0 && found) {
+		inventory->state = row.state;
+		if (row.state == CLUSTER_ACTIVE)
+			rc = inventory_open(pool, estate, &row, inventory, err);
+		cluster_row_done(&row);
+	}
+	if (rc != 0)
+		return rc;
+	if (inventory->state == CLUSTER_DELETED && in_snapshot)
+		return error_raisef(err, ERR_LAB, "There is no cluster %s in the snapshot", id);
+	if (inventory->state == CLUSTER_DELETED)
+		return error_raisef(err, ERR_LAB,
+		    "There is no cluster %s in this estate: localhsm status shows those that there"
+		    " are",
+		    id);
+	if (inventory->state != CLUSTER_ACTIVE)
+		return error_raisef(err, ERR_LAB,
+		    "Cluster %s cannot be %s: it is %s, and not ACTIVE", id, purpose,
+		    cluster_state_name(inventory->state));
+	if (inventory->n_partitions == 0)
+		return error_raisef(err, ERR_LAB,
+		    "Cluster %s cannot be %s: it has no HSM. Run 'localhsm cloudhsmv2 "
+		    "create-hsm' first",
+		    id, purpose);
+	return count_keys(inventory, err);
+}
+
+/* Step 2 */
+
+static int read_tags(struct inventory *inventory, struct error *err)
+{
+	struct tag *rows = NULL, *tags = NULL;
+	size_t count = 0, n_tags = 0;
+	int rc = store_tag_list(inventory->store, inventory->cluster_id, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		*POOL_ADD(inventory->pool, tags, n_tags) = rows[i];
+	inventory_take_tags(inventory, tags, n_tags);
+	free(rows);
+	return rc;
+}
+
+static int read_subnets(struct inventory *inventory, struct error *err)
+{
+	struct subnet_row *rows = NULL;
+	size_t count = 0;
+	int rc =
+	    store_cluster_subnet_list(inventory->store, inventory->cluster_id, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct subnet_view *subnet =
+		    POOL_ADD(inventory->pool, inventory->subnets, inventory->n_subnets);
+
+		SET_TEXT(subnet->zone, rows[i].zone);
+	}
+	free(rows);
+	return rc;
+}
+
+static int read_backups(struct inventory *inventory, struct error *err)
+{
+	struct backup_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_backup_list(inventory->store, &rows, &count, err);
+
+	inventory->shows_backups = true;
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct listed_backup backup = {
+		    .created = store_shown(inventory->store, rows[i].created),
+		    .is_copy = strcmp(rows[i].region, inventory->region) != 0};
+
+		SET_TEXT(backup.backup_id, rows[i].backup_id);
+		if (rows[i].state == BACKUP_READY &&
+		    strcmp(rows[i].cluster_id, inventory->cluster_id) == 0)
+			inventory_take_backup(inventory, &backup);
+	}
+	free(rows);
+	return rc;
+}
+
+static int read_key_stores(struct inventory *inventory, struct error *err)
+{
+	struct key_store *rows = NULL;
+	size_t count = 0;
+	int rc = key_store_list(inventory->store, inventory->region, &rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct listed_key_store *store;
+
+		if (strcmp(rows[i].cluster_id, inventory->cluster_id) != 0)
+			continue;
+		store = POOL_ADD(inventory->pool, inventory->key_stores, inventory->n_key_stores);
+		SET_TEXT(store->id, rows[i].id);
+		SET_TEXT(store->name, rows[i].name);
+		SET_TEXT(store->state, key_store_state_name(rows[i].state));
+	}
+	key_stores_free(rows, count);
+	return rc;
+}
+
+static int read_certificates(struct inventory *inventory, struct error *err)
+{
+	inventory->certificate_expires = inventory_expiry(inventory->certificate);
+	inventory->ca_expires = inventory_expiry(inventory->ca_certificate);
+	return inventory->certificate ? twin_certificate_sha256(inventory->certificate,
+					    inventory->certificate_sha256, err)
+				      : 0;
+}
+
+int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
+    const struct config *config, struct error *err)
+{
+	static int (*const parts[])(struct inventory *, struct error *) = {read_tags, read_subnets,
+	    read_backups, read_key_stores, read_certificates, inventory_read_anchors};
+	int rc = client_entry_find(
+	    inventory->store, config, inventory->cluster_id, &inventory->client, err);
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(parts); i++)
+		rc = parts[i](inventory, err);
+	inventory->is_strict = estate_is_strict(estate);
+	/* A client that was configured by an HSM's address refuses --cluster-id. */
+	if (rc == 0 && !inventory->client.is_by_address)
+		inventory->option_id = pool_text(inventory->pool, inventory->cluster_id);
+	return rc == 0 ? pool_check(inventory->pool, err) : rc;
+}
+
+/* Step 3 */
+
+void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts)
+{
+	const struct twin_record *twin = twin_record_of(facts, inventory->cluster_id);
+
+	inventory->facts = facts;
+	inventory->twin = twin;
+	if (!twin)
+		return;
+	for (size_t i = 0; i < inventory->n_users; i++) {
+		struct inventory_user *user = &inventory->users[i];
+
+		user->is_disputed = twin_gaps_user_is_inconsistent(&inventory->gaps, user->name);
+		user->is_inconsistent |= user->is_disputed;
+		user->is_presumed = twin_gaps_user_is_presumed(&inventory->gaps, user->name);
+		user->is_unlisted = twin_gaps_user_is_unlisted(&inventory->gaps, user->name);
+	}
+	for (size_t i = 0; i < twin->n_key_stores; i++)
+		*POOL_ADD(inventory->pool, inventory->key_stores, inventory->n_key_stores) =
+		    twin->key_stores[i];
+	inventory->shown = twin->shown;
+	inventory->lists.saved_at = twin->listed_at;
+	memcpy(inventory->certificate_sha256, twin->certificate_sha256, TWIN_SHA256_SIZE);
+	if (twin->mtls_level != MTLS_NONE)
+		inventory->mtls_level = twin->mtls_level;
+}
+
+int inventory_read(struct pool *pool, struct estate *estate, const struct cluster_row *row,
+    bool is_only_cluster, const struct config *config, struct inventory *inventory,
+    struct error *err)
+{
+	int rc = inventory_open(pool, estate, row, inventory, err);
+
+	if (rc == 0)
+		rc = inventory_read_surroundings(inventory, estate, config, err);
+	if (is_only_cluster)
+		inventory->option_id = NULL;
+	return rc == 0 ? inventory_read_keys(inventory, NULL, err) : rc;
+}

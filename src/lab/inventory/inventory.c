@@ -1,0 +1,86 @@
+/* What the inventories of estates and of lists have in common. */
+#include "lab/inventory/private.h"
+
+#include "base/array.h"
+#include "base/time.h"
+#include "crypto/crypto.h"
+#include "localhsm/cluster-name.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void inventory_done(struct inventory *inventory)
+{
+	merged_users_done(&inventory->merged_users);
+	free(inventory->merged_keys.keys);
+	inventory->merged_keys = (struct merged_keys){0};
+	twin_gaps_done(&inventory->gaps);
+}
+
+uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state)
+{
+	uint64_t mask = 0;
+
+	for (size_t i = 0; i < inventory->n_hsms; i++)
+		mask |= (uint64_t)(inventory->hsms[i].state == state) << i;
+	return mask;
+}
+
+const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->n_partitions; i++) {
+		const struct inventory_hsm *hsm = &inventory->hsms[inventory->places[i]];
+		const bool *has = hsm->faults.has;
+
+		if (has[FAULT_UNREACHABLE] || has[FAULT_TAMPER] || has[FAULT_LOST_WRITE])
+			return hsm;
+	}
+	return NULL;
+}
+
+static int by_name(const void *name, const void *user)
+{
+	return strcmp(name, ((const struct inventory_user *)user)->name);
+}
+
+const struct inventory_user *inventory_user(const struct inventory *inventory, const char *name)
+{
+	return array_find(
+	    name, inventory->users, inventory->n_users, sizeof(*inventory->users), by_name);
+}
+
+const struct key_record *inventory_key(const struct inventory *inventory, uint64_t reference)
+{
+	return array_find(&reference, inventory->keys, inventory->n_keys, sizeof(*inventory->keys),
+	    compare_references);
+}
+
+bool inventory_shows(const struct inventory *inventory, unsigned facts)
+{
+	return (inventory->shown & facts) == facts;
+}
+
+bool inventory_are_clones(const struct inventory *a, const struct inventory *b)
+{
+	return memcmp(a->lineage, b->lineage, sizeof(a->lineage)) == 0;
+}
+
+int64_t inventory_expiry(const char *pem)
+{
+	return pem ? crypto_certificate_expiry(pem) * USEC_PER_SEC : 0;
+}
+
+void inventory_take_tags(struct inventory *inventory, const struct tag *tags, size_t count)
+{
+	inventory->tags = tags;
+	inventory->n_tags = count;
+	inventory->name = cluster_name_in(tags, count);
+}
+
+void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup)
+{
+	if (backup->is_copy)
+		inventory->has_copy = true;
+	else if (backup->created >= inventory->newest_backup.created)
+		inventory->newest_backup = *backup;
+}

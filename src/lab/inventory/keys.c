@@ -1,0 +1,190 @@
+/* Reads the keys of a cluster from its ACTIVE HSMs, and tells facts from what a twin made up. */
+#include "lab/inventory/private.h"
+
+#include "base/ports.h"
+#include "partition/key/trace.h"
+
+#include <string.h>
+
+/* What a twin derives from the material that it makes up. */
+#define MADE_UP_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
+/* What each key has, whatever the lists showed. */
+#define STRUCTURE_FACTS (KIND_FACTS | FACT(ATTR_LABEL) | FACT(FACT_OWNER) | FACT(FACT_SHAREES))
+
+static uint64_t real_facts(const struct key_record *origin)
+{
+	switch (origin->provenance) {
+	case PROVENANCE_OWN:
+		break;
+	case PROVENANCE_LISTED:
+		return origin->listed->known & ~MADE_UP_FACTS;
+	case PROVENANCE_COPY:
+		return STRUCTURE_FACTS | SETTING_FACTS | ORIGIN_FACTS;
+	case PROVENANCE_UNRECORDED:
+		return STRUCTURE_FACTS;
+	}
+	return ALL_FACTS;
+}
+
+static void take_listed(struct key_record *key, const struct key_record *listed)
+{
+	key_record_complete(key, listed, MADE_UP_FACTS);
+	key->presumed = listed->presumed;
+	key->disputed = listed->disputed;
+	key->has_conflict = listed->has_conflict;
+}
+
+int inventory_describe_key(const struct inventory *inventory, const struct key_object *object,
+    struct store *fingerprints, struct key_record *key, struct error *err)
+{
+	const bool has_twins = inventory->facts && inventory->facts->count > 0;
+	struct key_record origin = {
+	    .reference = object->view.reference, .class = object->view.class};
+	int rc = has_twins ? key_fingerprint(inventory->store, object, origin.fingerprint, err) : 0;
+
+	if (rc == 0 && has_twins)
+		twin_find_origin(inventory->facts, inventory->cluster_id, &origin);
+	if (rc == 0 && fingerprints && !(has_twins && fingerprints == inventory->store))
+		rc = key_fingerprint(fingerprints, object, origin.fingerprint, err);
+	if (rc != 0)
+		return rc;
+	key_record_make(inventory->pool, key, &object->view, real_facts(&origin));
+	memcpy(key->fingerprint, origin.fingerprint, sizeof(key->fingerprint));
+	key->provenance = origin.provenance;
+	key->listed = origin.listed;
+	key->flags |= (object->wrap_template.len > 0 ? FACT(ATTR_WRAP_TEMPLATE) : 0) |
+		      (object->unwrap_template.len > 0 ? FACT(ATTR_UNWRAP_TEMPLATE) : 0);
+	if (key->provenance == PROVENANCE_LISTED)
+		take_listed(key, key->listed);
+	return pool_check(inventory->pool, err);
+}
+
+int inventory_open_key(
+    const struct inventory *inventory, size_t index, struct key_object *object, struct error *err)
+{
+	const struct merged_key *merged = &inventory->merged_keys.keys[index];
+
+	return partition_inspect_key(
+	    &inventory->partitions[merged->first], merged->handle, object, err);
+}
+
+int inventory_outline_key(
+    const struct inventory *inventory, size_t index, struct key_object *object, struct error *err)
+{
+	key_object_init(object);
+	memcpy(object->lineage, inventory->lineage, sizeof(object->lineage));
+	return key_record_view(&inventory->keys[index], &object->view, err);
+}
+
+static int find_holders(const struct inventory *cluster, const struct merged_key *key,
+    struct spread *spread, struct error *err)
+{
+	int rc = 0;
+
+	spread->differs = key->differs;
+	for (size_t i = 0; rc == 0 && i < cluster->n_partitions; i++) {
+		struct key_row row;
+		bool found = key->holders == cluster->n_partitions || i == key->first;
+
+		if (!found && key->holders > 1)
+			rc = store_key_get(cluster->store, cluster->partitions[i].row.id,
+			    key->handle, &row, &found, err);
+		*(found ? &spread->held_by : &spread->missing_on) |= inventory_bit(cluster, i);
+	}
+	return rc;
+}
+
+/* As in 'key list', a key has the users whom any HSM shares it with. */
+static int add_sharees(const struct partition *hsm, struct key_object *key, struct error *err)
+{
+	struct key_object other;
+	int rc = partition_inspect_key(hsm, key->view.reference, &other, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < other.view.n_sharees; i++) {
+		if (!key_object_is_shared_with(key, other.view.sharees[i].username))
+			rc = key_object_add_sharee(key, other.view.sharees[i].username, err);
+	}
+	key_object_done(&other);
+	return rc;
+}
+
+static int add_key(struct inventory *cluster, struct store *fingerprints, struct error *err)
+{
+	const struct merged_key *merged = &cluster->merged_keys.keys[cluster->n_keys];
+	struct spread *spread = &cluster->key_spreads[cluster->n_keys];
+	struct key_record *key = &cluster->keys[cluster->n_keys];
+	struct key_object object;
+	int rc = inventory_open_key(cluster, cluster->n_keys, &object, err);
+
+	if (rc != 0)
+		return rc;
+	rc = find_holders(cluster, merged, spread, err);
+	for (size_t i = 0; rc == 0 && merged->differs && i < cluster->n_partitions; i++) {
+		if (i != merged->first && (spread->held_by & inventory_bit(cluster, i)))
+			rc = add_sharees(&cluster->partitions[i], &object, err);
+	}
+	if (rc == 0)
+		rc = inventory_describe_key(cluster, &object, fingerprints, key, err);
+	key_object_done(&object);
+	key->is_inconsistent =
+	    merged->differs || spread->missing_on != 0 ||
+	    (cluster->twin && twin_gaps_key_is_inconsistent(&cluster->gaps, merged->handle));
+	cluster->n_keys += rc == 0;
+	return rc;
+}
+
+/* So that one query reads the next keys. */
+static void expect_keys(const struct inventory *cluster, size_t first)
+{
+	const struct merged_key *keys = &cluster->merged_keys.keys[first];
+	uint64_t handles[STORE_KEY_BATCH];
+	size_t count = 0;
+
+	for (; count < STORE_KEY_BATCH && first + count < cluster->merged_keys.count; count++)
+		handles[count] = keys[count].handle;
+	store_key_expect(cluster->store, cluster->partitions[keys->first].row.id, handles, count);
+}
+
+static size_t count_omitted(const struct twin_record *twin)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; twin && i < twin->n_keys; i++)
+		count += twin->keys[i].is_omitted;
+	return count;
+}
+
+static void add_omitted_keys(struct inventory *cluster)
+{
+	for (size_t i = 0; cluster->twin && i < cluster->twin->n_keys; i++) {
+		const struct key_record *key = &cluster->twin->keys[i];
+
+		if (key->is_omitted && !inventory_key(cluster, key->reference))
+			cluster->keys[cluster->n_keys + cluster->n_omitted++] = *key;
+	}
+}
+
+int inventory_read_keys(struct inventory *inventory, struct store *fingerprints, struct error *err)
+{
+	const size_t count = inventory->merged_keys.count;
+	struct pool *pool = inventory->pool;
+	int rc;
+
+	inventory->keys =
+	    pool_array(pool, count + count_omitted(inventory->twin), sizeof(*inventory->keys));
+	inventory->key_spreads = pool_array(pool, count, sizeof(*inventory->key_spreads));
+	rc = pool_check(pool, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (fingerprints)
+			ports_progress(store_ports(fingerprints), "Reading keys", i, count);
+		if (i % STORE_KEY_BATCH == 0)
+			expect_keys(inventory, i);
+		rc = add_key(inventory, fingerprints, err);
+	}
+	store_key_expect(inventory->store, 0, NULL, 0);
+	if (rc == 0)
+		add_omitted_keys(inventory);
+	return rc;
+}

@@ -1,0 +1,136 @@
+/* Whether two keys have the same material, also where only lists show them. */
+#include "lab/key/private.h"
+
+#include <string.h>
+
+#define ZERO_CHECK_VALUE "0x000000"
+
+bool key_has_check_value(const struct key_view *view)
+{
+	static const unsigned char zeros[sizeof(view->check_value)];
+
+	return view->has_check_value && memcmp(view->check_value, zeros, sizeof(zeros)) != 0;
+}
+
+struct key_evidence key_evidence(const struct key_record *key)
+{
+	const struct key_record *real = key_real(key);
+	const char *check_value = key_value(real, ATTR_CHECK_VALUE);
+
+	if (real->known & (FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT)))
+		return (struct key_evidence){real->public_digits, real->public_digits != NULL};
+	/* The check value of these pairs depends on how an HSM encodes them. */
+	if (!check_value || strcmp(check_value, ZERO_CHECK_VALUE) == 0 ||
+	    real->spec.type == KEY_RSA || real->spec.type == KEY_EC)
+		return (struct key_evidence){NULL, false};
+	return (struct key_evidence){check_value + strlen("0x"), false};
+}
+
+static enum key_match unknown(const char **reason, const char *text)
+{
+	if (reason)
+		*reason = text;
+	return MATCH_UNKNOWN;
+}
+
+/* What tells keys of one type apart; 0: not known. */
+static uint64_t size_of(const struct key_spec *spec)
+{
+	if (spec->type == KEY_EC)
+		return spec->curve;
+	return spec->type == KEY_ML_DSA ? spec->mldsa_algorithm : spec->size;
+}
+
+/* A secret can be unwrapped as any type of its length. */
+static bool may_fit(const struct key_record *a, const struct key_record *b)
+{
+	const struct key_spec *x = &key_real(a)->spec, *y = &key_real(b)->spec;
+
+	return a->class == b->class && (x->type == y->type || a->class == KEY_CLASS_SECRET) &&
+	       (size_of(x) == size_of(y) || size_of(x) == 0 || size_of(y) == 0);
+}
+
+bool key_has_fingerprint(const struct key_record *key)
+{
+	static const unsigned char none[KEY_FINGERPRINT_LEN];
+
+	return memcmp(key->fingerprint, none, sizeof(none)) != 0;
+}
+
+/* A twin gives clones equal material under one reference, even if the lists show none. */
+static bool fingerprints_prove(const struct key_record *a, const struct key_record *b)
+{
+	if (memcmp(a->fingerprint, b->fingerprint, KEY_FINGERPRINT_LEN) != 0 ||
+	    !key_has_fingerprint(a))
+		return false;
+	if (!key_is_from_lists(a) || !key_is_from_lists(b))
+		return true;
+	if (a->provenance == PROVENANCE_UNRECORDED)
+		return a->spec.type != KEY_GENERIC_SECRET;
+	return key_real(a) == key_real(b) || (key_evidence(a).digits && key_evidence(b).digits);
+}
+
+static bool is_from_here(const struct key_record *key)
+{
+	return key->provenance == PROVENANCE_OWN && key->is_generated;
+}
+
+static bool was_never_wrapped(const struct key_record *key)
+{
+	const struct key_record *real = key_real(key);
+
+	return real->is_generated && real->provenance == PROVENANCE_LISTED &&
+	       (real->known & real->flags & FACT(ATTR_NEVER_EXTRACTABLE)) &&
+	       key->class != KEY_CLASS_PUBLIC;
+}
+
+/* An HSM generates a key once, and replication keeps its reference. */
+static bool were_generated_apart(const struct key_record *a, const struct key_record *b)
+{
+	const struct key_record *x = key_real(a), *y = key_real(b);
+	const bool would_be_replicas =
+	    (x->is_generated && y->is_generated) || was_never_wrapped(a) || was_never_wrapped(b);
+
+	return (would_be_replicas &&
+		   (x->reference != y->reference || x->spec.type != y->spec.type)) ||
+	       is_from_here(a) || is_from_here(b);
+}
+
+static enum key_match match_by_lists(
+    const struct key_record *a, const struct key_record *b, const char **reason)
+{
+	const struct key_record *x = key_real(a), *y = key_real(b);
+	const struct key_evidence one = key_evidence(a), other = key_evidence(b);
+
+	if (one.digits && other.digits && x->spec.type == y->spec.type) {
+		if (strcmp(one.digits, other.digits) != 0)
+			return MATCH_DIFFERENT;
+		if (one.is_public || x->reference == y->reference || strcmp(x->name, y->name) == 0)
+			return MATCH_SAME;
+		return unknown(
+		    reason, "The lists show only an equal check value, which has 24 bits");
+	}
+	if (were_generated_apart(a, b))
+		return MATCH_DIFFERENT;
+	if (x->spec.type == KEY_GENERIC_SECRET || y->spec.type == KEY_GENERIC_SECRET)
+		return unknown(reason, "The lists show nothing of a generic secret's material");
+	return unknown(reason, "The lists show too little of the key's material");
+}
+
+enum key_match key_same_material(
+    const struct key_record *a, const struct key_record *b, const char **reason)
+{
+	if (!key_knows(key_real(a), KIND_FACTS) || !key_knows(key_real(b), KIND_FACTS))
+		return unknown(reason, "The lists do not show the key's type and material");
+	if (!may_fit(a, b))
+		return MATCH_DIFFERENT;
+	if (fingerprints_prove(a, b))
+		return MATCH_SAME;
+	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
+		return unknown(reason,
+		    "An earlier version made the twin, and kept nothing of the real material. Make "
+		    "the twin again");
+	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
+		return MATCH_DIFFERENT;
+	return match_by_lists(a, b, reason);
+}

@@ -1,0 +1,92 @@
+/*
+ * Pairs keys with their copies. A wrapped key has a new reference, and labels need not be unique.
+ * So each tool has rounds from the closest match to the loosest, and a key that was changed cannot
+ * take the copy of another.
+ */
+#include "lab/key/private.h"
+
+#include "base/pool.h"
+
+struct key_slot *key_slots(struct pool *pool, const struct key_record *keys, size_t count)
+{
+	struct key_slot *slots = pool_array(pool, count, sizeof(*slots));
+
+	for (size_t i = 0; slots && i < count; i++)
+		slots[i].key = &keys[i];
+	return slots;
+}
+
+void key_pair(struct key_slot *original, struct key_slot *copy)
+{
+	original->partner = copy;
+	copy->partner = original;
+}
+
+static bool is_free(const struct key_slot *slot)
+{
+	return slot->key && !slot->partner;
+}
+
+struct turn {
+	const struct key_pairing *pairing;
+	const struct key_round *round;
+	size_t original;
+};
+
+static bool passes(enum material_test test, const struct key_record *a, const struct key_record *b)
+{
+	if (test == ANY_MATERIAL || test == EQUAL_FINGERPRINT)
+		return true;
+	return key_same_material(a, b, NULL) >=
+	       (test == SAME_MATERIAL ? MATCH_SAME : MATCH_UNKNOWN);
+}
+
+static enum key_verdict judge(const struct key_search *search, const struct key_entry *entry)
+{
+	const struct turn *turn = search->context;
+	const struct key_pairing *pairing = turn->pairing;
+
+	if (pairing->copies[entry->position].partner)
+		return KEY_TAKEN;
+	if (!passes(turn->round->material, search->key, entry->key) ||
+	    (pairing->accepts &&
+		!pairing->accepts(pairing->context, turn->round, turn->original, entry->position)))
+		return KEY_REFUSED;
+	return KEY_FOUND;
+}
+
+static void run_round(struct pool *pool, struct key_pairing *pairing, const struct key_round *round)
+{
+	struct key_index index = {*round};
+	struct turn turn = {pairing, round};
+
+	while (turn.original < pairing->n_originals && !is_free(&pairing->originals[turn.original]))
+		turn.original++;
+	for (size_t i = 0; turn.original < pairing->n_originals && i < pairing->n_copies; i++) {
+		if (is_free(&pairing->copies[i]) &&
+		    (!pairing->offers || pairing->offers(pairing->context, round, i)))
+			key_index_add_at(pool, &index, pairing->copies[i].key, i);
+	}
+	key_index_sort(&index);
+	for (; index.count > 0 && turn.original < pairing->n_originals; turn.original++) {
+		struct key_slot *original = &pairing->originals[turn.original];
+		const struct key_search search = {original->key, round->material, judge, &turn};
+		const struct key_entry *found =
+		    is_free(original) ? key_index_search(&index, &search) : NULL;
+
+		if (found)
+			key_pair(original, &pairing->copies[found->position]);
+	}
+}
+
+void key_pair_rounds(
+    struct pool *pool, struct key_pairing *pairing, const struct key_round *rounds, size_t count)
+{
+	for (size_t i = 0; !pool->failed && i < count; i++) {
+		struct pool scratch = {0};
+
+		run_round(&scratch, pairing, &rounds[i]);
+		pool->failed = scratch.failed;
+		pool_done(&scratch);
+	}
+}

@@ -1,0 +1,124 @@
+/* Finds which clusters are clones. */
+#include "lab/lists/private.h"
+
+#include "base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct item {
+	const struct listed_cluster *cluster;
+	struct listed_key *key;
+};
+
+/* Keys of all clusters; the caller frees them. NULL: no memory. */
+static struct item *list_items(const struct lists *lists, size_t *count)
+{
+	struct item *items;
+	size_t n = 0;
+
+	*count = 0;
+	for (size_t i = 0; i < lists->n_clusters; i++)
+		n += lists->clusters[i].n_keys;
+	items = calloc(n ? n : 1, sizeof(*items));
+	for (size_t i = 0; items && i < lists->n_clusters; i++) {
+		for (size_t j = 0; j < lists->clusters[i].n_keys; j++)
+			items[(*count)++] =
+			    (struct item){&lists->clusters[i], &lists->clusters[i].keys[j]};
+	}
+	return items;
+}
+
+static void unite(struct lists *lists, size_t one, size_t other)
+{
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (lists->clusters[i].lineage == other)
+			lists->clusters[i].lineage = one;
+	}
+}
+
+/* Whether the cluster was made from a backup of the other, or both from the same one. */
+static bool descends(const struct listed_cluster *cluster, const struct listed_cluster *other)
+{
+	if (cluster->source_backup_id[0] == '\0')
+		return false;
+	for (size_t i = 0; i < other->n_backups; i++) {
+		if (strcmp(other->backups[i].backup_id, cluster->source_backup_id) == 0)
+			return true;
+	}
+	return strcmp(cluster->source_backup_id, other->source_backup_id) == 0;
+}
+
+static int by_identity(const void *a, const void *b)
+{
+	const struct key_view *one = &((const struct item *)a)->key->view,
+			      *other = &((const struct item *)b)->key->view;
+	int by = COMPARE(one->reference, other->reference);
+
+	if (!by)
+		by = COMPARE(one->type, other->type);
+	return by ? by : memcmp(one->check_value, other->check_value, sizeof(one->check_value));
+}
+
+/* Clones have one cluster certificate. */
+static bool has_certificate_of(
+    const struct listed_cluster *cluster, const struct listed_cluster *other)
+{
+	return cluster->certificate && other->certificate &&
+	       strcmp(cluster->certificate, other->certificate) == 0;
+}
+
+/* A key that was imported into two clusters may have got the same reference by chance. */
+static void presume_clones(struct lists *lists, const struct item *one, const struct item *other)
+{
+	const size_t mine = one->cluster->lineage, yours = other->cluster->lineage;
+
+	if (mine == yours || (one->cluster->certificate && other->cluster->certificate))
+		return;
+	lists_note(lists, other->cluster, "clones",
+	    "no list shows the certificates of this cluster and of %s. They have a key of the same "
+	    "reference and check value, and are presumed to be clones",
+	    one->cluster->cluster_id);
+	unite(lists, mine, yours);
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (lists->clusters[i].lineage == mine)
+			lists->clusters[i].shown &= ~(unsigned)SHOWN_CLONES;
+	}
+}
+
+static void find_clones(struct lists *lists, struct item *items, size_t count)
+{
+	struct listed_cluster *clusters = lists->clusters;
+
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		clusters[i].lineage = i + 1;
+		clusters[i].shown |= SHOWN_CLONES;
+	}
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		for (size_t j = 0; j < lists->n_clusters; j++) {
+			if (i != j && (descends(&clusters[i], &clusters[j]) ||
+					  has_certificate_of(&clusters[i], &clusters[j])))
+				unite(lists, clusters[i].lineage, clusters[j].lineage);
+		}
+	}
+	qsort(items, count, sizeof(*items), by_identity);
+	for (size_t i = 1; i < count; i++) {
+		if (key_has_check_value(&items[i].key->view) &&
+		    key_has_check_value(&items[i - 1].key->view) &&
+		    by_identity(&items[i - 1], &items[i]) == 0)
+			presume_clones(lists, &items[i - 1], &items[i]);
+	}
+}
+
+void lists_find_clones(struct lists *lists)
+{
+	size_t count = 0;
+	struct item *items = list_items(lists, &count);
+
+	if (!items) {
+		lists->no_memory = true;
+		return;
+	}
+	find_clones(lists, items, count);
+	free(items);
+}

@@ -1,0 +1,119 @@
+/* Finds the keys that get the same new material: the halves of a pair, replicas and copies. */
+#include "lab/twin.h"
+
+#include "base/array.h"
+#include "base/pool.h"
+
+#include <string.h>
+
+struct item {
+	struct key_record record;
+	size_t lineage;
+	size_t *material;
+};
+
+/* By what the lists show of the material. Both halves of a pair compare as equal. */
+static int by_evidence(const struct key_record *a, const struct key_record *b)
+{
+	const struct key_evidence one = key_evidence(a), other = key_evidence(b);
+	int order = COMPARE(a->spec.type, b->spec.type);
+
+	if (order == 0)
+		order = COMPARE(a->spec.curve, b->spec.curve);
+	if (order == 0)
+		order = COMPARE(a->spec.mldsa_algorithm, b->spec.mldsa_algorithm);
+	if (order == 0)
+		order = COMPARE(a->spec.size, b->spec.size);
+	return order != 0 ? order
+			  : strcmp(one.digits ? one.digits : "", other.digits ? other.digits : "");
+}
+
+/* Keys that compare as equal get the same material. */
+static int by_material(const void *left, const void *right)
+{
+	const struct item *a = left, *b = right;
+	const struct key_evidence evidence = key_evidence(&a->record);
+	int order = by_evidence(&a->record, &b->record);
+
+	if (order != 0 || evidence.is_public)
+		return order;
+	order = COMPARE(a->lineage, b->lineage);
+	/* Of DSA and ML-DSA keys nothing but the check value is shown that both halves have. */
+	if (order != 0 || (evidence.digits && a->record.class != KEY_CLASS_SECRET))
+		return order;
+	return COMPARE(a->record.reference, b->record.reference);
+}
+
+static int by_name(const void *left, const void *right)
+{
+	const struct item *a = left, *b = right;
+	const int order = by_evidence(&a->record, &b->record);
+
+	return order != 0 ? order : key_order(&a->record, &b->record, BY_NAME | FACT(ATTR_CLASS));
+}
+
+/* leaders has for each number of a material a lower one that is the same, or itself. */
+static size_t find_leader(size_t *leaders, size_t number)
+{
+	while (leaders[number] != number) {
+		leaders[number] = leaders[leaders[number]];
+		number = leaders[number];
+	}
+	return number;
+}
+
+static void join_copies(struct item *items, size_t count, size_t *leaders)
+{
+	array_sort(items, count, sizeof(*items), by_name);
+	for (size_t i = 1; i < count; i++) {
+		const size_t one = find_leader(leaders, *items[i - 1].material);
+		const size_t other = find_leader(leaders, *items[i].material);
+
+		if (by_name(&items[i - 1], &items[i]) == 0 &&
+		    key_same_material(&items[i - 1].record, &items[i].record, NULL) == MATCH_SAME)
+			leaders[one > other ? one : other] = one > other ? other : one;
+	}
+}
+
+static void number_materials(struct pool *pool, struct item *items, size_t count)
+{
+	size_t *leaders = pool_array(pool, count + 1, sizeof(*leaders));
+	size_t *numbers = pool_array(pool, count + 1, sizeof(*numbers)), n = 0, last = 0;
+
+	if (!leaders || !numbers)
+		return;
+	array_sort(items, count, sizeof(*items), by_material);
+	for (size_t i = 0; i < count; i++) {
+		n += i == 0 || by_material(&items[i - 1], &items[i]) != 0;
+		*items[i].material = leaders[n] = n;
+	}
+	join_copies(items, count, leaders);
+	for (size_t i = 1; i <= n; i++)
+		numbers[i] = leaders[i] == i ? ++last : numbers[leaders[i]];
+	for (size_t i = 0; i < count; i++)
+		*items[i].material = numbers[*items[i].material];
+}
+
+int twin_number_materials(struct lists *lists, struct error *err)
+{
+	struct pool pool = {0};
+	struct item *items = NULL;
+	size_t count = 0;
+	int rc;
+
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		struct listed_cluster *cluster = &lists->clusters[i];
+
+		for (size_t j = 0; j < cluster->n_keys; j++) {
+			struct item *item = POOL_ADD(&pool, items, count);
+
+			listed_key_record(&pool, &cluster->keys[j], &item->record);
+			item->lineage = cluster->lineage;
+			item->material = &cluster->keys[j].material;
+		}
+	}
+	number_materials(&pool, items, count);
+	rc = pool_check(&pool, err);
+	pool_done(&pool);
+	return rc;
+}
