@@ -86,6 +86,7 @@ static const struct reply_node identity_fields[] = {
     {.name = "accountId", .type = REPLY_STRING},
     OPTIONAL_STRING("accessKeyId"),
     OPTIONAL_STRING("userName"),
+    {.name = "sessionContext", .type = REPLY_JSON, .flags = REPLY_OPTIONAL},
     OPTIONAL_STRING("invokedBy"),
 };
 
@@ -225,8 +226,8 @@ const struct command command_api_log = {
 	"Some calls are not recorded: those that the program refuses before they reach the "
 	"service, and those that failed because the estate is damaged. Each page that is "
 	"fetched counts as one call. up makes its cluster without such calls, and leaves no "
-	"record. The caller is not known: each record names the same user of the account "
-	"111122223333, or the one of 'localhsm set account-id'.\n\n"
+	"record. Credentials do not say who calls: each record names the user admin, or the "
+	"caller of 'localhsm set caller'.\n\n"
 	"A call is recorded after it has ended. If the record cannot be written, the call "
 	"succeeds without one: for example, when the estate is read-only, or when other "
 	"processes block a read-only call for a second. A power failure can lose the newest "

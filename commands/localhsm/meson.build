@@ -68,6 +68,7 @@ sources = files(
   'aws/value.c',
   'set/access.c',
   'set/account-id.c',
+  'set/caller.c',
   'set/journal.c',
   'set/quota.c',
   'set/word.c',

@@ -21,11 +21,6 @@ struct bytes;
 struct estate;
 struct json;
 
-/* Credentials are not checked: every call is made by this IAM user of the estate's account. */
-#define API_USER_NAME "admin"
-#define API_USER_ID "AIDACKCEVSQ6C2EXAMPLE"
-#define API_USER_RESOURCE "user/" API_USER_NAME /* of its ARN */
-
 /* Another format than JSON for the inputs and answers of api_call. */
 struct api_codec {
 	/* The tree that the input has in JSON; NULL on failure, with the reason. */

@@ -1,6 +1,6 @@
 /*
- * The record of calls, in the format of CloudTrail. All that cannot be known of a caller who has no
- * account is that of an IAM user in AWS's documentation.
+ * The record of calls, in the format of CloudTrail. The ids of the caller and of its access key are
+ * those of AWS's documentation.
  */
 #include "api/private.h"
 
@@ -9,6 +9,7 @@
 #include "base/ports.h"
 #include "base/redact.h"
 #include "json/json.h"
+#include "localhsm/caller.h"
 #include "localhsm/logs.h"
 #include "localhsm/resource.h"
 #include "store/rows/estate.h"
@@ -66,18 +67,36 @@ static void put_members(struct json_writer *writer, const char *name, const stru
 		json_write_raw(writer, name, "null");
 }
 
-static void put_identity(struct json_writer *writer, const char *region, const char *account)
+static void put_session(struct json_writer *writer, const struct identity *caller)
 {
-	char user[ARN_IAM_SIZE];
+	json_write_object(writer, "sessionContext");
+	json_write_object(writer, "sessionIssuer");
+	json_write_text(writer, "type", "Role");
+	json_write_text(writer, "principalId", IDENTITY_ROLE_ID);
+	json_write_text(writer, "arn", caller->principal);
+	json_write_text(writer, "accountId", caller->account);
+	json_write_text(writer, "userName", caller->name);
+	json_write_end(writer);
+	json_write_end(writer);
+}
 
-	arn_format_iam(region, account, API_USER_RESOURCE, user);
+static void put_identity(struct json_writer *writer, const struct identity *caller)
+{
+	static const char *const types[] = {
+	    [IDENTITY_USER] = "IAMUser", [IDENTITY_ROLE] = "AssumedRole", [IDENTITY_ROOT] = "Root"};
+	const bool is_role = caller->kind == IDENTITY_ROLE;
+
 	json_write_object(writer, "userIdentity");
-	json_write_text(writer, "type", "IAMUser");
-	json_write_text(writer, "principalId", API_USER_ID);
-	json_write_text(writer, "arn", user);
-	json_write_text(writer, "accountId", account);
-	json_write_text(writer, "accessKeyId", "AKIAIOSFODNN7EXAMPLE");
-	json_write_text(writer, "userName", API_USER_NAME);
+	json_write_text(writer, "type", types[caller->kind]);
+	json_write_text(writer, "principalId", caller->id);
+	json_write_text(writer, "arn", caller->arn);
+	json_write_text(writer, "accountId", caller->account);
+	json_write_text(
+	    writer, "accessKeyId", is_role ? "ASIAIOSFODNN7EXAMPLE" : "AKIAIOSFODNN7EXAMPLE");
+	if (is_role)
+		put_session(writer, caller);
+	else
+		json_write_optional(writer, "userName", caller->name);
 	json_write_end(writer);
 }
 
@@ -134,15 +153,15 @@ static int make_record(
 {
 	const struct ports *ports = store_ports(estate_store(estate));
 	struct json_writer writer;
-	char account[ACCOUNT_SIZE];
-	int rc = estate_account(estate, account, err);
+	struct identity caller;
+	int rc = estate_caller(estate, estate_chosen_region(estate), &caller, err);
 
 	if (rc != 0)
 		return rc;
 	json_writer_init(&writer, record, 0);
 	json_write_object(&writer, NULL);
 	json_write_text(&writer, "eventVersion", "1.09");
-	put_identity(&writer, estate_chosen_region(estate), account);
+	put_identity(&writer, &caller);
 	json_write_time(&writer, "eventTime", estate_now(estate));
 	put_call(&writer, call);
 	json_write_text(&writer, "awsRegion", estate_chosen_region(estate));
@@ -152,7 +171,7 @@ static int make_record(
 	rc = put_uuid(&writer, "requestID", call->caller->request_id, ports, err);
 	if (rc == 0)
 		rc = put_uuid(&writer, "eventID", NULL, ports, err);
-	put_kind(&writer, call, account);
+	put_kind(&writer, call, caller.account);
 	json_write_end(&writer);
 	return rc == 0 && bytes_failed(record) ? error_raise(err, ERR_MEMORY) : rc;
 }

@@ -10,6 +10,7 @@ sources = files(
   'guess.c',
   'hash-table.c',
   'hints.c',
+  'identity.c',
   'leniency.c',
   'locks.c',
   'locks-holder.c',

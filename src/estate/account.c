@@ -1,12 +1,15 @@
-/* The AWS account that owns the estate's resources. */
+/* The AWS account that owns the estate's resources, and who calls in it. */
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/region.h"
+#include "localhsm/caller.h"
 #include "localhsm/resource.h"
 #include "store/account.h"
 #include "store/rows/kms.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct error *err)
 {
@@ -48,5 +51,44 @@ int estate_set_account(struct estate *estate, const char *account, struct error 
 	rc = has_arns(estate->store, &keeps_old, err);
 	if (rc == 0)
 		rc = store_account_set(estate->store, account, keeps_old, err);
+	return estate_finish(estate, rc, err);
+}
+
+int estate_caller(
+    struct estate *estate, const char *region, struct identity *caller, struct error *err)
+{
+	return store_caller(estate->store, region, caller, err);
+}
+
+static int check_caller(const char *text, const char *account, struct error *err)
+{
+	struct identity identity;
+	struct arn arn;
+
+	if (!arn_parse(text, &arn) || !identity_read(text, region_at(0), account, &identity))
+		return error_raisef(err, ERR_LAB,
+		    "caller cannot be %s: it is the ARN of a user, a role, a session or the root, "
+		    "such as arn:aws:iam::%s:role/deploy",
+		    text[0] != '\0' ? text : "''", account);
+	if (strcmp(arn.account, account) != 0)
+		return error_raisef(err, ERR_LAB,
+		    "The caller must be in the estate's account, %s. To change that, first run "
+		    "'localhsm set account-id --id %s'",
+		    account, arn.account);
+	return 0;
+}
+
+int estate_set_caller(struct estate *estate, const char *arn, struct error *err)
+{
+	char account[ACCOUNT_SIZE];
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_account(estate->store, account, err);
+	if (rc == 0)
+		rc = check_caller(arn, account, err);
+	if (rc == 0)
+		rc = store_setting_set(estate->store, CALLER_SETTING, arn, err);
 	return estate_finish(estate, rc, err);
 }

@@ -5,6 +5,7 @@
 #include "estate/private.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
+#include "store/account.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -182,6 +183,22 @@ static int add_setting(struct estate *estate, const struct setting_list *list,
 	return rc;
 }
 
+/* It is shown by the end of its ARN, or by as much of that as fits. */
+static int add_caller(struct estate *estate, const struct setting_list *list, struct error *err)
+{
+	char *text = NULL, shown[sizeof((*list->items)->value)];
+	struct arn arn;
+	int rc = store_setting_get(estate->store, CALLER_SETTING, &text, err);
+
+	if (rc == 0 && text && arn_parse(text, &arn)) {
+		if (snprintf(shown, sizeof(shown), "%s", arn.resource) >= (int)sizeof(shown))
+			memcpy(shown + sizeof(shown) - sizeof("..."), "...", sizeof("..."));
+		rc = add_if_changed(list, "caller", shown, IDENTITY_DEFAULT_RESOURCE, err);
+	}
+	free(text);
+	return rc;
+}
+
 int estate_changed_settings(
     struct estate *estate, struct changed_setting **list, size_t *count, struct error *err)
 {
@@ -198,6 +215,8 @@ int estate_changed_settings(
 		rc = estate_setting_flag(estate, journal_setting, false, &has_journal, err);
 	if (rc == 0)
 		rc = add_if_changed(&changed, "journal", has_journal ? "on" : "off", "off", err);
+	if (rc == 0)
+		rc = add_caller(estate, &changed, err);
 	if (rc == 0)
 		rc = estate_account(estate, account, err);
 	return rc == 0 ? add_if_changed(&changed, "account-id", account, ESTATE_ACCOUNT, err) : rc;

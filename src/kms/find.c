@@ -2,7 +2,6 @@
 #include "kms/kms.h"
 
 #include "base/error.h"
-#include "localhsm/api.h"
 #include "store/account.h"
 
 #include <stdio.h>
@@ -14,21 +13,20 @@
 static int check_account(
     struct store *store, const char *region, const char *account, struct error *err)
 {
-	char own[ACCOUNT_SIZE], user[ARN_IAM_SIZE];
+	struct identity caller;
 	bool is_own = false;
 	int rc = store_account_is_own(store, account, &is_own, err);
 
 	if (rc != 0 || is_own)
 		return rc;
-	rc = store_account(store, own, err);
+	rc = store_caller(store, region, &caller, err);
 	if (rc != 0)
 		return rc;
-	arn_format_iam(region, own, API_USER_RESOURCE, user);
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
 	    "User: %s is not authorized to perform: kms:{operation} on this resource because the "
 	    "resource does not exist in this Region, no resource-based policies allow access, or a "
 	    "resource-based policy explicitly denies access",
-	    user);
+	    caller.arn);
 }
 
 /* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */

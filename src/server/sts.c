@@ -2,7 +2,7 @@
 #include "server/private.h"
 
 #include "base/text.h"
-#include "localhsm/api.h"
+#include "localhsm/caller.h"
 #include "localhsm/resource.h"
 #include "base/error.h"
 #include "localhsm/host.h"
@@ -68,30 +68,31 @@ bool is_for_other_service(const struct request *request)
 
 static int answer_identity(struct host *host, const struct call *call, struct answer *answer)
 {
-	char account[ACCOUNT_SIZE] = ESTATE_ACCOUNT, user[ARN_IAM_SIZE];
 	struct error err = ERROR_INIT;
+	struct identity caller;
 	int rc = host_open_estate(host, false, &err);
 
 	if (rc == 0)
-		rc = estate_account(host->estate, account, &err);
+		rc = estate_caller(host->estate, call->region, &caller, &err);
+	if (rc == ERR_ESTATE_MISSING)
+		(void)identity_read(IDENTITY_DEFAULT, call->region, ESTATE_ACCOUNT, &caller);
 	if (rc != 0 && rc != ERR_ESTATE_MISSING) {
 		answer_refuse(answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", err.text);
 		return rc;
 	}
-	arn_format_iam(call->region, account, API_USER_RESOURCE, user);
 	answer->type = "text/xml";
 	bytes_append_format(&answer->body,
 	    "<GetCallerIdentityResponse" XMLNS ">\n"
 	    "  <GetCallerIdentityResult>\n"
 	    "    <Arn>%s</Arn>\n"
-	    "    <UserId>" API_USER_ID "</UserId>\n"
+	    "    <UserId>%s</UserId>\n"
 	    "    <Account>%s</Account>\n"
 	    "  </GetCallerIdentityResult>\n"
 	    "  <ResponseMetadata>\n"
 	    "    <RequestId>%s</RequestId>\n"
 	    "  </ResponseMetadata>\n"
 	    "</GetCallerIdentityResponse>\n",
-	    user, account, answer->request_id);
+	    caller.arn, caller.id, caller.account, answer->request_id);
 	return 0;
 }
 

@@ -1,4 +1,4 @@
-/* The estate's account, and those that it had before, as settings. */
+/* The estate's account, those that it had before, and its caller, as settings. */
 #include "store/account.h"
 
 #include "base/bytes.h"
@@ -67,4 +67,18 @@ int store_account_set(struct store *store, const char *account, bool keeps_old, 
 	if (keeps_old)
 		rc = add_former(store, old, err);
 	return rc == 0 ? store_setting_set(store, SETTING, account, err) : rc;
+}
+
+int store_caller(
+    struct store *store, const char *region, struct identity *caller, struct error *err)
+{
+	char account[ACCOUNT_SIZE], *arn = NULL;
+	int rc = store_account(store, account, err);
+
+	if (rc == 0)
+		rc = store_setting_get(store, CALLER_SETTING, &arn, err);
+	if (rc == 0 && !identity_read(arn ? arn : IDENTITY_DEFAULT, region, account, caller))
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "the caller is no ARN");
+	free(arn);
+	return rc;
 }

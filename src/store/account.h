@@ -1,8 +1,9 @@
-/* The AWS account that owns the resources of an estate. */
+/* The AWS account that owns the resources of an estate, and who calls in it. */
 #ifndef LOCALHSM_STORE_ACCOUNT_H
 #define LOCALHSM_STORE_ACCOUNT_H
 
 #include "base/arn.h"
+#include "base/identity.h"
 #include "store/store.h"
 
 #include <stdbool.h>
@@ -15,5 +16,10 @@ MUST_CHECK int store_account_is_own(
 /* In a write transaction. keeps_old: ARNs with the present account go on resolving. */
 MUST_CHECK int store_account_set(
     struct store *store, const char *account, bool keeps_old, struct error *err);
+
+#define CALLER_SETTING "caller" /* an ARN that identity_read takes */
+/* As store_account. The region gives the partition. */
+MUST_CHECK int store_caller(
+    struct store *store, const char *region, struct identity *caller, struct error *err);
 
 #endif

@@ -30,21 +30,21 @@ static void setting_fields(struct bytes *data, const char *name, const char *val
 
 /* Settings that most commands read. One query reads them all. */
 static const char *const common[] = {
-    "account-id", "clock-mark", "clock-offset-us", "journal", "lag", "logs", "strict", "trace"};
+    "account-id", "caller", "clock-mark", "clock-offset-us", "journal", "lag", "logs", "strict", "trace"};
 
 static int query_setting(
     struct store *store, const char *name, struct db_rows **rows, struct error *err)
 {
 	int64_t version = mark_version(store, MARK_SETUP);
 
-	_Static_assert(ARRAY_LENGTH(common) == 8, "the statement has a parameter for each");
+	_Static_assert(ARRAY_LENGTH(common) == 9, "the statement has a parameter for each");
 	for (size_t i = 0; i < ARRAY_LENGTH(common); i++) {
 		if (strcmp(name, common[i]) == 0)
 			return db_query_cached(store->db, err, rows, version,
 			    "SELECT value, mac, name FROM setting"
-" WHERE name IN (?, ?, ?, ?, ?, ?, ?, ?)",
-			    "tttttttt", common[0], common[1], common[2], common[3], common[4],
-			    common[5], common[6], common[7]);
+" WHERE name IN (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			    "ttttttttt", common[0], common[1], common[2], common[3], common[4],
+			    common[5], common[6], common[7], common[8]);
 	}
 	return db_query_cached(store->db, err, rows, version,
 	    "SELECT value, mac, name FROM setting WHERE name = ?", "t", name);

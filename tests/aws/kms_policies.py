@@ -145,5 +145,50 @@ class PolicyTest(EndpointTest):
             kms.put_key_policy(**name, Policy=kms.get_key_policy(**name)["Policy"])
 
 
+class CallerTest(EndpointTest):
+    STS = f"arn:aws:sts::{ACCOUNT}:"
+    # What is set, what STS shows, the types in the trail and in conditions, and the principals that name the caller.
+    CALLERS = [
+        (IAM + "role/ci/deploy", STS + "assumed-role/deploy/localhsm", "AssumedRole", "AssumedRole",
+         [IAM + "role/ci/deploy", STS + "assumed-role/deploy/localhsm"]),
+        (STS + "assumed-role/deploy/job", STS + "assumed-role/deploy/job", "AssumedRole", "AssumedRole",
+         [IAM + "role/ci/deploy", IAM + "role/deploy", STS + "assumed-role/deploy/job"]),
+        (STS + "user/moto", STS + "user/moto", "IAMUser", "User", [STS + "user/moto"]),
+        (IAM + "root", IAM + "root", "Root", "Account", []),
+        (IAM + "user/admin", IAM + "user/admin", "IAMUser", "User", [IAM + "user/admin"]),
+    ]
+
+    def put(self, **changes):
+        self.kms.put_key_policy(KeyId=self.key, PolicyName="default", Policy=json.dumps(policy(allow(**changes))))
+
+    def test_sts_the_trail_and_the_lock_out_check_follow(self):
+        self.estate.lab_command("set", "strict", "on")
+        self.key, arn = self.make()
+        everybody = {name for *_, names in self.CALLERS for name in names} | {IAM + "role/redeploy"}
+        for caller, shown, in_trail, in_conditions, names in self.CALLERS:
+            with self.subTest(caller):
+                self.estate.lab_command("set", "caller", "--arn", caller)
+                for name in sorted(everybody - set(names)):
+                    self.refused("MalformedPolicyDocumentException", BAD_PRINCIPAL if "moto" in name else LOCKOUT,
+                                 self.put, Principal={"AWS": name})
+                for name in names:
+                    self.put(Principal={"AWS": name})
+                self.put(Condition={"StringEquals": {"aws:PrincipalType": in_conditions}})
+                self.refused("AccessDeniedException", f"User: {shown} is", self.kms.describe_key,
+                             KeyId=arn.replace(ACCOUNT, "444455556666"))
+                identity = self.client("sts").get_caller_identity()
+                logged = self.estate.lab_command("api-log", "--limit", "1").data["Records"][0]["userIdentity"]
+                self.assertEqual((shown, shown, identity["UserId"], in_trail),
+                                 (identity["Arn"], logged["arn"], logged["principalId"], logged["type"]))
+
+    def test_a_role_in_conditions_and_in_another_partition(self):
+        self.estate.lab_command("set", "strict", "on")
+        self.estate.lab_command("set", "caller", "--arn", IAM + "role/deploy")
+        self.key, _ = self.make()
+        self.put(Condition={"ArnEquals": {"aws:PrincipalArn": IAM + "role/deploy"}, "Null": {"aws:username": "true"}})
+        self.assertEqual(f"arn:aws-cn:sts::{ACCOUNT}:assumed-role/deploy/localhsm",
+                         self.client("sts", "cn-north-1").get_caller_identity()["Arn"])
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -122,7 +122,7 @@ static int read_key(
 		if (!key->description)
 			return error_raise(err, ERR_MEMORY);
 	}
-	return kms_check_policy(input, key, err);
+	return kms_check_policy(estate, input, key, err);
 }
 
 static int put_key(struct store *store, const struct json *input, struct kms_key *key,

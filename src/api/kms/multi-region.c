@@ -186,7 +186,7 @@ static int replicate_key(
 	if (rc == 0)
 		rc = kms_replicate(estate_store(estate), &primary, &replica, lasts, err);
 	if (rc == 0)
-		rc = kms_check_policy(input, &replica, err);
+		rc = kms_check_policy(estate, input, &replica, err);
 	if (rc == 0)
 		rc = finish_replica(call.estate, input, &replica, answer, err);
 	if (rc == 0)

@@ -4,6 +4,7 @@
 
 #include "base/arn.h"
 #include "base/attributes.h"
+#include "base/identity.h"
 #include "json/json.h"
 
 #include <stdbool.h>
@@ -21,14 +22,16 @@ static inline const struct json *policy_next(const struct json *list, const stru
 	return at == list ? NULL : json_next(at);
 }
 
-/* policy-form.c: ERR_KMS_POLICY unless it is a policy, with principals of the region's partition */
-MUST_CHECK int policy_check_form(const struct json *policy, const char *region, struct error *err);
-
 /* The call of PutKeyPolicy that must stay possible. */
 struct policy_request {
 	const char *region, *account, *key_arn;
-	char user_arn[ARN_IAM_SIZE], root_arn[ARN_IAM_SIZE];
+	char root_arn[ARN_IAM_SIZE];
+	struct identity caller;
 };
+
+/* policy-form.c: ERR_KMS_POLICY unless it is a policy, with principals of the region's partition */
+MUST_CHECK int policy_check_form(
+    const struct json *policy, const struct policy_request *request, struct error *err);
 
 /* policy-lockout.c: for a policy of the right form. What cannot be known favours the caller. */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);

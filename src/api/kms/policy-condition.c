@@ -1,8 +1,6 @@
 /* Evaluates the conditions of a statement for the request of the lock-out check. */
 #include "api/kms/policy-check.h"
 
-#include "localhsm/api.h"
-
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -118,18 +116,21 @@ bool policy_is_operator(const char *name)
 /* False if it depends on a real account. *value is NULL if the request does not have the key. */
 static bool look_up(const char *key, const struct policy_request *request, const char **value)
 {
+	static const char *const types[] = {
+	    [IDENTITY_USER] = "User", [IDENTITY_ROLE] = "AssumedRole", [IDENTITY_ROOT] = "Account"};
+	const struct identity *caller = &request->caller;
 	const struct {
 		const char *pattern, *value;
 	} known[] = {
 	    {"aws:PrincipalAccount", request->account},
-	    {"aws:PrincipalArn", request->user_arn},
+	    {"aws:PrincipalArn", caller->principal},
 	    {"aws:PrincipalIsAWSService", "false"},
-	    {"aws:PrincipalType", "User"},
+	    {"aws:PrincipalType", types[caller->kind]},
 	    {"aws:RequestedRegion", request->region},
 	    {"aws:ResourceAccount", request->account},
 	    {"aws:SecureTransport", "true"},
-	    {"aws:userid", API_USER_ID},
-	    {"aws:username", API_USER_NAME},
+	    {"aws:userid", caller->id},
+	    {"aws:username", caller->kind == IDENTITY_USER ? caller->name : NULL},
 	    {"aws:ViaAWSService", "false"},
 	    {"kms:CallerAccount", request->account},
 	    {"aws:CalledVia*", NULL},

@@ -58,18 +58,20 @@ static bool is_identity(const char *text, const char *region)
 		   is_named(arn.resource, "role/"));
 }
 
-static bool is_principal(const char *kind, const char *text, const char *region)
+static bool is_principal(const char *kind, const char *text, const struct policy_request *request)
 {
 	if (!text || text[0] == '\0')
 		return false;
 	if (strcmp(kind, "AWS") == 0)
-		return is_identity(text, region);
+		/* moto's user has an ARN that IAM does not give. */
+		return is_identity(text, request->region) || strcmp(text, request->caller.arn) == 0;
 	if (strcmp(kind, "Service") == 0)
 		return strchr(text, '.') && !strpbrk(text, "*?:/ ");
 	return strcmp(kind, "Federated") == 0 || strcmp(kind, "CanonicalUser") == 0;
 }
 
-static int check_principals(const struct json *principals, const char *region, struct error *err)
+static int check_principals(
+    const struct json *principals, const struct policy_request *request, struct error *err)
 {
 	size_t count = 0;
 
@@ -81,7 +83,7 @@ static int check_principals(const struct json *principals, const char *region, s
 			   : refuse_principal(BAD_PRINCIPAL, err);
 	for (const struct json *kind = json_first(principals); kind; kind = json_next(kind)) {
 		for (const struct json *at = policy_first(kind); at; at = policy_next(kind, at)) {
-			if (!is_principal(json_name(kind), json_string(at), region))
+			if (!is_principal(json_name(kind), json_string(at), request))
 				return refuse_principal(BAD_PRINCIPAL, err);
 			count++;
 		}
@@ -146,7 +148,8 @@ static const struct json_field statement_fields[] = {
 };
 #undef AT
 
-static int check_statement(const struct json *object, const char *region, struct error *err)
+static int check_statement(
+    const struct json *object, const struct policy_request *request, struct error *err)
 {
 	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
 	struct statement it = {.conditions = NULL};
@@ -158,7 +161,7 @@ static int check_statement(const struct json *object, const char *region, struct
 	if ((it.principal[0] && it.principal[1]) || (it.action[0] && it.action[1]) ||
 	    (it.resource[0] && it.resource[1]))
 		return refuse("Policy contains a statement with an element and its negation.", err);
-	return check_principals(it.principal[0] ? it.principal[0] : it.principal[1], region, err);
+	return check_principals(it.principal[0] ? it.principal[0] : it.principal[1], request, err);
 }
 
 static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};
@@ -168,7 +171,8 @@ static const struct json_field policy_fields[] = {
     {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0}, /* it alone is stored */
 };
 
-int policy_check_form(const struct json *policy, const char *region, struct error *err)
+int policy_check_form(
+    const struct json *policy, const struct policy_request *request, struct error *err)
 {
 	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
 	const struct json *list = NULL;
@@ -178,6 +182,6 @@ int policy_check_form(const struct json *policy, const char *region, struct erro
 	if (rc == 0 && !policy_first(list))
 		return refuse("Policy contains no Statement.", err);
 	for (const struct json *at = policy_first(list); rc == 0 && at; at = policy_next(list, at))
-		rc = check_statement(at, region, err);
+		rc = check_statement(at, request, err);
 	return rc;
 }

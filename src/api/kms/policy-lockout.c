@@ -6,6 +6,7 @@
 
 #include "base/guess.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static bool any_matches(const struct json *patterns, const char *text, bool ignores_case)
@@ -17,18 +18,36 @@ static bool any_matches(const struct json *patterns, const char *text, bool igno
 	return false;
 }
 
+static bool names_caller(const struct json *principals, const struct identity *caller)
+{
+	char in_any_path[IDENTITY_ARN_SIZE];
+
+	if (any_matches(principals, caller->arn, false) ||
+	    any_matches(principals, caller->principal, false))
+		return true;
+	/* No two roles of an account have the same name. */
+	(void)snprintf(in_any_path, sizeof(in_any_path), "arn:*:iam::%s:role/*/%s", caller->account,
+	    caller->name);
+	for (const struct json *at = policy_first(principals); at && caller->is_path_unknown;
+	     at = policy_next(principals, at)) {
+		if (policy_matches(in_any_path, json_string(at), false))
+			return true;
+	}
+	return false;
+}
+
 static bool covers_principal(const struct json *statement, const struct policy_request *request)
 {
 	const struct json *named = json_member(statement, "Principal");
 	const struct json *principals = named ? named : json_member(statement, "NotPrincipal");
 	const struct json *list =
 	    json_string(principals) ? principals : json_member(principals, "AWS");
-	bool has_user = any_matches(list, request->user_arn, false);
+	bool has_caller = names_caller(list, &request->caller);
 
 	/* To except an account does not except its users. */
 	if (!named)
-		return !has_user;
-	return has_user || any_matches(list, request->root_arn, false) ||
+		return !has_caller;
+	return has_caller || any_matches(list, request->root_arn, false) ||
 	       any_matches(list, request->account, false);
 }
 

@@ -6,7 +6,7 @@
 #include "localhsm/estate.h"
 #include "api/kms/policy-check.h"
 #include "base/leniency.h"
-#include "localhsm/api.h"
+#include "localhsm/caller.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,15 +39,10 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
-static int check_lockout(const struct json *policy, const struct kms_key *key, struct error *err)
+static int check_lockout(
+    const struct json *policy, const struct policy_request *request, struct error *err)
 {
-	char arn[KMS_ARN_SIZE];
-	struct policy_request request = {key->region, key->account, arn};
-
-	kms_arn(key, arn);
-	arn_format_iam(key->region, key->account, API_USER_RESOURCE, request.user_arn);
-	arn_format_iam(key->region, key->account, "root", request.root_arn);
-	if (policy_allows_change(policy, &request))
+	if (policy_allows_change(policy, request))
 		return 0;
 	return error_raise_known(err, ERR_KMS_POLICY, "%s",
 	    "The new key policy will not allow you to update the key policy in the future.");
@@ -62,10 +57,12 @@ static bool is_latin1(const char *text)
 }
 
 /* What the service checks, and earlier releases did not. */
-static int check_as_aws(const struct json *input, const struct json *policy,
+static int check_as_aws(struct estate *estate, const struct json *input, const struct json *policy,
     const struct kms_key *key, struct error *err)
 {
 	const char *text = input_text(input, "Policy");
+	char arn[KMS_ARN_SIZE];
+	struct policy_request request = {key->region, key->account, arn};
 	int rc;
 
 	if (!is_latin1(text))
@@ -76,13 +73,18 @@ static int check_as_aws(const struct json *input, const struct json *policy,
 	if (strlen(text) > POLICY_QUOTA)
 		return error_raisef(
 		    err, ERR_API_LIMIT, "The key policy is longer than %d bytes.", POLICY_QUOTA);
-	rc = policy_check_form(policy, key->region, err);
+	kms_arn(key, arn);
+	arn_format_iam(key->region, key->account, "root", request.root_arn);
+	rc = estate_caller(estate, key->region, &request.caller, err);
+	if (rc == 0)
+		rc = policy_check_form(policy, &request, err);
 	if (rc != 0 || input_flag(input, "BypassPolicyLockoutSafetyCheck"))
 		return rc;
-	return check_lockout(policy, key, err);
+	return check_lockout(policy, &request, err);
 }
 
-int kms_check_policy(const struct json *input, const struct kms_key *key, struct error *err)
+int kms_check_policy(
+    struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err)
 {
 	const char *text = input_text(input, "Policy");
 	char reason[160] = "it is no object";
@@ -97,7 +99,7 @@ int kms_check_policy(const struct json *input, const struct kms_key *key, struct
 		return error_raisef(
 		    err, ERR_KMS_POLICY, "The policy is not a valid JSON document: %s", reason);
 	}
-	rc = check_as_aws(input, policy, key, err);
+	rc = check_as_aws(estate, input, policy, key, err);
 	json_free(policy);
 	if (rc == 0)
 		return 0;
@@ -172,7 +174,7 @@ static int put_policy(struct estate *estate, const struct json *input,
 		return rc;
 	rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 	if (rc == 0)
-		rc = kms_check_policy(input, &key, err);
+		rc = kms_check_policy(estate, input, &key, err);
 	if (rc == 0)
 		rc = kms_policy_put(estate_store(estate), &key, policy, err);
 	return kms_end(estate, rc, &key, err);

@@ -161,7 +161,7 @@ MUST_CHECK int kms_take_declared_id(struct estate *estate, struct kms_key *key, 
  * the one that gets the policy: only its region, account and id count.
  */
 MUST_CHECK int kms_check_policy(
-    const struct json *input, const struct kms_key *key, struct error *err);
+    struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err);
 extern const struct api_shape kms_policy;
 /* The key's own policy, or the default one. The caller frees *policy. */
 MUST_CHECK int kms_read_policy(

@@ -153,6 +153,14 @@ static int add_audit_events(struct collector *collector, struct error *err)
 }
 
 /* What the call has made, or else what it names. */
+static const char *actor_of(const struct json *identity)
+{
+	const struct json *role =
+	    json_member(json_member(identity, "sessionContext"), "sessionIssuer");
+
+	return json_text(role ? role : identity, "userName");
+}
+
 static const char *subject_of(const struct json *record)
 {
 	static const char *const made[][2] = {
@@ -182,7 +190,7 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 		return error_raise(err, ERR_MEMORY);
 	SET_TEXT(event.source, row->region);
 	SET_TEXT(event.what, json_text(record, "eventName"));
-	SET_TEXT(event.actor, json_text(json_member(record, "userIdentity"), "userName"));
+	SET_TEXT(event.actor, actor_of(json_member(record, "userIdentity")));
 	SET_TEXT(event.failure, json_text(record, "errorCode"));
 	subject = subject_of(record);
 	/* Half of an id would mislead. */

@@ -1,0 +1,62 @@
+/* set caller: the IAM user or role that makes the calls. */
+#include "commands/localhsm/commands.h"
+
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/common/roles.h"
+#include "commands/localhsm/app.h"
+#include "localhsm/caller.h"
+
+enum option { OPT_ARN };
+
+static const struct option_spec options[] = {
+    [OPT_ARN] = {.name = "arn",
+	.type = OPTION_STRING,
+	.flags = OPTION_REQUIRED,
+	.help = "The ARN of a user, a role, a role's session or the account's root. A new estate "
+		"has " IDENTITY_DEFAULT},
+};
+
+static const struct example examples[] = {
+    {"Call as the role that deploys", "set caller --arn arn:aws:iam::111122223333:role/deploy"},
+    {"Call as the user of moto", "set caller --arn arn:aws:sts::111122223333:user/moto"},
+};
+
+static const struct reply_node members[] = {{.name = "caller", .type = REPLY_STRING}};
+static const struct reply_node answer = OBJECT_NODE("", members);
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	const struct app *app = context->app;
+	const char *arn = args_text(args, OPT_ARN);
+	int rc = estate_set_caller(app->host.estate, arn, err);
+
+	if (rc != 0)
+		return rc;
+	reply_object(reply, NULL);
+	reply_string(reply, "caller", arn);
+	reply_end(reply);
+	return 0;
+}
+
+const struct command command_set_caller = {
+    .path = "set caller",
+    .summary = "Set the IAM user or role that makes the calls",
+    .description =
+	"GetCallerIdentity and the record of calls show the caller, whatever credentials a client "
+	"has. In strict mode, KMS refuses a key policy that would lock the caller out. Policies "
+	"are not enforced.\n\n"
+	"A role calls in a session named localhsm, unless the ARN is that of a session. The caller "
+	"belongs to the estate's account, also after 'localhsm set account-id', and to the "
+	"partition of each call.\n\n"
+	"The estate is created if it does not exist.",
+    .options = options,
+    .n_options = ARRAY_LENGTH(options),
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
+    .run = run,
+};
