@@ -187,12 +187,16 @@ static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
 static int serve_command(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
-	const struct server_access access = {.secret = NULL};
+	const char *others =
+	    args_has(run->args, OPT_NETWORK) ? run_users_endpoint(&environment_variables) : NULL;
+	char *ec2_url = others ? strdup(others) : NULL; /* the variable is about to change */
+	const struct server_access access = {.ec2_url = ec2_url};
 	struct server_addresses addresses = {.count = 0};
 	struct server *server = NULL;
 	size_t count;
 	const char *const *words = args_list(run->args, OPT_COMMAND, &count);
-	int rc = server_addresses_add(&addresses, "localhost", 0, err);
+	int rc = others && !ec2_url ? error_raise(err, ERR_MEMORY)
+				    : server_addresses_add(&addresses, "localhost", 0, err);
 
 	if (rc == 0)
 		rc = server_start(&app->host, &addresses, &access, &server, err);
@@ -203,6 +207,7 @@ static int serve_command(struct run *run, struct error *err)
 	while (rc == 0 && !child_wait(&run->child, WAIT_MS))
 		continue;
 	server_stop(server);
+	free(ec2_url);
 	return rc;
 }
 

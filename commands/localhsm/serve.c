@@ -12,6 +12,7 @@
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/apply.h"
+#include "commands/localhsm/environment.h"
 #include "lab/status-page.h"
 #include "localhsm/server.h"
 
@@ -313,12 +314,19 @@ static int serve_until_signal(struct command_context *context, struct server_add
 	return rc;
 }
 
+static const char *ec2_endpoint(void)
+{
+	const char *url = getenv("AWS_ENDPOINT_URL_EC2");
+
+	return url && url[0] != '\0' ? url : run_users_endpoint(&environment_variables);
+}
+
 static int serve(struct command_context *context, const struct args *args,
     struct server_addresses *addresses, struct error *err)
 {
 	const struct app *app = context->app;
 	char token[UUID_SIZE] = "";
-	struct server_access access = {.page_token = token};
+	struct server_access access = {.page_token = token, .ec2_url = ec2_endpoint()};
 	struct secret secret = SECRET_INIT;
 	int rc = read_secret(args, &secret, err);
 
@@ -361,7 +369,10 @@ const struct command command_serve = {
     .description =
 	"Answers the requests of AWS clients for cloudhsmv2, kms and cloudhsm (Classic), over "
 	"HTTP. The clusters and KMS keys are stored in the estate, and the cryptography is real. "
-	"Commands can change the estate at the same time. Of STS it answers GetCallerIdentity.\n\n"
+	"Commands can change the estate at the same time. Of STS it answers GetCallerIdentity. "
+	"If AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL names an emulator such as moto, the server "
+	"asks "
+	"it for the zones and the VPC of a new cluster's subnets.\n\n"
 	"The server prints its address when it is ready. On Ctrl-C or SIGTERM it finishes the "
 	"current requests and exits. The estate is created if it does not exist.\n\n"
 	"By default it listens on 127.0.0.1 and ::1, and any credentials work. If " SECRET_VARIABLE

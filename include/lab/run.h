@@ -39,6 +39,9 @@ struct run_redirection {
 	aws_each_line_fn *each_profile_line;
 };
 
+/* AWS_ENDPOINT_URL; NULL if there is none, or if an outer run or serve --print-env has set it. */
+const char *run_users_endpoint(const struct run_variables *variables);
+
 /*
  * Points AWS CLI and the SDKs at the endpoint, and hides the user's credentials from them. It
  * writes the files that the variables name. run_put_programs_first comes first. ERR_RUN,

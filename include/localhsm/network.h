@@ -31,6 +31,12 @@ MUST_CHECK int network_declare_subnet(struct estate *estate, const char *subnet_
 MUST_CHECK int network_declare_group(struct estate *estate, const char *vpc_id, const char *group,
     char before[32], struct error *err);
 
+/* Whether it is a standard subnet, a declared one, or one that a cluster has named. */
+MUST_CHECK int network_knows_subnet(
+    struct estate *estate, const char *subnet_id, bool *is_known, struct error *err);
+/* ERR_API_NOT_FOUND, as AWS refuses a subnet. */
+int network_refuse_missing(const char *subnet_id, struct error *err);
+
 /* Subnets that a cluster can span: they are in one VPC, and each is in another zone. */
 struct subnet_choice {
 	char ids[CLUSTER_SUBNETS_MAX][32];

@@ -48,12 +48,14 @@ struct server_address server_address_for_client(const struct server_address *add
 /* Returns url. */
 const char *server_address_url(const struct server_address *address, char url[SERVER_URL_SIZE]);
 
-/* Who is served. All is borrowed until server_stop. */
+/* Who is served, and whom the server may ask. All is borrowed until server_stop. */
 struct server_access {
 	const struct secret *secret; /* signatures must be made with it; NULL: any is accepted */
 	const char *const *hosts;    /* names for the header Host, besides localhost */
 	size_t n_hosts;
 	const char *page_token; /* GET /?token=… shows the estate; NULL: there is no page */
+	/* An emulator of EC2 that knows the subnets of new clusters. NULL, or not http: none. */
+	const char *ec2_url;
 };
 
 /*

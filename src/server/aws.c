@@ -2,10 +2,13 @@
 #include "server/private.h"
 
 #include "base/error.h"
+#include "base/text.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
 #include "localhsm/estate.h"
 #include "localhsm/host.h"
+#include "localhsm/server.h"
+#include "server/fetch.h"
 
 #include <microhttpd.h>
 #include <stdio.h>
@@ -76,19 +79,24 @@ static const char *message_member(const struct api_service *service, enum error_
 		   : service->message;
 }
 
-int handle_aws(struct host *host, const struct request *request, struct answer *answer)
+int handle_aws(struct host *host, const struct server_access *access, const struct request *request,
+    struct answer *answer)
 {
 	const char *agent = request->headers[HEADER_AGENT];
 	struct call_target target;
 	const bool has_target = protocol_find_target(request, &target);
 	const struct api_service *service = target.service;
+	const struct ec2_lookup lookup = {access->ec2_url, request->headers[HEADER_AUTHORIZATION]};
 	char region[REGION_MAX + 1];
 	struct api_caller caller = {.source_ip = request->peer,
 	    .user_agent = agent ? agent : "",
 	    .region = region,
 	    .service = service,
 	    .request_id = answer->request_id,
-	    .codec = answer->is_cbor ? &protocol_cbor_codec : NULL};
+	    .codec = answer->is_cbor ? &protocol_cbor_codec : NULL,
+	    .prepare =
+		lookup.url && starts_with(lookup.url, FETCH_SCHEME) ? ec2_prepare_call : NULL,
+	    .context = &lookup};
 	struct error err = ERROR_INIT;
 	bool is_theirs;
 	int rc;

@@ -5,6 +5,8 @@ sources = files(
   'address.c',
   'aws.c',
   'connections.c',
+  'ec2.c',
+  'fetch.c',
   'health.c',
   'listen.c',
   'metrics.c',

@@ -7,7 +7,8 @@
 
 #include <microhttpd.h>
 
-int handle_metrics(struct host *host, const struct request *request UNUSED, struct answer *answer)
+int handle_metrics(struct host *host, const struct server_access *access UNUSED,
+    const struct request *request UNUSED, struct answer *answer)
 {
 	struct error err = ERROR_INIT;
 	int rc = host_open_estate(host, false, &err);

@@ -86,7 +86,8 @@ static int draw(
 	return rc;
 }
 
-int handle_page(struct host *host, const struct request *request, struct answer *answer)
+int handle_page(struct host *host, const struct server_access *access UNUSED,
+    const struct request *request, struct answer *answer)
 {
 	const char *known = fields_find(&request->all_headers, MHD_HTTP_HEADER_IF_NONE_MATCH);
 	struct error err = ERROR_INIT;

@@ -10,9 +10,13 @@
 #include <stddef.h>
 
 struct MHD_Response;
+struct api_caller;
 struct api_codec;
 struct api_service;
+struct error;
+struct estate;
 struct host;
+struct json;
 struct server_access;
 
 #define ANSWER_JSON "application/x-amz-json-1.1"
@@ -94,7 +98,8 @@ void answer_refuse(struct answer *answer, unsigned status, const char *type, con
  * A handler fills the answer, also when it fails, and returns the engine's error or 0. After
  * ERR_ESTATE_REPLACED it is called once more, and host_open_estate then opens the new estate.
  */
-typedef int handler_fn(struct host *host, const struct request *request, struct answer *answer);
+typedef int handler_fn(struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer);
 handler_fn handle_aws, handle_health, handle_metrics, handle_page;
 
 /* access.c: a rule says whether a request may use a route. If not, it fills the answer. */
@@ -118,6 +123,14 @@ bool is_for_page(const struct request *request);
 /* Refuses in plain text, which a browser shows. */
 void page_refuse(struct answer *answer, unsigned status, const char *text);
 void page_add_headers(const struct answer *answer, struct MHD_Response *response);
+
+/* ec2.c: prepare and context of a struct api_caller */
+
+struct ec2_lookup {
+	const char *url, *authorization; /* the emulator's, and the request's */
+};
+int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, const char *operation,
+    const struct json *input, struct error *err);
 
 /* sts.c */
 

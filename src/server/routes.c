@@ -11,8 +11,8 @@
 /* Versions of libmicrohttpd have different names for it. */
 #define HTTP_TOO_LARGE 413
 
-static int handle_unknown(
-    struct host *host UNUSED, const struct request *request UNUSED, struct answer *answer)
+static int handle_unknown(struct host *host UNUSED, const struct server_access *access UNUSED,
+    const struct request *request UNUSED, struct answer *answer)
 {
 	answer_refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "UnknownOperationException",
 	    "This is localhsm, an endpoint for AWS CLI and SDKs: they send POST.");
@@ -72,17 +72,17 @@ static const struct route *find_route(const struct request *request)
 	return route;
 }
 
-static void dispatch(const struct route *route, struct host *host, const struct request *request,
-    struct answer *answer)
+static void dispatch(const struct route *route, struct host *host,
+    const struct server_access *access, const struct request *request, struct answer *answer)
 {
 	const struct answer empty = *answer;
 
-	if (route->handle(host, request, answer) != ERR_ESTATE_REPLACED)
+	if (route->handle(host, access, request, answer) != ERR_ESTATE_REPLACED)
 		return;
 	host_reset(host);
 	bytes_done(&answer->body);
 	*answer = empty;
-	route->handle(host, request, answer);
+	route->handle(host, access, request, answer);
 }
 
 void server_answer(struct host *host, const struct server_access *access,
@@ -101,6 +101,6 @@ void server_answer(struct host *host, const struct server_access *access,
 		answer_refuse(answer, HTTP_TOO_LARGE, "RequestEntityTooLargeException",
 		    "The body is longer than 1 MiB.");
 	else if (route->allows(host, access, request, answer))
-		dispatch(route, host, request, answer);
+		dispatch(route, host, access, request, answer);
 	host_judge_leniencies(NULL);
 }

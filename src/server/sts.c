@@ -151,7 +151,8 @@ static void refuse_call(const struct call *call, struct answer *answer)
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "UnknownOperationException", text);
 }
 
-int handle_other_service(struct host *host, const struct request *request, struct answer *answer)
+int handle_other_service(struct host *host, const struct server_access *access UNUSED,
+    const struct request *request, struct answer *answer)
 {
 	const struct call call = read_call(request);
 	bool is_identity = strcmp(call.action, "GetCallerIdentity") == 0;

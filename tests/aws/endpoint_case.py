@@ -45,6 +45,7 @@ def raise_loopback():
 class EndpointTest(unittest.TestCase):
     recipe = None
     secret = ""  # that the server verifies signatures with
+    variables = {}  # of the server's environment
 
     @classmethod
     def setUpClass(cls):
@@ -62,7 +63,7 @@ class EndpointTest(unittest.TestCase):
     def start(cls, port=0):
         cls.server = subprocess.Popen(
             [os.path.join(cls.lab.bin, "localhsm"), "serve", "--port", str(port)],
-            env=cls.estate.environment({"LOCALHSM_SECRET_ACCESS_KEY": cls.secret}),
+            env=cls.estate.environment({"LOCALHSM_SECRET_ACCESS_KEY": cls.secret}, cls.variables),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8")
         cls.url = cls.server.stdout.readline().strip()
         if not cls.url:

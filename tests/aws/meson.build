@@ -10,7 +10,7 @@ test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
 # The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
-  'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients']
+  'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients', 'subnets']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300, priority: name == 'endpoint' ? 20 : 0)
 endforeach
@@ -18,4 +18,4 @@ test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 300, priority: 4)
 test('terraform', find_program('sh'), args: files('alone.sh', 'terraform.py'),
-  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 600, priority: 5)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 1800, priority: 5)

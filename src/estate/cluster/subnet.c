@@ -120,6 +120,23 @@ static bool find_known(
 	return false;
 }
 
+int network_knows_subnet(
+    struct estate *estate, const char *subnet_id, bool *is_known, struct error *err)
+{
+	struct subnet_row *rows = NULL, row;
+	size_t count = 0;
+	int rc = store_begin_read(estate->store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_subnet_list(estate->store, &rows, &count, err);
+	if (rc == 0)
+		*is_known = find_known(rows, count, subnet_id, &row);
+	free(rows);
+	store_end_read(estate->store);
+	return rc;
+}
+
 int estate_place_subnet(
     struct estate *estate, const char *subnet_id, const char *zone, struct error *err)
 {
@@ -156,9 +173,10 @@ struct placing {
 	size_t n_ids;
 };
 
-static int refuse_missing(const char *id, struct error *err)
+int network_refuse_missing(const char *subnet_id, struct error *err)
 {
-	return error_raise_known(err, ERR_API_NOT_FOUND, "The subnet ID '%s' does not exist", id);
+	return error_raise_known(
+	    err, ERR_API_NOT_FOUND, "The subnet ID '%s' does not exist", subnet_id);
 }
 
 static int check_exists(const struct placing *placing, const char *id, struct error *err)
@@ -168,7 +186,7 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 
 	if (find_known(placing->rows, placing->n_rows, id, &row) &&
 	    !estate_is_zone_of(row.zone, region)) {
-		refuse_missing(id, err);
+		network_refuse_missing(id, err);
 		error_advise(err, "That subnet is in %s. Use another id in this region.", row.zone);
 		return ERR_API_NOT_FOUND;
 	}
@@ -176,7 +194,7 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 	    !declared_last_vpc(&placing->declared, region) ||
 	    leniency_allows(LENIENCY_UNDECLARED_SUBNET))
 		return 0;
-	refuse_missing(id, err);
+	network_refuse_missing(id, err);
 	return leniency_blame(LENIENCY_UNDECLARED_SUBNET, err);
 }
 

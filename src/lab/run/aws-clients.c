@@ -182,8 +182,7 @@ static int redirect(struct redirection *to, struct error *err)
 	return workspace_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
 }
 
-/* NULL if there is none, or if it comes from an outer run or from serve --print-env. */
-static const char *users_endpoint(const struct run_variables *variables)
+const char *run_users_endpoint(const struct run_variables *variables)
 {
 	const char *url = variables->get("AWS_ENDPOINT_URL"),
 		   *ours = variables->get("AWS_ENDPOINT_URL_CLOUDHSM_V2");
@@ -195,7 +194,7 @@ int run_redirect_aws(const struct run_variables *variables, const struct scratch
     const struct run_redirection *request, struct error *err)
 {
 	struct redirection to = {variables, scratch, request, .wrapper = BYTES_INIT};
-	const char *kept = request->has_network ? users_endpoint(variables) : NULL;
+	const char *kept = request->has_network ? run_users_endpoint(variables) : NULL;
 	int rc;
 
 	(void)snprintf(to.url, sizeof(to.url), "http://127.0.0.1:%u", request->port);

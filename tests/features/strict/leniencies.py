@@ -82,6 +82,7 @@ TRIGGERS = {
 # Rows that another test triggers with strict off and on: its file, below tests/.
 TESTED_IN = {
     "MERGED_HSMS": "features/strict/copies.py",
+    "UNCONFIRMED_SUBNET": "aws/subnets.py",
 
     # PKCS #11
     **dict.fromkeys([name for name in LENIENCIES if name.startswith("PKCS11_")] + ["SHORT_SECRET"],
