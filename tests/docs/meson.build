@@ -63,7 +63,7 @@ if tests_java and not is_sanitized
 endif
 
 # AWS CLI must not find a way out.
-foreach page, not_run : {'docs/aws': 3, 'docs/kms': 0}
+foreach page, not_run : {'docs/aws': 2, 'docs/kms': 0}
   test('page-' + page.split('/')[-1], find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('chain.py'), 'bash',
       page + '.md', not_run.to_string()],

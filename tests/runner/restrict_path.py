@@ -13,7 +13,7 @@ import sys
 import packages
 
 # Tests look for these, and say what they skip without them.
-OPTIONAL = {"fish", "go", "puttygen", "terraform"}
+OPTIONAL = {"fish", "go", "moto_server", "puttygen", "terraform", "tofu"}
 TRAP = """#!/bin/sh
 echo "${0##*/}" >>"${0%/*}.calls"
 echo "${0##*/}: not installed by scripts/deps" >&2
