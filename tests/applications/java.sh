@@ -21,16 +21,8 @@ END
 store=(-keystore NONE -storetype PKCS11 -storepass "$PIN" -addprovider SunPKCS11 -providerArg java.cfg)
 
 step 'a key and its certificate'
-if keytool -genkeypair "${store[@]}" -alias jk -keyalg RSA -keysize 2048 -dname CN=jk >keytool.log 2>&1; then
-	[ "${setting[*]}" != 'strict on' ] || fail 'strict mode has let keytool set the id of a key'
-else
-	# As on AWS, the key needs its id from the start.
-	grep -q 'Strict mode refuses C_SetAttributeValue' "$LOCALHSM_HOME"/client/run/*pkcs11* || fail "$(cat keytool.log)"
-	rsa_pair jk 0x01
-	(openssl_config && openssl req -new -x509 -engine pkcs11 -keyform engine -subj /CN=jk -outform DER -out jk.crt \
-		-key 'pkcs11:token=hsm1;object=jk;type=private')
-	pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object jk.crt --type cert --label jk --id 01 >/dev/null
-fi
+keytool -genkeypair "${store[@]}" -alias jk -keyalg RSA -keysize 2048 -dname CN=jk >keytool.log 2>&1 ||
+	fail "$(cat keytool.log)"
 keytool -list "${store[@]}" 2>/dev/null | grep -q '^jk, PrivateKeyEntry' || fail 'the key is not listed'
 
 step 'a signed archive'

@@ -44,7 +44,8 @@ for encoding in reference-pem cloudhsm-reference-pem; do
 done
 
 step 'what goes wrong is an error'
-CLOUDHSM_PIN=nobody:Password123 fails_with 'Incorrect authentication credentials' configured check.js ec.key ec.crt
+CLOUDHSM_PIN=nobody:Password123 fails_with 'request failed' configured check.js ec.key ec.crt
+grep -q 'Incorrect authentication credentials' "$LOCALHSM_HOME"/client/run/cloudhsm-openssl-provider.log*
 fails_with DECODER node check.js ec.key ec.crt
 PROVIDER=$lab/none.so from_manual hsm.cnf
 fails_with DECODER configured check.js ec.key ec.crt

@@ -11,6 +11,12 @@ user() {
 	tool --login --pin "$PIN" --token-label hsm1 "$@"
 }
 
+# refused_as_on_aws CODE OPTION...
+refused_as_on_aws() {
+	! (user "${@:2}") >/dev/null 2>&1 || fail "strict mode accepts ${*:2}"
+	grep -q "$1" tool.err || fail "another error: $(cat tool.err)"
+}
+
 step 'the library and its token'
 tool -I | grep -qx 'Manufacturer *CloudHSM' || fail 'it has another manufacturer'
 tool -L | grep -q 'token label *: hsm1' || fail 'there is no token hsm1'
@@ -21,7 +27,14 @@ user --keypairgen --key-type rsa:2048 --label web --id 01 --usage-sign --private
 user --keypairgen --key-type rsa:2048 --label dec --id 21 --usage-decrypt --private >/dev/null
 user --keypairgen --key-type EC:prime256v1 --label e2 --id 51 --usage-sign --private >/dev/null
 user --keygen --key-type AES:32 --label aes1 --id 15 --private --sensitive --extractable >/dev/null
-user --keygen --key-type GENERIC:64 --label mac1 --id 32 --private --sensitive >/dev/null
+secret=(--keygen --key-type GENERIC:64 --label mac1 --id 32 --private --sensitive)
+if [ "${setting[*]}" = 'strict on' ]; then
+	refused_as_on_aws CKR_TEMPLATE_INCONSISTENT "${secret[@]}"
+	key generate-symmetric generic-secret --label mac1 --key-length-bytes 64 --attributes id=0x32
+	refused_as_on_aws CKR_ATTRIBUTE_VALUE_INVALID --keypairgen --key-type EC:prime256v1 --usage-derive --private
+else
+	user "${secret[@]}" >/dev/null
+fi
 same 'keys' 8 "$(user -O | grep -c 'Object;')"
 same 'labels in cloudhsm-cli' 'aes1 dec dec e2 e2 mac1 web web' "$(CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN \
 	cloudhsm-cli key list --verbose | jq -r '[.data.matched_keys[].attributes.label] | sort | join(" ")')"

@@ -52,7 +52,7 @@ class LongestNames(LabTest):
 
         other = self.lab.estate("declared")
         other.lab_command("twin", os.path.join(lists, "source"), "--password", PASSWORD)
-        self.assertEqual(self.keys(other), KEYS)
+        self.assertEqual(self.keys(other, "--cluster-id", source), KEYS)
 
 
 if __name__ == "__main__":
