@@ -17,6 +17,10 @@ if missing.length() > 0
 endif
 summary('tests', 'on')
 
+# For the many small programs of the tests. What is installed keeps the system's linker, and so do the sanitizers.
+fast_linker = declare_dependency(
+  link_args: get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : [])
+
 subdir('runner')
 # For the unit tests of the shell, and for tests/table.
 table_faults = static_library('table-faults', 'table/faults.c')
@@ -80,13 +84,13 @@ foreach name : ['adding-an-hsm', 'backup-restore', 'blue-green', 'cross-region',
 endforeach
 
 test('key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh',
-  depends: tested, env: test_env, suite: ['runbooks', 'long'], timeout: 240)
+  depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 240)
 
 # In clusters of one HSM, two and three.
 foreach name : ['quorum', 'mfa']
   foreach hsms : ['1', '2', '3']
     test(name + '-' + hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
-      depends: tested, env: test_env, suite: ['runbooks', 'long'], timeout: 120)
+      depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 120)
   endforeach
 endforeach
 
@@ -100,8 +104,8 @@ foreach name, script : {
   'terminal': 'terminal_test',
 }
   test(name, python, args: files('terminal' / script + '.py'), depends: [tested, dumps],
-    env: test_env + table_env, suite: 'terminal', timeout: name == 'hints' ? 400 : 180,
-    priority: name == 'progress' ? 5 : 0)
+    env: test_env + table_env, suite: ['terminal', name in ['hints', 'next-steps', 'progress'] ? 'thorough' : []],
+    timeout: name == 'hints' ? 400 : 180, priority: name in ['hints', 'progress'] ? 5 : 0)
 endforeach
 test('completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')

@@ -89,13 +89,14 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
   endforeach
   foreach name, arguments : cases
     test(way + '-' + name, bash, args: arguments, depends: openssl_tested, env: openssl_env,
-      suite: ['applications', 'openssl'], timeout: 180)
+      suite: ['applications', 'openssl', way == 'provider-first' or name in ['apache', 'haproxy'] ? 'thorough' : []],
+      timeout: 180)
   endforeach
 endforeach
 
 foreach name : ['host_process', 'kills']
   test(name.replace('_', '-'), python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
-    suite: 'applications', timeout: 120)
+    suite: ['applications', name == 'kills' ? 'thorough' : []], timeout: 120)
 endforeach
 
 unsanitized += [['its programs end without freeing what they have opened', ['program-exit']], [foreign_host, ['node']]]

@@ -5,17 +5,18 @@ api_call = executable('api-call', 'api-call.c', link_with: engine)
 aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 
 test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
-  depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 600, priority: 5)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'thorough'], timeout: 600, priority: 5)
 
 # The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
   'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients', 'subnets']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
-    depends: [programs, api_call], env: aws_env, suite: 'aws', timeout: 300, priority: name == 'endpoint' ? 20 : 0)
+    depends: [programs, api_call], env: aws_env, timeout: 300, priority: name == 'endpoint' ? 20 : 0,
+    suite: ['aws', name in ['kms_commands', 'kms_crypto', 'kms_declared', 'run_clients'] ? 'thorough' : []])
 endforeach
 test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],
-  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 300, priority: 4)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long', 'thorough'], timeout: 300, priority: 4)
 test('terraform', find_program('sh'), args: files('alone.sh', 'terraform.py'),
-  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long'], timeout: 1800, priority: 5)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'long', 'thorough'], timeout: 1800, priority: 5)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks that the tests raise every error of errors.def. It reads what tests/runner/record-errors.c wrote during the
-last whole run of scripts/test, and of scripts/test postgres after it.
+last whole run of scripts/test, and of its parts thorough and postgres after it.
 
 usage: raised_errors.py BUILD_DIRECTORY
 """
@@ -19,8 +19,8 @@ OF_SHARING = re.compile(r"DATABASE(_\w+)?|SHARE")
 
 def main(build):
     record = os.path.join(build, "raised-errors")
-    if not os.path.exists(os.path.join(record, "complete")):
-        print("it needs a whole run of `sh scripts/test` first")
+    if not {"complete", "complete-thorough"} <= set(os.listdir(record) if os.path.isdir(record) else []):
+        print("it needs a whole run of `sh scripts/test gcc thorough` first")
         return lint.SKIPPED
     names = set(re.findall(r"^(?:ERROR|GUESS)\(\d+, (\w+),", tree.read("include/base/errors.def"), re.M))
     assert OPTIONAL <= names

@@ -35,7 +35,7 @@ foreach page, not_run : {
   name = 'page-' + page.split('/')[-1].to_lower()
   run = [page + '.md', not_run.to_string()]
   test(name, python, args: [files('run.py'), run, 'bash'], depends: tested, env: test_env,
-    suite: 'runbooks', timeout: 120)
+    suite: ['runbooks', 'thorough'], timeout: 120)
   if page == 'README'
     readme = run
   else
@@ -47,7 +47,7 @@ endforeach
 # Each page also runs after the README, and both before and after each other page. Skipped without that shell.
 foreach shell, pages : {'sh': forward, 'zsh': backward}
   test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested, env: test_env,
-    suite: ['runbooks', 'long'], priority: 10, timeout: 600)
+    suite: ['runbooks', 'long', shell == 'sh' ? [] : 'thorough'], priority: 20, timeout: 600)
 endforeach
 
 unsanitized += [[foreign_host, ['page-applications', 'page-java']]]
@@ -67,7 +67,7 @@ foreach page, not_run : {'docs/aws': 2, 'docs/kms': 0}
   test('page-' + page.split('/')[-1], find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('chain.py'), 'bash',
       page + '.md', not_run.to_string()],
-    depends: tested, env: test_env, suite: 'runbooks', timeout: 120)
+    depends: tested, env: test_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endforeach
 
 test('count-of-guesses', python, args: [files('guesses.py'), fidelity_page], depends: tested, env: base_env,

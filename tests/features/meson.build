@@ -1,8 +1,9 @@
 # What a transcript cannot show of each feature. key/paging.py is the test key-paging.
 
-# Long tests do the same things many times, so CI runs only a few of them under the sanitizers.
+# Long tests do the same things many times, so CI runs only a few of them under the sanitizers. README's command
+# leaves out the suite thorough, which has the long tests and others that take more than a few seconds.
 feature_tests = {
-  'apply/schema': [],
+  'apply/schema': ['thorough'],
   'audit/logs': [],
   'check/command': [],
   'check/rules': ['long'],
@@ -16,10 +17,10 @@ feature_tests = {
   'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
   'compare/fixes': ['long'],
-  'compare/material': [],
+  'compare/material': ['thorough'],
   'compare/quoting': ['long'],
   'compare/walk': ['long'],
-  'config/doctor': [],
+  'config/doctor': ['thorough'],
   'config/join': [],
   'config/options': [],
   'config/renewal': [],
@@ -44,15 +45,15 @@ feature_tests = {
   'migration/runbook_preflight': ['long'],
   'migration/runbook_safety': ['long'],
   'migration/runbook_walk': ['long'],
-  'parity/command': [],
+  'parity/command': ['thorough'],
   'parity/level_2': ['long'],
   'parity/probe': ['long'],
-  'parity/recordings': [],
-  'plan/change': [],
-  'plan/command': [],
-  'plan/from_lists': [],
+  'parity/recordings': ['thorough'],
+  'plan/change': ['thorough'],
+  'plan/command': ['thorough'],
+  'plan/from_lists': ['thorough'],
   'quorum/approval_expiry': [],
-  'quorum/approve': [],
+  'quorum/approve': ['thorough'],
   'quorum/bad_approvals': ['long'],
   'quorum/single_admin_walk': ['long'],
   'rehearsal/guesses': ['long'],
@@ -68,18 +69,18 @@ feature_tests = {
   'shell/outputs': [],
   'status/command': [],
   'status/screens': [],
-  'strict/copies': [],
+  'strict/copies': ['thorough'],
   'strict/walk': ['long'],
   'twin/command': ['long'],
-  'twin/facts': [],
+  'twin/facts': ['thorough'],
   'twin/saved_lists': ['long'],
   'up/everyday': [],
-  'up/officers': [],
+  'up/officers': ['thorough'],
   'user/lockout': ['long'],
   'verify/command': [],
 }
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
-feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': []}
+feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [['its trials would take too long', ['migration-runbook-drill']]]
 feature_tests += is_sanitized ? {} : {'migration/runbook_drill': ['long']}
 
@@ -87,5 +88,9 @@ foreach script, suites : feature_tests
   test(script.replace('/', '-').replace('_', '-'), python, args: files(script + '.py'),
     depends: [tested, dumps, pkcs11_module],
     env: test_env + table_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
-    suite: ['features', suites], timeout: 300, priority: 'long' in suites ? 10 : 0)
+    suite: ['features', suites, 'long' in suites ? 'thorough' : []], timeout: 300,
+    priority: 'long' in suites ? 10 : 0)
 endforeach
+
+test('migration-routes', python, args: files('migration/routes.py'), depends: tested, env: test_env,
+  suite: ['features', 'long'], timeout: 300, priority: 10)

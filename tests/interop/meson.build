@@ -13,7 +13,7 @@ interop_env = base_env + {
 }
 
 test('x509', python, args: files('x509.py'), depends: [programs, evp, softhsm],
-  env: interop_env, suite: 'interop', timeout: 300)
+  env: interop_env, suite: ['interop', 'thorough'], timeout: 300)
 
 # Thousands of keys that are none: what they do to memory is the question, which a sanitizer answers.
 if is_sanitized
@@ -23,11 +23,11 @@ endif
 
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test(name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
-    env: interop_env, suite: ['interop', 'long'], timeout: 300, priority: 10)
+    env: interop_env, suite: ['interop', 'long', 'thorough'], timeout: 300, priority: 10)
 endforeach
 
 test('cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: 'interop', timeout: 300)
 
 test('key_mgmt_util', python, args: files('key_mgmt_util.py'), depends: [programs, evp, softhsm],
-  env: interop_env, suite: 'interop', timeout: 300)
+  env: interop_env, suite: ['interop', 'thorough'], timeout: 300)

@@ -29,7 +29,7 @@ java_env = base_env + {
 unsanitized += [['it tests what the library needs of a system, and a sanitizer needs more', ['jce-systems']]]
 foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems'])
   test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
-    env: java_env, suite: ['applications', 'long'], timeout: 240, priority: 5)
+    env: java_env, suite: ['applications', 'long', name == 'Tools' ? [] : 'thorough'], timeout: 240, priority: 5)
 endforeach
 test('jce-settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)

@@ -17,9 +17,11 @@ import select
 import shutil
 import sqlite3
 import subprocess
+import sys
 import tempfile
 import unittest
 
+import recipe_cache
 import sanitizers
 import sharing
 
@@ -143,7 +145,7 @@ class Lab:
 
         if recipe not in self.estates:
             estate = Estate(self, recipe)
-            recipes.RECIPES[recipe](estate)
+            recipe_cache.follow(recipes.RECIPES[recipe], estate)
             estate.freeze()
             self.estates[recipe] = estate
         else:
@@ -455,4 +457,10 @@ class LabTest(unittest.TestCase):
 
 
 def main():
-    unittest.main(verbosity=2)
+    """Takes the arguments of unittest, or `--except TEXT` for the cases that `-k TEXT` does not select."""
+    arguments, loader = list(sys.argv), unittest.TestLoader()
+    if arguments[1:2] == ["--except"]:
+        text, names_of = arguments.pop(), loader.getTestCaseNames
+        loader.getTestCaseNames = lambda case: [name for name in names_of(case) if text not in name]
+        arguments.pop()
+    unittest.main(argv=arguments, testLoader=loader, verbosity=2)

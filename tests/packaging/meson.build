@@ -1,5 +1,6 @@
 # The packages, as far as they can be tried without a system of their own; tests/package and tests/tarball do the rest.
 
 foreach name : ['client-sdk', 'deps', 'tarball']
-  test('package-' + name, bash, args: tests / 'packaging' / name + '.sh', suite: 'package', timeout: 300)
+  test('package-' + name, bash, args: tests / 'packaging' / name + '.sh',
+    suite: ['package', name == 'client-sdk' ? 'thorough' : []], timeout: 300)
 endforeach

@@ -1,5 +1,5 @@
 # Estates of earlier releases. faketime sets back the programs' clock.
-unsanitized += [[beside_faketime, ['released', 'postgres-released']]]
+unsanitized += [[beside_faketime, ['released', 'released-further', 'postgres-released']]]
 if is_sanitized
   subdir_done()
 endif
@@ -12,9 +12,12 @@ if has_java
   released_env += {'LOCALHSM_TEST_JAR': jce[0].full_path()}
 endif
 
-test('released', python, args: files('released.py'),
-  depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-  env: released_env, suite: 'robust', timeout: 180)
+# README's command opens the files of each release. Their snapshots, and new work on them, are thorough.
+foreach name, option : {'released': '-k', 'released-further': '--except'}
+  test(name, python, args: [files('released.py'), option, 'test_files_answer'],
+    depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
+    env: released_env, suite: ['robust', name == 'released' ? [] : 'thorough'], timeout: 180, priority: 10)
+endforeach
 test('postgres-released', python, args: files('shared.py'),
   depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
   env: released_env, suite: 'postgres', timeout: 240, priority: 5)

@@ -1,9 +1,10 @@
 # Crowds, kills, full disks and damaged files.
 
 robust = {'depends': tested, 'env': test_env, 'suite': 'robust', 'timeout': 300}
+thoroughly = robust + {'suite': ['robust', 'thorough']}
 test('altered', python, args: files('altered.py'), kwargs: robust)
 test('store-schema', python, args: files('one_schema.py'), kwargs: robust)
-test('crowd', python, args: files('crowd.py'), is_parallel: false, kwargs: robust)
+test('crowd', python, args: files('crowd.py'), is_parallel: false, kwargs: thoroughly)
 
 breaker = []
 unsanitized += [['a sanitizer intercepts the same calls as the library that it preloads',
@@ -21,7 +22,7 @@ if not is_sanitized
     env: test_env + tracer_env,
     suite: 'robust', timeout: 120)
   foreach name : ['broken_writes', 'interrupted_commands', 'key_store_writes', 'set_access', 'short_of_memory']
-    test(name.replace('_', '-'), python, args: [files(name + '.py'), breaker], priority: 10, kwargs: robust)
+    test(name.replace('_', '-'), python, args: [files(name + '.py'), breaker], priority: 10, kwargs: thoroughly)
   endforeach
 endif
-test('snapshots', python, args: [files('snapshots.py'), breaker], kwargs: robust)
+test('snapshots', python, args: [files('snapshots.py'), breaker], kwargs: thoroughly)

@@ -3,10 +3,11 @@
 Its status is 1 if a test failed or none ran. A failure has the end of its output, because a CI service may keep only
 the end of a log.
 
-usage: summary.py [TIMES] <RESULTS
+usage: summary.py [TIMES [NOTE]] <RESULTS
 
 Each line of RESULTS is one result, as in Meson's testlog.json, or {"part": NAME} before the results of a part of
 scripts/test. The file TIMES gets the times of all tests; the summary has those of the slowest.
+NOTE precedes the totals.
 """
 
 import collections
@@ -81,12 +82,12 @@ def failures(results):
             yield from ("    " + line[:200] for line in result.output.splitlines()[-FAILURE_LINES:])
 
 
-def main(times_path=None):
+def main(times_path=None, *note):
     parts = read_parts(sys.stdin)
     results = [result for part in parts.values() for result in part]
     if times_path:
         pathlib.Path(times_path).write_text("\n".join(times(parts)), encoding="utf-8")
-    for line in (*times(parts, SLOWEST), *skips(results), *failures(results)):
+    for line in (*times(parts, SLOWEST), *skips(results), *failures(results), *note):
         print(line)
     totals = collections.Counter(result.outcome for result in results)
     print(", ".join(f"{totals[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))

@@ -9,7 +9,7 @@ foreach name : program_names
   foreach tool : ['faults', 'dump', 'parse']
     built = executable('table-' + tool + '-' + name, 'table-' + tool + '.c',
       c_args: ['-DTABLE=' + table],
-      link_with: [tables[name], table_faults, cli] + engine)
+      link_with: [tables[name], table_faults, cli] + engine, dependencies: fast_linker)
     if tool == 'faults'
       test('faults-' + name, built, suite: ['table', 'quick'])
     elif tool == 'parse'
@@ -35,11 +35,11 @@ test('synopsis', python, args: [files('synopsis.py'), meson.project_build_root()
   depends: [judged, parsers, man_pages], env: table_env + {'LOCALHSM_TEST_PARSERS': ':'.join(parser_paths)},
   suite: 'table', timeout: 120)
 test('examples', python, args: files('examples.py'),
-  depends: judged, env: table_env, suite: 'table', timeout: 300)
+  depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 300)
 test('permissions', python, args: [files('permissions.py'), permission_dump],
-  depends: judged, env: table_env, suite: 'table', timeout: 120)
+  depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 120)
 test('misplaced-passwords', python, args: files('misplaced_passwords.py'),
-  depends: judged, env: table_env, suite: 'table', timeout: 180)
+  depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 180)
 test('coverage', python, args: files('transcripts.py'),
   depends: judged, env: table_env, suite: 'table')
 test('key-rows', python, args: files('key_rows.py'), suite: ['table', 'quick'])

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs the transcripts of one or more folders, in each of their modes, and compares the answers.
 
-usage: run.py [--update] FOLDER|CASE.in...
+usage: run.py [--update|--first-modes|--second-modes] FOLDER|CASE.in...
 
+--first-modes runs each case in its first mode only, and --second-modes in the other, if it has one.
 --update writes the .out files anew from what the programs answer. Read the difference before you keep it.
 A command of the mode single may use a value of an answer before it by the name that it gets there: the
 first one of its kind is {{b64:b64-1}}.
@@ -19,6 +20,8 @@ import lab
 import sharing
 import transcript
 from transcript import Bindings, Block, Case, divided, is_for_cli, words_of
+
+MODES = {"--first-modes": slice(1), "--second-modes": slice(1, None)}
 
 
 def lines_of(text):
@@ -342,13 +345,10 @@ def main(paths):
                 else:
                     print(f"{path}: it is for an OpenSSL {case.openssl}", file=sys.stderr)
         return
+    chosen = MODES[paths.pop(0)] if paths[0] in MODES else slice(None)
     for path in find_cases(paths):
         case = Case(path)
-        # Both modes run the same commands: for a sanitizer or a database one of them tells nearly all.
-        is_short = "LOCALHSM_TEST_SLOWNESS" in os.environ or (
-            sharing.DATABASE and not os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
-        modes = case.modes[:1] if is_short else case.modes
-        for mode in modes:
+        for mode in case.modes[chosen]:
             # With its folder: cases of the same name would replace each other.
             name = re.sub(r"\W", "_", "/".join(os.path.abspath(path).split("/")[-2:])[:-len(".in")])
             check = getattr(TranscriptTest, f"check_{mode}")

@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""A runbook moves keys on each route, once. The other tests of the runbook are in the suite thorough."""
+
+import random
+
+import lab
+from runbook_case import MOVING, REGION, SOURCE, Inventory, RunbookTest, login
+
+
+class RoutesTest(RunbookTest):
+    def make_source(self, hsm_type="hsm2m.medium"):
+        inventory = Inventory(random.Random(4), 1, hsm_type)
+        inventory.users[1]["quorum"] = []
+        inventory.add("data")
+        inventory.add("trusted only", wrap_with_trusted=True)
+        inventory.add_pair("pair", "secp256r1")
+        self.make_estate(inventory)
+
+    def assertMoves(self, routes, *options):
+        self.make_plan(*options)
+        self.assertEqual({row["route"] for row in self.plan["keys"]}, routes)
+        self.assertLessEqual(routes, MOVING)
+        output = self.migrate()
+        self.assertMigrated()
+        self.assertTrue(self.verify(output)["complete"])
+
+    def test_to_an_unrelated_cluster(self):
+        self.make_source()
+        self.assertMoves({"wrap", "trusted-wrap", "pem"}, "--destination-cluster-id", self.add_cluster())
+
+    def test_to_a_clone_of_an_older_backup(self):
+        self.make_source()
+        hsm = self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
+        self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", hsm["HsmId"])
+        clone = self.add_cluster("--source-backup-id", self.aws(
+            "cloudhsmv2", "describe-backups", "--query", "sort_by(Backups, &CreateTimestamp)[-1].BackupId"))
+        self.estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "32",
+                        "--cluster-id", SOURCE, as_user=login("user0"))
+        self.assertMoves({"replicate"}, "--destination-cluster-id", clone, "--filter", "attr.label=late")
+
+    def test_to_a_new_clone(self):
+        self.make_source()
+        self.assertMoves({"restore"}, "--to", "cluster", "--region", "us-west-2")
+
+    def test_in_place(self):
+        self.make_source("hsm1.medium")
+        self.assertMoves({"in-place"}, "--to", "cluster")
+
+    def test_to_kms(self):
+        self.make_source()
+        self.assertMoves({"kms"}, "--to", "kms", "--filter", "attr.label=data")
+
+
+if __name__ == "__main__":
+    lab.main()
