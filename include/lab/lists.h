@@ -187,11 +187,12 @@ MUST_CHECK int lists_load_files(const char *directory, struct lists *lists,
     struct lists_file **files, size_t *count, struct error *err);
 void lists_files_free(struct lists_file *files, size_t count);
 /*
- * Reads the lists in files, and adds what clusters need besides. Everything that is skipped,
- * missing or presumed gets a note. ERR_MEMORY. The caller calls lists_done, also on failure.
+ * Reads the lists in files, whose data it may free, and adds what clusters need besides. Everything
+ * that is skipped, missing or presumed gets a note. ERR_MEMORY. The caller calls lists_done, also
+ * on failure.
  */
 MUST_CHECK int lists_read_files(
-    const struct lists_file *files, size_t count, struct lists *lists, struct error *err);
+    struct lists_file *files, size_t count, struct lists *lists, struct error *err);
 /* The same with all files under directory. ERR_FILE_READ; ERR_LAB if they show no cluster. */
 MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct error *err);
 /* As estate_resolve_name, among the clusters of the lists. */

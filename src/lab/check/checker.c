@@ -106,6 +106,9 @@ void step_key(struct checker *checker, const char *attribute, const char *value)
 {
 	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE];
 
+	/* Each of many keys can have advice that nobody has asked for. */
+	if (checker->severity < checker->least)
+		return;
 	(void)snprintf(filter, sizeof(filter), "key-reference=%s", checker->reference);
 	if (attribute)
 		step_cli(checker, "key", "set-attribute", "--filter", filter, "--name", attribute,

@@ -127,13 +127,16 @@ static bool may_describe_clusters(const struct bytes *data)
 	       strstr(bytes_text(data), "CLUSTERS");
 }
 
-static void read_layers(struct lists_source *source, const struct bytes *data)
+static void read_layers(struct lists_source *source, struct bytes *data)
 {
 	const struct lists_sink sink = {on_value, on_line, on_finding, source};
 	struct bytes text = BYTES_INIT;
 
 	if (!source->reader->clusters_only || may_describe_clusters(data))
 		lists_decode(data->data, data->len, &text, &sink);
+	/* The keys of a full cluster take tens of megabytes. */
+	if (!source->reader->clusters_only)
+		bytes_done(data);
 	for (; text.len > 0 && source->layer < LAYERS_MAX; source->layer++) {
 		if (contains(&text, "--Output truncated--") ||
 		    contains(&text, "--output truncated--"))
@@ -183,10 +186,11 @@ static const char *archive_format(const struct bytes *data)
 	return NULL;
 }
 
-void lists_read_file(struct lists_reader *reader, const struct lists_file *file)
+void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 {
 	struct lists_source source = {.reader = reader, .lists = reader->lists, .path = file->path};
 	const char *archive = archive_format(&file->data);
+	const bool is_empty = file->data.len == 0;
 
 	if (!archive)
 		read_layers(&source, &file->data);
@@ -196,7 +200,7 @@ void lists_read_file(struct lists_reader *reader, const struct lists_file *file)
 	if (archive)
 		lists_gap(source.lists, NULL, file->path,
 		    "it is a %s archive. Unpack it, and remove it", archive);
-	else if (file->data.len == 0)
+	else if (is_empty)
 		lists_gap(source.lists, NULL, file->path, "it is empty. Save the list again");
 	else if (source.has_error)
 		lists_gap(source.lists, NULL, file->path, "it has an error instead of a list");

@@ -90,7 +90,7 @@ void *lists_add(struct lists *lists, void *array, size_t *count, size_t size);
 bool lists_add_text(struct lists *lists, char ***texts, size_t *count, const char *text);
 
 /* file.c */
-void lists_read_file(struct lists_reader *reader, const struct lists_file *file);
+void lists_read_file(struct lists_reader *reader, struct lists_file *file);
 void lists_report(struct lists_source *source, enum lists_finding finding, size_t line);
 
 /* origin.c */

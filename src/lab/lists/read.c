@@ -46,8 +46,7 @@ static void finish(const struct lists_reader *reader)
 	lists_find_clones(lists);
 }
 
-int lists_read_files(
-    const struct lists_file *files, size_t count, struct lists *lists, struct error *err)
+int lists_read_files(struct lists_file *files, size_t count, struct lists *lists, struct error *err)
 {
 	struct lists_reader reader = {
 	    .lists = lists, .files = files, .n_files = count, .clusters_only = true};

@@ -47,16 +47,16 @@ int verify_read_lists(struct verification *verification, struct error *err)
 	size_t count = 0;
 	int rc = lists_load_files(verification->lists.path, lists, &files, &count, err);
 
-	if (rc == 0) {
+	if (rc == 0)
 		verification->lists.sha256 = digest_files(verification, files, count);
-		rc = lists_read_files(files, count, lists, err);
-	}
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (i == 0 || files[i].modified < verification->oldest_file)
 			verification->oldest_file = files[i].modified;
 		if (verification->plan.kind == DESTINATION_KMS)
 			read_kms_list(verification, &files[i]);
 	}
+	if (rc == 0)
+		rc = lists_read_files(files, count, lists, err);
 	lists_files_free(files, count);
 	return rc;
 }
