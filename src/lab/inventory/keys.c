@@ -19,7 +19,7 @@ static uint64_t real_facts(const struct key_record *origin)
 	case PROVENANCE_LISTED:
 		return origin->listed->known & ~MADE_UP_FACTS;
 	case PROVENANCE_COPY:
-		return STRUCTURE_FACTS | SETTING_FACTS | ORIGIN_FACTS;
+		return STRUCTURE_FACTS | FLAG_FACTS | FACT(ATTR_ID) | QUORUM_FACTS;
 	case PROVENANCE_UNRECORDED:
 		return STRUCTURE_FACTS;
 	}
