@@ -9,6 +9,7 @@
 #include "libraries/openssl/hsm.h"
 #include "localhsm/application.h"
 #include "localhsm/crypto-context.h"
+#include "localhsm/key-absence.h"
 #include "localhsm/key-numbers.h"
 
 #include <inttypes.h>
@@ -70,29 +71,40 @@ static int read_spki(
 	return rc;
 }
 
+/* Of the other types, the public half is at the end of the SubjectPublicKeyInfo. */
+static bool view_has_half(const struct key_view *key)
+{
+	return key->type == KEY_RSA || (key->type == KEY_EC && key->curve != CURVE_ED25519);
+}
+
+static int compare_half(const struct reference *reference, const struct key_view *key,
+    const struct bytes *spki, bool *is_same, struct error *err)
+{
+	const size_t len = reference->public_len;
+	struct key_number half = {key->modulus.data, key->modulus.len};
+	unsigned char digest[DIGEST_MAX];
+	int rc = 0;
+
+	if (key->type == KEY_EC && view_has_half(key))
+		half = key_bare_point(
+		    key->curve, (struct key_number){key->ec_point.data, key->ec_point.len});
+	else if (!view_has_half(key) && spki->len > len)
+		half = (struct key_number){spki->data + spki->len - len, len};
+	if (half.len == len)
+		rc = digest_whole(HASH_SHA512, half.data, len, digest, err);
+	*is_same = half.len == len && rc == 0 &&
+		   memcmp(digest, reference->public_digest, sizeof(digest)) == 0;
+	return rc;
+}
+
 static int compare(struct connection *connection, const struct key_view *key,
     struct finding *finding, struct error *err)
 {
-	size_t len = finding->reference.public_len;
-	struct key_number half = {key->modulus.data, key->modulus.len};
-	unsigned char digest[DIGEST_MAX];
 	struct bytes spki = BYTES_INIT;
-	int rc = 0;
+	int rc = view_has_half(key) ? 0 : read_spki(connection, key->reference, &spki, err);
 
-	if (key->type == KEY_EC && key->curve != CURVE_ED25519) {
-		half = key_bare_point(
-		    key->curve, (struct key_number){key->ec_point.data, key->ec_point.len});
-	} else if (key->type != KEY_RSA) {
-		/* A SubjectPublicKeyInfo ends with the raw key. */
-		rc = read_spki(connection, key->reference, &spki, err);
-		if (spki.len > len)
-			half = (struct key_number){spki.data + spki.len - len, len};
-	}
-	if (rc == 0 && half.len == len) {
-		rc = digest_whole(HASH_SHA512, half.data, len, digest, err);
-		finding->is_found = rc == 0 && memcmp(digest, finding->reference.public_digest,
-						   sizeof(digest)) == 0;
-	}
+	if (rc == 0)
+		rc = compare_half(&finding->reference, key, &spki, &finding->is_found, err);
 	if (finding->is_found)
 		finding->key = (struct referred_key){key->reference, key->curve};
 	bytes_done(&spki);
@@ -163,6 +175,36 @@ static int refresh(struct application *application, struct finding *finding, str
 	return rc;
 }
 
+static bool is_referred_to(
+    const void *reference, const struct key_view *key, const struct bytes *spki)
+{
+	bool is_same = false;
+
+	return key->class == KEY_CLASS_PRIVATE &&
+	       compare_half(reference, key, spki, &is_same, NULL) == 0 && is_same;
+}
+
+static int refuse_absent(
+    struct application *application, const struct reference *reference, struct error *err)
+{
+	const struct key_test test = {is_referred_to, reference, sizeof(*reference)};
+	const char *cause =
+	    key_explain_absence(application->connection, KEY_HANDLE(reference->number), &test);
+	const char *user = connection_username(application->connection);
+
+	if (cause[0] != '\0')
+		return error_raisef(err, ERR_LAB,
+		    "Key 0x%016" PRIx64
+		    " not found: user %s sees no private key with the public key of this file. %s",
+		    reference->number, user, cause);
+	return error_raisef(err, ERR_LAB,
+	    "Key 0x%016" PRIx64
+	    " not found: user %s sees no private key with the public key of this file. It "
+	    "was deleted, is not shared, or is in another cluster (the estate is %s). "
+	    "Write the file again with 'cloudhsm-cli key generate-file'",
+	    reference->number, user, application->host.home.estate);
+}
+
 int reference_find(struct application *application, const struct reference *reference,
     struct referred_key *key, struct error *err)
 {
@@ -181,13 +223,7 @@ int reference_find(struct application *application, const struct reference *refe
 	if (rc != 0)
 		return rc;
 	if (!finding->is_found)
-		return error_raisef(err, ERR_LAB,
-		    "Key 0x%016" PRIx64
-		    " not found: user %s sees no private key with the public key of this file. It "
-		    "was deleted, is not shared, or is in another cluster (the estate is %s). "
-		    "Write the file again with 'cloudhsm-cli key generate-file'",
-		    reference->number, connection_username(application->connection),
-		    application->host.home.estate);
+		return refuse_absent(application, reference, err);
 	*key = finding->key;
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/template.h"
 #include "localhsm/client.h"
+#include "localhsm/key-absence.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -362,6 +363,55 @@ static struct result search_certificates(
 	return RESULT_OK;
 }
 
+/* False if no key has this class. */
+static bool read_class(const CK_ATTRIBUTE *wanted, struct key_condition *condition)
+{
+	enum key_class class = KEY_CLASS_SECRET;
+	CK_OBJECT_CLASS value;
+
+	if (wanted->ulValueLen != sizeof(value))
+		return false;
+	memcpy(&value, wanted->pValue, sizeof(value));
+	if (value == CKO_PRIVATE_KEY || value == CKO_PUBLIC_KEY)
+		class = value == CKO_PRIVATE_KEY ? KEY_CLASS_PRIVATE : KEY_CLASS_PUBLIC;
+	else if (value != CKO_SECRET_KEY)
+		return false;
+	*condition = (struct key_condition){
+	    .attribute = ATTR_CLASS, .text = key_class_name(class), .number = class};
+	return true;
+}
+
+/*
+ * Logs why a search has found nothing. The label or the id, with the class, says which key was
+ * meant. Without those two, the class must be all that the template asks for.
+ */
+static void explain_absence(const struct session *session, const struct search *search,
+    const CK_ATTRIBUTE *template, CK_ULONG count)
+{
+	struct key_condition conditions[3] = {search->conditions[0]};
+	struct key_filter filter = {conditions, search->count};
+	const CK_ATTRIBUTE *id = NULL, *class = NULL;
+	bool asks_more = false;
+
+	for (const CK_ATTRIBUTE *wanted = template; wanted < template + count; wanted++) {
+		if (wanted->type == CKA_ID)
+			id = wanted;
+		else if (wanted->type == CKA_CLASS)
+			class = wanted;
+		else if (wanted->type != CKA_TOKEN)
+			asks_more = true;
+		else if (wanted->ulValueLen > 0 && *(const CK_BBOOL *)wanted->pValue == CK_FALSE)
+			return;
+	}
+	if (id && id->ulValueLen > 0)
+		conditions[filter.count++] = (struct key_condition){
+		    .attribute = ATTR_ID, .binary = {.data = id->pValue, .len = id->ulValueLen}};
+	if ((filter.count == 0 && (asks_more || id)) ||
+	    (class && !read_class(class, &conditions[filter.count++])))
+		return;
+	(void)key_explain_absence(session_connection(session), &filter, NULL);
+}
+
 struct result object_find_init(
     struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
@@ -386,6 +436,8 @@ struct result object_find_init(
 	if (is_possible && is_ok(result) && store_has(session) &&
 	    template_may_be_certificate(&(struct wanted){template, count}))
 		result = search_certificates(session, template, count);
+	if (is_possible && is_ok(result) && session->n_found == 0 && count > 0)
+		explain_absence(session, &search, template, count);
 	session->is_finding = true;
 	if (!is_ok(result))
 		object_find_final(session);

@@ -51,6 +51,7 @@ void connection_done(struct connection *connection)
 	free(connection->absent);
 	free(connection->warning);
 	free(connection->last_warning);
+	absences_free(connection->absences);
 	secret_done(&connection->password);
 }
 

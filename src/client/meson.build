@@ -14,6 +14,7 @@ sources = files(
   'reach.c',
   'request.c',
   'wait.c',
+  'key/absence.c',
   'key/change.c',
   'key/clear.c',
   'key/export.c',

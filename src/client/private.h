@@ -72,9 +72,10 @@ struct connection {
 	 */
 	const struct trial_change *trial_change;
 	bool missed_hsm;
-	char *warning;       /* what has not come to every HSM since; NULL: nothing */
-	bool warning_passes; /* it is about a login that comes to the others by itself */
-	char *last_warning;  /* the last warning that needs no repeating; NULL: none */
+	char *warning;             /* what has not come to every HSM since; NULL: nothing */
+	bool warning_passes;       /* it is about a login that comes to the others by itself */
+	char *last_warning;        /* the last warning that needs no repeating; NULL: none */
+	struct absences *absences; /* NULL until a key is not found */
 };
 
 struct client {
@@ -303,6 +304,14 @@ void user_view_of(const struct user_row *row, bool is_full, struct user_view *vi
 MUST_CHECK int connection_adopt_password(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
 
+/* key/absence.c */
+
+/* ERR_KEY_NOT_SINGLE for a filter that selects no key, with the cause as its hint. In a
+ * transaction. */
+int refuse_absent_key(
+    struct connection *connection, const struct key_filter *filter, struct error *err);
+void absences_free(struct absences *absences);
+
 /* key/make.c */
 
 /* Chooses a handle that is free on all HSMs; inside a transaction. key may be NULL. */
@@ -357,9 +366,9 @@ MUST_CHECK int select_one(struct connection *connection, const struct key_filter
 /* The same by its handle, for an HSM that holds the key. */
 MUST_CHECK int select_holder(
     struct connection *connection, uint64_t handle, struct hsm_link **link, struct error *err);
-/* The same of a selection that has been made. */
-MUST_CHECK int use_one(struct connection *connection, const struct selection *selection,
-    struct selected_key *key, struct error *err);
+/* The same of the selection that the filter has made. */
+MUST_CHECK int use_one(struct connection *connection, const struct key_filter *filter,
+    const struct selection *selection, struct selected_key *key, struct error *err);
 /*
  * For using one key: connection_begin_read, select_one, and an HSM that holds the key. No
  * transaction is open on failure.

@@ -146,6 +146,11 @@ grep -q 'which is used instead' "$LOCALHSM_HOME/client/run/cloudhsm-$program.log
 reference=$(CLOUDHSM_ROLE=crypto-user cloudhsm-cli key list --filter attr.label=rsa attr.class=private-key |
 	jq -r '.data.matched_keys[0]."key-reference"')
 
+step 'the key of another user'
+as admin admin cloudhsm-cli user create --username cu2 --role crypto-user --password Password123 >/dev/null
+CLOUDHSM_PIN=cu2:Password123 fails_with '(rsa) belongs to cu1, and is not shared with cu2' signs rsa
+logged 'not shared with cu2'
+
 step 'wrong credentials count towards a lock-out'
 CLOUDHSM_PIN=Password123 fails_with 'has no colon' signs ec
 # Each of the two HSMs allows five.

@@ -12,9 +12,10 @@ import cryptoki as ck
 import pkcs11_case as p
 import sanitizers
 from cryptoki import Mechanism, buffer, structure
-from lab import ADMIN, ALICE, PASSWORD
+from lab import ADMIN, ALICE, BOB, PASSWORD
 
 VALUE, PARAMETER = ck.ATTRIBUTE_VALUE_INVALID, ck.MECHANISM_PARAM_INVALID
+CERTIFICATE = 0x1
 TRUSTED, WRAP_WITH_TRUSTED, ALLOWED_MECHANISMS, DESTROYABLE = 0x86, 0x210, 0x40000600, 0x172
 
 
@@ -46,6 +47,26 @@ class CauseTest(p.Pkcs11Case):
             (ck.FUNCTION_NOT_SUPPORTED, "does not support C_CopyObject",
              lambda: session.call("C_CopyObject", self.key, None, 0, out)),
             (ck.ARGUMENTS_BAD, "pMechanism must not be NULL", lambda: session.call("C_SignInit", None, self.key)))
+
+    def test_a_search_that_finds_nothing(self):
+        def causes(template, times=1):
+            before = len(self.log())
+            for _ in range(times):
+                self.assertEqual(self.session.find(template), [])
+            return [line.partition("No key was found. ")[2] for line in self.log()[before:]]
+
+        named = {ck.LABEL: b"bobs", ck.CLASS: ck.PRIVATE_KEY}
+        self.assertEqual(causes(named, times=50), [])
+        for label in "bobs", "other":
+            self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", label,
+                            "--private-label", label, "--private-attributes", f"id=0x{label.encode().hex()}",
+                            as_user=BOB)
+        # The user sees a key of this label, and a certificate is no key.
+        self.assertEqual(causes({ck.LABEL: b"bobs", ck.KEY_TYPE: ck.AES}), [])
+        self.assertEqual(causes({**named, ck.CLASS: CERTIFICATE}), [])
+        for template, label in (named, "bobs"), ({ck.ID: b"other"}, "other"):
+            [cause] = causes(template, times=50)
+            self.assertIn(f"({label}) belongs to bob, and is not shared with alice", cause)
 
     def test_templates(self):
         session, rsa = self.session, {ck.MODULUS_BITS: 2048, ck.PUBLIC_EXPONENT: b"\1\0\1"}

@@ -27,6 +27,7 @@ feature_tests = {
   'config/volume': [],
   'drill/command': [],
   'drill/verdicts': ['long'],
+  'key/absence': [],
   'key/capacity': ['long'],
   'key/concurrent_changes': [],
   'key/filters': [],

@@ -14,7 +14,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import sanitizers
-from lab import ALICE, PASSWORD, Lab
+from lab import ALICE, BOB, PASSWORD, Lab
 from sharing import local_only
 
 JDK, JAR, CLASSES = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "JAR", "CLASSES"))
@@ -259,6 +259,15 @@ class Tools(JavaTest):
         self.estate.shell("openssl pkcs12 -in k.store -passin pass:changeit -nodes -nocerts -out entry.key")
         self.assertIn("Error signing",
                       self.estate.run("openssl", "dgst", "-sign", "entry.key", "-out", "sig", "ca.crt").stderr)
+
+    def test_the_log_says_why_an_alias_is_missing(self):
+        self.start("hsm2m")
+        self.estate.ask(*"key generate-symmetric aes --key-length-bytes 16 --label bobs".split(), as_user=BOB)
+        self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
+        with self.assertRaisesRegex(AssertionError, "Alias <bobs> does not exist"):
+            self.tool("keytool", "-list", "-alias", "bobs")
+        log, = glob.glob(f"{self.estate.client}/run/cloudhsm-jce.log*")
+        self.assertEqual(1, self.estate.read(log).count(b"(bobs) belongs to bob, and is not shared with alice"))
 
     def test_keytool_beside_dsa_keys(self):
         self.start("sdk3")

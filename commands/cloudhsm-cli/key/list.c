@@ -11,6 +11,7 @@
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
 #include "localhsm/key.h"
+#include "localhsm/key-absence.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -103,6 +104,15 @@ static int keep_to_public_keys(struct key_filter *filter, struct error *err)
 	return rc;
 }
 
+static void hint_at_cause(struct command_context *context, const struct key_filter *filter)
+{
+	const struct app *app = context->app;
+	const char *cause = key_explain_absence(app->connection, filter, NULL);
+
+	if (cause[0] != '\0')
+		context_hint_after(context, cause);
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -124,6 +134,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		    args_number(args, OPT_STARTING_TOKEN, 0),
 		    args_number(args, OPT_MAX_ITEMS, PAGE_DEFAULT), verbose ? show_verbose : show,
 		    reply, &page, err);
+	if (rc == 0 && page.total == 0)
+		hint_at_cause(context, &filter);
 	key_filter_done(&filter);
 	if (rc != 0)
 		return rc;

@@ -3,6 +3,7 @@
 
 #include "base/secret.h"
 #include "localhsm/config.h"
+#include "localhsm/key-absence.h"
 
 #include <stdlib.h>
 
@@ -58,6 +59,8 @@ int run_find(struct call *call)
 		rc = key_filter_parse(list.words, list.count, &filter, &call->err);
 	if (rc == 0)
 		rc = key_find(call->application->connection, &filter, &handles, &count, &call->err);
+	if (rc == 0 && count == 0)
+		(void)key_explain_absence(call->application->connection, &filter, NULL);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		rc = give_key(call, handles[i]);
 		/* Another process has deleted it meanwhile. */

@@ -49,7 +49,7 @@ static int load_for_file(struct connection *connection, const struct key_filter 
 	if (pair_will_do && selection.count == 2) {
 		rc = load_half(connection, &selection, key, err);
 	} else {
-		rc = use_one(connection, &selection, &selected, err);
+		rc = use_one(connection, filter, &selection, &selected, err);
 		if (!rc)
 			rc = load_selected_public(connection, &selected, key, err);
 	}

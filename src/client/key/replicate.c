@@ -22,7 +22,7 @@ static int select_synchronized(struct connection *source, const struct key_filte
 	if (selection.count == 1)
 		rc = check_synchronized(source, &selection.keys[0], err);
 	if (rc == 0)
-		rc = use_one(source, &selection, selected, err);
+		rc = use_one(source, filter, &selection, selected, err);
 	selection_done(&selection);
 	return rc;
 }

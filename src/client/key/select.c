@@ -189,7 +189,14 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be"
 	    " available on at least 2 HSMs before being used.",
 	    key->handle);
-	return refuse_too_few(connection, err);
+	if (connection->n_links < AVAILABILITY_MINIMUM || connection->n_absent > 0)
+		return refuse_too_few(connection, err);
+	rc = error_raise(err, ERR_KEY_AVAILABILITY);
+	error_advise(err,
+	    "The client finds key 0x%016" PRIx64 " only on %s. Another HSM lacks the key, its sharing "
+	    "or the login. The service copies a missing key after some minutes.",
+	    key->handle, holder_of(connection, &all)->hsm.hsm_id);
+	return rc;
 }
 
 static int take_single(
@@ -206,11 +213,14 @@ static int take_single(
 	    err, error_raise(err, ERR_KEY_NOT_SINGLE, count), CAUSE_NONE, (int)selection->count);
 }
 
-int use_one(struct connection *connection, const struct selection *selection,
-    struct selected_key *key, struct error *err)
+int use_one(struct connection *connection, const struct key_filter *filter,
+    const struct selection *selection, struct selected_key *key, struct error *err)
 {
-	int rc = take_single(selection, key, err);
+	int rc;
 
+	if (selection->count == 0)
+		return refuse_absent_key(connection, filter, err);
+	rc = take_single(selection, key, err);
 	return rc ? rc : check_usable(connection, key, err);
 }
 
@@ -230,9 +240,14 @@ int select_single(struct connection *connection, const struct key_filter *filter
 int select_one(struct connection *connection, const struct key_filter *filter,
     struct selected_key *key, struct error *err)
 {
-	int rc = select_single(connection, filter, key, err);
+	struct selection selection;
+	int rc = select_keys(connection, filter, &selection, err);
 
-	return rc ? rc : check_usable(connection, key, err);
+	if (rc)
+		return rc;
+	rc = use_one(connection, filter, &selection, key, err);
+	selection_done(&selection);
+	return rc;
 }
 
 static int try_begin_use_one(struct connection *connection, const struct key_filter *filter,

@@ -1,0 +1,36 @@
+/*
+ * Why a client finds no key. The service does not say that, but the estate shows it. The cause is
+ * for hints and for the client's log, and never changes an answer.
+ */
+#ifndef LOCALHSM_KEY_ABSENCE_H
+#define LOCALHSM_KEY_ABSENCE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct bytes;
+struct connection;
+struct key_filter;
+struct key_view;
+
+/* What a filter cannot express. */
+struct key_test {
+	/* spki: the SubjectPublicKeyInfo, or empty. */
+	bool (*fits)(const void *wanted, const struct key_view *key, const struct bytes *spki);
+	const void *wanted;
+	size_t size; /* of wanted */
+};
+
+/*
+ * Call it directly after a search that has found nothing, outside of transactions. test may be
+ * NULL. If the estate has such a key, it returns sentences that say why the user does not see it,
+ * and logs them once. Otherwise it returns "". The text is valid until the connection is used
+ * again.
+ *
+ * A search that is repeated costs nothing until the estate changes. After that, only one by label,
+ * id or reference is explained again.
+ */
+const char *key_explain_absence(
+    struct connection *connection, const struct key_filter *filter, const struct key_test *test);
+
+#endif

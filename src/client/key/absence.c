@@ -1,0 +1,317 @@
+/* Looks for a key where the user cannot: among other users' keys, on other HSMs and in other
+ * clusters. */
+#include "localhsm/key-absence.h"
+
+#include "base/names.h"
+#include "client/private.h"
+#include "store/rows/estate.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEARCHES_KEPT 32
+#define LINES_MAX 256 /* that one connection logs */
+#define CAUSE_SIZE ERROR_HINT_MAX
+
+struct place {
+	char hsm_id[RESOURCE_ID_MAX + 1], cluster_id[RESOURCE_ID_MAX + 1];
+	struct partition partition;
+};
+
+/* Some applications look for an absent key on every request. This keeps that cheap and quiet. */
+struct absences {
+	/* Each HSM of the connection's cluster, and one of each other cluster. */
+	struct place *places;
+	size_t n_places;
+	struct store_mark places_seen;
+	struct absence {
+		uint64_t search; /* its hash */
+		struct store_mark seen;
+		char cause[CAUSE_SIZE];
+	} latest[SEARCHES_KEPT];
+	size_t n_searches;
+	uint64_t logged[LINES_MAX]; /* hashes */
+	size_t n_logged;
+};
+
+struct inquiry {
+	struct connection *connection;
+	const struct key_filter *filter;
+	const struct key_test *test;
+};
+
+/* The key that was found, in the words of a cause. */
+struct sighting {
+	char name[KEY_LABEL_SIZE + 48], owner[USERNAME_MAX + 1];
+};
+
+void absences_free(struct absences *absences)
+{
+	if (absences)
+		free(absences->places);
+	free(absences);
+}
+
+/* Looking */
+
+static bool has_place_in(const struct absences *absences, const char *cluster_id)
+{
+	for (size_t i = 0; i < absences->n_places; i++) {
+		if (strcmp(absences->places[i].cluster_id, cluster_id) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_current(const struct connection *connection, const struct store_mark *seen)
+{
+	return seen->is_filled && connection->seen.is_filled &&
+	       seen->others == connection->seen.others && seen->own == connection->seen.own;
+}
+
+/* What cannot be read is left out: the caller has its answer already. */
+static void find_places(struct connection *connection)
+{
+	struct absences *absences = connection->absences;
+	struct store *store = connection->client->store;
+	struct hsm_row *rows = NULL;
+	size_t count = 0;
+
+	if (is_current(connection, &absences->places_seen))
+		return;
+	free(absences->places);
+	absences->n_places = 0;
+	absences->places_seen = connection->seen;
+	absences->places = store_hsm_list(store, NULL, &rows, &count, NULL) == 0
+			       ? calloc(count + 1, sizeof(*absences->places))
+			       : NULL;
+	for (size_t i = 0; absences->places && i < count; i++) {
+		struct place *place = &absences->places[absences->n_places];
+
+		if (rows[i].state != HSM_ACTIVE ||
+		    (strcmp(rows[i].cluster_id, connection->cluster_id) != 0 &&
+			has_place_in(absences, rows[i].cluster_id)) ||
+		    partition_open(store, rows[i].partition, &place->partition, NULL) != 0)
+			continue;
+		memcpy(place->hsm_id, rows[i].hsm_id, sizeof(place->hsm_id));
+		memcpy(place->cluster_id, rows[i].cluster_id, sizeof(place->cluster_id));
+		absences->n_places++;
+	}
+	free(rows);
+}
+
+/* The first token key that matches, as a user of this role and the connection's name sees them. */
+static bool sight(const struct inquiry *inquiry, const struct place *place, enum user_role role,
+    struct sighting *sighting)
+{
+	const struct key_test *test = inquiry->test;
+	struct partition_session viewer = {.role = role};
+	struct key_ref *refs = NULL;
+	size_t count = 0;
+	bool is_found = false;
+
+	memcpy(viewer.username, inquiry->connection->username, sizeof(viewer.username));
+	if (partition_key_find(&place->partition, &viewer, inquiry->filter, &refs, &count, NULL) !=
+	    0)
+		return false;
+	for (size_t i = 0; !is_found && i < count; i++) {
+		struct key_object key;
+
+		if (partition_inspect_key(&place->partition, refs[i].handle, &key, NULL) != 0)
+			break;
+		is_found = !test || test->fits(test->wanted, &key.view, &key.public_material);
+		if (is_found) {
+			(void)snprintf(sighting->name, sizeof(sighting->name),
+			    "Key 0x%016" PRIx64 " (%s)", key.view.reference,
+			    key.view.label[0] != '\0' ? key.view.label : "no label");
+			memcpy(sighting->owner, key.view.owner, sizeof(sighting->owner));
+		}
+		key_object_done(&key);
+	}
+	free(refs);
+	return is_found;
+}
+
+static const struct hsm_link *link_to(
+    const struct connection *connection, const struct place *place)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		if (strcmp(connection->links[i].hsm.hsm_id, place->hsm_id) == 0)
+			return &connection->links[i];
+	}
+	return NULL;
+}
+
+/* Returns false if the user sees such a key, so that the caller has refused it for its own reasons.
+ */
+static bool look_in_own(
+    const struct inquiry *inquiry, const struct place *place, char cause[CAUSE_SIZE])
+{
+	const struct connection *connection = inquiry->connection;
+	const struct hsm_link *link = link_to(connection, place);
+	struct sighting key;
+
+	/* An admin sees all keys. */
+	if (!sight(inquiry, place, ROLE_ADMIN, &key))
+		return true;
+	if (connection->role == ROLE_NONE) {
+		(void)snprintf(cause, CAUSE_SIZE,
+		    "%s exists, but no user is logged in. Log in before you search.", key.name);
+	} else if (sight(inquiry, place, connection->role, &key)) {
+		if (link && link->session.role != ROLE_NONE)
+			return false;
+		(void)snprintf(cause, CAUSE_SIZE, "%s is on too few HSMs: %s has it, but %s.",
+		    key.name, place->hsm_id,
+		    link ? "has not accepted the login" : "the client does not reach that HSM");
+	} else if (cause[0] == '\0') {
+		(void)snprintf(cause, CAUSE_SIZE,
+		    "%s belongs to %s, and is not shared with %s. The owner can share it.",
+		    key.name, key.owner, connection->username);
+	}
+	return true;
+}
+
+static void find_cause(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
+{
+	const struct absences *absences = inquiry->connection->absences;
+	const char *own = inquiry->connection->cluster_id;
+	struct sighting key;
+
+	find_places(inquiry->connection);
+	cause[0] = '\0';
+	for (size_t i = 0; i < absences->n_places; i++) {
+		if (strcmp(absences->places[i].cluster_id, own) == 0 &&
+		    !look_in_own(inquiry, &absences->places[i], cause)) {
+			cause[0] = '\0';
+			return;
+		}
+	}
+	for (size_t i = 0; cause[0] == '\0' && i < absences->n_places; i++) {
+		const struct place *place = &absences->places[i];
+
+		if (strcmp(place->cluster_id, own) != 0 && sight(inquiry, place, ROLE_ADMIN, &key))
+			(void)snprintf(cause, CAUSE_SIZE,
+			    "%s is in another cluster, %s, where it belongs to %s. This connection "
+			    "is to %s.",
+			    key.name, place->cluster_id, key.owner, own);
+	}
+}
+
+/* Remembering */
+
+/* A collision costs a hint. */
+static uint64_t hash_more(uint64_t hash, const void *data, size_t len)
+{
+	return hash * UINT64_C(0x100000001b3) + names_hash(data, len);
+}
+
+static uint64_t hash_of(const struct inquiry *inquiry)
+{
+	const char *name = inquiry->connection->username;
+	uint64_t hash = hash_more(1, name, strlen(name));
+
+	for (size_t i = 0; i < inquiry->filter->count; i++) {
+		const struct key_condition *condition = &inquiry->filter->conditions[i];
+		const uint64_t numbers[] = {
+		    condition->attribute, condition->reference, condition->number};
+
+		hash = hash_more(hash, numbers, sizeof(numbers));
+		hash =
+		    hash_more(hash, condition->text, condition->text ? strlen(condition->text) : 0);
+		hash = hash_more(hash, condition->binary.data, condition->binary.len);
+	}
+	return inquiry->test ? hash_more(hash, inquiry->test->wanted, inquiry->test->size) : hash;
+}
+
+/* Any other filter takes a look at each key of the estate. */
+static bool has_index(const struct key_filter *filter)
+{
+	for (size_t i = 0; i < filter->count; i++) {
+		const struct key_condition *condition = &filter->conditions[i];
+
+		if (condition->is_reference || condition->attribute == ATTR_LABEL ||
+		    condition->attribute == ATTR_ID)
+			return true;
+	}
+	return false;
+}
+
+static void log_once(const struct connection *connection, const char *cause)
+{
+	struct absences *absences = connection->absences;
+	const uint64_t hash = hash_more(1, cause, strlen(cause));
+
+	for (size_t i = 0; i < absences->n_logged; i++) {
+		if (absences->logged[i] == hash)
+			return;
+	}
+	if (absences->n_logged == LINES_MAX)
+		return;
+	absences->logged[absences->n_logged++] = hash;
+	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::key",
+	    "No key was found. %s%s", cause,
+	    absences->n_logged == LINES_MAX ? " Further causes are not logged." : "");
+}
+
+/* NULL if memory runs out. A search that is new gets an entry that has seen nothing. */
+static struct absence *recall(const struct inquiry *inquiry)
+{
+	struct connection *connection = inquiry->connection;
+	const uint64_t search = hash_of(inquiry);
+	struct absence *absence;
+
+	if (!connection->absences)
+		connection->absences = calloc(1, sizeof(*connection->absences));
+	if (!connection->absences)
+		return NULL;
+	for (size_t i = 0; i < SEARCHES_KEPT; i++) {
+		if (connection->absences->latest[i].search == search)
+			return &connection->absences->latest[i];
+	}
+	absence = &connection->absences->latest[connection->absences->n_searches++ % SEARCHES_KEPT];
+	*absence = (struct absence){.search = search};
+	return absence;
+}
+
+/* Inside a transaction. */
+static void renew(const struct inquiry *inquiry, struct absence *absence)
+{
+	find_cause(inquiry, absence->cause);
+	absence->seen = inquiry->connection->seen;
+	if (absence->cause[0] != '\0')
+		log_once(inquiry->connection, absence->cause);
+}
+
+const char *key_explain_absence(
+    struct connection *connection, const struct key_filter *filter, const struct key_test *test)
+{
+	const struct inquiry inquiry = {connection, filter, test};
+	struct store *store = connection->client->store;
+	struct absence *absence = filter->count > 0 ? recall(&inquiry) : NULL;
+
+	if (!absence)
+		return "";
+	if (is_current(connection, &absence->seen))
+		return absence->cause;
+	if ((absence->seen.is_filled && !has_index(filter)) || store_begin_read(store, NULL) != 0)
+		return "";
+	renew(&inquiry, absence);
+	store_end_read(store);
+	return absence->cause;
+}
+
+int refuse_absent_key(
+    struct connection *connection, const struct key_filter *filter, struct error *err)
+{
+	const struct inquiry inquiry = {connection, filter, NULL};
+	const int rc = error_raise(err, ERR_KEY_NOT_SINGLE, "0");
+	struct absence *absence = recall(&inquiry);
+
+	if (absence && !is_current(connection, &absence->seen))
+		renew(&inquiry, absence);
+	if (absence && absence->cause[0] != '\0')
+		error_advise(err, "%s", absence->cause);
+	return rc;
+}
