@@ -9,7 +9,8 @@ struct secret;
 
 /*
  * Waits until a new key would reach count HSMs, for seconds at most. With 0 seconds there is no
- * limit if the estate has the delays of the service, and no waiting otherwise.
+ * limit if the estate has the delays of the service, and no waiting otherwise. From then on a new
+ * token key succeeds if count HSMs accept it, and is removed from all if fewer do.
  * ERR_TOO_FEW_HSMS, ERR_INTERRUPTED.
  */
 MUST_CHECK int key_await_hsms(

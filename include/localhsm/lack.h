@@ -69,7 +69,7 @@ enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_B
 struct copy_logger {
 	void *context;
 	/* warning is NULL for a merge outside strict mode, which is logged as a leniency. */
-	void (*log)(void *context, const char *warning);
+	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };
 void estate_set_copy_logger(struct estate *estate, const struct copy_logger *logger);
 

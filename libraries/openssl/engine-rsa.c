@@ -66,7 +66,11 @@ static int check_raw_block(const unsigned char *block, size_t len, struct error 
 	bool is_tls = len > TLS_PREMASTER_BYTES + 2 && block[0] == 0 && block[1] == 2 &&
 		      memchr(block + 2, 0, len - 2) == block + len - TLS_PREMASTER_BYTES - 1;
 
-	return is_tls ? 0 : leniency_check(LENIENCY_ENGINE_OAEP, err);
+	if (is_tls)
+		return 0;
+	/* A block of OAEP begins with a zero. */
+	return leniency_check(
+	    block[0] == 0 ? LENIENCY_ENGINE_OAEP : LENIENCY_ENGINE_NO_PADDING, err);
 }
 
 static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *key, int padding)

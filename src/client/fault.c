@@ -40,6 +40,8 @@ static int admit(struct connection *connection, struct error *err)
 {
 	const struct ports *ports = connection->client->ports;
 
+	if (!connection->meets_faults)
+		connection_record_use(connection);
 	connection->meets_faults = true;
 	for (unsigned retries = 0;; retries++) {
 		bool is_refused = false;

@@ -59,9 +59,24 @@ static void record_sdk3_use(const struct connection *connection)
 	const struct client *client = connection->client;
 	struct error failure = ERROR_INIT;
 
-	if (topology_record_sdk3_use(client->store, connection->cluster_id, &failure) != 0)
+	if (topology_record_use(client->store, connection->cluster_id, CLIENT_SDK3, &failure) != 0)
 		ports_log(client->ports, LOG_LEVEL_WARN, "client",
 		    "A migration of %s will not know that Client SDK 3 has connected: %s",
+		    connection->cluster_id, failure.text);
+}
+
+/* Only hsm1.medium can be migrated, so the clients of other clusters write nothing. */
+void connection_record_use(const struct connection *connection)
+{
+	const struct client *client = connection->client;
+	struct error failure = ERROR_INIT;
+
+	if (connection->type != HSM_TYPE_HSM1_MEDIUM || connection->n_links == 0)
+		return;
+	if (topology_record_use(client->store, connection->cluster_id, CLIENT_ANY_SDK, &failure) !=
+	    0)
+		ports_log(client->ports, LOG_LEVEL_DEBUG, "client",
+		    "A migration of %s will not know that a client has connected: %s",
 		    connection->cluster_id, failure.text);
 }
 

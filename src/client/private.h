@@ -61,6 +61,8 @@ struct connection {
 	size_t n_absent;
 	struct store_mark seen; /* the estate as it was when all this was looked up */
 	bool logs_only_changes;
+	uint64_t
+	    minimum_hsms; /* for a new key of Client SDK 3: see key_await_hsms. 0: it is SDK 5 */
 	uint32_t handles; /* see count_handle; 0: it has given none */
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
@@ -185,6 +187,7 @@ struct fan_out {
 	 */
 	enum error_code standing;
 	bool keep_partial;
+	bool makes_key; /* with Client SDK 3 it succeeds on the minimum of HSMs, or stays on none */
 	bool all_or_none; /* a refusal undoes it everywhere, in strict mode too */
 	/* The error for the fault refuses, which takes two counts. ERR_OK: ERR_HSM_REFUSED. */
 	enum error_code failed_on_some;
@@ -228,6 +231,9 @@ void connection_report_change(struct connection *connection, const struct fan_ou
 void connection_report_login(struct connection *connection);
 /* Any other warning; text is done. One command has one warning, the last. */
 void connection_warn(struct connection *connection, struct bytes *text);
+
+/* hsm-info.c: records that a client has connected, for a migration. Outside of transactions. */
+void connection_record_use(const struct connection *connection);
 
 /* fault.c */
 

@@ -3,7 +3,9 @@
 
 #include "base/guess.h"
 #include "base/leniency.h"
+#include "base/text.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 static int begin_read(struct connection *connection, bool is_cached, struct error *err)
@@ -189,6 +191,16 @@ static int spend_everywhere(
 	return rc;
 }
 
+/* AWS documents changes that stay on some HSMs only for users and policies. */
+static enum leniency_id leniency_of_rollback(const struct fan_out *fan_out)
+{
+	const char *kind = fan_out->kind ? fan_out->kind : "";
+
+	return starts_with(kind, "key-") || starts_with(kind, "certificate-")
+		   ? LENIENCY_ROLLBACK_OF_KEYS
+		   : LENIENCY_ROLLBACK_ON_ALL_HSMS;
+}
+
 /* Whether the HSMs that accepted a request keep it, although another one has failed it. */
 static bool keeps_partial(const struct fan_out *fan_out, bool is_refused)
 {
@@ -196,9 +208,48 @@ static bool keeps_partial(const struct fan_out *fan_out, bool is_refused)
 		return false;
 	if (fan_out->keep_partial)
 		return true;
-	if (is_refused && !fan_out->faulted && leniency_allows(LENIENCY_ROLLBACK_ON_ALL_HSMS))
+	if (is_refused && !fan_out->faulted && leniency_allows(leniency_of_rollback(fan_out)))
 		return false;
 	return guess_holds(GUESS_PARTIAL_CHANGE);
+}
+
+static int raise_too_few(
+    const struct connection *connection, const struct fan_out *fan_out, struct error *err)
+{
+	char minimum[24], accepted[24];
+	uint32_t refused = 0;
+
+	for (size_t i = 0; i < connection->n_links; i++)
+		refused |= connection->links[i].refused ? LINK_BIT(i) : 0;
+	(void)snprintf(minimum, sizeof(minimum), "%" PRIu64, connection->minimum_hsms);
+	(void)snprintf(accepted, sizeof(accepted), "%zu", fan_out->accepted);
+	error_raise(err, ERR_TOO_FEW_HSMS, minimum, accepted);
+	error_advise(err, "%s refused the key, so it was removed from the other HSMs.",
+	    connection_name_hsms(connection, refused).list);
+	return ERR_TOO_FEW_HSMS;
+}
+
+/* Asks the HSMs, and decides on their answers. *keeps: what they accepted is to be committed. */
+static int ask_and_decide(
+    struct connection *connection, struct fan_out *fan_out, bool *keeps, struct error *err)
+{
+	bool is_refused = false;
+	int rc = ask_all(connection, fan_out, &is_refused, err);
+
+	*keeps = rc == 0;
+	if (rc == 0 || error_is_fault((enum error_code)rc))
+		return rc;
+	if (fan_out->makes_key && fan_out->accepted > 0) {
+		if (fan_out->accepted < connection->minimum_hsms)
+			return raise_too_few(connection, fan_out, err);
+		if (connection->minimum_hsms > 0 || !guess_holds(GUESS_PARTIAL_KEY)) {
+			error_clear(err);
+			*keeps = true;
+			return 0;
+		}
+	}
+	*keeps = keeps_partial(fan_out, is_refused);
+	return rc;
 }
 
 /* Whether one HSM has served the request without a write. If not, the write says why. */
@@ -221,7 +272,7 @@ static int try_fan_out(struct connection *connection, struct fan_out *fan_out, s
 {
 	struct store *store = connection->client->store;
 	struct error failure = ERROR_INIT;
-	bool is_refused = false, keeps = false;
+	bool keeps = false;
 	int rc = store_begin(store, fan_out->durability, err);
 
 	fan_out->asked = fan_out->accepted = fan_out->faulted = 0;
@@ -232,11 +283,8 @@ static int try_fan_out(struct connection *connection, struct fan_out *fan_out, s
 	rc = connection_refresh(connection, err);
 	if (!rc && fan_out->before)
 		rc = fan_out->before(connection, fan_out, err);
-	if (!rc) {
-		rc = ask_all(connection, fan_out, &is_refused, err);
-		keeps = rc == 0 || (!error_is_fault((enum error_code)rc) &&
-				       keeps_partial(fan_out, is_refused));
-	}
+	if (!rc)
+		rc = ask_and_decide(connection, fan_out, &keeps, err);
 	if (keeps && spend_everywhere(connection, fan_out, &failure) == 0)
 		fan_out->committed = store_commit(store, &failure) == 0;
 	else

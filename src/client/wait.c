@@ -149,6 +149,7 @@ int key_await_hsms(
 {
 	uint64_t left = seconds == 0 && connection_has_lag(connection) ? UINT64_MAX : seconds;
 
+	connection->minimum_hsms = count;
 	for (; left > 0 && check_logins(connection, count, NULL) != 0; left--) {
 		if (!ports_sleep(connection->client->ports, RETRY_EVERY))
 			return error_raise(err, ERR_INTERRUPTED);

@@ -25,10 +25,18 @@ struct source;
 #define RETENTION_DAYS_MAX 379
 #define RETENTION_DAYS_DEFAULT 90
 
+/* It decides what a backup holds if the HSMs of the cluster disagree. */
+enum backup_scope {
+	BACKUP_OF_CLUSTER,
+	BACKUP_FOR_NEW_HSM, /* known to be a copy of one HSM on AWS */
+	BACKUP_OF_HSM,      /* exactly that HSM, in either mode */
+};
+
 /* A partition that was frozen in a backup, as long as it is known that nobody has changed it. */
 struct frozen {
 	int64_t partition, copy;
 	int64_t source; /* the HSM that was copied, or with which the merge began */
+	enum backup_scope scope;
 };
 
 struct estate {
@@ -381,7 +389,7 @@ MUST_CHECK int estate_hsm_tampered(struct estate *estate, const char *hsm_id, st
  * is just that.
  */
 MUST_CHECK int estate_freeze(struct estate *estate, const struct cluster_row *cluster,
-    int64_t partition, int64_t *copy, struct error *err);
+    int64_t partition, enum backup_scope scope, int64_t *copy, struct error *err);
 /* Appends the names of the users whom that copy would not hold as some HSM has them. Only reads. */
 MUST_CHECK int estate_find_left_out(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, struct bytes *names, struct error *err);
@@ -393,7 +401,7 @@ MUST_CHECK int estate_find_left_out(struct estate *estate, const struct cluster_
  * setting lag's; what it holds is there at once.
  */
 MUST_CHECK int estate_take_backup(struct estate *estate, const struct cluster_row *cluster,
-    int64_t partition, struct backup_row *backup, struct error *err);
+    int64_t partition, enum backup_scope scope, struct backup_row *backup, struct error *err);
 /* Makes the partition of a new HSM of the cluster from the backup, and begins its audit log. */
 MUST_CHECK int estate_restore_hsm(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, enum hsm_type type, const char *hsm_id, int64_t *partition,

@@ -82,7 +82,7 @@ bool host_allows(struct host *host, unsigned id)
 }
 
 /* The judge must not be asked about the files that the probe reads. */
-static void log_copy(void *context, const char *warning)
+static void log_copy(void *context, enum copy_kind kind, const char *warning)
 {
 	const struct leniency_judge judge = leniency_set_judge(LENIENCY_NO_JUDGE);
 	struct host *host = context, probe;
@@ -91,7 +91,8 @@ static void log_copy(void *context, const char *warning)
 	if (warning)
 		ports_log(find_log(host, &probe), LOG_LEVEL_WARN, "strict", "%s", warning);
 	else
-		log_verdict(host, &probe, LENIENCY_MERGED_HSMS, true);
+		log_verdict(host, &probe,
+		    kind == COPY_NEW_HSM ? LENIENCY_MERGED_HSMS : LENIENCY_MERGED_BACKUP, true);
 	probe_end(host, &probe);
 	leniency_set_judge(judge);
 }

@@ -9,17 +9,11 @@
 
 #define HEX "0123456789abcdefABCDEF"
 
-/* No key of another account has a policy that lets this one in. */
-static int check_account(
-    struct store *store, const char *region, const char *account, struct error *err)
+int kms_refuse_access(struct store *store, const char *region, struct error *err)
 {
 	struct identity caller;
-	bool is_own = false;
-	int rc = store_account_is_own(store, account, &is_own, err);
+	int rc = store_caller(store, region, &caller, err);
 
-	if (rc != 0 || is_own)
-		return rc;
-	rc = store_caller(store, region, &caller, err);
 	if (rc != 0)
 		return rc;
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
@@ -27,6 +21,16 @@ static int check_account(
 	    "resource does not exist in this Region, no resource-based policies allow access, or a "
 	    "resource-based policy explicitly denies access",
 	    caller.arn);
+}
+
+/* No key of another account has a policy that lets this one in. */
+static int check_account(
+    struct store *store, const char *region, const char *account, struct error *err)
+{
+	bool is_own = false;
+	int rc = store_account_is_own(store, account, &is_own, err);
+
+	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, err);
 }
 
 /* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */

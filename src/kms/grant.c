@@ -1,5 +1,6 @@
 /*
- * Grants as rows of the store, and an index that finds a grant by its terms.
+ * Grants as rows of the store. The id of a named grant is a digest of its terms, as on AWS. Earlier
+ * releases gave it a random one, and an index finds such a grant by its terms.
  *
  * An entry of the index is a row that the grant owns, so it is deleted with the grant. Its name is
  * a digest of the key and the terms. It has no region, so no list shows it. Each search first
@@ -105,38 +106,60 @@ static void copy_id(const struct kms_row *row, char id[KMS_GRANT_ID_LEN + 1])
 	(void)snprintf(id, KMS_GRANT_ID_LEN + 1, "%.*s", KMS_GRANT_ID_LEN, row->name);
 }
 
-static int add(struct store *store, const struct kms_key *key, const struct bytes *terms,
+/* The related keys of other regions have the same id, and grants of their own. */
+static int make_id(struct store *store, const struct kms_key *key, const struct bytes *identity,
     char id[KMS_GRANT_ID_LEN + 1], struct error *err)
 {
-	struct kms_row row = {.kind = KMS_GRANT, .owner = key->number, .record = BYTES_INIT};
-	struct bytes hex = BYTES_INIT;
-	unsigned char chance[KMS_GRANT_ID_LEN / 2];
-	int64_t now = 0;
-	int rc = ports_random(store_ports(store), chance, sizeof(chance), err);
+	struct bytes data = BYTES_INIT, hex = BYTES_INIT;
+	unsigned char number[KMS_GRANT_ID_LEN / 2] = {0};
+	int rc;
 
+	if (identity) {
+		bytes_append_format(&data, "kms grant id %s %s ", key->region, key->id);
+		bytes_append(&data, identity->data, identity->len);
+		rc = store_mac(store, data.data, data.len, number, err);
+	} else {
+		rc = ports_random(store_ports(store), number, sizeof(number), err);
+	}
+	bytes_append_hex(&hex, number, sizeof(number));
+	if (rc == 0 && (bytes_failed(&data) || bytes_failed(&hex)))
+		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = store_stamp(store, 0, &now, err);
+		memcpy(id, bytes_text(&hex), KMS_GRANT_ID_LEN + 1);
+	bytes_done(&hex);
+	bytes_done(&data);
+	return rc;
+}
+
+static int add(struct store *store, const struct kms_key *key, const struct bytes *terms,
+    const char *id, struct error *err)
+{
+	struct kms_row row = {.kind = KMS_GRANT, .owner = key->number, .record = BYTES_INIT};
+	int64_t now = 0;
+	int rc = store_stamp(store, 0, &now, err);
+
 	if (rc != 0)
 		return rc;
-	bytes_append_hex(&hex, chance, sizeof(chance));
 	memcpy(row.region, key->region, sizeof(row.region));
-	(void)snprintf(row.name, sizeof(row.name), "%s", bytes_text(&hex));
+	memcpy(row.name, id, KMS_GRANT_ID_LEN + 1);
 	bytes_append_u64(&row.record, (uint64_t)now);
 	bytes_append(&row.record, terms->data, terms->len);
-	rc = bytes_failed(&hex) ? error_raise(err, ERR_MEMORY) : store_kms_put(store, &row, err);
-	copy_id(&row, id);
-	bytes_done(&hex);
+	rc = store_kms_put(store, &row, err);
 	kms_row_done(&row);
 	return rc;
 }
 
 int kms_grant_create(struct store *store, const struct kms_key *key, const struct bytes *terms,
-    bool has_name, char id[KMS_GRANT_ID_LEN + 1], struct error *err)
+    const struct bytes *identity, char id[KMS_GRANT_ID_LEN + 1], struct error *err)
 {
 	struct kms_row row = {.number = 0};
 	bool found = false;
-	int rc = has_name ? find_by_terms(store, key, terms, &row, &found, err) : 0;
+	int rc = make_id(store, key, identity, id, err);
 
+	if (rc == 0 && identity)
+		rc = store_kms_get(store, KMS_GRANT, key->region, id, &row, &found, err);
+	if (rc == 0 && identity && !found)
+		rc = find_by_terms(store, key, terms, &row, &found, err);
 	if (rc != 0)
 		return rc;
 	if (!found)
@@ -146,16 +169,14 @@ int kms_grant_create(struct store *store, const struct kms_key *key, const struc
 	return 0;
 }
 
-int kms_grant_delete(
-    struct store *store, const char *region, int64_t key, const char *id, struct error *err)
+int kms_grant_delete(struct store *store, const char *region, int64_t key, const char *id,
+    bool *found, struct error *err)
 {
 	struct kms_row row = {.number = 0};
-	bool found = false;
-	int rc = store_kms_get(store, KMS_GRANT, region, id, &row, &found, err);
+	int rc = store_kms_get(store, KMS_GRANT, region, id, &row, found, err);
 
-	if (rc == 0 && (!found || (key != 0 && row.owner != key)))
-		rc = error_raise_known(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
-	if (rc == 0)
+	*found = rc == 0 && *found && (key == 0 || row.owner == key);
+	if (*found)
 		rc = store_kms_remove(store, row.number, err);
 	kms_row_done(&row);
 	return rc;

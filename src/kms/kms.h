@@ -194,6 +194,8 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 
 /* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
 bool kms_is_key_id(const char *name);
+/* Raises the AccessDeniedException with which KMS hides whether a resource exists. */
+MUST_CHECK int kms_refuse_access(struct store *store, const char *region, struct error *err);
 
 enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
 /* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
@@ -358,12 +360,16 @@ struct kms_grant {
 	int64_t created;
 	struct bytes terms; /* JSON */
 };
-/* If the terms include a name and the key has an equal grant, returns the id of that one. */
+/*
+ * identity: the terms of a named grant in a fixed order; NULL without a name. If the key has an
+ * equal grant, returns the id of that one.
+ */
 MUST_CHECK int kms_grant_create(struct store *store, const struct kms_key *key,
-    const struct bytes *terms, bool has_name, char id[KMS_GRANT_ID_LEN + 1], struct error *err);
+    const struct bytes *terms, const struct bytes *identity, char id[KMS_GRANT_ID_LEN + 1],
+    struct error *err);
 /* key: the number of the key that must have the grant, or 0. */
-MUST_CHECK int kms_grant_delete(
-    struct store *store, const char *region, int64_t key, const char *id, struct error *err);
+MUST_CHECK int kms_grant_delete(struct store *store, const char *region, int64_t key,
+    const char *id, bool *found, struct error *err);
 /* id may be NULL. *grants is for kms_grants_free. */
 MUST_CHECK int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
     struct kms_grant **grants, size_t *count, struct error *err);

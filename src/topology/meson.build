@@ -2,9 +2,9 @@
 
 sources = files(
   'address.c',
+  'client-use.c',
   'fault.c',
   'outage.c',
-  'sdk3-use.c',
   'topology.c',
 )
 topology = static_library('topology', sources, kwargs: layer)

@@ -89,15 +89,17 @@ MUST_CHECK int topology_forget_outages(
     struct store *store, const char *cluster_id, struct error *err);
 
 /*
- * sdk3-use.c: when a client of SDK 3 last connected to a cluster. The client records it, and a
- * migration in place reads it.
+ * client-use.c: when a client last connected to a cluster. The client records it, and a migration
+ * in place reads it.
  */
 
-/* Inside a transaction. *is_used: whether that was after since, a time of store_monotonic_now. */
-MUST_CHECK int topology_sdk3_used_since(
-    struct store *store, const char *cluster_id, int64_t since, bool *is_used, struct error *err);
+enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };
+
+/* Inside a transaction. *at: a time of store_monotonic_now; 0 if none was recorded. */
+MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk,
+    int64_t *at, struct error *err);
 /* Outside of transactions. It writes once a minute at most. */
-MUST_CHECK int topology_record_sdk3_use(
-    struct store *store, const char *cluster_id, struct error *err);
+MUST_CHECK int topology_record_use(
+    struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);
 
 #endif

@@ -41,7 +41,33 @@ class GrantsTest(EndpointTest):
         self.assertEqual(self.kms.list_grants(KeyId=other, GrantId=ids[3])["Grants"], [])
         self.refused("NotFoundException", "", self.kms.revoke_grant, KeyId=other, GrantId=ids[1])
         self.kms.revoke_grant(KeyId=key, GrantId=ids[1])
-        self.assertNotIn(grant(Name="a"), ids)
+        self.assertEqual(grant(Name="a"), ids[1])
+        self.kms.revoke_grant(KeyId=key, GrantId=ids[0])
+        self.assertNotIn(grant(), ids)
+
+    def test_a_named_grant_is_the_same_in_any_order(self):
+        key, _ = self.make()
+
+        def grant(operations, context, kind="EncryptionContextEquals"):
+            return self.grant(key, Name="n", Operations=operations, Constraints={kind: context})["GrantId"]
+
+        first = grant(["Encrypt", "Decrypt"], {"a": "1", "b": "2"})
+        self.assertEqual(grant(["Decrypt", "Encrypt", "Decrypt"], {"b": "2", "a": "1"}), first)
+        others = {grant(["Encrypt"], {"a": "1", "b": "2"}), grant(["Encrypt", "Decrypt"], {"a": "2", "b": "1"}),
+                  grant(["Encrypt", "Decrypt"], {"a": "1", "b": "2"}, "EncryptionContextSubset")}
+        self.assertEqual((len(others - {first}), len(self.kms.list_grants(KeyId=key)["Grants"])), (3, 4))
+
+    def test_retiring_takes_an_arn_and_a_grant_that_exists(self):
+        (key, arn), retire = self.make(), self.kms.retire_grant
+        first, second = self.grant(key), self.grant(key)
+        retire(KeyId=key, GrantId=first["GrantId"])
+        self.refused("AccessDeniedException", "not authorized to perform: kms:RetireGrant", retire, KeyId=arn,
+                     GrantId=first["GrantId"])
+        self.estate.lab_command("set", "strict", "on")
+        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.refused("NotFoundException", f"Invalid arn {key}", retire, KeyId=key, GrantId=second["GrantId"])
+        retire(KeyId=arn, GrantId=second["GrantId"])
+        self.assertEqual(self.kms.list_grants(KeyId=key)["Grants"], [])
 
     def test_grants(self):
         (key, arn), user = self.make(), "arn:aws:iam::111122223333:user/u"

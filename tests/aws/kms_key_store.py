@@ -228,6 +228,16 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("CustomKeyStoreInvalidStateException", "DISCONNECTED", self.kms.disconnect_custom_key_store,
                      CustomKeyStoreId=store)
 
+    def test_strict_mode_has_no_rotation_status(self):
+        store = self.make_store()
+        self.connect(store)
+        key, _ = self.make_key(store)
+        self.assertFalse(self.kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"])
+        self.estate.lab_command("set", "strict", "on")
+        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.refused("UnsupportedOperationException", "origin is AWS_CLOUDHSM", self.kms.get_key_rotation_status,
+                     KeyId=key)
+
     def test_other_clusters(self):
         subnet = self.estate.lab_command("status").data["subnets"][0]["subnet-id"]
         fresh = json.loads(self.estate.run(

@@ -113,7 +113,8 @@ class ReplicaTest(RegionsTest):
                      Tags=[{"TagKey": "aws:a", "TagValue": ""}])
         self.refused(UNSUPPORTED, f"{arn(key, WEST)} is not a multi-region primary key.", self.west.replicate_key,
                      KeyId=key, ReplicaRegion=TOKYO)
-        self.refused(UNSUPPORTED, "primary key", self.west.update_primary_region, KeyId=key, PrimaryRegion=WEST)
+        self.refused("KMSInvalidStateException", f"{arn(key, WEST)} is not a multi-Region primary key.",
+                     self.west.update_primary_region, KeyId=key, PrimaryRegion=WEST)
         self.refused(UNSUPPORTED, "primary key", replicate, KeyId=self.make()[0], ReplicaRegion=TOKYO)
         self.refused("NotFoundException", f"no replica key in {TOKYO}", move, KeyId=key, PrimaryRegion=TOKYO)
         self.west.disable_key(KeyId=key)

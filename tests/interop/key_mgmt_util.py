@@ -285,6 +285,14 @@ class KmuTest(lab.LabTest):
             key, = handles(tool.stdout.read())
         self.assertIn("\tNode id 2 and err state 0x00000000", self.kmu(f"findSingleKey -k {key}"))
 
+    def test_a_refused_key_needs_only_its_minimum(self):
+        hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"][1]["HsmId"]
+        self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "refuses")
+        kept, = self.make("genSymKey -t 31 -s 16 -l refused")
+        self.refuses("genSymKey -t 31 -s 16 -l refused -min_srv 2", "The key must reach 2 HSMs, but would reach 1")
+        self.estate.lab_command("fault", "clear")
+        self.assertEqual(self.find("-l refused"), {kept})
+
     def test_key_missing_on_one_hsm(self):
         hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"][1]["HsmId"]
         self.estate.lab_command("set", "lag", "realistic")

@@ -2,6 +2,8 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
+#include "base/leniency.h"
+#include "base/text.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 
@@ -74,17 +76,67 @@ static int write_record(const struct json *input, struct bytes *record, struct e
 	return whole && !bytes_failed(record) ? 0 : error_raise(err, ERR_MEMORY);
 }
 
+static const char *name_in_set(const struct json *item, bool is_map)
+{
+	return is_map ? json_name(item) : json_string(item);
+}
+
+/* Appends a text, or the items of a short list or map in the order of their names. */
+static void append_sorted(const char *name, const struct json *value, struct bytes *out)
+{
+	const bool is_map = json_first(value) && json_name(json_first(value));
+	const char *last = NULL;
+
+	bytes_append_format(out, "\n%s", name);
+	if (json_string(value))
+		json_print(value, 0, out);
+	for (;;) {
+		const struct json *next = NULL;
+
+		for (const struct json *at = json_first(value); at; at = json_next(at)) {
+			const char *own = name_in_set(at, is_map);
+
+			if ((!last || strcmp(own, last) > 0) &&
+			    (!next || strcmp(own, name_in_set(next, is_map)) < 0))
+				next = at;
+		}
+		if (!next)
+			return;
+		last = name_in_set(next, is_map);
+		json_print_string(last, out);
+		json_print(next, 0, out);
+	}
+}
+
+/* What makes two named grants the same: their terms, in any order. */
+static int write_identity(const struct json *input, struct bytes *identity, struct error *err)
+{
+	const struct json *given = input_value(input, "Constraints");
+
+	for (size_t i = 0; i < ARRAY_LENGTH(kept); i++) {
+		if (strcmp(kept[i], "Constraints") != 0)
+			append_sorted(kept[i], input_value(input, kept[i]), identity);
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(constraint_members); i++)
+		append_sorted(constraint_members[i].name,
+		    input_value(given, constraint_members[i].name), identity);
+	return bytes_failed(identity) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
 static int create_grant(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct bytes text = BYTES_INIT;
+	const bool has_name = input_text(input, "Name") != NULL;
+	struct bytes text = BYTES_INIT, identity = BYTES_INIT;
 	char id[KMS_GRANT_ID_LEN + 1] = "";
 	struct kms_key key = {.number = 0};
 	int rc = kms_check_grant(input, err);
 
 	if (rc == 0)
 		rc = write_record(input, &text, err);
+	if (rc == 0 && has_name)
+		rc = write_identity(input, &identity, err);
 	if (rc == 0) {
 		rc = kms_begin(estate, input, KMS_ALLOW, &key, err);
 		if (rc == 0)
@@ -93,13 +145,14 @@ static int create_grant(
 			rc = kms_check_dry_run(input, err);
 		if (rc == 0)
 			rc = kms_grant_create(
-			    store, &key, &text, input_text(input, "Name") != NULL, id, err);
+			    store, &key, &text, has_name ? &identity : NULL, id, err);
 		rc = kms_end(estate, rc, &key, err);
 	}
 	if (rc == 0) {
 		kms_put_grant_token(answer, id);
 		json_write_text(answer, "GrantId", id);
 	}
+	bytes_done(&identity);
 	bytes_done(&text);
 	return rc;
 }
@@ -269,12 +322,13 @@ static const struct api_member retire_members[] = {
 };
 
 /* If the request names a key, the grant must be one of that key. A dry run is rolled back. */
-static int remove_grant(
-    struct estate *estate, const struct json *input, const char *id, struct error *err)
+static int remove_grant(struct estate *estate, const struct json *input, const char *id,
+    bool retires, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	const char *name = input_text(input, "KeyId");
 	struct kms_key key = {.number = 0};
+	bool found = false;
 	int rc = store_begin(store, STORE_FLUSH, err);
 
 	if (rc != 0)
@@ -282,7 +336,12 @@ static int remove_grant(
 	if (name)
 		rc = kms_find_key(estate, name, KMS_BY_ID, &key, err);
 	if (rc == 0)
-		rc = kms_grant_delete(store, estate_chosen_region(estate), key.number, id, err);
+		rc = kms_grant_delete(
+		    store, estate_chosen_region(estate), key.number, id, &found, err);
+	if (rc == 0 && !found)
+		rc = retires
+			 ? kms_refuse_access(store, estate_chosen_region(estate), err)
+			 : error_raise_known(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	return kms_end(estate, rc, &key, err);
@@ -291,26 +350,31 @@ static int remove_grant(
 static int revoke(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	return remove_grant(estate, input, input_text(input, "GrantId"), err);
+	return remove_grant(estate, input, input_text(input, "GrantId"), false, err);
 }
 
 static int retire(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
 	const char *token = input_text(input, "GrantToken"), *id = input_text(input, "GrantId");
+	const char *name = input_text(input, "KeyId");
 	char of_token[KMS_GRANT_ID_LEN + 1];
 	int rc;
 
+	if (name && (id || token) && !starts_with(name, "arn:") &&
+	    !leniency_allows(LENIENCY_KMS_RETIRE_BY_ID)) {
+		error_raise_known(err, ERR_API_NOT_FOUND, "Invalid arn %s", name);
+		return leniency_blame(LENIENCY_KMS_RETIRE_BY_ID, err);
+	}
 	if (!token)
-		return id && input_text(input, "KeyId")
-			   ? remove_grant(estate, input, id, err)
-			   : error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
-				 "Specify a GrantToken, or KeyId and GrantId.");
+		return id && name ? remove_grant(estate, input, id, true, err)
+				  : error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
+					"Specify a GrantToken, or KeyId and GrantId.");
 	rc = kms_read_grant_token(token, of_token, err);
 	if (rc == 0 && id && strcmp(id, of_token) != 0)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "The GrantToken and the GrantId are of different grants.");
-	return rc == 0 ? remove_grant(estate, input, of_token, err) : rc;
+	return rc == 0 ? remove_grant(estate, input, of_token, true, err) : rc;
 }
 
 static const struct api_operation operations[] = {

@@ -152,7 +152,7 @@ static int read_expiry(
 		return 0;
 	left = json_number(valid_to) * (double)USEC_PER_SEC - (double)store_now(store);
 	if (!(left > 0))
-		return error_raise_known(
+		return error_raisef(
 		    err, ERR_API_INVALID_REQUEST, "%s", "ValidTo must be in the future");
 	if (left > (double)EXPIRY_MAX)
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",

@@ -30,13 +30,16 @@ static int find_region(
 	return kms_guess_exception(err);
 }
 
-static int check_multi_region(const struct kms_key *key, struct error *err)
+static int check_movable(const struct kms_key *key, struct error *err)
 {
 	char arn[KMS_ARN_SIZE];
 
-	if (kms_is_multi_region(key))
+	if (kms_is_primary(key))
 		return 0;
 	kms_arn(key, arn);
+	if (kms_is_multi_region(key))
+		return error_raise_known(
+		    err, ERR_KMS_STATE, "%s is not a multi-Region primary key.", arn);
 	return error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region key.", arn);
 }
 
@@ -48,10 +51,9 @@ static int begin(struct estate *estate, const struct json *input, enum kms_actio
 
 	if (rc == 0)
 		rc = kms_check_customer_key(key, err);
-	if (rc == 0 && action != KMS_REPLICATE)
-		rc = check_multi_region(key, err);
 	if (rc == 0)
-		rc = kms_check_primary(key, err);
+		rc =
+		    action == KMS_REPLICATE ? kms_check_primary(key, err) : check_movable(key, err);
 	if (rc == 0)
 		rc = kms_check_state(key, action, err);
 	return rc == 0 ? estate_kms_lag(estate, lasts, err) : rc;

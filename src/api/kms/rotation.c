@@ -89,9 +89,12 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 /* A pair that KMS made has a status, although it cannot rotate either. */
 static int check_has_status(const struct kms_key *key, struct error *err)
 {
+	const bool is_imported = key->origin == KMS_ORIGIN_EXTERNAL;
+
 	if (key->origin == KMS_ORIGIN_AWS_KMS ||
-	    (key->origin == KMS_ORIGIN_EXTERNAL && key->spec == KMS_SYMMETRIC_DEFAULT) ||
-	    leniency_allows(LENIENCY_KMS_ROTATION_STATUS))
+	    (is_imported && key->spec == KMS_SYMMETRIC_DEFAULT) ||
+	    leniency_allows(
+		is_imported ? LENIENCY_KMS_IMPORTED_ROTATION_STATUS : LENIENCY_KMS_ROTATION_STATUS))
 		return 0;
 	return kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err);
 }

@@ -214,6 +214,7 @@ static int place(struct connection *connection, struct making *making, struct er
 	    .subject = making->keys[making->count - 1]->view.label,
 	    .before = place_before,
 	    .each = insert_each,
+	    .makes_key = true,
 	    .context = making,
 	    .durability =
 		count_session_keys(making) == making->count ? STORE_NO_FLUSH : STORE_FLUSH,

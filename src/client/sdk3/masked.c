@@ -57,6 +57,7 @@ int key_unmask(
 	struct fan_out fan_out = {.kind = "key-insert-masked",
 	    .before = unmask_before,
 	    .each = unmask_each,
+	    .makes_key = true,
 	    .context = &masking,
 	    .remedy = REMEDY_KEYS_FOLLOW};
 	int rc = connection_fan_out(connection, &fan_out, err);

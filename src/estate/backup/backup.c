@@ -32,7 +32,7 @@ static int audit_backup(struct estate *estate, struct error *err)
 
 /* The type is that of the HSM, which in a migration is not yet, or no more, the cluster's. */
 static int make_row(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
-    struct backup_row *row, struct error *err)
+    enum backup_scope scope, struct backup_row *row, struct error *err)
 {
 	struct partition frozen;
 	int64_t lasts = 0;
@@ -41,7 +41,7 @@ static int make_row(struct estate *estate, const struct cluster_row *cluster, in
 	memcpy(row->cluster_id, cluster->cluster_id, sizeof(row->cluster_id));
 	memcpy(row->region, cluster->region, sizeof(row->region));
 	if (rc == 0)
-		rc = estate_freeze(estate, cluster, partition, &row->partition, err);
+		rc = estate_freeze(estate, cluster, partition, scope, &row->partition, err);
 	if (rc == 0)
 		rc = audit_backup(estate, err);
 	if (rc == 0)
@@ -59,13 +59,13 @@ static int make_row(struct estate *estate, const struct cluster_row *cluster, in
 }
 
 int estate_take_backup(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
-    struct backup_row *backup, struct error *err)
+    enum backup_scope scope, struct backup_row *backup, struct error *err)
 {
 	struct backup_row row = {.mode = cluster->mode};
 	int rc = store_stamp(estate->store, 0, &row.created, err);
 
 	if (rc == 0)
-		rc = make_row(estate, cluster, partition, &row, err);
+		rc = make_row(estate, cluster, partition, scope, &row, err);
 	if (rc == 0)
 		rc = store_backup_put(estate->store, &row, err);
 	if (rc == 0)
@@ -147,7 +147,8 @@ int estate_back_up(struct estate *estate, const char *cluster_id, struct error *
 	if (estate_is_serving(&cluster)) {
 		rc = estate_find_active_hsm(estate, cluster_id, &hsm, &found, err);
 		if (rc == 0 && found)
-			rc = estate_take_backup(estate, &cluster, hsm.partition, NULL, err);
+			rc = estate_take_backup(
+			    estate, &cluster, hsm.partition, BACKUP_OF_CLUSTER, NULL, err);
 	}
 	cluster_row_done(&cluster);
 	return rc;

@@ -2,6 +2,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/guess.h"
 #include "base/ports.h"
 #include "estate/backup/origin.h"
 #include "partition/gather/lack.h"
@@ -84,8 +85,7 @@ static int merge(struct estate *estate, const char *cluster_id, struct partition
 		return rc;
 	frozen->source = members[0].row.id;
 	frozen->copy = copy.row.id;
-	return origin_keep(
-	    estate, cluster_id, copy.row.id, &(struct backup_origin){.hsm_id = ""}, err);
+	return 0;
 }
 
 static int copy_one(struct estate *estate, const struct partition *source,
@@ -106,7 +106,7 @@ static int copy_one(struct estate *estate, const struct partition *source,
 	if (rc != 0 || !found)
 		return rc;
 	memcpy(origin.hsm_id, hsm.hsm_id, sizeof(origin.hsm_id));
-	return origin_keep(estate, hsm.cluster_id, copy.row.id, &origin, err);
+	return origin_keep(estate, hsm.cluster_id, copy.row.id, COPY_BACKUP, &origin, err);
 }
 
 /*
@@ -119,30 +119,42 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 	struct lacks lacks[CLUSTER_HSMS_MAX] = {{NULL, 0}};
 	int rc = partition_find_lacks(members, count, lacks, err);
 	const size_t chosen = partition_choose_source(lacks, count);
+	const bool disagree = rc == 0 && lacks[chosen].count > 0;
+	const bool is_for_hsm = frozen->scope == BACKUP_FOR_NEW_HSM;
 
-	if (rc == 0 && lacks[chosen].count > 0 && !estate_is_strict(estate))
+	if (disagree && !estate_is_strict(estate)) {
 		rc = merge(estate, cluster_id, members, count, frozen, err);
-	else if (rc == 0)
+		if (rc == 0)
+			rc = origin_keep(estate, cluster_id, frozen->copy,
+			    is_for_hsm ? COPY_NEW_HSM : COPY_BACKUP,
+			    &(struct backup_origin){.hsm_id = ""}, err);
+	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
+		/* With this answer AWS merges too, so the merge is no leniency. */
+		rc = merge(estate, cluster_id, members, count, frozen, err);
+	} else if (rc == 0) {
 		rc = copy_one(estate, &members[chosen], &lacks[chosen], frozen, err);
+	}
 	for (size_t i = 0; i < count; i++)
 		lacks_done(&lacks[i]);
 	return rc;
 }
 
 int estate_freeze(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
-    int64_t *copy, struct error *err)
+    enum backup_scope scope, int64_t *copy, struct error *err)
 {
 	struct partition members[CLUSTER_HSMS_MAX];
-	struct frozen frozen = {.partition = partition};
-	size_t count = 0;
+	struct frozen frozen = {.partition = partition, .scope = scope};
+	size_t count = 1;
 	int rc;
 
 	/* Several backups of what nobody has changed meanwhile share one copy. */
-	if (estate->whole->frozen.partition == partition) {
+	if (estate->whole->frozen.partition == partition && estate->whole->frozen.scope == scope) {
 		*copy = estate->whole->frozen.copy;
 		return 0;
 	}
-	rc = open_members(estate, cluster, partition, members, &count, err);
+	rc = scope == BACKUP_OF_HSM
+		 ? partition_open(estate->store, partition, members, err)
+		 : open_members(estate, cluster, partition, members, &count, err);
 	if (rc == 0)
 		rc = copy_members(estate, cluster->cluster_id, members, count, &frozen, err);
 	if (rc == 0) {

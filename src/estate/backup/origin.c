@@ -99,20 +99,20 @@ static void log_copy(struct estate *estate, enum copy_kind kind, const char *clu
 	struct bytes warning = BYTES_INIT;
 
 	if (is_merge(origin) && !is_strict) {
-		logger->log(logger->context, NULL);
+		logger->log(logger->context, kind, NULL);
 		return;
 	}
 	bytes_append_format(&warning, "%s of %s ", subjects[kind], cluster_id);
 	if (is_merge(origin))
 		bytes_append_text(&warning,
 		    "is a merge of HSMs that disagreed, because its backup was made outside strict "
-		    "mode. On AWS, it is a copy of one HSM");
+		    "mode. On AWS, it may be a copy of one HSM");
 	else
 		write_lacks(origin, &warning);
 	if (!is_merge(origin) && !is_strict)
 		bytes_append_text(&warning, ". Its backup was made in strict mode");
 	if (!bytes_failed(&warning))
-		logger->log(logger->context, bytes_text(&warning));
+		logger->log(logger->context, kind, bytes_text(&warning));
 	bytes_done(&warning);
 }
 
@@ -136,7 +136,7 @@ static int record_copy(struct estate *estate, enum copy_kind kind, const char *c
 	return rc;
 }
 
-int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen,
+int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen, enum copy_kind kind,
     const struct backup_origin *origin, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
@@ -145,7 +145,7 @@ int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen,
 	if (rc == 0)
 		rc = store_origin_put(estate->store, frozen, bytes_text(&text), err);
 	bytes_done(&text);
-	return rc != 0 ? rc : record_copy(estate, COPY_BACKUP, cluster_id, origin, err);
+	return rc != 0 ? rc : record_copy(estate, kind, cluster_id, origin, err);
 }
 
 /* Restores */

@@ -12,9 +12,9 @@ struct backup_origin {
 	struct lacks lacks;               /* of that HSM */
 };
 
-/* Stores it for a partition that was frozen just now, and records the backup. */
+/* Stores it for a partition that was frozen just now, and records the backup as kind. */
 MUST_CHECK int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen,
-    const struct backup_origin *origin, struct error *err);
+    enum copy_kind kind, const struct backup_origin *origin, struct error *err);
 /* Records an HSM of the cluster that is filled from the partition, if that has an origin. */
 MUST_CHECK int origin_record_restore(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, const struct partition *made, struct error *err);

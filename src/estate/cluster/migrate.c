@@ -1,22 +1,26 @@
 /*
  * A migration in place, from hsm1.medium to hsm2m.medium: one HSM after the other is replaced at
- * its address, while the cluster takes few changes. A rollback goes the same way, from the backup
- * that was taken first. It begins on request, when an HSM breaks, or if SDK 3 is still in use.
+ * its address, after a backup of it, while the cluster takes few changes. A rollback goes the same
+ * way: during the migration from each HSM's own backup, and later from the one that was taken
+ * first. It begins on request, when an HSM breaks, or if the clients do not meet the prerequisites.
  */
 #include "estate/private.h"
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/leniency.h"
+#include "base/ports.h"
 #include "base/time.h"
 #include "localhsm/fault.h"
 #include "partition/partition.h"
+#include "store/rows/origin.h"
 #include "topology/topology.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* All clients of this period must have had SDK 5.9 or later. */
+/* A client must have connected in this period, and all that did must have had SDK 5.9 or later. */
 #define CLIENT_WINDOW (7 * USEC_PER_DAY)
 
 int estate_limit_writes(
@@ -56,17 +60,134 @@ static int enter(
 	    estate, LAG_HSM_MODIFY, TASK_CLUSTER_MODIFIED, cluster->cluster_id, err);
 }
 
+/* *found: whether what it holds is there still; it may be about to be deleted. */
+static int find_backup(struct estate *estate, const char *backup_id, struct backup_row *backup,
+    bool *found, struct error *err)
+{
+	int rc = store_backup_get(estate->store, backup_id, backup, found, err);
+
+	*found = rc == 0 && *found && backup->partition != 0;
+	return rc;
+}
+
+/* Whether the HSMs disagreed when the backup was taken, so that it may equal none of them. */
+static int is_of_differing_hsms(
+    struct estate *estate, const struct backup_row *backup, bool *differ, struct error *err)
+{
+	char *origin = NULL;
+	int rc = store_origin_get(estate->store, backup->partition, &origin, err);
+
+	*differ = origin != NULL;
+	free(origin);
+	return rc;
+}
+
+/* During a migration, a setting names each HSM's own backup. Only the address outlasts the HSM. */
+struct own_setting {
+	char name[sizeof("own-backup::") + RESOURCE_ID_MAX + sizeof(((struct hsm_row *)0)->ip)];
+};
+
+static struct own_setting own_setting(const struct hsm_row *hsm)
+{
+	struct own_setting setting;
+
+	(void)snprintf(
+	    setting.name, sizeof(setting.name), "own-backup:%s:%s", hsm->cluster_id, hsm->ip);
+	return setting;
+}
+
+static int keep_own_backup(struct estate *estate, const struct hsm_row *hsm,
+    const struct backup_row *backup, struct error *err)
+{
+	const struct own_setting setting = own_setting(hsm);
+
+	return store_setting_set(estate->store, setting.name, backup->backup_id, err);
+}
+
+static int find_own_backup(struct estate *estate, const struct hsm_row *hsm,
+    struct backup_row *backup, bool *found, struct error *err)
+{
+	const struct own_setting setting = own_setting(hsm);
+	char *backup_id = NULL;
+	int rc = store_setting_get(estate->store, setting.name, &backup_id, err);
+
+	*found = false;
+	if (rc == 0 && backup_id)
+		rc = find_backup(estate, backup_id, backup, found, err);
+	free(backup_id);
+	return rc;
+}
+
+static int forget_own_backups(struct estate *estate, const char *cluster_id, struct error *err)
+{
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	int rc = store_hsm_list(estate->store, cluster_id, &hsms, &count, err);
+
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		const struct own_setting setting = own_setting(&hsms[i]);
+
+		rc = store_setting_remove(estate->store, setting.name, err);
+	}
+	free(hsms);
+	return rc;
+}
+
+/*
+ * Whether no client has connected in the window before began. A cluster that is no clone had one
+ * when it was activated, or listed for a twin, but that connection is not recorded.
+ */
+static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
+    bool *is_idle, struct error *err)
+{
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	int64_t used = 0;
+	int rc = topology_last_use(estate->store, cluster->cluster_id, CLIENT_ANY_SDK, &used, err);
+
+	if (rc == 0 && used == 0 && cluster->source_backup_id[0] == '\0')
+		rc = store_hsm_list(estate->store, cluster->cluster_id, &hsms, &count, err);
+	for (size_t i = 0; i < count; i++) {
+		if (used == 0 || hsms[i].created < used)
+			used = hsms[i].created;
+	}
+	free(hsms);
+	*is_idle = used <= began - CLIENT_WINDOW;
+	return rc;
+}
+
+/* The command names the leniency. The steps belong to no command, and read the setting. */
+static int warn_of_idle(struct estate *estate, const struct cluster_row *cluster, struct error *err)
+{
+	struct error refusal = ERROR_INIT;
+	bool is_idle = false;
+	int rc = find_idle(estate, cluster, store_monotonic_now(estate->store), &is_idle, err);
+
+	if (rc == 0 && is_idle && leniency_check(LENIENCY_IDLE_MIGRATION, &refusal) != 0)
+		ports_log(store_ports(estate->store), LOG_LEVEL_WARN, "estate",
+		    "The migration of %s will be reverted. Connect a client, and migrate again",
+		    cluster->cluster_id);
+	return rc;
+}
+
 int estate_begin_migration(struct estate *estate, struct cluster_row *cluster, struct error *err)
 {
 	struct backup_row backup;
 	struct hsm_row hsm;
-	bool found = false;
+	bool found = false, differ = false;
 	int rc = estate_find_active_hsm(estate, cluster->cluster_id, &hsm, &found, err);
 
 	if (rc == 0 && !found)
 		rc = error_raise(err, ERR_INTERNAL, "a cluster to migrate has no HSM");
 	if (rc == 0)
-		rc = estate_take_backup(estate, cluster, hsm.partition, &backup, err);
+		rc = warn_of_idle(estate, cluster, err);
+	if (rc == 0)
+		rc = estate_take_backup(
+		    estate, cluster, hsm.partition, BACKUP_OF_CLUSTER, &backup, err);
+	if (rc == 0)
+		rc = is_of_differing_hsms(estate, &backup, &differ, err);
+	if (rc == 0 && !differ)
+		rc = keep_own_backup(estate, &hsm, &backup, err);
 	if (rc == 0)
 		rc = store_stamp(estate->store, ROLLBACK_WINDOW, &cluster->rollback_until, err);
 	if (rc != 0)
@@ -74,16 +195,6 @@ int estate_begin_migration(struct estate *estate, struct cluster_row *cluster, s
 	memcpy(cluster->rollback_backup, backup.backup_id, sizeof(backup.backup_id));
 	rc = limit_all(estate, cluster->cluster_id, true, err);
 	return rc == 0 ? enter(estate, cluster, CLUSTER_MODIFY_IN_PROGRESS, err) : rc;
-}
-
-/* *found: whether what it holds is there still; it may be about to be deleted. */
-static int find_backup(struct estate *estate, const struct cluster_row *cluster,
-    struct backup_row *backup, bool *found, struct error *err)
-{
-	int rc = store_backup_get(estate->store, cluster->rollback_backup, backup, found, err);
-
-	*found = rc == 0 && *found && backup->partition != 0;
-	return rc;
 }
 
 /* A rollback loses what was made since the migration. Only the backup taken here keeps it. */
@@ -102,7 +213,7 @@ int estate_begin_rollback(struct estate *estate, struct cluster_row *cluster, st
 {
 	struct backup_row backup;
 	bool found = false;
-	int rc = find_backup(estate, cluster, &backup, &found, err);
+	int rc = find_backup(estate, cluster->rollback_backup, &backup, &found, err);
 
 	if (rc == 0 && !found)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
@@ -164,14 +275,14 @@ static int is_in_trouble(
 int estate_find_obstacle(struct estate *estate, const char *cluster_id, int64_t began,
     const char **message, struct error *err)
 {
-	bool has_old_client = false, trouble = false;
-	int rc = topology_sdk3_used_since(
-	    estate->store, cluster_id, began - CLIENT_WINDOW, &has_old_client, err);
+	int64_t sdk3_used = 0;
+	bool trouble = false;
+	int rc = topology_last_use(estate->store, cluster_id, CLIENT_SDK3, &sdk3_used, err);
 
 	if (rc == 0)
 		rc = is_in_trouble(estate, cluster_id, &trouble, err);
 	*message = NULL;
-	if (has_old_client && guess_holds_for_service(GUESS_SDK3_ROLLBACK)) {
+	if (sdk3_used > began - CLIENT_WINDOW && guess_holds_for_service(GUESS_SDK3_ROLLBACK)) {
 		*message = "Client SDK 3 connected to the cluster in the last 7 days, and all "
 			   "clients must have SDK 5.9 or later";
 	} else if (trouble) {
@@ -185,6 +296,8 @@ static int finish(
 {
 	int rc = limit_all(estate, cluster->cluster_id, false, err);
 
+	if (rc == 0)
+		rc = forget_own_backups(estate, cluster->cluster_id, err);
 	cluster->state = CLUSTER_ACTIVE;
 	cluster->type = type;
 	if (type == HSM_TYPE_HSM1_MEDIUM) {
@@ -196,18 +309,55 @@ static int finish(
 	return rc == 0 ? estate_back_up(estate, cluster->cluster_id, err) : rc;
 }
 
-/* Replaces the next HSM; behind the last the cluster is as it is to be. */
-static int step(struct estate *estate, struct cluster_row *cluster, enum hsm_type type,
-    const struct backup_row *from, struct error *err)
+/* If the HSMs disagreed, all new ones are filled from the first backup, and so agree. */
+static int migrate_hsm(struct estate *estate, struct cluster_row *cluster,
+    const struct hsm_row *hsm, struct error *err)
+{
+	struct backup_row own, first;
+	bool found = false, differ = false;
+	int rc = find_own_backup(estate, hsm, &own, &found, err);
+
+	if (rc == 0 && !found)
+		rc = estate_take_backup(estate, cluster, hsm->partition, BACKUP_OF_HSM, &own, err);
+	if (rc == 0)
+		rc = keep_own_backup(estate, hsm, &own, err);
+	if (rc == 0)
+		rc = find_backup(estate, cluster->rollback_backup, &first, &found, err);
+	if (rc == 0 && found)
+		rc = is_of_differing_hsms(estate, &first, &differ, err);
+	if (rc == 0)
+		rc = estate_swap_hsm(
+		    estate, cluster, hsm, HSM_TYPE_HSM2M_MEDIUM, differ ? &first : &own, err);
+	return rc == 0 ? estate_synchronise(estate, cluster->cluster_id, err) : rc;
+}
+
+/* If the backups were deleted, there is still what the other HSMs hold. */
+static int roll_back_hsm(struct estate *estate, struct cluster_row *cluster,
+    const struct hsm_row *hsm, struct error *err)
+{
+	struct backup_row backup;
+	bool found = false;
+	int rc = find_own_backup(estate, hsm, &backup, &found, err);
+
+	if (rc == 0 && !found)
+		rc = find_backup(estate, cluster->rollback_backup, &backup, &found, err);
+	if (rc != 0)
+		return rc;
+	return estate_swap_hsm(
+	    estate, cluster, hsm, HSM_TYPE_HSM1_MEDIUM, found ? &backup : NULL, err);
+}
+
+/* Replaces the next HSM, and finishes after the last. */
+static int step(
+    struct estate *estate, struct cluster_row *cluster, enum hsm_type type, struct error *err)
 {
 	struct hsm_row hsm;
 	bool found = false;
 	int rc = find_next(estate, cluster, type, &hsm, &found, err);
 
 	if (rc == 0 && found)
-		rc = estate_swap_hsm(estate, cluster, &hsm, type, from, err);
-	if (rc == 0 && from && cluster->state == CLUSTER_MODIFY_IN_PROGRESS)
-		rc = estate_synchronise(estate, cluster->cluster_id, err);
+		rc = type == HSM_TYPE_HSM1_MEDIUM ? roll_back_hsm(estate, cluster, &hsm, err)
+						  : migrate_hsm(estate, cluster, &hsm, err);
 	if (rc == 0)
 		rc = find_next(estate, cluster, type, &hsm, &found, err);
 	if (rc != 0)
@@ -218,32 +368,22 @@ static int step(struct estate *estate, struct cluster_row *cluster, enum hsm_typ
 	    estate, LAG_HSM_MODIFY, TASK_CLUSTER_MODIFIED, cluster->cluster_id, err);
 }
 
-/* Without the backup, which somebody deleted, there is still what the other HSMs hold. */
-static int step_from_backup(
-    struct estate *estate, struct cluster_row *cluster, enum hsm_type type, struct error *err)
-{
-	struct backup_row backup;
-	bool found = false;
-	int rc = find_backup(estate, cluster, &backup, &found, err);
-
-	return rc == 0 ? step(estate, cluster, type, found ? &backup : NULL, err)
-		       : rc;
-}
-
 /* The message outlasts the rollback: without lag, nobody would see it otherwise. */
 static int step_forth(struct estate *estate, struct cluster_row *cluster, struct error *err)
 {
+	const int64_t began = cluster->rollback_until - ROLLBACK_WINDOW;
 	const char *obstacle = NULL;
-	int rc = estate_find_obstacle(
-	    estate, cluster->cluster_id, cluster->rollback_until - ROLLBACK_WINDOW, &obstacle, err);
+	bool is_idle = false;
+	int rc = estate_find_obstacle(estate, cluster->cluster_id, began, &obstacle, err);
 
+	if (rc == 0 && !obstacle && estate_is_strict(estate))
+		rc = find_idle(estate, cluster, began, &is_idle, err);
 	if (rc != 0)
 		return rc;
-	/* In strict mode all new HSMs are copies of the one that was backed up first. */
-	if (!obstacle && estate_is_strict(estate))
-		return step_from_backup(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, err);
+	if (is_idle)
+		obstacle = "no client has connected to the cluster in the last 7 days";
 	if (!obstacle)
-		return step(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, NULL, err);
+		return step(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, err);
 	rc = enter_rollback(estate, cluster, CLUSTER_PENDING_ROLLBACK, err);
 	(void)snprintf(cluster->state_message, sizeof(cluster->state_message),
 	    "The migration failed, so the cluster is rolled back: %s.", obstacle);
@@ -265,7 +405,7 @@ int estate_cluster_modified(struct estate *estate, const char *cluster_id, struc
 			cluster.state = CLUSTER_ROLLBACK_IN_PROGRESS;
 			rc = store_cluster_put(estate->store, &cluster, err);
 			if (rc == 0)
-				rc = step_from_backup(estate, &cluster, HSM_TYPE_HSM1_MEDIUM, err);
+				rc = step(estate, &cluster, HSM_TYPE_HSM1_MEDIUM, err);
 		}
 	}
 	cluster_row_done(&cluster);

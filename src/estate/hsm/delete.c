@@ -64,7 +64,8 @@ static int begin_removal(
 	int rc = check_states(cluster, hsm, err);
 
 	if (rc == 0 && estate_is_settled(cluster) && hsm->state == HSM_ACTIVE)
-		rc = estate_take_backup(estate, cluster, hsm->partition, NULL, err);
+		rc = estate_take_backup(
+		    estate, cluster, hsm->partition, BACKUP_OF_CLUSTER, NULL, err);
 	if (rc != 0)
 		return rc;
 	hsm->state = HSM_DELETE_IN_PROGRESS;

@@ -73,14 +73,14 @@ int estate_fill(struct estate *estate, const struct cluster_row *cluster, enum h
 	int rc = estate_find_active_hsm(estate, cluster->cluster_id, &member, &has_member, err);
 
 	if (rc == 0)
-		rc = has_member
-			 ? estate_take_backup(estate, cluster, member.partition, &backup, err)
-			 : estate_latest_backup(estate, cluster, &backup, err);
+		rc = has_member ? estate_take_backup(estate, cluster, member.partition,
+				      BACKUP_FOR_NEW_HSM, &backup, err)
+				: estate_latest_backup(estate, cluster, &backup, err);
 	if (rc == 0)
 		rc = estate_restore_hsm(estate, cluster, &backup, type, hsm_id, &made, err);
 	/* The first of a cluster leaves a backup, too: one of the cluster's own. */
 	if (rc == 0 && !has_member)
-		rc = estate_take_backup(estate, cluster, made, NULL, err);
+		rc = estate_take_backup(estate, cluster, made, BACKUP_OF_CLUSTER, NULL, err);
 	if (rc == 0)
 		*partition = made;
 	return rc;

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char merge_line[] = GUESS_LENIENCY_MARK "MERGED_HSMS";
-
 static void changes_free(struct journal_change *changes, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
@@ -197,13 +195,15 @@ static int give_changes(struct journal_report *report, const struct journal_row 
 }
 
 /* A merge is noted in its own transaction, and counts as a leniency of the command that settled. */
-static int add_merge(
-    struct journal_report *report, const struct journal_row *rows, int64_t entry, struct error *err)
+static int add_merge(struct journal_report *report, const struct journal_row *rows,
+    const struct note_row *note, struct error *err)
 {
+	const char *merge_line = note->count == COPY_NEW_HSM ? GUESS_LENIENCY_MARK "MERGED_HSMS"
+							     : GUESS_LENIENCY_MARK "MERGED_BACKUP";
 	char **lines = &report->other_guesses;
 
-	for (size_t i = 0; entry != 0 && i < report->n_commands; i++) {
-		if (rows[i].entry == entry) {
+	for (size_t i = 0; note->entry != 0 && i < report->n_commands; i++) {
+		if (rows[i].entry == note->entry) {
 			lines = &report->commands[i].guesses;
 			break;
 		}
@@ -220,7 +220,7 @@ static int add_merges(struct estate *estate, const struct journal_row *rows,
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (notes[i].kind == NOTE_MERGE)
-			rc = add_merge(report, rows, notes[i].entry, err);
+			rc = add_merge(report, rows, &notes[i], err);
 	}
 	note_rows_free(notes, count);
 	return rc;

@@ -66,6 +66,18 @@ class InPlaceTest(LabTest):
         self.advance("2h")
         self.expect("ACTIVE", "hsm1.medium", blames_sdk3=True)
 
+    def test_strict_mode_wants_a_client_in_the_last_seven_days(self):
+        self.estate.lab_command("set", "strict", "on")
+        self.estate.ask("user", "list")
+        self.advance("7d1m")
+        self.estate.lab_command("status")
+        self.modify()
+        self.expect("ACTIVE", "hsm1.medium", blames_sdk3=False)
+        self.estate.ask("user", "list")
+        self.advance("6d23h")
+        self.modify()
+        self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
+
     def test_another_cluster_does_not_count(self):
         self.use_key_mgmt_util()
         self.cluster = self.estate.up("clone", "--hsm-type", "hsm1.medium", "--source-backup-id",

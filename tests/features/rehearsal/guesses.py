@@ -64,6 +64,7 @@ TRIGGERS = {
     "THROTTLING": ("sdk3", "localhsm fault set --kind throttled --requests 1; alice logout", "alice key list"),
     "LOST_ANSWER": ("keys", "localhsm fault set --kind lost-answer --requests 1; alice key list", "aes lost"),
     "PARTIAL_CHANGE": ("keys", "fault_on_one refuses; aes short-lived --session", "aes partial"),
+    "PARTIAL_KEY": ("keys", "fault_on_one refuses; set_attribute alice data sign false", "aes partial"),
     "AUDIT_NAMES": ("keys", "localhsm audit-log --cluster-id $SOURCE",
                     "register admin admin; localhsm audit-log --cluster-id $SOURCE"),
     "REFUSAL_TEXTS": ("keys", "alice key delete --filter attr.key-type=aes; localhsm snapshot load none",
@@ -125,6 +126,9 @@ TRIGGERS = {
                "localhsm cloudhsmv2 create-hsm --cluster-id $SOURCE --availability-zone us-east-1a",
                "localhsm cloudhsmv2 copy-backup-to-region --backup-id $(newest_backup --filters states=READY) "
                "--destination-region eu-west-1"),
+    "BACKUP_OF_ONE": ("hsm1", "localhsm set strict on; fault_on_one lost-write; "
+                      "admin user create --username carol --role crypto-user --password $P; localhsm fault clear; "
+                      "add_hsm", "migrate hsm2m.medium; cloudhsm-cli user list"),
     "BACKUP_SOURCE": ("keys", "localhsm set strict on; add_hsm; fault_on_one lost-write; aes lost; "
                       "localhsm fault clear", "add_hsm; alice key list --verbose --filter attr.label=lost; "
                       "localhsm up --source-backup-id $(newest_backup) >clone; "
@@ -269,6 +273,7 @@ OTHER_ANSWERS = {
     "LOST_ANSWER": ("(?s)was lost.*No user is logged in", "localhsm fault set --kind lost-answer --requests 1; "
                     "session alice crypto-user; say key delete --filter attr.label=data; say logout; end_session"),
     "PARTIAL_CHANGE": ('"total_key_count": 0', "alice key list --filter attr.label=partial"),
+    "PARTIAL_KEY": (SUCCEEDS,),
     "REFUSAL_TEXTS": ('"data": "Declined',),
     "DUPLICATE_KEY_ID": ("Another key has this id",),
     "LIST_ORDER": (r'(?s)"username": "bob".*"username": "admin"',),
@@ -296,6 +301,7 @@ OTHER_ANSWERS = {
     "SESSION_ANSWERS": (r'(?s)^0 bytes before the end.*"users"',),
     "ONE_WORD": (SUCCEEDS,),
     "SDK3_ROLLBACK": ("^hsm2m.medium$", "localhsm cloudhsmv2 describe-clusters | jq -r '.Clusters[0].HsmType'"),
+    "BACKUP_OF_ONE": ('"username": "carol"',),
     "BACKUP_SOURCE": (r'(?s)"total_key_count": 1.*"total_key_count": 1',),
     "DELAYS": ("CREATE_IN_PROGRESS\nLATE", "localhsm clock advance --by 61s; "
                "localhsm cloudhsmv2 describe-backups --region eu-west-1 | jq -r '.Backups[0].BackupState'; echo LATE"),

@@ -10,7 +10,7 @@ import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 from leniency_list import LENIENCIES
 
-MERGE = LENIENCIES["MERGED_HSMS"]
+MERGE, MERGE_FOR_HSM = LENIENCIES["MERGED_BACKUP"], LENIENCIES["MERGED_HSMS"]
 CAROL = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"carol:{PASSWORD}"}
 BACKUP, RESTORE = ["CN_BACKUP_BEGIN", "CN_BACKUP_END"], ["CN_RESTORE_BEGIN", "CN_RESTORE_END"]
 
@@ -239,10 +239,10 @@ class Strict(CopyTest):
 
 
 class Lenient(CopyTest):
-    def assertNamed(self, commands):
+    def assertNamed(self, commands, merge=MERGE):
         self.assertEqual(self.report()["leniencies"],
-                         [{"leniency": MERGE.what, "on-aws": MERGE.aws, "commands": commands}])
-        self.assertIn(f"localhsm accepts {MERGE.what}. On AWS, {MERGE.aws}.", self.estate.log())
+                         [{"leniency": merge.what, "on-aws": merge.aws, "commands": commands}])
+        self.assertIn(f"localhsm accepts {merge.what}. On AWS, {merge.aws}.", self.estate.log())
 
     def test_a_migration_merges_and_says_so(self):
         self.begin("off")
@@ -265,7 +265,7 @@ class Lenient(CopyTest):
         self.make_carol(1)
         self.join()
         self.estate.sql("DELETE FROM journal")
-        self.assertNamed(0)
+        self.assertNamed(0, MERGE_FOR_HSM)
 
     def test_hsms_that_agree_are_not_named(self):
         for strict in ("off", "on"):
@@ -277,7 +277,7 @@ class Lenient(CopyTest):
                 self.clone()
                 report = self.report()
                 self.assertEqual((report["leniencies"], report["migration"].get("lost")), ([], None))
-                self.assertNotIn(MERGE.what, self.estate.log())
+                self.assertNotIn("the merge of HSMs", self.estate.log())
 
     def test_hsms_that_were_repaired_or_changed_one_by_one_are_not_named(self):
         self.begin("off", "sdk3")
@@ -289,6 +289,36 @@ class Lenient(CopyTest):
                               "changePswd CU bob Another1!\ny\nquit\n")
         self.join()
         self.assertEqual((self.coverage("dave"), self.report()["leniencies"]), ("full", []))
+
+
+class InPlace(CopyTest):
+    def backups(self):
+        return [backup["HsmType"] for backup in self.api("describe-backups")["Backups"]]
+
+    def test_there_is_a_backup_before_each_hsm_and_one_at_the_end(self):
+        for strict in ("off", "on"):
+            with self.subTest(strict):
+                self.begin(strict)
+                before = self.backups()
+                self.modify()
+                self.assertCountEqual(self.backups(), [*before, "hsm1.medium", "hsm1.medium", "hsm2m.medium"])
+
+    def test_an_early_rollback_gives_each_hsm_what_it_had(self):
+        for strict, index in (("on", 0), ("on", 1), ("off", 1)):
+            with self.subTest(strict=strict, index=index):
+                self.begin(strict)
+                self.make_carol(index)
+                users = self.estate.ask("user", "list")
+                self.estate.lab_command("set", "lag", "realistic")
+                self.modify()
+                self.advance("31m")
+                self.modify("hsm1.medium")
+                self.advance("2h")
+                self.assertEqual(self.estate.ask("user", "list"), users)
+                self.estate.make_users("carol")
+                self.assertEqual(self.estate.ask("key", "list", as_user=CAROL)["total_key_count"], 1)
+                self.assertEqual(self.lost("in-place") + self.lost("rollback"), [])
+                self.assertEqual(self.estate.sql("SELECT name FROM setting WHERE name LIKE 'own-backup:%'"), [])
 
 
 class AuditLog(CopyTest):

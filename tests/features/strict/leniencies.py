@@ -34,9 +34,16 @@ TRIGGERS = {
     "ADMIN_TOKEN_WHILE_OFF": ("quorum", f"{TOKEN} user", "needs no quorum"),
     "USER_ABOVE_QUORUM": ("quorum", "set_quorum user 3; set_quorum quorum 2", "Invalid quorum value"),
     "ROLLBACK_ON_ALL_HSMS": (
+        "hsm2m", "fault_on_one lost-write; aes hers; localhsm fault clear; "
+        "admin user delete --username alice --role crypto-user || ! cloudhsm-cli user list | grep inconsistent",
+        "inconsistent"),
+    "ROLLBACK_OF_KEYS": (
         "keys", "fault_on_one lost-write; set_attribute alice data destroyable false; localhsm fault clear; "
         "alice key delete --filter attr.label=data || wrap aes-no-pad data kek", "Key is not destroyable"),
     "PUBLIC_DERIVE": ("keys", "set_attribute alice wrapping derive true", "derive"),
+    "IDLE_MIGRATION": (
+        "hsm1", "localhsm clock advance --by 8d; migrate hsm2m.medium; localhsm cloudhsmv2 describe-clusters | "
+        "jq -e '.Clusters[0] | .StateMessage, .HsmType == \"hsm2m.medium\"'", "no client has connected"),
     "ARN_PARTITION": (
         "hsm2m", "arn=$(localhsm kms create-key --region us-gov-west-1 --query KeyMetadata.Arn --output text); "
         "localhsm kms describe-key --region us-gov-west-1 --key-id ${arn/aws-us-gov/aws}", "Invalid arn"),
@@ -77,11 +84,12 @@ TRIGGERS = {
     "CONFIG_VARIABLE": ("hsm2m", "cp $CONFIG named; configure-cli -a 10.9.9.9; "
                         "CLOUDHSM_CONFIG_FILENAME=named cloudhsm-cli user list", ""),
     "ENGINE_OAEP": ("keys", "engine_decrypts oaep oaep", "cannot decrypt with OAEP"),
+    "ENGINE_NO_PADDING": ("keys", "engine_decrypts_raw", "without padding"),
 }
 
 # Rows that another test triggers with strict off and on: its file, below tests/.
 TESTED_IN = {
-    "MERGED_HSMS": "features/strict/copies.py",
+    **dict.fromkeys(["MERGED_HSMS", "MERGED_BACKUP"], "features/strict/copies.py"),
     "UNCONFIRMED_SUBNET": "aws/subnets.py",
 
     # PKCS #11
@@ -90,10 +98,10 @@ TESTED_IN = {
     "PKCS11_STORED_HANDLE": "applications/pkcs11-handles.py",
 
     # Grants and key stores of KMS
-    "KMS_GRANT_PRINCIPAL": "aws/kms_grants.py",
-    **dict.fromkeys(["KMS_CONTEXT", "KMS_TAG_CHARACTERS", "KMS_ROTATION_STATUS", "KMS_ED25519_DIGEST"],
+    **dict.fromkeys(["KMS_GRANT_PRINCIPAL", "KMS_RETIRE_BY_ID"], "aws/kms_grants.py"),
+    **dict.fromkeys(["KMS_CONTEXT", "KMS_TAG_CHARACTERS", "KMS_IMPORTED_ROTATION_STATUS", "KMS_ED25519_DIGEST"],
                     "aws/kms_refusals.py"),
-    "KMS_DISCONNECT_AGAIN": "aws/kms_key_store.py",
+    **dict.fromkeys(["KMS_ROTATION_STATUS", "KMS_DISCONNECT_AGAIN"], "aws/kms_key_store.py"),
 
     # Java
     "JCE_AVAILABILITY_OPTION": "java/src/Controlled.java",
@@ -131,7 +139,7 @@ class Leniencies(LabTest):
 
     def each_trigger(self):
         return [(name, *trigger) for name, trigger in TRIGGERS.items()
-                if name != "ENGINE_OAEP" or os.path.exists(MODULES["ENGINE"])]
+                if not name.startswith("ENGINE_") or os.path.exists(MODULES["ENGINE"])]
 
     def test_every_row_has_a_trigger(self):
         self.assertEqual(set(TRIGGERS) | set(TESTED_IN), set(LENIENCIES))

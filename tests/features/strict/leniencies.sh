@@ -37,11 +37,20 @@ register_edited() {
 	admin user change-quorum token-sign register --public-key admin.pub --signed-token edited
 }
 
-# engine_decrypts PADDING PADDING: to encrypt and to decrypt. TLS asks for pkcs1 and none.
+# engine_decrypts PADDING PADDING [FILE]: to encrypt and to decrypt. TLS asks for pkcs1 and none.
 engine_decrypts() {
 	set_attribute alice unwrapping decrypt true
 	alice key generate-file --encoding reference-pem --path reference.pem --filter attr.label=unwrapping
-	openssl pkeyutl -encrypt -pubin -inkey wrapping.pem -pkeyopt "rsa_padding_mode:$1" -in message.txt -out secret
+	openssl pkeyutl -encrypt -pubin -inkey wrapping.pem -pkeyopt "rsa_padding_mode:$1" -in "${3:-message.txt}" -out secret
 	CLOUDHSM_PIN=alice:$P openssl pkeyutl -engine "$ENGINE" -decrypt -inkey reference.pem \
 		-pkeyopt "rsa_padding_mode:$2" -in secret | tail -c 48 | cmp - message.txt
+}
+
+# A block without padding must be as long as the modulus.
+engine_decrypts_raw() {
+	local bits
+	bits=$(openssl pkey -pubin -in wrapping.pem -text_pub -noout | sed -n 's/.*(\([0-9]*\) bit)/\1/p')
+	printf '%*s' $((bits / 8)) '' >block
+	head -c 48 block >message.txt
+	engine_decrypts none none block
 }

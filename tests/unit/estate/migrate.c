@@ -208,7 +208,7 @@ static const char *foreseen(void)
 START_TEST(the_outcome_is_told_beforehand)
 {
 	ck_assert_str_eq(foreseen(), "");
-	succeed(topology_record_sdk3_use(estate_store(estate), first.cluster_id, &err));
+	succeed(topology_record_use(estate_store(estate), first.cluster_id, CLIENT_SDK3, &err));
 	machine.now += 7 * 24 * HOUR - SECOND;
 	ck_assert_ptr_nonnull(strstr(foreseen(), "would be reverted: Client SDK 3"));
 	machine.now += SECOND;

@@ -63,13 +63,20 @@ static void drop_repeats(struct movement *movement)
 	movement->n_losses = kept;
 }
 
-/* A migration that was rolled back early leaves old HSMs, which may have it still. */
+static bool is_in_place(
+    const struct movement *movement, const char *cluster_id, enum in_place in_place)
+{
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		if (strcmp(movement->sites[i].id, cluster_id) == 0)
+			return movement->sites[i].in_place == in_place;
+	}
+	return false;
+}
+
 static bool spoils_migration(const struct movement *movement, const struct movement_loss *loss)
 {
-	for (size_t i = 0; loss->copy == COPY_MIGRATION && i < movement->n_sites; i++) {
-		if (strcmp(movement->sites[i].id, loss->cluster_id) == 0)
-			return movement->sites[i].in_place == IN_PLACE_DONE;
-	}
+	if (loss->copy == COPY_MIGRATION)
+		return is_in_place(movement, loss->cluster_id, IN_PLACE_DONE);
 	return loss->copy == COPY_CLONE && loss->lack.kind != LACK_KEY;
 }
 
@@ -83,6 +90,10 @@ int survey_find_losses(
 		struct backup_origin origin;
 
 		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
+			continue;
+		/* An early rollback brings it back, and a late one has a note of its own. */
+		if (notes[i].count == COPY_MIGRATION &&
+		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))
 			continue;
 		rc = origin_parse(notes[i].name, &origin, err);
 		if (rc == 0)

@@ -356,8 +356,8 @@ static int add_backups(struct making *making, struct error *err)
 		memcpy(row.backup_id, shape->backups[i].backup_id, sizeof(row.backup_id));
 		memcpy(row.cluster_id, making->row.cluster_id, sizeof(row.cluster_id));
 		memcpy(row.region, making->row.region, sizeof(row.region));
-		rc = estate_freeze(
-		    estate, &making->row, making->partition.row.id, &row.partition, err);
+		rc = estate_freeze(estate, &making->row, making->partition.row.id,
+		    BACKUP_OF_CLUSTER, &row.partition, err);
 		if (rc == 0)
 			rc = stamp(estate->store, shape->backups[i].created, &row.created, err);
 		if (rc == 0)

@@ -1,0 +1,63 @@
+/* When a client last connected to a cluster: one setting for any SDK, and one for SDK 3. */
+#include "topology/topology.h"
+
+#include "base/error.h"
+#include "base/time.h"
+#include "store/store.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SETTING_NAME_SIZE (sizeof("client-used:") + RESOURCE_ID_MAX)
+#define PRECISION (60 * USEC_PER_SEC)
+/* A command that only reads must not wait long for other writers. */
+#define WAIT_MS 2000
+
+static void setting_name(const char *cluster_id, enum client_sdk sdk, char name[SETTING_NAME_SIZE])
+{
+	(void)snprintf(name, SETTING_NAME_SIZE, "%s-used:%s",
+	    sdk == CLIENT_SDK3 ? "sdk3" : "client", cluster_id);
+}
+
+int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk, int64_t *at,
+    struct error *err)
+{
+	char name[SETTING_NAME_SIZE], *value = NULL;
+	int rc;
+
+	setting_name(cluster_id, sdk, name);
+	rc = store_setting_get(store, name, &value, err);
+	*at = value ? strtoll(value, NULL, 10) : 0;
+	free(value);
+	return rc;
+}
+
+static int write_use(
+    struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err)
+{
+	char name[SETTING_NAME_SIZE], value[24];
+	int rc = store_begin_within(store, STORE_NO_FLUSH, WAIT_MS, err);
+
+	if (rc != 0)
+		return rc;
+	setting_name(cluster_id, sdk, name);
+	(void)snprintf(value, sizeof(value), "%" PRId64, store_monotonic_now(store));
+	rc = store_setting_set(store, name, value, err);
+	return store_end(store, rc, err);
+}
+
+int topology_record_use(
+    struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err)
+{
+	int64_t at = 0;
+	bool is_recorded;
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = topology_last_use(store, cluster_id, sdk, &at, err);
+	is_recorded = at > store_monotonic_now(store) - PRECISION;
+	store_end_read(store);
+	return rc != 0 || is_recorded ? rc : write_use(store, cluster_id, sdk, err);
+}
