@@ -107,7 +107,7 @@ class StatementsTest(lab.LabTest):
         self.assertEqual(sum(line.startswith("INSERT INTO key ") for line in statements), 20)
         self.assertAtMost([line for line in statements if "JOIN audit_stream" in line], 1)
 
-    def test_a_page_of_backups_and_a_new_hsm_read_no_old_backup(self):
+    def test_a_page_of_backups_a_deletion_and_a_new_hsm_read_no_old_backup(self):
         """Whatever reads the altered row fails."""
         estate = self.lab.estate("hsm2m")
         estate.lab_command("clock", "advance", "--by", "10d")
@@ -117,6 +117,7 @@ class StatementsTest(lab.LabTest):
         self.assertIn("altered from outside", estate.run(*describe).stderr)
         estate.run(*describe, "--max-results", "2", check=True)
         estate.run(*describe, "--filters", f"backupIds={newest}", check=True)
+        estate.lab_command("cloudhsmv2", "delete-backup", "--backup-id", newest)
         for hsm in estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]:
             estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", hsm["ClusterId"], "--hsm-id", hsm["HsmId"])
         estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", estate.clusters["source"],

@@ -78,8 +78,8 @@ static int change(struct estate *estate, enum change kind, const char *backup_id
 		rc = carry_out(estate, &row, wanted, err);
 	if (rc == 0)
 		rc = store_backup_put(estate->store, &row, err);
-	/* What may go by itself, and when, has changed. */
-	if (rc == 0 && row.copied == 0)
+	/* What may go by itself, and when, has changed. A deletion makes none go sooner. */
+	if (rc == 0 && row.copied == 0 && row.state != BACKUP_PENDING_DELETION)
 		rc = estate_cluster_expiry(estate, row.cluster_id, err);
 	rc = estate_finish_change(
 	    estate, rc, &(struct change_note){kind, row.cluster_id, backup_id, 0}, err);
