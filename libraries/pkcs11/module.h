@@ -51,7 +51,7 @@ struct session {
 	struct hash_link link; /* in module.open */
 	struct operation sign, verify, digest, encrypt, decrypt;
 	/* Session keys that were made here, and end with it. */
-	TAILQ_HEAD(, owned_key) own;
+	TAILQ_HEAD(owned_keys, owned_key) own;
 	/* C_FindObjects: what is still to be told. */
 	bool is_finding;
 	uint64_t *found;
