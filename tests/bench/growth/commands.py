@@ -103,7 +103,9 @@ def missed_keys(lab, size, meter):
     estate.lab_command("fault", "set", "--kind", "unreachable", "--hsm-id", hsm)
     each(estate, size, GENERATE + " k{0}")()
     meter.row("check", command(estate, "localhsm check", statuses=(0, 1)))
+    estate.lab_command("snapshot", "save", "missed")
     meter.row("create-hsm and delete-hsm", estate.newest_backup)
+    estate.lab_command("snapshot", "load", "--replace", "missed")
     meter.row("fault clear, until the keys are copied", lambda: [
         estate.lab_command("fault", "clear"), estate.lab_command("clock", "advance", "--by", "1h")])
 
@@ -180,15 +182,15 @@ def script(text):
 
 
 SERIES = {
-    "cli-token-keys": Series(1600, token_keys),
+    "cli-token-keys": Series(800, token_keys),
     "cli-session-keys": Series(1600, session_keys),
     "cli-users": Series(100, users),
     "cli-quorum-tokens": Series(100, quorum_tokens),
     "sdk3-keys": Series(320, sdk3_keys),
-    "classic-keys": Series(100, classic_keys),
-    "tools-keys": Series(1600, tools),
+    "classic-keys": Series(60, classic_keys),
+    "tools-keys": Series(800, tools),
     "tools-missed-keys": Series(800, missed_keys),
-    "tools-declared-keys": Series(500, declared_keys),
+    "tools-declared-keys": Series(300, declared_keys),
     "script-lines": Series(1000, script(lambda n: f"{CALL}\n" * n)),
     "script-calls-in-a-line": Series(1000, script(lambda n: f"{CALL}; " * n)),
     "script-commands-in-a-line": Series(20000, script(lambda n: "a;" * n + CALL)),

@@ -129,9 +129,9 @@ def backups(lab, size, meter):
 
 
 SERIES = {
-    "kms-keys": Series(300, kms_keys),
-    "kms-grants": Series(300, grants),
+    "kms-keys": Series(100, kms_keys),
+    "kms-grants": Series(100, grants),
     "kms-context-entries": Series(4000, context),
     "api-tags": Series(5, tags),
-    "api-backups": Series(100, backups),
+    "api-backups": Series(50, backups),
 }

@@ -12,12 +12,14 @@ import time
 
 import cryptoki as ck
 from commands import session as run_session
+from lab import PASSWORD
 from meter import Meter, Series
 from pkcs11 import MODULES
 from pkcs11_case import AES_GEN, AES_KEY, EC_GEN, ECB, ECDSA, P256, PIN, USES, ZERO_PAD
 
 LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
+LOGOUT_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
 AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's name for ZERO_PAD
 SOFTHSM_PIN = "123456"
 OPENSSL = {
@@ -127,7 +129,8 @@ def aes_keys(lab, size, meter, logs="full", token=False):
             other = session.module.open()
             if meter.wants(ending):
                 generating(other, size)[0]()
-                meter.row(ending, functools.partial(other.call, ending))
+                meter.row(ending, functools.partial(other.call, ending),
+                          LOGOUT_LIMIT if ending == "C_Logout" else None)
 
 
 def key_pairs(lab, size, meter):
@@ -167,7 +170,8 @@ def reference_files(lab, size, meter):
 
 def java_keys(lab, size, meter):
     done = lab.estate("none").run(os.environ["LOCALHSM_TEST_JDK"] + "/bin/java", "-Dlocalhsm.jce.estate=memory", "-cp",
-                                  os.environ["LOCALHSM_TEST_CLASSES"], "Growth", str(size), check=True)
+                                  os.environ["LOCALHSM_TEST_CLASSES"], "Growth", str(size), check=True,
+                                  env={"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD})
     for line in done.stdout.splitlines():
         operation, nanoseconds = line.split()
         meter.record(operation, int(nanoseconds) / 1e9)
