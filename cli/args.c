@@ -33,6 +33,11 @@ const char *args_text(const struct args *args, unsigned option)
 	return value ? value->text : NULL;
 }
 
+const char *args_default(const struct args *args, unsigned option)
+{
+	return table_option(args->command, option)->default_text;
+}
+
 const char *args_typed(const struct args *args, unsigned option)
 {
 	const struct value *value = given_value(args, option);

@@ -6,6 +6,7 @@
 #include "base/secret.h"
 #include "base/visible.h"
 #include "cli/confusable.h"
+#include "cli/fold.h"
 #include "cli/input.h"
 #include "cli/keyboard.h"
 #include "cli/output.h"
@@ -183,11 +184,16 @@ int context_ask_line(
 	return rc;
 }
 
-/* Whatever the text holds, it stays on its line. */
+/* Whatever the text holds, it begins no line of its own. */
 static void append_said(const char *kind, const char *text, struct bytes *out)
 {
-	bytes_append_format(out, "%s: ", kind);
-	visible_append_line(out, text);
+	struct bytes line = BYTES_INIT;
+
+	bytes_append_format(&line, "%s: ", kind);
+	visible_append_line(&line, text);
+	fold_message(&line);
+	bytes_append_text(out, bytes_text(&line));
+	bytes_done(&line);
 }
 
 static void write_lines(const struct bytes *lines)
@@ -276,8 +282,13 @@ void context_warn_lines_after(struct command_context *context, const char *text,
 
 void context_hint_after(struct command_context *context, const char *text)
 {
+	context_hint_lines_after(context, text, "");
+}
+
+void context_hint_lines_after(struct command_context *context, const char *text, const char *lines)
+{
 	if (isatty(STDERR_FILENO))
-		say_after(context, "Hint", text, "");
+		say_after(context, "Hint", text, lines);
 }
 
 void context_progress(

@@ -8,6 +8,7 @@
 #include "base/reword.h"
 #include "cli/answer.h"
 #include "cli/confusable.h"
+#include "cli/fold.h"
 #include "cli/input.h"
 #include "cli/misplaced.h"
 #include "cli/output.h"
@@ -73,6 +74,13 @@ static void write_message(struct bytes *message)
 	output_message(bytes_text(message), message->len);
 }
 
+static void write_error(const struct shell *shell, const char *path, struct bytes *message)
+{
+	if (shell->program->folds_errors && style_of_path(shell->program, path) != &style_aws)
+		fold_message(message);
+	write_message(message);
+}
+
 /* Whether the error decides how the program exits, and is no failure of the program itself. */
 static bool is_refusal_status(const struct shell *shell, const struct error *error)
 {
@@ -86,7 +94,7 @@ static int show_error(struct shell *shell, const struct answer_format *format, c
 	struct bytes answer = BYTES_INIT, message = BYTES_INIT;
 	int status = render_error(shell->program, format, path, error, &answer, &message);
 
-	write_message(&message);
+	write_error(shell, path, &message);
 	status = shell_write(shell, &answer, status);
 	if (answer.len > 0 && format->has_envelope && is_refusal_status(shell, error) &&
 	    !guess_holds(GUESS_CLI_EXIT_STATUS))
@@ -115,7 +123,7 @@ static int refuse(struct shell *shell, const struct words *words, const struct p
 	    shell->program, words, parsed, shell->context.interactive, &message, &start);
 
 	record_refusal(shell, bytes_failed(&message) ? "" : bytes_text(&message) + start);
-	write_message(&message);
+	write_error(shell, parsed->path, &message);
 	bytes_done(&message);
 	return status;
 }

@@ -12,7 +12,7 @@ const struct answer_format *format_of_command(const struct command *command)
 	static const struct answer_format *const formats[] = {
 	    [ANSWER_CLOUDHSM] = &format_envelope,
 	    [ANSWER_AWS] = &format_aws,
-	    [ANSWER_TABLE] = &format_table,
+	    [ANSWER_TEXT] = &format_text,
 	    [ANSWER_SILENT] = &format_silent,
 	    [ANSWER_LINES] = &format_lines,
 	};
@@ -29,9 +29,9 @@ const struct answer_format *format_of_path(const struct program *program, const 
 
 const struct answer_format *format_of_args(const struct args *args)
 {
-	const struct answer_format *format = format_of_command(args->command);
+	const struct command *command = args->command;
 
-	return format->choose ? format->choose(args) : format;
+	return command->is_text && command->is_text(args) ? &format_text : format_of_command(command);
 }
 
 int render_body(const struct args *args UNUSED, struct reply *reply, struct bytes *out,

@@ -24,11 +24,8 @@ struct answer_format {
 	bool shows_partial;    /* the answer so far is shown if the command fails */
 	bool takes_all_errors; /* even those of CLASS_API and CLASS_START */
 	bool has_free_syntax;  /* options have any spelling, and any word may be a password */
-	const char *man_note;  /* a line for ANSWER, or NULL */
 	const struct exit_status *statuses; /* in place of the usual ones, up to {NULL}; or NULL */
 
-	/* Returns the format that the options ask for. */
-	const struct answer_format *(*choose)(const struct args *args);
 	/* Checks the added options, before the command checks its own. */
 	int (*check)(const struct args *args, struct error *err);
 	/* Called before prepare, and after run. end gets a NULL err after success. */
@@ -42,8 +39,8 @@ struct answer_format {
 	    struct bytes *out);
 };
 
-extern const struct answer_format format_envelope, format_table, format_rows, format_silent,
-    format_aws, format_lines;
+extern const struct answer_format format_envelope, format_text, format_silent, format_aws,
+    format_lines;
 
 const struct answer_format *format_of_command(const struct command *command);
 /* The format of errors in the words, which come before any choice. */

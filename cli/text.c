@@ -3,13 +3,22 @@
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "cli/terminal.h"
 
 #include <stdbool.h>
 #include <string.h>
+#include <unistd.h>
 
 size_t text_width(const char *text)
 {
 	return utf8_count(text, strlen(text));
+}
+
+size_t text_columns(void)
+{
+	const size_t columns = terminal_columns(STDOUT_FILENO);
+
+	return columns > 0 && columns < TEXT_COLUMNS ? columns : TEXT_COLUMNS;
 }
 
 void text_indent(struct bytes *out, size_t count)
@@ -20,13 +29,14 @@ void text_indent(struct bytes *out, size_t count)
 
 void text_wrap(struct bytes *out, const char *text, size_t column, size_t indent)
 {
+	const size_t columns = text_columns();
 	bool first = true;
 
 	for (text += strspn(text, " "); *text != '\0'; text += strspn(text, " ")) {
 		size_t len = strcspn(text, " ");
 		size_t width = utf8_count(text, len);
 
-		if (!first && column + 1 + width > TEXT_COLUMNS) {
+		if (!first && column + 1 + width > columns) {
 			bytes_append_char(out, '\n');
 			text_indent(out, indent);
 			column = indent;

@@ -1,4 +1,4 @@
-/* Plain text for a terminal: 80 columns, words whole, characters of UTF-8 counted as one column. */
+/* Plain text for a terminal: words stay whole, and a character of UTF-8 counts as one column. */
 #ifndef LOCALHSM_CLI_TEXT_H
 #define LOCALHSM_CLI_TEXT_H
 
@@ -8,6 +8,8 @@ struct bytes;
 
 #define TEXT_COLUMNS 80
 
+/* Where text is wrapped: at TEXT_COLUMNS, or earlier on a narrow terminal. */
+size_t text_columns(void);
 /* The columns that text takes. */
 size_t text_width(const char *text);
 /* Appends count blanks. */

@@ -1516,10 +1516,10 @@ summarize() {
 	say ''
 	if $dry_run; then
 		say "Dry run: nothing was changed. ${count[failed]} keys would fail," \
-			"and the plan leaves ${count[left]}."
+			"and the plan leaves ${count[left]} behind."
 	else
 		say "Keys: ${count[moved]} moved, ${count[failed]} failed, ${count[unproved]} not proved," \
-			"${count[pending]} not reached, ${count[left]} left by the plan. See $csv"
+			"${count[pending]} not reached, ${count[left]} left behind. See $csv"
 	fi
 	for text in "${notes[@]}"; do
 		say "- $text"

@@ -288,11 +288,12 @@ void man_answer(const struct command *command, struct bytes *out)
 		bytes_append_text(out,
 		    "The answer is a JSON object of this form.\n"
 		    "On failure error_code is 1, and data is a string that says why.\n");
+		if (command->is_text)
+			bytes_append_text(
+			    out, "With any other format, errors are text on standard error.\n");
 		bytes_append_text(&tree, "error_code: number\n");
 		append_node(command->reply, "data", 0, &tree);
 	}
-	if (format->man_note)
-		bytes_append_text(out, format->man_note);
 	man_literal(bytes_text(&tree), out);
 	bytes_done(&tree);
 }

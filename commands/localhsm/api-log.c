@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/time.h"
+#include "base/visible.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/roles.h"
@@ -10,6 +11,7 @@
 #include "commands/localhsm/aws/answer.h"
 #include "commands/localhsm/lab-time.h"
 #include "commands/localhsm/log-gap.h"
+#include "commands/localhsm/output.h"
 #include "json/json.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
@@ -17,7 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum option { OPT_EVENT_NAME, OPT_SINCE, OPT_LIMIT };
+enum option { OPT_EVENT_NAME, OPT_SINCE, OPT_LIMIT, OPT_OUTPUT };
 
 /* The names of all operations, and of what KMS does by itself, that begin with word. */
 static void complete_names(
@@ -47,6 +49,8 @@ static void complete_names(
 	}
 }
 
+static const struct option_choice formats[] = {FORMATS_BASIC};
+
 static const struct option_spec options[] = {
     [OPT_EVENT_NAME] =
 	{
@@ -55,14 +59,7 @@ static const struct option_spec options[] = {
 	    .complete = complete_names,
 	    .help = "Print only calls of this operation, such as CreateHsm",
 	},
-    [OPT_SINCE] =
-	{
-	    .name = "since",
-	    .type = OPTION_STRING,
-	    .metavar = "TIME",
-	    .flags = OPTION_NOT_EMPTY,
-	    .help = "Time of the first call to print, in UTC: 2026-12-01T09:30:00Z or 2026-12-01",
-	},
+    [OPT_SINCE] = SINCE_OPTION("calls"),
     [OPT_LIMIT] =
 	{
 	    .name = "limit",
@@ -72,11 +69,13 @@ static const struct option_spec options[] = {
 	    .max = UINT32_MAX,
 	    .help = "Print at most this many calls, the newest ones",
 	},
+    [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
 static const struct example examples[] = {
     {"Print all recorded calls", "api-log"},
     {"Print the last call that deleted an HSM", "api-log --event-name DeleteHsm --limit 1"},
+    {"Print a line for each call of the last ten minutes", "api-log --since 10m --output text"},
 };
 
 static const struct reply_node identity_fields[] = {
@@ -138,6 +137,28 @@ static int reply_record(void *to, const char *record, struct error *err)
 	return reply_is_lost(to) ? error_raise(err, ERR_INTERRUPTED) : 0;
 }
 
+/* The columns are fixed, so that no record has to be kept. */
+#define ROW "%-20s  %-14s %-8.*s  %-22s  %s"
+
+static int put_row(void *to, const char *record, struct error *err)
+{
+	char reason[160], row[256];
+	struct json *call = json_parse(record, strlen(record), reason, sizeof(reason));
+	const char *source, *refusal;
+
+	if (!call)
+		return error_raise(err, ERR_MEMORY);
+	source = json_text(call, "eventSource");
+	refusal = json_member(call, "errorCode") ? json_text(call, "errorCode") : "ok";
+	(void)snprintf(row, sizeof(row), ROW, json_text(call, "eventTime"),
+	    json_text(call, "awsRegion"), (int)strcspn(source, "."), source,
+	    json_text(call, "eventName"), refusal);
+	bytes_append_char(to, '\n');
+	visible_append_line(to, row);
+	json_free(call);
+	return 0;
+}
+
 static void clear_if_same(void *name, const char *candidate)
 {
 	const char **unknown = name;
@@ -158,10 +179,10 @@ static int check(const struct args *args, struct error *err)
 		    "invalid value '%s' for '--event-name <EVENT_NAME>': give an operation of "
 		    "cloudhsmv2, kms or cloudhsm, such as CreateHsm or Sign",
 		    unknown);
-	return since ? lab_time_read(since, &time, err) : 0;
+	return since ? lab_since_read(since, 0, &time, err) : 0;
 }
 
-/* After the records, because the cap may drop some while a slow reader reads. */
+/* After the records, because the cap may drop some while a slow reader reads. reply may be NULL. */
 static int reply_missing(
     struct command_context *context, struct reply *reply, int64_t since, struct error *err)
 {
@@ -178,8 +199,11 @@ static int reply_missing(
 	log_gap_reply(context, reply, &gap, "Read-only calls");
 	if (before == 0)
 		return 0;
-	reply_string(reply, "dropped-before", time_format(before, TIME_RFC3339, time));
-	reply_number(reply, "cap", API_LOG_MAX);
+	time_format(before, TIME_RFC3339, time);
+	if (reply) {
+		reply_string(reply, "dropped-before", time);
+		reply_number(reply, "cap", API_LOG_MAX);
+	}
 	(void)snprintf(hint, sizeof(hint),
 	    "The record keeps at most %d calls. It has dropped the oldest, up to %s.", API_LOG_MAX,
 	    time);
@@ -196,22 +220,28 @@ static int run(struct command_context *context, const struct args *args, struct 
 	    .newest = args_number(args, OPT_LIMIT, 0),
 	};
 	struct app *app = context->app;
-	int rc = since ? lab_time_read(since, &filter.since, err) : 0;
+	struct output output;
+	int rc = since ? lab_since_read(since, estate_now(app->host.estate), &filter.since, err) : 0;
 
 	if (rc != 0)
 		return rc;
-	reply_object(reply, NULL);
-	reply_long_array(reply, "Records");
-	rc = api_log_read(app->host.estate, &filter, reply_record, reply, err);
-	reply_end(reply);
+	output = output_begin(args, reply);
+	if (output.format == OUTPUT_JSON) {
+		reply_long_array(reply, "Records");
+		rc = api_log_read(app->host.estate, &filter, reply_record, reply, err);
+		reply_end(reply);
+	} else {
+		bytes_append_format(&output.text, ROW, "TIME", "REGION", -1, "SERVICE", "CALL", "RESULT");
+		rc = api_log_read(app->host.estate, &filter, put_row, &output.text, err);
+	}
 	/* The shell reports a failed write, unless the reader has only left. */
 	if (reply_is_lost(reply)) {
 		error_clear(err);
 		rc = 0;
 	} else if (rc == 0) {
-		rc = reply_missing(context, reply, api_log_since(app->host.estate, &filter), err);
+		rc = reply_missing(context, output.format == OUTPUT_JSON ? reply : NULL, api_log_since(app->host.estate, &filter), err);
 	}
-	reply_end(reply);
+	output_end(&output, reply);
 	return rc;
 }
 
@@ -222,7 +252,7 @@ const struct command command_api_log = {
 	"Prints the API calls of all services in all regions as AWS CloudTrail records them, "
 	"oldest first. Calls that were refused are printed, too, and so are the events DeleteKey "
 	"and DeleteExpiredKeyMaterial of KMS. Certificates and policies are shown as they were "
-	"given. jq .data turns the answer into a CloudTrail log file.\n\n"
+	"given. jq .data turns the answer into a CloudTrail log file. As text, each call is one line.\n\n"
 	"Some calls are not recorded: those that the program refuses before they reach the "
 	"service, and those that failed because the estate is damaged. Each page that is "
 	"fetched counts as one call. up makes its cluster without such calls, and leaves no "
@@ -243,6 +273,7 @@ const struct command command_api_log = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .needs = NEEDS_ESTATE,
     .check = check,
     .run = run,

@@ -24,6 +24,8 @@
 
 enum option { OPT_CLUSTER_ID, OPT_HSM_ID, OPT_SINCE, OPT_LIMIT, OPT_OUTPUT };
 
+static const struct option_choice formats[] = {FORMATS_BASIC};
+
 static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] =
 	{
@@ -43,18 +45,14 @@ static const struct option_spec options[] = {
 		    "the cluster are included",
 	    .flags = OPTION_NOT_EMPTY,
 	},
-    [OPT_SINCE] = {.name = "since",
-	.type = OPTION_STRING,
-	.metavar = "TIME",
-	.help = "Print only events since then, by the estate's clock: a duration such as 10m, or a "
-		"time in UTC such as 2026-12-01 or 2026-12-01T09:30:00Z"},
+    [OPT_SINCE] = SINCE_OPTION("events"),
     [OPT_LIMIT] = {.name = "limit",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = UINT32_MAX,
 	.help = "Print at most this many events, the newest ones"},
-    [OPT_OUTPUT] = OUTPUT_TABLE_OPTION,
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
@@ -150,7 +148,7 @@ static int reply_event(struct reply *reply, const struct audit_event *event, str
 
 static void put_row(const struct audit_event *event, struct bytes *out)
 {
-	const bool has_marks = output_is_terminal(), is_red = has_marks && event->has_failed;
+	const bool is_red = event->has_failed && output_is_terminal();
 	char time[TIME_TEXT_SIZE], subject[USERNAME_MAX + 1], row[256];
 
 	(void)snprintf(subject, sizeof(subject), "%s", *event->username ? event->username : "-");
@@ -163,36 +161,21 @@ static void put_row(const struct audit_event *event, struct bytes *out)
 	(void)snprintf(row, sizeof(row), ROW, time_format(event->at, "%T", time), event->hsm_id,
 	    *event->actor ? event->actor : "-", event->what, subject,
 	    event->has_failed ? "failed" : "ok");
-	bytes_append_format(out, "\n%s%s", has_marks ? SCREEN_UNBROKEN : "",
-	    is_red ? screen_colour(PAGE_BAD) : "");
+	bytes_append_format(out, "\n%s", is_red ? screen_colour(PAGE_BAD) : "");
 	visible_append_line(out, row);
 	bytes_append_text(out, is_red ? SCREEN_PLAIN : "");
 }
 
-static void reply_table(struct reply *reply, const struct audit_event *events, size_t count)
+static void put_table(const struct audit_event *events, size_t count, struct bytes *out)
 {
-	struct bytes text = BYTES_INIT;
 	char day[TIME_TEXT_SIZE];
 
-	bytes_append_format(&text, ROW, "TIME", "HSM", "USER", "WHAT", "SUBJECT", "RESULT");
+	bytes_append_format(out, ROW, "TIME", "HSM", "USER", "WHAT", "SUBJECT", "RESULT");
 	for (size_t i = 0; i < count; i++) {
 		if (i == 0 || events[i].at / USEC_PER_DAY != events[i - 1].at / USEC_PER_DAY)
-			bytes_append_format(&text, "\n%s", time_format(events[i].at, "%F UTC", day));
-		put_row(&events[i], &text);
+			bytes_append_format(out, "\n%s", time_format(events[i].at, "%F UTC", day));
+		put_row(&events[i], out);
 	}
-	output_fit(&text);
-	reply_document(reply, &text);
-}
-
-static int read_since(struct estate *estate, const char *text, int64_t *since, struct error *err)
-{
-	if (lab_span_read(text, since, NULL) == 0)
-		*since = estate_now(estate) - *since;
-	else if (lab_time_read(text, since, NULL) != 0)
-		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s': --since takes a duration such as 10m, or a time in UTC "
-		    "such as 2026-12-01 or 2026-12-01T09:30:00Z", text);
-	return 0;
 }
 
 /* Moves the events to print to the front. The clock may have been set back between any two. */
@@ -209,6 +192,13 @@ static size_t choose(struct audit_event *events, size_t count, int64_t since, ui
 	return count - first;
 }
 
+static int check(const struct args *args, struct error *err)
+{
+	int64_t since;
+
+	return args_has(args, OPT_SINCE) ? lab_since_read(args_text(args, OPT_SINCE), 0, &since, err) : 0;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -218,11 +208,12 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
 	struct cluster_choice choice;
 	struct log_gap gap = {.exists = false};
+	struct output output;
 	int64_t since = 0, first;
 	int rc = cluster_choose(app->host.estate, "--cluster-id", &choice, &cluster_id, err);
 
 	if (rc == 0 && args_has(args, OPT_SINCE))
-		rc = read_since(app->host.estate, args_text(args, OPT_SINCE), &since, err);
+		rc = lab_since_read(args_text(args, OPT_SINCE), estate_now(app->host.estate), &since, err);
 	if (rc == 0)
 		rc = estate_audit_log(app->host.estate, cluster_id, args_text(args, OPT_HSM_ID),
 		    &events, &count, err);
@@ -232,19 +223,17 @@ static int run(struct command_context *context, const struct args *args, struct 
 	first = count > 0 ? events[0].at : INT64_MAX;
 	rc = estate_log_gap(app->host.estate, first > since ? first : since, &gap, err);
 	count = choose(events, count, since, args_number(args, OPT_LIMIT, UINT64_MAX));
-	if (output_wants_table(args, OPT_OUTPUT)) {
-		reply_table(reply, events, count);
-		log_gap_reply(context, NULL, &gap, "Session keys");
-		free(events);
-		return rc;
+	output = output_begin(args, reply);
+	if (output.format == OUTPUT_JSON) {
+		reply_array(reply, "events");
+		for (size_t i = 0; rc == 0 && i < count; i++)
+			rc = reply_event(reply, &events[i], err);
+		reply_end(reply);
+	} else {
+		put_table(events, count, &output.text);
 	}
-	reply_object(reply, NULL);
-	reply_array(reply, "events");
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = reply_event(reply, &events[i], err);
-	reply_end(reply);
-	log_gap_reply(context, reply, &gap, "Session keys");
-	reply_end(reply);
+	log_gap_reply(context, output.format == OUTPUT_JSON ? reply : NULL, &gap, "Session keys");
+	output_end(&output, reply);
 	free(events);
 	return rc;
 }
@@ -288,6 +277,8 @@ const struct command command_audit_log = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .needs = NEEDS_ESTATE,
+    .check = check,
     .run = run,
 };

@@ -9,6 +9,7 @@
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/output.h"
+#include "lab/verdict.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 
@@ -22,6 +23,8 @@ static const struct option_choice thresholds[] = {
     [SEVERITY_CRITICAL] = {"critical", "Something is unusable now, or locked out"},
     [SEVERITIES] = {"never", "Only report"},
 };
+
+static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
     [OPT_LISTS] = {.name = "lists",
@@ -44,12 +47,13 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help = "Findings that you accept, one a line: RULE SUBJECT REASON"},
-    [OPT_OUTPUT] = OUTPUT_OPTION(OUTPUT_CSV, "Format of the answer"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
     {"Check all clusters of the estate", "check"},
     {"Write a page for a review", "check --fail-on never --output html"},
+    {"Show each rule as a test in a CI system", "check --output junit"},
 };
 
 static const struct reply_node finding_fields[] = {{"rule", REPLY_STRING},
@@ -73,7 +77,7 @@ static const struct reply_node unused_node = OBJECT_NODE("", unused_fields);
 static const struct reply_node count_fields[] = {{"critical", REPLY_NUMBER},
     {"warning", REPLY_NUMBER}, {"advice", REPLY_NUMBER}, {"ignored", REPLY_NUMBER}};
 /* The last members are in the order of enum check_list. */
-static const struct reply_node members[] = {{"passed", REPLY_BOOL}, {"verdict", REPLY_STRING},
+static const struct reply_node members[] = {VERDICT_FIELDS, {"verdict", REPLY_STRING},
     OBJECT_NODE("counts", count_fields), LIST_NODE("clusters", &cluster_node),
     LIST_NODE("findings", &finding_node), LIST_NODE("ignored", &ignored_node),
     LIST_NODE("not-checked", &omission_node), LIST_NODE("unused-ignores", &unused_node)};
@@ -115,7 +119,7 @@ static void fill(struct reply *reply, const struct check_result *result)
 {
 	char date[TIME_TEXT_SIZE];
 
-	reply_bool(reply, "passed", result->has_passed);
+	verdict_write_json(reply_members(reply), result->has_passed, result->verdict);
 	reply_string(reply, "verdict", result->verdict);
 	reply_object(reply, "counts");
 	for (size_t i = 0; i < SEVERITIES; i++)
@@ -185,16 +189,16 @@ static int run(struct command_context *context, const struct args *args, struct 
 		    args_has(args, OPT_CLUSTER_ID) ? result.report.clusters[0].cluster_id : NULL,
 		    fail_on < 0 ? SEVERITY_CRITICAL : (enum severity)fail_on, err);
 	if (rc == 0) {
-		struct output output = output_begin(args, OPT_OUTPUT, reply);
+		struct output output = output_begin(args, reply);
 
 		if (output.format == OUTPUT_JSON)
 			fill(reply, &result);
 		else if (output.format == OUTPUT_CSV)
 			check_write_csv(&output.text, &result, output_is_terminal());
+		else if (output.format == OUTPUT_JUNIT)
+			check_write_junit(&output.text, &result);
 		else
-			check_write_page(&output.text, &result, output.form, output.is_screen);
-		if (output.is_screen)
-			output_fit(&output.text);
+			check_write_page(&output.text, &result, output.medium);
 		output_end(&output, reply);
 		context_set_status(context, result.has_passed ? 0 : 1);
 	}
@@ -232,6 +236,7 @@ const struct command command_check = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Checking the clusters",
     .section = {"RULES", write_rules},
     .run = run,

@@ -37,7 +37,7 @@ static const struct option_spec advance_options[] = {
 	    .name = "by",
 	    .type = OPTION_STRING,
 	    .metavar = "SPAN",
-	    .help = "Amount of time, like 90s, 10m, 23h59m or 7d; units are w, d, h, m and s",
+	    .help = "Amount of time, like 90s, 10m, 23h59m or 7d; units are w, d, h, m, s and ms",
 	    .flags = OPTION_REQUIRED,
 	},
 };

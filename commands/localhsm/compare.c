@@ -11,12 +11,16 @@
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
+#include "commands/localhsm/output.h"
+#include "lab/verdict.h"
 #include "localhsm/config.h"
 #include "localhsm/snapshot.h"
 
 #include <string.h>
 
-enum option { OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID, OPT_SOURCE_SNAPSHOT, OPT_DELETE };
+enum option { OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID, OPT_SOURCE_SNAPSHOT, OPT_DELETE, OPT_CHECK, OPT_OUTPUT };
+
+static const struct option_choice formats[] = {FORMATS_PAGE};
 
 static const struct option_spec options[] = {
     [OPT_SOURCE_CLUSTER_ID] =
@@ -50,6 +54,10 @@ static const struct option_spec options[] = {
 	    .type = OPTION_FLAG,
 	    .help = "Also show commands that delete the last copy of a key",
 	},
+    [OPT_CHECK] = {.name = "check",
+	.type = OPTION_FLAG,
+	.help = "Exit with status 1 unless the clusters are equal"},
+    [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
 static const struct example examples[] = {
@@ -77,6 +85,7 @@ static const struct reply_node difference_fields[] = {
 static const struct reply_node difference_node = OBJECT_NODE("", difference_fields);
 
 static const struct reply_node members[] = {
+    VERDICT_FIELDS,
     {.name = "source-cluster-id", .type = REPLY_STRING},
     {.name = "destination-cluster-id", .type = REPLY_STRING},
     {.name = "clones", .type = REPLY_BOOL},
@@ -113,8 +122,10 @@ static int compare(struct host *host, struct compare_request *request,
 {
 	struct estate *source = request->source_estate ? request->source_estate : host->estate;
 	const bool names_both = request->source_id && request->destination_id;
-	int rc =
-	    cluster_choose(source, "--source-cluster-id", &choices[0], &request->source_id, err);
+	int rc = request->source_estate && request->source_id
+		     ? estate_try_name(source, &choices[0], &request->source_id, err)
+		     : cluster_choose(
+			   source, "--source-cluster-id", &choices[0], &request->source_id, err);
 
 	if (rc != 0 && request->source_estate)
 		error_prefix(err, "--source-snapshot");
@@ -150,6 +161,22 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	return rc;
 }
 
+static int show(const struct args *args, const struct compare_request *request,
+    const struct comparison *comparison, struct reply *reply, struct error *err)
+{
+	struct output output = output_begin(args, reply);
+	int rc = 0;
+
+	if (output.format == OUTPUT_JSON) {
+		verdict_write_json(reply_members(reply), comparison->count == 0, compare_summary(comparison).text);
+		rc = compare_write_json(reply_members(reply), comparison, request, err);
+	} else {
+		compare_write_page(&output.text, comparison, request, output.medium);
+	}
+	output_end(&output, reply);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -172,9 +199,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 		 : compare(&app->host, &request, choices, &comparison, err);
 	if (rc != 0)
 		return rc;
-	reply_object(reply, NULL);
-	rc = compare_write_json(reply_members(reply), &comparison, &request, err);
-	reply_end(reply);
+	rc = show(args, &request, &comparison, reply, err);
+	if (args_has(args, OPT_CHECK) && comparison.count > 0) {
+		context_warn_after(context, compare_summary(&comparison).text);
+		context_set_status(context, 1);
+	}
 	comparison_done(&comparison);
 	return rc;
 }
@@ -234,14 +263,14 @@ const struct command command_compare = {
 	"jq -r '.data.differences[].command // empty' prints the commands, for cloudhsm-cli "
 	"interactive, bash or zsh. Labels with line breaks or invisible characters are written "
 	"in $'', which dash and other plain POSIX shells do not support. The exit status is 0 "
-	"if the clusters could be compared, equal or not. In a script, test for equality with "
-	"jq -e .data.equal.",
+	"if the clusters could be compared, equal or not, unless you give --check.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Comparing the clusters",
     .needs = NEEDS_ESTATE,
     .check = check,

@@ -9,6 +9,7 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/commands.h"
 #include "commands/localhsm/output.h"
+#include "lab/verdict.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,11 +19,13 @@
 
 enum option { OPT_OUTPUT };
 
-static const struct option_spec options[] = {[OPT_OUTPUT] = OUTPUT_TABLE_OPTION};
+static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_JUNIT};
+
+static const struct option_spec options[] = {[OPT_OUTPUT] = OUTPUT_OPTION(formats)};
 
 static const struct example examples[] = {
     {"Check this host", "doctor"},
-    {"Print a line for each check into the log of a CI job", "doctor --output table"},
+    {"Print a line for each check into the log of a CI job", "doctor --output text"},
 };
 
 static const struct reply_node check_fields[] = {
@@ -35,6 +38,7 @@ static const struct reply_node check_fields[] = {
 static const struct reply_node check_node[] = {OBJECT_NODE("", check_fields)};
 
 static const struct reply_node members[] = {
+    VERDICT_FIELDS,
     {.name = "healthy", .type = REPLY_BOOL},
     LIST_NODE("checks", check_node),
     {.name = "verdict", .type = REPLY_STRING},
@@ -118,7 +122,7 @@ static int examine(struct host *host, struct diagnosis *diagnosis, struct error 
 static void show_json(
     const struct diagnosis *diagnosis, bool is_healthy, const char *verdict, struct reply *reply)
 {
-	reply_object(reply, NULL);
+	verdict_write_json(reply_members(reply), is_healthy, verdict);
 	reply_bool(reply, "healthy", is_healthy);
 	reply_array(reply, "checks");
 	for (size_t i = 0; i < diagnosis->n_findings; i++) {
@@ -134,25 +138,21 @@ static void show_json(
 	}
 	reply_end(reply);
 	reply_string(reply, "verdict", verdict);
-	reply_end(reply);
 }
 
-static void show_lines(const struct diagnosis *diagnosis, const char *verdict, struct reply *reply)
+static void show_lines(const struct diagnosis *diagnosis, const char *verdict, struct bytes *text)
 {
-	struct bytes text = BYTES_INIT;
-
 	for (size_t i = 0; i < diagnosis->n_findings; i++) {
 		const struct doctor_finding *finding = &diagnosis->findings[i];
 
 		bytes_append_format(
-		    &text, "%-8s %-17s ", result_names[finding->result], finding->check);
-		visible_append_line(&text, bytes_text(&finding->message));
-		bytes_append_char(&text, '\n');
+		    text, "%-8s %-17s ", result_names[finding->result], finding->check);
+		visible_append_line(text, bytes_text(&finding->message));
+		bytes_append_char(text, '\n');
 		if (finding->command.len > 0)
-			bytes_append_format(&text, "%9s%s\n", "", bytes_text(&finding->command));
+			bytes_append_format(text, "%9s%s\n", "", bytes_text(&finding->command));
 	}
-	bytes_append_format(&text, "\n%s\n", verdict);
-	reply_document(reply, &text);
+	bytes_append_format(text, "\n%s\n", verdict);
 }
 
 static void put_finding(struct bytes *text, const struct doctor_finding *finding)
@@ -178,22 +178,19 @@ static void put_finding(struct bytes *text, const struct doctor_finding *finding
 }
 
 /* The worst comes last, because the end stays in view. */
-static void show_screen(const struct diagnosis *diagnosis, const char *verdict, struct reply *reply)
+static void show_screen(const struct diagnosis *diagnosis, const char *verdict, struct bytes *text)
 {
-	struct bytes text = BYTES_INIT;
 	enum page_tone tone = PAGE_GOOD;
 
 	for (enum doctor_result result = DOCTOR_OK; result <= DOCTOR_BROKEN; result++) {
 		for (size_t i = 0; i < diagnosis->n_findings; i++) {
 			if (diagnosis->findings[i].result != result)
 				continue;
-			put_finding(&text, &diagnosis->findings[i]);
+			put_finding(text, &diagnosis->findings[i]);
 			tone = result >= DOCTOR_WARNING ? tones[result] : tone;
 		}
 	}
-	bytes_append_format(&text, "\n%s%s" SCREEN_PLAIN, screen_colour(tone), verdict);
-	output_fit(&text);
-	reply_document(reply, &text);
+	bytes_append_format(text, "\n%s%s" SCREEN_PLAIN, screen_colour(tone), verdict);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -204,6 +201,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const int rc = examine(&app->host, &diagnosis, err);
 	const size_t *counts = diagnosis.counts;
 	const bool is_healthy = counts[DOCTOR_BROKEN] == 0;
+	struct output output;
 	char verdict[128];
 
 	if (rc != 0) {
@@ -213,12 +211,16 @@ static int run(struct command_context *context, const struct args *args, struct 
 	(void)snprintf(verdict, sizeof(verdict), "This host is %s: %zu broken, %zu warning%s.",
 	    is_healthy ? "healthy" : "not healthy", counts[DOCTOR_BROKEN], counts[DOCTOR_WARNING],
 	    counts[DOCTOR_WARNING] == 1 ? "" : "s");
-	if (!output_wants_table(args, OPT_OUTPUT))
+	output = output_begin(args, reply);
+	if (output.format == OUTPUT_JSON)
 		show_json(&diagnosis, is_healthy, verdict, reply);
-	else if (output_is_terminal())
-		show_screen(&diagnosis, verdict, reply);
+	else if (output.format == OUTPUT_JUNIT)
+		doctor_write_junit(&output.text, &diagnosis, verdict);
+	else if (output.medium.columns > 0)
+		show_screen(&diagnosis, verdict, &output.text);
 	else
-		show_lines(&diagnosis, verdict, reply);
+		show_lines(&diagnosis, verdict, &output.text);
+	output_end(&output, reply);
 	context_set_status(context, is_healthy ? 0 : 1);
 	diagnosis_done(&diagnosis);
 	return 0;
@@ -251,6 +253,7 @@ const struct command command_doctor = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Checking this host",
     .run = run,
 };

@@ -1,6 +1,8 @@
 /* The members of drill's answer. */
 #include "commands/localhsm/drill-reply.h"
 
+#include "lab/verdict.h"
+
 static const struct reply_node count_fields[] = {
     {.name = "same", .type = REPLY_NUMBER},
     {.name = "recovered", .type = REPLY_NUMBER},
@@ -51,8 +53,7 @@ static const struct reply_node trial_fields[] = {
 static const struct reply_node trial_node = OBJECT_NODE("", trial_fields);
 
 static const struct reply_node members[] = {
-    {.name = "passed", .type = REPLY_BOOL},
-    {.name = "summary", .type = REPLY_STRING},
+    VERDICT_FIELDS,
     {.name = "command", .type = REPLY_STRING},
     OBJECT_NODE("counts", count_fields),
     {.name = "changes", .type = REPLY_NUMBER},

@@ -12,6 +12,7 @@
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/drill-reply.h"
+#include "commands/localhsm/lab-time.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/run-estate.h"
 #include "commands/localhsm/network.h"
@@ -22,7 +23,6 @@
 #include "localhsm/snapshot.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,13 +43,16 @@ enum option {
 	OPT_OUTPUT,
 };
 
-/* From DRILL_RECOVERED on. */
+/* From DRILL_RECOVERED to DRILL_VERDICTS. */
 static const struct option_choice verdicts[] = {
     {"recovered", "Also if a run failed, and the second run repaired it"},
     {"stuck", "Also if the command failed twice"},
     {"silent", "If the status was 0 and the end differs, or key material is lost"},
     {"lost", "Only if key material is lost"},
+    {"never", "Only report"},
 };
+
+static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
     [OPT_COMMAND] = {.type = OPTION_LIST,
@@ -85,12 +88,10 @@ static const struct option_spec options[] = {
 	.default_text = "silent",
 	.help = "The mildest verdict that makes the exit status 1"},
     [OPT_TIMEOUT] = {.name = "timeout",
-	.type = OPTION_U64,
-	.metavar = "SECONDS",
-	.min = 1,
-	.max = 86400,
-	.default_text = "600 for a clean run; for a trial, 10 more than ten times the clean run's",
-	.help = "End a run after this time"},
+	.type = OPTION_STRING,
+	.metavar = "SPAN",
+	.default_text = "10m for a clean run; for a trial, 10s more than ten times the clean run's",
+	.help = "End a run after this time, like 90s or 10m. A bare number counts seconds"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -98,7 +99,7 @@ static const struct option_spec options[] = {
 	.max = 1000000,
 	.default_text = "100",
 	.help = "Refuse a current directory that is larger. Each trial gets a copy of it"},
-    [OPT_OUTPUT] = OUTPUT_OPTION(OUTPUT_HTML, "Format of the answer"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
@@ -107,6 +108,21 @@ static const struct example examples[] = {
     {"Repeat one trial, and show the command's output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
+
+/* *seconds stays as it is without the option. */
+static int read_timeout(const struct args *args, unsigned *seconds, struct error *err)
+{
+	const char *text = args_text(args, OPT_TIMEOUT);
+
+	return text ? lab_timeout_read(text, seconds, err) : 0;
+}
+
+static int check(const struct args *args, struct error *err)
+{
+	unsigned seconds;
+
+	return read_timeout(args, &seconds, err);
+}
 
 /* *path stays NULL if the user has no estate. */
 static int save_own_estate(struct app *app, const struct scratch *scratch, char buffer[PATH_MAX],
@@ -191,7 +207,6 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .jobs = (unsigned)args_number(args, OPT_JOBS, count_processors()),
 	    .tries_all = args_has(args, OPT_ALL),
 	    .only = args_text(args, OPT_ONLY),
-	    .limit_seconds = (unsigned)args_number(args, OPT_TIMEOUT, 0),
 	    .copy_megabytes = args_number(args, OPT_MAX_COPY, COPY_MEGABYTES),
 	};
 	int rc;
@@ -199,7 +214,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 	if (!request.program)
 		return error_raisef(err, ERR_RUN, "Cannot find localhsm: %s", strerror(errno));
 	request.words = args_list(args, OPT_COMMAND, &request.n_words);
-	rc = drill_run(&request, drill, &explanation, err);
+	rc = read_timeout(args, &request.limit_seconds, err);
+	if (rc == 0)
+		rc = drill_run(&request, drill, &explanation, err);
 	say_lines(context, &explanation);
 	bytes_done(&explanation);
 	return rc;
@@ -208,20 +225,16 @@ static int run_trials(struct command_context *context, const struct args *args,
 /* The options that decide how a trial ends. */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
+	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_TIMEOUT, OPT_MAX_COPY};
 	size_t count;
 	const char *const *words = args_list(args, OPT_COMMAND, &count);
 
 	quoted_append_words(before, "localhsm", "drill");
-	for (enum option option = OPT_SNAPSHOT; option <= OPT_APPLY; option++) {
-		if (!args_has(args, option))
+	for (size_t i = 0; i < ARRAY_LENGTH(repeated); i++) {
+		if (!args_has(args, repeated[i]))
 			continue;
-		bytes_append_format(before, " --%s", options[option].name);
-		quoted_append_words(before, args_text(args, option));
-	}
-	for (enum option option = OPT_TIMEOUT; option <= OPT_MAX_COPY; option++) {
-		if (args_has(args, option))
-			bytes_append_format(before, " --%s %" PRIu64, options[option].name,
-			    args_number(args, option, 0));
+		bytes_append_format(before, " --%s", options[repeated[i]].name);
+		quoted_append_words(before, args_text(args, repeated[i]));
 	}
 	bytes_append_text(after, "--");
 	for (size_t i = 0; i < count; i++)
@@ -231,14 +244,13 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 static int show(struct command_context *context, const struct args *args, const struct drill *drill,
     struct reply *reply, struct error *err)
 {
-	struct output output = output_begin(args, OPT_OUTPUT, reply);
+	struct output output = output_begin(args, reply);
 	const int fail_on = args_choice(args, OPT_FAIL_ON);
 	struct bytes before = BYTES_INIT, after = BYTES_INIT;
 	struct drill_view view = {
 	    .drill = drill,
 	    .shows_output = args_has(args, OPT_ONLY),
 	    .fail_on = fail_on < 0 ? DRILL_SILENT : (enum drill_verdict)(DRILL_RECOVERED + fail_on),
-	    .is_screen = output.is_screen,
 	};
 	int rc = 0;
 
@@ -249,10 +261,10 @@ static int show(struct command_context *context, const struct args *args, const 
 		rc = error_raise(err, ERR_MEMORY);
 	else if (output.format == OUTPUT_JSON)
 		rc = drill_write_json(&view, reply_members(reply), err);
+	else if (output.format == OUTPUT_JUNIT)
+		drill_write_junit(&view, &output.text);
 	else
-		drill_write_page(&view, output.form, &output.text);
-	if (output.is_screen)
-		output_fit(&output.text);
+		drill_write_page(&view, output.medium, &output.text);
 	output_end(&output, reply);
 	if (rc == 0 && !drill_passes(&view))
 		context_set_status(context, 1);
@@ -326,7 +338,9 @@ const struct command command_drill = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &drill_reply,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .flags = COMMAND_PRIVATE,
     .progress = "Preparing the drill",
+    .check = check,
     .run = run,
 };

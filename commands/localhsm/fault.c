@@ -10,6 +10,7 @@
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
+#include "commands/localhsm/lab-time.h"
 #include "lab/luna.h"
 #include "localhsm/estate.h"
 
@@ -154,24 +155,15 @@ static const struct reply_node clear_answer = OBJECT_NODE("", clear_members);
 
 static int read_delay(const char *text, uint32_t *milliseconds, struct error *err)
 {
-	static const struct {
-		const char *name;
-		unsigned milliseconds;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}};
-	size_t digits = strspn(text, "0123456789");
-	unsigned long long count = strtoull(text, NULL, 10);
+	int64_t span = 0;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(units); i++) {
-		if (strcmp(text + digits, units[i].name) == 0 && count > 0 &&
-		    count <= DELAY_MAX / units[i].milliseconds) {
-			*milliseconds = (uint32_t)count * units[i].milliseconds;
-			return 0;
-		}
-	}
-	return error_raisef(err, ERR_USAGE,
-	    "invalid value '%s' for '--delay <SPAN>': use a whole number and ms, s or m, from 1ms "
-	    "to 60m",
-	    text);
+	if (lab_span_read(text, &span, NULL) != 0 || span == 0 || span / 1000 > DELAY_MAX)
+		return error_raisef(err, ERR_USAGE,
+		    "invalid value '%s' for '--delay <SPAN>': use a span such as 250ms, 5s or 1m30s, "
+		    "from 1ms to 60m",
+		    text);
+	*milliseconds = (uint32_t)(span / 1000);
+	return 0;
 }
 
 static int check_target(const struct args *args, struct error *err)

@@ -113,9 +113,7 @@ static int check_estate(struct joining *joining, struct error *err)
 		    "A client cannot use %s yet. Give the cluster an HSM, and initialize it",
 		    bytes_text(&joining->skipped));
 	if (joining->cluster_id)
-		return error_raisef(err, ERR_JOIN,
-		    "The estate at %s has no cluster %s. Run 'localhsm status' to see its clusters",
-		    estate, joining->cluster_id);
+		return cluster_refuse_unknown(joining->cluster_id, err);
 	return error_raisef(err, ERR_JOIN,
 	    "The estate at %s has no cluster. Run 'localhsm up' to make one", estate);
 }

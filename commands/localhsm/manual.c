@@ -14,6 +14,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"PGPASSFILE, PGPASSWORD, PGSERVICE, PGSSLMODE\tThese and the other variables of libpq "
 	"complete the address of a shared estate. Those that choose the server, the database, the "
 	"role or the session's options count as they were at share or join.\n"
+	"COLUMNS\tThe width to which text is folded on a terminal. Without it, the terminal's own.\n"
 	"LOCALHSM_SECRET_ACCESS_KEY\tThe secret that clients of serve must sign with.\n"
 	"AWS_REGION, AWS_DEFAULT_REGION\tThe region, if --region is not given. The default is the "
 	"profile's region, or us-east-1.\n"
@@ -28,11 +29,23 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"directory, the program refuses to run, and prints the command that keeps it, such as sudo "
 	"-E."},
     {"CLUSTER NAMES",
-	"A cluster's name is its tag Name, which apply sets and status shows. An option that takes "
+	"A cluster's name is its tag Name, which apply and up --name set, and status shows. An option that takes "
 	"a cluster's id also takes its name, in any region, and with --lists if the lists have the "
 	"tag. An id wins over a name. If several clusters have the name, the command fails and "
 	"lists their ids. cloudhsmv2, kms, cloudhsm-cli and the configure programs take only ids, "
 	"as on AWS."},
+    {"OUTPUT",
+	"In localhsm's own commands, --output table is the same as text. Unless the output is "
+	"JSON, errors are text on standard error.\n\n"
+	"The JSON of check, doctor, verify, drill, parity, compare and plan has the verdict in "
+	"data.passed, and one sentence in data.summary. A command that could not judge has an "
+	"error in place of both. passed is true if the exit status is 0; for compare and plan, if "
+	"it would be 0 with --check.\n\n"
+	"With --output junit, each rule of check, each check of doctor, each key, user and finding "
+	"of verify, and each trial of drill is a test. It fails if it makes the exit status 1. It "
+	"is skipped if it was ignored, left behind, or not checked in full. A milder finding "
+	"passes, and is the test's output. If a command has no test, or fails and no test does, a "
+	"test named verdict has its summary."},
     {"AWS CLI",
 	"The operations of cloudhsmv2 and kms take the same options and give the same output as "
 	"AWS CLI. localhsm-kms(1) lists those of kms. Global options can also come first, as in "

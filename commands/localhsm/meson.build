@@ -71,6 +71,7 @@ sources = files(
   'set/caller.c',
   'set/journal.c',
   'set/quota.c',
+  'set/show.c',
   'set/word.c',
 )
 sources += embed.process(root / 'scripts/migrate.sh', extra_args: 'migrate_sh')

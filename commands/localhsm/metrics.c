@@ -11,8 +11,6 @@ static const struct example examples[] = {
     {"Print the metrics of all HSMs", "metrics"},
 };
 
-static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
-
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
 {
@@ -36,8 +34,7 @@ const struct command command_metrics = {
 	"While serve runs, they are also available at /metrics.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_TEXT,
     .needs = NEEDS_ESTATE,
     .run = run,
 };

@@ -1,65 +1,72 @@
 /* Chooses between a document and JSON, by --output and the terminal. */
 #include "commands/localhsm/output.h"
 
+#include "base/text.h"
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "cli/terminal.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-const struct option_choice output_choices[] = {
-    [OUTPUT_TEXT] = {"text", "For a terminal"},
-    [OUTPUT_MARKDOWN] = {"markdown", "For a ticket"},
-    [OUTPUT_JSON] = {"json", "For a script"},
-    [OUTPUT_HTML] = {"html", "One file for a browser"},
-    [OUTPUT_CSV] = {"csv", "Only the rows, for a spreadsheet"},
-};
-
-const struct option_choice output_table_choices[] = {
-    {.value = "table", .aliases = (const char *const[]){"text", NULL}},
-    {.value = "json"},
-};
+const char *const output_text_aliases[] = {"table", NULL};
 
 bool output_is_terminal(void)
 {
 	return isatty(STDOUT_FILENO) == 1;
 }
 
-bool output_wants_table(const struct args *args, unsigned option)
+enum output_format output_format(const struct args *args)
 {
-	return args_has(args, option) ? args_choice(args, option) == 0 : output_is_terminal();
+	static const char *const names[] = {[OUTPUT_TEXT] = "text",
+	    [OUTPUT_MARKDOWN] = "markdown",
+	    [OUTPUT_JSON] = "json",
+	    [OUTPUT_HTML] = "html",
+	    [OUTPUT_CSV] = "csv",
+	    [OUTPUT_JUNIT] = "junit"};
+	const unsigned option = args_option(args, "output");
+	const char *name =
+	    args_has(args, option) ? args_text(args, option) : args_default(args, option);
+	const size_t format = text_index(name, names, ARRAY_LENGTH(names));
+
+	if (format < ARRAY_LENGTH(names))
+		return (enum output_format)format;
+	return output_is_terminal() ? OUTPUT_TEXT : OUTPUT_JSON;
 }
 
-void output_fit(struct bytes *text)
+bool output_is_text(const struct args *args)
+{
+	return output_format(args) != OUTPUT_JSON;
+}
+
+struct output output_begin(const struct args *args, struct reply *reply)
+{
+	struct output output = {.format = output_format(args), .text = BYTES_INIT};
+	const size_t columns = terminal_columns(STDOUT_FILENO);
+
+	if (output.format == OUTPUT_JSON)
+		reply_object(reply, NULL);
+	else if (output.format == OUTPUT_MARKDOWN)
+		output.medium.form = PAGE_MARKDOWN;
+	else if (output.format == OUTPUT_HTML)
+		output.medium.form = PAGE_HTML;
+	else if (output.format == OUTPUT_TEXT && output_is_terminal())
+		output.medium.columns = columns > 0 ? columns : SCREEN_COLUMNS;
+	return output;
+}
+
+static bool has_colour(void)
 {
 	const char *refusal = getenv("NO_COLOR"), *terminal = getenv("TERM");
 
-	if (output_is_terminal())
-		screen_fit(text,
-		    !(refusal && refusal[0] != '\0') && terminal && strcmp(terminal, "dumb") != 0);
-}
-
-struct output output_begin(const struct args *args, unsigned option, struct reply *reply)
-{
-	static const enum page_form forms[ARRAY_LENGTH(output_choices)] = {
-	    PAGE_TEXT, PAGE_MARKDOWN, [OUTPUT_HTML] = PAGE_HTML};
-	const int choice = args_choice(args, option);
-	struct output output = {.text = BYTES_INIT};
-
-	if (choice >= 0)
-		output.format = (enum output_format)choice;
-	else
-		output.format = output_is_terminal() ? OUTPUT_TEXT : OUTPUT_JSON;
-	output.form = forms[output.format];
-	output.is_screen = output_is_terminal() && output.format == OUTPUT_TEXT;
-	if (output.format == OUTPUT_JSON)
-		reply_object(reply, NULL);
-	return output;
+	return !(refusal && refusal[0] != '\0') && terminal && strcmp(terminal, "dumb") != 0;
 }
 
 void output_end(struct output *output, struct reply *reply)
 {
+	if (output->medium.columns > 0)
+		screen_fit(&output->text, output->medium.columns, has_colour());
 	if (output->format == OUTPUT_JSON)
 		reply_end(reply);
 	else

@@ -1,4 +1,4 @@
-/* The option --output of the commands that answer with a document or with JSON. */
+/* The option --output of localhsm's own commands, and the documents that it asks for. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 #define LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 
@@ -6,41 +6,61 @@
 #include "cli/command.h"
 #include "lab/document.h"
 
-/* A command offers them up to the last_format of its option. */
-enum output_format { OUTPUT_TEXT, OUTPUT_MARKDOWN, OUTPUT_JSON, OUTPUT_HTML, OUTPUT_CSV };
+enum output_format {
+	OUTPUT_TEXT,
+	OUTPUT_MARKDOWN,
+	OUTPUT_JSON,
+	OUTPUT_HTML,
+	OUTPUT_CSV,
+	OUTPUT_JUNIT
+};
 
-extern const struct option_choice output_choices[];
+extern const char *const output_text_aliases[];
 
-#define OUTPUT_OPTION(last_format, help_text)                                                      \
+/* Each command offers FORMATS_BASIC or FORMATS_PAGE, and may add others. */
+#define FORMATS_BASIC                                                                              \
+	{"text", "For people", output_text_aliases},                                               \
 	{                                                                                          \
-		.name = "output", .type = OPTION_ENUM, .choices = output_choices,                  \
-		.n_choices = (last_format) + 1,                                                    \
-		.default_text = "text on a terminal, otherwise json", .help = (help_text)          \
+		"json", "For a script"                                                             \
+	}
+#define FORMATS_PAGE FORMATS_BASIC, {"markdown", "For a ticket"}, FORMAT_HTML
+#define FORMAT_HTML                                                                                \
+	{                                                                                          \
+		"html", "One file for a browser"                                                   \
+	}
+#define FORMAT_CSV                                                                                 \
+	{                                                                                          \
+		"csv", "Only the rows, for a spreadsheet"                                          \
+	}
+#define FORMAT_JUNIT                                                                               \
+	{                                                                                          \
+		"junit", "JUnit XML, for the test report of a CI system"                           \
 	}
 
-/* The same option of a command that answers with a table or with JSON. */
-extern const struct option_choice output_table_choices[2];
-
-#define OUTPUT_TABLE_OPTION                                                                        \
+#define OUTPUT_OPTION_OF(formats, otherwise)                                                       \
 	{                                                                                          \
-		.name = "output", CHOICES(output_table_choices),                                   \
-		.default_text = "table on a terminal, json otherwise", .help = "Output format"     \
+		.name = "output", CHOICES(formats), .default_text = (otherwise),                   \
+		.help = "Format of the answer"                                                     \
 	}
-bool output_wants_table(const struct args *args, unsigned option);
+#define OUTPUT_OPTION(formats) OUTPUT_OPTION_OF(formats, "text on a terminal, otherwise json")
+#define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
 
+/* For is_text of each command that has the option. */
+bool output_is_text(const struct args *args);
 bool output_is_terminal(void);
-/* On a terminal: screen_fit, with colour unless NO_COLOR or TERM forbids it. */
-void output_fit(struct bytes *text);
 
 struct output {
 	enum output_format format;
-	enum page_form form; /* of a page */
-	bool is_screen;      /* text on a terminal */
+	struct page_medium medium; /* of a page */
 	struct bytes text;
 };
 
-/* Between these two, a command writes JSON to reply_members, and a page or CSV to text. */
-struct output output_begin(const struct args *args, unsigned option, struct reply *reply);
+enum output_format output_format(const struct args *args);
+/*
+ * Between these two, a command writes JSON to reply_members, and any other format to text. Text for
+ * a terminal may have the marks of screen_fit.
+ */
+struct output output_begin(const struct args *args, struct reply *reply);
 void output_end(struct output *output, struct reply *reply);
 
 #endif

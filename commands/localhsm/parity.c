@@ -11,6 +11,7 @@
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/output.h"
+#include "lab/verdict.h"
 #include "commands/localhsm/environment.h"
 #include "commands/localhsm/run-estate.h"
 #include "commands/localhsm/network.h"
@@ -31,12 +32,14 @@ extern const char probe_sh[], parity_sh[];
 
 enum option { OPT_FILE, OPT_OUTPUT };
 
+static const struct option_choice formats[] = {FORMATS_PAGE};
+
 static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	.help = "The recording that the probe has written"},
-    [OPT_OUTPUT] = OUTPUT_OPTION(OUTPUT_JSON, "Format of the answer"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
@@ -66,7 +69,7 @@ static const struct reply_node step_fields[] = {{"step", REPLY_STRING}, {"verdic
     LIST_NODE("leniencies", &text_node)};
 static const struct reply_node step_node = OBJECT_NODE("", step_fields);
 
-static const struct reply_node members[] = {{"summary", REPLY_STRING}, {"self-check", REPLY_BOOL},
+static const struct reply_node members[] = {VERDICT_FIELDS, {"self-check", REPLY_BOOL},
     {"date", REPLY_STRING}, {"client", REPLY_STRING}, {"probe", REPLY_STRING},
     {"hsm-type", REPLY_STRING}, {"mode", REPLY_STRING}, {"level", REPLY_NUMBER},
     {"hsms", REPLY_NUMBER}, {"compared", REPLY_NUMBER}, {"same-outcome", REPLY_NUMBER},
@@ -209,12 +212,12 @@ static int measure(struct command_context *context, const struct recording *ther
 
 static void show(const struct json *report, const struct args *args, struct reply *reply)
 {
-	struct output output = output_begin(args, OPT_OUTPUT, reply);
+	struct output output = output_begin(args, reply);
 
 	if (output.format == OUTPUT_JSON)
 		parity_write_json(reply_members(reply), report);
 	else
-		parity_write_page(&output.text, report, output.form);
+		parity_write_page(&output.text, report, output.medium);
 	output_end(&output, reply);
 }
 
@@ -231,8 +234,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = measure(context, &there, &report, err);
 	if (rc == 0) {
 		show(report, args, reply);
-		context_set_status(context, json_number(json_member(report, "same-outcome")) <
-						json_number(json_member(report, "compared")));
+		context_set_status(context, json_bool(json_member(report, "passed")) ? 0 : 1);
 	}
 	json_free(report);
 	recording_done(&there);
@@ -259,6 +261,7 @@ const struct command command_parity = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Probing a local cluster",
     .run = run,
 };

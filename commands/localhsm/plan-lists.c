@@ -50,7 +50,7 @@ static int check_is_listed(const struct lists *lists, const char *id, struct err
 			return 0;
 	}
 	rc = error_raisef(err, ERR_PLAN,
-	    "The lists show no cluster %s, only %s. Collect it too, with --cluster-id", id,
+	    "There is no cluster %s in the lists, only %s. Collect it too, with --cluster-id", id,
 	    list_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;

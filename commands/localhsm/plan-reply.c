@@ -1,6 +1,8 @@
 /* The members of plan's answer, which are also those of plan.json. */
 #include "commands/localhsm/plan-reply.h"
 
+#include "lab/verdict.h"
+
 #include "localhsm/key-table.h"
 
 #define STRING(member)                                                                             \
@@ -134,6 +136,7 @@ static const struct reply_node user_fields[] = {STRING("username"), STRING("role
 static const struct reply_node user_node = OBJECT_NODE("", user_fields);
 
 static const struct reply_node members[] = {
+    VERDICT_FIELDS,
     NUMBER("format"),
     STRING("date"),
     BOOL("complete"),

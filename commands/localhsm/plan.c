@@ -56,6 +56,8 @@ static const struct option_choice usages[] = {
 /* In the order of enum hash_function, after SHA-1. */
 static const struct option_choice hashes[] = {{"sha224"}, {"sha256"}, {"sha384"}, {"sha512"}};
 
+static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
+
 static const struct option_spec options[] = {
     [OPT_LISTS] = {.name = "lists",
 	.type = OPTION_PATH,
@@ -102,7 +104,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_LIST,
 	.help = "Selects keys as in key list: by key-reference=0x<HEX>, or by one or more "
 		"attr.<KEY_ATTRIBUTE>=<VALUE> that must all match"},
-    [OPT_OUTPUT] = OUTPUT_OPTION(OUTPUT_CSV, "Format of the plan"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
 	.help = "Exit with status 1 if a key cannot move, the plan is incomplete or needs a repair "
@@ -187,14 +189,14 @@ static struct plan_request request_of(const struct args *args)
 
 static void show(const struct plan *plan, const struct args *args, struct reply *reply)
 {
-	struct output output = output_begin(args, OPT_OUTPUT, reply);
+	struct output output = output_begin(args, reply);
 
 	if (output.format == OUTPUT_JSON)
 		plan_write_json(reply_long_members(reply), plan);
 	else if (output.format == OUTPUT_CSV)
 		plan_write_csv(&output.text, plan, output_is_terminal());
 	else
-		plan_write_page(&output.text, plan, output.form);
+		plan_write_page(&output.text, plan, output.medium);
 	output_end(&output, reply);
 }
 
@@ -205,14 +207,15 @@ static void advise_rehearsal(
 
 	bytes_append_format(
 	    &script, "%s%s/" RUNBOOK_SCRIPT, *directory == '-' ? "./" : "", directory);
-	bytes_append_text(&hint,
-	    plan->is_from_lists ? "Run 'localhsm twin' on the lists, and then rehearse it with: "
-				: "Rehearse it with: ");
-	bytes_append_text(&hint, "localhsm run -- bash ");
+	bytes_append_text(&hint, "\n  localhsm run -- bash ");
 	quoted_append_word(&hint, bytes_text(&script));
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
-		context_hint_after(context, bytes_text(&hint));
+		context_hint_lines_after(context,
+		    plan->is_from_lists
+			? "Run 'localhsm twin' on the lists, and then rehearse it with:"
+			: "Rehearse it with:",
+		    bytes_text(&hint));
 	bytes_done(&script);
 	bytes_done(&hint);
 }
@@ -238,14 +241,11 @@ static void warn_of_gaps(struct command_context *context, const struct plan *pla
 static void conclude(
     struct command_context *context, const struct args *args, const struct plan *plan)
 {
-	/* A mistyped filter must not pass a check. */
-	const bool is_doubtful =
-	    plan->gaps > 0 || plan->needs_repair || (plan->n_keys == 0 && plan->total_keys > 0);
-	const bool fails = args_has(args, OPT_CHECK) && (is_doubtful || !plan_moves_all(plan));
+	const bool fails = args_has(args, OPT_CHECK) && !plan_passes(plan);
 	struct bytes summary = BYTES_INIT;
 
 	plan_write_summary(&summary, plan);
-	if (fails || is_doubtful)
+	if (fails || plan_is_doubtful(plan))
 		context_warn_after(context, bytes_text(&summary));
 	else if (plan->n_keys + plan->n_users > ROWS_IN_SIGHT)
 		context_hint_after(context, bytes_text(&summary));
@@ -341,6 +341,7 @@ const struct command command_plan = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &plan_reply,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Planning",
     .check = check,
     .run = run,

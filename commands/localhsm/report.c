@@ -21,9 +21,10 @@
 
 enum option { OPT_OUTPUT, OPT_ALL, OPT_PRICE, OPT_CALLS_PER_SECOND };
 
+static const struct option_choice formats[] = {FORMATS_PAGE};
+
 static const struct option_spec options[] = {
-    [OPT_OUTPUT] =
-	OUTPUT_OPTION(OUTPUT_HTML, "Format of the report. JSON has each command, with its answer"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_ALL] =
 	{
 	    .name = "all",
@@ -250,12 +251,12 @@ static int check(const struct args *args, struct error *err)
 
 static void show(const struct rehearsal *rehearsal, const struct args *args, struct reply *reply)
 {
-	struct output output = output_begin(args, OPT_OUTPUT, reply);
+	struct output output = output_begin(args, reply);
 
 	if (output.format == OUTPUT_JSON)
 		rehearsal_write_json(reply_members(reply), rehearsal);
 	else
-		rehearsal_write_page(&output.text, rehearsal, output.form);
+		rehearsal_write_page(&output.text, rehearsal, output.medium);
 	output_end(&output, reply);
 }
 
@@ -289,7 +290,7 @@ const struct command command_report = {
 	"follows the key material, so it does not matter which program moved the keys.\n\n"
 	"The details list every key, the guesses about AWS that the rehearsal relied on, and "
 	"the refusals. The log of commands comes last. A long log is summed up by kind, unless "
-	"you give --all.\n\n"
+	"you give --all. JSON has each command, with its answer.\n\n"
 	"In strict mode a backup, a new HSM and a migration in place copy one HSM. If the HSMs "
 	"disagreed, lost names what that one lacked.\n\n"
 	"A twin has made-up key material, so check values and public keys in the log are not "
@@ -305,6 +306,7 @@ const struct command command_report = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .needs = NEEDS_ESTATE,
     .check = check,
     .run = run,

@@ -74,8 +74,6 @@ static const struct example examples[] = {
     {"Print them for another port", "serve --print-env --port 8080"},
 };
 
-static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
-
 /* Options */
 
 static int read_addresses(
@@ -357,10 +355,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		print_environment(context, args, &addresses.items[0], reply);
 		return 0;
 	}
-	rc = serve(context, args, &addresses, err);
-	if (rc == 0)
-		reply_document(reply, &(struct bytes)BYTES_INIT);
-	return rc;
+	return serve(context, args, &addresses, err);
 }
 
 const struct command command_serve = {
@@ -391,8 +386,7 @@ const struct command command_serve = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_TEXT,
     .flags = COMMAND_PRIVATE_INPUT,
     .check = check,
     .run = run,

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/reply.h"
-#include "cli/rows.h"
 #include "commands/common/aws-settings.h"
 #include "commands/common/complete-place.h"
 #include "commands/common/roles.h"
@@ -25,7 +24,9 @@
 /* How many inconsistent users and keys the JSON lists without --all. Each key has to be opened. */
 #define JSON_ITEMS_MAX 100
 
-enum option { OPT_REGION, OPT_ALL };
+enum option { OPT_REGION, OPT_ALL, OPT_OUTPUT };
+
+static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_HTML};
 
 static const struct option_spec options[] = {
     [OPT_REGION] = {.name = "region",
@@ -35,6 +36,7 @@ static const struct option_spec options[] = {
 	.default_text = "as in AWS CLI",
 	.help = "Region whose clusters and subnets are shown"},
     [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Do not cut long lists"},
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
@@ -190,7 +192,7 @@ static int read_status(struct estate *estate, const struct config *config, const
 	struct status_query query = {.region = view->region, .config = config};
 	int rc = estate_subnets(estate, &view->subnets, &view->n_subnets, err);
 
-	query.inconsistent.limit = rows_are_wanted(args) ? SCREEN_LIST_MAX : JSON_ITEMS_MAX;
+	query.inconsistent.limit = output_is_text(args) ? SCREEN_LIST_MAX : JSON_ITEMS_MAX;
 	if (args_has(args, OPT_ALL))
 		query.inconsistent.limit = UINT64_MAX;
 	return rc == 0 ? status_read(estate, &query, &view->status, err) : rc;
@@ -199,24 +201,21 @@ static int read_status(struct estate *estate, const struct config *config, const
 static int show(struct command_context *context, struct estate *estate,
     const struct status_view *view, const struct args *args, struct reply *reply, struct error *err)
 {
-	struct bytes text = BYTES_INIT;
+	struct output output;
 	struct share_view share;
 	int rc = share_describe(view->location, &share, err);
 
 	if (rc != 0)
 		return rc;
-	if (!rows_are_wanted(args)) {
-		reply_object(reply, NULL);
+	output = output_begin(args, reply);
+	if (output.format == OUTPUT_JSON) {
 		status_write_json(reply_members(reply), view);
 		sharing_reply_fill(reply, &share);
-		reply_end(reply);
-		leftover_report(context, context->app, estate, NULL);
-		return 0;
+	} else {
+		status_screen(&output.text, view, &share, args_has(args, OPT_ALL));
 	}
-	status_screen(&text, view, &share, args_has(args, OPT_ALL));
-	leftover_report(context, context->app, estate, output_is_terminal() ? &text : NULL);
-	output_fit(&text);
-	reply_document(reply, &text);
+	leftover_report(context, context->app, estate, output.medium.columns > 0 ? &output.text : NULL);
+	output_end(&output, reply);
 	return 0;
 }
 
@@ -251,7 +250,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		return rc;
 	if (config_load(app->host.home.client, &app->host.config, NULL) != 0)
 		app->host.config = NULL;
-	if (html_is_wanted(args))
+	if (output_format(args) == OUTPUT_HTML)
 		return draw(&app->host, args, reply, err);
 	view.region = estate_chosen_region(estate);
 	rc = read_status(estate, app->host.config, args, &view, err);
@@ -277,7 +276,7 @@ const struct command command_status = {
 	"The state of a cluster is what AWS would report. Its health says whether clients can use "
 	"it: ok, inconsistent, impaired, locked-out, one-hsm, unreachable, no-hsm or not-ready. "
 	"The screen names the critical findings and warnings of 'localhsm check', and the JSON "
-	"counts them. A terminal gets them last, in colour unless NO_COLOR is set; a pipe gets them with their cluster. A cluster has a name if it has the tag Name, which apply sets.\n\n"
+	"counts them. A terminal gets them last, in colour unless NO_COLOR is set; a pipe gets them with their cluster. A cluster has a name if it has the tag Name, which apply and up --name set.\n\n"
 	"Each user or key on which the HSMs of a cluster disagree comes with advice, and with a "
 	"command if one repairs it. Without --all, the screen shows 3 entries of a list, and the "
 	"JSON has 100 inconsistent users and keys and their total.\n\n"
@@ -289,7 +288,8 @@ const struct command command_status = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_TABLE,
+    .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .needs = NEEDS_ESTATE,
     .run = run,
 };

@@ -25,13 +25,7 @@ static const struct command_group groups[] = {
     {"snapshot", "Save the estate to a file, and load it again"},
     {"clock", "Show and set the time of the estate"},
     {"fault", "Give HSMs faults, and clear them"},
-    {"set", "Change a setting of the estate"},
-    {"set journal", "Turn the command journal on or off"},
-    {"set lag", "Choose how long the control plane takes"},
-    {"set logs", "Choose whether to log what changes nothing"},
-    {"set password-cost", "Choose how long it takes to check a password"},
-    {"set sdk3-dialect", "Choose which builds of the tools of Client SDK 3 are imitated"},
-    {"set strict", "Choose whether to refuse what only localhsm accepts"},
+    {"set", "Show or change a setting of the estate"},
 };
 
 static const struct example start[] = {
@@ -78,7 +72,6 @@ static const struct mistake mistakes[] = {
     {"plan *", "--source-cluster-id <CLUSTER_ID>, --lists <DIR>"},
     {"compare *", "--source-cluster-id <CLUSTER_ID> --destination-cluster-id <CLUSTER_ID>"},
     {"up -f", "apply <FILE>"},
-    {"up --name", "apply <FILE>; the file gives each cluster a name"},
     {"apply -f", "apply <FILE>"},
     {"apply --file", "apply <FILE>"},
     {"down -y", "--yes"},
@@ -155,6 +148,7 @@ const struct program localhsm = {
     .n_groups = ARRAY_LENGTH(groups),
     .mistakes = mistakes,
     .n_mistakes = ARRAY_LENGTH(mistakes),
+    .folds_errors = true,
     .settings = app_settings,
     .prepare = app_prepare,
     .finish = app_finish,

@@ -10,6 +10,7 @@
 #include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/commands.h"
+#include "commands/localhsm/output.h"
 #include "lab/movement.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
@@ -22,7 +23,9 @@
 
 #define WARNED_GAPS_MAX 5
 
-enum option { OPT_DIRECTORY, OPT_PASSWORD, OPT_CREDENTIALS };
+enum option { OPT_DIRECTORY, OPT_PASSWORD, OPT_CREDENTIALS, OPT_OUTPUT };
+
+static const struct option_choice formats[] = {FORMATS_PAGE};
 
 static const struct option_spec options[] = {
     [OPT_DIRECTORY] =
@@ -47,6 +50,7 @@ static const struct option_spec options[] = {
 	    .help =
 		"File of passwords, with a line such as 'crypto-user alice:secret' for each user",
 	},
+    [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
 static const struct example examples[] = {
@@ -130,7 +134,7 @@ static void show_notes(struct reply *reply, const struct lists *twin, bool gaps)
 	}
 }
 
-static void warn_of_gaps(struct command_context *context, const struct lists *twin)
+static void warn_of_gaps(struct command_context *context, const struct lists *twin, bool is_text)
 {
 	const size_t gaps = lists_count_gaps(twin, NULL);
 	char text[1024];
@@ -139,8 +143,8 @@ static void warn_of_gaps(struct command_context *context, const struct lists *tw
 		return;
 	(void)snprintf(text, sizeof(text),
 	    "The twin is incomplete: it has %zu %s. A rehearsal may pass here and fail on the real "
-	    "clusters. See \"differences\" in the answer",
-	    gaps, gaps == 1 ? "gap" : "gaps");
+	    "clusters. See \"%s\" in the answer",
+	    gaps, gaps == 1 ? "gap" : "gaps", is_text ? "Gaps" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
 		const struct lists_note *note = &twin->notes[i];
@@ -156,10 +160,9 @@ static void warn_of_gaps(struct command_context *context, const struct lists *tw
 	}
 }
 
-static void show(
+static void show_json(
     struct reply *reply, const struct lists *twin, const char *keys, const char *config)
 {
-	reply_object(reply, NULL);
 	reply_bool(reply, "complete", lists_count_gaps(twin, NULL) == 0);
 	reply_array(reply, "clusters");
 	for (size_t i = 0; i < twin->n_clusters; i++)
@@ -169,10 +172,21 @@ static void show(
 	show_notes(reply, twin, true);
 	show_notes(reply, twin, false);
 	reply_end(reply);
-	if (has_user_keys(twin))
+	if (keys)
 		reply_string(reply, "user-keys", keys);
 	reply_string(reply, "config", config);
-	reply_end(reply);
+}
+
+static void show(const struct args *args, struct reply *reply, const struct lists *twin,
+    const char *keys, const char *config)
+{
+	struct output output = output_begin(args, reply);
+
+	if (output.format == OUTPUT_JSON)
+		show_json(reply, twin, keys, config);
+	else
+		twin_write_page(&output.text, twin, keys, config, output.medium);
+	output_end(&output, reply);
 }
 
 static int take_passwords(const struct app *app, const struct args *args,
@@ -200,8 +214,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 	context_warn(context, err.text);
 }
 
-static int make(
-    struct command_context *context, struct lists *twin, struct reply *reply, struct error *err)
+static int make(struct command_context *context, const struct args *args, struct lists *twin,
+    struct reply *reply, struct error *err)
 {
 	struct app *app = context->app;
 	char *keys = path_join(app->host.home.estate, KEPT_KEYS_DIRECTORY);
@@ -220,9 +234,10 @@ static int make(
 	if (rc == ERR_INTERRUPTED)
 		rc = error_raise(err, ERR_LAB, "Interrupted. No cluster was made");
 	if (rc == 0) {
-		warn_of_gaps(context, twin);
+		warn_of_gaps(context, twin, output_is_text(args));
 		start_journal(context, app->host.estate);
-		show(reply, twin, keys, config_path(app->host.config));
+		show(args, reply, twin, has_user_keys(twin) ? keys : NULL,
+		    config_path(app->host.config));
 		advise_several(context, app->host.estate, app->host.config, before);
 	}
 	free(keys);
@@ -244,7 +259,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
-		rc = make(context, &twin, reply, err);
+		rc = make(context, args, &twin, reply, err);
 	lists_done(&twin);
 	twin_passwords_done(&passwords);
 	return rc;
@@ -293,6 +308,7 @@ const struct command command_twin = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .progress = "Reading the lists",
     /* Needs nothing beforehand: the lists are read before anything is opened. */
     .run = run,

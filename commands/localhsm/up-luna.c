@@ -26,10 +26,14 @@ bool up_is_luna(const struct args *args)
 int up_luna_check(const struct args *args, struct error *err)
 {
 	static const char *const own[] = {"partitions", "partition-password", "domain"};
+	static const char *const of_clusters[] = {"source-backup-id", "name"};
 
-	if (up_is_luna(args) && args_has_by_name(args, "source-backup-id"))
-		return error_raise(err, ERR_USAGE,
-		    "the argument '--source-backup-id' cannot be used with '--hsm-type luna'");
+	for (size_t i = 0; up_is_luna(args) && i < ARRAY_LENGTH(of_clusters); i++) {
+		if (args_has_by_name(args, of_clusters[i]))
+			return error_raisef(err, ERR_USAGE,
+			    "the argument '--%s' cannot be used with '--hsm-type luna'",
+			    of_clusters[i]);
+	}
 	for (size_t i = 0; !up_is_luna(args) && i < ARRAY_LENGTH(own); i++) {
 		if (args_has_by_name(args, own[i]))
 			return error_raisef(

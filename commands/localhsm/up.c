@@ -16,6 +16,7 @@
 #include "commands/localhsm/up-users.h"
 #include "lab/status.h"
 #include "lab/up.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
@@ -28,6 +29,7 @@
 #include <stdlib.h>
 
 enum option {
+	OPT_NAME,
 	OPT_HSM_TYPE,
 	OPT_MODE,
 	OPT_HSMS,
@@ -54,6 +56,10 @@ static const struct option_choice modes[] = {
 };
 
 static const struct option_spec options[] = {
+    [OPT_NAME] = {.name = "name",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Name of the cluster, which localhsm's own commands take in place of its id"},
     [OPT_HSM_TYPE] = {.name = "hsm-type",
 	CHOICES(types),
 	.default_text = "hsm2m.medium",
@@ -119,6 +125,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Make an hsm2m.medium cluster of two HSMs in FIPS mode", "up --admin-password Passw0rd!"},
+    {"Make a cluster that has a name", "up --admin-password Passw0rd! --name staging"},
     {"Make a cluster with a crypto user",
 	"up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
     {"Make a cluster where two of three admins must approve changes",
@@ -132,6 +139,7 @@ static const struct example examples[] = {
 /* Either a cluster and its configuration, or appliances. */
 static const struct reply_node members[] = {
     CLUSTER_REPLY_FIELDS(REPLY_OPTIONAL),
+    OPTIONAL_STRING("name"),
     OPTIONAL_STRING("user-keys"),
     OPTIONAL_STRING("config"),
     LUNA_REPLY_FIELD,
@@ -140,12 +148,14 @@ static const struct reply_node members[] = {
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static void show(
-    struct reply *reply, const struct cluster_view *cluster, const char *home, const char *config)
+    struct reply *reply, const struct cluster_view *cluster, const char *name, const char *home, const char *config)
 {
 	char keys[PATH_MAX];
 
 	reply_object(reply, NULL);
 	status_write_cluster(reply_members(reply), cluster);
+	if (name)
+		reply_string(reply, "name", name);
 	if (home && snprintf(keys, sizeof(keys), "%s/" KEPT_KEYS_DIRECTORY, home) > 0)
 		reply_string(reply, "user-keys", keys);
 	reply_string(reply, "config", config);
@@ -202,6 +212,8 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 		before = advice_count_clusters(app->host.config);
 		rc = open_lab(app, region, &lab, err);
 	}
+	if (rc == 0 && request->name)
+		rc = estate_check_name_is_free(lab.estate, request->name, err);
 	if (rc == 0)
 		rc = lab_make_cluster(&lab, request, &cluster, err);
 
@@ -217,7 +229,7 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 		return error_raise(err, ERR_LAB, err->text);
 	if (rc != 0)
 		return rc;
-	show(reply, &cluster, request->admins > 0 ? lab.home : NULL, config_path(app->host.config));
+	show(reply, &cluster, request->name, request->admins > 0 ? lab.home : NULL, config_path(app->host.config));
 	advise_several(context, app->host.estate, app->host.config, before);
 	leftover_report(context, app, lab.estate, NULL);
 	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
@@ -238,6 +250,10 @@ static int check(const struct args *args, struct error *err)
 				  "and one of its admins can create more";
 	const unsigned quorum = (unsigned)args_number(args, OPT_QUORUM, QUORUM_OFF);
 
+	if (args_has(args, OPT_NAME) && !cluster_name_is_plain(args_text(args, OPT_NAME)))
+		return error_raisef(err, ERR_USAGE,
+		    "invalid value '%s' for '--name <NAME>': it must be 1 to %d letters, digits, _ and -",
+		    args_text(args, OPT_NAME), CLUSTER_NAME_MAX);
 	for (unsigned i = OPT_CRYPTO_USER; i <= OPT_QUORUM; i++) {
 		if (args_has(args, i) && (up_is_luna(args) || args_has(args, OPT_SOURCE_BACKUP_ID)))
 			return error_raisef(err, ERR_USAGE, "the argument '--%s' cannot be used with %s",
@@ -263,6 +279,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	    .source_backup_id = args_text(args, OPT_SOURCE_BACKUP_ID),
 	    .hsms = args_number(args, OPT_HSMS, LAB_HSMS_DEFAULT),
 	    .password = &password,
+	    .name = args_text(args, OPT_NAME),
 	    .admins = users.admins,
 	    .quorum = (unsigned)args_number(args, OPT_QUORUM, 0),
 	};

@@ -6,9 +6,12 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/localhsm/output.h"
+#include "lab/verdict.h"
 #include "localhsm/host.h"
 
 enum option { OPT_PLAN, OPT_LISTS, OPT_RESULTS, OPT_DESTINATION_CLUSTER_ID, OPT_OUTPUT };
+
+static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
     [OPT_PLAN] = {.name = "plan",
@@ -31,7 +34,7 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "the one that the run made",
 	.help = "If the plan has a new cluster: its id or name"},
-    [OPT_OUTPUT] = OUTPUT_OPTION(OUTPUT_HTML, "Format of the answer"),
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
@@ -99,8 +102,8 @@ static const struct reply_node user_fields[] = {
 static const struct reply_node user_node = OBJECT_NODE("", user_fields);
 
 static const struct reply_node members[] = {
+    VERDICT_FIELDS,
     {"complete", REPLY_BOOL},
-    {"summary", REPLY_STRING},
     {"rehearsal", REPLY_BOOL},
     {"date", REPLY_STRING},
     OBJECT_NODE("source", side_fields),
@@ -133,11 +136,13 @@ static int run(struct command_context *context, const struct args *args, struct 
 	rc = verify_migration(&request, &verification, err);
 	if (rc != 0)
 		return rc;
-	output = output_begin(args, OPT_OUTPUT, reply);
+	output = output_begin(args, reply);
 	if (output.format == OUTPUT_JSON)
 		verify_write_json(reply_members(reply), verification);
+	else if (output.format == OUTPUT_JUNIT)
+		verify_write_junit(&output.text, verification);
 	else
-		verify_write_page(&output.text, verification, output.form);
+		verify_write_page(&output.text, verification, output.medium);
 	output_end(&output, reply);
 	if (!verify_is_complete(verification)) {
 		context_warn_after(context, verify_summary(verification));
@@ -170,5 +175,6 @@ const struct command command_verify = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
+    .is_text = output_is_text,
     .run = run,
 };

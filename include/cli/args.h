@@ -19,6 +19,8 @@ bool args_has(const struct args *args, unsigned option);
 bool args_follows_path(const struct args *args, unsigned option);
 /* NULL when not given. Borrowed, as all below. */
 const char *args_text(const struct args *args, unsigned option);
+/* What help shows as the default of an option that the command has, or NULL. */
+const char *args_default(const struct args *args, unsigned option);
 /* otherwise when not given. */
 uint64_t args_number(const struct args *args, unsigned option, uint64_t otherwise);
 /* The index into choices, or -1 when not given. */

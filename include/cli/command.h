@@ -102,14 +102,14 @@ struct example {
 
 /*
  * The shell itself adds the options that a style brings: --query, --output, --no-cli-pager and
- * --no-paginate to ANSWER_AWS, --output table|json|html to ANSWER_TABLE.
+ * --no-paginate to ANSWER_AWS.
  */
 enum answer_style {
 	ANSWER_CLOUDHSM, /* {"error_code": 0, "data": …}, two-space indent */
 	/* As AWS CLI v2: bare JSON, four-space indent; nothing if nothing was filled. Of an option
 	 * that is given more than once the last counts, and a beginning of its name will do. */
 	ANSWER_AWS,
-	ANSWER_TABLE,  /* rows of an array of objects on a terminal, else as ANSWER_CLOUDHSM */
+	ANSWER_TEXT,   /* see reply_document; errors are text on standard error */
 	ANSWER_SILENT, /* nothing on success */
 	ANSWER_LINES,  /* lines of text: see reply_print in lines.h */
 };
@@ -147,6 +147,8 @@ struct command {
 	size_t n_examples;
 	const struct reply_node *reply; /* what data is; NULL for ANSWER_SILENT */
 	enum answer_style style;
+	/* Whether these options ask for ANSWER_TEXT in place of that style. May be NULL. */
+	bool (*is_text)(const struct args *args);
 	unsigned needs; /* bits of the program; its prepare hook satisfies them */
 	unsigned roles; /* bits of the program: who may run it; 0: anybody */
 	unsigned flags;
@@ -238,6 +240,9 @@ struct program {
 	size_t n_mistakes;
 	const char *repl_prompt;             /* "aws-cloudhsm > "; NULL: no REPL */
 	const struct line_style *line_style; /* NULL: that of cloudhsm-cli */
+	/* Its errors imitate no other tool, except those of ANSWER_AWS, and are folded as hints
+	 * are. */
+	bool folds_errors;
 
 	/*
 	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers
@@ -301,7 +306,7 @@ MUST_CHECK int context_ask_line(
     struct command_context *context, const char *prompt, char **line, struct error *err);
 /* Text on standard output at once, while the command goes on. ERR_OUTPUT. */
 MUST_CHECK int context_print(struct command_context *context, const char *text, struct error *err);
-/* One line on stderr; hint only when stderr is a terminal. */
+/* One line on stderr, folded to the width of a terminal; hint only when stderr is a terminal. */
 void context_say(struct command_context *context, const char *prefix, const char *text);
 void context_warn(struct command_context *context, const char *text);
 void context_hint(struct command_context *context, const char *text);
@@ -317,8 +322,9 @@ void context_explain(struct command_context *context, const char *text);
 /* The same, below the answer, where a long one does not hide them; nothing if the command fails. */
 void context_warn_after(struct command_context *context, const char *text);
 void context_hint_after(struct command_context *context, const char *text);
-/* A warning and what stands below it: lines, each after its line break, whose words are quoted. */
+/* The same with lines below, each after its line break. Their words are quoted, and not folded. */
 void context_warn_lines_after(struct command_context *context, const char *text, const char *lines);
+void context_hint_lines_after(struct command_context *context, const char *text, const char *lines);
 /*
  * How far a command is that has a text for this (struct command): done of total, which is 0 where
  * nothing is counted. what replaces that text, and is static and ASCII as that is; NULL: it stays.

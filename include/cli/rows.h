@@ -2,16 +2,8 @@
 #ifndef LOCALHSM_CLI_ROWS_H
 #define LOCALHSM_CLI_ROWS_H
 
-#include <stdbool.h>
-
-struct args;
 struct bytes;
 struct json;
-
-/* Whether a command of ANSWER_TABLE shows a table. It may then give its own to reply_document. */
-bool rows_are_wanted(const struct args *args);
-/* Whether it must give a page of HTML to reply_document. */
-bool html_is_wanted(const struct args *args);
 
 /*
  * Appends data, without a line break at the end: each array of objects as rows under a head of

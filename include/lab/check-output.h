@@ -32,6 +32,7 @@ struct check_result {
 	struct check_ignore *ignores;
 	struct check_row *rows[CHECK_LISTS];
 	size_t n_ignores, n_rows[CHECK_LISTS], counts[SEVERITIES];
+	enum severity fail_on;
 	bool has_passed;
 	char verdict[200];
 };
@@ -42,9 +43,10 @@ MUST_CHECK int check_read_ignores(const char *path, struct check_result *result,
 MUST_CHECK int check_conclude(
     struct check_result *result, const char *cluster_id, enum severity fail_on, struct error *err);
 
-/* is_screen: the text is for screen_fit. */
 void check_write_page(
-    struct bytes *out, const struct check_result *result, enum page_form form, bool is_screen);
+    struct bytes *out, const struct check_result *result, struct page_medium medium);
 void check_write_csv(struct bytes *out, const struct check_result *result, bool for_terminal);
+/* Each cluster is a suite, and each rule a test. */
+void check_write_junit(struct bytes *out, const struct check_result *result);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "lab/document.h"
 #include "localhsm/user.h"
 
 #include <stdbool.h>
@@ -95,6 +96,12 @@ struct comparison {
 	bool has_passwords; /* password records were compared */
 };
 void comparison_done(struct comparison *comparison);
+size_t compare_count_unknown(const struct comparison *comparison);
+/* The verdict in one sentence. */
+struct compare_summary {
+	char text[160];
+};
+struct compare_summary compare_summary(const struct comparison *comparison);
 
 struct compare_request {
 	const char *source_id, *destination_id;
@@ -139,5 +146,8 @@ void compare_fix_line(const struct difference *difference, const char *source_id
 /* Writes the differences and their commands as members into an open object. ERR_MEMORY. */
 MUST_CHECK int compare_write_json(struct json_writer *out, const struct comparison *comparison,
     const struct compare_request *request, struct error *err);
+/* Appends a document. If memory runs out, out is marked as failed. */
+void compare_write_page(struct bytes *out, const struct comparison *comparison,
+    const struct compare_request *request, struct page_medium medium);
 
 #endif

@@ -64,5 +64,7 @@ struct diagnosis {
 MUST_CHECK int doctor_examine(
     const struct doctor_host *host, struct diagnosis *diagnosis, struct error *err);
 void diagnosis_done(struct diagnosis *diagnosis);
+/* Each check is a test. If memory runs out, out is marked as failed. */
+void doctor_write_junit(struct bytes *out, const struct diagnosis *diagnosis, const char *verdict);
 
 #endif

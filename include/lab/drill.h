@@ -124,18 +124,19 @@ MUST_CHECK int drill_run(const struct drill_request *request, struct drill *dril
 /* How the findings are repeated: the user's own command line around --only TRIAL. */
 struct drill_view {
 	const struct drill *drill;
-	const char *before_only; /* "localhsm drill --apply estate.json", quoted for a shell */
-	const char *after_only;  /* "-- sh rotate.sh" */
-	bool shows_output;       /* all output of each run: for --only */
-	enum drill_verdict fail_on;
-	bool is_screen; /* PAGE_TEXT for screen_fit, with the worst and the verdict last */
+	const char *before_only;    /* "localhsm drill --apply estate.json", quoted for a shell */
+	const char *after_only;     /* "-- sh rotate.sh" */
+	bool shows_output;          /* all output of each run: for --only */
+	enum drill_verdict fail_on; /* DRILL_VERDICTS: it always passes */
 };
 /* Whether every verdict is better than fail_on. */
 bool drill_passes(const struct drill_view *view);
 /* The members of "data", as commands/localhsm/drill-reply.c declares them. */
 MUST_CHECK int drill_write_json(
     const struct drill_view *view, struct json_writer *out, struct error *err);
-/* Marks out as failed if memory runs out. */
-void drill_write_page(const struct drill_view *view, enum page_form form, struct bytes *out);
+/* On a screen, the worst and the verdict come last. Marks out as failed if memory runs out. */
+void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
+/* Each trial is a test. */
+void drill_write_junit(const struct drill_view *view, struct bytes *out);
 
 #endif

@@ -38,6 +38,6 @@ MUST_CHECK int parity_compare(const struct recording *here, const struct journal
     const struct recording *there, struct json **report, struct error *err);
 /* Writes its members into the open object. */
 void parity_write_json(struct json_writer *out, const struct json *report);
-void parity_write_page(struct bytes *out, const struct json *report, enum page_form form);
+void parity_write_page(struct bytes *out, const struct json *report, struct page_medium medium);
 
 #endif

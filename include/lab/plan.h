@@ -219,6 +219,9 @@ bool plan_has_cluster(const struct plan *plan); /* as its destination, beside th
 bool plan_changes_region(const struct plan *plan);
 /* Whether it is complete, needs no repair first, and moves every selected key. */
 bool plan_moves_all(const struct plan *plan);
+/* It has gaps, needs a repair, or its filter selects nothing, perhaps because of a typo. */
+bool plan_is_doubtful(const struct plan *plan);
+bool plan_passes(const struct plan *plan); /* all keys move, without a doubt */
 
 /*
  * Plans from one consistent state of the estate. The caller calls plan_done, also on failure.
@@ -237,7 +240,7 @@ bool plan_is_released_script(const struct bytes *script);
 /* Writes members into an open object. */
 void plan_write_json(struct json_writer *out, const struct plan *plan);
 /* These append to out, and mark it as failed if memory runs out. */
-void plan_write_page(struct bytes *out, const struct plan *plan, enum page_form form);
+void plan_write_page(struct bytes *out, const struct plan *plan, struct page_medium medium);
 /* A row for each key and user. For a terminal, control characters are shown as escapes. */
 void plan_write_csv(struct bytes *out, const struct plan *plan, bool for_terminal);
 /* The verdict in a sentence or two: "329 of 394 keys can move. 65 cannot." */

@@ -59,6 +59,6 @@ void rehearsal_done(struct rehearsal *rehearsal);
 void rehearsal_write_json(struct json_writer *out, const struct rehearsal *rehearsal);
 /* Appends a document. If memory runs out, out is marked as failed. */
 void rehearsal_write_page(
-    struct bytes *out, const struct rehearsal *rehearsal, enum page_form form);
+    struct bytes *out, const struct rehearsal *rehearsal, struct page_medium medium);
 
 #endif

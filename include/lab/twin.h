@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 #include "base/secret.h"
+#include "lab/document.h"
 #include "lab/lists.h"
 
 #include <stdbool.h>
@@ -47,6 +48,9 @@ MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
  * the notes of the twin. If a step fails, nothing is left of it.
  */
 MUST_CHECK int twin_write(const struct lab *lab, struct lists *twin, struct error *err);
+/* Appends a document about it. The texts are paths, and user_keys may be NULL. */
+void twin_write_page(struct bytes *out, const struct lists *twin, const char *user_keys,
+    const char *config, struct page_medium medium);
 
 /* What the lists of a cluster lacked, and what they showed that its twin does not have. */
 struct twin_gaps {

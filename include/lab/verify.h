@@ -40,6 +40,8 @@ const char *verify_summary(const struct verification *verification);
 void verify_write_json(struct json_writer *out, const struct verification *verification);
 /* Appends a document. If memory runs out, out is marked as failed. */
 void verify_write_page(
-    struct bytes *out, const struct verification *verification, enum page_form form);
+    struct bytes *out, const struct verification *verification, struct page_medium medium);
+/* Each key, user and finding is a test. */
+void verify_write_junit(struct bytes *out, const struct verification *verification);
 
 #endif

@@ -4,6 +4,10 @@
 
 #include "localhsm/estate.h"
 
+/* The names that up and apply give. A tag from elsewhere may be any text. */
+#define CLUSTER_NAME_MAX 64
+bool cluster_name_is_plain(const char *name);
+
 /* "" if there is none. */
 const char *cluster_name_in(const struct tag *tags, size_t count);
 
@@ -29,8 +33,18 @@ MUST_CHECK int cluster_search_end(struct cluster_search *search, struct cluster_
     const char **cluster_id, struct error *err);
 
 /* Such a search for *cluster_id, unless that is NULL, among the clusters of all regions.
- * A deleted one has no name. */
+ * A deleted one has no name. ERR_LAB if no cluster has ever had that id. */
 MUST_CHECK int estate_resolve_name(struct estate *estate, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);
+/* The same, but an unknown word stays as it is, for a caller whose estate is not the user's. */
+MUST_CHECK int estate_try_name(struct estate *estate, struct cluster_choice *choice,
+    const char **cluster_id, struct error *err);
+
+/* ERR_LAB if a cluster has this name or id. */
+MUST_CHECK int estate_check_name_is_free(
+    struct estate *estate, const char *name, struct error *err);
+
+/* ERR_LAB, in the words of all of localhsm's own commands. */
+int cluster_refuse_unknown(const char *cluster_id, struct error *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "estate/private.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
+#include "localhsm/setting.h"
 #include "store/account.h"
 
 #include <inttypes.h>
@@ -146,78 +147,94 @@ int estate_setting_number(
 	return rc;
 }
 
-struct setting_list {
-	struct changed_setting **items;
-	size_t *count;
-};
-
-static int add_if_changed(const struct setting_list *list, const char *name, const char *value,
-    const char *otherwise, struct error *err)
-{
-	struct changed_setting *added;
-
-	if (!value || strcmp(value, otherwise) == 0)
-		return 0;
-	added = array_add(*list->items, list->count, sizeof(*added));
-	if (!added)
-		return error_raise(err, ERR_MEMORY);
-	*list->items = added;
-	added += *list->count - 1;
-	added->name = name;
-	(void)snprintf(added->value, sizeof(added->value), "%s", value);
-	(void)snprintf(added->default_value, sizeof(added->default_value), "%s", otherwise);
-	return 0;
-}
-
-static int add_setting(struct estate *estate, const struct setting_list *list,
-    const struct setting *setting, struct error *err)
-{
-	char number[24], *text = NULL;
-	int rc = store_setting_get(estate->store, setting->name, &text, err);
-
-	(void)snprintf(number, sizeof(number), "%" PRIu64, setting->otherwise);
-	if (rc == 0)
-		rc = add_if_changed(
-		    list, setting->name, text, setting->words[0] ? setting->words[0] : number, err);
-	free(text);
-	return rc;
-}
-
 /* It is shown by the end of its ARN, or by as much of that as fits. */
-static int add_caller(struct estate *estate, const struct setting_list *list, struct error *err)
+static int read_caller(struct estate *estate, char value[SETTING_VALUE_SIZE], struct error *err)
 {
-	char *text = NULL, shown[sizeof((*list->items)->value)];
+	char *text = NULL;
 	struct arn arn;
-	int rc = store_setting_get(estate->store, CALLER_SETTING, &text, err);
+	int rc = estate ? store_setting_get(estate->store, CALLER_SETTING, &text, err) : 0;
+	const char *resource = text && arn_parse(text, &arn) ? arn.resource : IDENTITY_DEFAULT_RESOURCE;
 
-	if (rc == 0 && text && arn_parse(text, &arn)) {
-		if (snprintf(shown, sizeof(shown), "%s", arn.resource) >= (int)sizeof(shown))
-			memcpy(shown + sizeof(shown) - sizeof("..."), "...", sizeof("..."));
-		rc = add_if_changed(list, "caller", shown, IDENTITY_DEFAULT_RESOURCE, err);
-	}
+	if (snprintf(value, SETTING_VALUE_SIZE, "%s", resource) >= SETTING_VALUE_SIZE)
+		memcpy(value + SETTING_VALUE_SIZE - sizeof("..."), "...", sizeof("..."));
 	free(text);
 	return rc;
+}
+
+/* In a transaction, unless estate is NULL. */
+static int read_value(
+    struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err)
+{
+	const struct setting *setting = find_setting(name);
+	char *text = NULL;
+	bool is_on = false;
+	int rc;
+
+	if (strcmp(name, "account-id") == 0) {
+		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", ESTATE_ACCOUNT);
+		return estate ? estate_account(estate, value, err) : 0;
+	}
+	if (strcmp(name, "caller") == 0)
+		return read_caller(estate, value, err);
+	if (strcmp(name, "journal") == 0) {
+		rc = estate ? estate_setting_flag(estate, journal_setting, false, &is_on, err) : 0;
+		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", is_on ? "on" : "off");
+		return rc;
+	}
+	if (!setting)
+		return refuse_name(name, err);
+	rc = estate ? store_setting_get(estate->store, name, &text, err) : 0;
+	if (text || setting->words[0])
+		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", text ? text : setting->words[0]);
+	else
+		(void)snprintf(value, SETTING_VALUE_SIZE, "%" PRIu64, setting->otherwise);
+	free(text);
+	return rc;
+}
+
+int estate_get_setting(
+    struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err)
+{
+	int rc = estate ? store_begin_read(estate->store, err) : 0;
+
+	if (rc != 0)
+		return rc;
+	rc = read_value(estate, name, value, err);
+	if (estate)
+		store_end_read(estate->store);
+	return rc;
+}
+
+static int add_if_changed(struct estate *estate, const char *name, struct changed_setting **list,
+    size_t *count, struct error *err)
+{
+	struct changed_setting setting = {.name = name}, *grown;
+	int rc = read_value(estate, name, setting.value, err);
+
+	if (rc == 0)
+		rc = read_value(NULL, name, setting.default_value, err);
+	if (rc != 0 || strcmp(setting.value, setting.default_value) == 0)
+		return rc;
+	grown = array_add(*list, count, sizeof(*grown));
+	if (!grown)
+		return error_raise(err, ERR_MEMORY);
+	*list = grown;
+	grown[*count - 1] = setting;
+	return 0;
 }
 
 int estate_changed_settings(
     struct estate *estate, struct changed_setting **list, size_t *count, struct error *err)
 {
-	const struct setting_list changed = {list, count};
-	char account[ACCOUNT_SIZE];
-	bool has_journal = false;
 	int rc = 0;
 
 	*list = NULL;
 	*count = 0;
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(settings); i++)
-		rc = add_setting(estate, &changed, &settings[i], err);
+		rc = add_if_changed(estate, settings[i].name, list, count, err);
 	if (rc == 0)
-		rc = estate_setting_flag(estate, journal_setting, false, &has_journal, err);
+		rc = add_if_changed(estate, "journal", list, count, err);
 	if (rc == 0)
-		rc = add_if_changed(&changed, "journal", has_journal ? "on" : "off", "off", err);
-	if (rc == 0)
-		rc = add_caller(estate, &changed, err);
-	if (rc == 0)
-		rc = estate_account(estate, account, err);
-	return rc == 0 ? add_if_changed(&changed, "account-id", account, ESTATE_ACCOUNT, err) : rc;
+		rc = add_if_changed(estate, "caller", list, count, err);
+	return rc == 0 ? add_if_changed(estate, "account-id", list, count, err) : rc;
 }

@@ -8,8 +8,10 @@
 #include "host/home-private.h"
 
 #include "base/array.h"
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "localhsm/setting.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -227,4 +229,21 @@ int host_set_group(const struct host *host, const char *name, struct error *err)
 		free(change.steps[i].path);
 	free(change.steps);
 	return rc;
+}
+
+int host_get_group(const struct host *host, struct bytes *name, struct error *err)
+{
+	const struct group *entry;
+	struct stat status;
+
+	if (stat(host->home.estate, &status) != 0)
+		return errno == ENOENT ? 0 : refuse(host->home.estate, err);
+	if ((status.st_mode & GROUP_BITS) != GROUP_BITS)
+		return 0;
+	entry = getgrgid(status.st_gid);
+	if (entry)
+		bytes_append_text(name, entry->gr_name);
+	else
+		bytes_append_format(name, "%u", (unsigned)status.st_gid);
+	return 0;
 }

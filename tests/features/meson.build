@@ -25,6 +25,7 @@ feature_tests = {
   'config/options': [],
   'config/renewal': [],
   'config/volume': [],
+  'document/verdicts': [],
   'drill/command': [],
   'drill/verdicts': ['long'],
   'key/absence': [],

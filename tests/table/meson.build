@@ -36,6 +36,8 @@ test('synopsis', python, args: [files('synopsis.py'), meson.project_build_root()
   suite: 'table', timeout: 120)
 test('examples', python, args: files('examples.py'),
   depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 300)
+test('own-commands', python, args: files('own_commands.py'),
+  depends: judged, env: table_env, suite: 'table', timeout: 120)
 test('permissions', python, args: [files('permissions.py'), permission_dump],
   depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 120)
 test('misplaced-passwords', python, args: files('misplaced_passwords.py'),

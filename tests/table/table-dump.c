@@ -52,6 +52,9 @@ static void write_option(struct json_writer *writer, const struct option_spec *o
 	write_bool(writer, "hidden", option->flags & OPTION_HIDDEN);
 	write_bool(writer, "later", option->flags & OPTION_LATER);
 	write_bool(writer, "secret", option->type == OPTION_SECRET);
+	json_write_unsigned(writer, "type", option->type);
+	json_write_unsigned(writer, "min", option->min);
+	json_write_unsigned(writer, "max", option->max);
 	json_write_array(writer, "choices");
 	for (size_t i = 0; i < option->n_choices; i++)
 		write_text(writer, NULL, option->choices[i].value);
@@ -79,6 +82,11 @@ static void write_command(struct json_writer *writer, const struct command *comm
 	json_write_raw(writer, "needs", number);
 	(void)snprintf(number, sizeof(number), "%u", command->roles);
 	json_write_raw(writer, "roles", number);
+	write_bool(writer, "aws", command->style == ANSWER_AWS);
+	json_write_array(writer, "members");
+	for (size_t i = 0; command->reply && i < command->reply->n_children; i++)
+		write_text(writer, NULL, command->reply->children[i].name);
+	json_write_end(writer);
 	json_write_array(writer, "options");
 	for (size_t i = 0; i < command->n_options; i++)
 		write_option(writer, &command->options[i]);

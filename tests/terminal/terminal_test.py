@@ -148,8 +148,8 @@ class FirstStepTest(TerminalLab):
             terminal.line(PASSWORD)
             terminal.expect("Confirm password:")
             terminal.line(PASSWORD)
-            begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and there '([^']*)'\r\n")
-            keys = terminal.expect(r"Keys take two HSMs.*'(configure-cli [^']*)', or '(localhsm [^']*)'")
+            begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and there\s+'([^']*)'\r\n")
+            keys = terminal.expect(r"Keys take two HSMs.*'(configure-cli [^']*)', or\s+'(localhsm [^']*)'")
             self.assertEqual(terminal.wait(), 0)
         with self.terminal("sh", "-c", begin[1]) as terminal:
             terminal.expect(PROMPT)
@@ -166,7 +166,7 @@ class FirstStepTest(TerminalLab):
         self.assertRefused(self.estate.cli("key", "list", as_user=ALICE))
         # Either of the two will do.
         for step in keys[1], keys[2]:
-            self.estate.shell(step)
+            self.estate.shell(step.replace("\r\n", "\n"))
             self.estate.ask("key", "list", as_user=ALICE)
             self.estate.run("configure-cli", "--enable-key-availability-check", check=True)
         with self.terminal("cloudhsm-cli") as terminal:

@@ -4,7 +4,7 @@ unit_tests = {
   'api': ['api', 'call', 'kms'],
   'base': ['array', 'bytes', 'encoding', 'error', 'files', 'files-draft', 'files-refused', 'hash-table',
     'names', 'plural', 'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible'],
-  'cli': ['complete', 'faults', 'help', 'man', 'parse', 'reply', 'tokenise'],
+  'cli': ['complete', 'faults', 'fold', 'help', 'man', 'parse', 'reply', 'tokenise'],
   'client': ['change', 'client', 'crypto', 'gather', 'handle', 'key', 'key-replicate', 'mtls', 'quorum', 'token-file',
     'token-proof', 'topology', 'user-replicate', 'wait'],
   'config': ['client-log', 'config'],

@@ -1,34 +1,12 @@
-/* The formats of the clap style: JSON in an envelope, a table, or no answer. */
+/* The formats of the clap style: JSON in an envelope, text, or no answer. */
 #include "cli/render.h"
 
 #include "base/visible.h"
-#include "cli/answer.h"
-#include "cli/parse.h"
-#include "cli/rows.h"
-#include "json/json.h"
+#include "base/bytes.h"
+#include "json/writer.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
-
-enum table_option { TABLE_OUTPUT };
-enum table_output { TABLE_OUTPUT_TABLE, TABLE_OUTPUT_JSON, TABLE_OUTPUT_HTML };
-
-static const struct option_choice table_outputs[] = {
-    [TABLE_OUTPUT_TABLE] = {.value = "table"},
-    [TABLE_OUTPUT_JSON] = {.value = "json"},
-    [TABLE_OUTPUT_HTML] = {.value = "html"},
-};
-
-static const struct option_spec table_options[] = {
-    [TABLE_OUTPUT] =
-	{
-	    .name = "output",
-	    CHOICES(table_outputs),
-	    .help = "Output format",
-	    .default_text = "table on a terminal, json otherwise",
-	},
-};
 
 static void append_escaped(struct bytes *out, const char *text)
 {
@@ -80,57 +58,4 @@ const struct answer_format format_silent = {.error = append_start_error};
 const struct answer_format format_envelope = {
     .has_envelope = true, .render = render_body, .error = append_envelope};
 
-static int begin_rows(const struct args *args UNUSED, struct reply *reply, struct error *err UNUSED)
-{
-	answer_make_tree(reply);
-	return 0;
-}
-
-static int render_rows(
-    const struct args *args, struct reply *reply, struct bytes *out, struct error *err)
-{
-	struct json *json;
-
-	if (reply->is_document)
-		return render_body(args, reply, out, err);
-	json = answer_take_tree(reply, err);
-	if (!json)
-		return (int)err->code;
-	rows_print(json, out);
-	json_free(json);
-	return 0;
-}
-
-const struct answer_format format_rows = {
-    .begin = begin_rows, .render = render_rows, .error = append_start_error};
-
-static int chosen_output(const struct args *args)
-{
-	return args_choice(args, (unsigned)args->command->n_options + TABLE_OUTPUT);
-}
-
-bool html_is_wanted(const struct args *args)
-{
-	return chosen_output(args) == TABLE_OUTPUT_HTML;
-}
-
-bool rows_are_wanted(const struct args *args)
-{
-	int output = chosen_output(args);
-
-	return output >= 0 ? output == TABLE_OUTPUT_TABLE : isatty(STDOUT_FILENO) == 1;
-}
-
-static const struct answer_format *choose_table(const struct args *args)
-{
-	return rows_are_wanted(args) || html_is_wanted(args) ? &format_rows : &format_envelope;
-}
-
-const struct answer_format format_table = {
-    .options = table_options,
-    .n_options = ARRAY_LENGTH(table_options),
-    .has_envelope = true,
-    .man_note = "On a terminal it is shown as a table.\n",
-    .choose = choose_table,
-    .error = append_envelope,
-};
+const struct answer_format format_text = {.render = render_body, .error = append_start_error};

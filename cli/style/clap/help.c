@@ -60,7 +60,7 @@ static void join_blanks(struct bytes *text)
 
 static void append_unbroken(struct bytes *line, struct bytes *part)
 {
-	if (text_width(bytes_text(part)) <= TEXT_COLUMNS - USAGE_INDENT)
+	if (text_width(bytes_text(part)) <= text_columns() - USAGE_INDENT)
 		join_blanks(part);
 	bytes_append_format(line, " %s", bytes_text(part));
 	bytes_clear(part);

@@ -1,22 +1,22 @@
 /* set access: who else on this machine may use the estate. */
 #include "commands/localhsm/commands.h"
 
+#include "base/bytes.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
+#include "localhsm/setting.h"
 
 enum option { OPT_GROUP, OPT_OWNER };
 
 static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
-	.one_of = 1,
 	.help = "Name or number of the group whose members may use the estate"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
-	.one_of = 1,
 	.help = "Let only the owner use the estate, which is the default"},
 };
 
@@ -30,21 +30,43 @@ static const struct reply_node members[] = {{.name = "access", .type = REPLY_STR
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
+static int check(const struct args *args, struct error *err)
+{
+	if (args_has(args, OPT_GROUP) && args_has(args, OPT_OWNER))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--group <GROUP>' cannot be used with '--owner-only'");
+	return 0;
+}
+
+static int change(struct host *host, const char *group, struct bytes *access, struct error *err)
+{
+	int rc = host_open_estate(host, true, err);
+
+	if (rc != 0)
+		return rc;
+	interrupt_hold(&host->ports);
+	bytes_append_text(access, group ? group : "");
+	return host_set_group(host, group, err);
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
-	const char *group = args_text(args, OPT_GROUP);
-	int rc;
+	struct bytes group = BYTES_INIT;
+	int rc = args_has(args, OPT_GROUP) || args_has(args, OPT_OWNER)
+		     ? change(&app->host, args_text(args, OPT_GROUP), &group, err)
+		     : host_get_group(&app->host, &group, err);
 
-	interrupt_hold(&app->host.ports);
-	rc = host_set_group(&app->host, group, err);
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_string(reply, "access", group ? group : "owner");
-	reply_end(reply);
-	return 0;
+	if (rc == 0 && bytes_failed(&group))
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0) {
+		reply_object(reply, NULL);
+		reply_string(reply, "access", group.len > 0 ? bytes_text(&group) : "owner");
+		reply_end(reply);
+	}
+	bytes_done(&group);
+	return rc;
 }
 
 const struct command command_set_access = {
@@ -60,13 +82,13 @@ const struct command command_set_access = {
 	"the estate. To write to it yourself, you must also be a member.\n\n"
 	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
 	"estate: run it again.\n\n"
-	"The estate is created if it does not exist.",
+	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
+    .check = check,
     .run = run,
 };

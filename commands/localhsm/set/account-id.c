@@ -3,8 +3,8 @@
 
 #include "cli/args.h"
 #include "cli/reply.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
 #include "localhsm/resource.h"
 
 enum option { OPT_ID };
@@ -12,7 +12,6 @@ enum option { OPT_ID };
 static const struct option_spec options[] = {
     [OPT_ID] = {.name = "id",
 	.type = OPTION_STRING,
-	.flags = OPTION_REQUIRED,
 	.help = "The account id: 12 digits. A new estate has " ESTATE_ACCOUNT},
 };
 
@@ -26,10 +25,15 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	const struct app *app = context->app;
+	struct app *app = context->app;
 	const char *account = args_text(args, OPT_ID);
-	int rc = estate_set_account(app->host.estate, account, err);
+	int rc;
 
+	if (!account)
+		return setting_show(context, "account-id", reply, err);
+	rc = host_open_estate(&app->host, true, err);
+	if (rc == 0)
+		rc = estate_set_account(app->host.estate, account, err);
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
@@ -46,13 +50,12 @@ const struct command command_set_account_id = {
 	"GetCallerIdentity. An ARN with another account is refused.\n\n"
 	"If the estate already has KMS keys, backups or resources of CloudHSM Classic, ARNs with "
 	"the previous id keep resolving. Resources of CloudHSM Classic keep their ARNs.\n\n"
-	"The estate is created if it does not exist.",
+	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run,
 };

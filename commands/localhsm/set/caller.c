@@ -3,16 +3,16 @@
 
 #include "cli/args.h"
 #include "cli/reply.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
 #include "localhsm/caller.h"
+#include "localhsm/estate.h"
 
 enum option { OPT_ARN };
 
 static const struct option_spec options[] = {
     [OPT_ARN] = {.name = "arn",
 	.type = OPTION_STRING,
-	.flags = OPTION_REQUIRED,
 	.help = "The ARN of a user, a role, a role's session or the account's root. A new estate "
 		"has " IDENTITY_DEFAULT},
 };
@@ -28,14 +28,22 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	const struct app *app = context->app;
+	struct app *app = context->app;
 	const char *arn = args_text(args, OPT_ARN);
-	int rc = estate_set_caller(app->host.estate, arn, err);
+	struct identity caller = {.kind = IDENTITY_USER, .arn = IDENTITY_DEFAULT};
+	int rc = arn ? host_open_estate(&app->host, true, err) : setting_open_estate(context, err);
 
+	if (rc == 0 && arn)
+		rc = estate_set_caller(app->host.estate, arn, err);
+	else if (rc == 0 && app->host.estate)
+		rc = estate_caller(app->host.estate, estate_region_at(0), &caller, err);
 	if (rc != 0)
 		return rc;
+	/* A role that was given without a session is shown without one. */
+	if (!arn && caller.kind == IDENTITY_ROLE && !caller.is_path_unknown)
+		arn = caller.principal;
 	reply_object(reply, NULL);
-	reply_string(reply, "caller", arn);
+	reply_string(reply, "caller", arn ? arn : caller.arn);
 	reply_end(reply);
 	return 0;
 }
@@ -50,13 +58,12 @@ const struct command command_set_caller = {
 	"A role calls in a session named localhsm, unless the ARN is that of a session. The caller "
 	"belongs to the estate's account, also after 'localhsm set account-id', and to the "
 	"partition of each call.\n\n"
-	"The estate is created if it does not exist.",
+	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run,
 };

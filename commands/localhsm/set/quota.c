@@ -4,12 +4,15 @@
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/reply.h"
-#include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
 #include "localhsm/estate.h"
 #include "localhsm/hsm-rules.h"
+#include "localhsm/setting.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum option { OPT_NUMBER };
 
@@ -20,7 +23,6 @@ enum option { OPT_NUMBER };
 		    .type = OPTION_U64,                                                            \
 		    .min = 1,                                                                      \
 		    .max = (most),                                                                 \
-		    .flags = OPTION_REQUIRED,                                                      \
 		    .help = (text),                                                                \
 		},                                                                                 \
 	}
@@ -49,48 +51,38 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-static int set(struct command_context *context, const struct args *args, const char *quota,
-    struct reply *reply, struct error *err)
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
 {
 	struct app *app = context->app;
-	uint64_t number = args_number(args, OPT_NUMBER, 0);
-	char text[24];
+	const char *quota = args_data(args);
+	char text[SETTING_VALUE_SIZE];
 	int rc;
 
-	(void)snprintf(text, sizeof(text), "%llu", (unsigned long long)number);
-	rc = estate_set(app->host.estate, quota, text, err);
+	if (args_has(args, OPT_NUMBER)) {
+		(void)snprintf(text, sizeof(text), "%" PRIu64, args_number(args, OPT_NUMBER, 0));
+		rc = host_open_estate(&app->host, true, err);
+		if (rc == 0)
+			rc = estate_set(app->host.estate, quota, text, err);
+	} else {
+		rc = setting_open_estate(context, err);
+		if (rc == 0)
+			rc = estate_get_setting(app->host.estate, quota, text, err);
+	}
 	if (rc != 0)
 		return rc;
 	reply_object(reply, NULL);
 	reply_string(reply, "quota", quota);
-	reply_number(reply, "number", number);
+	reply_number(reply, "number", strtoull(text, NULL, 10));
 	reply_end(reply);
 	return 0;
-}
-
-static int run_clusters(struct command_context *context, const struct args *args,
-    struct reply *reply, struct error *err)
-{
-	return set(context, args, "quota-clusters", reply, err);
-}
-
-static int run_hsms(struct command_context *context, const struct args *args, struct reply *reply,
-    struct error *err)
-{
-	return set(context, args, "quota-hsms", reply, err);
-}
-
-static int run_per_cluster(struct command_context *context, const struct args *args,
-    struct reply *reply, struct error *err)
-{
-	return set(context, args, "quota-hsms-per-cluster", reply, err);
 }
 
 #define QUOTA_DESCRIPTION                                                                          \
 	"Existing resources are kept, even above the quota. Once the quota is reached, creating "  \
 	"another fails with CloudHsmResourceLimitExceededException. On the real service, you "     \
 	"ask AWS to raise a quota.\n\n"                                                            \
-	"The estate is created if it does not exist."
+	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION
 
 const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",
@@ -102,8 +94,8 @@ const struct command command_set_quota_clusters = {
     .n_examples = ARRAY_LENGTH(clusters_examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
-    .run = run_clusters,
+    .data = "quota-clusters",
+    .run = run,
 };
 
 const struct command command_set_quota_hsms = {
@@ -116,8 +108,8 @@ const struct command command_set_quota_hsms = {
     .n_examples = ARRAY_LENGTH(hsms_examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
-    .run = run_hsms,
+    .data = "quota-hsms",
+    .run = run,
 };
 
 const struct command command_set_quota_hsms_per_cluster = {
@@ -130,6 +122,6 @@ const struct command command_set_quota_hsms_per_cluster = {
     .n_examples = ARRAY_LENGTH(per_cluster_examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
-    .run = run_per_cluster,
+    .data = "quota-hsms-per-cluster",
+    .run = run,
 };

@@ -2,6 +2,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdlib.h>
 
@@ -226,8 +227,7 @@ int estate_check_migration(
 	error_clear(refusal);
 	rc = store_cluster_get(estate->store, cluster_id, &row, &found, err);
 	if (rc == 0 && !found)
-		rc = error_raisef(
-		    err, ERR_LAB, "There is no cluster %s in this estate", cluster_id);
+		rc = cluster_refuse_unknown(cluster_id, err);
 	if (rc == 0) {
 		rc = foresee_migration(estate, &row, refusal, err);
 		cluster_row_done(&row);

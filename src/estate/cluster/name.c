@@ -11,6 +11,21 @@
 /* More would not fit in an error. */
 #define LISTED_MAX 12
 
+bool cluster_name_is_plain(const char *name)
+{
+	const size_t len =
+	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
+
+	return len > 0 && len <= CLUSTER_NAME_MAX && name[len] == '\0';
+}
+
+int cluster_refuse_unknown(const char *cluster_id, struct error *err)
+{
+	return error_raisef(err, ERR_LAB,
+	    "There is no cluster %s in this estate: localhsm status shows the clusters",
+	    cluster_id);
+}
+
 const char *cluster_name_in(const struct tag *tags, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -82,14 +97,42 @@ int cluster_search_end(struct cluster_search *search, struct cluster_choice *cho
 	return rc;
 }
 
-int estate_resolve_name(struct estate *estate, struct cluster_choice *choice,
+static int resolve(struct estate *estate, bool must_exist, struct cluster_choice *choice,
     const char **cluster_id, struct error *err)
 {
 	struct cluster_search search = {.word = *cluster_id, .ids = BYTES_INIT};
 	int rc = *cluster_id ? offer_all(estate, &search, err) : 0;
 
+	if (rc == 0 && must_exist && *cluster_id && !search.is_id && search.count == 0)
+		rc = cluster_refuse_unknown(*cluster_id, err);
 	if (rc == 0)
 		return cluster_search_end(&search, choice, cluster_id, err);
+	bytes_done(&search.ids);
+	return rc;
+}
+
+int estate_resolve_name(struct estate *estate, struct cluster_choice *choice,
+    const char **cluster_id, struct error *err)
+{
+	return resolve(estate, true, choice, cluster_id, err);
+}
+
+int estate_try_name(struct estate *estate, struct cluster_choice *choice, const char **cluster_id,
+    struct error *err)
+{
+	return resolve(estate, false, choice, cluster_id, err);
+}
+
+int estate_check_name_is_free(struct estate *estate, const char *name, struct error *err)
+{
+	struct cluster_search search = {.word = name, .ids = BYTES_INIT};
+	int rc = offer_all(estate, &search, err);
+
+	if (rc == 0 && (search.is_id || search.count > 0))
+		rc = error_raisef(err, ERR_LAB,
+		    "The name %s is taken by %s. Choose another name, or remove that cluster with "
+		    "'localhsm down'",
+		    name, search.is_id ? name : bytes_text(&search.ids));
 	bytes_done(&search.ids);
 	return rc;
 }

@@ -5,6 +5,7 @@
 #include "base/guess.h"
 #include "partition/audit-names.h"
 #include "store/rows/audit.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,10 +49,7 @@ static const char *find_actor(const struct audit_row *rows, const struct audit_e
 static int refuse(const char *cluster_id, const char *hsm_id, struct error *err)
 {
 	if (!hsm_id)
-		return error_raisef(err, ERR_LAB,
-		    "There is no audit log of a cluster %s: localhsm status shows the clusters "
-		    "that there are",
-		    cluster_id);
+		return cluster_refuse_unknown(cluster_id, err);
 	return error_raisef(
 	    err, ERR_LAB, "There is no audit log of an HSM %s in a cluster %s", hsm_id, cluster_id);
 }

@@ -5,6 +5,7 @@
 #include "localhsm/fault.h"
 #include "store/rows/estate.h"
 #include "topology/topology.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -193,9 +194,7 @@ int estate_fault_clear_cluster(struct estate *estate, const char *cluster_id, en
 	if (rc != 0)
 		return rc;
 	if (region[0] == '\0')
-		return error_raisef(err, ERR_LAB,
-		    "There is no cluster %s in this estate: localhsm status shows the clusters",
-		    cluster_id);
+		return cluster_refuse_unknown(cluster_id, err);
 	return check_and_clear(
 	    estate, &(struct fault_request){.cluster_id = cluster_id, .kind = kind}, cleared, err);
 }

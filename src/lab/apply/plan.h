@@ -21,7 +21,6 @@ struct error;
 /* Limits of a document that no HSM sets; estate.schema.json has them, too. */
 #define PLAN_CLUSTERS_MAX 16
 #define PLAN_KEYS_MAX 4096
-#define PLAN_NAME_MAX 64
 #define PLAN_NONE SIZE_MAX /* no index */
 
 struct declared_user {

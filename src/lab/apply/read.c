@@ -6,6 +6,7 @@
 #include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 #include "localhsm/hsm-rules.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -211,20 +212,12 @@ size_t declared_find_cluster(const struct lab_plan *plan, const char *name)
 	return PLAN_NONE;
 }
 
-static bool is_name(const char *name)
-{
-	size_t len =
-	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
-
-	return len > 0 && len <= PLAN_NAME_MAX && name[len] == '\0';
-}
-
 static int read_name(const struct lab_plan *plan, const char *name,
     struct declared_cluster *cluster, struct error *err)
 {
-	if (!is_name(name))
+	if (!cluster_name_is_plain(name))
 		return place_refuse_member(&cluster->place, "name", err,
-		    "it must be 1 to %d letters, digits, _ and -", PLAN_NAME_MAX);
+		    "it must be 1 to %d letters, digits, _ and -", CLUSTER_NAME_MAX);
 	if (declared_find_cluster(plan, name) != PLAN_NONE)
 		return place_refuse_member(
 		    &cluster->place, "name", err, "there are two clusters %s", name);

@@ -2,6 +2,7 @@
 #include "lab/check/checker.h"
 
 #include "base/error.h"
+#include "localhsm/cluster-name.h"
 #include "store/rows/estate.h"
 
 #include <string.h>
@@ -39,9 +40,7 @@ static int check_in_transaction(struct estate *estate, const struct check_reques
 	}
 	cluster_rows_free(rows, count);
 	if (rc == 0 && request->cluster_id && report->n_clusters == 0)
-		return error_raisef(err, ERR_LAB,
-		    "The estate has no cluster %s. 'localhsm status' lists its clusters",
-		    request->cluster_id);
+		return cluster_refuse_unknown(request->cluster_id, err);
 	return rc == 0 ? check_sort(report, err) : rc;
 }
 

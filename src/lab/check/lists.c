@@ -69,7 +69,8 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 	}
 	if (rc == 0 && report->n_clusters == 0)
 		rc = error_raisef(err, ERR_LAB,
-		    "The lists show no cluster %s in service. Collect it too, with --cluster-id",
+		    "There is no cluster %s in the lists, or it is not in service. Collect it too, "
+		    "with --cluster-id",
 		    id);
 	if (rc == 0)
 		report_left_out(report, &lists, id);

@@ -37,7 +37,7 @@ static int put_difference(struct json_writer *out, const struct difference *diff
 	return rc;
 }
 
-static size_t count_unknown(const struct comparison *comparison)
+size_t compare_count_unknown(const struct comparison *comparison)
 {
 	size_t count = 0;
 
@@ -58,7 +58,7 @@ int compare_write_json(struct json_writer *out, const struct comparison *compari
 	json_write_text(out, "paired-by", comparison->by_material ? "material" : "reference");
 	json_write_unsigned(out, "paired-keys", comparison->paired_keys);
 	if (comparison->by_lists) {
-		json_write_unsigned(out, "unknown", count_unknown(comparison));
+		json_write_unsigned(out, "unknown", compare_count_unknown(comparison));
 		json_write_bool(out, "passwords-compared", comparison->has_passwords);
 	}
 	json_write_array(out, "differences");

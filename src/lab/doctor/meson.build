@@ -10,6 +10,7 @@ sources = files(
   'estate.c',
   'examine.c',
   'findings.c',
+  'junit.c',
   'openssl.c',
   'repair.c',
   'rules.c',

@@ -290,7 +290,8 @@ void page_form_between(
 	}
 	if (next == PAGE_END)
 		return;
-	bytes_append_text(out, is_tight ? "\n" : "\n\n");
+	if (last != PAGE_END)
+		bytes_append_text(out, is_tight ? "\n" : "\n\n");
 	bytes_append_text(out, lead(form, next));
 }
 

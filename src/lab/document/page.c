@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +14,14 @@
 #define FACT_COLUMN 16
 #define LINE_WIDTH 100
 
-void page_begin(struct page *page, enum page_form form, const char *title, struct bytes *out)
+void page_begin(struct page *page, struct page_medium medium, const char *title, struct bytes *out)
 {
-	*page = (struct page){.form = form, .width = LINE_WIDTH, .out = out, .last = PAGE_RAW};
-	page_form_head(form, title, out);
+	*page = (struct page){.form = medium.form,
+	    .width = medium.columns > 0 ? medium.columns : LINE_WIDTH,
+	    .is_screen = medium.columns > 0,
+	    .out = out,
+	    .last = PAGE_RAW};
+	page_form_head(medium.form, title, out);
 }
 
 void page_begin_html(
@@ -31,6 +36,18 @@ void page_end(struct page *page)
 	page_form_between(page->form, page->last, PAGE_END, page->out);
 	page->out->failed = page->out->failed || page->block.failed;
 	bytes_done(&page->block);
+}
+
+void page_begin_plain(struct page *page, struct bytes *out)
+{
+	*page = (struct page){.form = PAGE_TEXT, .width = SIZE_MAX, .out = out, .last = PAGE_END};
+}
+
+void page_end_plain(struct page *page)
+{
+	if (page->block.len > 0)
+		page_end_block(page, PAGE_PARAGRAPH);
+	page_end(page);
 }
 
 PRINTF_LIKE(2, 0) static void say(struct page *page, const char *format, va_list values)

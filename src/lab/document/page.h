@@ -31,8 +31,8 @@ enum page_block {
 
 struct page {
 	enum page_form form;
-	size_t width;   /* as text: 100 columns, unless the caller sets it after page_begin */
-	bool is_screen; /* as text: it gets the marks for screen_fit, if the caller sets this */
+	size_t width; /* as text: that of the screen, else 100 columns unless the caller sets it */
+	bool is_screen; /* as text: it gets the marks for screen_fit */
 	struct bytes *out;
 	struct bytes block;
 	enum page_block last; /* the block that was ended before */
@@ -42,7 +42,7 @@ struct page {
 	struct bytes cells;
 };
 
-void page_begin(struct page *page, enum page_form form, const char *title, struct bytes *out);
+void page_begin(struct page *page, struct page_medium medium, const char *title, struct bytes *out);
 /* What an HTML document has besides the usual. */
 struct page_extras {
 	const char *style;
@@ -52,6 +52,9 @@ void page_begin_html(
     struct page *page, const char *title, const struct page_extras *extras, struct bytes *out);
 /* If memory runs out, out is marked as failed. */
 void page_end(struct page *page);
+/* Text for another format: it has no title, and is not wrapped. The last block may be left open. */
+void page_begin_plain(struct page *page, struct bytes *out);
+void page_end_plain(struct page *page);
 
 void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3); /* our own words */
 void page_quote(struct page *page, const char *text);                        /* anybody's */
@@ -127,7 +130,7 @@ void page_form_wrap(
 void page_form_lines(enum page_form form, const char *text, struct bytes *out);
 void page_form_head(enum page_form form, const char *title, struct bytes *out);
 void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out);
-/* What stands between two blocks; next PAGE_END: after the last. */
+/* What stands between two blocks; PAGE_END stands for none. */
 void page_form_between(
     enum page_form form, enum page_block last, enum page_block next, struct bytes *out);
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <wchar.h>
 
-/* Further right, a column of a table is too narrow for the lines that continue it. */
-#define HANG_MAX 62
+/* A narrower column of a table has no room for the lines that continue it. */
+#define ROOM_MIN 18
 #define HANG_DEFAULT 4
 
 const char *screen_colour(enum page_tone tone)
@@ -33,7 +33,7 @@ static size_t step(const char *text, size_t *column)
 }
 
 /* Returns the end of the line. Its further lines begin below its last column, or its indent. */
-static const char *fit_line(const char *text, bool has_colour, struct bytes *out)
+static const char *fit_line(const char *text, size_t columns, bool has_colour, struct bytes *out)
 {
 	size_t column = 0, hang = 2;
 	bool is_unbroken = false;
@@ -46,10 +46,11 @@ static const char *fit_line(const char *text, bool has_colour, struct bytes *out
 		while (!strchr(" \t\n", *end))
 			end += step(end, &width);
 		if (blanks > 1)
-			hang = column + blanks <= HANG_MAX ? column + blanks : HANG_DEFAULT;
+			hang =
+			    column + blanks + ROOM_MIN <= columns ? column + blanks : HANG_DEFAULT;
 		/* A word that no line can hold begins where it is. */
-		if (!is_unbroken && column + blanks + width > SCREEN_COLUMNS &&
-		    (hang + width <= SCREEN_COLUMNS || column + blanks >= SCREEN_COLUMNS)) {
+		if (!is_unbroken && column + blanks + width > columns &&
+		    (hang + width <= columns || column + blanks >= columns)) {
 			bytes_append_char(out, '\n');
 			column = 0;
 			blanks = hang;
@@ -60,7 +61,7 @@ static const char *fit_line(const char *text, bool has_colour, struct bytes *out
 			const size_t before = column;
 
 			len = step(text, &column);
-			if (!is_unbroken && column > SCREEN_COLUMNS) {
+			if (!is_unbroken && column > columns) {
 				bytes_append_format(out, "\n%*s", (int)hang, "");
 				column = hang + column - before;
 			}
@@ -71,12 +72,12 @@ static const char *fit_line(const char *text, bool has_colour, struct bytes *out
 	return text;
 }
 
-void screen_fit(struct bytes *text, bool has_colour)
+void screen_fit(struct bytes *text, size_t columns, bool has_colour)
 {
 	struct bytes out = BYTES_INIT;
 
 	for (const char *at = bytes_text(text); *at != '\0';) {
-		at = fit_line(at, has_colour, &out);
+		at = fit_line(at, columns, has_colour, &out);
 		if (*at == '\n')
 			bytes_append_char(&out, *at++);
 	}

@@ -10,6 +10,7 @@ sources = files(
   'output/findings.c',
   'output/grid.c',
   'output/json.c',
+  'output/junit.c',
   'output/page.c',
   'output/words.c',
   'process.c',

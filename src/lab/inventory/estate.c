@@ -2,6 +2,7 @@
 #include "lab/inventory/private.h"
 
 #include "kms/kms.h"
+#include "localhsm/cluster-name.h"
 #include "store/rows/estate.h"
 
 #include <limits.h>
@@ -100,10 +101,7 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 	if (inventory->state == CLUSTER_DELETED && in_snapshot)
 		return error_raisef(err, ERR_LAB, "There is no cluster %s in the snapshot", id);
 	if (inventory->state == CLUSTER_DELETED)
-		return error_raisef(err, ERR_LAB,
-		    "There is no cluster %s in this estate: localhsm status shows those that there"
-		    " are",
-		    id);
+		return cluster_refuse_unknown(id, err);
 	if (inventory->state != CLUSTER_ACTIVE)
 		return error_raisef(err, ERR_LAB,
 		    "Cluster %s cannot be %s: it is %s, and not ACTIVE", id, purpose,

@@ -199,17 +199,18 @@ static void put_facts(struct page *page, const struct json *report)
 	page_fact(page, "Guesses");
 }
 
-void parity_write_page(struct bytes *out, const struct json *report, enum page_form form)
+void parity_write_page(struct bytes *out, const struct json *report, struct page_medium medium)
 {
 	struct bytes title = BYTES_INIT;
 	struct page page;
 
 	bytes_append_format(
 	    &title, "%s (%s, ", json_text(report, "summary"), json_text(report, "date"));
-	/* As in a table, since a title is not wrapped. */
-	page_form_quote(form, true, json_text(report, "client"), &title);
+	/* As in a table, since a title is not wrapped. HTML escapes the title as a whole. */
+	page_form_quote(medium.form == PAGE_HTML ? PAGE_TEXT : medium.form, true,
+	    json_text(report, "client"), &title);
 	bytes_append_char(&title, ')');
-	page_begin(&page, form, bytes_text(&title), out);
+	page_begin(&page, medium, bytes_text(&title), out);
 	put_facts(&page, report);
 	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++)
 		put_steps(&page, first(report, "steps"), &parity_verdicts[verdict]);

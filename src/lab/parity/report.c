@@ -69,6 +69,7 @@ static void write_summary(struct json_writer *out, const struct json *header, co
 	const size_t same_outcome = counts[SAME] + counts[FIELDS] + counts[WORDING];
 	const size_t compared = same_outcome + counts[LENIENT] + counts[TOO_STRICT];
 
+	json_write_bool(out, "passed", same_outcome == compared);
 	write_format(out, "summary",
 	    "%s%zu of %zu steps have the same outcome, %zu the same answer",
 	    is_self_check ? "self-check: " : "", same_outcome, compared, counts[SAME]);

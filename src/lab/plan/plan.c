@@ -66,6 +66,16 @@ bool plan_moves_all(const struct plan *plan)
 	return plan->gaps == 0 && !plan->needs_repair && plan->n_moving == plan->n_keys;
 }
 
+bool plan_is_doubtful(const struct plan *plan)
+{
+	return plan->gaps > 0 || plan->needs_repair || (plan->n_keys == 0 && plan->total_keys > 0);
+}
+
+bool plan_passes(const struct plan *plan)
+{
+	return plan_moves_all(plan) && !plan_is_doubtful(plan);
+}
+
 bool plan_changes_region(const struct plan *plan)
 {
 	return strcmp(plan->source.region, plan->destination.region) != 0;

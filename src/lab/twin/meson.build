@@ -1,6 +1,7 @@
 # Writes local copies of real clusters, and keeps what their lists showed.
 
 sources = files(
+  'page.c',
   'password.c',
   'facts/facts.c',
   'facts/gaps.c',

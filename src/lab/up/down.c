@@ -6,6 +6,7 @@
 #include "lab/up/down-host.h"
 #include "lab/up/private.h"
 #include "localhsm/snapshot.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,9 +28,7 @@ static int locate(
 	int rc = estate_knows_cluster(lab->estate, cluster_id, &is_known, err);
 
 	if (rc == 0 && !is_known)
-		return error_raisef(err, ERR_LAB,
-		    "There is no cluster %s in this estate: localhsm status shows the clusters",
-		    cluster_id);
+		return cluster_refuse_unknown(cluster_id, err);
 	if (rc == 0)
 		rc = estate_region_of(lab->estate, cluster_id, region, err);
 	if (rc != 0 || region[0] == '\0')

@@ -2,6 +2,7 @@
 #include "lab/verify/private.h"
 
 #include "json/writer.h"
+#include "lab/verdict.h"
 
 const char *verify_result_name(enum result result)
 {
@@ -48,7 +49,7 @@ static void put_side(struct json_writer *out, const struct side *side, const cha
 	json_write_end(out);
 }
 
-static void put_findings(struct json_writer *out, const struct verification *verification)
+const char *verify_topic_name(enum topic topic)
 {
 	static const char *const topics[] = {
 	    [TOPIC_LISTS] = "lists",
@@ -62,12 +63,17 @@ static void put_findings(struct json_writer *out, const struct verification *ver
 	    [TOPIC_RESULTS] = "results",
 	};
 
+	return topics[topic];
+}
+
+static void put_findings(struct json_writer *out, const struct verification *verification)
+{
 	json_write_array(out, "findings");
 	for (size_t i = 0; i < verification->n_findings; i++) {
 		const struct verify_finding *finding = &verification->findings[i];
 
 		json_write_object(out, NULL);
-		json_write_text(out, "topic", topics[finding->topic]);
+		json_write_text(out, "topic", verify_topic_name(finding->topic));
 		json_write_bool(out, "fails", finding->fails);
 		json_write_text(out, "text", finding->text);
 		put_optional(out, "cause", finding->quote);
@@ -152,8 +158,8 @@ static void put_rows(struct json_writer *out, const char *name, const struct row
 
 void verify_write_json(struct json_writer *out, const struct verification *verification)
 {
+	verdict_write_json(out, verify_is_complete(verification), verification->summary);
 	json_write_bool(out, "complete", verify_is_complete(verification));
-	json_write_text(out, "summary", verification->summary);
 	json_write_bool(out, "rehearsal", verification->is_rehearsal);
 	put_date(out, verification->request.now);
 	put_side(out, &verification->source, NULL);

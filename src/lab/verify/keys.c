@@ -179,7 +179,7 @@ static void leave(struct verification *verification, const struct planned_key *k
 	verify_add_row(verification, &verification->left, row);
 	if (is_of_kms_user(&key->wanted)) {
 		row->result = RESULT_UNPROVED;
-		row->detail = "The plan does not move it.";
+		row->detail = "The plan leaves it behind.";
 		end_row(verification, row);
 	}
 }
@@ -203,7 +203,7 @@ static void judge(
 		compare_source(verification, key, &row);
 	else
 		verify_add_detail(
-		    verification, &row, "The plan does not move it, but the clone has it.");
+		    verification, &row, "The plan leaves it behind, but the clone has it.");
 	if (row.n_differences > 0 && row.result != RESULT_MISSING)
 		row.result = key->must_arrive ? RESULT_DIFFERS : RESULT_EXTRA;
 	tally->inconsistent += key->on_source && key->on_source->is_inconsistent;

@@ -3,6 +3,7 @@
 sources = files(
   'clusters.c',
   'json.c',
+  'junit.c',
   'keys.c',
   'kms.c',
   'lists.c',

@@ -91,6 +91,15 @@ static void say_outcome(struct page *page, const struct row *row)
 		say_claim(page, row);
 }
 
+void verify_append_outcome(const struct row *row, struct bytes *out)
+{
+	struct page page;
+
+	page_begin_plain(&page, out);
+	say_outcome(&page, row);
+	page_end_plain(&page);
+}
+
 static void say_side(struct page *page, const struct side *side)
 {
 	page_say(page, "%s (%s)", side->id ? side->id : "a new cluster", side->region);
@@ -263,7 +272,7 @@ static void put_left(struct page *page, const struct rows *rows)
 
 	if (rows->count == 0)
 		return;
-	page_say(page, "left by the plan: %zu %s", COUNTED(rows->count, "key"));
+	page_say(page, "left behind: %zu %s", COUNTED(rows->count, "key"));
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
@@ -298,12 +307,12 @@ static void put_users(struct page *page, const struct rows *rows)
 }
 
 void verify_write_page(
-    struct bytes *out, const struct verification *verification, enum page_form form)
+    struct bytes *out, const struct verification *verification, struct page_medium medium)
 {
 	bool has_more = false;
 	struct page page;
 
-	page_begin(&page, form, "Verification of a migration", out);
+	page_begin(&page, medium, "Verification of a migration", out);
 	put_banner(&page, verification);
 	if (!verify_is_complete(verification)) {
 		page_put(&page, PAGE_SUBHEADING, "What fails");
@@ -322,7 +331,8 @@ void verify_write_page(
 		page_end_fold(&page);
 	}
 	/* A terminal cannot fold, and the keys that are the same would push the others out. */
-	for (enum result result = 0; result < (form == PAGE_TEXT ? RESULT_SAME : RESULTS); result++)
+	for (enum result result = 0; result < (page.form == PAGE_TEXT ? RESULT_SAME : RESULTS);
+	     result++)
 		put_keys(&page, &verification->keys, result);
 	put_left(&page, &verification->left);
 	put_users(&page, &verification->users);

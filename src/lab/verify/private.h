@@ -264,8 +264,12 @@ void verify_add_extra_kms_keys(struct verification *verification);
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
     const struct key_record *expected, const struct key_record *actual);
 
+/* page.c: the sentences about a key or a user, in plain text. */
+void verify_append_outcome(const struct row *row, struct bytes *out);
+
 /* json.c */
 const char *verify_result_name(enum result result);
+const char *verify_topic_name(enum topic topic);
 
 static inline bool is_clone(const struct migration_plan *plan)
 {

@@ -80,8 +80,8 @@ static void summarize(struct verification *verification)
 		count_failures(verification, TOPIC_MTLS) >
 	    0)
 		bytes_append_text(&text, " The cluster is not as planned.");
-	say_count(&text, verification->left.count, "key stays behind, as planned",
-	    "keys stay behind, as planned");
+	say_count(&text, verification->left.count, "key is left behind, as planned",
+	    "keys are left behind, as planned");
 	say_count(&text, verification->new_keys, "key of the source is not in the plan",
 	    "keys of the source are not in the plan");
 	verification->outcome = pool_take(&verification->pool, &text);

@@ -68,7 +68,6 @@ static const struct option_spec bad_options[] = {
     {.name = "again", .short_name = 'a', .type = OPTION_FLAG, .help = "One"},
     {.name = "again", .short_name = 'a', .type = OPTION_FLAG, .help = "Two"},
     {.name = "help", .type = OPTION_FLAG, .help = "Help"},
-    {.name = "output", .type = OPTION_STRING, .help = "The shell's own"},
     {.name = "later", .type = OPTION_STRING, .help = "Later", .later_choices = later},
     {.name = "far", .type = OPTION_FLAG, .help = "Far", .flags = OPTION_ANYWHERE},
     {.name = "list", .type = OPTION_LIST, .help = "List", .flags = OPTION_ANYWHERE},
@@ -107,7 +106,7 @@ static const struct command first = {
     .examples = bad_examples,
     .n_examples = ARRAY_LENGTH(bad_examples),
     .reply = &bad_reply,
-    .style = ANSWER_TABLE,
+    .style = ANSWER_CLOUDHSM,
 };
 static const struct command second = {.path = "b one",
     .options = other_options,
@@ -118,7 +117,10 @@ static const struct command third = {.path = "a", .style = ANSWER_CLOUDHSM, .run
 static const struct command fourth = {
     .path = "b  two", .reply = &bad_fields[0], .style = ANSWER_SILENT, .flags = COMMAND_REPL};
 
-static const struct command fifth = {.path = "a below", .style = ANSWER_SILENT, .run = run};
+static const struct option_spec output = {
+    .name = "output", .type = OPTION_STRING, .help = "The shell's own"};
+static const struct command fifth = {
+    .path = "a below", .options = &output, .n_options = 1, .style = ANSWER_AWS, .run = run};
 
 static const struct command *const commands[] = {&first, &second, &third, &fourth, &fifth};
 static const struct command_group groups[] = {{"c", "Empty"}, {"a", ""}, {"c", "Empty"}};
@@ -161,7 +163,7 @@ static const char *const expected[] = {
     "command 'a': option 'again' is there twice",
     "command 'a': the letter 'a' is there twice",
     "command 'a': option 'help' takes the place of help",
-    "command 'a': option 'output' is there twice",
+    "command 'a below': option 'output' is there twice",
     "command 'a': option 'later' has choices and is no enum",
     "command 'a': option 'list' may stand anywhere and would take the path for its words",
     "command 'a': the word <NAMED> by itself has a name",

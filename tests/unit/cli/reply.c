@@ -248,7 +248,7 @@ static const struct {
 } errors[] = {
     {ERR_USER_EXISTS, &format_envelope, "{\n  \"error_code\": 1,\n  \"data\": \"a \\\"text\\\"\"\n}",
 	"", 1},
-    {ERR_USER_EXISTS, &format_rows, "", "Error: \"a \\\"text\\\"\"\n", 1},
+    {ERR_USER_EXISTS, &format_text, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_silent, "", "Error: \"a \\\"text\\\"\"\n", 1},
     {ERR_USER_EXISTS, &format_aws, "", "\na \"text\"\n", 255},
     {ERR_HSM_DISCONNECTED, &format_envelope, "", "Error: \"a \\\"text\\\"\"\n", 1},

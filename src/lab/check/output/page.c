@@ -149,7 +149,7 @@ static void put_findings(struct page *page, const struct check_result *result)
 }
 
 void check_write_page(
-    struct bytes *out, const struct check_result *result, enum page_form form, bool is_screen)
+    struct bytes *out, const struct check_result *result, struct page_medium medium)
 {
 	static const char *const headings[] = {
 	    NULL, "Ignored", "Not checked", "Entries of the ignore file that match nothing"};
@@ -164,11 +164,10 @@ void check_write_page(
 	if (tone == PAGE_NEUTRAL && result->n_rows[CHECK_OMITTED] == 0)
 		tone = PAGE_GOOD;
 	page_begin(
-	    &page, form, report->is_from_lists ? "Check of lists" : "Check of the estate", out);
-	page.width = SCREEN_COLUMNS;
-	page.is_screen = is_screen;
+	    &page, medium, report->is_from_lists ? "Check of lists" : "Check of the estate", out);
+	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	/* A document is read from its top, and a terminal shows the end. */
-	if (form != PAGE_TEXT) {
+	if (page.form != PAGE_TEXT) {
 		page_put(&page, PAGE_NOTE, "%s", time_format(report->now, "%F %R UTC", date));
 		page_say(&page, "%s", result->verdict);
 		page_banner(&page, tone);
@@ -176,16 +175,16 @@ void check_write_page(
 	}
 	for (size_t i = 0; i < report->n_clusters; i++)
 		put_cluster(&page, &report->clusters[i]);
-	if (!is_screen)
+	if (!page.is_screen)
 		put_findings(&page, result);
 	for (size_t i = CHECK_IGNORED; i < CHECK_LISTS; i++) {
 		if (result->n_rows[i] > 0)
 			page_put(&page, PAGE_HEADING, "%s", headings[i]);
 		put_rows(&page, result->rows[i], result->n_rows[i], NULL, report->n_clusters == 1);
 	}
-	if (is_screen)
+	if (page.is_screen)
 		put_findings(&page, result);
-	if (form == PAGE_TEXT) {
+	if (page.form == PAGE_TEXT) {
 		page_raw(&page);
 		page_append_coloured(&page, tone, result->verdict);
 	}

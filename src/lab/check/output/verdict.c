@@ -92,6 +92,7 @@ static void judge(struct check_result *result, enum severity fail_on)
 	const char *word;
 	char ignored[32] = "";
 
+	result->fail_on = fail_on;
 	result->has_passed = (result->report.n_clusters > 0 || fail_on == SEVERITIES) &&
 			     (!worst || worst->finding->severity < fail_on);
 	word = result->has_passed ? "Passed" : "Failed";

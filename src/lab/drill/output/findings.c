@@ -214,6 +214,24 @@ static void put_alike(struct page *page, const struct drill *drill, size_t first
 		page_fact(page, "Also in");
 }
 
+void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
+    struct bytes *cause, struct bytes *facts)
+{
+	struct page page;
+
+	page_begin_plain(&page, cause);
+	say_cause(&page, trial);
+	page_end_plain(&page);
+	page_begin_plain(&page, facts);
+	put_cause(&page, trial);
+	put_status(&page, view->drill, trial);
+	put_differences(&page, &trial->differences, DIFFERENCES_MAX);
+	put_repeat(&page, view, trial);
+	if (trial->n_runs > 1 && trial->runs[1].status != 0)
+		put_output(&page, trial, 1, false);
+	page_end_plain(&page);
+}
+
 void drill_put_findings(struct page *page, const struct drill_view *view)
 {
 	const struct drill *drill = view->drill;
@@ -226,7 +244,7 @@ void drill_put_findings(struct page *page, const struct drill_view *view)
 		return;
 	}
 	for (unsigned rank = mildest; rank <= DRILL_LOST; rank++) {
-		const unsigned verdict = view->is_screen ? rank : DRILL_LOST - (rank - mildest);
+		const unsigned verdict = page->is_screen ? rank : DRILL_LOST - (rank - mildest);
 
 		for (size_t i = 0; i < drill->n_trials; i++) {
 			const struct drill_trial *trial = &drill->trials[i];

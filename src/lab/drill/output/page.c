@@ -27,7 +27,8 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		page_put(page, PAGE_PARAGRAPH,
 		    "The limit of %u s, or of 64 MB of output, ended a run in %zu trial%s.",
 		    drill->limit_seconds, n_timed_out, DRILL_PLURAL(n_timed_out));
-	if (drill_passes(view) && drill_count(drill, DRILL_STUCK) > 0)
+	if (drill_passes(view) && view->fail_on != DRILL_VERDICTS &&
+	    drill_count(drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH, "With --fail-on stuck, this drill would fail.");
 }
 
@@ -60,14 +61,13 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	page_end_banner(page);
 }
 
-void drill_write_page(const struct drill_view *view, enum page_form form, struct bytes *out)
+void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out)
 {
 	struct page page;
 
-	page_begin(&page, form, "Drill", out);
-	page.width = SCREEN_COLUMNS;
-	page.is_screen = view->is_screen;
-	if (!view->is_screen)
+	page_begin(&page, medium, "Drill", out);
+	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
+	if (!page.is_screen)
 		put_banner(&page, view);
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
@@ -76,7 +76,7 @@ void drill_write_page(const struct drill_view *view, enum page_form form, struct
 		drill_put_grid(&page, view->drill);
 		drill_put_findings(&page, view);
 	}
-	if (view->is_screen)
+	if (page.is_screen)
 		put_banner(&page, view);
 	page_end(&page);
 }

@@ -9,7 +9,7 @@
 
 /* words.c */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
-/* "Failed: 12 trials (2 silent, 10 same)." */
+/* "Failed: 2 of 12 trials (2 silent, 10 same)." */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
 /* The command line that runs only this trial. */
@@ -20,6 +20,9 @@ void drill_append_repeat(
 void drill_put_grid(struct page *page, const struct drill *drill);
 
 /* findings.c */
+/* The trial as findings show it, in plain text. */
+void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
+    struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);
 /* Whatever its verdict is, with all that its runs printed. */
 void drill_put_trial(

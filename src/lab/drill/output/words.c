@@ -1,6 +1,7 @@
 /* What the JSON and the documents of a drill say alike. */
 #include "lab/drill/output/private.h"
 
+#include "base/plural.h"
 #include "base/quoted.h"
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict)
@@ -12,13 +13,18 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict)
 	return count;
 }
 
+static size_t count_failed(const struct drill_view *view)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < view->drill->n_trials; i++)
+		count += view->drill->trials[i].verdict >= view->fail_on;
+	return count;
+}
+
 bool drill_passes(const struct drill_view *view)
 {
-	for (size_t i = 0; i < view->drill->n_trials; i++) {
-		if (view->drill->trials[i].verdict >= view->fail_on)
-			return false;
-	}
-	return true;
+	return count_failed(view) == 0;
 }
 
 void drill_append_summary(const struct drill_view *view, struct bytes *out)
@@ -30,8 +36,11 @@ void drill_append_summary(const struct drill_view *view, struct bytes *out)
 		bytes_append_text(out, "There was nothing to try.");
 		return;
 	}
-	bytes_append_format(out, "%s: %zu trial%s", drill_passes(view) ? "Passed" : "Failed",
-	    n_trials, DRILL_PLURAL(n_trials));
+	if (!drill_passes(view))
+		bytes_append_format(out, "Failed: %zu of ", count_failed(view));
+	else
+		bytes_append_text(out, view->fail_on == DRILL_VERDICTS ? "Ran " : "Passed: ");
+	bytes_append_format(out, "%zu %s", COUNTED(n_trials, "trial"));
 	for (enum drill_verdict verdict = DRILL_VERDICTS; verdict-- > 0;) {
 		size_t count = drill_count(view->drill, verdict);
 

@@ -60,6 +60,7 @@ bool plan_is_released_script(const struct bytes *script)
 	/* The SHA-256 of migrate.sh in each release. */
 	static const char *const released[] = {
 	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
+	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
 	};
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	struct error ignored = ERROR_INIT;

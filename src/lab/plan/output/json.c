@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "json/writer.h"
+#include "lab/verdict.h"
 #include "lab/plan/words.h"
 #include "lab/twin.h"
 
@@ -312,6 +313,11 @@ static void put_differences(struct json_writer *out, const struct plan *plan, bo
 
 void plan_write_json(struct json_writer *out, const struct plan *plan)
 {
+	struct bytes summary = BYTES_INIT;
+
+	plan_write_summary(&summary, plan);
+	verdict_write_json(out, plan_passes(plan), bytes_text(&summary));
+	bytes_done(&summary);
 	json_write_unsigned(out, "format", FORMAT);
 	json_write_time(out, "date", plan->date);
 	json_write_bool(out, "complete", plan->gaps == 0);

@@ -158,7 +158,7 @@ static void put_left(struct page *page, const struct plan *plan)
 	size_t left = plan->n_keys - plan->n_moving;
 
 	if (decision)
-		page_put(page, PAGE_SUBHEADING, "Keys that do not move");
+		page_put(page, PAGE_SUBHEADING, "Keys left behind");
 	for (size_t shown = 0; decision && shown < REASONS_MAX; shown++) {
 		say_group(page, decision);
 		say_labels(page, plan, (size_t)(decision - plan->decisions));
@@ -301,11 +301,11 @@ static void put_users(struct page *page, const struct plan *plan)
 	page_end_table(page);
 }
 
-void plan_write_page(struct bytes *out, const struct plan *plan, enum page_form form)
+void plan_write_page(struct bytes *out, const struct plan *plan, struct page_medium medium)
 {
 	struct page page;
 
-	page_begin(&page, form, "Migration plan", out);
+	page_begin(&page, medium, "Migration plan", out);
 	put_banner(&page, plan);
 	put_flow(&page, plan);
 	put_left(&page, plan);

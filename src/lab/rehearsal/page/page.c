@@ -121,12 +121,13 @@ static void put_doubts(struct page *page, const struct rehearsal *rehearsal)
 	page_fact(page, "To check");
 }
 
-void rehearsal_write_page(struct bytes *out, const struct rehearsal *rehearsal, enum page_form form)
+void rehearsal_write_page(
+    struct bytes *out, const struct rehearsal *rehearsal, struct page_medium medium)
 {
 	const struct movement *movement = &rehearsal->movement;
 	struct page page;
 
-	page_begin(&page, form, "Report of the rehearsal", out);
+	page_begin(&page, medium, "Report of the rehearsal", out);
 	put_subtitle(&page, rehearsal);
 	rehearsal_put_verdict(&page, movement);
 	rehearsal_put_flow(&page, movement, false);

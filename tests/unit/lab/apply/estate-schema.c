@@ -5,6 +5,7 @@
 #include "json/json.h"
 #include "lab/apply/network.h"
 #include "lab/apply/plan.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 #include "unit.h"
@@ -132,7 +133,7 @@ static const char *pattern_of(const char *definition, const char *property)
 START_TEST(lengths_in_patterns_are_those_of_the_rules)
 {
 	ck_assert_str_eq(
-	    pattern_of("cluster", "name"), "^[A-Za-z0-9_-]{1," DIGITS_OF(PLAN_NAME_MAX) "}$");
+	    pattern_of("cluster", "name"), "^[A-Za-z0-9_-]{1," DIGITS_OF(CLUSTER_NAME_MAX) "}$");
 	ck_assert_str_eq(
 	    pattern_of("username", NULL), "^[A-Za-z0-9_]{1," DIGITS_OF(USERNAME_MAX) "}$");
 	ck_assert_str_eq(

@@ -12,7 +12,7 @@ static size_t head_len;
 static void begin(enum page_form form)
 {
 	bytes_clear(&out);
-	page_begin(&page, form, "Title", &out);
+	page_begin(&page, (struct page_medium){form}, "Title", &out);
 	head_len = out.len;
 }
 
@@ -72,7 +72,7 @@ END_TEST
 
 START_TEST(an_html_file_has_a_plain_title_and_forbids_scripts)
 {
-	page_begin(&page, PAGE_HTML, "</title><script>", &out);
+	page_begin(&page, (struct page_medium){PAGE_HTML}, "</title><script>", &out);
 	page_end(&page);
 	ck_assert_ptr_null(strstr(bytes_text(&out), "<script"));
 	ck_assert_ptr_nonnull(strstr(bytes_text(&out), "content=\"default-src 'none';"));

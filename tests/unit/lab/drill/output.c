@@ -90,7 +90,7 @@ static void add_each_verdict(void)
 static const char *page(enum page_form form)
 {
 	bytes_clear(&out);
-	drill_write_page(&view, form, &out);
+	drill_write_page(&view, (struct page_medium){form}, &out);
 	ck_assert(!bytes_failed(&out));
 	return bytes_text(&out);
 }
@@ -118,9 +118,9 @@ START_TEST(the_grid_fits_80_columns_and_needs_no_colour)
 	    "\n"
 	    "  same          Status 0");
 	ck_assert_ptr_null(strchr(page(PAGE_TEXT), '\033'));
-	view.is_screen = true;
-	find(page(PAGE_TEXT), "\033[1;31mSILENT\033[m");
 	ck_assert_ptr_null(strchr(page(PAGE_MARKDOWN), '\033'));
+	drill_write_page(&view, (struct page_medium){PAGE_TEXT, SCREEN_COLUMNS}, &out);
+	find(bytes_text(&out), "\033[1;31mSILENT\033[m");
 }
 END_TEST
 
@@ -129,7 +129,8 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 	const char *text;
 
 	add_each_verdict();
-	text = find(page(PAGE_TEXT), "Failed: 7 trials (1 lost, 2 silent, 1 stuck, 1 recovered, 2");
+	text = find(
+	    page(PAGE_TEXT), "Failed: 3 of 7 trials (1 lost, 2 silent, 1 stuck, 1 recovered, 2");
 	text = find(text, "1. lost: the answer is lost after CreateHsm\n");
 	text = find(text, "2. silent: one HSM loses the write of user-create\n\n"
 			  "  Trial         user-create:1:lost-write\n"
@@ -246,7 +247,7 @@ START_TEST(json_has_each_trial_with_its_cause)
 	    "\"repeat\":\"localhsm drill --only user-create:1:lost-write -- sh 'my script.sh'\"}");
 	ck_assert_str_eq(json_text(json_at(list, 1), "guess"), "TRUSTED_RSA");
 	ck_assert_ptr_null(json_member(json_at(list, 1), "fault"));
-	ck_assert_str_eq(json_text(data, "summary"), "Failed: 2 trials (1 silent, 1 same).");
+	ck_assert_str_eq(json_text(data, "summary"), "Failed: 1 of 2 trials (1 silent, 1 same).");
 	ck_assert_int_eq((int)json_number(json_member(json_member(data, "counts"), "silent")), 1);
 	json_free(data);
 }

@@ -1,0 +1,106 @@
+/* Breaks the lines of hints, warnings and errors. */
+#include "cli/fold.h"
+
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "cli/terminal.h"
+#include "cli/text.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <string.h>
+#include <unistd.h>
+
+#define HANG 2
+#define CONTINUATION " \\"
+
+struct folder {
+	struct bytes *out;
+	size_t columns, indent, column;
+	bool has_word;
+};
+
+/* The length of the quoted text at the start of a word, to the end of its last word; or 0. */
+static size_t quoted_length(const char *word, const char *end)
+{
+	if (*word != '\'')
+		return 0;
+	for (const char *at = word + 1; at < end; at++) {
+		if (*at == '\'' && !isalnum((unsigned char)at[1]))
+			return (size_t)(at - word) + strcspn(at, " \n");
+	}
+	return 0;
+}
+
+/* spare columns stay free after the piece. line_end comes before a break. */
+static void put_piece(struct folder *folder, size_t blanks, const char *piece, size_t len,
+    size_t spare, const char *line_end)
+{
+	const size_t width = utf8_count(piece, len);
+
+	if (folder->has_word && folder->column + blanks + width + spare > folder->columns) {
+		bytes_append_format(folder->out, "%s\n", line_end);
+		folder->column = 0;
+		blanks = folder->indent;
+	}
+	text_indent(folder->out, blanks);
+	bytes_append(folder->out, piece, len);
+	folder->column += blanks + width;
+	folder->has_word = true;
+}
+
+/* It breaks only before an option: any other blank may be within a quoted value. */
+static void put_command(struct folder *folder, size_t blanks, const char *at, const char *end)
+{
+	for (const char *line_end = ""; at < end; line_end = CONTINUATION, blanks = 1) {
+		const char *next = memmem(at, (size_t)(end - at), " -", 2);
+
+		put_piece(folder, blanks, at, (size_t)((next ? next : end) - at),
+		    next ? strlen(CONTINUATION) : 0, line_end);
+		at = next ? next + 1 : end;
+	}
+}
+
+static void fold_line(struct bytes *out, const char *at, const char *end, size_t columns)
+{
+	struct folder folder = {.out = out, .columns = columns, .indent = strspn(at, " ") + HANG};
+
+	while (at < end) {
+		const size_t blanks = strspn(at, " ");
+		size_t len = quoted_length(at += blanks, end);
+		const bool fits = folder.indent + utf8_count(at, len) <= columns;
+
+		if (!fits && memmem(at, len, " -", 2)) {
+			put_command(&folder, blanks, at, at + len);
+		} else {
+			len = len > 0 && fits ? len : strcspn(at, " \n");
+			put_piece(&folder, blanks, at, len, 0, "");
+		}
+		at += len;
+	}
+}
+
+void fold_append(struct bytes *out, const char *text, size_t columns)
+{
+	while (*text != '\0') {
+		const char *end = text + strcspn(text, "\n");
+
+		fold_line(out, text, end, columns);
+		if (*end == '\n')
+			bytes_append_char(out, *end++);
+		text = end;
+	}
+}
+
+void fold_message(struct bytes *message)
+{
+	const size_t columns = terminal_columns(STDERR_FILENO);
+	struct bytes folded = BYTES_INIT;
+
+	if (columns == 0)
+		return;
+	fold_append(&folded, bytes_text(message), columns);
+	bytes_done(bytes_failed(&folded) ? &folded : message);
+	if (folded.len > 0)
+		*message = folded;
+}

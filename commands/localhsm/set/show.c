@@ -1,0 +1,66 @@
+/* set lag, set strict and the like without their word: the setting as it is. */
+#include "commands/localhsm/set/show.h"
+
+#include "cli/args.h"
+#include "cli/reply.h"
+#include "commands/localhsm/app.h"
+#include "commands/localhsm/commands.h"
+#include "localhsm/setting.h"
+
+int setting_open_estate(struct command_context *context, struct error *err)
+{
+	struct app *app = context->app;
+	int rc = host_open_estate(&app->host, false, err);
+
+	if (rc != ERR_ESTATE_MISSING)
+		return rc;
+	error_clear(err);
+	return 0;
+}
+
+int setting_show(
+    struct command_context *context, const char *name, struct reply *reply, struct error *err)
+{
+	const struct app *app = context->app;
+	char value[SETTING_VALUE_SIZE];
+	int rc = setting_open_estate(context, err);
+
+	if (rc == 0)
+		rc = estate_get_setting(app->host.estate, name, value, err);
+	if (rc != 0)
+		return rc;
+	reply_object(reply, NULL);
+	reply_string(reply, name, value);
+	reply_end(reply);
+	return 0;
+}
+
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	return setting_show(context, args_data(args), reply, err);
+}
+
+#define SHOW_COMMAND(setting, summary_text)                                                        \
+	{                                                                                          \
+		.path = "set " setting, .summary = (summary_text),                                 \
+		.description = SHOW_DESCRIPTION,                                                   \
+		.examples = &(const struct example){"Show the setting", "set " setting},           \
+		.n_examples = 1,                                                                   \
+		.reply = &(const struct reply_node){"", REPLY_OBJECT, 0,                           \
+		    &(const struct reply_node){setting, REPLY_STRING}, 1},                         \
+		.style = ANSWER_CLOUDHSM, .data = (setting), .run = run                            \
+	}
+
+const struct command command_set_journal =
+    SHOW_COMMAND("journal", "Turn the command journal on or off");
+const struct command command_set_lag =
+    SHOW_COMMAND("lag", "Choose how long the control plane takes");
+const struct command command_set_logs =
+    SHOW_COMMAND("logs", "Choose whether to log what changes nothing");
+const struct command command_set_password_cost =
+    SHOW_COMMAND("password-cost", "Choose how long it takes to check a password");
+const struct command command_set_sdk3_dialect =
+    SHOW_COMMAND("sdk3-dialect", "Choose which builds of the tools of Client SDK 3 are imitated");
+const struct command command_set_strict =
+    SHOW_COMMAND("strict", "Choose whether to refuse what only localhsm accepts");

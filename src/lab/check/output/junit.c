@@ -1,0 +1,118 @@
+/* A check as JUnit XML. */
+#include "lab/check-output.h"
+
+#include "base/plural.h"
+#include "base/visible.h"
+#include "lab/document/junit.h"
+
+#include <string.h>
+
+/* A rule can find each key of a cluster. JSON and CSV have all findings. */
+#define LISTED_MAX 100
+
+static bool is_about(const struct check_row *row, const char *cluster_id, const char *rule)
+{
+	return row->rule && strcmp(row->rule, rule) == 0 &&
+	       strcmp(row->cluster_id, cluster_id) == 0;
+}
+
+static void append_row(struct bytes *out, enum check_list list, const struct check_row *row)
+{
+	const struct check_finding *finding = row->finding;
+
+	bytes_append_text(out, out->len > 0 ? "\n" : "");
+	if (finding) {
+		bytes_append_format(out,
+		    "%s: ", list == CHECK_IGNORED ? "ignored" : severity_name(finding->severity));
+		visible_append_line(out, row->subject);
+		bytes_append_text(out, ": ");
+	} else {
+		bytes_append_text(out, "not checked: ");
+	}
+	visible_append_line(out, row->reason ? row->reason : finding ? finding->message : "");
+	if (!finding || list != CHECK_FOUND)
+		return;
+	bytes_append_char(out, ' ');
+	visible_append_line(out, finding->advice);
+	if (finding->command) {
+		bytes_append_text(out, "\n  ");
+		visible_append_line(out, finding->command);
+	}
+}
+
+/* Lists the rows of one test. Returns their number. */
+static size_t append_rows(struct junit *junit, const struct check_result *result,
+    enum check_list list, const char *cluster_id, const char *rule)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < result->n_rows[list]; i++) {
+		if (is_about(&result->rows[list][i], cluster_id, rule) && count++ < LISTED_MAX)
+			append_row(&junit->detail, list, &result->rows[list][i]);
+	}
+	if (count > LISTED_MAX)
+		bytes_append_format(&junit->detail, "\n...%s", and_more(count, LISTED_MAX).text);
+	return count;
+}
+
+static bool fails(const struct check_result *result, const char *cluster_id, const char *rule)
+{
+	for (size_t i = 0; i < result->n_rows[CHECK_FOUND]; i++) {
+		const struct check_row *row = &result->rows[CHECK_FOUND][i];
+
+		if (row->finding->severity >= result->fail_on && is_about(row, cluster_id, rule))
+			return true;
+	}
+	return false;
+}
+
+/* Findings below --fail-on pass, and are the test's output. */
+static void add_rule(struct junit *junit, const struct check_result *result, const char *cluster_id,
+    const struct rule *rule)
+{
+	const size_t found = append_rows(junit, result, CHECK_FOUND, cluster_id, rule->name);
+	const size_t ignored = append_rows(junit, result, CHECK_IGNORED, cluster_id, rule->name);
+	const size_t omitted = append_rows(junit, result, CHECK_OMITTED, cluster_id, rule->name) +
+			       append_rows(junit, result, CHECK_OMITTED, "", rule->name);
+
+	bytes_append_text(&junit->name, rule->name);
+	if (found > 0)
+		bytes_append_format(
+		    &junit->message, "%s (%zu %s)", rule->title, COUNTED(found, "finding"));
+	else if (omitted > 0)
+		bytes_append_text(&junit->message, "Not checked in full");
+	else if (ignored > 0)
+		bytes_append_format(&junit->message, "%zu %s ignored", COUNTED(ignored, "finding"));
+	if (fails(result, cluster_id, rule->name))
+		junit_add(junit, JUNIT_FAILED);
+	else
+		junit_add(junit,
+		    omitted > 0 || (ignored > 0 && found == 0) ? JUNIT_SKIPPED : JUNIT_PASSED);
+}
+
+void check_write_junit(struct bytes *out, const struct check_result *result)
+{
+	struct junit junit;
+	size_t number = 0;
+
+	junit_begin(&junit, "check");
+	for (size_t i = 0; i < result->report.n_clusters; i++) {
+		const char *cluster_id = result->report.clusters[i].cluster_id;
+
+		junit_suite(&junit, cluster_id);
+		for (size_t rule = 0; rule < RULE_COUNT; rule++)
+			add_rule(&junit, result, cluster_id, &check_rules[rule]);
+	}
+	junit_suite(&junit, "not-checked");
+	for (size_t i = 0; i < result->n_rows[CHECK_OMITTED]; i++) {
+		const struct check_row *row = &result->rows[CHECK_OMITTED][i];
+
+		if (row->rule)
+			continue;
+		bytes_append_format(&junit.name, "gap %zu%s%s", ++number,
+		    *row->cluster_id != '\0' ? " in " : "", row->cluster_id);
+		bytes_append_text(&junit.message, row->reason);
+		junit_add(&junit, JUNIT_SKIPPED);
+	}
+	junit_end(&junit, result->has_passed, result->verdict, out);
+}

@@ -1,0 +1,42 @@
+/* A diagnosis as JUnit XML. */
+#include "lab/doctor.h"
+
+#include "lab/document/junit.h"
+
+#include <string.h>
+
+/* A check can have several findings, such as one for each cluster. */
+static void append_name(struct bytes *out, const struct diagnosis *diagnosis, size_t at)
+{
+	const char *check = diagnosis->findings[at].check;
+	size_t number = 1;
+
+	for (size_t i = 0; i < at; i++)
+		number += strcmp(diagnosis->findings[i].check, check) == 0;
+	bytes_append_text(out, check);
+	if (number > 1)
+		bytes_append_format(out, " (%zu)", number);
+}
+
+void doctor_write_junit(struct bytes *out, const struct diagnosis *diagnosis, const char *verdict)
+{
+	static const enum junit_result results[DOCTOR_RESULTS] = {[DOCTOR_OK] = JUNIT_PASSED,
+	    [DOCTOR_SKIPPED] = JUNIT_SKIPPED,
+	    [DOCTOR_WARNING] = JUNIT_PASSED,
+	    [DOCTOR_BROKEN] = JUNIT_FAILED};
+	struct junit junit;
+
+	junit_begin(&junit, "doctor");
+	junit_suite(&junit, "host");
+	for (size_t i = 0; i < diagnosis->n_findings; i++) {
+		const struct doctor_finding *finding = &diagnosis->findings[i];
+
+		append_name(&junit.name, diagnosis, i);
+		bytes_append_format(&junit.message, "%s%s",
+		    finding->result == DOCTOR_WARNING ? "warning: " : "",
+		    bytes_text(&finding->message));
+		bytes_append_text(&junit.detail, bytes_text(&finding->command));
+		junit_add(&junit, results[finding->result]);
+	}
+	junit_end(&junit, diagnosis->counts[DOCTOR_BROKEN] == 0, verdict, out);
+}

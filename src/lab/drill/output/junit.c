@@ -1,0 +1,38 @@
+/* A drill as JUnit XML. */
+#include "lab/drill/output/private.h"
+
+#include "lab/document/junit.h"
+
+static void add_trial(
+    struct junit *junit, const struct drill_view *view, const struct drill_trial *trial)
+{
+	const bool is_unmet = trial->change && !trial->is_met;
+
+	bytes_append_text(&junit->name, trial->name);
+	if (trial->verdict != DRILL_SAME || is_unmet)
+		drill_append_finding(view, trial, &junit->message, &junit->detail);
+	if (trial->verdict >= view->fail_on)
+		junit_add(junit, JUNIT_FAILED);
+	else
+		junit_add(junit, is_unmet ? JUNIT_SKIPPED : JUNIT_PASSED);
+}
+
+void drill_write_junit(const struct drill_view *view, struct bytes *out)
+{
+	const struct drill *drill = view->drill;
+	struct bytes summary = BYTES_INIT;
+	struct junit junit;
+
+	junit_begin(&junit, "drill");
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
+
+		if (i == 0 || (!trial->change && drill->trials[i - 1].change))
+			junit_suite(&junit, trial->change ? "faults" : "guesses");
+		add_trial(&junit, view, trial);
+	}
+	drill_append_summary(view, &summary);
+	junit_end(&junit, drill_passes(view), bytes_text(&summary), out);
+	out->failed = out->failed || summary.failed;
+	bytes_done(&summary);
+}

@@ -1,0 +1,63 @@
+/* New twins as a document: their clusters, and how they differ from the real ones. */
+#include "lab/twin.h"
+
+#include "base/plural.h"
+#include "lab/document/page.h"
+
+static void put_cluster(struct page *page, const struct listed_cluster *cluster)
+{
+	page_quote(page, cluster->cluster_id);
+	page_say(page, " in ");
+	page_say_visible(page, cluster->region);
+	page_put(page, PAGE_ITEM, ": %s, %s, %zu %s, %zu %s, %zu %s, %zu %s",
+	    hsm_type_name(cluster->type), cluster_mode_name(cluster->mode),
+	    COUNTED(cluster->n_hsms, "HSM"), COUNTED(cluster->n_users, "user"),
+	    COUNTED(cluster->n_keys - cluster->n_refused, "key"),
+	    COUNTED(cluster->n_backups, "backup"));
+}
+
+static void put_notes(struct page *page, const struct lists *twin, bool gaps)
+{
+	for (size_t i = 0, count = 0; i < twin->n_notes; i++) {
+		const struct lists_note *note = &twin->notes[i];
+
+		if (note->is_gap != gaps)
+			continue;
+		if (count++ == 0)
+			page_put(page, PAGE_HEADING, "%s", gaps ? "Gaps" : "Presumed or skipped");
+		if (twin->n_clusters > 1 && note->cluster_id[0] != '\0') {
+			page_quote(page, note->cluster_id);
+			page_say(page, ": ");
+		}
+		page_say_visible(page, note->what);
+		page_say(page, ": ");
+		page_say_visible(page, note->reason);
+		page_end_block(page, PAGE_ITEM);
+	}
+}
+
+void twin_write_page(struct bytes *out, const struct lists *twin, const char *user_keys,
+    const char *config, struct page_medium medium)
+{
+	const size_t gaps = lists_count_gaps(twin, NULL);
+	struct page page;
+
+	page_begin(&page, medium, "Twin", out);
+	if (gaps == 0)
+		page_say(&page, "The twin is complete.");
+	else
+		page_say(&page, "The twin is incomplete: it has %zu %s.", COUNTED(gaps, "gap"));
+	page_banner(&page, gaps == 0 ? PAGE_GOOD : PAGE_WARNING);
+	page_end_banner(&page);
+	for (size_t i = 0; i < twin->n_clusters; i++)
+		put_cluster(&page, &twin->clusters[i]);
+	if (user_keys) {
+		page_quote(&page, user_keys);
+		page_fact(&page, "Users' keys");
+	}
+	page_quote(&page, config);
+	page_fact(&page, "Config file");
+	put_notes(&page, twin, true);
+	put_notes(&page, twin, false);
+	page_end(&page);
+}

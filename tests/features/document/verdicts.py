@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""A verdict is the same in the exit status, in JSON and in JUnit XML. Python's parser reads the XML."""
+
+import json
+import re
+from xml.etree import ElementTree
+
+import lab
+from lab import ALICE, LabTest
+
+MARKUP = "]]></failure><x a=\"&amp;'\">"
+LABEL = MARKUP + "\x1b[2J\n\t\uffff\ufffe\u202e\u00fc"
+SHOWN = MARKUP + r"\u{1b}[2J\n\t\u{ffff}\u{fffe}\u{202e}" + "\u00fc"
+VERIFY = ("--plan", "runbook/plan.json", "--lists", "runbook/lists-real")
+TAGS = {"testsuites", "testsuite", "testcase", "failure", "skipped", "system-out"}
+
+
+class VerdictTest(LabTest):
+    def verdict(self, estate, *words, **more):
+        result = estate.run("localhsm", *words, **more)
+        self.assertIs(result.data["passed"], result.status == 0, str(result))
+        self.assertRegex(result.data["summary"], r"\A[^\n]+\Z")
+        self.assertNotIn(". ", result.data["summary"])
+        return result.data
+
+    def junit(self, estate, tool, *words, **more):
+        """{name: (result, text)} of the tests, and the JSON of the same command."""
+        data = self.verdict(estate, tool, *words, **more)
+        result = estate.run("localhsm", tool, "--output", "junit", *words, **more)
+        root = ElementTree.fromstring(result.stdout.encode(errors="surrogateescape"))
+        self.assertLessEqual({element.tag for element in root.iter()}, TAGS)
+        for group in root, *root:
+            self.assertEqual(int(group.get("tests")), len(group.findall(".//testcase")))
+            self.assertEqual(int(group.get("failures")), len(group.findall(".//failure")))
+        for suite in root:
+            self.assertEqual(int(suite.get("skipped")), len(suite.findall(".//skipped")))
+        self.assertEqual((result.status, root.get("failures") != "0"), (not data["passed"], not data["passed"]))
+        tests = {test.get("name"): (test[0].tag if len(test) else "", "".join(test.itertext()))
+                 for test in root.iter("testcase")}
+        self.assertEqual(len(tests), int(root.get("tests")), "two tests have one name")
+        return tests, data
+
+    @staticmethod
+    def having(tests, tag):
+        return {name for name, (result, _) in tests.items() if result == tag}
+
+    def test_check(self):
+        estate = self.lab.estate("hsm2m")
+        estate.ask("key", "generate-symmetric", "aes", "--label", LABEL, "--key-length-bytes", "16", as_user=ALICE)
+        tests, data = self.junit(estate, "check", "--fail-on", "advice")
+        self.assertEqual(self.having(tests, "failure"), {finding["rule"] for finding in data["findings"]})
+        self.assertIn(SHOWN, tests["extractable-key"][1])
+        estate.write("accepted", "one-admin * We are few\n")
+        tests, _ = self.junit(estate, "check", "--fail-on", "warning", "--ignore", "accepted")
+        self.assertEqual((tests["one-admin"][0], tests["extractable-key"][0]), ("skipped", "system-out"))
+        self.assertIn("We are few", tests["one-admin"][1])
+
+    def test_check_of_lists_and_of_nothing(self):
+        estate = self.lab.estate("listed")
+        tests, data = self.junit(estate, "check", "--lists", "lists", "--fail-on", "never")
+        self.assertEqual(self.having(tests, "skipped") & {row.get("rule") for row in data["not-checked"]},
+                         {row["rule"] for row in data["not-checked"] if "rule" in row})
+        tests, _ = self.junit(estate, "check")
+        self.assertEqual(self.having(tests, "failure"), {"verdict"})
+
+    def test_doctor(self):
+        estate = self.lab.estate("hsm2m")
+        tests, data = self.junit(estate, "doctor")
+        self.assertEqual((len(tests), data["passed"]), (len(data["checks"]), True))
+        tests, data = self.junit(estate, "doctor", env={"LOCALHSM_HOME": estate.path("<a>\udcff\x01")})
+        self.assertFalse(data["passed"])
+        self.assertIn("<a>\ufffd\\u{1}", "".join(text for _, text in tests.values()))
+
+    def test_verify(self):
+        estate = self.lab.estate("migrated")
+        tests, data = self.junit(estate, "verify", *VERIFY)
+        self.assertTrue(data["passed"])
+        self.assertEqual((tests["orders (0x0000000000040005)"][0], tests["mac (0x0000000000040006)"][0]),
+                         ("system-out", "skipped"))
+        self.assertIn("alice (crypto-user)", tests)
+        plan = json.loads(estate.read("runbook/plan.json"))
+        plan["keys"] += [{"key-reference": f"0x000000000004000{number}", "label": LABEL, "owner": "alice",
+                          "route": route} for number, route in ((7, "restore"), (8, "rotate"))]
+        estate.write("runbook/plan.json", json.dumps(plan))
+        tests, _ = self.junit(estate, "verify", *VERIFY)
+        self.assertEqual([tests[f"{SHOWN} (0x000000000004000{number})"][0] for number in (7, 8)],
+                         ["failure", "skipped"])
+
+    def test_drill(self):
+        estate = self.lab.estate("listed")
+        script = ("--", "sh", "-c", r"localhsm kms create-key && printf '<b>\377\033'", "<\udcff>")
+        tests, data = self.junit(estate, "drill", "--timeout", "2m", *script)
+        silent = {trial["trial"] for trial in data["trials"] if trial["verdict"] == "silent"}
+        self.assertEqual((set(tests), self.having(tests, "failure")),
+                         ({trial["trial"] for trial in data["trials"]}, silent))
+        self.assertRegex(data["summary"], rf"^Failed: {len(silent)} of {len(tests)} trials ")
+        self.assertIn("localhsm drill --timeout 2m --only " + min(silent), tests[min(silent)][1])
+        data = self.verdict(estate, "drill", "--fail-on", "never", "--only", min(silent), *script)
+        self.assertEqual((data["passed"], data["summary"]), (True, "Ran 1 trial (1 silent)."))
+
+    def test_compare_and_plan(self):
+        estate = self.lab.estate("saved")
+        compare = ("compare", "--source-snapshot", "lab.snapshot")
+        self.assertEqual(self.verdict(estate, *compare, "--check")["summary"], "The clusters are equal.")
+        estate.ask("key", "generate-symmetric", "aes", "--label", LABEL, "--key-length-bytes", "16",
+                   "--attributes", "extractable=false", as_user=ALICE)
+        self.assertEqual(self.verdict(estate, *compare, "--check")["summary"], "The clusters have 1 difference.")
+        self.assertIs(estate.lab_command(*compare).data["passed"], False)
+        self.assertRegex(estate.lab_command(*compare, "--output", "text").stdout, r"\nkey: 0x\w+ " + re.escape(MARKUP))
+        self.assertTrue(self.verdict(estate, "plan", "--to", "cluster", "--region", "eu-west-1", "--check")["passed"])
+        self.assertEqual(self.verdict(estate, "plan", "--to", "kms", "--check")["summary"],
+                         "0 of 1 key can move; 1 cannot.")
+        self.assertIs(estate.lab_command("plan", "--to", "kms").data["passed"], False)
+        self.assertFalse(self.verdict(estate, "plan", "--to", "kms", "--filter", "attr.label=x", "--check")["passed"])
+
+
+if __name__ == "__main__":
+    lab.main()

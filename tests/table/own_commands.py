@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""localhsm's own commands are one command line. The cases come from the tables, so they cover a new command too."""
+
+import collections
+import os
+import re
+
+import lab
+import tables
+from lab import PASSWORD, LabTest
+from terminal import Terminal
+
+COMMANDS = {command.path: command for command in tables.programs()["localhsm"][0] if not command.aws}
+JUDGES = {"check", "doctor", "verify", "drill", "parity", "compare", "plan"}
+# With these words a command is well formed. It then fails at once if there is no estate and no file.
+WORDS = {
+    "approve": ["absent"], "check": ["--lists", "absent"], "clock advance": [], "down": ["--yes"],
+    "drill": ["--apply", "absent", "--", "true"], "fault set": ["--kind", "slow"], "parity": ["absent"],
+    "plan": ["--to", "cluster"], "twin": ["absent"], "verify": ["--plan", "absent", "--lists", "absent"],
+}
+# Names that stand for different things, or whose values depend on what the command can do.
+OWN_VALUES = {
+    "output": "the formats", "fail-on": "the verdicts", "hsm-type": "only up makes a Luna",
+    "number": "the bounds of each quota", "name": "a cluster's, or a shared estate's",
+}
+# A command that repairs something stays on one line.
+TO_COPY = re.compile(r" +(Command +)?(localhsm|cloudhsm-cli) ")
+
+
+def options(pattern):
+    return [(command, option) for command in COMMANDS.values() for option in command.options
+            if re.fullmatch(pattern, option["name"])]
+
+
+def line(command, *words):
+    return [*command.words, *words, *WORDS.get(command.path, [])]
+
+
+class OwnCommandsTest(LabTest):
+    def assertTaken(self, estate, command, *words):
+        result = estate.run("localhsm", *line(command, *words))
+        self.assertNotEqual(result.status, 2, str(result))
+
+    def test_options_of_one_name_are_declared_alike(self):
+        shapes = collections.defaultdict(dict)
+        for command, option in options(".+"):
+            shapes[option["name"]][command.path] = (option["type"], option["min"], option["max"], *option["choices"])
+        for name in shapes.keys() - OWN_VALUES.keys():
+            self.assertEqual(len(set(shapes[name].values())), 1, f"--{name}: {shapes[name]}")
+
+    def test_judges_have_one_answer(self):
+        for command in COMMANDS.values():
+            self.assertEqual("passed" in command.members, command.path in JUDGES, command.path)
+        for path in JUDGES:
+            self.assertEqual(COMMANDS[path].members[:2], ["passed", "summary"], path)
+        for command, option in options("fail-on"):
+            self.assertIn("never", option["choices"], command.path)
+        self.assertEqual({command.path for command, _ in options("check")}, {"compare", "plan"})
+
+    def test_formats(self):
+        estate = self.lab.estate("none")
+        formats = {command.path: option["choices"] for command, option in options("output")}
+        self.assertLessEqual(JUDGES | {"status", "twin", "api-log", "audit-log", "report"}, formats.keys())
+        self.assertEqual({path for path in formats if "junit" in formats[path]}, {"check", "doctor", "verify", "drill"})
+        for path in formats:
+            for value in "text", "table", "json":
+                self.assertTaken(estate, COMMANDS[path], "--output", value)
+
+    def test_spans(self):
+        estate = self.lab.estate("none")
+        for command, option in options(".+"):
+            self.assertNotIn(option["metavar"], ("SECONDS", "DURATION"), command.path)
+            if option["metavar"] == "SPAN" or option["name"] in ("since", "timeout"):
+                for value in "10m", "1m30s", "2000ms":
+                    self.assertTaken(estate, command, "--" + option["name"], value)
+                self.assertUsage(estate.run("localhsm", *line(command, "--" + option["name"], "10x")), "'10x'")
+        for command, _ in options("since"):
+            self.assertTaken(estate, command, "--since", "2026-12-01")
+        for command, _ in options("timeout"):
+            self.assertTaken(estate, command, "--timeout", "600")
+            for value in "0", "86401", "2d", "1500ms", "9" * 30, "":
+                self.assertUsage(estate.run("localhsm", *line(command, "--timeout", value)))
+
+    def test_errors_are_text_on_standard_error_unless_the_output_is_json(self):
+        estate = self.lab.estate("none")
+        # What doctor cannot open is a finding.
+        for command, option in (pair for pair in options("output") if pair[0].path != "doctor"):
+            for value in set(option["choices"]) - {"json"}:
+                with self.subTest(command=command.path, output=value):
+                    self.assertStartError(estate.run("localhsm", *line(command, "--output", value)))
+        self.assertRefused(estate.run("localhsm", *line(COMMANDS["check"], "--output", "json")))
+        self.assertStartError(estate.run("localhsm", "metrics"))
+        self.assertStartError(estate.run("localhsm", "serve", "--port", "0", "--apply", "absent"))
+
+    def test_a_cluster_has_an_id_and_a_name(self):
+        estate = self.lab.estate("saved")
+        made = estate.lab_command("up", "--name", "blue", "--admin-password", PASSWORD).data
+        names = {each["cluster-id"]: each.get("name") for each in estate.lab_command("status").data["clusters"]}
+        self.assertEqual((made["name"], names[made["cluster-id"]]), ("blue", "blue"))
+        self.assertRefused(estate.run("localhsm", "up", "--name", "blue", "--admin-password", PASSWORD),
+                           re.compile(f"taken by {made['cluster-id']}"))
+        other = estate.clusters["source"]
+        rest = {("check", "cluster-id"): [],
+                ("plan", "destination-cluster-id"): ["--source-cluster-id", other],
+                ("compare", "destination-cluster-id"): ["--source-cluster-id", other],
+                ("compare", "source-cluster-id"): ["--destination-cluster-id", other]}
+        # verify has no estate: its tests name a cluster of the lists. down removes the cluster, and comes last.
+        cases = sorted((pair for pair in options(".*cluster-id") if pair[0].path != "verify"),
+                       key=lambda pair: pair[0].path == "down")
+        for command, option in cases:
+            def ask(cluster):
+                words = rest.get((command.path, option["name"]), WORDS.get(command.path, []))
+                return estate.run("localhsm", *command.words, "--" + option["name"], cluster, *words)
+
+            with self.subTest(command=command.path, option=option["name"]):
+                self.assertRefused(ask("green"),
+                                   "There is no cluster green in this estate: localhsm status shows the clusters")
+                result = ask("blue")
+                self.assertEqual(result.status, int(command.path == "approve"), str(result))
+                self.assertNotIn("There is no cluster", result.stdout)
+
+    def test_a_setting_without_a_value_shows_itself(self):
+        estate = self.lab.estate("none")
+        settings = {command.words[1] for command in COMMANDS.values() if command.words[0] == "set"}
+        for setting in settings:
+            self.assertTrue(estate.lab_command("set", setting).data)
+        self.assertFalse(os.path.exists(estate.home), "showing a setting made an estate")
+        # The examples of other settings name the default account.
+        for command in sorted(COMMANDS.values(), key=lambda command: command.path == "set account-id"):
+            for example in command.examples if command.words[0] == "set" else ():
+                words = example["command"].replace("www-data", str(os.getgid())).split()
+                answer = estate.lab_command(*words).data
+                shown = estate.lab_command(*words[:2]).data
+                if "--group" in words:
+                    self.assertNotEqual(shown, {"access": "owner"})
+                else:
+                    self.assertEqual(shown, answer, example["command"])
+
+    def screen(self, estate, columns, *words):
+        """The size is the terminal's own, and not in the environment."""
+        with Terminal(["env", "-u", "COLUMNS", "localhsm", *words], estate.environment({"NO_COLOR": "1"}), estate.work,
+                      columns=columns, is_sized=True) as terminal:
+            terminal.wait()
+        # Progress is wiped with carriage returns.
+        return [text.rsplit("\r", 1)[-1] for text in terminal.everything.split("\r\n")]
+
+    def test_text_is_folded_to_the_terminal(self):
+        rehearsed, migrated = self.lab.estate("rehearsed"), self.lab.estate("migrated")
+        rehearsed.lab_command("snapshot", "save", "before")
+        rehearsed.make_users("carol")
+        rehearsed.lab_command("cloudhsmv2", "describe-clusters")
+        cases = [(rehearsed, words) for words in (
+            "status", "check", "plan --to kms", "report", "audit-log", "api-log --output text", "check --help",
+            "compare --source-snapshot before --output text --check", "check --cluster-id " + "x" * 30,
+            "api-log --since yesterday", "status --region eu-west-1")]
+        cases += [(migrated, "verify --plan runbook/plan.json --lists runbook/lists-real")]
+        for estate, words in cases:
+            with self.subTest(words=words):
+                lines = self.screen(estate, 60, *words.split())
+                self.assertGreater(len(lines), 2)
+                self.assertEqual([text for text in lines if len(text) > 60 and not TO_COPY.match(text)], [])
+        self.assertIn(max(map(len, self.screen(rehearsed, 130, "plan", "--to", "kms"))), range(101, 131))
+
+    def test_default_formats_on_a_terminal(self):
+        estate = self.lab.estate("saved")
+        for words in ["api-log"], ["compare", "--source-snapshot", "lab.snapshot"], ["twin", "absent"]:
+            self.assertEqual(self.screen(estate, 80, *words)[0], "{", words)
+
+
+if __name__ == "__main__":
+    lab.main()
