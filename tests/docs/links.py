@@ -16,6 +16,7 @@ import markdown
 OTHERS = ["ARCHITECTURE.md", "HACKING.md", "SECURITY.md", "tests/interop/README.md"]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\(([157])\)")
+MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
 SCREEN = 40, 80
 # What the first screen has: it is installed, and there are a cluster and a key.
 START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
@@ -49,7 +50,7 @@ def link_faults(page, linked):
 
 def man_faults(page, directory):
     for number, line in enumerate(markdown.read(page).split("\n"), 1):
-        for name, section in MAN_PAGE.findall(line):
+        for name, section in MAN_PAGE.findall(line) + [(name, "1") for name in MAN_COMMAND.findall(line)]:
             if not os.path.exists(os.path.join(directory, "man1" if section == "1" else "", f"{name}.{section}")):
                 yield f"{page}:{number}: there is no man page {name}({section})"
 

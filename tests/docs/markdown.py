@@ -7,6 +7,8 @@ A block is one of these, by the word after its opening fence:
   console  the same with a prompt, "$ " ("> " where a command goes on), and all that they print.
            A line "..." stands for any number of lines.
 
+The README's prose is typed too: each span of code after its first block that is a program with arguments.
+
 Every other block, and one that no test can run, has a comment on the line before it, which readers do not see:
 <!-- not run: REASON -->
 """
@@ -17,6 +19,7 @@ import re
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir))
 FENCE = re.compile(r"^( *)```(\w*)$")
 NOT_RUN = re.compile(r"^<!-- not run: (\S.*) -->$")
+COMMAND = re.compile(r"(\w+=\S+ )*(localhsm|cloudhsm-cli|configure-\S+) ")
 
 
 class Block:
@@ -24,7 +27,7 @@ class Block:
 
     def __init__(self, page, number, language, not_run):
         self.page, self.place, self.language, self.not_run = page, f"{page}:{number}", language, not_run
-        self.lines = []
+        self.number, self.lines = number, []
 
     @property
     def is_file(self):
@@ -87,3 +90,15 @@ def prose(page):
             inside = not inside
         elif not inside:
             yield number, line
+
+
+def prose_commands(page):
+    """A block for each command in the prose. A span may go on in the next line."""
+    lines = dict(prose(page))
+    text = "\n".join(lines.get(number, "") for number in range(1, max(lines) + 1))
+    for span in re.finditer(r"`([^`]+)`", text):
+        command = " ".join(span[1].split())
+        if COMMAND.match(command):
+            block = Block(page, text.count("\n", 0, span.start()) + 1, "sh", None)
+            block.lines = [command]
+            yield block

@@ -44,6 +44,9 @@ foreach page, not_run : {
   endif
 endforeach
 
+test('page-readme-prose', python, args: files('readme.py'), depends: tested, env: test_env, suite: 'runbooks',
+  timeout: 120)
+
 # Each page also runs after the README, and both before and after each other page. Skipped without that shell.
 foreach shell, pages : {'sh': forward, 'zsh': backward}
   test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested, env: test_env,
