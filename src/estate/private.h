@@ -338,6 +338,9 @@ MUST_CHECK int estate_synchronise(struct estate *estate, const char *cluster_id,
 /* DEGRADED or ACTIVE again, by how its HSMs are. */
 MUST_CHECK int estate_watch_health(
     struct estate *estate, struct cluster_row *cluster, struct error *err);
+/* Records that a client has connected just now, which a migration in place requires. */
+MUST_CHECK int estate_record_client(
+    struct estate *estate, const struct cluster_row *cluster, struct error *err);
 /*
  * Another HSM in the place of old, at its address: with what the backup holds, or (NULL) with what
  * estate_fill finds; none where that finds nothing.

@@ -33,18 +33,22 @@ int topology_last_use(struct store *store, const char *cluster_id, enum client_s
 	return rc;
 }
 
-static int write_use(
+int topology_put_use(
     struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err)
 {
 	char name[SETTING_NAME_SIZE], value[24];
-	int rc = store_begin_within(store, STORE_NO_FLUSH, WAIT_MS, err);
 
-	if (rc != 0)
-		return rc;
 	setting_name(cluster_id, sdk, name);
 	(void)snprintf(value, sizeof(value), "%" PRId64, store_monotonic_now(store));
-	rc = store_setting_set(store, name, value, err);
-	return store_end(store, rc, err);
+	return store_setting_set(store, name, value, err);
+}
+
+static int write_use(
+    struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err)
+{
+	int rc = store_begin_within(store, STORE_NO_FLUSH, WAIT_MS, err);
+
+	return rc != 0 ? rc : store_end(store, topology_put_use(store, cluster_id, sdk, err), err);
 }
 
 int topology_record_use(

@@ -98,6 +98,9 @@ enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };
 /* Inside a transaction. *at: a time of store_monotonic_now; 0 if none was recorded. */
 MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk,
     int64_t *at, struct error *err);
+/* Inside a transaction: records a use at this moment. */
+MUST_CHECK int topology_put_use(
+    struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);
 /* Outside of transactions. It writes once a minute at most. */
 MUST_CHECK int topology_record_use(
     struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);

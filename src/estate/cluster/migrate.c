@@ -133,9 +133,17 @@ static int forget_own_backups(struct estate *estate, const char *cluster_id, str
 	return rc;
 }
 
+int estate_record_client(
+    struct estate *estate, const struct cluster_row *cluster, struct error *err)
+{
+	if (cluster->type != HSM_TYPE_HSM1_MEDIUM)
+		return 0;
+	return topology_put_use(estate->store, cluster->cluster_id, CLIENT_ANY_SDK, err);
+}
+
 /*
  * Whether no client has connected in the window before began. A cluster that is no clone had one
- * when it was activated, or listed for a twin, but that connection is not recorded.
+ * when it was activated, but that connection is not recorded.
  */
 static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
     bool *is_idle, struct error *err)

@@ -2,6 +2,7 @@
 """A migration in place is reverted after recent use of Client SDK 3, and a rollback takes a backup first."""
 
 import lab
+import lists
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 
@@ -77,6 +78,16 @@ class InPlaceTest(LabTest):
         self.advance("6d23h")
         self.modify()
         self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
+
+    def test_the_client_that_made_the_lists_of_a_twin_counts(self):
+        lists.write(self.estate.path("lists"), lists.example())
+        self.estate.lab_command("twin", "lists", "--password", PASSWORD)
+        self.estate.lab_command("set", "strict", "on")
+        where = "--region", "eu-west-1"
+        self.estate.lab_command("cloudhsmv2", "modify-cluster", *where, "--cluster-id", lists.CLUSTER, "--hsm-type",
+                                "hsm2m.medium")
+        twin, = self.estate.lab_command("cloudhsmv2", "describe-clusters", *where).answer["Clusters"]
+        self.assertEqual((twin.get("StateMessage"), twin["HsmType"]), (None, "hsm2m.medium"))
 
     def test_another_cluster_does_not_count(self):
         self.use_key_mgmt_util()

@@ -484,6 +484,9 @@ static int add(
 		rc = add_hsms(making, err);
 	if (rc == 0)
 		rc = add_backups(making, err);
+	/* A client has connected to the real cluster to make the lists. */
+	if (rc == 0)
+		rc = estate_record_client(estate, &making->row, err);
 	if (rc == 0)
 		rc = estate_note_change(estate,
 		    &(struct change_note){CHANGE_TWIN, making->row.cluster_id,
