@@ -73,6 +73,7 @@ static const struct reply_node command_fields[] = {
     {.name = "program", .type = REPLY_STRING},
     {.name = "line", .type = REPLY_STRING},
     {.name = "status", .type = REPLY_NUMBER},
+    {.name = "counted", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
     OPTIONAL_STRING("refusal"),
     LIST_NODE("changes", &change_node),
     LIST_NODE("guesses", &text_node),
@@ -290,7 +291,9 @@ const struct command command_report = {
 	"follows the key material, so it does not matter which program moved the keys.\n\n"
 	"The details list every key, the guesses about AWS that the rehearsal relied on, and "
 	"the refusals. The log of commands comes last. A long log is summed up by kind, unless "
-	"you give --all. JSON has each command, with its answer.\n\n"
+	"you give --all. The counts and the log leave out the commands of localhsm that AWS does "
+	"not have and that changed nothing, such as status. JSON has each command "
+	"with its answer, and those with counted false.\n\n"
 	"In strict mode a backup, a new HSM and a migration in place copy one HSM. If the HSMs "
 	"disagreed, lost names what that one lacked.\n\n"
 	"A twin has made-up key material, so check values and public keys in the log are not "

@@ -43,6 +43,8 @@ struct met_list {
 struct rehearsal {
 	struct pool pool;
 	struct rehearsal_options options;
+	struct journal_report whole;
+	/* A view of that, without the commands of localhsm's own that have changed nothing. */
 	struct journal_report journal;
 	struct movement movement;
 	struct log_gap gap;

@@ -44,6 +44,8 @@ static void put_command(struct json_writer *out, const struct journal_command *c
 	json_write_text(out, "program", command->program);
 	json_write_text(out, "line", command->line);
 	json_write_unsigned(out, "status", (uint64_t)command->status);
+	if (!rehearsal_counts(command))
+		json_write_bool(out, "counted", false);
 	json_write_optional(out, "refusal", command->refusal);
 	put_changes(out, "changes", command->changes, command->n_changes);
 	put_lines(out, "guesses", command->guesses, false);
@@ -86,7 +88,7 @@ static void put_leniencies(struct json_writer *out, const struct met_list *lenie
 
 void rehearsal_write_json(struct json_writer *out, const struct rehearsal *rehearsal)
 {
-	const struct journal_report *report = &rehearsal->journal;
+	const struct journal_report *report = &rehearsal->whole;
 	char time[TIME_TEXT_SIZE];
 
 	time_format(report->began, TIME_RFC3339, time);

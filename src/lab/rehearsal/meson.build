@@ -1,6 +1,7 @@
 # What a rehearsal did and where its keys went, for localhsm report.
 
 sources = files(
+  'counted.c',
   'guesses.c',
   'json.c',
   'json-movement.c',

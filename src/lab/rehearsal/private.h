@@ -59,6 +59,9 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 void rehearsal_put_losses(struct page *page, const struct movement *movement);
 void rehearsal_put_log(struct page *page, const struct rehearsal *rehearsal);
 
+/* counted.c: false for a command of localhsm's own that has changed nothing. */
+bool rehearsal_counts(const struct journal_command *command);
+
 /* guesses.c: one of the guesses and leniencies of a command. */
 struct journal_line {
 	const char *text;

@@ -61,11 +61,20 @@ static void add_guesses(
 
 static void summarise(struct rehearsal *rehearsal)
 {
-	add_others(&rehearsal->pool, &rehearsal->leniencies, rehearsal->journal.other_guesses);
-	for (size_t i = 0; i < rehearsal->journal.n_commands; i++) {
-		const struct journal_command *command = &rehearsal->journal.commands[i];
+	struct journal_report *counted = &rehearsal->journal;
 
-		rehearsal->n_refused += command->status != 0;
+	*counted = rehearsal->whole;
+	counted->commands = NULL;
+	counted->n_commands = 0;
+	add_others(&rehearsal->pool, &rehearsal->leniencies, rehearsal->journal.other_guesses);
+	for (size_t i = 0; i < rehearsal->whole.n_commands; i++) {
+		const struct journal_command *command = &rehearsal->whole.commands[i];
+
+		if (rehearsal_counts(command)) {
+			*POOL_ADD(&rehearsal->pool, counted->commands, counted->n_commands) =
+			    *command;
+			rehearsal->n_refused += command->status != 0;
+		}
 		add_guesses(&rehearsal->pool, &rehearsal->guesses, command);
 		add_leniencies(&rehearsal->pool, &rehearsal->leniencies, command->guesses);
 	}
@@ -75,7 +84,7 @@ void rehearsal_done(struct rehearsal *rehearsal)
 {
 	pool_done(&rehearsal->pool);
 	movement_done(&rehearsal->movement);
-	journal_report_done(&rehearsal->journal);
+	journal_report_done(&rehearsal->whole);
 }
 
 int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,
@@ -83,14 +92,14 @@ int rehearsal_read(struct estate *estate, const struct rehearsal_options *option
 {
 	int rc;
 
-	*rehearsal = (struct rehearsal){.options = *options, .journal = JOURNAL_REPORT_INIT};
+	*rehearsal = (struct rehearsal){.options = *options, .whole = JOURNAL_REPORT_INIT};
 	rc = estate_journal_read(
-	    estate, USEC_PER_SEC / (int64_t)options->calls_per_second, &rehearsal->journal, err);
+	    estate, USEC_PER_SEC / (int64_t)options->calls_per_second, &rehearsal->whole, err);
 	if (rc == 0)
-		rc = movement_read(estate, rehearsal->journal.began, &rehearsal->movement, err);
+		rc = movement_read(estate, rehearsal->whole.began, &rehearsal->movement, err);
 	if (rc == 0)
-		rc = estate_log_gap(estate, rehearsal->journal.began, &rehearsal->gap, err);
-	rehearsal->cost = options->price * rehearsal->journal.hsm_hours;
+		rc = estate_log_gap(estate, rehearsal->whole.began, &rehearsal->gap, err);
+	rehearsal->cost = options->price * rehearsal->whole.hsm_hours;
 	if (rc != 0)
 		return rc;
 	summarise(rehearsal);

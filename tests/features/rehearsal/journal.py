@@ -75,6 +75,22 @@ class Statements(LabTest):
                                 (0, "configure-cli", "--log-level", "debug")):
             self.assertEqual(self.seconds(*words), seconds, words)
 
+    def test_own_commands_that_change_nothing_are_not_counted(self):
+        self.begin("hsm2m")
+        counted = ["set journal on", "clock advance --by 1m", "set lag none", "kms list-keys", "kms describe-key",
+                   "--region eu-west-1 cloudhsmv2 describe-clusters"]
+        for line in (*counted[1:], "status", "status --nonsense", "fault list", "clock show", "compare", "api-log",
+                     "snapshot save saved", "snapshot load none", "fault set --kind nonsense", "set lag", "uptime"):
+            self.estate.run("localhsm", *line.split())
+        report = self.report()
+        self.assertEqual([each["line"] for each in report["commands"] if each.get("counted", True)], counted)
+        self.assertIn("status", [each["line"] for each in report["commands"]])
+        refused = sum(each["status"] != 0 for each in report["commands"][:len(counted)])
+        self.assertEqual(report["refused"], refused)
+        page = " ".join(self.estate.lab_command("report", "--output", "text", "--all").stdout.split())
+        self.assertIn(f"{len(counted)} commands, {refused} refused", page)
+        self.assertNotIn("fault list", page)
+
     def test_hsm_hours(self):
         self.begin("hsm2m")
         cluster = "--cluster-id", self.estate.clusters["source"]

@@ -1,0 +1,52 @@
+/* Which commands a report counts. It is about what AWS would see. */
+#include "lab/rehearsal/private.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+/* The commands of localhsm that stand for those of AWS CLI. */
+static const char *const services[] = {"cloudhsmv2", "cloudhsm", "kms"};
+/* These change the simulation in ways for which the journal may list no change. */
+static const char *const actions[] = {"up", "down", "twin", "fault set", "fault clear", "clock set",
+    "clock advance", "clock reset", "snapshot load", "share", "join", "leave", "upgrade"};
+
+static bool begins_with_one(const char *line, const char *const *commands, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (starts_with(line, commands[i]) && strchr(" ", line[strlen(commands[i])]))
+			return true;
+	}
+	return false;
+}
+
+/* Options of AWS CLI may come before the name of the service. */
+static bool calls_service(const char *line)
+{
+	const bool has_options_first = line[0] == '-';
+
+	for (const char *word = line; word; word = has_options_first ? strchr(word, ' ') : NULL) {
+		word += *word == ' ';
+		if (begins_with_one(word, services, ARRAY_LENGTH(services)))
+			return true;
+	}
+	return false;
+}
+
+/* Without a value, a setting only shows itself. */
+static bool sets_value(const char *line)
+{
+	const char *value = starts_with(line, "set ") ? strchr(line + strlen("set "), ' ') : NULL;
+
+	return value && !starts_with(value, " --output");
+}
+
+bool rehearsal_counts(const struct journal_command *command)
+{
+	if (strcmp(command->program, "localhsm") != 0 || command->n_changes > 0 ||
+	    calls_service(command->line))
+		return true;
+	return command->status == 0 &&
+	       (sets_value(command->line) ||
+		   begins_with_one(command->line, actions, ARRAY_LENGTH(actions)));
+}
