@@ -5,7 +5,8 @@
 set -eu
 cd "$1"
 exec </dev/null >/dev/null 2>log
-export TMPDIR="$1" HOME="$1"
+# The names of this host and user would be masked on one side only.
+export TMPDIR="$1" HOME="$1" HOSTNAME=localhost USER=root SUDO_USER=root
 password='Passw0rd!'
 
 localhsm set quota-hsms --number "$4"

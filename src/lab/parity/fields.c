@@ -199,6 +199,28 @@ static bool varies(const struct walk *walk, const struct json *parent, const str
 	return strstr(bytes_text(&walk->path), ".token-timeout-seconds") != NULL;
 }
 
+/*
+ * The probe keeps the first admin in the lists of users. Whether that admin still exists, has keys
+ * or is locked is up to the cluster's owner. The other users show the form of these members.
+ */
+static bool is_set_up(const struct walk *walk, const struct json *child, const struct json *match)
+{
+	static const char *const states[] = {"locked", "mfa", "quorum", "cluster-coverage"};
+	static const char admin[] = "data.users[admin]";
+	const char *path = bytes_text(&walk->path);
+
+	if (!starts_with(path, admin))
+		return false;
+	path += strlen(admin);
+	if (*path == '\0')
+		return !match;
+	if (!match || strcmp(path + 1, json_name(child) ? json_name(child) : "") != 0)
+		return false;
+	if (strcmp(json_name(child), "role") == 0)
+		return json_string(match) && strcmp(json_string(match), "unactivated-admin") == 0;
+	return text_is_among(json_name(child), states, ARRAY_LENGTH(states));
+}
+
 static void compare(struct walk *walk, const struct json *here, const struct json *there);
 
 /* All children of this side, or those of the other that this one lacks. */
@@ -218,7 +240,8 @@ static void compare_children(
 			bytes_append_format(&walk->path, "[%s]", name_of(child));
 		else
 			bytes_append_format(&walk->path, "[%zu]", index);
-		if (side == HERE && !varies(walk, parent, child, match))
+		if (side == HERE && !varies(walk, parent, child, match) &&
+		    !is_set_up(walk, child, match))
 			compare(walk, child, match);
 		else if (side == THERE && !match)
 			compare_values(walk, NULL, child);

@@ -92,6 +92,22 @@ class ParityTest(LabTest):
         self.assertIn("HSM2M_MODEL", guesses(report, "open"))
         self.assertIn("CREDENTIALS", guesses(report, "confirmed"))
 
+    def test_the_set_up_of_the_admin_is_no_difference(self):
+        def differences(change):
+            recording = Recording(self.text)
+            for name in "user-list", "empty-variables":
+                users = recording.data(name)["users"]
+                recording.answer(name, {"users": [user for user in map(change, users) if user]})
+            return {each["path"] for step in parity(self.estate, recording).data["steps"]
+                    for each in step.get("differences", [])}
+
+        key = [{"strategy": "token-sign", "status": "enabled"}]
+        state = {"quorum": key, "mfa": key, "locked": "true", "colour": "blue"}
+        self.assertEqual(differences(lambda user: {**user, **state}),
+                         {"data.users[admin].colour", *(f"data.users[app_user].{name}" for name in (
+                             "quorum[0]", "mfa[0]", "locked", "colour"))})
+        self.assertEqual(differences(lambda user: user["username"] != "admin" and user), set())
+
     def test_file_as_people_save_it(self):
         lines = ["probe: a message", *(json.dumps(json.loads(line), indent=2) for line in self.text.splitlines()[:-1])]
         text = "\n\n".join([*lines, '{"end":tr']).replace("\n", "\r\n")

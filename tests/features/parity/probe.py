@@ -242,6 +242,20 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          line % ("<address>", "<hsm-id>", "<address>", "<address>", "<cluster-id>", "<user>", "<user>"))
 
+    def test_masks_of_accounts_interfaces_hosts_and_users_in_any_case(self):
+        self.begin("create mallory crypto-user")
+        masks = {"123456789012": "<account-id>", "1234-5678-9012": "<account-id>", "ENI-0A1B2C3D": "<interface-id>",
+                 "eni-0a1b2c3d4e5f67890": "<interface-id>", "subnet-0a1b2c3d": "<resource-id>",
+                 "ip-10-0-1-5.ec2.internal": "<host>", "HSM1.Corp.Example.COM": "<host>", "hsm.example.co.uk": "<host>",
+                 "BUILD7": "<host>", "build7.Office": "<host>", "MALLORY": "<user>", "Mallory": "<user>",
+                 "jdoe": "<user>", "CLUSTER-ABCDEFGHIJK": "<cluster-id>"}
+        kept = "attr.id=0x123456789012 0x0000123456789012 hsm2m.medium src/main.rs 2026-12-27T07:00:00.123456Z\n"
+        form = "{0} arn:aws:iam::{0}:role/x \\n{0},{0}\n"
+        self.estate.write("log", "".join(map(form.format, masks)) + kept)
+        self.wrap('cat "$NOTES/log" >&2')
+        self.probe(before=("env", "HOSTNAME=Build7.office", "USER=JDoe"))
+        self.assertEqual(self.steps["hsm-info"]["err"], "".join(map(form.format, masks.values())) + kept)
+
     def test_a_mask_does_not_give_the_password_away(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
                    "echo 'admin morgana:cloudhsm' >people")
