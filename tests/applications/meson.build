@@ -33,14 +33,14 @@ test('walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, wa
 foreach name : ['mechanisms', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits', 'pkcs11-logs',
   'pkcs11-null', 'pkcs11-strict', 'sessions']
   test(name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
-    env: applications_env, suite: 'applications', timeout: 120)
+    env: applications_env, suite: ['applications', name == 'pkcs11-logs' ? 'thorough' : []], timeout: 120)
 endforeach
 
 hosts = ['access', 'gnutls', 'go', 'java', 'nginx', 'openssl', 'osslsigncode', 'pkcs11-tool', 'python', 'ssh']
 unsanitized += [[foreign_host, hosts + ['classic-ca']]]
 foreach name : is_sanitized ? [] : hosts
   test(name, bash, args: files(name + '.sh'), depends: [programs, pkcs11_module],
-    env: applications_env, suite: 'applications', timeout: 120)
+    env: applications_env, suite: ['applications', name == 'java' ? 'thorough' : []], timeout: 120)
 endforeach
 
 # The engine and the provider of OpenSSL.

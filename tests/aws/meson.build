@@ -7,13 +7,15 @@ aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'thorough'], timeout: 600, priority: 5)
 
+thorough = ['classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared', 'kms_multi_region',
+  'run_clients']
 # The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
   'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients', 'subnets']
   test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, timeout: 300, priority: name == 'endpoint' ? 20 : 0,
-    suite: ['aws', name in ['kms_commands', 'kms_crypto', 'kms_declared', 'run_clients'] ? 'thorough' : []])
+    suite: ['aws', name in thorough ? 'thorough' : []])
 endforeach
 test('kms-runbook', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],

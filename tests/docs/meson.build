@@ -57,12 +57,12 @@ unsanitized += [[foreign_host, ['page-applications', 'page-java']]]
 # The same of the page that needs the library, which other programs load.
 if not is_sanitized
   test('page-applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
-    depends: [tested, openssl_tested], env: openssl_env, suite: 'runbooks', timeout: 120)
+    depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endif
 
 if tests_java and not is_sanitized
   test('page-java', python, args: [files('chain.py'), 'bash', 'docs/java' + '.md', '4'],
-    depends: [programs, jce], env: java_env, suite: 'runbooks', timeout: 120)
+    depends: [programs, jce], env: java_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endif
 
 # AWS CLI must not find a way out.

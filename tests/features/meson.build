@@ -10,9 +10,9 @@ feature_tests = {
   'check/walk': ['long'],
   'cluster/faults': [],
   'cluster/ipv6': [],
-  'cluster/missed_changes': [],
+  'cluster/missed_changes': ['thorough'],
   'cluster/mutual_tls': ['long'],
-  'cluster/refused_changes': [],
+  'cluster/refused_changes': ['thorough'],
   'cluster/repairs': [],
   'cluster/subnets': [],
   'cluster/vanishing_hsms': [],
@@ -38,7 +38,7 @@ feature_tests = {
   'key/reservations': [],
   'key/single_match': [],
   'migration/collect': ['long'],
-  'migration/copies': [],
+  'migration/copies': ['thorough'],
   'migration/in_place': [],
   'migration/runbook': ['long'],
   'migration/runbook_faults': ['long'],
@@ -66,7 +66,7 @@ feature_tests = {
   'run/isolation': [],
   'secrets/exposure': [],
   'shell/escaping': [],
-  'shell/file_encodings': [],
+  'shell/file_encodings': ['thorough'],
   'shell/long_values': [],
   'shell/outputs': [],
   'status/command': [],
@@ -79,7 +79,7 @@ feature_tests = {
   'up/everyday': [],
   'up/officers': ['thorough'],
   'user/lockout': ['long'],
-  'verify/command': [],
+  'verify/command': ['thorough'],
 }
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
