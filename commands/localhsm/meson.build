@@ -12,7 +12,6 @@ sources = files(
   'client-host.c',
   'clock.c',
   'cluster-choice.c',
-  'cluster-reply.c',
   'compare.c',
   'destroy.c',
   'doctor.c',

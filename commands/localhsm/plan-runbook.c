@@ -17,16 +17,16 @@
 /* The build makes these of scripts/migrate.sh and scripts/collect. */
 extern const char migrate_sh[], collect_sh[];
 
-enum contents { ABSENT, CURRENT, RELEASED, FOREIGN };
+enum runbook_contents { ABSENT, CURRENT, RELEASED, FOREIGN };
 
-struct script {
+struct runbook_script {
 	char *path;
 	const char *text;
 	size_t size;
-	enum contents found;
+	enum runbook_contents found;
 };
 
-static void look_at(struct script *script)
+static void look_at(struct runbook_script *script)
 {
 	struct bytes text = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
@@ -45,8 +45,8 @@ static void look_at(struct script *script)
 }
 
 /* The user may have edited a script, or have other files of these names. */
-static int check_free(
-    const struct script *migrate, const struct script *collect, const char *plan, struct error *err)
+static int check_free(const struct runbook_script *migrate, const struct runbook_script *collect,
+    const char *plan, struct error *err)
 {
 	const char *taken = NULL;
 
@@ -78,7 +78,7 @@ static int make_directory(const char *path, const struct file_owner *owner, stru
 }
 
 static int write_script(
-    const struct script *script, const struct file_owner *owner, struct error *err)
+    const struct runbook_script *script, const struct file_owner *owner, struct error *err)
 {
 	if (script->found == CURRENT)
 		return 0;
@@ -86,8 +86,8 @@ static int write_script(
 }
 
 /* The scripts come first, so that a run that was killed can be repeated. */
-static int write_all(const struct script *migrate, const struct script *collect, const char *path,
-    const struct plan *plan, const struct file_owner *owner, struct error *err)
+static int write_all(const struct runbook_script *migrate, const struct runbook_script *collect,
+    const char *path, const struct plan *plan, const struct file_owner *owner, struct error *err)
 {
 	struct file_draft *draft = NULL;
 	int rc = file_draft_begin(path, PLAN_MODE, owner, &draft, err);
@@ -107,9 +107,9 @@ static int write_all(const struct script *migrate, const struct script *collect,
 int runbook_write(const char *directory, const struct plan *plan, const struct file_owner *owner,
     struct error *err)
 {
-	struct script migrate = {
+	struct runbook_script migrate = {
 	    path_join(directory, RUNBOOK_SCRIPT), migrate_sh, strlen(migrate_sh)};
-	struct script collect = {
+	struct runbook_script collect = {
 	    path_join(directory, RUNBOOK_COLLECT), collect_sh, strlen(collect_sh)};
 	char *path = path_join(directory, RUNBOOK_PLAN);
 	int rc;

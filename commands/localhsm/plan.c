@@ -41,7 +41,7 @@ enum option {
 	OPT_CHECK,
 	OPT_RUNBOOK,
 };
-enum target { TO_CLUSTER, TO_KMS };
+enum plan_target { TO_CLUSTER, TO_KMS };
 
 static const struct option_choice targets[] = {
     [TO_CLUSTER] = {"cluster", "A new cluster, or the source with another HSM type"},
@@ -139,7 +139,7 @@ static int check_target(const struct args *args, struct error *err)
 {
 	static const struct {
 		enum option option;
-		enum target target;
+		enum plan_target target;
 	} needs[] = {{OPT_HSM_TYPE, TO_CLUSTER}, {OPT_MODE, TO_CLUSTER}, {OPT_KEY_USAGE, TO_KMS},
 	    {OPT_HMAC_HASH, TO_KMS}};
 

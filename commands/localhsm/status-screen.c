@@ -8,6 +8,7 @@
 #include "commands/localhsm/status-screen.h"
 
 #include "base/bytes.h"
+#include "base/plural.h"
 #include "base/time.h"
 #include "base/visible.h"
 #include "cli/rows.h"
@@ -29,11 +30,6 @@ struct screen {
 	const struct json *answer;
 	size_t list_max;
 };
-
-static const char *plural(uint64_t count)
-{
-	return count == 1 ? "" : "s";
-}
 
 /* A pipe gets no marks. */
 static const char *mark(const char *text)
@@ -225,11 +221,11 @@ static void put_headline(struct bytes *out, const struct status_cluster *cluster
 	bytes_append_format(out, "\n\nCluster %s", cluster->cluster_id);
 	if (!cluster->has_contents)
 		return;
-	bytes_append_format(out, ": %" PRIu64 " user%s", cluster->users, plural(cluster->users));
+	bytes_append_format(out, ": %zu %s", COUNTED(cluster->users, "user"));
 	if (cluster->locked_users > 0)
 		bytes_append_format(out, " (%" PRIu64 " locked: %s%s)", cluster->locked_users,
 		    cluster->first_locked_user, cluster->locked_users > 1 ? ", ..." : "");
-	bytes_append_format(out, ", %" PRIu64 " key%s", cluster->keys, plural(cluster->keys));
+	bytes_append_format(out, ", %zu %s", COUNTED(cluster->keys, "key"));
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		if (cluster->quorum[service] < QUORUM_MIN)
 			continue;
@@ -255,8 +251,7 @@ static void put_findings(struct bytes *out, const struct check_report *checks, c
 			bytes_append_char(out, ':');
 			put_wrapped(out, first->subject, strlen(first->subject), "    ");
 		}
-		if (group.count > 1)
-			bytes_append_format(out, " and %zu more", group.count - 1);
+		bytes_append_text(out, and_more(group.count, 1).text);
 	}
 	if (group.first && !output_is_terminal())
 		put_wrapped(out, POINTER, strlen(POINTER), "  ");
@@ -355,10 +350,9 @@ static void put_troubles(const struct screen *screen)
 	tone = counts[SEVERITY_WARNING] > 0 ? PAGE_WARNING : PAGE_GOOD;
 	tone = counts[SEVERITY_CRITICAL] > 0 ? PAGE_BAD : tone;
 	bytes_append_format(screen->out,
-	    "\n\n%sClusters in %s: %zu critical, %zu warning%s%s." SCREEN_PLAIN,
-	    screen_colour(tone), screen->view->region, counts[SEVERITY_CRITICAL],
-	    counts[SEVERITY_WARNING], plural(counts[SEVERITY_WARNING]),
-	    tone == PAGE_GOOD ? "" : " " POINTER);
+	    "\n\n%sClusters in %s: %zu critical, %zu %s%s." SCREEN_PLAIN, screen_colour(tone),
+	    screen->view->region, counts[SEVERITY_CRITICAL],
+	    COUNTED(counts[SEVERITY_WARNING], "warning"), tone == PAGE_GOOD ? "" : " " POINTER);
 }
 
 /* The rest */
@@ -372,10 +366,9 @@ static void put_kms(const struct screen *screen)
 
 	if (!*kms.region)
 		return;
-	(void)snprintf(title, sizeof(title),
-	    "KMS: %" PRIu64 " key%s (%" PRIu64 " enabled), %" PRIu64 " alias%s%s", kms.keys,
-	    plural(kms.keys), kms.enabled_keys, kms.aliases, kms.aliases == 1 ? "" : "es",
-	    json_count(stores) > 0 ? "\n" : "");
+	(void)snprintf(title, sizeof(title), "KMS: %zu %s (%" PRIu64 " enabled), %" PRIu64 " %s%s",
+	    COUNTED(kms.keys, "key"), kms.enabled_keys, kms.aliases,
+	    plural(kms.aliases, "alias", "aliases"), json_count(stores) > 0 ? "\n" : "");
 	if (json_count(stores) > 0)
 		put_list(screen, title, stores, screen->list_max);
 	else

@@ -9,7 +9,6 @@
 #include "commands/common/complete-place.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/sharing.h"
@@ -46,145 +45,6 @@ static const struct example examples[] = {
     {"Print the same for a script", "status --output json"},
     {"Draw all regions for a browser", "status --output html"},
 };
-
-static const struct reply_node word[] = {{.name = "", .type = REPLY_STRING}};
-
-static const struct reply_node hsm_fields[] = {
-    {.name = "hsm-id", .type = REPLY_STRING},
-    {.name = "eni-ip", .type = REPLY_STRING},
-    {.name = "availability-zone", .type = REPLY_STRING},
-    {.name = "state", .type = REPLY_STRING},
-    LIST_NODE("faults", word),
-    {.name = "users", .type = REPLY_NUMBER},
-    {.name = "keys", .type = REPLY_NUMBER},
-    {.name = "missing-users", .type = REPLY_NUMBER},
-    {.name = "missing-keys", .type = REPLY_NUMBER},
-};
-static const struct reply_node hsm[] = {OBJECT_NODE("", hsm_fields)};
-
-static const struct reply_node finding_fields[] = {
-    {.name = "critical", .type = REPLY_NUMBER},
-    {.name = "warning", .type = REPLY_NUMBER},
-};
-
-static const struct reply_node cluster_fields[] = {
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "hsm-type", .type = REPLY_STRING},
-    {.name = "mode", .type = REPLY_STRING},
-    {.name = "state", .type = REPLY_STRING},
-    LIST_NODE("hsms", hsm),
-    LIST_NODE("addresses", word),
-    {.name = "name", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "health", .type = REPLY_STRING},
-    {.name = "source-cluster-id", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "source-backup-id", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "users", .type = REPLY_NUMBER},
-    {.name = "keys", .type = REPLY_NUMBER},
-    {.name = "locked-users", .type = REPLY_NUMBER},
-    {.name = "inconsistent-users", .type = REPLY_NUMBER},
-    {.name = "inconsistent-keys", .type = REPLY_NUMBER},
-    {.name = "inconsistent-policies", .type = REPLY_BOOL},
-    OBJECT_NODE("findings", finding_fields),
-};
-static const struct reply_node cluster[] = {OBJECT_NODE("", cluster_fields)};
-
-static const struct reply_node subnet_fields[] = {
-    {.name = "subnet-id", .type = REPLY_STRING},
-    {.name = "availability-zone", .type = REPLY_STRING},
-};
-static const struct reply_node subnet[] = {OBJECT_NODE("", subnet_fields)};
-
-static const struct reply_node item_fields[] = {
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "username", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "key-reference", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "label", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "owner", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    LIST_NODE("missing-on", word),
-    {.name = "differs", .type = REPLY_BOOL},
-    {.name = "command", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "advice", .type = REPLY_STRING},
-};
-static const struct reply_node item[] = {OBJECT_NODE("", item_fields)};
-
-static const struct reply_node backup_fields[] = {
-    {.name = "backup-id", .type = REPLY_STRING},
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "state", .type = REPLY_STRING},
-    {.name = "created", .type = REPLY_STRING},
-};
-static const struct reply_node backup[] = {OBJECT_NODE("", backup_fields)};
-
-static const struct reply_node task_fields[] = {
-    {.name = "due", .type = REPLY_STRING},
-    {.name = "resource-id", .type = REPLY_STRING},
-    {.name = "work", .type = REPLY_STRING},
-};
-static const struct reply_node task[] = {OBJECT_NODE("", task_fields)};
-
-static const struct reply_node token_fields[] = {
-    {.name = "username", .type = REPLY_STRING},
-    {.name = "service", .type = REPLY_STRING},
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "key-reference", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "expires", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
-static const struct reply_node token[] = {OBJECT_NODE("", token_fields)};
-
-static const struct reply_node key_store_fields[] = {
-    {.name = "key-store-id", .type = REPLY_STRING},
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "state", .type = REPLY_STRING},
-    {.name = "error", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "name", .type = REPLY_STRING},
-};
-static const struct reply_node key_store[] = {OBJECT_NODE("", key_store_fields)};
-
-static const struct reply_node other_region_fields[] = {
-    {.name = "region", .type = REPLY_STRING},
-    {.name = "clusters", .type = REPLY_NUMBER},
-    {.name = "clusters-not-ok", .type = REPLY_NUMBER},
-    {.name = "backups", .type = REPLY_NUMBER},
-    {.name = "kms-keys", .type = REPLY_NUMBER},
-};
-static const struct reply_node other_region[] = {OBJECT_NODE("", other_region_fields)};
-
-static const struct reply_node inconsistent_fields[] = {
-    {.name = "total", .type = REPLY_NUMBER},
-    LIST_NODE("items", item),
-};
-
-static const struct reply_node kms_fields[] = {
-    {.name = "keys", .type = REPLY_NUMBER},
-    {.name = "enabled-keys", .type = REPLY_NUMBER},
-    {.name = "aliases", .type = REPLY_NUMBER},
-    LIST_NODE("key-stores", key_store),
-};
-
-static const struct reply_node clock_fields[] = {
-    {.name = "time", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "seconds-ahead", .type = REPLY_NUMBER},
-};
-
-static const struct reply_node answer_fields[] = {
-    {.name = "estate", .type = REPLY_STRING},
-    {.name = "strict", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    LIST_NODE("clusters", cluster),
-    LUNA_REPLY_FIELD,
-    LIST_NODE("subnets", subnet),
-    {.name = "region", .type = REPLY_STRING},
-    OBJECT_NODE("inconsistent", inconsistent_fields),
-    LIST_NODE("backups", backup),
-    LIST_NODE("in-progress", task),
-    LIST_NODE("quorum-tokens", token),
-    OBJECT_NODE("kms", kms_fields),
-    LIST_NODE("other-regions", other_region),
-    OBJECT_NODE("clock", clock_fields),
-    {.name = "settings", .type = REPLY_MAP, .children = word, .n_children = 1},
-    SHARING_REPLY_FIELDS,
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
 
 static int read_status(struct estate *estate, const struct config *config, const struct args *args,
     struct status_view *view, struct error *err)
@@ -287,7 +147,7 @@ const struct command command_status = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &status_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .needs = NEEDS_ESTATE,

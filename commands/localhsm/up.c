@@ -10,7 +10,6 @@
 #include "commands/common/roles.h"
 #include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/cluster-reply.h"
 #include "commands/localhsm/leftover.h"
 #include "commands/localhsm/up-luna.h"
 #include "commands/localhsm/up-users.h"
@@ -138,11 +137,15 @@ static const struct example examples[] = {
 
 /* Either a cluster and its configuration, or appliances. */
 static const struct reply_node members[] = {
-    CLUSTER_REPLY_FIELDS(REPLY_OPTIONAL),
+    OPTIONAL_STRING("cluster-id"),
+    OPTIONAL_STRING("hsm-type"),
+    OPTIONAL_STRING("mode"),
+    OPTIONAL_STRING("state"),
+    {"hsms", REPLY_ARRAY, REPLY_OPTIONAL, &status_hsm_reply, 1},
     OPTIONAL_STRING("name"),
     OPTIONAL_STRING("user-keys"),
     OPTIONAL_STRING("config"),
-    LUNA_REPLY_FIELD,
+    {"appliances", REPLY_ARRAY, REPLY_OPTIONAL, &status_appliance_reply, 1},
 };
 
 static const struct reply_node answer = OBJECT_NODE("", members);

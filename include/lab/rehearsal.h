@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "lab/document.h"
 #include "lab/movement.h"
 #include "localhsm/journal.h"
@@ -57,7 +58,8 @@ MUST_CHECK int rehearsal_read(struct estate *estate, const struct rehearsal_opti
     struct rehearsal *rehearsal, struct error *err);
 void rehearsal_done(struct rehearsal *rehearsal);
 
-/* Writes members into an open object. */
+/* Writes the members that rehearsal_reply declares into an open object. */
+extern const struct reply_node rehearsal_reply;
 void rehearsal_write_json(struct json_writer *out, const struct rehearsal *rehearsal);
 /* Appends a document. If memory runs out, out is marked as failed. */
 void rehearsal_write_page(

@@ -9,6 +9,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "lab/check.h"
 #include "localhsm/estate.h"
 #include "localhsm/fault.h"
@@ -225,11 +226,14 @@ struct region_summary {
 };
 struct region_summary status_sum_up(const struct status *status, const char *region);
 
-/* Writes members into an open object. */
+/* Writes the members that status_reply declares into an open object, except those of sharing. */
+extern const struct reply_node status_reply;
 void status_write_json(struct json_writer *out, const struct status_view *view);
 /* The same as an object, for json_free. NULL if memory runs out. */
 struct json *status_json_tree(const struct status_view *view);
 
+/* For the answer of up: an element of the cluster's list of HSMs, and an appliance. */
+extern const struct reply_node status_hsm_reply, status_appliance_reply;
 void status_write_cluster(struct json_writer *out, const struct cluster_view *cluster);
 /* Writes a whole object, into an open array. */
 MUST_CHECK int status_write_appliance(

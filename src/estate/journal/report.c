@@ -1,6 +1,7 @@
 /* What a journal says: its commands with what each changed, and what that comes to. */
 #include "estate/journal/private.h"
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/guess.h"
@@ -153,19 +154,18 @@ static int take_changes(struct journal_event *events, size_t count, struct journ
 	return 0;
 }
 
+static int by_entry(const void *entry, const void *event)
+{
+	return COMPARE(*(const int64_t *)entry, ((const struct journal_event *)event)->entry);
+}
+
 /* The events of an entry follow each other. Returns how many there are, from *first on. */
 static size_t find_events(const struct journal_events *events, int64_t entry, size_t *first)
 {
-	size_t from = 0, to = events->count;
+	const size_t from = array_lower_bound(
+	    &entry, events->items, events->count, sizeof(*events->items), by_entry);
+	size_t to = from;
 
-	while (from < to) {
-		size_t middle = from + (to - from) / 2;
-
-		if (events->items[middle].entry < entry)
-			from = middle + 1;
-		else
-			to = middle;
-	}
 	while (to < events->count && events->items[to].entry == entry)
 		to++;
 	*first = from;

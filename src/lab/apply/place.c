@@ -119,14 +119,14 @@ int place_blame(const struct place *place, const char *member, struct error *err
 }
 
 /* An object that is being read. */
-struct reading {
+struct place_reading {
 	const struct place *place;
 	const struct json_field *fields;
 	size_t count;
 	struct error *err;
 };
 
-static int refuse_unknown(const struct reading *reading, const char *name)
+static int refuse_unknown(const struct place_reading *reading, const char *name)
 {
 	const char *names[MEMBERS_MAX], *near;
 	size_t count = reading->count < MEMBERS_MAX ? reading->count : MEMBERS_MAX;
@@ -141,7 +141,7 @@ static int refuse_unknown(const struct reading *reading, const char *name)
 }
 
 /* "it must be FIPS or NON_FIPS" */
-static int refuse_word(const struct reading *reading, const struct json_field *field)
+static int refuse_word(const struct place_reading *reading, const struct json_field *field)
 {
 	const char *const *words = field->words;
 	struct bytes list = BYTES_INIT;
@@ -156,7 +156,7 @@ static int refuse_word(const struct reading *reading, const struct json_field *f
 	return rc;
 }
 
-static int refuse_value(const struct reading *reading, const struct json_field *field)
+static int refuse_value(const struct place_reading *reading, const struct json_field *field)
 {
 	if (field->reason)
 		return place_refuse_member(
@@ -172,7 +172,7 @@ static int refuse_value(const struct reading *reading, const struct json_field *
 
 static int refuse_fault(void *context, const struct json_fault *fault)
 {
-	const struct reading *reading = context;
+	const struct place_reading *reading = context;
 
 	if (!fault->name)
 		return place_refuse(reading->place, reading->err, "it must be an object");
@@ -193,7 +193,7 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 int place_read_object(const struct place *place, const struct json *object,
     const struct json_field *fields, size_t count, void *into, struct error *err)
 {
-	struct reading reading = {place, fields, count, err};
+	struct place_reading reading = {place, fields, count, err};
 	const struct json_reader reader = {refuse_fault, &reading, JSON_STRICT};
 
 	return json_read_object(&reader, object, fields, count, into);

@@ -20,7 +20,7 @@
 #define REFUSE(job, ...) error_raisef((job)->err, ERR_LAB, __VA_ARGS__)
 #define NEW_TOKEN "Generate another in an interactive session, and keep that session open"
 
-struct job {
+struct approval_job {
 	struct approve *request;
 	struct error *err;
 	struct token_file file;
@@ -32,7 +32,7 @@ struct job {
 	struct bytes spki;      /* of --key */
 };
 
-static int add_users(struct job *job, const struct partition *hsm)
+static int add_users(struct approval_job *job, const struct partition *hsm)
 {
 	struct user_row *rows = NULL, *all;
 	size_t count = 0;
@@ -46,7 +46,8 @@ static int add_users(struct job *job, const struct partition *hsm)
 	return all ? rc : error_raise(job->err, ERR_MEMORY);
 }
 
-static int look_for_token(struct job *job, const struct partition *hsm, const char *cluster_id)
+static int look_for_token(
+    struct approval_job *job, const struct partition *hsm, const char *cluster_id)
 {
 	struct approve *request = job->request;
 	struct token_row *rows = NULL;
@@ -78,7 +79,7 @@ static int look_for_token(struct job *job, const struct partition *hsm, const ch
 }
 
 /* No HSM stores a registration or MFA token, so it may be for a user of any cluster. */
-static int read_hsms(struct job *job, struct store *store)
+static int read_hsms(struct approval_job *job, struct store *store)
 {
 	const char *cluster_id = job->request->cluster_id;
 	struct hsm_row *rows = NULL;
@@ -101,7 +102,7 @@ static int read_hsms(struct job *job, struct store *store)
 	return rc;
 }
 
-static int read_key(struct job *job, const char *path, struct error *err)
+static int read_key(struct approval_job *job, const char *path, struct error *err)
 {
 	struct secret pem = SECRET_INIT;
 	struct pem_key found;
@@ -123,7 +124,7 @@ static bool has_key(const struct user_row *user, const void *spki, size_t len)
 	return user->public_key_len == len && memcmp(user->public_key, spki, len) == 0;
 }
 
-static bool find_key(struct job *job, const struct user_row *user)
+static bool find_key(struct approval_job *job, const struct user_row *user)
 {
 	if (job->request->key_path)
 		return has_key(user, job->spki.data, job->spki.len);
@@ -133,7 +134,7 @@ static bool find_key(struct job *job, const struct user_row *user)
 }
 
 /* Why the user cannot sign; NULL if the user can, and then the job has the key. */
-static const char *obstacle(struct job *job, const struct user_row *user)
+static const char *obstacle(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
 		return "has not registered a key. Register one, with a registration token that "
@@ -152,7 +153,7 @@ static const char *obstacle(struct job *job, const struct user_row *user)
 }
 
 /* By name, or else by --key, or else by a second factor. *found may stay NULL only with --key. */
-static int find_user(struct job *job, const char *name, const struct user_row **found)
+static int find_user(struct approval_job *job, const char *name, const struct user_row **found)
 {
 	const bool is_keyed = job->request->key_path != NULL;
 	char wanted[USERNAME_MAX + 1];
@@ -182,8 +183,8 @@ static int find_user(struct job *job, const char *name, const struct user_row **
 }
 
 /* Counts the signature unless old is the same: a key always makes the same one of a digest. */
-static int sign(
-    struct job *job, const unsigned char *digest, const struct bytes *old, struct json *object)
+static int sign(struct approval_job *job, const unsigned char *digest, const struct bytes *old,
+    struct json *object)
 {
 	static const struct sign_parameters rsa = {SIGN_RSA_PKCS, SIGN_DATA_HASH, HASH_SHA256};
 	struct bytes made = BYTES_INIT;
@@ -199,7 +200,7 @@ static int sign(
 }
 
 /* Passes over a user who has signed. So it does over one who cannot, unless that one is named. */
-static int sign_as(struct job *job, const struct user_row *user, bool is_named)
+static int sign_as(struct approval_job *job, const struct user_row *user, bool is_named)
 {
 	const struct bytes *data = &job->file.approval->data;
 	struct json *list = json_member_mutable(job->file.root, "signatures"), *entry;
@@ -221,7 +222,7 @@ static int sign_as(struct job *job, const struct user_row *user, bool is_named)
 	return sign(job, digest, NULL, entry);
 }
 
-static int sign_service(struct job *job)
+static int sign_service(struct approval_job *job)
 {
 	struct approve *request = job->request;
 	const size_t named =
@@ -272,7 +273,7 @@ static int sign_service(struct job *job)
 }
 
 /* A registration or MFA token. The key of --key may be a new one, so it need not be anybody's. */
-static int sign_proofs(struct job *job)
+static int sign_proofs(struct approval_job *job)
 {
 	struct approve *request = job->request;
 	const struct token_proof *proofs = job->file.proofs.proofs;
@@ -303,7 +304,7 @@ static int sign_proofs(struct job *job)
 	return rc;
 }
 
-static int sign_file(struct job *job, struct store *store, const struct stat *old)
+static int sign_file(struct approval_job *job, struct store *store, const struct stat *old)
 {
 	const struct file_owner owner = {old->st_uid, old->st_gid, false};
 	struct bytes text = BYTES_INIT;
@@ -329,7 +330,7 @@ static int sign_file(struct job *job, struct store *store, const struct stat *ol
 
 int approve_file(struct estate *estate, struct approve *request, struct error *err)
 {
-	struct job job = {.request = request, .err = err};
+	struct approval_job job = {.request = request, .err = err};
 	struct stat old = {.st_mode = 0600};
 	int rc = request->key_path ? read_key(&job, request->key_path, err) : 0;
 

@@ -20,14 +20,14 @@ struct component {
 };
 
 /* A cluster of a configuration. */
-struct entry {
+struct doctor_entry {
 	const struct component *component;
 	const struct config *config; /* NULL: the component has none yet */
 	size_t index;
 };
 
 /* A cluster of the estate. */
-struct target {
+struct doctor_target {
 	struct estate *estate; /* in its region; NULL: there is no such cluster */
 	struct cluster_view view;
 };
@@ -50,16 +50,17 @@ void doctor_check_credentials(struct doctor *doctor);
 void doctor_check_aws(struct doctor *doctor);
 
 /* cluster.c: connects as the component does. */
-void doctor_check_entry(struct doctor *doctor, struct client *client, const struct entry *entry);
+void doctor_check_entry(
+    struct doctor *doctor, struct client *client, const struct doctor_entry *entry);
 /* Adds steps that clear the fault unreachable. Returns whether an HSM has it. */
 bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view);
 
 /* rules.c. The answer is valid until the next call. NULL: the error is reported. */
 struct known_cluster *doctor_ask_rules(
-    struct doctor *doctor, const struct entry *entry, const struct target *target);
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 /* What does not depend on the component is reported once for each cluster. */
-void doctor_report_rules(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, struct known_cluster *known);
+void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, struct known_cluster *known);
 
 /* access.c */
 
@@ -81,19 +82,20 @@ bool doctor_report_closed(struct doctor *doctor, const char *check, const char *
 /* repair.c: looks clusters up, and adds steps to the latest finding. */
 
 /* By its id, or else by an address. The caller calls target_done in any case. */
-void target_find(struct doctor *doctor, const struct entry *entry, struct target *target);
+void target_find(
+    struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target);
 /* The first cluster that a client can use. */
-void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct target *target);
-void target_done(struct target *target);
+void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target);
+void target_done(struct doctor_target *target);
 /* The standard file of the client host that has the cluster's CA, to be freed; or NULL. */
-char *target_ca_file(const struct doctor *doctor, const struct target *target);
+char *target_ca_file(const struct doctor *doctor, const struct doctor_target *target);
 
 /* Gives the entry the addresses and the CA of a cluster. ca_file NULL: it is looked for. */
-void repair_entry(struct doctor *doctor, const struct entry *entry, const struct target *target,
-    const char *ca_file);
+void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const char *ca_file);
 /* Replaces the entry with a cluster of the estate, or with a new one. */
-void repair_with_any(struct doctor *doctor, const struct entry *entry);
+void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry);
 void repair_initialize(
-    struct doctor *doctor, const struct entry *entry, const struct target *target);
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 
 #endif

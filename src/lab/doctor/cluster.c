@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct census {
+struct doctor_census {
 	size_t reachable;
 	bool is_slow;
 	bool answers, is_configured_unreachable; /* of HSMs at addresses of the configuration */
@@ -23,7 +23,7 @@ static bool has_fault(const struct doctor *doctor, const char *hsm_id, enum faul
 	return false;
 }
 
-static bool is_configured(const struct entry *entry, const struct hsm_view *hsm)
+static bool is_configured(const struct doctor_entry *entry, const struct hsm_view *hsm)
 {
 	for (size_t i = 0; i < config_server_count(entry->config, entry->index); i++) {
 		const char *address = config_server(entry->config, entry->index, i);
@@ -35,10 +35,10 @@ static bool is_configured(const struct entry *entry, const struct hsm_view *hsm)
 	return false;
 }
 
-static struct census count_hsms(
-    const struct doctor *doctor, const struct entry *entry, const struct cluster_view *view)
+static struct doctor_census count_hsms(
+    const struct doctor *doctor, const struct doctor_entry *entry, const struct cluster_view *view)
 {
-	struct census census = {0};
+	struct doctor_census census = {0};
 
 	for (size_t i = 0; i < view->n_hsms; i++) {
 		const struct hsm_view *hsm = &view->hsms[i];
@@ -70,7 +70,7 @@ bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view)
 
 /* A connection that fails */
 
-static void report_absent(struct doctor *doctor, const struct entry *entry)
+static void report_absent(struct doctor *doctor, const struct doctor_entry *entry)
 {
 	const char *id = config_cluster_id(entry->config, entry->index);
 
@@ -81,8 +81,8 @@ static void report_absent(struct doctor *doctor, const struct entry *entry)
 	repair_with_any(doctor, entry);
 }
 
-static void report_ca(struct doctor *doctor, const struct entry *entry, const struct target *target,
-    const struct error *error)
+static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct error *error)
 {
 	const char *check = entry->component->name;
 	const char *path = config_ca_file(entry->config, entry->index);
@@ -99,8 +99,8 @@ static void report_ca(struct doctor *doctor, const struct entry *entry, const st
 	repair_entry(doctor, entry, target, NULL);
 }
 
-static void report_mtls(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, const struct error *error)
+static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct error *error)
 {
 	const struct component *component = entry->component;
 	const char *id = target->view.cluster_id;
@@ -128,11 +128,11 @@ static void report_mtls(struct doctor *doctor, const struct entry *entry,
 	    doctor, " --client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>");
 }
 
-static void report_disconnected(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, const struct error *error)
+static void report_disconnected(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct error *error)
 {
 	const char *check = entry->component->name, *id = target->view.cluster_id;
-	const struct census census = count_hsms(doctor, entry, &target->view);
+	const struct doctor_census census = count_hsms(doctor, entry, &target->view);
 
 	/* The rules name these causes. */
 	if (census.reachable == 0 || !target->view.cluster_certificate ||
@@ -152,8 +152,8 @@ static void report_disconnected(struct doctor *doctor, const struct entry *entry
 	}
 }
 
-static void report_failure(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, const struct error *error)
+static void report_failure(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct error *error)
 {
 	const enum error_code code = error->code;
 
@@ -173,10 +173,10 @@ static void report_failure(struct doctor *doctor, const struct entry *entry,
 
 /* A connection that works */
 
-static void use_connection(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, struct connection *connection, struct known_cluster *known)
+static void use_connection(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, struct connection *connection, struct known_cluster *known)
 {
-	const struct census census = count_hsms(doctor, entry, &target->view);
+	const struct doctor_census census = count_hsms(doctor, entry, &target->view);
 	struct error error = ERROR_INIT;
 
 	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
@@ -204,8 +204,8 @@ static bool note_leniency(void *context, enum leniency_id id)
 }
 
 /* Returns whether that is why the connection has failed. */
-static bool report_leniencies(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, const struct watch *watch)
+static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct watch *watch)
 {
 	const char *check = entry->component->name;
 	const char *ca_file = config_ca_file(entry->config, entry->index);
@@ -232,13 +232,14 @@ static bool report_leniencies(struct doctor *doctor, const struct entry *entry,
 	       (watch->met[LENIENCY_WRONG_PORT] || watch->met[LENIENCY_CERTIFICATE_TIME]);
 }
 
-void doctor_check_entry(struct doctor *doctor, struct client *client, const struct entry *entry)
+void doctor_check_entry(
+    struct doctor *doctor, struct client *client, const struct doctor_entry *entry)
 {
 	const char *id = config_cluster_id(entry->config, entry->index);
 	struct connection *connection = NULL;
 	struct error error = ERROR_INIT;
 	struct known_cluster *known;
-	struct target target;
+	struct doctor_target target;
 	struct watch watch = {0};
 	bool is_explained;
 	int rc;

@@ -18,7 +18,7 @@ static const struct component libraries[] = {
 };
 static const struct component named = {"config-variable", NULL, true};
 
-static void repair_log(struct doctor *doctor, const struct entry *entry)
+static void repair_log(struct doctor *doctor, const struct doctor_entry *entry)
 {
 	char path[PATH_MAX];
 
@@ -36,7 +36,7 @@ static void repair_log(struct doctor *doctor, const struct entry *entry)
 	}
 }
 
-static void check_log(struct doctor *doctor, const struct entry *entry)
+static void check_log(struct doctor *doctor, const struct doctor_entry *entry)
 {
 	const struct ports *ports = doctor->host->ports;
 	const int64_t now = ports->now(ports->context);
@@ -54,7 +54,7 @@ static void check_log(struct doctor *doctor, const struct entry *entry)
 	free(other);
 }
 
-static void check_clusters(struct doctor *doctor, struct entry entry)
+static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 {
 	struct client *client = NULL;
 
@@ -83,7 +83,8 @@ static bool has_library(const struct doctor *doctor)
 }
 
 /* A host on which only a library is configured is not broken. */
-static void report_unconfigured(struct doctor *doctor, const struct entry *entry, const char *path)
+static void report_unconfigured(
+    struct doctor *doctor, const struct doctor_entry *entry, const char *path)
 {
 	const bool is_cli = entry->component == &cli;
 
@@ -98,8 +99,8 @@ static void report_unconfigured(struct doctor *doctor, const struct entry *entry
 	repair_with_any(doctor, entry);
 }
 
-static void report_unloaded(
-    struct doctor *doctor, const struct entry *entry, const char *path, const struct error *error)
+static void report_unloaded(struct doctor *doctor, const struct doctor_entry *entry,
+    const char *path, const struct error *error)
 {
 	const char *check = entry->component->name;
 
@@ -118,7 +119,7 @@ static void report_unloaded(
 		repair_with_any(doctor, entry);
 	} else {
 		doctor_export(doctor, "LOCALHSM_CLIENT", doctor->host->home.own);
-		repair_with_any(doctor, &(struct entry){&cli});
+		repair_with_any(doctor, &(struct doctor_entry){&cli});
 	}
 }
 
@@ -132,7 +133,7 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 	char own[PATH_MAX];
 	int rc = file ? config_load_file(home->client, file, &config, &error)
 		      : config_load_for(component->name, home->client, &config, &error);
-	const struct entry entry = {component, config, 0};
+	const struct doctor_entry entry = {component, config, 0};
 
 	(void)snprintf(own, sizeof(own), "%s/etc/cloudhsm-%s.cfg", home->client, component->name);
 	if (rc == 0)
@@ -167,7 +168,7 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "Has no configuration, and strict mode does not let it use that of "
 		    "cloudhsm-cli");
-		repair_with_any(doctor, &(struct entry){library});
+		repair_with_any(doctor, &(struct doctor_entry){library});
 	} else if (config_cluster_count(config) > 1 && !library->has_several) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "Has no configuration, and that of cloudhsm-cli has several clusters. Choose "

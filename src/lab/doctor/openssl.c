@@ -14,14 +14,14 @@
 #define PATH_CHECK "openssl-paths"
 #define OUR_MODULE "cloudhsm"
 
-static const struct kind {
+static const struct module_kind {
 	const char *noun, *variable, *folder;
 } kinds[] = {
     [OPENSSL_KIND_PROVIDER] = {"provider", "OPENSSL_MODULES", "ossl-modules"},
     [OPENSSL_KIND_ENGINE] = {"engine", "OPENSSL_ENGINES", "engines-3"},
 };
 
-struct reading {
+struct config_reading {
 	struct doctor *doctor;
 	const char *path;
 };
@@ -79,9 +79,9 @@ static void repair_config(struct doctor *doctor, const char *path)
 
 static void check_module(void *context, const struct openssl_module *module)
 {
-	const struct reading *reading = context;
+	const struct config_reading *reading = context;
 	struct doctor *doctor = reading->doctor;
-	const struct kind *kind = &kinds[module->kind];
+	const struct module_kind *kind = &kinds[module->kind];
 	const char *dir = directory_of(doctor, module->kind);
 	const char *file = module->path ? module->path : module->name;
 	const bool is_ours = strcmp(module->name, OUR_MODULE) == 0;
@@ -113,7 +113,7 @@ static void check_config(struct doctor *doctor, const char *path)
 {
 	const bool is_named = doctor_variable(doctor, "OPENSSL_CONF") != NULL;
 	const size_t before = doctor->n_findings;
-	struct reading reading = {doctor, path};
+	struct config_reading reading = {doctor, path};
 	struct error error = ERROR_INIT;
 	struct stat status;
 
@@ -136,7 +136,7 @@ static void check_config(struct doctor *doctor, const char *path)
 
 static void check_directory(struct doctor *doctor, enum openssl_kind id)
 {
-	const struct kind *kind = &kinds[id];
+	const struct module_kind *kind = &kinds[id];
 	const char *dir = directory_of(doctor, id);
 	char installed[PATH_MAX];
 	const bool is_installed = find_installed(doctor, id, installed);

@@ -9,7 +9,8 @@
 
 #define NAME_SIZE (RESOURCE_ID_MAX + 32)
 
-static void target_describe(struct doctor *doctor, const char *cluster_id, struct target *target)
+static void target_describe(
+    struct doctor *doctor, const char *cluster_id, struct doctor_target *target)
 {
 	const struct describe_clusters_request request = {
 	    .cluster_ids = &cluster_id, .n_cluster_ids = 1};
@@ -19,18 +20,19 @@ static void target_describe(struct doctor *doctor, const char *cluster_id, struc
 	char region[REGION_MAX + 1], *token = NULL;
 	size_t count = 0;
 
-	*target = (struct target){.estate = NULL};
+	*target = (struct doctor_target){.estate = NULL};
 	if (estate_region_of(estate, cluster_id, region, &ignored) != 0 || region[0] == '\0' ||
 	    estate_in_region(estate, region, &estate, &ignored) != 0 ||
 	    estate_describe_clusters(estate, &request, &views, &count, &token, &ignored) != 0)
 		return;
 	if (count > 0)
-		*target = (struct target){estate, views[0]};
+		*target = (struct doctor_target){estate, views[0]};
 	free(views);
 	free(token);
 }
 
-void target_find(struct doctor *doctor, const struct entry *entry, struct target *target)
+void target_find(
+    struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target)
 {
 	const struct lab lab = {.estate = doctor->estate};
 	struct error ignored = ERROR_INIT;
@@ -41,14 +43,14 @@ void target_find(struct doctor *doctor, const struct entry *entry, struct target
 	target_describe(doctor, id, target);
 }
 
-struct search {
+struct target_search {
 	bool needs_hsm1;
 	char cluster_id[RESOURCE_ID_MAX + 1];
 };
 
 static int note_usable(void *taker, const struct cluster_view *cluster, struct error *err UNUSED)
 {
-	struct search *search = taker;
+	struct target_search *search = taker;
 
 	if (search->cluster_id[0] == '\0' && lab_can_enter(cluster) &&
 	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
@@ -56,9 +58,9 @@ static int note_usable(void *taker, const struct cluster_view *cluster, struct e
 	return 0;
 }
 
-void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct target *target)
+void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target)
 {
-	struct search search = {needs_hsm1, ""};
+	struct target_search search = {needs_hsm1, ""};
 	struct error ignored = ERROR_INIT;
 	struct estate *estate;
 
@@ -70,13 +72,13 @@ void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct target *t
 	target_describe(doctor, search.cluster_id, target);
 }
 
-void target_done(struct target *target)
+void target_done(struct doctor_target *target)
 {
 	if (target->estate)
 		cluster_view_done(&target->view);
 }
 
-char *target_ca_file(const struct doctor *doctor, const struct target *target)
+char *target_ca_file(const struct doctor *doctor, const struct doctor_target *target)
 {
 	const char *id = target->view.cluster_id;
 	struct error ignored = ERROR_INIT;
@@ -89,13 +91,13 @@ char *target_ca_file(const struct doctor *doctor, const struct target *target)
 	return path;
 }
 
-static void name_cluster(struct doctor *doctor, const struct target *target)
+static void name_cluster(struct doctor *doctor, const struct doctor_target *target)
 {
 	doctor_words(doctor, "--cluster-id", target->view.cluster_id, "--region",
 	    estate_chosen_region(target->estate));
 }
 
-static void remove_entry(struct doctor *doctor, const struct entry *entry)
+static void remove_entry(struct doctor *doctor, const struct doctor_entry *entry)
 {
 	doctor_program(doctor, entry->component->tool);
 	doctor_words(doctor, "remove-cluster");
@@ -103,19 +105,19 @@ static void remove_entry(struct doctor *doctor, const struct entry *entry)
 	    doctor_command(doctor), "--cluster-id", config_cluster_id(entry->config, entry->index));
 }
 
-static bool is_one_of_several(const struct entry *entry)
+static bool is_one_of_several(const struct doctor_entry *entry)
 {
 	return entry->config && entry->component->has_several &&
 	       config_cluster_count(entry->config) > 1;
 }
 
-static bool is_cli(const struct entry *entry)
+static bool is_cli(const struct doctor_entry *entry)
 {
 	return strcmp(entry->component->name, CONFIG_CLI) == 0;
 }
 
 /* join keeps the other settings. It also keeps a CA file that the user has chosen. */
-static bool can_join(const struct entry *entry, const struct target *target)
+static bool can_join(const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	const struct config *config = entry->config;
 
@@ -129,7 +131,7 @@ static bool can_join(const struct entry *entry, const struct target *target)
 }
 
 /* Only join writes the CA of a cluster to a file: it gets a client host of its own for that. */
-static void fetch_ca(struct doctor *doctor, const struct target *target, struct bytes *path)
+static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, struct bytes *path)
 {
 	bytes_append_format(path, "%s/ca-%s", doctor->host->home.client, target->view.cluster_id);
 	doctor_localhsm_with(doctor, "env", "LOCALHSM_CLIENT", bytes_text(path));
@@ -137,8 +139,8 @@ static void fetch_ca(struct doctor *doctor, const struct target *target, struct 
 	bytes_append_text(path, "/" CONFIG_CA_FILE);
 }
 
-void repair_entry(struct doctor *doctor, const struct entry *entry, const struct target *target,
-    const char *ca_file)
+void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const char *ca_file)
 {
 	struct bytes fetched = BYTES_INIT;
 	char *found = NULL;
@@ -167,9 +169,9 @@ void repair_entry(struct doctor *doctor, const struct entry *entry, const struct
 	free(found);
 }
 
-void repair_with_any(struct doctor *doctor, const struct entry *entry)
+void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry)
 {
-	struct target target = {.estate = NULL};
+	struct doctor_target target = {.estate = NULL};
 
 	if (doctor->estate)
 		target_find_usable(doctor, false, &target);
@@ -191,7 +193,7 @@ void repair_with_any(struct doctor *doctor, const struct entry *entry)
 }
 
 static const char *file_name(
-    char name[NAME_SIZE], const char *after, const char *before, const struct target *target)
+    char name[NAME_SIZE], const char *after, const char *before, const struct doctor_target *target)
 {
 	(void)snprintf(name, NAME_SIZE, "%s%s%s", before, target->view.cluster_id, after);
 	return name;
@@ -199,7 +201,7 @@ static const char *file_name(
 
 /* The steps of AWS's guide, with a new CA in the working directory. */
 void repair_initialize(
-    struct doctor *doctor, const struct entry *entry, const struct target *target)
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	char filter[NAME_SIZE], csr[NAME_SIZE], key[NAME_SIZE], ca[NAME_SIZE], crt[NAME_SIZE];
 

@@ -1,5 +1,6 @@
 /* Reports what the rules of `localhsm check` find in a configured cluster. */
 #include "base/array.h"
+#include "base/plural.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/config.h"
 
@@ -9,7 +10,7 @@
 #define LINES_MAX 3
 
 struct known_cluster *doctor_ask_rules(
-    struct doctor *doctor, const struct entry *entry, const struct target *target)
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	const struct check_request request = {
 	    target->view.cluster_id, entry->config, SEVERITY_WARNING};
@@ -40,8 +41,8 @@ struct known_cluster *doctor_ask_rules(
 	return NULL;
 }
 
-static const char *check_of(
-    const struct check_finding *finding, const struct entry *entry, const struct target *target)
+static const char *check_of(const struct check_finding *finding, const struct doctor_entry *entry,
+    const struct doctor_target *target)
 {
 	static const char *const names[RULE_COUNT] = {[RULE_HSM_FAULT] = "faults",
 	    [RULE_ADMINS_LOCKED] = "users",
@@ -66,8 +67,8 @@ static const char *check_of(
 }
 
 /* A rule's command leaves out what this host needs. */
-static void repair(struct doctor *doctor, const struct entry *entry, const struct target *target,
-    const struct check_finding *finding)
+static void repair(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct check_finding *finding)
 {
 	const struct cluster_view *view = &target->view;
 
@@ -85,8 +86,8 @@ static void repair(struct doctor *doctor, const struct entry *entry, const struc
 }
 
 /* Returns whether there is a finding. */
-static bool report(struct doctor *doctor, const struct entry *entry, const struct target *target,
-    const struct check_report *found, const char *check)
+static bool report(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, const struct check_report *found, const char *check)
 {
 	const char *id = target->view.cluster_id;
 	const size_t before = doctor->n_findings;
@@ -99,8 +100,9 @@ static bool report(struct doctor *doctor, const struct entry *entry, const struc
 		if (strcmp(check_of(first, entry, target), check) != 0)
 			continue;
 		if (group.count > LINES_MAX) {
-			doctor_report(doctor, check, result, "%s: %s: %s and %zu more", id,
-			    check_rules[first->rule].title, first->subject, group.count - 1);
+			doctor_report(doctor, check, result, "%s: %s: %s%s", id,
+			    check_rules[first->rule].title, first->subject,
+			    and_more(group.count, 1).text);
 			doctor_localhsm(doctor, "check", "--cluster-id", id);
 		}
 		for (size_t i = 0; group.count <= LINES_MAX && i < group.count; i++) {
@@ -113,8 +115,8 @@ static bool report(struct doctor *doctor, const struct entry *entry, const struc
 	return doctor->n_findings > before;
 }
 
-void doctor_report_rules(struct doctor *doctor, const struct entry *entry,
-    const struct target *target, struct known_cluster *known)
+void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct doctor_target *target, struct known_cluster *known)
 {
 	const char *id = target->view.cluster_id;
 	const struct check_report *found = &known->report;

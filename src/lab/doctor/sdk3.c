@@ -10,13 +10,13 @@
 #define CHECK "sdk3"
 
 /* configure keeps a CA file that the user has chosen, so it starts without the old file. */
-static void repair(struct doctor *doctor, const char *path, const struct target *configured)
+static void repair(struct doctor *doctor, const char *path, const struct doctor_target *configured)
 {
 	const bool fits = configured && configured->estate &&
 			  configured->view.type == HSM_TYPE_HSM1_MEDIUM &&
 			  configured->view.cluster_certificate && configured->view.n_hsms > 0;
-	struct target other = {.estate = NULL};
-	const struct target *target = fits ? configured : &other;
+	struct doctor_target other = {.estate = NULL};
+	const struct doctor_target *target = fits ? configured : &other;
 	char *ca_file;
 
 	if (!fits)
@@ -36,7 +36,7 @@ static void repair(struct doctor *doctor, const char *path, const struct target 
 /* up points these files to each new cluster. Without an hsm1.medium one, they cannot be better. */
 static enum doctor_result result_of(struct doctor *doctor, int rc)
 {
-	struct target usable = {.estate = NULL};
+	struct doctor_target usable = {.estate = NULL};
 	enum doctor_result result;
 
 	if (rc != ERR_SDK3_HSM_TYPE)
@@ -48,14 +48,15 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 }
 
 /* Returns whether the server can be used. connection_check_sdk3 would record a use. */
-static bool check_server(struct doctor *doctor, struct client *client, const struct entry *entry)
+static bool check_server(
+    struct doctor *doctor, struct client *client, const struct doctor_entry *entry)
 {
 	const char *path = config_path(entry->config);
 	const char *address = config_server(entry->config, entry->index, 0);
 	const char *ca_file = config_ca_file(entry->config, entry->index);
 	struct connection *connection = NULL;
 	struct error error = ERROR_INIT;
-	struct target target;
+	struct doctor_target target;
 	int rc = hsm_connect(client, address, ca_file, &connection, &error);
 
 	if (rc == 0 && !connection_has_hsm1(connection))
@@ -99,7 +100,7 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 		repair(doctor, path, NULL);
 	}
 	for (size_t i = 0; rc == 0 && works && i < config_cluster_count(config); i++)
-		works = check_server(doctor, client, &(struct entry){NULL, config, i});
+		works = check_server(doctor, client, &(struct doctor_entry){NULL, config, i});
 	if (rc == 0 && works)
 		doctor_report(doctor, CHECK, DOCTOR_OK, "Reaches every HSM in %s", path);
 	client_free(client);

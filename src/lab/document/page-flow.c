@@ -4,6 +4,8 @@
  */
 #include "lab/document/page.h"
 
+#include "base/plural.h"
+
 #include <string.h>
 
 /* In the units of the SVG, which is stretched to the height of its rows. */
@@ -90,7 +92,7 @@ static void put_outcome(const struct page_flow_edge *edge, struct bytes *out)
 static void put_fan(const struct fan *fan, struct bytes *out)
 {
 	bytes_append_format(out, "<div class=\"fan\">\n<div class=\"from\"><p><b>%zu</b> %s</p>",
-	    fan->n_keys, fan->n_keys == 1 ? "key" : "keys");
+	    COUNTED(fan->n_keys, "key"));
 	put_element("span", fan->edges->from, out);
 	put_element("small", fan->edges->from_note, out);
 	bytes_append_text(out, "</div>\n");

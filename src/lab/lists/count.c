@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-struct tally {
+struct user_tally {
 	size_t visible;    /* of all keys, without the public ones */
 	size_t on_page;    /* the same of the page at hand */
 	size_t candidates; /* last pages that may be this user's or another's */
@@ -26,8 +26,8 @@ struct tally {
 struct census {
 	struct lists *lists;
 	const struct listed_cluster *cluster;
-	struct tally *users; /* in the order of the cluster's */
-	struct tally all;    /* for lists that have the keys of all users */
+	struct user_tally *users; /* in the order of the cluster's */
+	struct user_tally all;    /* for lists that have the keys of all users */
 	size_t public_keys;
 	bool has_admin_list;
 	bool *admin_saw; /* for each key: it is in a list of an admin that counts all known keys */
@@ -73,7 +73,7 @@ static const struct key_view *find_key(const struct listed_cluster *cluster, uin
 	return key ? &key->view : NULL;
 }
 
-static struct tally *find_tally(const struct census *census, const char *name)
+static struct user_tally *find_tally(const struct census *census, const char *name)
 {
 	const struct listed_user *user = lists_find_user(census->cluster, name);
 
@@ -87,7 +87,7 @@ static void count_key(struct census *census, const struct key_view *key)
 		return;
 	census->all.on_page++;
 	for (size_t i = 0; i <= key->n_sharees; i++) {
-		struct tally *tally =
+		struct user_tally *tally =
 		    find_tally(census, i < key->n_sharees ? key->sharees[i].username : key->owner);
 
 		if (tally)
@@ -116,7 +116,7 @@ static void count_page(struct census *census, const struct lists_page *page)
 		count_key(census, find_key(census->cluster, page->references[i]));
 }
 
-static size_t known_keys(const struct census *census, const struct tally *tally)
+static size_t known_keys(const struct census *census, const struct user_tally *tally)
 {
 	return tally->visible + census->public_keys;
 }
@@ -129,7 +129,7 @@ static bool sees_page(const struct census *census, size_t user)
 
 /* Names the list if keys of it are missing. Returns whether it has just the keys of the tally. */
 static bool check_total(
-    const struct census *census, const struct lists_page *page, struct tally *tally)
+    const struct census *census, const struct lists_page *page, struct user_tally *tally)
 {
 	size_t known = known_keys(census, tally);
 
@@ -166,7 +166,7 @@ static bool has_admin_list(const struct listed_cluster *cluster)
 }
 
 /* The tally of that user, if the page can be that user's. */
-static struct tally *named_lister(struct census *census, const struct lists_page *page)
+static struct user_tally *named_lister(struct census *census, const struct lists_page *page)
 {
 	const struct listed_cluster *cluster = census->cluster;
 	const struct listed_user *user = named_user(cluster, page);
@@ -218,7 +218,7 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 	/* A key that only its owner sees comes from the owner's list. */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
-		struct tally *owner = key ? find_tally(census, key->owner) : NULL;
+		struct user_tally *owner = key ? find_tally(census, key->owner) : NULL;
 
 		if (owner && key->class != KEY_CLASS_PUBLIC && key->n_sharees == 0)
 			owner->is_listed = true;
@@ -239,7 +239,7 @@ static bool fits_admin(const struct census *census, const struct lists_page *pag
 
 static void check_unnamed_page(struct census *census, const struct lists_page *page)
 {
-	struct tally *richest = NULL;
+	struct user_tally *richest = NULL;
 	size_t fitting = 0;
 
 	for (size_t i = 0; i < census->cluster->n_users; i++) {
@@ -254,7 +254,7 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 		check_total(census, page, richest);
 	fitting += fits_admin(census, page);
 	for (size_t i = 0; i < census->cluster->n_users; i++) {
-		struct tally *tally = &census->users[i];
+		struct user_tally *tally = &census->users[i];
 
 		if (!fits_page(census, page, i))
 			continue;
@@ -276,7 +276,7 @@ static void check_listers(const struct census *census, const struct lists_page *
 	for (size_t i = 0; i < page->n_listers; i++) {
 		const struct listed_user *user =
 		    lists_find_user(cluster, cluster->evidence->listed_by[page->first_lister + i]);
-		const struct tally *tally = user ? find_tally(census, user->name) : NULL;
+		const struct user_tally *tally = user ? find_tally(census, user->name) : NULL;
 
 		if (!tally || user->role != ROLE_CRYPTO_USER ||
 		    (tally->on_page >= tally->visible && !lacks_public_key))
@@ -291,7 +291,7 @@ static void check_listers(const struct census *census, const struct lists_page *
 
 static void check_page(struct census *census, const struct lists_page *page)
 {
-	struct tally *lister;
+	struct user_tally *lister;
 
 	count_page(census, page);
 	check_listers(census, page);
@@ -318,7 +318,7 @@ static void take_listed_by(struct census *census)
 }
 
 static void check_user(
-    const struct census *census, struct listed_user *user, const struct tally *tally)
+    const struct census *census, struct listed_user *user, const struct user_tally *tally)
 {
 	char name[LISTS_NAME_SIZE];
 
@@ -371,7 +371,7 @@ static void find_only_unlisted(const struct census *census)
 
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 {
-	struct tally *users = calloc(cluster->n_users + 1, sizeof(*users));
+	struct user_tally *users = calloc(cluster->n_users + 1, sizeof(*users));
 	bool *admin_saw = calloc(cluster->n_keys + 1, sizeof(*admin_saw));
 	struct census census = {
 	    .lists = lists, .cluster = cluster, .users = users, .admin_saw = admin_saw};

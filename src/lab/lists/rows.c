@@ -13,7 +13,7 @@
 #define WORD_MAX 64
 
 /* The first value of a form counts, unless last is set. */
-static const struct column {
+static const struct text_column {
 	const char *row; /* NULL: any */
 	const char *pattern;
 	const char *member; /* NULL: not needed */
@@ -91,7 +91,7 @@ static bool next_word(const char **at, char word[WORD_MAX])
 	return len > 0;
 }
 
-static const struct column *find_column(const char *row, const char *word)
+static const struct text_column *find_column(const char *row, const char *word)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(columns); i++) {
 		if ((!columns[i].row || strcmp(columns[i].row, row) == 0) &&
@@ -106,7 +106,7 @@ static void fill(const struct parser *parser, struct json *object, const char *r
 	char word[WORD_MAX];
 
 	while (next_word(&at, word)) {
-		const struct column *column = find_column(row, word);
+		const struct text_column *column = find_column(row, word);
 
 		if (column && column->member &&
 		    (column->last || !json_member(object, column->member)))

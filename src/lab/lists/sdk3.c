@@ -15,13 +15,13 @@
 #define USER_MANAGEMENT_SERVICE 3
 #define QUORUM_SERVICE 4
 
-struct words {
+struct sdk3_words {
 	char text[ROW_MAX];
 	const char *items[WORDS_MAX];
 	size_t count;
 };
 
-static void split(const char *line, struct words *words)
+static void split(const char *line, struct sdk3_words *words)
 {
 	static const char separators[] = " \t>:\"'";
 	char *rest = NULL;
@@ -34,7 +34,7 @@ static void split(const char *line, struct words *words)
 		words->items[words->count++] = word;
 }
 
-static const char *word_at(const struct words *words, size_t index)
+static const char *word_at(const struct sdk3_words *words, size_t index)
 {
 	return index < words->count ? words->items[index] : "";
 }
@@ -193,7 +193,7 @@ static const struct {
 	size_t file; /* which positional argument is the output file */
 } commands[] = {{"getKeyInfo", 1}, {"getAttribute", 2}, {"findAllKeys", 2}};
 
-static struct sdk3_subject read_arguments(const struct words *words, size_t at, size_t file)
+static struct sdk3_subject read_arguments(const struct sdk3_words *words, size_t at, size_t file)
 {
 	struct sdk3_subject subject = {0};
 
@@ -217,7 +217,7 @@ static struct sdk3_subject read_arguments(const struct words *words, size_t at, 
 }
 
 static void read_command_at(
-    struct lists_source *source, const struct words *words, size_t at, size_t line)
+    struct lists_source *source, const struct sdk3_words *words, size_t at, size_t line)
 {
 	struct sdk3_subject *subject = &source->sdk3->subject, shown = {0};
 	const char *next = word_at(words, at + 1);
@@ -247,7 +247,7 @@ static bool read_user_row(struct lists_source *source, const char *row)
 	struct listed_cluster *cluster;
 	const char *const *word;
 	struct listed_user user;
-	struct words words;
+	struct sdk3_words words;
 
 	split(row, &words);
 	if (words.count != 6 && words.count != 7)
@@ -357,7 +357,7 @@ static bool read_attribute_name(struct lists_source *source, const char *text, s
 	static const char prefix[] = "OBJ_ATTR_";
 	struct sdk3_parser *parser = source->sdk3;
 	const struct sdk3_attribute *row;
-	struct words words;
+	struct sdk3_words words;
 	const char *name;
 
 	if (!starts_with(text, prefix))
@@ -431,7 +431,7 @@ static bool read_first_line(struct lists_source *source, const char *text, size_
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line)
 {
 	const char *start = lists_skip_blanks(text);
-	struct words words;
+	struct sdk3_words words;
 
 	if (read_attribute_name(source, start, line) || continue_answer(source, text) ||
 	    read_first_line(source, start, line))

@@ -11,7 +11,7 @@
 #define COLUMNS_MAX 512 /* that one control moves over */
 #define INSERT_MODE 4
 
-struct screen {
+struct replayed_screen {
 	struct bytes *out;  /* up to the cursor. A NUL ends a line */
 	struct bytes ahead; /* the rest of the line, last byte first */
 	bool has_return;    /* a CR waits: what follows shows whether it ends the line */
@@ -28,7 +28,7 @@ static bool is_continuation(unsigned char byte)
 	return (byte & 0xc0) == 0x80;
 }
 
-static void move_left(struct screen *screen, size_t count)
+static void move_left(struct replayed_screen *screen, size_t count)
 {
 	for (unsigned char byte; count > 0 && (byte = last_byte(screen->out)); screen->out->len--) {
 		bytes_append(&screen->ahead, &byte, 1);
@@ -37,7 +37,7 @@ static void move_left(struct screen *screen, size_t count)
 }
 
 /* Removes the character at the cursor, and appends it to kept unless that is NULL. */
-static void take_character(struct screen *screen, struct bytes *kept)
+static void take_character(struct replayed_screen *screen, struct bytes *kept)
 {
 	while (screen->ahead.len > 0) {
 		screen->ahead.len--;
@@ -48,7 +48,7 @@ static void take_character(struct screen *screen, struct bytes *kept)
 	}
 }
 
-static void move_right(struct screen *screen, size_t count)
+static void move_right(struct replayed_screen *screen, size_t count)
 {
 	for (; count > 0; count--) {
 		if (screen->ahead.len == 0)
@@ -57,7 +57,7 @@ static void move_right(struct screen *screen, size_t count)
 	}
 }
 
-static void end_line(struct screen *screen)
+static void end_line(struct replayed_screen *screen)
 {
 	size_t erased = 0;
 
@@ -71,14 +71,14 @@ static void end_line(struct screen *screen)
 }
 
 /* Text that is overwritten from its start, such as a pager's prompt, becomes a line. */
-static void finish_return(struct screen *screen)
+static void finish_return(struct replayed_screen *screen)
 {
 	if (screen->has_return && last_byte(screen->out) != '\0')
 		end_line(screen);
 	screen->has_return = false;
 }
 
-static void put_text(struct screen *screen, const char *text, size_t len)
+static void put_text(struct replayed_screen *screen, const char *text, size_t len)
 {
 	finish_return(screen);
 	for (size_t i = 0; i < len && screen->ahead.len > 0 && !screen->is_inserting; i++) {
@@ -88,7 +88,7 @@ static void put_text(struct screen *screen, const char *text, size_t len)
 	bytes_append(screen->out, text, len);
 }
 
-static void edit_line(struct screen *screen, char function, size_t count)
+static void edit_line(struct replayed_screen *screen, char function, size_t count)
 {
 	if (screen->has_return || function == 'G')
 		move_left(screen, COLUMNS_MAX);
@@ -110,7 +110,7 @@ static void edit_line(struct screen *screen, char function, size_t count)
 	}
 }
 
-static void apply_sequence(struct screen *screen, char function, unsigned long number)
+static void apply_sequence(struct replayed_screen *screen, char function, unsigned long number)
 {
 	if (function == 'G' && number <= 1) {
 		screen->has_return = true;
@@ -132,7 +132,7 @@ static const char *skip_range(const char *at, char first, char last)
 }
 
 /* at is what follows ESC. No sequence goes beyond its line. */
-static const char *apply_escape(struct screen *screen, const char *at)
+static const char *apply_escape(struct replayed_screen *screen, const char *at)
 {
 	const char *end;
 
@@ -148,7 +148,7 @@ static const char *apply_escape(struct screen *screen, const char *at)
 }
 
 /* Acts on the control character at at, and returns what follows it. */
-static const char *apply_control(struct screen *screen, const char *at)
+static const char *apply_control(struct replayed_screen *screen, const char *at)
 {
 	switch (*at) {
 	case '\033':
@@ -171,7 +171,7 @@ static const char *apply_control(struct screen *screen, const char *at)
 static void render(const struct bytes *text, struct bytes *out)
 {
 	const char *at = bytes_text(text), *end = at + text->len;
-	struct screen screen = {.out = out};
+	struct replayed_screen screen = {.out = out};
 
 	while (at < end) {
 		const char *start = at;

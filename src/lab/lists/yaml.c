@@ -14,7 +14,7 @@
 #define KEY_MAX 64
 #define MEMBERS_MAX 128 /* no answer has more, and each new one is compared with all others */
 
-struct parser {
+struct yaml_parser {
 	const struct lists_lines *lines;
 	size_t line;
 	const char *at; /* in that line; "" after the last */
@@ -22,18 +22,18 @@ struct parser {
 	bool is_damaged;
 };
 
-static bool at_end(const struct parser *parser)
+static bool at_end(const struct yaml_parser *parser)
 {
 	return parser->line >= parser->lines->count;
 }
 
-static size_t column(const struct parser *parser)
+static size_t column(const struct yaml_parser *parser)
 {
 	return at_end(parser) ? 0 : (size_t)(parser->at - parser->lines->items[parser->line]);
 }
 
 /* Goes to the next line that has text. Returns the number of empty lines before it. */
-static size_t next_line(struct parser *parser)
+static size_t next_line(struct yaml_parser *parser)
 {
 	for (size_t empty = 0;; empty++) {
 		parser->line++;
@@ -83,7 +83,7 @@ static const char *unescape(const char *at, struct bytes *out)
 }
 
 /* Goes on with a quoted scalar in the next line. False if that line is not indented. */
-static bool fold(struct parser *parser, struct bytes *out)
+static bool fold(struct yaml_parser *parser, struct bytes *out)
 {
 	bool is_escaped = *parser->at == '\\';
 	size_t empty = next_line(parser);
@@ -95,7 +95,7 @@ static bool fold(struct parser *parser, struct bytes *out)
 	return column(parser) > 0;
 }
 
-static bool read_quoted(struct parser *parser, struct bytes *out)
+static bool read_quoted(struct yaml_parser *parser, struct bytes *out)
 {
 	const char quote = *parser->at++;
 
@@ -118,7 +118,7 @@ static bool read_quoted(struct parser *parser, struct bytes *out)
 	}
 }
 
-static void read_plain(struct parser *parser, size_t indent, struct bytes *out)
+static void read_plain(struct yaml_parser *parser, size_t indent, struct bytes *out)
 {
 	do {
 		if (out->len > 0)
@@ -129,7 +129,7 @@ static void read_plain(struct parser *parser, size_t indent, struct bytes *out)
 }
 
 /* indent is the column of the key or dash that the scalar belongs to. */
-static struct json *read_scalar(struct parser *parser, size_t indent)
+static struct json *read_scalar(struct yaml_parser *parser, size_t indent)
 {
 	bool is_plain = *parser->at != '"' && *parser->at != '\'';
 	struct bytes text = BYTES_INIT;
@@ -152,9 +152,9 @@ static struct json *read_scalar(struct parser *parser, size_t indent)
 /* Collections. Each function returns NULL if memory runs out. */
 
 /* NOLINTBEGIN(misc-no-recursion): DEPTH_MAX limits it */
-static struct json *read_node(struct parser *parser, size_t indent, unsigned depth);
+static struct json *read_node(struct yaml_parser *parser, size_t indent, unsigned depth);
 
-static struct json *read_sequence(struct parser *parser, unsigned depth)
+static struct json *read_sequence(struct yaml_parser *parser, unsigned depth)
 {
 	const size_t indent = column(parser);
 	struct json *array = json_new_array();
@@ -167,7 +167,7 @@ static struct json *read_sequence(struct parser *parser, unsigned depth)
 	return array;
 }
 
-static struct json *read_value(struct parser *parser, size_t indent, unsigned depth)
+static struct json *read_value(struct yaml_parser *parser, size_t indent, unsigned depth)
 {
 	if (*parser->at != '\0')
 		return read_scalar(parser, indent);
@@ -177,7 +177,7 @@ static struct json *read_value(struct parser *parser, size_t indent, unsigned de
 	return json_new_null();
 }
 
-static struct json *read_mapping(struct parser *parser, unsigned depth)
+static struct json *read_mapping(struct yaml_parser *parser, unsigned depth)
 {
 	const size_t indent = column(parser);
 	struct json *object = json_new_object();
@@ -197,7 +197,7 @@ static struct json *read_mapping(struct parser *parser, unsigned depth)
 	return object;
 }
 
-static struct json *read_node(struct parser *parser, size_t indent, unsigned depth)
+static struct json *read_node(struct yaml_parser *parser, size_t indent, unsigned depth)
 {
 	if (depth < DEPTH_MAX && is_item(parser->at))
 		return read_sequence(parser, depth);
@@ -207,7 +207,7 @@ static struct json *read_node(struct parser *parser, size_t indent, unsigned dep
 }
 /* NOLINTEND(misc-no-recursion) */
 
-static void read_document(struct parser *parser, const struct lists_sink *sink)
+static void read_document(struct yaml_parser *parser, const struct lists_sink *sink)
 {
 	const size_t indent = column(parser);
 	struct json *document;
@@ -224,7 +224,7 @@ static void read_document(struct parser *parser, const struct lists_sink *sink)
 
 void lists_scan_yaml(const struct lists_lines *lines, const struct lists_sink *sink)
 {
-	struct parser parser = {
+	struct yaml_parser parser = {
 	    lines, .at = lines->count > 0 ? lists_skip_blanks(lines->items[0]) : ""};
 
 	while (!at_end(&parser) && !parser.no_memory) {

@@ -15,8 +15,8 @@
 #define CHILDREN_MAX 1000 /* a longer list is one value: matching is quadratic */
 #define TEXT_MAX 500      /* bytes that the report shows of a text */
 
-struct walk {
-	struct comparison *comparison;
+struct field_walk {
+	struct parity_comparison *comparison;
 	size_t n_old_references; /* that earlier steps have shown */
 	struct json_writer out;
 	struct bytes path;
@@ -30,7 +30,7 @@ static size_t count_digits(const char *word, size_t len)
 
 /* From 1; 0: unknown. The last counts, since an HSM may use a deleted key's reference again. */
 static size_t reference_number(
-    const struct comparison *comparison, enum side side, const char *word)
+    const struct parity_comparison *comparison, enum parity_side side, const char *word)
 {
 	const uint64_t reference = strtoull(word, NULL, 16);
 	size_t number = comparison->n_references;
@@ -53,8 +53,8 @@ static size_t time_length(const char *text)
 }
 
 /* Masks the word at the start of text, and returns its length. */
-static size_t mask_word(
-    const struct comparison *comparison, enum side side, const char *text, struct bytes *out)
+static size_t mask_word(const struct parity_comparison *comparison, enum parity_side side,
+    const char *text, struct bytes *out)
 {
 	const size_t len = strspn(text, BASE64), digits = count_digits(text, len);
 	const size_t padded = len + starts_with(text + len, "=") + starts_with(text + len, "==");
@@ -85,7 +85,7 @@ static size_t mask_word(
 	return len > 0 ? len : 1;
 }
 
-void parity_mask(struct comparison *comparison, enum side side, struct bytes *text)
+void parity_mask(struct parity_comparison *comparison, enum parity_side side, struct bytes *text)
 {
 	struct bytes masked = BYTES_INIT;
 
@@ -124,9 +124,9 @@ static bool is_reference(const char *text)
 }
 
 /* A key that is new here is the one in the same place there, unless this answer had that before. */
-static void pair_references(struct walk *walk, const char *here, const char *there)
+static void pair_references(struct field_walk *walk, const char *here, const char *there)
 {
-	struct comparison *comparison = walk->comparison;
+	struct parity_comparison *comparison = walk->comparison;
 
 	if (!is_reference(here) || !is_reference(there) ||
 	    reference_number(comparison, HERE, here) > 0 ||
@@ -137,7 +137,8 @@ static void pair_references(struct walk *walk, const char *here, const char *the
 	comparison->references[THERE][comparison->n_references++] = strtoull(there, NULL, 16);
 }
 
-static void compare_values(struct walk *walk, const struct json *here, const struct json *there)
+static void compare_values(
+    struct field_walk *walk, const struct json *here, const struct json *there)
 {
 	struct bytes ours = BYTES_INIT, theirs = BYTES_INIT;
 
@@ -189,8 +190,8 @@ static const struct json *find_match(
 }
 
 /* No form marks these numbers: the length of a private key's encoding, and a token's time left. */
-static bool varies(const struct walk *walk, const struct json *parent, const struct json *child,
-    const struct json *match)
+static bool varies(const struct field_walk *walk, const struct json *parent,
+    const struct json *child, const struct json *match)
 {
 	if (json_type_of(child) != JSON_NUMBER || json_type_of(match) != JSON_NUMBER)
 		return false;
@@ -203,7 +204,8 @@ static bool varies(const struct walk *walk, const struct json *parent, const str
  * The probe keeps the first admin in the lists of users. Whether that admin still exists, has keys
  * or is locked is up to the cluster's owner. The other users show the form of these members.
  */
-static bool is_set_up(const struct walk *walk, const struct json *child, const struct json *match)
+static bool is_set_up(
+    const struct field_walk *walk, const struct json *child, const struct json *match)
 {
 	static const char *const states[] = {"locked", "mfa", "quorum", "cluster-coverage"};
 	static const char admin[] = "data.users[admin]";
@@ -221,12 +223,12 @@ static bool is_set_up(const struct walk *walk, const struct json *child, const s
 	return text_is_among(json_name(child), states, ARRAY_LENGTH(states));
 }
 
-static void compare(struct walk *walk, const struct json *here, const struct json *there);
+static void compare(struct field_walk *walk, const struct json *here, const struct json *there);
 
 /* All children of this side, or those of the other that this one lacks. */
 /* NOLINTNEXTLINE(misc-no-recursion): json_parse limits the depth */
-static void compare_children(
-    struct walk *walk, enum side side, const struct json *parent, const struct json *other)
+static void compare_children(struct field_walk *walk, enum parity_side side,
+    const struct json *parent, const struct json *other)
 {
 	const size_t len = walk->path.len;
 	size_t index = 0;
@@ -252,7 +254,7 @@ static void compare_children(
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void compare(struct walk *walk, const struct json *here, const struct json *there)
+static void compare(struct field_walk *walk, const struct json *here, const struct json *there)
 {
 	const enum json_type type = json_type_of(here);
 
@@ -265,12 +267,12 @@ static void compare(struct walk *walk, const struct json *here, const struct jso
 	compare_children(walk, THERE, there, here);
 }
 
-void parity_compare_fields(struct comparison *comparison, struct step *step)
+void parity_compare_fields(struct parity_comparison *comparison, struct step *step)
 {
 	const struct json *here = step->answers[HERE].tree, *there = step->answers[THERE].tree;
 	const char *our_file = json_string(json_member(step->records[HERE], "file"));
 	const char *their_file = json_string(json_member(step->records[THERE], "file"));
-	struct walk walk = {comparison, comparison->n_references};
+	struct field_walk walk = {comparison, comparison->n_references};
 	struct bytes line = BYTES_INIT;
 
 	json_writer_init_tree(&walk.out);

@@ -12,7 +12,7 @@
 #define ARGUMENT "\x01"
 
 /* The result of a guess is the highest that one of its steps gives. */
-enum result { UNTESTED, CONFIRMED, OPEN, REFUTED };
+enum guess_result { UNTESTED, CONFIRMED, OPEN, REFUTED };
 static const char *const results[] = {"open", "confirmed", "open", "refuted"};
 
 struct guess {
@@ -102,7 +102,7 @@ static bool differs_in(const struct step *step, const struct subject *subject)
 	       (subject->extra_output && step->extra_output.len > 0);
 }
 
-static enum result judge(const struct step *step, const struct guess *guess)
+static enum guess_result judge(const struct step *step, const struct guess *guess)
 {
 	static const struct subject text = {.wording = true};
 	const struct subject *subject = guess->id < 0 ? &text : &subjects[guess->id];
@@ -211,7 +211,7 @@ static void append_line(const struct step *step, struct bytes *line)
 
 /* Writes the new line of a text, if all steps that both sides refuse agree on one. */
 static void write_line(
-    struct json_writer *out, const struct comparison *comparison, enum error_code error)
+    struct json_writer *out, const struct parity_comparison *comparison, enum error_code error)
 {
 	struct bytes first = BYTES_INIT, line = BYTES_INIT;
 	bool agree = true;
@@ -237,9 +237,9 @@ static void write_line(
 
 /* Writes nothing if no step rests on the guess. */
 static void write_guess(
-    struct json_writer *out, const struct comparison *comparison, const struct guess *guess)
+    struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)
 {
-	enum result result = UNTESTED;
+	enum guess_result result = UNTESTED;
 	size_t i = 0;
 
 	while (i < comparison->n_steps && !rests_on(&comparison->steps[i], guess))
@@ -267,7 +267,7 @@ static void write_guess(
 	json_write_end(out);
 }
 
-void parity_write_guesses(struct json_writer *out, const struct comparison *comparison)
+void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison)
 {
 	json_write_array(out, "guesses");
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++)

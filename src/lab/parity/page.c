@@ -64,7 +64,7 @@ static void put_step(struct page *page, const struct json *step)
 	if (n_differences > DIFFERENCES_MAX)
 		page_put(page, PAGE_DETAIL, "%zu more: see --output json",
 		    n_differences - DIFFERENCES_MAX);
-	for (enum side side = HERE; n_differences == 0 && side < SIDES; side++) {
+	for (enum parity_side side = HERE; n_differences == 0 && side < SIDES; side++) {
 		say_side(page, step, side == HERE ? "here" : "there", "passes");
 		page_end_block(page, PAGE_DETAIL);
 	}

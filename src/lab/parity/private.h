@@ -10,7 +10,7 @@
 
 #define REFERENCES_MAX 1024 /* the probe makes less than a tenth as many keys */
 
-enum side { HERE, THERE, SIDES };
+enum parity_side { HERE, THERE, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
 extern const struct verdict_words {
@@ -42,7 +42,7 @@ struct step {
 	enum error_code error;     /* from the journal */
 };
 
-struct comparison {
+struct parity_comparison {
 	struct step *steps;
 	size_t n_steps;
 	/* Those with one index stand for the same key. */
@@ -63,19 +63,20 @@ bool parity_find_new_line(
 /* fields.c */
 
 /* Masks what differs from run to run. */
-void parity_mask(struct comparison *comparison, enum side side, struct bytes *text);
+void parity_mask(struct parity_comparison *comparison, enum parity_side side, struct bytes *text);
 /* Sets the differences of a step that passes on both sides. */
-void parity_compare_fields(struct comparison *comparison, struct step *step);
+void parity_compare_fields(struct parity_comparison *comparison, struct step *step);
 /* Writes a text of a recording, unless it is NULL. A long one loses its end. */
 void parity_write_text(struct json_writer *out, const char *name, const char *text);
 
 /* steps.c */
 
-void parity_compare_step(struct comparison *comparison, struct step *step, bool is_self_check);
+void parity_compare_step(
+    struct parity_comparison *comparison, struct step *step, bool is_self_check);
 
 /* guesses.c */
 
-void parity_write_guesses(struct json_writer *out, const struct comparison *comparison);
+void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison);
 void parity_write_leniencies(struct json_writer *out, const struct step *step);
 
 #endif

@@ -19,7 +19,7 @@
 
 #define REFUSAL(what) "%s, line %zu: " what ". Use the file as 'bash probe >FILE' wrote it"
 
-struct reader {
+struct recording_reader {
 	struct recording *recording;
 	const char *path;
 	size_t line;
@@ -53,21 +53,21 @@ static const struct json_field step_fields[] = {
     {"file", JSON_STRING, 0, JSON_NOWHERE},
 };
 
-static int refuse(const struct reader *reader, const char *what)
+static int refuse(const struct recording_reader *reader, const char *what)
 {
 	return error_raisef(reader->err, ERR_LAB, REFUSAL("%s"), reader->path, reader->line, what);
 }
 
 static int refuse_member(void *context, const struct json_fault *fault)
 {
-	const struct reader *reader = context;
+	const struct recording_reader *reader = context;
 
 	return error_raisef(reader->err, ERR_LAB, REFUSAL("the member %s %s"), reader->path,
 	    reader->line, fault->name,
 	    fault->kind == JSON_FAULT_MISSING ? "is missing" : "has a value that is not known");
 }
 
-static int check_header(struct reader *reader, const struct json *header)
+static int check_header(struct recording_reader *reader, const struct json *header)
 {
 	const struct json_reader members = {refuse_member, reader, JSON_NULL_IS_NONE};
 	const struct json *format = json_member(header, "format");
@@ -85,7 +85,7 @@ static int check_header(struct reader *reader, const struct json *header)
 	return json_read_object(&members, header, header_fields, ARRAY_LENGTH(header_fields), NULL);
 }
 
-static int add_step(struct reader *reader, const struct json *record)
+static int add_step(struct recording_reader *reader, const struct json *record)
 {
 	const struct json_reader members = {refuse_member, reader, JSON_NULL_IS_NONE};
 	struct json *steps = reader->recording->steps;
@@ -104,7 +104,7 @@ static int add_step(struct reader *reader, const struct json *record)
 	return rc;
 }
 
-static int read_record(struct reader *reader, const char *text, size_t len)
+static int read_record(struct recording_reader *reader, const char *text, size_t len)
 {
 	struct recording *recording = reader->recording;
 	char reason[ERROR_TEXT_MAX / 4];
@@ -130,14 +130,14 @@ static int read_record(struct reader *reader, const char *text, size_t len)
 	return rc;
 }
 
-static const char *advance(struct reader *reader, const char *text, size_t len)
+static const char *advance(struct recording_reader *reader, const char *text, size_t len)
 {
 	for (; len > 0; len--, text++)
 		reader->line += *text == '\n' || (*text == '\r' && text[1] != '\n');
 	return text;
 }
 
-static int read_records(struct reader *reader, const char *text)
+static int read_records(struct recording_reader *reader, const char *text)
 {
 	struct recording *recording = reader->recording;
 	int rc = 0;
@@ -179,7 +179,7 @@ int recording_read(const char *path, struct recording *recording, struct error *
 		rc = error_raisef(
 		    err, ERR_LAB, "%s is not text. If it is compressed, unpack it first", path);
 	if (rc == 0)
-		rc = read_records(&(struct reader){recording, path, 1, err}, text.start);
+		rc = read_records(&(struct recording_reader){recording, path, 1, err}, text.start);
 	decoded_done(&text);
 	bytes_done(&data);
 	return rc;

@@ -27,7 +27,7 @@ static void take_entries(const struct journal_report *journal, size_t *next,
 }
 
 /* False if the journal does not fit: the guesses of one step would go to another. */
-static bool list_steps(struct comparison *comparison, const struct recording *here,
+static bool list_steps(struct parity_comparison *comparison, const struct recording *here,
     const struct journal_report *journal, const struct recording *there)
 {
 	const struct json *record;
@@ -132,7 +132,7 @@ static bool has_finding(const struct step *step, unsigned finding)
 
 /* The first step that has it is the example. */
 static void write_finding(
-    struct json_writer *out, const struct comparison *comparison, unsigned finding)
+    struct json_writer *out, const struct parity_comparison *comparison, unsigned finding)
 {
 	const struct step *first = NULL;
 	size_t count = 0;
@@ -174,7 +174,7 @@ static void write_step(struct json_writer *out, const struct step *step)
 }
 
 /* NULL if memory runs out. */
-static struct json *make_report(struct comparison *comparison, const struct recording *there)
+static struct json *make_report(struct parity_comparison *comparison, const struct recording *there)
 {
 	size_t counts[VERDICTS] = {0};
 	struct json_writer out;
@@ -204,7 +204,7 @@ static struct json *make_report(struct comparison *comparison, const struct reco
 
 static void step_done(struct step *step)
 {
-	for (enum side side = HERE; side < SIDES; side++) {
+	for (enum parity_side side = HERE; side < SIDES; side++) {
 		json_free(step->answers[side].tree);
 		bytes_done(&step->answers[side].text);
 		bytes_done(&step->answers[side].around);
@@ -216,7 +216,7 @@ static void step_done(struct step *step)
 int parity_compare(const struct recording *here, const struct journal_report *journal,
     const struct recording *there, struct json **report, struct error *err)
 {
-	struct comparison comparison = {
+	struct parity_comparison comparison = {
 	    calloc(json_count(here->steps) + json_count(there->steps), sizeof(struct step))};
 	int rc = 0;
 

@@ -15,7 +15,7 @@ const struct verdict_words parity_verdicts[VERDICTS] = {
 };
 
 /* The name is the first len bytes. */
-static bool has_diverged(const struct comparison *comparison, const char *name, size_t len)
+static bool has_diverged(const struct parity_comparison *comparison, const char *name, size_t len)
 {
 	for (size_t i = 0; i < comparison->n_steps; i++) {
 		const struct step *step = &comparison->steps[i];
@@ -28,7 +28,7 @@ static bool has_diverged(const struct comparison *comparison, const char *name, 
 }
 
 /* A list needs each step that has made one of its keys. The probe labels a key after its step. */
-static bool lists_diverged_key(const struct comparison *comparison, const struct step *step)
+static bool lists_diverged_key(const struct parity_comparison *comparison, const struct step *step)
 {
 	static const char prefix[] = "[lhprobe-";
 
@@ -71,7 +71,7 @@ static const char *find_reason(const struct step *step)
 	return NULL;
 }
 
-static enum verdict find_verdict(struct comparison *comparison, struct step *step)
+static enum verdict find_verdict(struct parity_comparison *comparison, struct step *step)
 {
 	struct answer *here = &step->answers[HERE], *there = &step->answers[THERE];
 
@@ -91,7 +91,8 @@ static enum verdict find_verdict(struct comparison *comparison, struct step *ste
 	return json_count(step->differences) > 0 ? FIELDS : SAME;
 }
 
-void parity_compare_step(struct comparison *comparison, struct step *step, bool is_self_check)
+void parity_compare_step(
+    struct parity_comparison *comparison, struct step *step, bool is_self_check)
 {
 	struct answer *here = &step->answers[HERE], *there = &step->answers[THERE];
 	const struct json *need = json_first(json_member(step->records[HERE], "needs"));

@@ -3,122 +3,197 @@
 
 #include "base/leniency.h"
 #include "base/time.h"
-#include "json/writer.h"
+#include "lab/document/columns.h"
 #include "lab/rehearsal/private.h"
 
 #define MILLION 1e6
 
-static void put_changes(
-    struct json_writer *out, const char *name, const struct journal_change *changes, size_t count)
+/* The movement of keys */
+
+#define COPY_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "destination", copy->site->id)                                                     \
+	X(TEXT, "route", route_words[copy->route].name)                                            \
+	IF(!copy->kms_key_id, REFERENCE, "key-reference", copy->reference)                         \
+	IF(copy->kms_key_id, TEXT, "kms-key-id", copy->kms_key_id)
+JSON_ROW(put_copy, COPY_COLUMNS, const struct movement_copy *copy)
+
+#define KEY_COLUMNS(X, IF)                                                                         \
+	X(TEXT, "outcome", outcome_words[key->outcome].name)                                       \
+	X(TEXT, "place", key->site->id)                                                            \
+	IF(!key->site->is_kms, REFERENCE, "key-reference", key->reference)                         \
+	X(TEXT, "label", key->label)                                                               \
+	IF(!key->site->is_kms, TEXT, "owner", key->owner)                                          \
+	IF(!key->site->is_kms, TEXT, "key-type", key_type_name(key->type))                         \
+	X(TEXT, "class", key_class_name(key->class))                                               \
+	X(NONEMPTY, "note", key->note)                                                             \
+	X(NONEMPTY, "backup-id", key->backup_id)                                                   \
+	IF(key->is_backup_presumed, BOOL, "backup-presumed", true)                                 \
+	X(LIST, "copies", EACH(key->n_copies), put_copy, &key->copies[i])
+JSON_ROW(put_key, KEY_COLUMNS, const struct movement_key *key)
+
+#define FLOW_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "outcome", outcome_words[flow->outcome].name)                                      \
+	IF(flow->from, TEXT, "source", flow->from->id)                                             \
+	IF(flow->to, TEXT, "destination", flow->to->id)                                            \
+	IF(flow->to, TEXT, "route", route_words[flow->route].name)                                 \
+	X(NUMBER, "keys", flow->count)
+JSON_ROW(put_flow, FLOW_COLUMNS, const struct movement_flow *flow)
+
+#define DOWNGRADE_COLUMNS(X, IF)                                                                   \
+	X(TEXT, "kind", downgrade_words[downgrade->kind].name)                                     \
+	X(TEXT, "place", downgrade->site->id)                                                      \
+	X(NUMBER, "count", downgrade->count)                                                       \
+	IF(downgrade->label, REFERENCE, "key-reference", downgrade->reference)                     \
+	IF(downgrade->label, TEXT, "label", downgrade->label)                                      \
+	X(TEXT, "detail", downgrade->detail)
+JSON_ROW(put_downgrade, DOWNGRADE_COLUMNS, const struct downgrade *downgrade)
+
+static const char *const way_names[] = {[WAY_ROLLED_BACK] = "rolled-back",
+    [WAY_IN_PLACE] = "in-place",
+    [WAY_EXPIRED] = "expired",
+    [WAY_SOURCE] = "source",
+    [WAY_BACKUP] = "backup",
+    [WAY_NONE] = "none"};
+
+static int64_t deadline_of(const struct way_back *back, enum way way)
 {
-	json_write_array(out, name);
-	for (size_t i = 0; i < count; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, "what", changes[i].what);
-		json_write_optional(out, "cluster-id", changes[i].cluster_id);
-		json_write_optional(out, "name", changes[i].name);
-		json_write_optional(out, "label", changes[i].label);
-		if (changes[i].hsms > 0)
-			json_write_unsigned(out, "hsms", changes[i].hsms);
-		json_write_end(out);
-	}
-	json_write_end(out);
+	return way == WAY_BACKUP ? back->backup_until : back->rollback_until;
 }
 
-static void put_lines(
-    struct json_writer *out, const char *name, const char *lines, bool of_leniencies)
+#define WAY_BACK_COLUMNS(X, IF)                                                                    \
+	X(TEXT, "cluster-id", site->id)                                                            \
+	X(TEXT, "way", way_names[way])                                                             \
+	IF(deadline_of(&site->way_back, way) != 0, TIME, "deadline",                               \
+	    deadline_of(&site->way_back, way))                                                     \
+	X(NONEMPTY, "backup-id", site->way_back.backup_id)                                         \
+	IF(site->way_back.presumes_contents, BOOL, "backup-presumed", true)                        \
+	IF(way == WAY_BACKUP && site->way_back.presumes_retention, BOOL, "deadline-presumed",      \
+	    true)                                                                                  \
+	X(NUMBER, "keys-gone", site->way_back.n_gone)                                              \
+	X(NUMBER, "keys-in-backups", site->way_back.n_in_backups)
+JSON_ROW(put_way_back, WAY_BACK_COLUMNS, const struct movement_site *site, enum way way)
+
+#define TWIN_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "cluster-id", site->id)                                                            \
+	X(TEXTS, "unknown", EACH_IF(PRESUMPTIONS, site->presumed & 1U << i),                       \
+	    presumption_words[i].name)
+JSON_ROW(put_twin, TWIN_COLUMNS, const struct movement_site *site)
+
+#define LOSS_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "kind", lack_kind_name(loss->lack.kind))                                           \
+	X(TEXT, "name", loss->lack.name)                                                           \
+	IF(lack_is_of_key(&loss->lack), REFERENCE, "key-reference", loss->lack.reference)          \
+	X(TEXT, "cluster-id", loss->cluster_id)                                                    \
+	X(TEXT, "in", copy_words[loss->copy].name)                                                 \
+	X(TEXT, "copied-hsm-id", loss->hsm_id)
+JSON_ROW(put_loss, LOSS_COLUMNS, const struct movement_loss *loss)
+
+static const char *const verdict_names[] = {[VERDICT_UNKNOWN] = "unknown",
+    [VERDICT_NO_MIGRATION] = "no-migration",
+    [VERDICT_ROLLED_BACK] = "rolled-back",
+    [VERDICT_RUNNING] = "running",
+    [VERDICT_ALL_MOVED] = "all-moved",
+    [VERDICT_KEYS_UNKNOWN] = "unknown",
+    [VERDICT_KEYS_LEFT] = "keys-left",
+    [VERDICT_KEYS_DELETED] = "keys-deleted",
+    [VERDICT_LOST] = "lost"};
+
+static bool is_complete(const struct movement *movement)
 {
-	json_write_array(out, name);
+	return movement->gaps == 0 && movement->verdict != VERDICT_UNKNOWN &&
+	       movement->counts[OUTCOME_UNKNOWN] == 0;
+}
+
+#define MOVEMENT_COLUMNS(X, IF)                                                                    \
+	X(TEXT, "verdict", verdict_names[all->verdict])                                            \
+	X(APPENDED, "summary", movement_headline(all, &text))                                      \
+	X(BOOL, "complete", is_complete(all))                                                      \
+	X(NUMBER, "deleted", all->counts[OUTCOME_DELETED])                                         \
+	X(NUMBER, "left", all->counts[OUTCOME_LEFT])                                               \
+	X(NUMBER, "moved", all->counts[OUTCOME_MOVED])                                             \
+	X(NUMBER, "arrived", all->counts[OUTCOME_ARRIVED])                                         \
+	X(NUMBER, "left-over", all->counts[OUTCOME_LEFT_OVER])                                     \
+	IF(movement_has_twins(all), NUMBER, "unknown", all->counts[OUTCOME_UNKNOWN])               \
+	X(NUMBER, "temporary", all->n_temporary)                                                   \
+	IF(movement_has_twins(all), LIST, "twins", EACH_IF(all->n_sites, all->sites[i].is_twin),   \
+	    put_twin, &all->sites[i])                                                              \
+	IF(all->n_losses > 0, LIST, "lost", EACH(all->n_losses), put_loss, &all->losses[i])        \
+	X(LIST, "flows", EACH(all->n_flows), put_flow, &all->flows[i])                             \
+	X(LIST, "lowered", EACH(all->n_downgrades), put_downgrade, &all->downgrades[i])            \
+	X(LIST, "rollback",                                                                        \
+	    EACH_IF(all->n_sites, movement_way_back(&all->sites[i]) != WAY_NOT_NEEDED),            \
+	    put_way_back, &all->sites[i], movement_way_back(&all->sites[i]))                       \
+	X(LIST, "keys", EACH(all->n_keys), put_key, &all->keys[i])
+JSON_ROW(put_movement, MOVEMENT_COLUMNS, const struct movement *all)
+
+/* The journal */
+
+#define CHANGE_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "what", change->what)                                                              \
+	X(NONEMPTY, "cluster-id", change->cluster_id)                                              \
+	X(NONEMPTY, "name", change->name)                                                          \
+	X(NONEMPTY, "label", change->label)                                                        \
+	IF(change->hsms > 0, NUMBER, "hsms", change->hsms)
+JSON_ROW(put_change, CHANGE_COLUMNS, const struct journal_change *change)
+
+static void put_lines(struct json_writer *out, const char *lines, bool of_leniencies)
+{
 	for (struct journal_line line; rehearsal_next_line(&lines, of_leniencies, &line);)
 		json_write_string(out, NULL, line.text, line.len);
-	json_write_end(out);
 }
 
-static void put_command(struct json_writer *out, const struct journal_command *command)
-{
-	char time[TIME_TEXT_SIZE];
+#define COMMAND_COLUMNS(X, IF)                                                                     \
+	X(TIME, "time", command->at)                                                               \
+	X(TEXT, "program", command->program)                                                       \
+	X(TEXT, "line", command->line)                                                             \
+	X(NUMBER, "status", (uint64_t)command->status)                                             \
+	IF(!rehearsal_counts(command), BOOL, "counted", false)                                     \
+	X(NONEMPTY, "refusal", command->refusal)                                                   \
+	X(LIST, "changes", EACH(command->n_changes), put_change, &command->changes[i])             \
+	X(TEXTS_BY, "guesses", put_lines(out, command->guesses, false))                            \
+	X(TEXTS_BY, "leniencies", put_lines(out, command->guesses, true))                          \
+	X(NUMBER, "seconds", (uint64_t)(command->lasts / USEC_PER_SEC))                            \
+	X(TEXT, "answer", command->answer)
+JSON_ROW(put_command, COMMAND_COLUMNS, const struct journal_command *command)
 
-	time_format(command->at, TIME_RFC3339, time);
-	json_write_object(out, NULL);
-	json_write_text(out, "time", time);
-	json_write_text(out, "program", command->program);
-	json_write_text(out, "line", command->line);
-	json_write_unsigned(out, "status", (uint64_t)command->status);
-	if (!rehearsal_counts(command))
-		json_write_bool(out, "counted", false);
-	json_write_optional(out, "refusal", command->refusal);
-	put_changes(out, "changes", command->changes, command->n_changes);
-	put_lines(out, "guesses", command->guesses, false);
-	put_lines(out, "leniencies", command->guesses, true);
-	json_write_unsigned(out, "seconds", (uint64_t)(command->lasts / USEC_PER_SEC));
-	json_write_text(out, "answer", command->answer);
-	json_write_end(out);
-}
+#define DIFFERENCE_COLUMNS(X, IF)                                                                  \
+	X(TEXT, "cluster-id", difference->cluster_id)                                              \
+	X(NONEMPTY, "username", difference->username)                                              \
+	X(TEXT, "kind", difference->kind)                                                          \
+	X(NUMBER, "before", difference->before)                                                    \
+	X(NUMBER, "after", difference->after)
+JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct journal_difference *difference)
 
-static void put_differences(struct json_writer *out, const struct journal_report *report)
-{
-	json_write_array(out, "differences");
-	for (size_t i = 0; i < report->n_differences; i++) {
-		const struct journal_difference *difference = &report->differences[i];
+#define GUESS_COLUMNS(X, IF)                                                                       \
+	IF(!met->is_refusal, TEXT, "guess", met->text)                                             \
+	IF(met->is_refusal, TEXT, "refusal", met->text)                                            \
+	X(NUMBER, "commands", met->count)
+JSON_ROW(put_guess, GUESS_COLUMNS, const struct met_guess *met)
 
-		json_write_object(out, NULL);
-		json_write_text(out, "cluster-id", difference->cluster_id);
-		json_write_optional(out, "username", difference->username);
-		json_write_text(out, "kind", difference->kind);
-		json_write_unsigned(out, "before", difference->before);
-		json_write_unsigned(out, "after", difference->after);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define LENIENCY_COLUMNS(X, IF)                                                                    \
+	X(TEXT, "leniency", met->text)                                                             \
+	IF(met->leniency, TEXT, "on-aws", met->leniency->aws)                                      \
+	X(NUMBER, "commands", met->count)
+JSON_ROW(put_leniency, LENIENCY_COLUMNS, const struct met_guess *met)
 
-static void put_leniencies(struct json_writer *out, const struct met_list *leniencies)
-{
-	json_write_array(out, "leniencies");
-	for (size_t i = 0; i < leniencies->count; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, "leniency", leniencies->at[i].text);
-		if (leniencies->at[i].leniency)
-			json_write_text(out, "on-aws", leniencies->at[i].leniency->aws);
-		json_write_unsigned(out, "commands", leniencies->at[i].count);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-void rehearsal_write_json(struct json_writer *out, const struct rehearsal *rehearsal)
-{
-	const struct journal_report *report = &rehearsal->whole;
-	char time[TIME_TEXT_SIZE];
-
-	time_format(report->began, TIME_RFC3339, time);
-	json_write_text(out, "journal", report->is_on ? "on" : "off");
-	json_write_text(out, "began", time);
-	if (rehearsal->gap.exists)
-		json_write_text(out, "logs", "changes");
-	if (rehearsal->gap.until != 0)
-		json_write_text(
-		    out, "logs-until", time_format(rehearsal->gap.until, TIME_RFC3339, time));
-	json_write_unsigned(out, "refused", rehearsal->n_refused);
-	json_write_unsigned(out, "seconds", (uint64_t)(report->lasts / USEC_PER_SEC));
-	json_write_decimal(out, "hsm-hours", (int64_t)(report->hsm_hours * MILLION));
-	if (rehearsal->options.has_price)
-		json_write_decimal(out, "cost", (int64_t)(rehearsal->cost * MILLION));
-	movement_write_json(out, &rehearsal->movement);
-	json_write_array(out, "commands");
-	for (size_t i = 0; i < report->n_commands; i++)
-		put_command(out, &report->commands[i]);
-	json_write_end(out);
-	put_changes(out, "changes-without-command", report->others, report->n_others);
-	put_differences(out, report);
-	json_write_array(out, "guesses");
-	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, rehearsal->guesses.at[i].is_refusal ? "refusal" : "guess",
-		    rehearsal->guesses.at[i].text);
-		json_write_unsigned(out, "commands", rehearsal->guesses.at[i].count);
-		json_write_end(out);
-	}
-	json_write_end(out);
-	put_leniencies(out, &rehearsal->leniencies);
-}
+#define REHEARSAL_COLUMNS(X, IF)                                                                   \
+	X(TEXT, "journal", rehearsal->whole.is_on ? "on" : "off")                                  \
+	X(TIME, "began", rehearsal->whole.began)                                                   \
+	IF(rehearsal->gap.exists, TEXT, "logs", "changes")                                         \
+	IF(rehearsal->gap.until != 0, TIME, "logs-until", rehearsal->gap.until)                    \
+	X(NUMBER, "refused", rehearsal->n_refused)                                                 \
+	X(NUMBER, "seconds", (uint64_t)(rehearsal->whole.lasts / USEC_PER_SEC))                    \
+	X(DECIMAL, "hsm-hours", (int64_t)(rehearsal->whole.hsm_hours * MILLION))                   \
+	IF(rehearsal->options.has_price, DECIMAL, "cost", (int64_t)(rehearsal->cost * MILLION))    \
+	X(OBJECT, "migration", put_movement, &rehearsal->movement)                                 \
+	X(LIST, "commands", EACH(rehearsal->whole.n_commands), put_command,                        \
+	    &rehearsal->whole.commands[i])                                                         \
+	X(LIST, "changes-without-command", EACH(rehearsal->whole.n_others), put_change,            \
+	    &rehearsal->whole.others[i])                                                           \
+	X(LIST, "differences", EACH(rehearsal->whole.n_differences), put_difference,               \
+	    &rehearsal->whole.differences[i])                                                      \
+	X(LIST, "guesses", EACH(rehearsal->guesses.count), put_guess, &rehearsal->guesses.at[i])   \
+	X(LIST, "leniencies", EACH(rehearsal->leniencies.count), put_leniency,                     \
+	    &rehearsal->leniencies.at[i])
+JSON_ANSWER(
+    rehearsal_reply, rehearsal_write_json, REHEARSAL_COLUMNS, const struct rehearsal *rehearsal)

@@ -4,7 +4,6 @@ sources = files(
   'counted.c',
   'guesses.c',
   'json.c',
-  'json-movement.c',
   'rehearsal.c',
   'words.c',
   'movement/losses.c',

@@ -41,8 +41,6 @@ enum way {
 enum way movement_way_back(const struct movement_site *site);
 
 /* json-movement.c: the member "migration". */
-void movement_write_json(struct json_writer *out, const struct movement *movement);
-
 /* The height of the picture: a row for each flow, and one for each source. */
 size_t rehearsal_flow_rows(const struct movement *movement);
 

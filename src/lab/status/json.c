@@ -1,10 +1,8 @@
 /* The status of an estate as JSON. */
 #include "lab/status.h"
 
-#include "json/writer.h"
+#include "lab/document/columns.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,313 +41,185 @@ static bool status_is_strict(const struct status_view *view)
 
 /* Clusters */
 
-static void put_kind(struct json_writer *out, const char *id, enum hsm_type type,
-    enum cluster_mode mode, enum cluster_state state)
+/* These two serve the views of the estate as well. */
+#define KIND_COLUMNS(X)                                                                            \
+	X(TEXT, "cluster-id", cluster->cluster_id)                                                 \
+	X(TEXT, "hsm-type", hsm_type_name(cluster->type))                                          \
+	X(TEXT, "mode", cluster_mode_name(cluster->mode))                                          \
+	X(TEXT, "state", cluster_state_name(cluster->state))
+
+#define PLACE_COLUMNS(X, address, zone)                                                            \
+	X(TEXT, "hsm-id", hsm->hsm_id)                                                             \
+	X(TEXT, "eni-ip", address)                                                                 \
+	X(TEXT, "availability-zone", zone)                                                         \
+	X(TEXT, "state", hsm_state_name(hsm->state))
+
+#define HSM_VIEW_COLUMNS(X, IF) PLACE_COLUMNS(X, hsm->eni_ip, hsm->availability_zone)
+JSON_ROW(put_hsm_view, HSM_VIEW_COLUMNS, const struct hsm_view *hsm)
+
+#define HSM_COLUMNS(X, IF)                                                                         \
+	PLACE_COLUMNS(X, hsm->address, hsm->zone)                                                  \
+	X(TEXTS, "faults", EACH_IF(FAULT_KINDS, hsm->has_fault[i]),                                \
+	    fault_kind_name((enum fault_kind)i))                                                   \
+	X(NUMBER, "users", hsm->users)                                                             \
+	X(NUMBER, "keys", hsm->keys)                                                               \
+	X(NUMBER, "missing-users", hsm->missing_users)                                             \
+	X(NUMBER, "missing-keys", hsm->missing_keys)
+JSON_ROW(put_hsm, HSM_COLUMNS, const struct status_hsm *hsm)
+
+static size_t count_findings(
+    const struct check_report *checks, const char *id, enum severity severity)
 {
-	json_write_text(out, "cluster-id", id);
-	json_write_text(out, "hsm-type", hsm_type_name(type));
-	json_write_text(out, "mode", cluster_mode_name(mode));
-	json_write_text(out, "state", cluster_state_name(state));
+	size_t count = 0;
+
+	for (struct check_group group = {NULL, 0}; check_next_group(checks, id, &group);)
+		count += group.first->severity == severity ? group.count : 0;
+	return count;
 }
 
-static void begin_hsm(struct json_writer *out, const char *id, const char *address,
-    const char *zone, enum hsm_state state)
-{
-	json_write_object(out, NULL);
-	json_write_text(out, "hsm-id", id);
-	json_write_text(out, "eni-ip", address);
-	json_write_text(out, "availability-zone", zone);
-	json_write_text(out, "state", hsm_state_name(state));
-}
+#define FINDING_COLUMNS(X, IF)                                                                     \
+	X(NUMBER, "critical", count_findings(checks, id, SEVERITY_CRITICAL))                       \
+	X(NUMBER, "warning", count_findings(checks, id, SEVERITY_WARNING))
+JSON_ROW(put_findings, FINDING_COLUMNS, const struct check_report *checks, const char *id)
 
-void status_write_cluster(struct json_writer *out, const struct cluster_view *cluster)
-{
-	put_kind(out, cluster->cluster_id, cluster->type, cluster->mode, cluster->state);
-	json_write_array(out, "hsms");
-	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		const struct hsm_view *hsm = &cluster->hsms[i];
+#define CLUSTER_COLUMNS(X, IF)                                                                     \
+	KIND_COLUMNS(X)                                                                            \
+	X(LIST, "hsms", EACH(cluster->n_hsms), put_hsm, &cluster->hsms[i])                         \
+	X(TEXTS, "addresses", EACH(cluster->n_hsms), cluster->hsms[i].address)                     \
+	X(NONEMPTY, "name", cluster->name)                                                         \
+	X(TEXT, "health", status_health_name(cluster->health))                                     \
+	X(NONEMPTY, "source-cluster-id", cluster->source_cluster_id)                               \
+	X(NONEMPTY, "source-backup-id", cluster->source_backup_id)                                 \
+	X(NUMBER, "users", cluster->users)                                                         \
+	X(NUMBER, "keys", cluster->keys)                                                           \
+	X(NUMBER, "locked-users", cluster->locked_users)                                           \
+	X(NUMBER, "inconsistent-users", cluster->inconsistent_users)                               \
+	X(NUMBER, "inconsistent-keys", cluster->inconsistent_keys)                                 \
+	X(BOOL, "inconsistent-policies", cluster->policies_differ)                                 \
+	X(OBJECT, "findings", put_findings, checks, cluster->cluster_id)
+JSON_ROW(put_cluster, CLUSTER_COLUMNS, const struct status_cluster *cluster,
+    const struct check_report *checks)
 
-		begin_hsm(out, hsm->hsm_id, hsm->eni_ip, hsm->availability_zone, hsm->state);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define ITEM_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "cluster-id", item->cluster->cluster_id)                                           \
+	IF(!item->is_key, TEXT, "username", item->name)                                            \
+	IF(item->is_key, TEXT, "key-reference", item->name)                                        \
+	IF(item->is_key, TEXT, "label", item->label)                                               \
+	X(NONEMPTY, "owner", item->owner)                                                          \
+	X(TEXTS, "missing-on", EACH_IF(item->cluster->n_hsms, (item->missing_on >> i) & 1U),       \
+	    item->cluster->hsms[i].hsm_id)                                                         \
+	X(BOOL, "differs", item->differs)                                                          \
+	X(NONEMPTY, "command", item->command)                                                      \
+	X(TEXT, "advice", item->advice)
+JSON_ROW(put_item, ITEM_COLUMNS, const struct status_item *item)
 
-static void put_hsm(struct json_writer *out, const struct status_hsm *hsm)
-{
-	begin_hsm(out, hsm->hsm_id, hsm->address, hsm->zone, hsm->state);
-	json_write_array(out, "faults");
-	for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
-		if (hsm->has_fault[kind])
-			json_write_text(out, NULL, fault_kind_name(kind));
-	}
-	json_write_end(out);
-	json_write_unsigned(out, "users", hsm->users);
-	json_write_unsigned(out, "keys", hsm->keys);
-	json_write_unsigned(out, "missing-users", hsm->missing_users);
-	json_write_unsigned(out, "missing-keys", hsm->missing_keys);
-	json_write_end(out);
-}
-
-static void put_cluster(struct json_writer *out, const struct check_report *checks,
-    const struct status_cluster *cluster)
-{
-	size_t counts[SEVERITIES] = {0};
-
-	for (struct check_group group = {NULL, 0};
-	     check_next_group(checks, cluster->cluster_id, &group);)
-		counts[group.first->severity] += group.count;
-	json_write_object(out, NULL);
-	put_kind(out, cluster->cluster_id, cluster->type, cluster->mode, cluster->state);
-	json_write_array(out, "hsms");
-	for (size_t i = 0; i < cluster->n_hsms; i++)
-		put_hsm(out, &cluster->hsms[i]);
-	json_write_end(out);
-	json_write_array(out, "addresses");
-	for (size_t i = 0; i < cluster->n_hsms; i++)
-		json_write_text(out, NULL, cluster->hsms[i].address);
-	json_write_end(out);
-	json_write_optional(out, "name", cluster->name);
-	json_write_text(out, "health", status_health_name(cluster->health));
-	json_write_optional(out, "source-cluster-id", cluster->source_cluster_id);
-	json_write_optional(out, "source-backup-id", cluster->source_backup_id);
-	json_write_unsigned(out, "users", cluster->users);
-	json_write_unsigned(out, "keys", cluster->keys);
-	json_write_unsigned(out, "locked-users", cluster->locked_users);
-	json_write_unsigned(out, "inconsistent-users", cluster->inconsistent_users);
-	json_write_unsigned(out, "inconsistent-keys", cluster->inconsistent_keys);
-	json_write_bool(out, "inconsistent-policies", cluster->policies_differ);
-	json_write_object(out, "findings");
-	json_write_unsigned(out, "critical", counts[SEVERITY_CRITICAL]);
-	json_write_unsigned(out, "warning", counts[SEVERITY_WARNING]);
-	json_write_end(out);
-	json_write_end(out);
-}
-
-static void put_item(struct json_writer *out, const struct status_item *item)
-{
-	json_write_object(out, NULL);
-	json_write_text(out, "cluster-id", item->cluster->cluster_id);
-	json_write_text(out, item->is_key ? "key-reference" : "username", item->name);
-	if (item->is_key)
-		json_write_text(out, "label", item->label);
-	json_write_optional(out, "owner", item->owner);
-	json_write_array(out, "missing-on");
-	for (size_t i = 0; i < item->cluster->n_hsms; i++) {
-		if ((item->missing_on >> i) & 1U)
-			json_write_text(out, NULL, item->cluster->hsms[i].hsm_id);
-	}
-	json_write_end(out);
-	json_write_bool(out, "differs", item->differs);
-	json_write_optional(out, "command", item->command);
-	json_write_text(out, "advice", item->advice);
-	json_write_end(out);
-}
-
-/* Luna */
-
-static void put_appliance(struct json_writer *out, const struct status_appliance *appliance)
-{
-	const struct luna_appliance *luna = &appliance->luna;
-
-	json_write_object(out, NULL);
-	json_write_unsigned(out, "serial", luna->serial);
-	json_write_text(out, "address", luna->address);
-	json_write_text(out, "state", status_appliance_state(luna));
-	json_write_text(out, "mode", luna->policies[LUNA_ALLOW_NON_FIPS] ? "NON_FIPS" : "FIPS");
-	json_write_text(out, "firmware", luna_firmware_name(luna->firmware));
-	json_write_text(out, "label", luna->label);
-	json_write_array(out, "partitions");
-	for (size_t i = 0; i < appliance->n_partitions; i++)
-		json_write_text(out, NULL, appliance->partitions[i].name);
-	json_write_end(out);
-	json_write_end(out);
-}
-
-int status_write_appliance(
-    struct json_writer *out, struct store *store, uint64_t serial, struct error *err)
-{
-	struct status_appliance appliance = {.partitions = NULL};
-	int rc = luna_appliance_get(store, serial, &appliance.luna, err);
-
-	if (rc == 0)
-		rc = luna_partition_list(
-		    store, serial, &appliance.partitions, &appliance.n_partitions, err);
-	if (rc == 0)
-		put_appliance(out, &appliance);
-	free(appliance.partitions);
-	return rc;
-}
+#define INCONSISTENT_COLUMNS(X, IF)                                                                \
+	X(NUMBER, "total", list->total)                                                            \
+	X(LIST, "items", EACH(list->count), put_item, &list->items[i])
+JSON_ROW(put_inconsistent, INCONSISTENT_COLUMNS, const struct status_list *list)
 
 /* The other lists */
 
-/* Opens the object of a list's entry, unless that is in another region. */
-static bool begin_entry(struct json_writer *out, const struct status_view *view, const char *region)
-{
-	if (!status_shows(view, region))
-		return false;
-	json_write_object(out, NULL);
-	return true;
-}
+#define APPLIANCE_COLUMNS(X, IF)                                                                   \
+	X(NUMBER, "serial", row->luna.serial)                                                      \
+	X(TEXT, "address", row->luna.address)                                                      \
+	X(TEXT, "state", status_appliance_state(&row->luna))                                       \
+	X(TEXT, "mode", row->luna.policies[LUNA_ALLOW_NON_FIPS] ? "NON_FIPS" : "FIPS")             \
+	X(TEXT, "firmware", luna_firmware_name(row->luna.firmware))                                \
+	X(TEXT, "label", row->luna.label)                                                          \
+	X(TEXTS, "partitions", EACH(row->n_partitions), row->partitions[i].name)
+JSON_ROW(put_appliance, APPLIANCE_COLUMNS, const struct status_appliance *row)
 
-static void put_subnets(struct json_writer *out, const struct status_view *view)
-{
-	json_write_array(out, "subnets");
-	for (size_t i = 0; i < view->n_subnets; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, "subnet-id", view->subnets[i].subnet_id);
-		json_write_text(out, "availability-zone", view->subnets[i].zone);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define SUBNET_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "subnet-id", subnet->subnet_id)                                                    \
+	X(TEXT, "availability-zone", subnet->zone)
+JSON_ROW(put_subnet, SUBNET_COLUMNS, const struct subnet_view *subnet)
 
-static void put_backups(struct json_writer *out, const struct status_view *view)
-{
-	json_write_array(out, "backups");
-	for (size_t i = 0; i < view->status.n_backups; i++) {
-		const struct status_backup *backup = &view->status.backups[i];
+#define BACKUP_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "backup-id", backup->backup_id)                                                    \
+	X(TEXT, "cluster-id", backup->cluster_id)                                                  \
+	X(TEXT, "state", backup_state_name(backup->state))                                         \
+	X(TIME, "created", backup->created)
+JSON_ROW(put_backup, BACKUP_COLUMNS, const struct status_backup *backup)
 
-		if (!begin_entry(out, view, backup->region))
-			continue;
-		json_write_text(out, "backup-id", backup->backup_id);
-		json_write_text(out, "cluster-id", backup->cluster_id);
-		json_write_text(out, "state", backup_state_name(backup->state));
-		json_write_time(out, "created", backup->created);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define TASK_COLUMNS(X, IF)                                                                        \
+	X(TIME, "due", task->due)                                                                  \
+	X(TEXT, "resource-id", task->resource_id)                                                  \
+	X(TEXT, "work", task->what)
+JSON_ROW(put_task, TASK_COLUMNS, const struct status_task *task)
 
-static void put_tasks(struct json_writer *out, const struct status_view *view)
-{
-	json_write_array(out, "in-progress");
-	for (size_t i = 0; i < view->status.n_tasks; i++) {
-		const struct status_task *task = &view->status.tasks[i];
+#define TOKEN_COLUMNS(X, IF)                                                                       \
+	X(TEXT, "username", token->username)                                                       \
+	X(TEXT, "service", quorum_service_name(token->service))                                    \
+	X(TEXT, "cluster-id", token->cluster->cluster_id)                                          \
+	IF(token->key_reference != 0, REFERENCE, "key-reference", token->key_reference)            \
+	IF(!token->is_sdk3, TIME, "expires", token->expires)
+JSON_ROW(put_token, TOKEN_COLUMNS, const struct status_token *token)
 
-		if (!begin_entry(out, view, task->region))
-			continue;
-		json_write_time(out, "due", task->due);
-		json_write_text(out, "resource-id", task->resource_id);
-		json_write_text(out, "work", task->what);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define KEY_STORE_COLUMNS(X, IF)                                                                   \
+	X(TEXT, "key-store-id", store->key_store_id)                                               \
+	X(TEXT, "cluster-id", store->cluster_id)                                                   \
+	X(TEXT, "state", store->state)                                                             \
+	X(NONEMPTY, "error", store->error)                                                         \
+	X(TEXT, "name", store->name)
+JSON_ROW(put_key_store, KEY_STORE_COLUMNS, const struct status_key_store *store)
 
-static void put_tokens(struct json_writer *out, const struct status_view *view)
-{
-	json_write_array(out, "quorum-tokens");
-	for (size_t i = 0; i < view->status.n_tokens; i++) {
-		const struct status_token *token = &view->status.tokens[i];
-		char reference[sizeof("0x0123456789abcdef")];
+#define REGION_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "region", region)                                                                  \
+	X(NUMBER, "clusters", summary.clusters)                                                    \
+	X(NUMBER, "clusters-not-ok", summary.clusters_not_ok)                                      \
+	X(NUMBER, "backups", summary.backups)                                                      \
+	X(NUMBER, "kms-keys", summary.kms.keys)
+JSON_ROW(put_region, REGION_COLUMNS, const char *region, struct region_summary summary)
 
-		if (!begin_entry(out, view, token->cluster->region))
-			continue;
-		(void)snprintf(reference, sizeof(reference), "0x%016" PRIx64, token->key_reference);
-		json_write_text(out, "username", token->username);
-		json_write_text(out, "service", quorum_service_name(token->service));
-		json_write_text(out, "cluster-id", token->cluster->cluster_id);
-		json_write_optional(out, "key-reference", token->key_reference ? reference : NULL);
-		if (!token->is_sdk3)
-			json_write_time(out, "expires", token->expires);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+/* The entries of a list of the status that are in the region of the view. */
+#define EACH_SHOWN(list) EACH_IF(status->n_##list, status_shows(view, status->list[i].region))
 
-static void put_kms(struct json_writer *out, const struct status_view *view)
-{
-	struct status_kms kms = status_sum_up(&view->status, view->region).kms;
+#define KMS_COLUMNS(X, IF)                                                                         \
+	X(NUMBER, "keys", kms.keys)                                                                \
+	X(NUMBER, "enabled-keys", kms.enabled_keys)                                                \
+	X(NUMBER, "aliases", kms.aliases)                                                          \
+	X(LIST, "key-stores", EACH_SHOWN(key_stores), put_key_store, &status->key_stores[i])
+JSON_ROW(put_kms, KMS_COLUMNS, const struct status_view *view, const struct status *status,
+    struct status_kms kms)
 
-	json_write_object(out, "kms");
-	json_write_unsigned(out, "keys", kms.keys);
-	json_write_unsigned(out, "enabled-keys", kms.enabled_keys);
-	json_write_unsigned(out, "aliases", kms.aliases);
-	json_write_array(out, "key-stores");
-	for (size_t i = 0; i < view->status.n_key_stores; i++) {
-		const struct status_key_store *store = &view->status.key_stores[i];
+/* Without the machine's time, two answers about an unchanged estate are equal. */
+#define CLOCK_COLUMNS(X, IF)                                                                       \
+	IF(status->clock_offset != 0, TIME, "time", status->now)                                   \
+	X(DECIMAL, "seconds-ahead", status->clock_offset)
+JSON_ROW(put_clock, CLOCK_COLUMNS, const struct status *status)
 
-		if (!begin_entry(out, view, store->region))
-			continue;
-		json_write_text(out, "key-store-id", store->key_store_id);
-		json_write_text(out, "cluster-id", store->cluster_id);
-		json_write_text(out, "state", store->state);
-		json_write_optional(out, "error", store->error);
-		json_write_text(out, "name", store->name);
-		json_write_end(out);
-	}
-	json_write_end(out);
-	json_write_end(out);
-}
-
-static void put_other_regions(struct json_writer *out, const struct status_view *view)
-{
-	json_write_array(out, "other-regions");
-	for (size_t i = 0; i < view->status.n_regions; i++) {
-		const char *region = view->status.regions[i];
-		struct region_summary summary = status_sum_up(&view->status, region);
-
-		if (status_shows(view, region))
-			continue;
-		json_write_object(out, NULL);
-		json_write_text(out, "region", region);
-		json_write_unsigned(out, "clusters", summary.clusters);
-		json_write_unsigned(out, "clusters-not-ok", summary.clusters_not_ok);
-		json_write_unsigned(out, "backups", summary.backups);
-		json_write_unsigned(out, "kms-keys", summary.kms.keys);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-static void put_lab(struct json_writer *out, const struct status *status)
-{
-	json_write_object(out, "clock");
-	/* Without the machine's time, two answers about an unchanged estate are equal. */
-	if (status->clock_offset != 0)
-		json_write_time(out, "time", status->now);
-	json_write_decimal(out, "seconds-ahead", status->clock_offset);
-	json_write_end(out);
-	json_write_object(out, "settings");
-	for (size_t i = 0; i < status->n_settings; i++)
-		json_write_text(out, status->settings[i].name, status->settings[i].value);
-	json_write_end(out);
-}
+#define STATUS_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "estate", view->location)                                                          \
+	IF(status_is_strict(view), TEXT, "strict", "on")                                           \
+	X(LIST, "clusters", EACH_SHOWN(clusters), put_cluster, &status->clusters[i],               \
+	    &status->checks)                                                                       \
+	IF(status->n_appliances > 0, LIST, "appliances", EACH(status->n_appliances),               \
+	    put_appliance, &status->appliances[i])                                                 \
+	X(LIST, "subnets", EACH(view->n_subnets), put_subnet, &view->subnets[i])                   \
+	X(TEXT, "region", view->region)                                                            \
+	X(OBJECT, "inconsistent", put_inconsistent, &status->inconsistent)                         \
+	X(LIST, "backups", EACH_SHOWN(backups), put_backup, &status->backups[i])                   \
+	X(LIST, "in-progress", EACH_SHOWN(tasks), put_task, &status->tasks[i])                     \
+	X(LIST, "quorum-tokens",                                                                   \
+	    EACH_IF(status->n_tokens, status_shows(view, status->tokens[i].cluster->region)),      \
+	    put_token, &status->tokens[i])                                                         \
+	X(OBJECT, "kms", put_kms, view, status, status_sum_up(status, view->region).kms)           \
+	X(LIST, "other-regions",                                                                   \
+	    EACH_IF(status->n_regions, !status_shows(view, status->regions[i])), put_region,       \
+	    status->regions[i], status_sum_up(status, status->regions[i]))                         \
+	X(OBJECT, "clock", put_clock, status)                                                      \
+	X(MAP, "settings", EACH(status->n_settings), status->settings[i].name,                     \
+	    status->settings[i].value)                                                             \
+	IF(false, DECLARED, "shared", REPLY_BOOL)                                                  \
+	IF(false, DECLARED, "name", REPLY_STRING)                                                  \
+	IF(false, DECLARED, "database", REPLY_STRING)
+JSON_ROW(put_status, STATUS_COLUMNS, const struct status_view *view, const struct status *status)
+const struct reply_node status_reply = OBJECT_NODE("", put_status_nodes);
 
 void status_write_json(struct json_writer *out, const struct status_view *view)
 {
-	const struct status *status = &view->status;
-
-	json_write_text(out, "estate", view->location);
-	json_write_optional(out, "strict", status_is_strict(view) ? "on" : NULL);
-	json_write_array(out, "clusters");
-	for (size_t i = 0; i < status->n_clusters; i++) {
-		if (status_shows(view, status->clusters[i].region))
-			put_cluster(out, &status->checks, &status->clusters[i]);
-	}
-	json_write_end(out);
-	if (status->n_appliances > 0) {
-		json_write_array(out, "appliances");
-		for (size_t i = 0; i < status->n_appliances; i++)
-			put_appliance(out, &status->appliances[i]);
-		json_write_end(out);
-	}
-	put_subnets(out, view);
-	json_write_text(out, "region", view->region);
-	json_write_object(out, "inconsistent");
-	json_write_unsigned(out, "total", status->inconsistent.total);
-	json_write_array(out, "items");
-	for (size_t i = 0; i < status->inconsistent.count; i++)
-		put_item(out, &status->inconsistent.items[i]);
-	json_write_end(out);
-	json_write_end(out);
-	put_backups(out, view);
-	put_tasks(out, view);
-	put_tokens(out, view);
-	put_kms(out, view);
-	put_other_regions(out, view);
-	put_lab(out, status);
+	put_status(out, view, &view->status);
 }
 
 struct json *status_json_tree(const struct status_view *view)
@@ -361,4 +231,31 @@ struct json *status_json_tree(const struct status_view *view)
 	status_write_json(&writer, view);
 	json_write_end(&writer);
 	return json_writer_take(&writer);
+}
+
+/* For the answer of up */
+
+const struct reply_node status_hsm_reply = OBJECT_NODE("", put_hsm_view_nodes);
+const struct reply_node status_appliance_reply = OBJECT_NODE("", put_appliance_nodes);
+
+void status_write_cluster(struct json_writer *out, const struct cluster_view *cluster)
+{
+	KIND_COLUMNS(PUT_ALWAYS)
+	PUT_LIST("hsms", EACH(cluster->n_hsms), put_hsm_view, &cluster->hsms[i]);
+}
+
+int status_write_appliance(
+    struct json_writer *out, struct store *store, uint64_t serial, struct error *err)
+{
+	struct status_appliance appliance = {.partitions = NULL};
+	int rc = luna_appliance_get(store, serial, &appliance.luna, err);
+
+	if (rc == 0)
+		rc = luna_partition_list(
+		    store, serial, &appliance.partitions, &appliance.n_partitions, err);
+	if (rc == 0) {
+		PUT_OBJECT(NULL, put_appliance, &appliance);
+	}
+	free(appliance.partitions);
+	return rc;
 }

@@ -10,7 +10,7 @@
 #define NAME_MAX_LENGTH 32
 
 struct filling {
-	struct step *step;
+	struct rule_step *step;
 	const struct old_command *command;
 	uint64_t used; /* a bit for each option that the rule has dealt with */
 	struct error *err;
@@ -136,7 +136,7 @@ static void note_unused(const struct filling *filling)
 
 static int apply(struct filling *filling, const struct rule *rule)
 {
-	struct step *step = filling->step;
+	struct rule_step *step = filling->step;
 	int rc;
 
 	if (!rule->pattern)

@@ -26,7 +26,7 @@ void flow_init(struct flow *flow, const char *text)
 
 void flow_done(struct flow *flow)
 {
-	free(flow->outline.commands);
+	pool_done(&flow->outline.pool);
 }
 
 static bool spend(struct flow *flow, size_t cost)

@@ -22,7 +22,7 @@ struct level {
 	bool is_quoted;
 };
 
-struct reader {
+struct outline_reader {
 	struct outline *outline;
 	const char *at;
 	struct level levels[DEPTH_MAX], *level;
@@ -39,23 +39,18 @@ bool span_is_among(struct span span, const char *list)
 	return false;
 }
 
-static size_t add_command(struct reader *reader, size_t parent)
+static size_t add_command(struct outline_reader *reader, size_t parent)
 {
 	struct outline *outline = reader->outline;
-	struct outline_command *grown =
-	    array_add(outline->commands, &outline->count, sizeof(*grown));
 
-	if (!grown) {
-		reader->has_failed = true;
-		return 0;
-	}
-	outline->commands = grown;
-	grown[outline->count - 1] = (struct outline_command){reader->at, reader->at, parent};
-	return outline->count - 1;
+	*POOL_ADD(&outline->pool, outline->commands, outline->count) =
+	    (struct outline_command){reader->at, reader->at, parent};
+	reader->has_failed |= outline->pool.failed;
+	return outline->pool.failed ? 0 : outline->count - 1;
 }
 
 /* The command that is being read. It begins here if there is none. */
-static struct outline_command *current(struct reader *reader)
+static struct outline_command *current(struct outline_reader *reader)
 {
 	struct level *level = reader->level;
 
@@ -67,7 +62,7 @@ static struct outline_command *current(struct reader *reader)
 	return &reader->outline->commands[level->command];
 }
 
-static void enter(struct reader *reader, char closer, size_t owner)
+static void enter(struct outline_reader *reader, char closer, size_t owner)
 {
 	if (reader->level + 1 == reader->levels + DEPTH_MAX)
 		reader->has_failed = true;
@@ -75,7 +70,7 @@ static void enter(struct reader *reader, char closer, size_t owner)
 		*++reader->level = (struct level){.closer = closer, .owner = owner};
 }
 
-static void enter_substitution(struct reader *reader, char closer)
+static void enter_substitution(struct outline_reader *reader, char closer)
 {
 	size_t owner;
 
@@ -85,14 +80,14 @@ static void enter_substitution(struct reader *reader, char closer)
 	enter(reader, closer, owner);
 }
 
-static void begin_function(struct reader *reader)
+static void begin_function(struct outline_reader *reader)
 {
 	current(reader)->is_function = true;
 	reader->level->function = reader->level->command;
 	reader->level->command = 0;
 }
 
-static void take_argument(struct reader *reader, struct span word)
+static void take_argument(struct outline_reader *reader, struct span word)
 {
 	struct outline_command *command = current(reader);
 
@@ -112,14 +107,14 @@ static void take_argument(struct reader *reader, struct span word)
 	}
 }
 
-static void begin_word(struct reader *reader)
+static void begin_word(struct outline_reader *reader)
 {
 	current(reader);
 	if (!reader->level->word)
 		reader->level->word = reader->at;
 }
 
-static void end_word(struct reader *reader)
+static void end_word(struct outline_reader *reader)
 {
 	struct level *level = reader->level;
 	const enum role role = level->role;
@@ -142,7 +137,7 @@ static void end_word(struct reader *reader)
 
 /* Each of the following takes an operator, and returns its length. */
 
-static size_t take_output(struct reader *reader)
+static size_t take_output(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const bool is_errors = at > reader->outline->commands->start && at[-1] == '2';
@@ -160,7 +155,7 @@ static size_t take_output(struct reader *reader)
 	return at[1] != '\0' && strchr(">|&", at[1]) ? 2 : 1;
 }
 
-static size_t take_input(struct reader *reader)
+static size_t take_input(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const size_t len = strspn(at, "<");
@@ -174,7 +169,7 @@ static size_t take_input(struct reader *reader)
 	return len + (at[len] == '-' || at[len] == '&' ? 1 : 0);
 }
 
-static size_t take_bracket(struct reader *reader)
+static size_t take_bracket(struct outline_reader *reader)
 {
 	const size_t blanks = strspn(reader->at + 1, SCRIPT_BLANKS);
 
@@ -189,7 +184,7 @@ static size_t take_bracket(struct reader *reader)
 }
 
 /* With the here-document that follows. */
-static size_t take_line_break(struct reader *reader)
+static size_t take_line_break(struct outline_reader *reader)
 {
 	const char *line = reader->at + 1, *word = reader->delimiter.at;
 	size_t len;
@@ -207,7 +202,7 @@ static size_t take_line_break(struct reader *reader)
 	return (size_t)(line - reader->at);
 }
 
-static size_t take_operator(struct reader *reader)
+static size_t take_operator(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	struct level *level = reader->level;
@@ -234,7 +229,7 @@ static size_t take_operator(struct reader *reader)
 }
 
 /* Takes a part of a word, and returns its length. */
-static size_t take_text(struct reader *reader)
+static size_t take_text(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	struct level *level = reader->level;
@@ -256,7 +251,7 @@ static size_t take_text(struct reader *reader)
 	return 1;
 }
 
-static size_t take_next(struct reader *reader)
+static size_t take_next(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const struct level *level = reader->level;
@@ -275,9 +270,9 @@ static size_t take_next(struct reader *reader)
 
 bool outline_read(const char *text, struct outline *outline)
 {
-	struct reader reader = {.outline = outline, .at = text};
+	struct outline_reader reader = {.outline = outline, .at = text};
 
-	*outline = (struct outline){NULL, 0};
+	*outline = (struct outline){0};
 	reader.level = reader.levels;
 	add_command(&reader, 0);
 	while (!reader.has_failed && *reader.at != '\0')
@@ -287,17 +282,15 @@ bool outline_read(const char *text, struct outline *outline)
 	return !reader.has_failed;
 }
 
+static int is_reached(const void *at, const void *command)
+{
+	return ((const struct outline_command *)command)->start <= (const char *)at;
+}
+
 size_t outline_find(const struct outline *outline, const char *at)
 {
-	size_t first = 0, end = outline->count;
+	const size_t reached = array_lower_bound(
+	    at, outline->commands, outline->count, sizeof(*outline->commands), is_reached);
 
-	while (end - first > 1) {
-		const size_t middle = first + (end - first) / 2;
-
-		if (outline->commands[middle].start <= at)
-			first = middle;
-		else
-			end = middle;
-	}
-	return first;
+	return reached > 0 ? reached - 1 : 0;
 }

@@ -2,6 +2,8 @@
 #ifndef LOCALHSM_LAB_TRANSLATE_OUTLINE_H
 #define LOCALHSM_LAB_TRANSLATE_OUTLINE_H
 
+#include "base/pool.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -25,11 +27,12 @@ struct outline_command {
 
 /* The commands are in the order of their starts. The first is the script itself. */
 struct outline {
+	struct pool pool;
 	struct outline_command *commands;
 	size_t count;
 };
 
-/* False if memory runs out, or the script nests too deep. The caller frees commands anyway. */
+/* False if memory runs out, or the script nests too deep. The caller ends the pool anyway. */
 bool outline_read(const char *text, struct outline *outline);
 /* The last command that starts at this place or before it. */
 size_t outline_find(const struct outline *outline, const char *at);

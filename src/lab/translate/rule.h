@@ -41,7 +41,7 @@ extern const struct numbering translate_numberings[];
 extern const struct rule translate_preset;
 
 /* One command on its way. */
-struct step {
+struct rule_step {
 	struct translation *translation;
 	enum old_tool tool;
 	bool expands;        /* a shell reads the result, and replaces $NAME and $(command) */
@@ -51,7 +51,7 @@ struct step {
 };
 
 void translate_note(struct translation *translation, const char *format, ...) PRINTF_LIKE(2, 3);
-/* Appends the translation to the text of a struct step. ERR_USAGE says why there is none. */
+/* Appends the translation to the text of a struct rule_step. ERR_USAGE says why there is none. */
 old_command_fn translate_command;
 
 /* A value of an option. word and text are NULL if it is not given. */
@@ -60,6 +60,6 @@ struct operand {
 	const char *text; /* NULL also for a secret, and where a shell will replace the word */
 };
 /* Appends the converted value to the step. False if cloudhsm-cli has no word for it. */
-bool translate_value(struct step *step, const char *conversion, const struct operand *operand);
+bool translate_value(struct rule_step *step, const char *conversion, const struct operand *operand);
 
 #endif

@@ -34,7 +34,7 @@ static void leave_open(struct script *script, const char *reason)
 
 /* Appends the translation of the words from first on, or notes why there is none. */
 static bool replace(
-    struct script *script, struct step *step, const struct script_words *words, size_t first)
+    struct script *script, struct rule_step *step, const struct script_words *words, size_t first)
 {
 	const struct old_words typed = {
 	    words->at + first, words->count - first, step->program != NULL, step->expands};
@@ -115,7 +115,7 @@ static unsigned tools_of(const struct old_grammar *grammar, const struct script_
 
 static void take_session_command(struct script *script)
 {
-	struct step step = {script->translation, .expands = script->expands};
+	struct rule_step step = {script->translation, .expands = script->expands};
 	size_t before = script->translation->text.len;
 	unsigned tools = script->tools;
 	struct script_words words;
@@ -258,7 +258,7 @@ static bool replace_call(struct script *script, const struct script_words *words
 {
 	const char *program = words->at[0], *next = words->count > 1 ? words->at[1] : "";
 	bool is_variable = program[strspn(program, "\"")] == '$';
-	struct step step = {script->translation, KMU, true, successor(program)};
+	struct rule_step step = {script->translation, KMU, true, successor(program)};
 
 	if ((is_variable || names(program, "key_mgmt_util")) && strcmp(next, "singlecmd") == 0)
 		return replace(script, &step, words, 2);

@@ -45,14 +45,14 @@ bool translate_users_are_valid(const char *users)
 	return true;
 }
 
-static void leave_blank(struct step *step, const char *name, const char *meaning)
+static void leave_blank(struct rule_step *step, const char *name, const char *meaning)
 {
 	bytes_append_format(&step->text, "'<%s>'", name);
 	translate_note(step->translation, "Replace '<%s>' with %s", name, meaning);
 	step->is_open = true;
 }
 
-static void append_key(struct step *step, const struct operand *handle)
+static void append_key(struct rule_step *step, const struct operand *handle)
 {
 	if (handle->text)
 		bytes_append_format(
@@ -62,7 +62,7 @@ static void append_key(struct step *step, const struct operand *handle)
 		    &step->text, "key-reference=$(printf 0x%%016x %s)", handle->word);
 }
 
-static void append_hex(struct step *step, const struct operand *id)
+static void append_hex(struct rule_step *step, const struct operand *id)
 {
 	bytes_append_text(&step->text, "0x");
 	if (id->text)
@@ -71,13 +71,13 @@ static void append_hex(struct step *step, const struct operand *id)
 		bytes_append_format(&step->text, "$(printf %%s %s | " AS_HEX ")", id->word);
 }
 
-static void append_prefixed(struct step *step, const struct operand *digits)
+static void append_prefixed(struct rule_step *step, const struct operand *digits)
 {
 	bytes_append_format(&step->text, "%s%s",
 	    digits->text && !strpbrk(digits->text, "xX") ? "0x" : "", digits->word);
 }
 
-static void append_file(struct step *step, const struct operand *path)
+static void append_file(struct rule_step *step, const struct operand *path)
 {
 	if (step->program)
 		bytes_append_format(&step->text, "0x$(<%s " AS_HEX ")", path->word);
@@ -85,7 +85,7 @@ static void append_file(struct step *step, const struct operand *path)
 		leave_blank(step, "HEX", "0x and the bytes of the file");
 }
 
-static void append_users(struct step *step, const struct operand *ids)
+static void append_users(struct rule_step *step, const struct operand *ids)
 {
 	for (const char *at = ids->text ? ids->text : ""; at; at = next_item(at)) {
 		if (!append_paired(step->translation->users, at, strcspn(at, ","), &step->text))
@@ -97,7 +97,7 @@ static void append_users(struct step *step, const struct operand *ids)
 }
 
 /* The old tool takes the type from the file. The new one must be told. */
-static void append_public(struct step *step, const struct operand *path)
+static void append_public(struct rule_step *step, const struct operand *path)
 {
 	static const char rsa[] = "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01",
 			  ec[] = "\x2a\x86\x48\xce\x3d\x02\x01";
@@ -126,7 +126,7 @@ static void append_public(struct step *step, const struct operand *path)
 }
 
 /* cloudhsm-cli takes a value that begins with a dash only after "=". */
-static void append_typed(struct step *step, const struct operand *value)
+static void append_typed(struct rule_step *step, const struct operand *value)
 {
 	struct bytes *text = &step->text;
 
@@ -136,11 +136,11 @@ static void append_typed(struct step *step, const struct operand *value)
 	bytes_append_text(text, value->word);
 }
 
-bool translate_value(struct step *step, const char *conversion, const struct operand *operand)
+bool translate_value(struct rule_step *step, const char *conversion, const struct operand *operand)
 {
 	static const struct {
 		const char *name;
-		void (*append)(struct step *step, const struct operand *operand);
+		void (*append)(struct rule_step *step, const struct operand *operand);
 	} functions[] = {
 	    {"", append_typed},
 	    {"key", append_key},

@@ -21,7 +21,7 @@ static bool is_lost(const struct end_comparison *c, const struct value *old)
 {
 	const struct value *clean = end_find_value(c->clean, old->text);
 	const struct value *kept = end_find_value(c->end, old->text);
-	enum material left = kept ? kept->material : NO_MATERIAL;
+	enum end_material left = kept ? kept->material : NO_MATERIAL;
 
 	return clean && left < clean->material && left < old->material;
 }
@@ -41,7 +41,8 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
 		bytes_append_text(out, ", unlike in the clean run");
 }
 
-static void report_pair(struct end_comparison *c, const struct item *clean, const struct item *item)
+static void report_pair(
+    struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
 {
 	const char *was = bytes_text(&clean->inconsistency), *is = bytes_text(&item->inconsistency);
 
@@ -80,7 +81,7 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /* The ends have different numbers of items with the subject of this one. */
-static void report_number(struct end_comparison *c, const struct item *item)
+static void report_number(struct end_comparison *c, const struct end_item *item)
 {
 	size_t wanted = count_items(c->clean, item->subject);
 	size_t count = count_items(c->end, item->subject);
@@ -99,9 +100,9 @@ static void report_number(struct end_comparison *c, const struct item *item)
 }
 
 /* The items of a that b lacks, in order, and then NULL. For free(); NULL without memory. */
-static const struct item **subtract(const struct drill_end *a, const struct drill_end *b)
+static const struct end_item **subtract(const struct drill_end *a, const struct drill_end *b)
 {
-	const struct item **rest = calloc(a->n_items + 1, sizeof(void *));
+	const struct end_item **rest = calloc(a->n_items + 1, sizeof(void *));
 
 	for (size_t i = 0, j = 0, count = 0; rest && i < a->n_items; i++) {
 		while (j < b->n_items && end_compare_items(&b->items[j], &a->items[i]) < 0)
@@ -116,12 +117,12 @@ static const struct item **subtract(const struct drill_end *a, const struct dril
 
 /* Pairs the items that only the clean end has with those that only the other has, by subject. */
 static void report_items(
-    struct end_comparison *c, const struct item **clean, const struct item **end)
+    struct end_comparison *c, const struct end_item **clean, const struct end_item **end)
 {
 	while (*clean || *end) {
 		int order = *clean && *end ? compare_texts(*clean, *end) : *clean ? -1 : 1;
-		const struct item *item = order < 0 ? *clean++ : *end++;
-		const struct item *next = order < 0 ? *clean : *end;
+		const struct end_item *item = order < 0 ? *clean++ : *end++;
+		const struct end_item *next = order < 0 ? *clean : *end;
 
 		if (order == 0)
 			report_pair(c, *clean++, item);
@@ -141,7 +142,8 @@ static int by_kind(const void *left, const void *right)
 int drill_end_compare(struct pool *pool, const struct drill_end *clean, const struct drill_end *end,
     struct drill_differences *differences, struct error *err)
 {
-	const struct item **only_clean = subtract(clean, end), **only_end = subtract(end, clean);
+	const struct end_item **only_clean = subtract(clean, end),
+			      **only_end = subtract(end, clean);
 	struct end_comparison c = {pool, clean, end};
 
 	pool->failed |= !only_clean || !only_end;

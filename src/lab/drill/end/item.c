@@ -20,7 +20,7 @@ const struct value *end_find_value(const struct drill_end *end, const char *text
 	return node ? *node : NULL;
 }
 
-void end_add_value(struct reader *r, const char *text, enum material material)
+void end_add_value(struct reader *r, const char *text, enum end_material material)
 {
 	struct drill_end *end = r->end;
 	struct value **node = tfind(text, &end->value_tree, end_compare_names);
@@ -77,7 +77,7 @@ void end_add_item(struct reader *r, const char *subject, ...)
 	va_end(args);
 	r->item = POOL_ADD(&end->pool, end->items, end->n_items);
 	append_masked(r, text, &masked);
-	*r->item = (struct item){.subject = pool_take(&end->pool, &masked), .holders = 1};
+	*r->item = (struct end_item){.subject = pool_take(&end->pool, &masked), .holders = 1};
 	/* Nobody frees the buffers of a spare item. */
 	r->item->properties.failed = r->item->exact.failed = end->pool.failed;
 }
@@ -96,7 +96,7 @@ void end_set(struct reader *r, const char *property, ...)
 }
 
 bool end_set_data(
-    struct reader *r, const char *name, const void *data, size_t len, enum material material)
+    struct reader *r, const char *name, const void *data, size_t len, enum end_material material)
 {
 	const struct drill_end *start = r->end->start;
 	struct bytes hex = BYTES_INIT, *out = &r->item->properties;
@@ -130,7 +130,7 @@ const char *end_next_property(const char *property)
 	return *property ? property + strlen(property) + 1 : "";
 }
 
-void end_item_done(struct item *item)
+void end_item_done(struct end_item *item)
 {
 	bytes_done(&item->properties);
 	bytes_wipe(&item->exact);
@@ -146,7 +146,7 @@ static int compare_bytes(const struct bytes *a, const struct bytes *b)
 
 int end_compare_items(const void *left, const void *right)
 {
-	const struct item *a = left, *b = right;
+	const struct end_item *a = left, *b = right;
 	int order = strcmp(a->subject, b->subject);
 
 	if (order == 0)
@@ -154,7 +154,7 @@ int end_compare_items(const void *left, const void *right)
 	return order != 0 ? order : compare_bytes(&a->inconsistency, &b->inconsistency);
 }
 
-static int compare_identities(const struct item *a, const struct item *b)
+static int compare_identities(const struct end_item *a, const struct end_item *b)
 {
 	return a->reference != 0 ? COMPARE(a->reference, b->reference)
 				 : strcmp(a->subject, b->subject);
@@ -163,7 +163,7 @@ static int compare_identities(const struct item *a, const struct item *b)
 /* Of one thing, the newest version comes first. */
 static int by_identity(const void *left, const void *right)
 {
-	const struct item *a = left, *b = right;
+	const struct end_item *a = left, *b = right;
 	int order = compare_identities(a, b);
 
 	if (order == 0)
@@ -171,10 +171,10 @@ static int by_identity(const void *left, const void *right)
 	return order != 0 ? order : end_compare_items(a, b);
 }
 
-static void find_inconsistency(struct item *copies, size_t count)
+static void find_inconsistency(struct end_item *copies, size_t count)
 {
 	struct bytes *out = &copies->inconsistency;
-	const struct item *other = &copies[count - 1];
+	const struct end_item *other = &copies[count - 1];
 	const char *lead = "differs between the HSMs in ";
 
 	if (copies->holders < copies->hsms) {
@@ -197,7 +197,7 @@ static void find_inconsistency(struct item *copies, size_t count)
 size_t end_merge(struct reader *r, size_t from, size_t hsms)
 {
 	struct drill_end *end = r->end;
-	struct item *items = end->items;
+	struct end_item *items = end->items;
 	size_t kept = from;
 
 	if (!end->start || r->end->pool.failed)

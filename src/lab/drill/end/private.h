@@ -20,18 +20,19 @@
 
 #define END_PHRASE "\1" /* begins a property's value that is shown without the name */
 
-enum material { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
+enum end_material { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /* An id, or the digest of some data. One that the start lacks is new, and differs by run. */
 struct value {
-	char text[65];          /* first, for searches */
-	enum material material; /* both halves of a pair have one digest: the private one counts */
-	size_t item;            /* of a start: the index of the item that has it */
-	const char *name;       /* of a cluster that has the tag Name */
+	char text[65]; /* first, for searches */
+	enum end_material
+	    material;     /* both halves of a pair have one digest: the private one counts */
+	size_t item;      /* of a start: the index of the item that has it */
+	const char *name; /* of a cluster that has the tag Name */
 	struct value *next;
 };
 
-struct item {
+struct end_item {
 	const char *subject;        /* first, for compare_texts */
 	struct bytes properties;    /* "name=value" and a NUL each; in one order for one kind */
 	struct bytes exact;         /* the same with the new values in it, to compare HSMs */
@@ -44,7 +45,7 @@ struct item {
 struct drill_end {
 	struct pool pool;
 	const struct drill_end *start; /* NULL: this is it, and its items stay as they were read */
-	struct item *items;
+	struct end_item *items;
 	size_t n_items;
 	struct value *values;
 	void *value_tree; /* for tsearch */
@@ -57,11 +58,11 @@ struct reader {
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
-	struct item *item; /* the one that is being described */
+	struct end_item *item; /* the one that is being described */
 };
 
 int end_compare_names(const void *a, const void *b); /* of structs that begin with a char[] */
-void end_add_value(struct reader *r, const char *text, enum material material);
+void end_add_value(struct reader *r, const char *text, enum end_material material);
 const struct value *end_find_value(const struct drill_end *end, const char *text);
 bool end_is_old(const struct reader *r, const char *id);
 
@@ -70,11 +71,11 @@ void end_add_item(struct reader *r, const char *subject, ...) PRINTF_LIKE(2, 3);
 void end_set(struct reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
 /* The property says whether the data is new, and so does the result. name is a noun. */
 bool end_set_data(
-    struct reader *r, const char *name, const void *data, size_t len, enum material material);
+    struct reader *r, const char *name, const void *data, size_t len, enum end_material material);
 const char *end_next_property(const char *property); /* "" at the end */
 /* Joins the items from index from on that are one thing on several HSMs. Returns n_items. */
 size_t end_merge(struct reader *r, size_t from, size_t hsms);
 int end_compare_items(const void *left, const void *right);
-void end_item_done(struct item *item);
+void end_item_done(struct end_item *item);
 
 #endif

@@ -13,14 +13,14 @@
 /* The plan of a full cluster has 15 MB, so it is written in pieces. */
 #define PIECE 65536
 
-struct output {
+struct draft_output {
 	struct bytes text;
 	struct file_draft *draft;
 	struct error *err;
 	int rc;
 };
 
-static void flush(struct output *output)
+static void flush(struct draft_output *output)
 {
 	if (output->rc == 0 && bytes_failed(&output->text))
 		output->rc = error_raise(output->err, ERR_MEMORY);
@@ -32,7 +32,7 @@ static void flush(struct output *output)
 
 static void flush_if_full(void *observer, const char *name UNUSED, char first UNUSED)
 {
-	struct output *output = observer;
+	struct draft_output *output = observer;
 
 	if (output->text.len >= PIECE)
 		flush(output);
@@ -40,7 +40,7 @@ static void flush_if_full(void *observer, const char *name UNUSED, char first UN
 
 int plan_write_file(const struct plan *plan, struct file_draft *draft, struct error *err)
 {
-	struct output output = {BYTES_INIT, draft, err, 0};
+	struct draft_output output = {BYTES_INIT, draft, err, 0};
 	struct json_writer writer;
 
 	json_writer_init(&writer, &output.text, INDENT);

@@ -91,7 +91,7 @@ static int read_cluster(struct survey *survey, struct bytes_reader *reader, stru
 	return 0;
 }
 
-struct reading {
+struct record_reading {
 	struct survey *survey;
 	int64_t began;
 	bool is_first;
@@ -99,7 +99,7 @@ struct reading {
 
 static int read_record(void *context, int64_t at, const struct bytes *blob, struct error *err)
 {
-	struct reading *reading = context;
+	struct record_reading *reading = context;
 	struct survey *survey = reading->survey;
 	struct bytes_reader reader;
 	int rc = 0;
@@ -127,7 +127,7 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 
 int survey_read_records(struct survey *survey, int64_t began, struct error *err)
 {
-	struct reading reading = {survey, began, true};
+	struct record_reading reading = {survey, began, true};
 
 	return store_trace_each(survey->estate->store, read_record, &reading, err);
 }

@@ -156,7 +156,7 @@ static bool is_long(const struct rehearsal *rehearsal)
 }
 
 /* Commands of one kind, or with one refusal. */
-struct group {
+struct alike_commands {
 	const struct journal_command *first;
 	size_t count, n_refused, n_changes;
 };
@@ -211,10 +211,10 @@ static bool is_same_refusal(const struct journal_command *a, const struct journa
 }
 
 /* In the order in which they came first. For free(); NULL if memory runs out. */
-static struct group *make_groups(
+static struct alike_commands *make_groups(
     const struct journal_report *report, same_fn *is_same, size_t *count)
 {
-	struct group *groups = calloc(report->n_commands + 1, sizeof(*groups));
+	struct alike_commands *groups = calloc(report->n_commands + 1, sizeof(*groups));
 
 	*count = 0;
 	for (size_t i = 0; groups && i < report->n_commands; i++) {
@@ -232,7 +232,7 @@ static struct group *make_groups(
 	return groups;
 }
 
-static void put_kind(struct page *page, const struct group *group)
+static void put_kind(struct page *page, const struct alike_commands *group)
 {
 	struct bytes kind = BYTES_INIT;
 
@@ -251,7 +251,7 @@ static void put_by_kind(struct page *page, const struct journal_report *report)
 {
 	static const char *const heads[] = {"Command", "Runs", "Refused", "Changes"};
 	size_t count = 0;
-	struct group *groups = make_groups(report, is_same_kind, &count);
+	struct alike_commands *groups = make_groups(report, is_same_kind, &count);
 
 	page->block.failed = page->block.failed || !groups;
 	page_table(page, heads, ARRAY_LENGTH(heads));
@@ -321,7 +321,7 @@ static void put_refusal(struct page *page, const struct journal_command *command
 static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehearsal)
 {
 	size_t count = 0, shown = 0, rest = rehearsal->n_refused;
-	struct group *groups = make_groups(&rehearsal->journal, is_same_refusal, &count);
+	struct alike_commands *groups = make_groups(&rehearsal->journal, is_same_refusal, &count);
 
 	page->block.failed = page->block.failed || !groups;
 	for (size_t i = 0; groups && i < count && shown < REFUSALS_MAX; i++) {

@@ -20,8 +20,7 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 
 		page_say(page, "%s", met->text);
 		if (met->count > 0)
-			page_say(page, " (%zu %s)", met->count,
-			    plural(met->count, "command", "commands"));
+			page_say(page, " (%zu %s)", COUNTED(met->count, "command"));
 		if (met->leniency)
 			page_say(page, ". On AWS, %s", met->leniency->aws);
 		page_end_block(page, PAGE_ITEM);
@@ -46,8 +45,7 @@ static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 		} else {
 			page_say(page, "%s", rehearsal->guesses.at[i].text);
 		}
-		page_say(page, " (%zu %s)", rehearsal->guesses.at[i].count,
-		    rehearsal->guesses.at[i].count == 1 ? "command" : "commands");
+		page_say(page, " (%zu %s)", COUNTED(rehearsal->guesses.at[i].count, "command"));
 		page_end_block(page, PAGE_ITEM);
 	}
 }
@@ -70,8 +68,8 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 
 	page_say(page, "Simulated with localhsm since ");
 	say_time(page, report->began);
-	page_put(page, PAGE_NOTE, ": %zu %s, %zu refused.%s", report->n_commands,
-	    plural(report->n_commands, "command", "commands"), rehearsal->n_refused,
+	page_put(page, PAGE_NOTE, ": %zu %s, %zu refused.%s",
+	    COUNTED(report->n_commands, "command"), rehearsal->n_refused,
 	    report->is_on ? "" : " The journal is off, but keys are shown where they are now.");
 }
 
@@ -111,7 +109,7 @@ static void put_doubts(struct page *page, const struct rehearsal *rehearsal)
 		page_say(page,
 		    "localhsm accepted %zu %s that AWS refuses or may refuse, listed in the "
 		    "details.",
-		    leniencies, plural(leniencies, "thing", "things"));
+		    COUNTED(leniencies, "thing"));
 		page_fact(page, "Lenient");
 	}
 	if (rehearsal->guesses.count == 0)

@@ -163,12 +163,12 @@ static void describe(const struct movement_site *site, enum hsm_type type, char 
 		    site->is_deleted ? ", deleted" : "");
 }
 
-struct notes {
+struct edge_notes {
 	char from[NOTE_SIZE], to[NOTE_SIZE];
 };
 
 static struct page_flow_edge make_edge(
-    const struct movement *movement, const struct movement_flow *flow, struct notes *notes)
+    const struct movement *movement, const struct movement_flow *flow, struct edge_notes *notes)
 {
 	struct page_flow_edge edge = outcome_edges[flow->outcome];
 
@@ -193,7 +193,7 @@ static struct page_flow_edge make_edge(
 static void put_all_flows(struct page *page, const struct movement *movement)
 {
 	struct page_flow_edge *edges = calloc(movement->n_flows + 1, sizeof(*edges));
-	struct notes *notes = calloc(movement->n_flows + 1, sizeof(*notes));
+	struct edge_notes *notes = calloc(movement->n_flows + 1, sizeof(*notes));
 
 	if (edges && notes) {
 		for (size_t i = 0; i < movement->n_flows; i++)

@@ -1,6 +1,8 @@
 /* Users and keys: those that are inconsistent, and all. A file has the first of each. */
 #include "lab/status/page/private.h"
 
+#include "base/plural.h"
+
 #include <ctype.h>
 
 #define GAPS_PER_PAGE 10
@@ -130,7 +132,7 @@ static void put_extent(struct page *page, const struct status_list *list,
 	status_page_number(list->total, total);
 	if (is_searching(session))
 		page_put(page, PAGE_NOTE, "%s of them %s the search.", total,
-		    list->total == 1 ? "matches" : "match");
+		    plural(list->total, "matches", "match"));
 	if (session)
 		put_pager(page, list, session, which);
 	else if (list->count < list->total)

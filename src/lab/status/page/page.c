@@ -2,6 +2,7 @@
 #include "lab/status/page/private.h"
 
 #include "base/error.h"
+#include "base/plural.h"
 #include "base/time.h"
 #include "localhsm/estate.h"
 
@@ -77,7 +78,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 			page_say(page, "All %zu clusters", all);
 		else
 			page_say(page, "%zu of %zu clusters", count, all);
-		page_say(page, " %s.", count == 1 ? ranks[rank].of_one : ranks[rank].of_many);
+		page_say(page, " %s.", plural(count, ranks[rank].of_one, ranks[rank].of_many));
 		return ranks[rank].tone;
 	}
 	page_say(page, "The estate has no cluster.");
@@ -103,9 +104,7 @@ static void put_cluster_troubles(
 			page_say(page, ": ");
 			page_quote(page, group.first->subject);
 		}
-		if (group.count > 1)
-			page_say(page, " and %zu more", group.count - 1);
-		page_say(page, ".");
+		page_say(page, "%s.", and_more(group.count, 1).text);
 	} while (check_next_group(&status->checks, cluster->cluster_id, &group));
 	page_say(page, " See ");
 	page_quote(page, "localhsm check");

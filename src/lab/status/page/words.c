@@ -1,6 +1,8 @@
 /* Words that several parts of the status page use. */
 #include "lab/status/page/private.h"
 
+#include "base/plural.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -23,7 +25,7 @@ const char *status_page_count(uint64_t count, const char *noun, char text[STATUS
 	char number[STATUS_PAGE_WORDS_SIZE];
 
 	(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%.26s %.32s%s",
-	    status_page_number(count, number), noun, count == 1 ? "" : "s");
+	    status_page_number(count, number), noun, plural(count, "", "s"));
 	return text;
 }
 

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct making {
+struct cluster_making {
 	struct estate *estate;
 	struct listed_cluster *shape;
 	const struct twin_materials *materials;
@@ -51,7 +51,7 @@ static void guess_range(const struct listed_cluster *shape, const char *zone, ch
 	(void)snprintf(cidr, 20, "%.*s.0/24", end ? (int)(end - ip) : 0, ip);
 }
 
-static int add_subnets(struct making *making, struct error *err)
+static int add_subnets(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	struct store *store = making->estate->store;
@@ -87,8 +87,8 @@ static const struct subnet_row *choose_subnet(
 
 /* Users */
 
-static int hash_password(
-    struct making *making, const struct secret *password, struct user_row *row, struct error *err)
+static int hash_password(struct cluster_making *making, const struct secret *password,
+    struct user_row *row, struct error *err)
 {
 	int rc = partition_password_cost(making->estate->store, &row->verifier.cost, err);
 
@@ -100,7 +100,7 @@ static int hash_password(
 		       : rc;
 }
 
-static int make_user(struct making *making, const struct listed_user *user,
+static int make_user(struct cluster_making *making, const struct listed_user *user,
     const struct user_row *before, const struct secret *password_before, struct user_row *row,
     struct error *err)
 {
@@ -130,7 +130,7 @@ static int make_user(struct making *making, const struct listed_user *user,
 	return rc;
 }
 
-static int fill_users(struct making *making, struct error *err)
+static int fill_users(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	struct user_row *rows = calloc(shape->n_users + 1, sizeof(*rows));
@@ -149,8 +149,8 @@ static int fill_users(struct making *making, struct error *err)
 
 /* Keys */
 
-static int make_key(
-    struct making *making, const struct listed_key *from, struct key_object *key, struct error *err)
+static int make_key(struct cluster_making *making, const struct listed_key *from,
+    struct key_object *key, struct error *err)
 {
 	const struct twin_material *material = &making->materials->items[from->material - 1];
 	struct secret secret = SECRET_INIT;
@@ -182,7 +182,7 @@ static const char *reason_of(const struct error *refusal)
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
-static void refuse_key(struct making *making, struct listed_key *key, const char *reason)
+static void refuse_key(struct cluster_making *making, struct listed_key *key, const char *reason)
 {
 	char name[sizeof("key 0x") + 16];
 
@@ -193,7 +193,7 @@ static void refuse_key(struct making *making, struct listed_key *key, const char
 }
 
 /* A key that the HSMs refuse is left out, and reported. */
-static int fill_key(struct making *making, struct listed_key *from, struct error *err)
+static int fill_key(struct cluster_making *making, struct listed_key *from, struct error *err)
 {
 	const char *refusal = making->materials->items[from->material - 1].refusal;
 	struct error reason = ERROR_INIT;
@@ -220,7 +220,7 @@ static int fill_key(struct making *making, struct listed_key *from, struct error
 	return rc;
 }
 
-static int fill_anchors(struct making *making, struct error *err)
+static int fill_anchors(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	int rc = 0;
@@ -241,7 +241,7 @@ static int fill_anchors(struct making *making, struct error *err)
 	return rc;
 }
 
-static int fill(struct making *making, struct error *err)
+static int fill(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	int rc = partition_create(making->estate->store, making->row.type, making->row.mode,
@@ -265,7 +265,7 @@ static int fill(struct making *making, struct error *err)
 
 /* The address of the lists, unless another HSM of the estate has it. */
 static int keep_address(
-    struct making *making, const char *ip, struct hsm_row *row, struct error *err)
+    struct cluster_making *making, const char *ip, struct hsm_row *row, struct error *err)
 {
 	struct hsm_row other;
 	bool taken = false;
@@ -280,8 +280,8 @@ static int keep_address(
 	return rc;
 }
 
-static int name_hsm(struct making *making, const struct listed_hsm *shape, struct hsm_row *row,
-    const struct subnet_row *subnet, struct error *err)
+static int name_hsm(struct cluster_making *making, const struct listed_hsm *shape,
+    struct hsm_row *row, const struct subnet_row *subnet, struct error *err)
 {
 	struct estate *estate = making->estate;
 	int rc = keep_address(making, shape->ip, row, err);
@@ -298,7 +298,7 @@ static int name_hsm(struct making *making, const struct listed_hsm *shape, struc
 }
 
 static int add_hsm(
-    struct making *making, size_t index, const struct subnet_row *subnet, struct error *err)
+    struct cluster_making *making, size_t index, const struct subnet_row *subnet, struct error *err)
 {
 	struct store *store = making->estate->store;
 	struct hsm_row row = {.state = HSM_ACTIVE, .created = making->row.created};
@@ -318,7 +318,7 @@ static int add_hsm(
 		   : rc;
 }
 
-static int add_hsms(struct making *making, struct error *err)
+static int add_hsms(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	struct subnet_row *subnets = NULL;
@@ -341,7 +341,7 @@ static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct 
 }
 
 /* Backups: what they held is not known, so they hold what the cluster does. */
-static int add_backups(struct making *making, struct error *err)
+static int add_backups(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	struct estate *estate = making->estate;
@@ -406,8 +406,8 @@ static int inherit(
 	return rc;
 }
 
-static int make_row(
-    struct making *making, const char *clone_of, struct hsm_identity *identity, struct error *err)
+static int make_row(struct cluster_making *making, const char *clone_of,
+    struct hsm_identity *identity, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
 	struct estate *estate = making->estate;
@@ -442,7 +442,7 @@ static int make_row(
 }
 
 /* The subnets of the lists, or those of the region where there are none. */
-static int add_network(struct making *making, struct error *err)
+static int add_network(struct cluster_making *making, struct error *err)
 {
 	int rc;
 
@@ -455,8 +455,8 @@ static int add_network(struct making *making, struct error *err)
 	return rc;
 }
 
-static int add(
-    struct making *making, const char *clone_of, struct hsm_identity *identity, struct error *err)
+static int add(struct cluster_making *making, const char *clone_of, struct hsm_identity *identity,
+    struct error *err)
 {
 	struct estate *estate = making->estate;
 	struct cluster_row standing;
@@ -499,7 +499,7 @@ int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
     const struct twin_refusals *refusals, struct error *err)
 {
-	struct making making = {
+	struct cluster_making making = {
 	    .estate = estate, .shape = cluster, .materials = materials, .refusals = refusals};
 	struct hsm_identity identity = HSM_IDENTITY_INIT;
 	int rc = clone_of ? 0 : hsm_identity_make(estate, cluster->mode, &identity, err);

@@ -1,0 +1,105 @@
+/*
+ * Tables of columns. One table declares the members of a JSON object, and writes them.
+ *
+ * A table is a macro of X and IF. X(KIND, name, ...) is a member that is always there, and
+ * IF(condition, KIND, name, ...) an optional one. What follows the name depends on the kind:
+ *
+ *   TEXT, NUMBER, DECIMAL, BOOL, TIME   the value
+ *   REFERENCE   that of a key, as a number
+ *   NONEMPTY    a text, which is left out if it is NULL or ""
+ *   APPENDED    a call that appends the value to the struct bytes `text`
+ *   OBJECT      the function of another table, and its arguments
+ *   LIST        a loop, and the same for each element
+ *   TEXTS       a loop, and the text of each element
+ *   TEXTS_BY    a call that writes the texts to `out`
+ *   MAP         a loop, and the name and the text of each member
+ *   BY_HAND     an array of struct reply_node, and a call that writes those members to `out`
+ *   DECLARED    an enum reply_type. The caller writes the member, before or after the others.
+ */
+#ifndef LOCALHSM_LAB_DOCUMENT_COLUMNS_H
+#define LOCALHSM_LAB_DOCUMENT_COLUMNS_H
+
+#include "base/bytes.h"
+#include "base/reply-node.h"
+#include "json/writer.h"
+#include "localhsm/key.h"
+
+/* clang-format off */
+/* NOLINTBEGIN(bugprone-macro-parentheses) */
+
+/* Defines put(out, ...), which writes the members into an open object. */
+#define JSON_ROW(put, COLUMNS, ...) \
+	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
+	static void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
+
+/* The same for a whole answer. The function and the declaration, reply, are public. */
+#define JSON_ANSWER(reply, put, COLUMNS, ...) \
+	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
+	const struct reply_node reply = OBJECT_NODE("", put##_nodes); \
+	void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
+
+/* Loops over the index i. */
+#define EACH(count) for (size_t i = 0; i < (count); i++)
+#define EACH_IF(count, condition) EACH(count) if (condition)
+
+/* The first members of the answer of a command that judges. */
+#define VERDICT_COLUMNS(X) X(DECLARED, "passed", REPLY_BOOL) X(DECLARED, "summary", REPLY_STRING)
+
+/* How each kind is declared */
+
+#define NODE_ALWAYS(kind, ...) {NODE_##kind(0, __VA_ARGS__)},
+#define NODE_IF(condition, kind, ...) {NODE_##kind(REPLY_OPTIONAL, __VA_ARGS__)},
+#define NODE_OF_EACH(...) &(const struct reply_node){__VA_ARGS__}, 1
+
+#define NODE_TEXT(flags, name, ...) name, REPLY_STRING, flags
+#define NODE_NUMBER(flags, name, ...) name, REPLY_NUMBER, flags
+#define NODE_DECIMAL NODE_NUMBER
+#define NODE_BOOL(flags, name, ...) name, REPLY_BOOL, flags
+#define NODE_TIME NODE_TEXT
+#define NODE_REFERENCE NODE_TEXT
+#define NODE_NONEMPTY(flags, name, ...) name, REPLY_STRING, REPLY_OPTIONAL
+#define NODE_APPENDED NODE_TEXT
+#define NODE_OBJECT(flags, name, put, ...) NODE_BY_HAND(flags, name, put##_nodes, 0)
+#define NODE_LIST(flags, name, loop, ...) \
+	name, REPLY_ARRAY, flags, NODE_OF_EACH(NODE_OBJECT(0, "", __VA_ARGS__))
+#define NODE_TEXTS(flags, name, ...) name, REPLY_ARRAY, flags, NODE_OF_EACH("", REPLY_STRING)
+#define NODE_TEXTS_BY NODE_TEXTS
+#define NODE_MAP(flags, name, ...) name, REPLY_MAP, flags, NODE_OF_EACH("", REPLY_STRING)
+#define NODE_BY_HAND(flags, name, nodes, ...) name, REPLY_OBJECT, flags, nodes, ARRAY_LENGTH(nodes)
+#define NODE_DECLARED(flags, name, type) name, type, flags
+
+/* How each kind is written */
+
+#define PUT_ALWAYS(kind, ...) PUT_##kind(__VA_ARGS__);
+#define PUT_IF(condition, kind, ...) if (condition) { PUT_##kind(__VA_ARGS__); }
+
+#define PUT_TEXT(name, value) json_write_text(out, name, value)
+#define PUT_NUMBER(name, value) json_write_unsigned(out, name, value)
+#define PUT_DECIMAL(name, value) json_write_decimal(out, name, value)
+#define PUT_BOOL(name, value) json_write_bool(out, name, value)
+#define PUT_TIME(name, value) json_write_time(out, name, value)
+#define PUT_REFERENCE(name, value) PUT_TEXT(name, REFERENCE_TEXT(value))
+#define PUT_NONEMPTY(name, value) json_write_optional(out, name, value)
+#define PUT_APPENDED(name, call) \
+	do { struct bytes text = BYTES_INIT; call; put_appended(out, name, &text); } while (0)
+#define PUT_OBJECT(name, put, ...) PUT_BY_HAND(name, 0, put(out, __VA_ARGS__))
+#define PUT_LIST(name, loop, ...) PUT_TEXTS_BY(name, loop { PUT_OBJECT(NULL, __VA_ARGS__); })
+#define PUT_TEXTS(name, loop, value) PUT_TEXTS_BY(name, loop PUT_TEXT(NULL, value))
+#define PUT_TEXTS_BY(name, call) json_write_array(out, name); call; json_write_end(out)
+#define PUT_MAP(name, loop, key, value) PUT_BY_HAND(name, 0, loop PUT_TEXT(key, value))
+#define PUT_BY_HAND(name, nodes, call) json_write_object(out, name); call; json_write_end(out)
+#define PUT_DECLARED(name, type) (void)0
+
+#define REFERENCE_TEXT(reference) key_reference_text(reference, (char[KEY_REFERENCE_SIZE]){0})
+
+/* NOLINTEND(bugprone-macro-parentheses) */
+/* clang-format on */
+
+static inline void put_appended(struct json_writer *out, const char *name, struct bytes *text)
+{
+	json_write_text(out, name, bytes_text(text));
+	*(out->out ? &out->out->failed : &out->failed) |= bytes_failed(text);
+	bytes_done(text);
+}
+
+#endif
