@@ -3,13 +3,11 @@
 
 #include "commands/localhsm/commands.h"
 
-#include "base/time.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/output.h"
-#include "lab/verdict.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 
@@ -56,101 +54,6 @@ static const struct example examples[] = {
     {"Show each rule as a test in a CI system", "check --output junit"},
 };
 
-static const struct reply_node finding_fields[] = {{"rule", REPLY_STRING},
-    {"severity", REPLY_STRING}, {"cluster-id", REPLY_STRING}, {"subject", REPLY_STRING},
-    OPTIONAL_STRING("key-reference"), OPTIONAL_STRING("label"), {"message", REPLY_STRING},
-    {"source", REPLY_STRING}, OPTIONAL_STRING("command"), {"reason", REPLY_STRING}};
-static const struct reply_node ignored_node = OBJECT_NODE("", finding_fields);
-static const struct reply_node finding_node = {
-    "", REPLY_OBJECT, 0, finding_fields, ARRAY_LENGTH(finding_fields) - 1};
-static const struct reply_node cluster_fields[] = {{"cluster-id", REPLY_STRING},
-    OPTIONAL_STRING("region"), OPTIONAL_STRING("name"), {"hsms", REPLY_NUMBER},
-    {"users", REPLY_NUMBER}, {"keys", REPLY_NUMBER}, OPTIONAL_STRING("listed-at")};
-static const struct reply_node cluster_node = OBJECT_NODE("", cluster_fields);
-static const struct reply_node omission_fields[] = {
-    OPTIONAL_STRING("rule"), OPTIONAL_STRING("cluster-id"), {"reason", REPLY_STRING}};
-static const struct reply_node omission_node = OBJECT_NODE("", omission_fields);
-static const struct reply_node unused_fields[] = {{"rule", REPLY_STRING},
-    OPTIONAL_STRING("cluster-id"), {"subject", REPLY_STRING}, {"reason", REPLY_STRING},
-    {"line", REPLY_NUMBER}, {"stale", REPLY_BOOL}};
-static const struct reply_node unused_node = OBJECT_NODE("", unused_fields);
-static const struct reply_node count_fields[] = {{"critical", REPLY_NUMBER},
-    {"warning", REPLY_NUMBER}, {"advice", REPLY_NUMBER}, {"ignored", REPLY_NUMBER}};
-/* The last members are in the order of enum check_list. */
-static const struct reply_node members[] = {VERDICT_FIELDS, {"verdict", REPLY_STRING},
-    OBJECT_NODE("counts", count_fields), LIST_NODE("clusters", &cluster_node),
-    LIST_NODE("findings", &finding_node), LIST_NODE("ignored", &ignored_node),
-    LIST_NODE("not-checked", &omission_node), LIST_NODE("unused-ignores", &unused_node)};
-static const struct reply_node answer = OBJECT_NODE("", members);
-
-static void fill_optional(struct reply *reply, const char *name, const char *text)
-{
-	if (text && *text != '\0')
-		reply_string(reply, name, text);
-}
-
-static void fill_row(struct reply *reply, const struct check_row *row)
-{
-	const struct check_finding *finding = row->finding;
-
-	reply_object(reply, NULL);
-	fill_optional(reply, "rule", row->rule);
-	fill_optional(reply, "severity", finding ? severity_name(finding->severity) : NULL);
-	fill_optional(reply, "cluster-id", row->cluster_id);
-	fill_optional(reply, "subject", row->subject);
-	if (finding && finding->label) {
-		reply_string(reply, "key-reference", finding->name);
-		reply_string(reply, "label", finding->label);
-	}
-	if (finding) {
-		reply_format(reply, "message", "%s %s", finding->message, finding->advice);
-		reply_string(reply, "source", check_rules[finding->rule].source);
-		fill_optional(reply, "command", finding->command);
-	}
-	fill_optional(reply, "reason", row->reason);
-	if (row->line > 0) {
-		reply_number(reply, "line", row->line);
-		reply_bool(reply, "stale", row->is_stale);
-	}
-	reply_end(reply);
-}
-
-static void fill(struct reply *reply, const struct check_result *result)
-{
-	char date[TIME_TEXT_SIZE];
-
-	verdict_write_json(reply_members(reply), result->has_passed, result->verdict);
-	reply_string(reply, "verdict", result->verdict);
-	reply_object(reply, "counts");
-	for (size_t i = 0; i < SEVERITIES; i++)
-		reply_number(reply, count_fields[i].name, result->counts[SEVERITY_CRITICAL - i]);
-	reply_number(reply, "ignored", result->n_rows[CHECK_IGNORED]);
-	reply_end(reply);
-	reply_array(reply, "clusters");
-	for (size_t i = 0; i < result->report.n_clusters; i++) {
-		const struct checked_cluster *cluster = &result->report.clusters[i];
-
-		reply_object(reply, NULL);
-		reply_string(reply, "cluster-id", cluster->cluster_id);
-		fill_optional(reply, "region", cluster->region);
-		fill_optional(reply, "name", cluster->name);
-		reply_number(reply, "hsms", cluster->hsms);
-		reply_number(reply, "users", cluster->users);
-		reply_number(reply, "keys", cluster->keys);
-		if (cluster->listed_at != 0)
-			reply_string(reply, "listed-at",
-			    time_format(cluster->listed_at, TIME_RFC3339, date));
-		reply_end(reply);
-	}
-	reply_end(reply);
-	for (size_t list = 0; list < CHECK_LISTS; list++) {
-		reply_long_array(reply, members[ARRAY_LENGTH(members) - CHECK_LISTS + list].name);
-		for (size_t i = 0; i < result->n_rows[list]; i++)
-			fill_row(reply, &result->rows[list][i]);
-		reply_end(reply);
-	}
-}
-
 static int examine(
     struct host *host, const struct args *args, struct check_report *report, struct error *err)
 {
@@ -192,7 +95,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		struct output output = output_begin(args, reply);
 
 		if (output.format == OUTPUT_JSON)
-			fill(reply, &result);
+			check_write_json(reply_long_members(reply), &result);
 		else if (output.format == OUTPUT_CSV)
 			check_write_csv(&output.text, &result, output_is_terminal());
 		else if (output.format == OUTPUT_JUNIT)
@@ -234,7 +137,7 @@ const struct command command_check = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &check_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .progress = "Checking the clusters",

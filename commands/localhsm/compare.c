@@ -12,7 +12,6 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/output.h"
-#include "lab/verdict.h"
 #include "localhsm/config.h"
 #include "localhsm/snapshot.h"
 
@@ -68,36 +67,6 @@ static const struct example examples[] = {
 	"compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
 	"--destination-cluster-id <CLUSTER_ID>"},
 };
-
-static const struct reply_node difference_fields[] = {
-    {.name = "kind", .type = REPLY_STRING},
-    {.name = "name", .type = REPLY_STRING},
-    {.name = "destination-key-reference", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "label", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "member", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "source", .type = REPLY_STRING},
-    {.name = "destination", .type = REPLY_STRING},
-    {.name = "command", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "run-by", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {.name = "reason", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node difference_node = OBJECT_NODE("", difference_fields);
-
-static const struct reply_node members[] = {
-    VERDICT_FIELDS,
-    {.name = "source-cluster-id", .type = REPLY_STRING},
-    {.name = "destination-cluster-id", .type = REPLY_STRING},
-    {.name = "clones", .type = REPLY_BOOL},
-    {.name = "equal", .type = REPLY_BOOL},
-    {.name = "paired-by", .type = REPLY_STRING},
-    {.name = "paired-keys", .type = REPLY_NUMBER},
-    {.name = "unknown", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
-    {.name = "passwords-compared", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},
-    LIST_NODE("differences", &difference_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int refuse_same(struct error *err)
 {
@@ -161,20 +130,16 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	return rc;
 }
 
-static int show(const struct args *args, const struct compare_request *request,
-    const struct comparison *comparison, struct reply *reply, struct error *err)
+static void show(const struct args *args, const struct compare_request *request,
+    const struct comparison *comparison, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
-	int rc = 0;
 
-	if (output.format == OUTPUT_JSON) {
-		verdict_write_json(reply_members(reply), comparison->count == 0, compare_summary(comparison).text);
-		rc = compare_write_json(reply_members(reply), comparison, request, err);
-	} else {
+	if (output.format == OUTPUT_JSON)
+		compare_write_json(reply_members(reply), comparison, request);
+	else
 		compare_write_page(&output.text, comparison, request, output.medium);
-	}
 	output_end(&output, reply);
-	return rc;
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -199,7 +164,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		 : compare(&app->host, &request, choices, &comparison, err);
 	if (rc != 0)
 		return rc;
-	rc = show(args, &request, &comparison, reply, err);
+	show(args, &request, &comparison, reply);
 	if (args_has(args, OPT_CHECK) && comparison.count > 0) {
 		context_warn_after(context, compare_summary(&comparison).text);
 		context_set_status(context, 1);
@@ -268,7 +233,7 @@ const struct command command_compare = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &compare_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .progress = "Comparing the clusters",

@@ -1,6 +1,7 @@
 /* doctor: checks this host as a client would, and says what repairs it. */
 #include "lab/doctor.h"
 
+#include "base/plural.h"
 #include "base/text.h"
 #include "base/visible.h"
 #include "cli/args.h"
@@ -131,9 +132,9 @@ static void show_json(
 		reply_object(reply, NULL);
 		reply_string(reply, "check", finding->check);
 		reply_string(reply, "result", result_names[finding->result]);
-		reply_string(reply, "message", bytes_text(&finding->message));
-		if (finding->command.len > 0)
-			reply_string(reply, "command", bytes_text(&finding->command));
+		reply_string(reply, "message", finding->message);
+		if (finding->command[0] != '\0')
+			reply_string(reply, "command", finding->command);
 		reply_end(reply);
 	}
 	reply_end(reply);
@@ -147,10 +148,10 @@ static void show_lines(const struct diagnosis *diagnosis, const char *verdict, s
 
 		bytes_append_format(
 		    text, "%-8s %-17s ", result_names[finding->result], finding->check);
-		visible_append_line(text, bytes_text(&finding->message));
+		visible_append_line(text, finding->message);
 		bytes_append_char(text, '\n');
-		if (finding->command.len > 0)
-			bytes_append_format(text, "%9s%s\n", "", bytes_text(&finding->command));
+		if (finding->command[0] != '\0')
+			bytes_append_format(text, "%9s%s\n", "", finding->command);
 	}
 	bytes_append_format(text, "\n%s\n", verdict);
 }
@@ -158,7 +159,7 @@ static void show_lines(const struct diagnosis *diagnosis, const char *verdict, s
 static void put_finding(struct bytes *text, const struct doctor_finding *finding)
 {
 	const bool is_trouble = finding->result >= DOCTOR_WARNING;
-	const char *message = bytes_text(&finding->message), *path = strchr(message, '/');
+	const char *message = finding->message, *path = strchr(message, '/');
 
 	bytes_append_format(text, "%s%s%s" SCREEN_PLAIN "  ", is_trouble ? "\n" : "",
 	    screen_colour(tones[finding->result]), result_names[finding->result]);
@@ -171,9 +172,8 @@ static void put_finding(struct bytes *text, const struct doctor_finding *finding
 		message = strrchr(message, '/');
 	}
 	visible_append_line(text, message);
-	if (finding->command.len > 0)
-		bytes_append_format(
-		    text, "\n    " SCREEN_UNBROKEN "%s", bytes_text(&finding->command));
+	if (finding->command[0] != '\0')
+		bytes_append_format(text, "\n    " SCREEN_UNBROKEN "%s", finding->command);
 	bytes_append_char(text, '\n');
 }
 
@@ -208,9 +208,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 		diagnosis_done(&diagnosis);
 		return rc;
 	}
-	(void)snprintf(verdict, sizeof(verdict), "This host is %s: %zu broken, %zu warning%s.",
-	    is_healthy ? "healthy" : "not healthy", counts[DOCTOR_BROKEN], counts[DOCTOR_WARNING],
-	    counts[DOCTOR_WARNING] == 1 ? "" : "s");
+	(void)snprintf(verdict, sizeof(verdict), "This host is %s: %zu broken, %zu %s.",
+	    is_healthy ? "healthy" : "not healthy", counts[DOCTOR_BROKEN],
+	    COUNTED(counts[DOCTOR_WARNING], "warning"));
 	output = output_begin(args, reply);
 	if (output.format == OUTPUT_JSON)
 		show_json(&diagnosis, is_healthy, verdict, reply);

@@ -11,7 +11,6 @@
 #include "cli/interrupt.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/drill-reply.h"
 #include "commands/localhsm/lab-time.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/run-estate.h"
@@ -260,7 +259,7 @@ static int show(struct command_context *context, const struct args *args, const 
 	if (bytes_failed(&before) || bytes_failed(&after))
 		rc = error_raise(err, ERR_MEMORY);
 	else if (output.format == OUTPUT_JSON)
-		rc = drill_write_json(&view, reply_members(reply), err);
+		drill_write_json(reply_members(reply), &view);
 	else if (output.format == OUTPUT_JUNIT)
 		drill_write_junit(&view, &output.text);
 	else

@@ -16,7 +16,6 @@ sources = files(
   'destroy.c',
   'doctor.c',
   'down.c',
-  'drill-reply.c',
   'drill.c',
   'environment.c',
   'fault.c',

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "base/plural.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
@@ -144,7 +145,7 @@ static void warn_of_gaps(struct command_context *context, const struct lists *tw
 	(void)snprintf(text, sizeof(text),
 	    "The twin is incomplete: it has %zu %s. A rehearsal may pass here and fail on the real "
 	    "clusters. See \"%s\" in the answer",
-	    gaps, gaps == 1 ? "gap" : "gaps", is_text ? "Gaps" : "differences");
+	    COUNTED(gaps, "gap"), is_text ? "Gaps" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
 		const struct lists_note *note = &twin->notes[i];

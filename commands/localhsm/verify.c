@@ -6,7 +6,6 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/localhsm/output.h"
-#include "lab/verdict.h"
 #include "localhsm/host.h"
 
 enum option { OPT_PLAN, OPT_LISTS, OPT_RESULTS, OPT_DESTINATION_CLUSTER_ID, OPT_OUTPUT };
@@ -43,79 +42,6 @@ static const struct example examples[] = {
     {"Write a page for an auditor",
 	"verify --plan runbook/plan.json --lists runbook/lists-real --output html"},
 };
-
-static const struct reply_node text_node = {"", REPLY_STRING};
-
-static const struct reply_node side_fields[] = {
-    OPTIONAL_STRING("kind"), OPTIONAL_STRING("cluster-id"), {"region", REPLY_STRING}};
-
-static const struct reply_node input_fields[] = {
-    {"path", REPLY_STRING}, {"sha256", REPLY_STRING}, OPTIONAL_STRING("date")};
-static const struct reply_node inputs_fields[] = {
-    OBJECT_NODE("plan", input_fields),
-    OBJECT_NODE("lists", input_fields),
-    {"results", REPLY_OBJECT, REPLY_OPTIONAL, input_fields, ARRAY_LENGTH(input_fields)},
-};
-
-static const struct reply_node finding_fields[] = {{"topic", REPLY_STRING}, {"fails", REPLY_BOOL},
-    {"text", REPLY_STRING}, OPTIONAL_STRING("cause")};
-static const struct reply_node finding_node = OBJECT_NODE("", finding_fields);
-
-static const struct reply_node difference_fields[] = {{"name", REPLY_STRING},
-    {"side", REPLY_STRING}, {"expected", REPLY_STRING}, {"actual", REPLY_STRING}};
-static const struct reply_node difference_node = OBJECT_NODE("", difference_fields);
-
-static const struct reply_node claim_fields[] = {{"new-reference", REPLY_STRING},
-    {"result", REPLY_STRING}, {"proof", REPLY_STRING}, {"detail", REPLY_STRING}};
-
-static const struct reply_node key_fields[] = {
-    {"label", REPLY_STRING},
-    {"old-reference", REPLY_STRING},
-    {"new-reference", REPLY_STRING},
-    {"owner", REPLY_STRING},
-    OPTIONAL_STRING("route"),
-    {"result", REPLY_STRING},
-    {"planned", REPLY_BOOL},
-    {"fails", REPLY_BOOL},
-    OPTIONAL_STRING("proof"),
-    OPTIONAL_STRING("detail"),
-    {"differences", REPLY_ARRAY, REPLY_OPTIONAL, &difference_node, 1},
-    {"claim", REPLY_OBJECT, REPLY_OPTIONAL, claim_fields, ARRAY_LENGTH(claim_fields)},
-};
-static const struct reply_node key_node = OBJECT_NODE("", key_fields);
-
-static const struct reply_node left_fields[] = {{"label", REPLY_STRING},
-    {"old-reference", REPLY_STRING}, {"owner", REPLY_STRING}, OPTIONAL_STRING("route"),
-    {"reason", REPLY_STRING}};
-static const struct reply_node left_node = OBJECT_NODE("", left_fields);
-
-static const struct reply_node user_fields[] = {
-    {"username", REPLY_STRING},
-    {"role", REPLY_STRING},
-    OPTIONAL_STRING("route"),
-    {"result", REPLY_STRING},
-    {"planned", REPLY_BOOL},
-    {"fails", REPLY_BOOL},
-    OPTIONAL_STRING("detail"),
-    {"differences", REPLY_ARRAY, REPLY_OPTIONAL, &difference_node, 1},
-};
-static const struct reply_node user_node = OBJECT_NODE("", user_fields);
-
-static const struct reply_node members[] = {
-    VERDICT_FIELDS,
-    {"complete", REPLY_BOOL},
-    {"rehearsal", REPLY_BOOL},
-    {"date", REPLY_STRING},
-    OBJECT_NODE("source", side_fields),
-    OBJECT_NODE("destination", side_fields),
-    OBJECT_NODE("inputs", inputs_fields),
-    LIST_NODE("findings", &finding_node),
-    LIST_NODE("not-checked", &text_node),
-    LIST_NODE("keys", &key_node),
-    LIST_NODE("left", &left_node),
-    LIST_NODE("users", &user_node),
-};
-static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -173,7 +99,7 @@ const struct command command_verify = {
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    .reply = &verify_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .run = run,

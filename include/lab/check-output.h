@@ -3,9 +3,12 @@
 #define LOCALHSM_LAB_CHECK_OUTPUT_H
 
 #include "base/bytes.h"
+#include "base/reply-node.h"
 #include "lab/check.h"
 #include "lab/document.h"
 #include "localhsm/key.h"
+
+struct json_writer;
 
 /* A line of the ignore file. */
 struct check_ignore {
@@ -45,6 +48,9 @@ MUST_CHECK int check_conclude(
 
 void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium);
+/* Writes the members that check_reply declares into an open object. */
+extern const struct reply_node check_reply;
+void check_write_json(struct json_writer *out, const struct check_result *result);
 void check_write_csv(struct bytes *out, const struct check_result *result, bool for_terminal);
 /* Each cluster is a suite, and each rule a test. */
 void check_write_junit(struct bytes *out, const struct check_result *result);

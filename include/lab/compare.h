@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "lab/document.h"
 #include "localhsm/user.h"
 
@@ -143,9 +144,10 @@ MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_requ
 void compare_fix_line(const struct difference *difference, const char *source_id,
     const char *destination_id, struct bytes *line);
 
-/* Writes the differences and their commands as members into an open object. ERR_MEMORY. */
-MUST_CHECK int compare_write_json(struct json_writer *out, const struct comparison *comparison,
-    const struct compare_request *request, struct error *err);
+/* Writes the members that compare_reply declares into an open object. */
+extern const struct reply_node compare_reply;
+void compare_write_json(struct json_writer *out, const struct comparison *comparison,
+    const struct compare_request *request);
 /* Appends a document. If memory runs out, out is marked as failed. */
 void compare_write_page(struct bytes *out, const struct comparison *comparison,
     const struct compare_request *request, struct page_medium medium);

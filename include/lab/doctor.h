@@ -3,8 +3,8 @@
 #define LOCALHSM_LAB_DOCTOR_H
 
 #include "base/attributes.h"
-#include "base/bytes.h"
 #include "base/error.h"
+#include "base/pool.h"
 #include "lab/aws-profile.h"
 #include "localhsm/host.h"
 #include "localhsm/user.h"
@@ -49,11 +49,12 @@ enum doctor_result { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_BROKEN, D
 struct doctor_finding {
 	const char *check; /* static */
 	enum doctor_result result;
-	struct bytes message;
-	struct bytes command; /* for a shell; empty if there is nothing to repair */
+	const char *message;
+	const char *command; /* for a shell; "" if there is nothing to repair */
 };
 
 struct diagnosis {
+	struct pool pool;
 	struct doctor_finding *findings; /* in the order of the checks */
 	size_t n_findings;
 	size_t counts[DOCTOR_RESULTS];

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "base/trial.h"
 #include "lab/document.h"
 
@@ -131,9 +132,9 @@ struct drill_view {
 };
 /* Whether every verdict is better than fail_on. */
 bool drill_passes(const struct drill_view *view);
-/* The members of "data", as commands/localhsm/drill-reply.c declares them. */
-MUST_CHECK int drill_write_json(
-    const struct drill_view *view, struct json_writer *out, struct error *err);
+/* Writes the members that drill_reply declares into an open object. */
+extern const struct reply_node drill_reply;
+void drill_write_json(struct json_writer *out, const struct drill_view *view);
 /* On a screen, the worst and the verdict come last. Marks out as failed if memory runs out. */
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
 /* Each trial is a test. */

@@ -6,6 +6,7 @@
 #define LOCALHSM_LAB_VERIFY_H
 
 #include "base/attributes.h"
+#include "base/reply-node.h"
 #include "lab/document.h"
 
 #include <stdbool.h>
@@ -36,7 +37,8 @@ bool verify_is_complete(const struct verification *verification);
 /* The verdict in a few sentences. */
 const char *verify_summary(const struct verification *verification);
 
-/* Writes members into an open object. */
+/* Writes the members that verify_reply declares into an open object. */
+extern const struct reply_node verify_reply;
 void verify_write_json(struct json_writer *out, const struct verification *verification);
 /* Appends a document. If memory runs out, out is marked as failed. */
 void verify_write_page(

@@ -6,6 +6,7 @@ sources = files(
   'lists.c',
   'output/csv.c',
   'output/ignore.c',
+  'output/json.c',
   'output/junit.c',
   'output/page.c',
   'output/verdict.c',

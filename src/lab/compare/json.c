@@ -1,41 +1,7 @@
 /* The differences between two clusters as JSON. */
 #include "lab/compare.h"
 
-#include "base/bytes.h"
-#include "base/error.h"
-#include "json/writer.h"
-
-static int put_difference(struct json_writer *out, const struct difference *difference,
-    const struct compare_request *request, struct error *err)
-{
-	struct bytes command = BYTES_INIT;
-	int rc = 0;
-
-	compare_fix_line(difference, request->source_id, request->destination_id, &command);
-	if (bytes_failed(&command))
-		rc = error_raise(err, ERR_MEMORY);
-	json_write_object(out, NULL);
-	json_write_text(out, "kind", difference_kind_name(difference->kind));
-	json_write_text(out, "name", difference->name);
-	if (difference->destination_reference)
-		json_write_text(
-		    out, "destination-key-reference", difference->destination_reference);
-	if (difference->label)
-		json_write_text(out, "label", difference->label);
-	if (difference->member)
-		json_write_text(out, "member", difference->member);
-	json_write_text(out, "source", difference->source);
-	json_write_text(out, "destination", difference->destination);
-	if (command.len > 0)
-		json_write_text(out, "command", bytes_text(&command));
-	if (difference->owner)
-		json_write_text(out, "run-by", difference->owner);
-	if (difference->reason)
-		json_write_text(out, "reason", difference->reason);
-	json_write_end(out);
-	bytes_done(&command);
-	return rc;
-}
+#include "lab/document/columns.h"
 
 size_t compare_count_unknown(const struct comparison *comparison)
 {
@@ -46,24 +12,33 @@ size_t compare_count_unknown(const struct comparison *comparison)
 	return count;
 }
 
-int compare_write_json(struct json_writer *out, const struct comparison *comparison,
-    const struct compare_request *request, struct error *err)
-{
-	int rc = 0;
+#define DIFFERENCE_COLUMNS(X, IF)                                                                  \
+	X(TEXT, "kind", difference_kind_name(row->kind))                                           \
+	X(TEXT, "name", row->name)                                                                 \
+	IF(row->destination_reference, TEXT, "destination-key-reference",                          \
+	    row->destination_reference)                                                            \
+	IF(row->label, TEXT, "label", row->label)                                                  \
+	IF(row->member, TEXT, "member", row->member)                                               \
+	X(TEXT, "source", row->source)                                                             \
+	X(TEXT, "destination", row->destination)                                                   \
+	IF(row->fix != FIX_NONE, APPENDED, "command",                                              \
+	    compare_fix_line(row, request->source_id, request->destination_id, &text))             \
+	IF(row->owner, TEXT, "run-by", row->owner)                                                 \
+	IF(row->reason, TEXT, "reason", row->reason)
+JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct difference *row,
+    const struct compare_request *request)
 
-	json_write_text(out, "source-cluster-id", request->source_id);
-	json_write_text(out, "destination-cluster-id", request->destination_id);
-	json_write_bool(out, "clones", comparison->clones);
-	json_write_bool(out, "equal", comparison->count == 0);
-	json_write_text(out, "paired-by", comparison->by_material ? "material" : "reference");
-	json_write_unsigned(out, "paired-keys", comparison->paired_keys);
-	if (comparison->by_lists) {
-		json_write_unsigned(out, "unknown", compare_count_unknown(comparison));
-		json_write_bool(out, "passwords-compared", comparison->has_passwords);
-	}
-	json_write_array(out, "differences");
-	for (size_t i = 0; rc == 0 && i < comparison->count; i++)
-		rc = put_difference(out, &comparison->differences[i], request, err);
-	json_write_end(out);
-	return rc;
-}
+#define COMPARISON_COLUMNS(X, IF)                                                                  \
+	X(VERDICT, comparison->count == 0, compare_summary(comparison).text)                       \
+	X(TEXT, "source-cluster-id", request->source_id)                                           \
+	X(TEXT, "destination-cluster-id", request->destination_id)                                 \
+	X(BOOL, "clones", comparison->clones)                                                      \
+	X(BOOL, "equal", comparison->count == 0)                                                   \
+	X(TEXT, "paired-by", comparison->by_material ? "material" : "reference")                   \
+	X(NUMBER, "paired-keys", comparison->paired_keys)                                          \
+	IF(comparison->by_lists, NUMBER, "unknown", compare_count_unknown(comparison))             \
+	IF(comparison->by_lists, BOOL, "passwords-compared", comparison->has_passwords)            \
+	X(LIST, "differences", EACH(comparison->count), put_difference,                            \
+	    &comparison->differences[i], request)
+JSON_ANSWER(compare_reply, compare_write_json, COMPARISON_COLUMNS,
+    const struct comparison *comparison, const struct compare_request *request)

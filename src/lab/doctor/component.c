@@ -65,7 +65,7 @@ static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 	}
 	if (client_new(estate_store(doctor->estate), entry.config, doctor->host->ports, &client,
 		NULL) != 0) {
-		doctor->is_out_of_memory = true;
+		doctor->pool.failed = true;
 		return;
 	}
 	for (; entry.index < config_cluster_count(entry.config); entry.index++)

@@ -31,12 +31,10 @@ static void run_checks(struct doctor *doctor)
 static void doctor_done(struct doctor *doctor)
 {
 	free(doctor->faults);
-	bytes_done(&doctor->spare.command);
 	for (size_t i = 0; i < doctor->n_clusters; i++) {
 		check_report_done(&doctor->clusters[i].report);
 		free(doctor->clusters[i].users);
 	}
-	free(doctor->clusters);
 }
 
 int doctor_examine(const struct doctor_host *host, struct diagnosis *diagnosis, struct error *err)
@@ -44,24 +42,16 @@ int doctor_examine(const struct doctor_host *host, struct diagnosis *diagnosis, 
 	struct doctor doctor = {.host = host};
 
 	run_checks(&doctor);
+	doctor_end_finding(&doctor);
 	*diagnosis = (struct diagnosis){
-	    doctor.findings, doctor.n_findings, .has_estate = doctor.estate != NULL};
-	for (size_t i = 0; i < doctor.n_findings; i++) {
-		const struct doctor_finding *finding = &doctor.findings[i];
-
-		diagnosis->counts[finding->result]++;
-		doctor.is_out_of_memory |=
-		    bytes_failed(&finding->message) || bytes_failed(&finding->command);
-	}
+	    doctor.pool, doctor.findings, doctor.n_findings, .has_estate = doctor.estate != NULL};
+	for (size_t i = 0; i < doctor.n_findings; i++)
+		diagnosis->counts[doctor.findings[i].result]++;
 	doctor_done(&doctor);
-	return doctor.is_out_of_memory ? error_raise(err, ERR_MEMORY) : 0;
+	return pool_check(&diagnosis->pool, err);
 }
 
 void diagnosis_done(struct diagnosis *diagnosis)
 {
-	for (size_t i = 0; i < diagnosis->n_findings; i++) {
-		bytes_done(&diagnosis->findings[i].message);
-		bytes_done(&diagnosis->findings[i].command);
-	}
-	free(diagnosis->findings);
+	pool_done(&diagnosis->pool);
 }

@@ -1,7 +1,6 @@
 /* Collects findings, and writes their commands so that they can be pasted into a shell. */
 #include "lab/doctor/findings.h"
 
-#include "base/array.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
@@ -14,33 +13,29 @@
 
 #define MOVED_MAX 1000
 
+void doctor_end_finding(struct doctor *doctor)
+{
+	const char *command = pool_take(&doctor->pool, &doctor->command);
+
+	if (doctor->n_findings > 0)
+		doctor->findings[doctor->n_findings - 1].command = command;
+}
+
 void doctor_report(
     struct doctor *doctor, const char *check, enum doctor_result result, const char *format, ...)
 {
-	struct doctor_finding *findings =
-	    array_add(doctor->findings, &doctor->n_findings, sizeof(*findings));
-	char *message = NULL;
 	va_list list;
-	int len;
 
+	doctor_end_finding(doctor);
 	va_start(list, format);
-	len = vasprintf(&message, format, list);
+	*POOL_ADD(&doctor->pool, doctor->findings, doctor->n_findings) =
+	    (struct doctor_finding){check, result, pool_vformat(&doctor->pool, format, list), ""};
 	va_end(list);
-	doctor->is_out_of_memory |= !findings || len < 0;
-	if (findings) {
-		doctor->findings = findings;
-		findings[doctor->n_findings - 1] = (struct doctor_finding){check, result};
-		bytes_append_text(
-		    &findings[doctor->n_findings - 1].message, len < 0 ? "" : message);
-	}
-	if (len >= 0)
-		free(message);
 }
 
 struct bytes *doctor_command(struct doctor *doctor)
 {
-	return doctor->is_out_of_memory ? &doctor->spare.command
-					: &doctor->findings[doctor->n_findings - 1].command;
+	return &doctor->command;
 }
 
 void doctor_append(struct doctor *doctor, const char *text)
@@ -139,7 +134,7 @@ void doctor_move_away(struct doctor *doctor, const char *path)
 		bytes_clear(&target);
 		bytes_append_format(&target, "%.*s.broken-%d", len, path, i);
 	}
-	doctor->is_out_of_memory |= bytes_failed(&target);
+	doctor->pool.failed |= bytes_failed(&target);
 	doctor_step(doctor, "mv", "-n", path, bytes_text(&target));
 	bytes_done(&target);
 }

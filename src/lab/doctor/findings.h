@@ -30,8 +30,8 @@ struct doctor {
 	bool is_shared;        /* the estate is in a database */
 	struct doctor_finding *findings;
 	size_t n_findings;
-	struct doctor_finding spare; /* takes what there was no memory for */
-	bool is_out_of_memory;
+	struct bytes command; /* of the latest finding */
+	struct pool pool;
 	struct fault_view *faults;
 	size_t n_faults;
 	struct known_cluster *clusters;
@@ -41,6 +41,8 @@ struct doctor {
 /* Adds a finding. The functions below append to the command of the latest one. */
 void doctor_report(struct doctor *doctor, const char *check, enum doctor_result result,
     const char *format, ...) PRINTF_LIKE(4, 5);
+/* Gives the latest finding its command. */
+void doctor_end_finding(struct doctor *doctor);
 /* Text of ours that a shell is to interpret. */
 void doctor_append(struct doctor *doctor, const char *text);
 /* Words, in quotes where they need them. */

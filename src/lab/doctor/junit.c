@@ -33,9 +33,8 @@ void doctor_write_junit(struct bytes *out, const struct diagnosis *diagnosis, co
 
 		append_name(&junit.name, diagnosis, i);
 		bytes_append_format(&junit.message, "%s%s",
-		    finding->result == DOCTOR_WARNING ? "warning: " : "",
-		    bytes_text(&finding->message));
-		bytes_append_text(&junit.detail, bytes_text(&finding->command));
+		    finding->result == DOCTOR_WARNING ? "warning: " : "", finding->message);
+		bytes_append_text(&junit.detail, finding->command);
 		junit_add(&junit, results[finding->result]);
 	}
 	junit_end(&junit, diagnosis->counts[DOCTOR_BROKEN] == 0, verdict, out);

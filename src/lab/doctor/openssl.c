@@ -167,7 +167,7 @@ void doctor_check_openssl(struct doctor *doctor)
 	char *path = openssl_config_path();
 
 	if (!path)
-		doctor->is_out_of_memory = true;
+		doctor->pool.failed = true;
 	else if (path[0] == '\0')
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED, "OPENSSL_CONF is empty");
 	else

@@ -164,7 +164,7 @@ void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
 		doctor_words(doctor, "add-cluster");
 	name_cluster(doctor, target);
 	doctor_words(doctor, "--hsm-ca-cert", ca_file ? ca_file : bytes_text(&fetched));
-	doctor->is_out_of_memory |= bytes_failed(&fetched);
+	doctor->pool.failed |= bytes_failed(&fetched);
 	bytes_done(&fetched);
 	free(found);
 }

@@ -1,5 +1,4 @@
 /* Reports what the rules of `localhsm check` find in a configured cluster. */
-#include "base/array.h"
 #include "base/plural.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/config.h"
@@ -30,12 +29,11 @@ struct known_cluster *doctor_ask_rules(
 	}
 	if (check_estate(doctor->estate, &request, &fresh.report, &error) != 0) {
 		doctor_report_unreadable(doctor, "cluster", &error);
-	} else if ((known = array_add(doctor->clusters, &doctor->n_clusters, sizeof(*known)))) {
-		doctor->clusters = known;
-		known[doctor->n_clusters - 1] = fresh;
-		return &known[doctor->n_clusters - 1];
 	} else {
-		doctor->is_out_of_memory = true;
+		known = POOL_ADD(&doctor->pool, doctor->clusters, doctor->n_clusters);
+		*known = fresh;
+		if (!doctor->pool.failed)
+			return known;
 	}
 	check_report_done(&fresh.report);
 	return NULL;

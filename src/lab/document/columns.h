@@ -14,7 +14,9 @@
  *   TEXTS_BY    a call that writes the texts to `out`
  *   MAP         a loop, and the name and the text of each member
  *   BY_HAND     an array of struct reply_node, and a call that writes those members to `out`
- *   DECLARED    an enum reply_type. The caller writes the member, before or after the others.
+ *   DECLARED    an enum reply_type. The caller writes the member, after the others.
+ *
+ * X(VERDICT, has_passed, sentences) stands for the two members of lab/verdict.h.
  */
 #ifndef LOCALHSM_LAB_DOCUMENT_COLUMNS_H
 #define LOCALHSM_LAB_DOCUMENT_COLUMNS_H
@@ -22,6 +24,7 @@
 #include "base/bytes.h"
 #include "base/reply-node.h"
 #include "json/writer.h"
+#include "lab/verdict.h"
 #include "localhsm/key.h"
 
 /* clang-format off */
@@ -42,31 +45,30 @@
 #define EACH(count) for (size_t i = 0; i < (count); i++)
 #define EACH_IF(count, condition) EACH(count) if (condition)
 
-/* The first members of the answer of a command that judges. */
-#define VERDICT_COLUMNS(X) X(DECLARED, "passed", REPLY_BOOL) X(DECLARED, "summary", REPLY_STRING)
-
 /* How each kind is declared */
 
-#define NODE_ALWAYS(kind, ...) {NODE_##kind(0, __VA_ARGS__)},
-#define NODE_IF(condition, kind, ...) {NODE_##kind(REPLY_OPTIONAL, __VA_ARGS__)},
-#define NODE_OF_EACH(...) &(const struct reply_node){__VA_ARGS__}, 1
+#define NODE_ALWAYS(kind, ...) NODE_##kind(0, __VA_ARGS__),
+#define NODE_IF(condition, kind, ...) NODE_##kind(REPLY_OPTIONAL, __VA_ARGS__),
+#define NODE_OF_EACH(...) &(const struct reply_node)__VA_ARGS__, 1
 
-#define NODE_TEXT(flags, name, ...) name, REPLY_STRING, flags
-#define NODE_NUMBER(flags, name, ...) name, REPLY_NUMBER, flags
+#define NODE_TEXT(flags, name, ...) {name, REPLY_STRING, flags}
+#define NODE_NUMBER(flags, name, ...) {name, REPLY_NUMBER, flags}
 #define NODE_DECIMAL NODE_NUMBER
-#define NODE_BOOL(flags, name, ...) name, REPLY_BOOL, flags
+#define NODE_BOOL(flags, name, ...) {name, REPLY_BOOL, flags}
 #define NODE_TIME NODE_TEXT
 #define NODE_REFERENCE NODE_TEXT
-#define NODE_NONEMPTY(flags, name, ...) name, REPLY_STRING, REPLY_OPTIONAL
+#define NODE_NONEMPTY(flags, name, ...) {name, REPLY_STRING, REPLY_OPTIONAL}
 #define NODE_APPENDED NODE_TEXT
 #define NODE_OBJECT(flags, name, put, ...) NODE_BY_HAND(flags, name, put##_nodes, 0)
 #define NODE_LIST(flags, name, loop, ...) \
-	name, REPLY_ARRAY, flags, NODE_OF_EACH(NODE_OBJECT(0, "", __VA_ARGS__))
-#define NODE_TEXTS(flags, name, ...) name, REPLY_ARRAY, flags, NODE_OF_EACH("", REPLY_STRING)
+	{name, REPLY_ARRAY, flags, NODE_OF_EACH(NODE_OBJECT(0, "", __VA_ARGS__))}
+#define NODE_TEXTS(flags, name, ...) {name, REPLY_ARRAY, flags, NODE_OF_EACH({"", REPLY_STRING})}
 #define NODE_TEXTS_BY NODE_TEXTS
-#define NODE_MAP(flags, name, ...) name, REPLY_MAP, flags, NODE_OF_EACH("", REPLY_STRING)
-#define NODE_BY_HAND(flags, name, nodes, ...) name, REPLY_OBJECT, flags, nodes, ARRAY_LENGTH(nodes)
-#define NODE_DECLARED(flags, name, type) name, type, flags
+#define NODE_MAP(flags, name, ...) {name, REPLY_MAP, flags, NODE_OF_EACH({"", REPLY_STRING})}
+#define NODE_BY_HAND(flags, name, nodes, ...) \
+	{name, REPLY_OBJECT, flags, nodes, ARRAY_LENGTH(nodes)}
+#define NODE_VERDICT(...) VERDICT_FIELDS
+#define NODE_DECLARED(flags, name, type) {name, type, flags}
 
 /* How each kind is written */
 
@@ -88,6 +90,7 @@
 #define PUT_TEXTS_BY(name, call) json_write_array(out, name); call; json_write_end(out)
 #define PUT_MAP(name, loop, key, value) PUT_BY_HAND(name, 0, loop PUT_TEXT(key, value))
 #define PUT_BY_HAND(name, nodes, call) json_write_object(out, name); call; json_write_end(out)
+#define PUT_VERDICT(has_passed, sentences) verdict_write_json(out, has_passed, sentences)
 #define PUT_DECLARED(name, type) (void)0
 
 #define REFERENCE_TEXT(reference) key_reference_text(reference, (char[KEY_REFERENCE_SIZE]){0})

@@ -1,8 +1,7 @@
 /* A verification as JSON. */
 #include "lab/verify/private.h"
 
-#include "json/writer.h"
-#include "lab/verdict.h"
+#include "lab/document/columns.h"
 
 const char *verify_result_name(enum result result)
 {
@@ -15,38 +14,6 @@ const char *verify_result_name(enum result result)
 	};
 
 	return names[result];
-}
-
-static void put_optional(struct json_writer *out, const char *name, const char *text)
-{
-	if (text)
-		json_write_text(out, name, text);
-}
-
-static void put_date(struct json_writer *out, int64_t date)
-{
-	if (date != 0)
-		json_write_time(out, "date", date);
-}
-
-static void put_input(struct json_writer *out, const char *name, const struct input *input)
-{
-	if (!input->path)
-		return;
-	json_write_object(out, name);
-	json_write_text(out, "path", input->path);
-	json_write_text(out, "sha256", input->sha256);
-	put_date(out, input->date);
-	json_write_end(out);
-}
-
-static void put_side(struct json_writer *out, const struct side *side, const char *kind)
-{
-	json_write_object(out, side->name);
-	put_optional(out, "kind", kind);
-	put_optional(out, "cluster-id", side->id);
-	json_write_text(out, "region", side->region);
-	json_write_end(out);
 }
 
 const char *verify_topic_name(enum topic topic)
@@ -66,115 +33,96 @@ const char *verify_topic_name(enum topic topic)
 	return topics[topic];
 }
 
-static void put_findings(struct json_writer *out, const struct verification *verification)
-{
-	json_write_array(out, "findings");
-	for (size_t i = 0; i < verification->n_findings; i++) {
-		const struct verify_finding *finding = &verification->findings[i];
+#define INPUT_COLUMNS(X, IF)                                                                       \
+	X(TEXT, "path", input->path)                                                               \
+	X(TEXT, "sha256", input->sha256)                                                           \
+	IF(input->date != 0, TIME, "date", input->date)
+JSON_ROW(put_input, INPUT_COLUMNS, const struct input *input)
 
-		json_write_object(out, NULL);
-		json_write_text(out, "topic", verify_topic_name(finding->topic));
-		json_write_bool(out, "fails", finding->fails);
-		json_write_text(out, "text", finding->text);
-		put_optional(out, "cause", finding->quote);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define INPUTS_COLUMNS(X, IF)                                                                      \
+	X(OBJECT, "plan", put_input, &verification->plan_file)                                     \
+	X(OBJECT, "lists", put_input, &verification->lists)                                        \
+	IF(verification->results.path, OBJECT, "results", put_input, &verification->results)
+JSON_ROW(put_inputs, INPUTS_COLUMNS, const struct verification *verification)
 
-static void put_outcome(struct json_writer *out, const struct row *row)
-{
-	json_write_text(out, "result", verify_result_name(row->result));
-	json_write_bool(out, "planned", row->is_planned);
-	json_write_bool(out, "fails", row->fails);
-	put_optional(out, "proof", row->proof);
-	put_optional(out, "detail", row->detail);
-	if (row->n_differences == 0)
-		return;
-	json_write_array(out, "differences");
-	for (size_t i = 0; i < row->n_differences; i++) {
-		const struct mismatch *difference = &row->differences[i];
+#define SIDE_COLUMNS(X, IF)                                                                        \
+	X(NONEMPTY, "kind", kind)                                                                  \
+	IF(side->id, TEXT, "cluster-id", side->id)                                                 \
+	X(TEXT, "region", side->region)
+JSON_ROW(put_side, SIDE_COLUMNS, const struct side *side, const char *kind)
 
-		json_write_object(out, NULL);
-		json_write_text(out, "name", difference->name);
-		json_write_text(out, "side", difference->is_on_source ? "source" : "destination");
-		json_write_text(out, "expected", difference->expected);
-		json_write_text(out, "actual", difference->actual);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define FINDING_COLUMNS(X, IF)                                                                     \
+	X(TEXT, "topic", verify_topic_name(finding->topic))                                        \
+	X(BOOL, "fails", finding->fails)                                                           \
+	X(TEXT, "text", finding->text)                                                             \
+	IF(finding->quote, TEXT, "cause", finding->quote)
+JSON_ROW(put_finding, FINDING_COLUMNS, const struct verify_finding *finding)
 
-static void put_claim(struct json_writer *out, const struct claim *claim)
-{
-	json_write_object(out, "claim");
-	json_write_text(out, "new-reference", claim->new_reference);
-	json_write_text(out, "result", claim->result);
-	json_write_text(out, "proof", claim->proof);
-	json_write_text(out, "detail", claim->detail);
-	json_write_end(out);
-}
+#define MISMATCH_COLUMNS(X, IF)                                                                    \
+	X(TEXT, "name", mismatch->name)                                                            \
+	X(TEXT, "side", mismatch->is_on_source ? "source" : "destination")                         \
+	X(TEXT, "expected", mismatch->expected)                                                    \
+	X(TEXT, "actual", mismatch->actual)
+JSON_ROW(put_mismatch, MISMATCH_COLUMNS, const struct mismatch *mismatch)
 
-static void put_key(struct json_writer *out, const struct row *row)
-{
-	json_write_text(out, "label", row->name);
-	json_write_text(out, "old-reference", row->old_reference);
-	json_write_text(out, "new-reference", row->new_reference);
-	json_write_text(out, "owner", row->owner ? row->owner : "");
-	put_optional(out, "route", row->route);
-	put_outcome(out, row);
-	if (row->claim && row->result != RESULT_SAME)
-		put_claim(out, row->claim);
-}
+#define CLAIM_COLUMNS(X, IF)                                                                       \
+	X(TEXT, "new-reference", claim->new_reference)                                             \
+	X(TEXT, "result", claim->result)                                                           \
+	X(TEXT, "proof", claim->proof)                                                             \
+	X(TEXT, "detail", claim->detail)
+JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
 
-static void put_left_key(struct json_writer *out, const struct row *row)
-{
-	json_write_text(out, "label", row->name);
-	json_write_text(out, "old-reference", row->old_reference);
-	json_write_text(out, "owner", row->owner ? row->owner : "");
-	put_optional(out, "route", row->route);
-	json_write_text(out, "reason", row->detail);
-}
+#define RESULT_COLUMNS(X, IF)                                                                      \
+	IF(row->route, TEXT, "route", row->route)                                                  \
+	X(TEXT, "result", verify_result_name(row->result))                                         \
+	X(BOOL, "planned", row->is_planned)                                                        \
+	X(BOOL, "fails", row->fails)
 
-static void put_user(struct json_writer *out, const struct row *row)
-{
-	json_write_text(out, "username", row->name);
-	json_write_text(out, "role", row->role);
-	put_optional(out, "route", row->route);
-	put_outcome(out, row);
-}
+#define DETAIL_COLUMNS(IF)                                                                         \
+	IF(row->detail, TEXT, "detail", row->detail)                                               \
+	IF(row->n_differences > 0, LIST, "differences", EACH(row->n_differences), put_mismatch,    \
+	    &row->differences[i])
 
-static void put_rows(struct json_writer *out, const char *name, const struct rows *rows,
-    void (*put)(struct json_writer *, const struct row *))
-{
-	json_write_array(out, name);
-	for (size_t i = 0; i < rows->count; i++) {
-		json_write_object(out, NULL);
-		put(out, &rows->at[i]);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define KEY_COLUMNS(X, IF)                                                                         \
+	X(TEXT, "label", row->name)                                                                \
+	X(TEXT, "old-reference", row->old_reference)                                               \
+	X(TEXT, "new-reference", row->new_reference)                                               \
+	X(TEXT, "owner", row->owner ? row->owner : "")                                             \
+	RESULT_COLUMNS(X, IF)                                                                      \
+	IF(row->proof, TEXT, "proof", row->proof)                                                  \
+	DETAIL_COLUMNS(IF)                                                                         \
+	IF(row->claim && row->result != RESULT_SAME, OBJECT, "claim", put_claim, row->claim)
+JSON_ROW(put_key, KEY_COLUMNS, const struct row *row)
 
-void verify_write_json(struct json_writer *out, const struct verification *verification)
-{
-	verdict_write_json(out, verify_is_complete(verification), verification->summary);
-	json_write_bool(out, "complete", verify_is_complete(verification));
-	json_write_bool(out, "rehearsal", verification->is_rehearsal);
-	put_date(out, verification->request.now);
-	put_side(out, &verification->source, NULL);
-	put_side(out, &verification->destination, destination_kind_name(verification->plan.kind));
-	json_write_object(out, "inputs");
-	put_input(out, "plan", &verification->plan_file);
-	put_input(out, "lists", &verification->lists);
-	put_input(out, "results", &verification->results);
-	json_write_end(out);
-	put_findings(out, verification);
-	json_write_array(out, "not-checked");
-	for (size_t i = 0; i < verification->n_unchecked; i++)
-		json_write_text(out, NULL, verification->unchecked[i]);
-	json_write_end(out);
-	put_rows(out, "keys", &verification->keys, put_key);
-	put_rows(out, "left", &verification->left, put_left_key);
-	put_rows(out, "users", &verification->users, put_user);
-}
+#define LEFT_KEY_COLUMNS(X, IF)                                                                    \
+	X(TEXT, "label", row->name)                                                                \
+	X(TEXT, "old-reference", row->old_reference)                                               \
+	X(TEXT, "owner", row->owner ? row->owner : "")                                             \
+	IF(row->route, TEXT, "route", row->route)                                                  \
+	X(TEXT, "reason", row->detail)
+JSON_ROW(put_left_key, LEFT_KEY_COLUMNS, const struct row *row)
+
+#define USER_COLUMNS(X, IF)                                                                        \
+	X(TEXT, "username", row->name)                                                             \
+	X(TEXT, "role", row->role)                                                                 \
+	RESULT_COLUMNS(X, IF)                                                                      \
+	DETAIL_COLUMNS(IF)
+JSON_ROW(put_user, USER_COLUMNS, const struct row *row)
+
+#define VERIFICATION_COLUMNS(X, IF)                                                                \
+	X(VERDICT, verify_is_complete(verification), verification->summary)                        \
+	X(BOOL, "complete", verify_is_complete(verification))                                      \
+	X(BOOL, "rehearsal", verification->is_rehearsal)                                           \
+	X(TIME, "date", verification->request.now)                                                 \
+	X(OBJECT, "source", put_side, &verification->source, NULL)                                 \
+	X(OBJECT, "destination", put_side, &verification->destination,                             \
+	    destination_kind_name(verification->plan.kind))                                        \
+	X(OBJECT, "inputs", put_inputs, verification)                                              \
+	X(LIST, "findings", EACH(verification->n_findings), put_finding,                           \
+	    &verification->findings[i])                                                            \
+	X(TEXTS, "not-checked", EACH(verification->n_unchecked), verification->unchecked[i])       \
+	X(LIST, "keys", EACH(verification->keys.count), put_key, &verification->keys.at[i])        \
+	X(LIST, "left", EACH(verification->left.count), put_left_key, &verification->left.at[i])   \
+	X(LIST, "users", EACH(verification->users.count), put_user, &verification->users.at[i])
+JSON_ANSWER(
+    verify_reply, verify_write_json, VERIFICATION_COLUMNS, const struct verification *verification)

@@ -208,8 +208,7 @@ static void put_alike(struct page *page, const struct drill *drill, size_t first
 		page_say(page, "%s", count > 1 ? ", " : "");
 		page_quote(page, drill->trials[i].name);
 	}
-	if (count > ALIKE_MAX)
-		page_say(page, " and %zu more", count - ALIKE_MAX);
+	page_say(page, "%s", and_more(count, ALIKE_MAX).text);
 	if (count > 0)
 		page_fact(page, "Also in");
 }

@@ -21,12 +21,12 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		    drill->n_changes - drill->n_skipped, drill->n_changes);
 	if (n_unmet > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu trial%s met no fault, because the command did not come to the change.",
-		    n_unmet, DRILL_PLURAL(n_unmet));
+		    "%zu %s met no fault, because the command did not come to the change.",
+		    COUNTED(n_unmet, "trial"));
 	if (n_timed_out > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The limit of %u s, or of 64 MB of output, ended a run in %zu trial%s.",
-		    drill->limit_seconds, n_timed_out, DRILL_PLURAL(n_timed_out));
+		    "The limit of %u s, or of 64 MB of output, ended a run in %zu %s.",
+		    drill->limit_seconds, COUNTED(n_timed_out, "trial"));
 	if (drill_passes(view) && view->fail_on != DRILL_VERDICTS &&
 	    drill_count(drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH, "With --fail-on stuck, this drill would fail.");

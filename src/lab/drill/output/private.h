@@ -2,10 +2,9 @@
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 
+#include "base/plural.h"
 #include "lab/document/page.h"
 #include "lab/drill.h"
-
-#define DRILL_PLURAL(count) ((count) == 1 ? "" : "s")
 
 /* words.c */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);

@@ -222,7 +222,6 @@ END_TEST
 
 START_TEST(json_has_each_trial_with_its_cause)
 {
-	struct error err = ERROR_INIT;
 	struct json_writer writer;
 	const struct json *list;
 	struct json *data;
@@ -231,7 +230,7 @@ START_TEST(json_has_each_trial_with_its_cause)
 	add_guess(DRILL_SAME);
 	json_writer_init_tree(&writer);
 	json_write_object(&writer, NULL);
-	ck_assert_int_eq(drill_write_json(&view, &writer, &err), 0);
+	drill_write_json(&writer, &view);
 	json_write_end(&writer);
 	data = json_writer_take(&writer);
 	list = json_member(data, "trials");
