@@ -32,7 +32,6 @@ sources = files(
   'parity.c',
   'plan.c',
   'plan-lists.c',
-  'plan-reply.c',
   'plan-runbook.c',
   'removal.c',
   'report.c',

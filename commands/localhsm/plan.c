@@ -14,7 +14,6 @@
 #include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/plan-lists.h"
-#include "commands/localhsm/plan-reply.h"
 #include "commands/localhsm/plan-runbook.h"
 #include "lab/twin.h"
 #include "localhsm/config.h"

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "base/pool.h"
 #include "lab/key.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
@@ -117,14 +118,14 @@ struct listed_cluster {
 	struct listed_backup *backups;
 	size_t n_backups;
 	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
-	char **anchors;                 /* trust anchors for clients, PEM */
+	const char **anchors;           /* trust anchors for clients, PEM */
 	size_t n_anchors;
 	enum mtls_level mtls_level;
 	bool has_mtls_level;
 	struct listed_key_store *key_stores;
 	size_t n_key_stores;
 	bool has_key_stores;             /* a list shows them, or that there are none */
-	char *certificate;               /* its PEM text without white space; NULL: not known */
+	const char *certificate;         /* its PEM text without white space; NULL: not known */
 	int64_t listed_at;               /* when the lists were saved; 0: not known */
 	unsigned shown;                  /* enum shown_fact; set after all files are read */
 	size_t lineage;                  /* clones have the same number */
@@ -134,8 +135,8 @@ struct listed_cluster {
 /* Something in the lists that the twin does not have, or has in another way. */
 struct lists_note {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "" if it is of none */
-	char *what;                           /* "key 0x0000000000000107" */
-	char *reason;                         /* a sentence without full stop */
+	const char *what;                     /* "key 0x0000000000000107" */
+	const char *reason;                   /* a sentence without full stop */
 	bool is_gap;                          /* it makes the twin incomplete */
 	bool is_of_backups;                   /* it is only about what backups there are, or hold */
 	/*
@@ -147,19 +148,19 @@ struct lists_note {
 };
 
 struct lists {
+	struct pool pool;
 	struct listed_cluster *clusters;
 	size_t n_clusters;
 	struct lists_note *notes;
 	size_t n_notes;
-	bool no_memory;     /* something could not be added */
 	bool has_stand_ins; /* nobody will use its keys, so twin_write may skip the slow primes */
 	bool has_backups;   /* a list shows them, or that there are none */
-	char **idle;        /* ids of clusters that are left out because they do not serve */
+	const char **idle;  /* ids of clusters that are left out because they do not serve */
 	size_t n_idle;
 };
 #define LISTS_INIT                                                                                 \
 	{                                                                                          \
-		NULL, 0, NULL, 0, false                                                            \
+		.n_clusters = 0                                                                    \
 	}
 void lists_done(struct lists *lists);
 /* Each appends a note; a gap makes the twin incomplete. cluster may be NULL. */
@@ -175,13 +176,13 @@ bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 
 struct lists_file {
-	char *path; /* within the directory of lists; it may name the cluster and the user */
+	const char *path; /* within the directory of lists; it may name the cluster and the user */
 	struct bytes data;
 	int64_t modified; /* microseconds since 1970; 0: not known */
 };
 /*
  * Loads all files under directory, with a note in twin for each entry that it leaves out.
- * ERR_FILE_READ. The caller calls lists_files_free, also on failure.
+ * ERR_FILE_READ. The caller calls lists_files_free before lists_done, also on failure.
  */
 MUST_CHECK int lists_load_files(const char *directory, struct lists *lists,
     struct lists_file **files, size_t *count, struct error *err);

@@ -8,6 +8,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "lab/document.h"
 #include "lab/key.h"
 #include "localhsm/estate.h"
@@ -237,7 +238,8 @@ MUST_CHECK int plan_write_file(
 /* Whether this is migrate.sh as an earlier release wrote it. */
 bool plan_is_released_script(const struct bytes *script);
 
-/* Writes members into an open object. */
+/* Writes the members that plan_reply declares into an open object. */
+extern const struct reply_node plan_reply;
 void plan_write_json(struct json_writer *out, const struct plan *plan);
 /* These append to out, and mark it as failed if memory runs out. */
 void plan_write_page(struct bytes *out, const struct plan *plan, struct page_medium medium);

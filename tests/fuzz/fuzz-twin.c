@@ -13,10 +13,11 @@ void fuzz_setup(void)
 {
 }
 
-static size_t split(const struct bytes *input, struct lists_file files[FILES_MAX])
+static size_t split(
+    struct pool *pool, const struct bytes *input, struct lists_file files[FILES_MAX])
 {
 	const char *at = bytes_text(input), *end = at + input->len;
-	char *path = strdup("list");
+	const char *path = "list";
 
 	for (size_t count = 1;; count++) {
 		const char *mark =
@@ -27,7 +28,7 @@ static size_t split(const struct bytes *input, struct lists_file files[FILES_MAX
 		if (!mark)
 			return count;
 		at = mark + strlen(MARK);
-		path = strndup(at, strcspn(at, "\n"));
+		path = pool_copy(pool, at, strcspn(at, "\n"));
 		at += strcspn(at, "\n");
 		if (at < end)
 			at++;
@@ -66,7 +67,8 @@ static void check_cluster(const struct listed_cluster *cluster)
 bool fuzz_input(const struct bytes *input)
 {
 	struct lists_file files[FILES_MAX];
-	size_t count = split(input, files);
+	struct pool paths = {0};
+	size_t count = split(&paths, input, files);
 	struct lists twin = LISTS_INIT;
 	struct error err = ERROR_INIT;
 	bool has_cluster;
@@ -74,10 +76,9 @@ bool fuzz_input(const struct bytes *input)
 	REQUIRE(lists_read_files(files, count, &twin, &err) == 0, err.text);
 	REQUIRE(twin_number_materials(&twin, &err) == 0, err.text);
 	/* The twin must not borrow from the files. */
-	for (size_t i = 0; i < count; i++) {
-		free(files[i].path);
+	for (size_t i = 0; i < count; i++)
 		bytes_done(&files[i].data);
-	}
+	pool_done(&paths);
 	has_cluster = twin.n_clusters > 0;
 	for (size_t i = 0; i < twin.n_clusters; i++)
 		check_cluster(&twin.clusters[i]);

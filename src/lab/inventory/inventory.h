@@ -61,12 +61,12 @@ struct inventory_anchor {
 
 /* How the lists of a cluster were made. */
 struct inventory_lists {
-	int64_t saved_at;          /* 0: not known */
-	char *const *serials;      /* of the HSMs that the client reached */
-	size_t n_serials;          /* 0: not known */
-	bool is_inactive;          /* the control plane shows another state than ACTIVE */
-	bool relies_on_admin;      /* for the keys of a user without a list */
-	const char *only_unlisted; /* the crypto user without a list, if there is one; or "" */
+	int64_t saved_at;           /* 0: not known */
+	const char *const *serials; /* of the HSMs that the client reached */
+	size_t n_serials;           /* 0: not known */
+	bool is_inactive;           /* the control plane shows another state than ACTIVE */
+	bool relies_on_admin;       /* for the keys of a user without a list */
+	const char *only_unlisted;  /* the crypto user without a list, if there is one; or "" */
 };
 
 struct inventory {

@@ -102,8 +102,6 @@ static void take_key_list(struct lists_source *source, const struct json *data)
 		page->references = parts->references;
 		page->count = parts->count;
 		page->is_verbose = parts->is_verbose;
-	} else {
-		free(parts->references);
 	}
 	*parts = (struct lists_page){0};
 	if (!page)

@@ -116,7 +116,7 @@ void lists_find_clones(struct lists *lists)
 	struct item *items = list_items(lists, &count);
 
 	if (!items) {
-		lists->no_memory = true;
+		lists->pool.failed = true;
 		return;
 	}
 	find_clones(lists, items, count);

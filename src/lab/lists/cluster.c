@@ -20,15 +20,11 @@ static const struct {
 
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)
 {
-	struct lists_evidence *evidence = calloc(1, sizeof(*evidence));
-	struct listed_cluster *cluster =
-	    evidence ? LISTS_ADD(lists, lists->clusters, lists->n_clusters) : NULL;
+	struct lists_evidence *evidence = pool_array(&lists->pool, 1, sizeof(*evidence));
+	struct listed_cluster *cluster = POOL_ADD(&lists->pool, lists->clusters, lists->n_clusters);
 
-	if (!cluster) {
-		free(evidence);
-		lists->no_memory = true;
+	if (lists->pool.failed)
 		return NULL;
-	}
 	lists_copy(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
 	cluster->evidence = evidence;
 	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
@@ -88,9 +84,7 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 	}
 	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
 		lists_note(lists, cluster, id, "it is %s; here it is ACTIVE", state);
-	hsm = LISTS_ADD(lists, cluster->hsms, cluster->n_hsms);
-	if (!hsm)
-		return;
+	hsm = POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 	hsm->state = strcmp(state, hsm_state_name(HSM_CREATE_IN_PROGRESS)) == 0
 			 ? HSM_CREATE_IN_PROGRESS
 		     : strcmp(state, hsm_state_name(HSM_DEGRADED)) == 0 ? HSM_DEGRADED
@@ -108,14 +102,12 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 static void take_subnet(
     struct lists *lists, struct listed_cluster *cluster, const struct json *member)
 {
-	struct subnet_view subnet = {0}, *added = NULL;
+	struct subnet_view subnet = {0};
 	const char *zone = json_name(member), *id = json_string(member);
 
 	if (zone && id && lists_copy(zone, subnet.zone, sizeof(subnet.zone)) &&
 	    lists_copy(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
-		added = LISTS_ADD(lists, cluster->subnets, cluster->n_subnets);
-	if (added)
-		*added = subnet;
+		*POOL_ADD(&lists->pool, cluster->subnets, cluster->n_subnets) = subnet;
 	else
 		lists_gap(lists, cluster, "a subnet",
 		    "its zone or id cannot be read, and it was left out");
@@ -123,13 +115,11 @@ static void take_subnet(
 
 static void take_tag(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	struct tag tag = {0}, *added = NULL;
+	struct tag tag = {0};
 
 	if (lists_copy(json_text(object, "Key"), tag.key, sizeof(tag.key)) && tag.key[0] != '\0' &&
 	    lists_copy(json_text(object, "Value"), tag.value, sizeof(tag.value)))
-		added = LISTS_ADD(lists, cluster->tags, cluster->n_tags);
-	if (added)
-		*added = tag;
+		*POOL_ADD(&lists->pool, cluster->tags, cluster->n_tags) = tag;
 	else
 		lists_gap(lists, cluster, "a tag",
 		    "its key or value cannot be read, and it was left out");
@@ -144,14 +134,12 @@ static void take_certificate(
 
 	if (!strstr(pem, "-----BEGIN") || !strstr(pem, "-----END"))
 		return;
-	cluster->evidence->certificate = strdup(pem);
+	cluster->evidence->certificate = pool_text(&lists->pool, pem);
 	for (; *pem != '\0'; pem++) {
 		if (!strchr(" \t\n\v\f\r", *pem))
 			bytes_append_char(&text, *pem);
 	}
-	cluster->certificate = bytes_detach(&text, NULL);
-	if (!cluster->certificate || !cluster->evidence->certificate)
-		lists->no_memory = true;
+	cluster->certificate = pool_take(&lists->pool, &text);
 }
 
 /* What the cluster says of itself; those that never served are left out. */
@@ -266,9 +254,7 @@ static void add_backup(
 		if (strcmp(cluster->backups[i].backup_id, id) == 0)
 			return;
 	}
-	backup = LISTS_ADD(lists, cluster->backups, cluster->n_backups);
-	if (!backup)
-		return;
+	backup = POOL_ADD(&lists->pool, cluster->backups, cluster->n_backups);
 	lists_copy(id, backup->backup_id, sizeof(backup->backup_id));
 	backup->created = lists_time(object, "CreateTimestamp");
 	backup->is_copy = json_text(object, "SourceRegion")[0] != '\0';

@@ -34,7 +34,7 @@ static void take_gap(struct lists_source *source, const struct json *entry)
 	    "collect reported: %s", json_text(entry, "reason"));
 	lists_mark_keys_of(source->lists, json_text(entry, "keys-of"));
 	if (bytes_failed(&path))
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	bytes_done(&path);
 }
 
@@ -47,7 +47,7 @@ void lists_take_collect_gaps(struct lists_source *source, const struct json *obj
 static void add_key_store(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	struct listed_key_store store = {0}, *added;
+	struct listed_key_store store = {0};
 
 	if (!lists_copy(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id)) ||
 	    !lists_copy(json_text(object, "CustomKeyStoreName"), store.name, sizeof(store.name)))
@@ -59,9 +59,7 @@ static void add_key_store(
 		if (strcmp(cluster->key_stores[i].id, store.id) == 0)
 			return;
 	}
-	added = LISTS_ADD(lists, cluster->key_stores, cluster->n_key_stores);
-	if (added)
-		*added = store;
+	*POOL_ADD(&lists->pool, cluster->key_stores, cluster->n_key_stores) = store;
 }
 
 /* An answer does not name its region, so it is taken for the clusters that are described beside it.

@@ -38,24 +38,19 @@ struct lists_page *lists_add_page(
     struct lists_source *source, struct listed_cluster *cluster, uint64_t total)
 {
 	struct lists_page *page =
-	    LISTS_ADD(source->lists, cluster->evidence->pages, cluster->evidence->n_pages);
+	    POOL_ADD(&source->lists->pool, cluster->evidence->pages, cluster->evidence->n_pages);
 
-	if (page) {
-		*page = (struct lists_page){.path = source->path,
-		    .total = total,
-		    .is_last = true,
-		    .is_filtered = source->is_filtered};
-		memcpy(page->login, source->login, sizeof(page->login));
-	}
+	*page = (struct lists_page){.path = source->path,
+	    .total = total,
+	    .is_last = true,
+	    .is_filtered = source->is_filtered};
+	memcpy(page->login, source->login, sizeof(page->login));
 	return page;
 }
 
 void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference)
 {
-	uint64_t *added = LISTS_ADD(lists, page->references, page->count);
-
-	if (added)
-		*added = reference;
+	*POOL_ADD(&lists->pool, page->references, page->count) = reference;
 }
 
 static const struct listed_key *search_key(const struct listed_cluster *cluster, uint64_t reference)
@@ -371,17 +366,13 @@ static void find_only_unlisted(const struct census *census)
 
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 {
-	struct user_tally *users = calloc(cluster->n_users + 1, sizeof(*users));
-	bool *admin_saw = calloc(cluster->n_keys + 1, sizeof(*admin_saw));
+	struct user_tally *users = pool_array(&lists->pool, cluster->n_users, sizeof(*users));
+	bool *admin_saw = pool_array(&lists->pool, cluster->n_keys, sizeof(*admin_saw));
 	struct census census = {
 	    .lists = lists, .cluster = cluster, .users = users, .admin_saw = admin_saw};
 
-	if (!users || !admin_saw) {
-		free(users);
-		free(admin_saw);
-		lists->no_memory = true;
+	if (!users || !admin_saw)
 		return;
-	}
 	census.has_admin_list = has_admin_list(cluster);
 	count_visible(&census);
 	take_listed_by(&census);
@@ -391,6 +382,4 @@ void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		check_user(&census, &cluster->users[i], &users[i]);
 	find_only_unlisted(&census);
-	free(admin_saw);
-	free(users);
 }

@@ -41,12 +41,11 @@ static bool is_loop(const struct folder *folder)
 static int load_file(struct loader *loader, const char *path, const char *name,
     const struct stat *status, struct error *err)
 {
-	struct lists_file *file = LISTS_ADD(loader->lists, loader->files, loader->count);
+	struct lists_file *file = POOL_ADD(&loader->lists->pool, loader->files, loader->count);
 	int rc;
 
-	if (file)
-		file->path = strdup(name);
-	if (!file || !file->path)
+	file->path = pool_text(&loader->lists->pool, name);
+	if (loader->lists->pool.failed)
 		return error_raise(err, ERR_MEMORY);
 	file->modified = status->st_mtime * USEC_PER_SEC;
 	rc = file_read_regular(path, FILE_BYTES_MAX, &file->data, err);
@@ -144,11 +143,8 @@ int lists_load_files(const char *directory, struct lists *lists, struct lists_fi
 
 void lists_files_free(struct lists_file *files, size_t count)
 {
-	for (size_t i = 0; i < count; i++) {
-		free(files[i].path);
+	for (size_t i = 0; i < count; i++)
 		bytes_done(&files[i].data);
-	}
-	free(files);
 }
 
 int lists_read(const char *directory, struct lists *lists, struct error *err)

@@ -9,22 +9,23 @@ struct lists_evidence {
 	bool is_active, is_migrating; /* by that description */
 	bool has_type, has_mode, has_hsms, has_users, has_anchors;
 	bool users_are_cut, anchors_are_cut; /* so an entry does not stand for a whole list */
-	char *certificate;                   /* the cluster's, as it is described */
+	const char *certificate;             /* the cluster's, as it is described */
 	uint64_t torn_anchors;               /* a bit for each anchor that some HSMs lack */
-	char **two_roles;                    /* users about whose role the HSMs disagree */
+	const char **two_roles;              /* users about whose role the HSMs disagree */
 	size_t n_two_roles;
 	size_t described_hsms;
 	unsigned quorum_services; /* a bit for each whose value is known */
 	struct lists_page *pages;
 	size_t n_pages;
-	char **listed_by; /* users whose keys are known to be all there */
+	const char **listed_by; /* users whose keys are known to be all there */
 	size_t n_listed_by;
 	bool relies_on_admin; /* for the keys of a user without a list */
-	char **serials;       /* of HSMs */
+	const char **serials; /* of HSMs */
 	size_t n_serials;
-	char **folders; /* taken for this cluster without having its id */
+	const char **folders; /* taken for this cluster without having its id */
 	size_t n_folders;
-	char **described_in; /* the folders of the files that describe it, with their last slash */
+	const char *
+	    *described_in; /* the folders of the files that describe it, with their last slash */
 	size_t n_described_in;
 	char only_unlisted[USERNAME_MAX + 1]; /* the crypto user without a list, if there is one */
 	struct sdk3_answer *answers;

@@ -62,7 +62,7 @@ static const struct {
 void lists_report(struct lists_source *source, enum lists_finding finding, size_t line)
 {
 	if (finding == FINDING_NO_MEMORY)
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	/* The lines of wrapped output are not those of the file. */
 	if (source->findings[finding].count++ == 0 && source->layer == 0)
 		source->findings[finding].line = line;
@@ -109,7 +109,7 @@ static void read_text(
 		lists_scan_yaml(&lines, sink);
 		lists_scan_rows(&lines, sink);
 	} else {
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	}
 	source->sdk3 = NULL;
 	lists_lines_done(&lines);
@@ -149,7 +149,7 @@ static void read_layers(struct lists_source *source, struct bytes *data)
 	if (text.len > 0)
 		lists_report(source, FINDING_UNKNOWN_JSON, 0);
 	if (bytes_failed(&text))
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	bytes_done(&text);
 }
 
@@ -194,7 +194,6 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 
 	if (!archive)
 		read_layers(&source, &file->data);
-	free(source.parts.references);
 	if (reader->clusters_only || note_findings(&source) || source.has_list)
 		return;
 	if (archive)

@@ -12,14 +12,11 @@ static const char unnamed_folder[] = "cluster/";
 
 void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster)
 {
-	char *folder = cluster ? strndup(source->path, file_directory_length(source->path)) : NULL;
-
-	if (folder)
+	if (cluster)
 		lists_add_text(source->lists, &cluster->evidence->described_in,
-		    &cluster->evidence->n_described_in, folder);
-	else if (cluster)
-		source->lists->no_memory = true;
-	free(folder);
+		    &cluster->evidence->n_described_in,
+		    pool_copy(
+			&source->lists->pool, source->path, file_directory_length(source->path)));
 }
 
 bool lists_is_described_in(const struct listed_cluster *cluster, const char *path, size_t len)
@@ -48,7 +45,7 @@ void lists_name_folder(struct lists_source *source, const char *cluster_id)
 
 	if (lists_is_in_unnamed_folder(source->path) &&
 	    lists_is_cluster_id(cluster_id, strlen(cluster_id)))
-		folder = LISTS_ADD(source->lists, reader->folders, reader->n_folders);
+		folder = POOL_ADD(&source->lists->pool, reader->folders, reader->n_folders);
 	if (folder) {
 		folder->path = source->path;
 		lists_copy(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
@@ -110,7 +107,7 @@ static void presume_folder(struct lists_reader *reader, const char *path)
 {
 	const struct listed_cluster *cluster = find_remaining(reader, path);
 	struct lists_folder *folder =
-	    cluster ? LISTS_ADD(reader->lists, reader->folders, reader->n_folders) : NULL;
+	    cluster ? POOL_ADD(&reader->lists->pool, reader->folders, reader->n_folders) : NULL;
 
 	if (!folder)
 		return;

@@ -1,6 +1,7 @@
 /* Keys, as `key list --verbose` prints them. */
 #include "lab/lists/private.h"
 
+#include "base/array.h"
 #include "json/json.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/key-numbers.h"
@@ -63,14 +64,14 @@ static refusal read_kind(const struct json *attributes, struct listed_key *key)
 	uint64_t length = 0;
 
 	if (!key_class_from_name(json_text(attributes, "class"), &view->class))
-		key->absent |= LISTS_BIT(ATTR_CLASS);
+		key->absent |= ATTRIBUTE_BIT(ATTR_CLASS);
 	if (!key_type_from_name(json_text(attributes, "key-type"), &view->type))
-		key->absent |= LISTS_BIT(ATTR_KEY_TYPE);
+		key->absent |= ATTRIBUTE_BIT(ATTR_KEY_TYPE);
 	if (lists_number(attributes, "key-length-bytes", &length) && length <= UINT16_MAX)
 		view->key_length_bytes = (uint32_t)length;
-	if (key->absent & LISTS_BIT(ATTR_CLASS))
+	if (key->absent & ATTRIBUTE_BIT(ATTR_CLASS))
 		return "its class is not in the list";
-	if (key->absent & LISTS_BIT(ATTR_KEY_TYPE))
+	if (key->absent & ATTRIBUTE_BIT(ATTR_KEY_TYPE))
 		return "this version does not know its type";
 	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
 		return "its class does not fit its type";
@@ -129,13 +130,13 @@ static void read_flags(const struct json *attributes, struct listed_key *key)
 			continue;
 		value = json_member(attributes, key_attribute_name(attribute));
 		if (lists_is(value, true))
-			key->view.flags |= LISTS_BIT(attribute);
+			key->view.flags |= ATTRIBUTE_BIT(attribute);
 		else if (!lists_is(value, false))
-			key->absent |= LISTS_BIT(attribute);
+			key->absent |= ATTRIBUTE_BIT(attribute);
 	}
 	key->view.flags |= key->absent & key_default_flags(key->view.class);
 	if (!key_view_flag(&key->view, ATTR_EXTRACTABLE) && key_view_flag(&key->view, ATTR_LOCAL))
-		key->view.flags |= key->absent & LISTS_BIT(ATTR_NEVER_EXTRACTABLE);
+		key->view.flags |= key->absent & ATTRIBUTE_BIT(ATTR_NEVER_EXTRACTABLE);
 }
 
 static void find_absent_values(const struct json *attributes, struct listed_key *key)
@@ -145,19 +146,19 @@ static void find_absent_values(const struct json *attributes, struct listed_key 
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
 		if (key->is_inconsistent && attribute != ATTR_LABEL &&
 		    strcmp(json_text(attributes, key_attribute_name(attribute)), inconsistent) == 0)
-			key->view.inconsistent |= LISTS_BIT(attribute);
+			key->view.inconsistent |= ATTRIBUTE_BIT(attribute);
 	}
 	if (!json_string(json_member(attributes, "label")))
-		key->absent |= LISTS_BIT(ATTR_LABEL);
+		key->absent |= ATTRIBUTE_BIT(ATTR_LABEL);
 	if (!json_string(json_member(attributes, "id")))
-		key->absent |= LISTS_BIT(ATTR_ID);
+		key->absent |= ATTRIBUTE_BIT(ATTR_ID);
 	/* Without these, the halves of a pair do not find each other. */
 	if (view->type == KEY_RSA && view->modulus.len == 0)
-		key->absent |= LISTS_BIT(ATTR_MODULUS);
+		key->absent |= ATTRIBUTE_BIT(ATTR_MODULUS);
 	if (view->type == KEY_EC && view->ec_point.len == 0)
-		key->absent |= LISTS_BIT(ATTR_EC_POINT);
+		key->absent |= ATTRIBUTE_BIT(ATTR_EC_POINT);
 	if (view->type == KEY_RSA && view->public_exponent.len == 0)
-		key->absent |= LISTS_BIT(ATTR_PUBLIC_EXPONENT);
+		key->absent |= ATTRIBUTE_BIT(ATTR_PUBLIC_EXPONENT);
 }
 
 static refusal read_people(struct lists *lists, const struct json *info, struct listed_key *key)
@@ -174,9 +175,12 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
 	if (json_type_of(sharees) != JSON_ARRAY || json_count(sharees) > HSM_USERS_MAX)
 		return "the list does not show whom it is shared with";
 	for (const struct json *at = json_first(sharees); at; at = json_next(at)) {
-		struct key_sharee *sharee = LISTS_ADD(lists, view->sharees, view->n_sharees);
+		struct key_sharee *all = array_add(view->sharees, &view->n_sharees, sizeof(*all));
 
-		if (!sharee || !lists_copy_username(json_text(at, "username"), sharee->username))
+		lists->pool.failed |= !all;
+		view->sharees = all ? all : view->sharees;
+		if (!all || !lists_copy_username(
+				json_text(at, "username"), all[view->n_sharees - 1].username))
 			return "the lists lack the name of a user whom it is shared with";
 	}
 	/* Clients before 5.14 have no such values. */
@@ -200,9 +204,9 @@ static refusal read_key(struct lists *lists, const struct json *object, struct l
 	read_flags(attributes, key);
 	find_absent_values(attributes, key);
 	if (words)
-		key->absent |= LISTS_BIT(ATTR_ID);
+		key->absent |= ATTRIBUTE_BIT(ATTR_ID);
 	if (words && key->view.label[0] == '\0')
-		key->absent |= LISTS_BIT(ATTR_LABEL);
+		key->absent |= ATTRIBUTE_BIT(ATTR_LABEL);
 	if (!info || !attributes)
 		return "no list shows all of it. Let its owner list it, with --verbose";
 	if (people)
@@ -231,12 +235,12 @@ struct listed_key *lists_add_key(
 		    json_text(object, "key-reference"));
 		return NULL;
 	}
-	key = LISTS_ADD(lists, cluster->keys, cluster->n_keys);
-	if (key) {
-		key->view.reference = reference;
-		key->is_inconsistent = is_inconsistent(object);
-		key->refusal = read_key(lists, object, key);
-	}
+	key = POOL_ADD(&lists->pool, cluster->keys, cluster->n_keys);
+	if (lists->pool.failed)
+		return NULL;
+	key->view.reference = reference;
+	key->is_inconsistent = is_inconsistent(object);
+	key->refusal = read_key(lists, object, key);
 	return key;
 }
 

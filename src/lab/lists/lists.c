@@ -1,67 +1,37 @@
 /* The lists in memory: their notes, their arrays and their end. */
 #include "lab/lists/private.h"
 
-#include "base/array.h"
 #include "base/sentence.h"
+#include "base/text.h"
 #include "lab/lists/sdk3.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define REASON_MAX 600
 
-void *lists_add(struct lists *lists, void *array, size_t *count, size_t size)
+bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text)
 {
-	char *items;
-
-	memcpy(&items, array, sizeof(items));
-	items = array_add(items, count, size);
-	if (!items) {
-		lists->no_memory = true;
-		return NULL;
-	}
-	memcpy(array, &items, sizeof(items));
-	return items + (*count - 1) * size;
-}
-
-bool lists_add_text(struct lists *lists, char ***texts, size_t *count, const char *text)
-{
-	char *copy, **added;
-
-	for (size_t i = 0; i < *count; i++) {
-		if (strcmp((*texts)[i], text) == 0)
-			return false;
-	}
-	copy = strdup(text);
-	added = copy ? lists_add(lists, (void *)texts, count, sizeof(**texts)) : NULL;
-	if (!added) {
-		free(copy);
-		lists->no_memory = true;
+	if (text_is_among(text, *texts, *count))
 		return false;
-	}
-	*added = copy;
-	return true;
+	*POOL_ADD(&lists->pool, *texts, *count) = pool_text(&lists->pool, text);
+	return !lists->pool.failed;
 }
 
 PRINTF_LIKE(5, 0)
 static void add_note(struct lists *lists, const struct listed_cluster *cluster, bool is_gap,
     const char *what, const char *reason, va_list arguments)
 {
-	struct lists_note *note = LISTS_ADD(lists, lists->notes, lists->n_notes);
+	struct lists_note *note = POOL_ADD(&lists->pool, lists->notes, lists->n_notes);
 	char text[REASON_MAX];
 
-	if (!note)
-		return;
 	sentence_vprint(text, sizeof(text), reason, arguments);
 	if (cluster)
 		memcpy(note->cluster_id, cluster->cluster_id, sizeof(note->cluster_id));
 	note->is_gap = is_gap;
-	note->what = strdup(what);
-	note->reason = strdup(text);
-	if (!note->what || !note->reason)
-		lists->no_memory = true;
+	note->what = pool_text(&lists->pool, what);
+	note->reason = pool_text(&lists->pool, text);
 }
 
 void lists_note(struct lists *lists, const struct listed_cluster *cluster, const char *what,
@@ -88,7 +58,7 @@ void lists_note_backups(
     struct lists *lists, const struct listed_cluster *cluster, const char *reason)
 {
 	lists_note(lists, cluster, "backups", "%s", reason);
-	if (!lists->no_memory)
+	if (!lists->pool.failed)
 		lists->notes[lists->n_notes - 1].is_of_backups = true;
 }
 
@@ -128,57 +98,19 @@ const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE])
 	return name;
 }
 
-static void texts_free(char **texts, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		free(texts[i]);
-	free(texts);
-}
-
-static void evidence_free(struct lists_evidence *evidence)
-{
-	for (size_t i = 0; i < evidence->n_pages; i++)
-		free(evidence->pages[i].references);
-	free(evidence->pages);
-	texts_free(evidence->listed_by, evidence->n_listed_by);
-	texts_free(evidence->serials, evidence->n_serials);
-	texts_free(evidence->folders, evidence->n_folders);
-	texts_free(evidence->described_in, evidence->n_described_in);
-	texts_free(evidence->two_roles, evidence->n_two_roles);
-	free(evidence->certificate);
-	sdk3_answers_free(evidence->answers, evidence->n_answers);
-	free(evidence);
-}
-
 static void cluster_done(struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		key_view_done(&cluster->keys[i].view);
 	for (size_t i = 0; i < cluster->n_omitted; i++)
 		key_view_done(&cluster->omitted[i].view);
-	texts_free(cluster->anchors, cluster->n_anchors);
-	evidence_free(cluster->evidence);
-	free(cluster->subnets);
-	free(cluster->tags);
-	free(cluster->hsms);
-	free(cluster->users);
-	free(cluster->keys);
-	free(cluster->omitted);
-	free(cluster->backups);
-	free(cluster->key_stores);
-	free(cluster->certificate);
+	sdk3_answers_done(cluster->evidence->answers, cluster->evidence->n_answers);
 }
 
 void lists_done(struct lists *lists)
 {
 	for (size_t i = 0; i < lists->n_clusters; i++)
 		cluster_done(&lists->clusters[i]);
-	for (size_t i = 0; i < lists->n_notes; i++) {
-		free(lists->notes[i].what);
-		free(lists->notes[i].reason);
-	}
-	texts_free(lists->idle, lists->n_idle);
-	free(lists->clusters);
-	free(lists->notes);
+	pool_done(&lists->pool);
 	*lists = (struct lists)LISTS_INIT;
 }

@@ -5,9 +5,10 @@
 
 /* getAttribute of Client SDK 3 leaves these out when it is asked for all attributes. */
 #define OPTIONAL_ATTRIBUTES                                                                        \
-	(LISTS_BIT(ATTR_ALWAYS_SENSITIVE) | LISTS_BIT(ATTR_NEVER_EXTRACTABLE) |                    \
-	    LISTS_BIT(ATTR_DERIVE) | LISTS_BIT(ATTR_DESTROYABLE) | LISTS_BIT(ATTR_MODIFIABLE) |    \
-	    LISTS_BIT(ATTR_TRUSTED) | LISTS_BIT(ATTR_WRAP_WITH_TRUSTED))
+	(ATTRIBUTE_BIT(ATTR_ALWAYS_SENSITIVE) | ATTRIBUTE_BIT(ATTR_NEVER_EXTRACTABLE) |            \
+	    ATTRIBUTE_BIT(ATTR_DERIVE) | ATTRIBUTE_BIT(ATTR_DESTROYABLE) |                         \
+	    ATTRIBUTE_BIT(ATTR_MODIFIABLE) | ATTRIBUTE_BIT(ATTR_TRUSTED) |                         \
+	    ATTRIBUTE_BIT(ATTR_WRAP_WITH_TRUSTED))
 
 /* The less a list shows of a key, the higher. */
 static int rank(const struct listed_key *key)
@@ -45,8 +46,8 @@ static bool agree(const struct listed_key *one, const struct listed_key *other)
 
 	return a->type == b->type && a->class == b->class && ((a->flags ^ b->flags) & shown) == 0 &&
 	       strcmp(a->owner, b->owner) == 0 && has_sharees_of(a, b) &&
-	       (!(shown & LISTS_BIT(ATTR_LABEL)) || strcmp(a->label, b->label) == 0) &&
-	       (!(shown & LISTS_BIT(ATTR_ID)) || memcmp(a->id, b->id, sizeof(a->id)) == 0) &&
+	       (!(shown & ATTRIBUTE_BIT(ATTR_LABEL)) || strcmp(a->label, b->label) == 0) &&
+	       (!(shown & ATTRIBUTE_BIT(ATTR_ID)) || memcmp(a->id, b->id, sizeof(a->id)) == 0) &&
 	       (!a->has_check_value || !b->has_check_value ||
 		   memcmp(a->check_value, b->check_value, sizeof(a->check_value)) == 0);
 }
@@ -105,11 +106,11 @@ static void note_absent(
 	size_t count = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if ((cluster->keys[i].absent & LISTS_BIT(attribute)) && count++ == 0)
+		if ((cluster->keys[i].absent & ATTRIBUTE_BIT(attribute)) && count++ == 0)
 			lists_key_name(cluster->keys[i].view.reference, first);
 	}
 	if (count > 0)
-		(OPTIONAL_ATTRIBUTES & LISTS_BIT(attribute) ? lists_note : lists_gap)(lists,
+		(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists,
 		    cluster, key_attribute_name(attribute),
 		    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
 		    "the default of a new key is presumed",
@@ -122,10 +123,10 @@ static void omit_key(struct lists *lists, struct listed_cluster *cluster, struct
 	const bool is_session_key =
 	    !((key->absent | key->view.inconsistent | key->view.flags) & FACT(ATTR_TOKEN));
 	struct listed_key *omitted =
-	    is_session_key ? NULL : LISTS_ADD(lists, cluster->omitted, cluster->n_omitted);
+	    is_session_key ? NULL : POOL_ADD(&lists->pool, cluster->omitted, cluster->n_omitted);
 
 	key->is_omitted = true;
-	if (omitted)
+	if (omitted && !lists->pool.failed)
 		*omitted = *key;
 	else
 		key_view_done(&key->view);

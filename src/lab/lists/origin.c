@@ -118,14 +118,11 @@ static void find_id(const struct lists *lists, const char *path, char id[RESOURC
 
 static void keep_folder(struct lists *lists, struct lists_evidence *evidence, const char *path)
 {
-	char *folder = strndup(path, strcspn(path, "/"));
+	const char *folder = pool_copy(&lists->pool, path, strcspn(path, "/"));
 
-	if (!folder)
-		lists->no_memory = true;
-	else if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0 &&
-		 !lists_is_in_unnamed_folder(path))
+	if (strcmp(folder, path) != 0 && strcmp(folder, "cluster") != 0 &&
+	    !lists_is_in_unnamed_folder(path))
 		lists_add_text(lists, &evidence->folders, &evidence->n_folders, folder);
-	free(folder);
 }
 
 struct listed_cluster *lists_source_cluster(struct lists_source *source)

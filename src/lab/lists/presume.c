@@ -71,7 +71,7 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 		lists_gap(lists, cluster, "HSMs",
 		    "only 'cluster hsm-info' shows them; they get new ids and addresses");
 	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
-		LISTS_ADD(lists, cluster->hsms, cluster->n_hsms);
+		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 }
 
 /* The region is that of a zone, without its letter. */

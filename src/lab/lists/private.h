@@ -1,6 +1,6 @@
 /*
  * What the files that read lists of real clusters share. Their functions do not fail: bad input
- * becomes a note, and a lack of memory sets no_memory of the lists.
+ * becomes a note, and a lack of memory is noted in the pool of the lists.
  */
 #ifndef LOCALHSM_LAB_LISTS_PRIVATE_H
 #define LOCALHSM_LAB_LISTS_PRIVATE_H
@@ -14,8 +14,6 @@
 #include <stddef.h>
 
 struct json;
-
-#define LISTS_BIT(attribute) (UINT64_C(1) << (attribute))
 
 /* One answer of `key list` or findKey that says how many keys the whole list has. */
 struct lists_page {
@@ -82,12 +80,8 @@ void lists_mark_keys_of(struct lists *lists, const char *username);
 #define LISTS_NAME_SIZE 80
 const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE]);
 const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE]);
-/* Adds an item of zeros to an array, and returns it; NULL if memory runs out. */
-#define LISTS_ADD(lists, items, count)                                                             \
-	lists_add(lists, (void *)&(items), &(count), sizeof(*(items)))
-void *lists_add(struct lists *lists, void *array, size_t *count, size_t size);
 /* Adds a copy of text to a set. Returns whether it is new. */
-bool lists_add_text(struct lists *lists, char ***texts, size_t *count, const char *text);
+bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text);
 
 /* file.c */
 void lists_read_file(struct lists_reader *reader, struct lists_file *file);
@@ -176,7 +170,7 @@ struct listed_user *lists_find_user(const struct listed_cluster *cluster, const 
 
 /* count.c */
 
-/* Begins a page with what the commands of the file have said. NULL if memory runs out. */
+/* Begins a page with what the commands of the file have said. */
 struct lists_page *lists_add_page(
     struct lists_source *source, struct listed_cluster *cluster, uint64_t total);
 void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference);

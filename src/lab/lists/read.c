@@ -28,7 +28,7 @@ static void finish(const struct lists_reader *reader)
 
 	check_paging(lists, &reader->clusters, "describe-clusters");
 	check_paging(lists, &reader->backups, "describe-backups");
-	for (size_t i = 0; i < lists->n_clusters && !lists->no_memory; i++) {
+	for (size_t i = 0; i < lists->n_clusters && !lists->pool.failed; i++) {
 		struct listed_cluster *cluster = &lists->clusters[i];
 
 		sdk3_make_keys(lists, cluster);
@@ -60,7 +60,6 @@ int lists_read_files(struct lists_file *files, size_t count, struct lists *lists
 	for (size_t i = 0; i < count; i++)
 		lists_read_file(&reader, &files[i]);
 	regfree(&reader.prefixes);
-	free(reader.folders);
 	finish(&reader);
-	return lists->no_memory ? error_raise(err, ERR_MEMORY) : 0;
+	return pool_check(&lists->pool, err);
 }

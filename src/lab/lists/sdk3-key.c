@@ -117,11 +117,9 @@ static void expand_list(
 	for (size_t i = 0; is_whole && list.subject.is_all_users && i < cluster->n_users; i++)
 		mark_listed(lists, cluster, cluster->users[i].id);
 	for (uint64_t handle; sdk3_next_number(&at, &handle);) {
-		struct sdk3_answer *entry =
-		    LISTS_ADD(lists, cluster->evidence->answers, cluster->evidence->n_answers);
+		struct sdk3_answer *entry = POOL_ADD(
+		    &lists->pool, cluster->evidence->answers, cluster->evidence->n_answers);
 
-		if (!entry)
-			return;
 		entry->kind = SDK3_HANDLE;
 		entry->subject.number = handle;
 		entry->is_owner_listed = is_whole && starts_with(at, "(o");
@@ -277,7 +275,7 @@ static struct listed_key *add_key(
 	put_key(&text, cluster, facts);
 	object = json_parse(text.data, text.len, reason, sizeof(reason));
 	if (bytes_failed(&text))
-		lists->no_memory = true;
+		lists->pool.failed = true;
 	else if (object)
 		key = lists_add_key(lists, cluster, object);
 	else

@@ -102,11 +102,10 @@ static void answer_done(struct sdk3_answer *answer)
 	json_free(answer->attributes);
 }
 
-void sdk3_answers_free(struct sdk3_answer *answers, size_t count)
+void sdk3_answers_done(struct sdk3_answer *answers, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		answer_done(&answers[i]);
-	free(answers);
 }
 
 static void end_value(struct lists_source *source)
@@ -117,7 +116,7 @@ static void end_value(struct lists_source *source)
 	if (parser->attribute && parser->value_lines > 0 &&
 	    (!attributes || bytes_failed(&parser->value) ||
 		!json_set_text(attributes, parser->attribute, bytes_text(&parser->value))))
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	parser->attribute = NULL;
 	parser->value_lines = 0;
 	bytes_done(&parser->value);
@@ -154,7 +153,7 @@ void sdk3_end_answer(struct lists_source *source)
 
 	end_value(source);
 	if (bytes_failed(&answer->numbers))
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	if (parser->users + sdk3_count_numbers(bytes_text(&answer->numbers)) < answer->count)
 		lists_report(source, FINDING_SHORT_LIST, parser->line);
 	if (cluster && answer->kind == SDK3_FOUND_KEYS)
@@ -162,9 +161,9 @@ void sdk3_end_answer(struct lists_source *source)
 	if (cluster && answer->kind == SDK3_USERS)
 		end_users(source->lists, cluster, answer->count);
 	else if (cluster)
-		kept = LISTS_ADD(
-		    source->lists, cluster->evidence->answers, cluster->evidence->n_answers);
-	if (kept)
+		kept = POOL_ADD(
+		    &source->lists->pool, cluster->evidence->answers, cluster->evidence->n_answers);
+	if (kept && !source->lists->pool.failed)
 		*kept = *answer;
 	else
 		answer_done(answer);
@@ -324,7 +323,7 @@ static void join_overflow(struct lists_source *source, const char *next_attribut
 	struct sdk3_parser *parser = source->sdk3;
 
 	if (bytes_failed(&parser->overflow))
-		source->lists->no_memory = true;
+		source->lists->pool.failed = true;
 	if (parser->overflow.len == 0 || strcmp(parser->attribute, next_attribute) == 0 ||
 	    json_member(parser->answer.attributes, next_attribute))
 		return;

@@ -56,7 +56,7 @@ struct sdk3_parser {
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
 /* Also at the end of a text. */
 void sdk3_end_answer(struct lists_source *source);
-void sdk3_answers_free(struct sdk3_answer *answers, size_t count);
+void sdk3_answers_done(struct sdk3_answer *answers, size_t count);
 /* Reads the next decimal number of a text, and leaves *at after it. False if there is none. */
 bool sdk3_next_number(const char **at, uint64_t *number);
 size_t sdk3_count_numbers(const char *text);

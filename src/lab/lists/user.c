@@ -67,9 +67,7 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 		lists_gap(lists, cluster, what, "HSMs have no room for more users than %d",
 		    HSM_USERS_MAX);
 	} else {
-		known = LISTS_ADD(lists, cluster->users, cluster->n_users);
-		if (known)
-			*known = named;
+		*POOL_ADD(&lists->pool, cluster->users, cluster->n_users) = named;
 	}
 }
 

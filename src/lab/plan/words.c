@@ -6,20 +6,20 @@
 #include "lab/plan.h"
 #include "lab/twin.h"
 
-const struct note_name plan_note_names[NOTE_KINDS] = {
-    [NOTE_METHOD] = {"method", "Method"},
-    [NOTE_DESTINATION] = {"destination", "Destination"},
-    [NOTE_FIRST] = {"first", "Do first"},
-    [NOTE_SPLIT] = {"split", "Better"},
-    [NOTE_PRESENT] = {"present", "Present"},
-    [NOTE_LOST] = {"lost", "Lost"},
-    [NOTE_DOWNTIME] = {"downtime", "Downtime"},
-    [NOTE_WAY_BACK] = {"way-back", "Way back"},
-    [NOTE_PRESUMED] = {"presumed", "Presumed"},
-    [NOTE_UNKNOWN] = {"unknown", "Unknown"},
-    [NOTE_GUESS] = {"guesses", "Guesses"},
-    [NOTE_UNCHECKED] = {"not-checked", "Not checked"},
-    [NOTE_CUT_OVER] = {"cut-over", "Cut-over"},
+const char *const plan_note_terms[NOTE_KINDS] = {
+    [NOTE_METHOD] = "Method",
+    [NOTE_DESTINATION] = "Destination",
+    [NOTE_FIRST] = "Do first",
+    [NOTE_SPLIT] = "Better",
+    [NOTE_PRESENT] = "Present",
+    [NOTE_LOST] = "Lost",
+    [NOTE_DOWNTIME] = "Downtime",
+    [NOTE_WAY_BACK] = "Way back",
+    [NOTE_PRESUMED] = "Presumed",
+    [NOTE_UNKNOWN] = "Unknown",
+    [NOTE_GUESS] = "Guesses",
+    [NOTE_UNCHECKED] = "Not checked",
+    [NOTE_CUT_OVER] = "Cut-over",
 };
 
 const struct fact_name plan_fact_names[] = {

@@ -4,10 +4,8 @@
 
 #include "lab/plan.h"
 
-/* What each kind of note is called in JSON, and on a page. */
-extern const struct note_name {
-	const char *member, *term;
-} plan_note_names[NOTE_KINDS];
+/* What each kind of note is called on a page. */
+extern const char *const plan_note_terms[NOTE_KINDS];
 
 /* What the lists of a twin may lack, in JSON and in a sentence. The last has no member. */
 extern const struct fact_name {

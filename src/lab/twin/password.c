@@ -202,5 +202,5 @@ int twin_give_passwords(
 	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
 		rc = give_passwords(&twin->clusters[i], passwords, err);
-	return rc == 0 && twin->no_memory ? error_raise(err, ERR_MEMORY) : rc;
+	return rc == 0 && twin->pool.failed ? error_raise(err, ERR_MEMORY) : rc;
 }

@@ -8,7 +8,7 @@
 enum identity { IDENTITY_UNKNOWN, IDENTITY_SAME, IDENTITY_OTHER };
 
 /* A twin has the id of its original, and only the certificate tells them apart. */
-static enum identity identify(const struct side *side)
+static enum identity identify(const struct verify_side *side)
 {
 	if (!side->certificate || !side->cluster || side->cluster->certificate_sha256[0] == '\0')
 		return IDENTITY_UNKNOWN;
@@ -16,7 +16,7 @@ static enum identity identify(const struct side *side)
 										 : IDENTITY_OTHER;
 }
 
-static void refuse_other_cluster(struct verification *verification, const struct side *side)
+static void refuse_other_cluster(struct verification *verification, const struct verify_side *side)
 {
 	verify_fail(verification, TOPIC_LISTS,
 	    "%s has another certificate in the lists than in the plan, so they are of another "
@@ -25,7 +25,8 @@ static void refuse_other_cluster(struct verification *verification, const struct
 }
 
 /* A twin makes up the material of all keys, so one key with the planned material is real. */
-static bool has_planned_material(const struct verification *verification, const struct side *side)
+static bool has_planned_material(
+    const struct verification *verification, const struct verify_side *side)
 {
 	for (size_t i = 0; i < verification->plan.n_keys; i++) {
 		const struct key_record *planned = &verification->plan.keys[i].facts;
@@ -40,7 +41,7 @@ static bool has_planned_material(const struct verification *verification, const 
 
 void verify_find_source(struct verification *verification)
 {
-	struct side *source = &verification->source;
+	struct verify_side *source = &verification->source;
 	enum identity identity;
 
 	verify_load_side(verification, source);
@@ -92,7 +93,7 @@ static const char *find_only_other(const struct verification *verification, bool
 
 static void find_new_cluster(struct verification *verification, const char *saved)
 {
-	struct side *side = &verification->destination;
+	struct verify_side *side = &verification->destination;
 
 	side->id = verification->request.destination_id;
 	if (!side->id && saved && strcmp(saved, verification->source.id) != 0)
@@ -138,7 +139,7 @@ static void compare_setting(struct verification *verification, enum shown_fact f
 
 static void check_destination(struct verification *verification)
 {
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 	const struct inventory *cluster = side->cluster, *source = verification->source.cluster;
 
 	if (!(side->is_twin && verification->is_rehearsal) && identify(side) == IDENTITY_OTHER)
@@ -166,7 +167,8 @@ static void check_destination(struct verification *verification)
 /* The lists are of the cluster after the change, and the plan stands for the one before. */
 static void take_source_as_destination(struct verification *verification)
 {
-	struct side *source = &verification->source, *destination = &verification->destination;
+	struct verify_side *source = &verification->source,
+			   *destination = &verification->destination;
 
 	destination->cluster = source->cluster;
 	destination->keys = source->keys;
@@ -180,7 +182,7 @@ static void take_source_as_destination(struct verification *verification)
 int verify_find_destination(
     struct verification *verification, const char *new_cluster, struct error *err)
 {
-	struct side *side = &verification->destination;
+	struct verify_side *side = &verification->destination;
 	int rc = lists_resolve_name(&verification->listed, &verification->named,
 	    &verification->request.destination_id, err);
 

@@ -49,7 +49,7 @@ JSON_ROW(put_inputs, INPUTS_COLUMNS, const struct verification *verification)
 	X(NONEMPTY, "kind", kind)                                                                  \
 	IF(side->id, TEXT, "cluster-id", side->id)                                                 \
 	X(TEXT, "region", side->region)
-JSON_ROW(put_side, SIDE_COLUMNS, const struct side *side, const char *kind)
+JSON_ROW(put_side, SIDE_COLUMNS, const struct verify_side *side, const char *kind)
 
 #define FINDING_COLUMNS(X, IF)                                                                     \
 	X(TEXT, "topic", verify_topic_name(finding->topic))                                        \

@@ -30,7 +30,7 @@ static bool is_in_place(const struct verification *verification)
 /* The plan's word counts. The source's list adds what the plan does not say. */
 static void prepare(struct verification *verification, struct planned_key *key)
 {
-	const struct side *source = &verification->source;
+	const struct verify_side *source = &verification->source;
 	const uint64_t reference = key->facts.reference;
 
 	if (!verification->knows_material)
@@ -70,7 +70,7 @@ static void compare_source(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
 	const size_t first = row->n_differences;
-	const struct side *source = &verification->source;
+	const struct verify_side *source = &verification->source;
 
 	if (key->on_source)
 		verify_add_differences(verification, row,
@@ -84,7 +84,7 @@ static void compare_source(
 
 static void judge_absent(struct verification *verification, struct row *row)
 {
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 
 	row->result = verify_would_show(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
@@ -228,7 +228,7 @@ static bool may_be_transport_key(
 	       !verify_was_there(verification, key);
 }
 
-static void add_transport_keys(struct verification *verification, const struct side *side)
+static void add_transport_keys(struct verification *verification, const struct verify_side *side)
 {
 	for (size_t i = 0; i < side->n_keys; i++) {
 		const struct key_record *key = &side->keys[i];
@@ -259,7 +259,7 @@ static void add_transport_keys(struct verification *verification, const struct s
 /* A backup also carries a key that is newer than the plan. */
 static bool take_from_clone(const struct verification *verification, const struct key_record *key)
 {
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 	const struct key_record *copy = FIND_REFERENCE(side->keys, side->n_keys, key->reference);
 
 	if (!is_clone(&verification->plan) || !copy || side->is_paired[copy - side->keys] ||

@@ -70,7 +70,7 @@ const struct listed_cluster *verify_find_lists(
 	return cluster && listed_cluster_has_contents(cluster) ? cluster : NULL;
 }
 
-void verify_load_side(struct verification *verification, struct side *side)
+void verify_load_side(struct verification *verification, struct verify_side *side)
 {
 	const struct lists *lists = &verification->listed;
 	const struct listed_cluster *listed = verify_find_lists(verification, side->id);
@@ -99,7 +99,7 @@ void verify_load_side(struct verification *verification, struct side *side)
 	}
 }
 
-bool verify_would_show(const struct side *side, const char *owner)
+bool verify_would_show(const struct verify_side *side, const char *owner)
 {
 	const struct inventory *cluster = side->cluster;
 
@@ -113,7 +113,7 @@ bool verify_would_show(const struct side *side, const char *owner)
 	return true;
 }
 
-static bool is_about(const struct lists_note *note, const struct side *side)
+static bool is_about(const struct lists_note *note, const struct verify_side *side)
 {
 	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
 }
@@ -126,15 +126,15 @@ static bool ends_sentence(const char *text)
 
 static void report_gaps(struct verification *verification)
 {
-	struct side *destination = &verification->destination;
+	struct verify_side *destination = &verification->destination;
 	bool lacks_kms_user = false;
 
 	for (size_t i = 0; i < verification->listed.n_notes; i++) {
 		const struct lists_note *note = &verification->listed.notes[i];
-		const struct side *side = is_about(note, destination) ? destination
-					  : is_about(note, &verification->source)
-					      ? &verification->source
-					      : NULL;
+		const struct verify_side *side = is_about(note, destination) ? destination
+						 : is_about(note, &verification->source)
+						     ? &verification->source
+						     : NULL;
 
 		if (!note->is_gap || (!side && note->cluster_id[0] != '\0'))
 			continue;
@@ -168,7 +168,7 @@ static int64_t time_of_plan(const struct verification *verification)
 	return saved > 0 && saved + USEC_PER_SEC < date ? 0 : date;
 }
 
-static void check_age(struct verification *verification, const struct side *side)
+static void check_age(struct verification *verification, const struct verify_side *side)
 {
 	const int64_t planned = time_of_plan(verification), dated = side->cluster->lists.saved_at;
 	/* Copying makes a file younger, so its time can only show that it is too old. */
@@ -190,7 +190,7 @@ static void check_age(struct verification *verification, const struct side *side
 }
 
 /* Coverage is "full" if all HSMs have a key that the client has reached. */
-static void check_reach(struct verification *verification, const struct side *side)
+static void check_reach(struct verification *verification, const struct verify_side *side)
 {
 	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
 
@@ -208,7 +208,7 @@ static void check_reach(struct verification *verification, const struct side *si
 		    side->name, reached, all);
 }
 
-static void check_side(struct verification *verification, const struct side *side)
+static void check_side(struct verification *verification, const struct verify_side *side)
 {
 	if (side->cluster) {
 		check_age(verification, side);

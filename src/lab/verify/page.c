@@ -100,7 +100,7 @@ void verify_append_outcome(const struct row *row, struct bytes *out)
 	page_end_plain(&page);
 }
 
-static void say_side(struct page *page, const struct side *side)
+static void say_side(struct page *page, const struct verify_side *side)
 {
 	page_say(page, "%s (%s)", side->id ? side->id : "a new cluster", side->region);
 }

@@ -53,7 +53,7 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 
 /* NULL if the destination has no such key, or it is paired or left out. */
 static struct key_slot *find_free(
-    const struct side *side, const struct key_pairing *pairing, uint64_t reference)
+    const struct verify_side *side, const struct key_pairing *pairing, uint64_t reference)
 {
 	const struct key_record *key = FIND_REFERENCE(side->keys, side->n_keys, reference);
 	struct key_slot *slot = key ? &pairing->copies[key - side->keys] : NULL;
@@ -96,7 +96,7 @@ static void pair_by_reference(const struct verification *verification, struct ke
  */
 static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 
 	for (size_t i = 0; i < pairing->n_originals; i++) {
 		const struct planned_key *key = &verification->plan.keys[i];
@@ -115,7 +115,7 @@ static void leave_out(const struct verification *verification, struct key_pairin
 void verify_pair_keys(struct verification *verification)
 {
 	const struct migration_plan *plan = &verification->plan;
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 	struct pool *pool = &verification->pool;
 	struct key_pairing pairing = {pool_array(pool, plan->n_keys, sizeof(struct key_slot)),
 	    key_slots(pool, side->keys, side->n_keys), plan->n_keys, side->n_keys, is_candidate,

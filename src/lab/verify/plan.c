@@ -104,7 +104,7 @@ static bool take_date(const struct json *value, void *place)
 
 /* Keys */
 
-struct key_entry {
+struct planned_entry {
 	uint64_t reference, private_key, earlier_copy, manage_quorum, use_quorum;
 	char owner[USERNAME_MAX + 1];
 	enum route route;
@@ -112,7 +112,7 @@ struct key_entry {
 	const struct json *attributes, *sharees;
 };
 
-#define IN_KEY(member) offsetof(struct key_entry, member)
+#define IN_KEY(member) offsetof(struct planned_entry, member)
 
 static const struct json_field key_fields[] = {
     {"key-reference", JSON_STRING, JSON_REQUIRED, IN_KEY(reference), .take = take_reference},
@@ -158,13 +158,13 @@ static int read_attributes(
 	return 0;
 }
 
-static int read_facts(struct reading *reading, const struct json *object, struct key_entry *entry,
-    struct key_record *facts)
+static int read_facts(struct reading *reading, const struct json *object,
+    struct planned_entry *entry, struct key_record *facts)
 {
 	struct key_draft draft = {.known = 0};
 	int rc;
 
-	*entry = (struct key_entry){
+	*entry = (struct planned_entry){
 	    .route = ROUTES, .manage_quorum = NOT_GIVEN, .use_quorum = NOT_GIVEN};
 	rc = READ(reading, object, key_fields, entry);
 	/* Label, type and class stand beside the other attributes. */
@@ -190,7 +190,7 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 {
 	struct migration_plan *plan = &reading->verification->plan;
 	struct planned_key *key = POOL_ADD(&reading->verification->pool, plan->keys, plan->n_keys);
-	struct key_entry entry;
+	struct planned_entry entry;
 	int rc;
 
 	rc = read_facts(reading, object, &entry, &key->facts);
@@ -236,7 +236,7 @@ static int read_foreign_keys(struct reading *reading, const struct json *keys)
 	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at)) {
 		struct foreign_key *key = POOL_ADD(
 		    &reading->verification->pool, plan->foreign_keys, plan->n_foreign_keys);
-		struct key_entry entry;
+		struct planned_entry entry;
 
 		rc = read_facts(reading, at, &entry, &key->facts);
 		key->may_be_copy = json_member(at, "may-be-same-as") != NULL;
@@ -273,7 +273,7 @@ static int read_users(struct reading *reading, const struct json *users)
 	return rc;
 }
 
-#define IN_SIDE(member) offsetof(struct side, member)
+#define IN_SIDE(member) offsetof(struct verify_side, member)
 
 static const struct json_field side_fields[] = {
     {"cluster-id", JSON_STRING, 0, IN_SIDE(id), .take = take_word},
@@ -284,7 +284,8 @@ static const struct json_field side_fields[] = {
     {"twin", JSON_BOOL, 0, IN_SIDE(is_twin)},
 };
 
-static int read_quorum(const struct reading *reading, const struct json *values, struct side *side)
+static int read_quorum(
+    const struct reading *reading, const struct json *values, struct verify_side *side)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		const struct json *value = json_member(values, quorum_service_name(service));
@@ -295,7 +296,7 @@ static int read_quorum(const struct reading *reading, const struct json *values,
 	return 0;
 }
 
-static int read_side(struct reading *reading, const struct json *object, struct side *side)
+static int read_side(struct reading *reading, const struct json *object, struct verify_side *side)
 {
 	const int rc = READ(reading, object, side_fields, side);
 

@@ -57,7 +57,7 @@ struct planned_user {
 };
 
 /* The source or the destination. */
-struct side {
+struct verify_side {
 	const char *name;
 	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
 	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
@@ -155,8 +155,8 @@ struct verification {
 	int64_t oldest_file; /* of the lists */
 	struct migration_plan plan;
 	struct lists listed;
-	struct side source, destination; /* in place, only the destination has lists */
-	struct claim *claims;            /* sorted by reference */
+	struct verify_side source, destination; /* in place, only the destination has lists */
+	struct claim *claims;                   /* sorted by reference */
 	size_t n_claims;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
@@ -240,9 +240,9 @@ void verify_check_users(struct verification *verification);
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
 /* Reads the cluster of a side, if there are such lists. */
-void verify_load_side(struct verification *verification, struct side *side);
+void verify_load_side(struct verification *verification, struct verify_side *side);
 /* Whether the lists would show a key of this owner, who may be NULL. */
-bool verify_would_show(const struct side *side, const char *owner);
+bool verify_would_show(const struct verify_side *side, const char *owner);
 
 /* pair.c */
 

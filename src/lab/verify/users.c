@@ -7,12 +7,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool shows(const struct side *side, unsigned what)
+static bool shows(const struct verify_side *side, unsigned what)
 {
 	return side->cluster && inventory_shows(side->cluster, what);
 }
 
-static const struct inventory_user *find_listed(const struct side *side, const char *name)
+static const struct inventory_user *find_listed(const struct verify_side *side, const char *name)
 {
 	return shows(side, SHOWN_USERS) ? inventory_user(side->cluster, name) : NULL;
 }
@@ -85,7 +85,7 @@ static bool must_arrive(const struct migration_plan *plan, const struct planned_
 static void check_planned_users(struct verification *verification)
 {
 	const struct migration_plan *plan = &verification->plan;
-	const struct side *side = &verification->destination;
+	const struct verify_side *side = &verification->destination;
 	size_t unregistered = 0, left = 0;
 
 	for (size_t i = 0; i < plan->n_users; i++) {
@@ -122,7 +122,7 @@ static void check_planned_users(struct verification *verification)
 		    COUNTED(left, "user"));
 }
 
-static void add_extra_users(struct verification *verification, const struct side *side)
+static void add_extra_users(struct verification *verification, const struct verify_side *side)
 {
 	const bool is_source = side == &verification->source;
 
@@ -148,7 +148,7 @@ static void add_extra_users(struct verification *verification, const struct side
 /* Returns whether there is anything to compare. */
 static bool check_quorum(struct verification *verification, enum quorum_service service)
 {
-	const struct side *from = &verification->source, *to = &verification->destination;
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
 	const enum destination_kind kind = verification->plan.kind;
 	const bool is_carried = kind == DESTINATION_NEW_CLONE || kind == DESTINATION_IN_PLACE;
 	const char *name = quorum_service_name(service);
@@ -175,7 +175,7 @@ static bool check_quorum(struct verification *verification, enum quorum_service 
 
 static void check_mtls(struct verification *verification, bool is_carried)
 {
-	const struct side *from = &verification->source, *to = &verification->destination;
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
 	const char *lost = NULL;
 
 	if (!shows(from, SHOWN_ANCHORS | SHOWN_MTLS) || !shows(to, SHOWN_ANCHORS | SHOWN_MTLS))

@@ -82,7 +82,7 @@ START_TEST(a_failure_is_remembered_and_changes_nothing)
 	ck_assert_str_eq(spare->name, "");
 	ck_assert_uint_eq(spare->n_numbers, 0);
 	ck_assert_uint_eq(count, 1);
-	ck_assert_str_eq(rows[0].name, "kept");
+	ck_assert(rows && strcmp(rows[0].name, "kept") == 0);
 	ck_assert_int_eq(pool_check(&pool, NULL), ERR_MEMORY);
 	pool_done(&pool);
 	ck_assert_int_eq(pool_check(&pool, NULL), 0);

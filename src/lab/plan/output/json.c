@@ -1,178 +1,212 @@
 /* A plan as JSON. Runbooks keep it as plan.json, so members are only ever added. */
 #include "lab/plan.h"
 
-#include "base/bytes.h"
-#include "json/writer.h"
-#include "lab/verdict.h"
+#include "base/error.h"
+#include "lab/document/columns.h"
 #include "lab/plan/words.h"
 #include "lab/twin.h"
 
 /* migrate.sh refuses any other. */
 #define FORMAT 1
 
-static void put_place(struct json_writer *out, const struct plan_place *place)
-{
-	json_write_optional(out, "cluster-id", place->cluster_id);
-	json_write_text(out, "region", place->region);
-	if (place->n_hsms == 0)
-		return;
-	json_write_text(out, "hsm-type", hsm_type_name(place->type));
-	json_write_text(out, "mode", cluster_mode_name(place->mode));
-	json_write_unsigned(out, "hsms", place->n_hsms);
-}
+/* Keys and users */
 
-static void put_reference(struct json_writer *out, const char *name, uint64_t reference)
-{
-	char text[KEY_REFERENCE_SIZE];
+#define TYPE_OF_BOOL REPLY_BOOL
+#define TYPE_OF_NUMBER REPLY_NUMBER
+#define TYPE_OF_TEXT REPLY_STRING
+#define TYPE_OF_HEX REPLY_STRING
+#define TYPE_OF_WORD REPLY_STRING
+#define ATTRIBUTE(constant, value, name, kind, ...) {(name), TYPE_OF_##kind, REPLY_OPTIONAL},
+static const struct reply_node attribute_nodes[] = {EACH_PRINTED_ATTRIBUTE(ATTRIBUTE)};
 
-	json_write_text(out, name, key_reference_text(reference, text));
-}
-
-static void put_attributes(struct json_writer *out, const struct plan_key *key)
+static void put_attributes(struct json_writer *out, const struct key_record *key)
 {
 	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
 	/* Label, type and class stand beside the attributes. */
-	const uint64_t facts = key->record->known & ~(KIND_FACTS | FACT(ATTR_LABEL));
+	const uint64_t facts = key->known & ~(KIND_FACTS | FACT(ATTR_LABEL));
 
-	json_write_object(out, "attributes");
 	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
 		const struct key_attribute_row *row = &key_attribute_rows[order[i]];
 
 		if (!(facts & FACT(order[i])))
 			continue;
 		if (row->kind == ATTRIBUTE_BOOL)
-			json_write_bool(out, row->name, key_flag(key->record, order[i]));
+			json_write_bool(out, row->name, key_flag(key, order[i]));
 		else if (row->kind == ATTRIBUTE_NUMBER)
-			json_write_raw(out, row->name, key_value(key->record, order[i]));
+			json_write_raw(out, row->name, key_value(key, order[i]));
 		else
-			json_write_text(out, row->name, key_value(key->record, order[i]));
-	}
-	json_write_end(out);
-}
-
-/* What the preflight and verify compare with fresh lists. */
-static void put_listed(struct json_writer *out, const struct plan_key *key)
-{
-	put_attributes(out, key);
-	json_write_array(out, "sharees");
-	for (const char *const *name = key->record->sharees; *name; name++)
-		json_write_text(out, NULL, *name);
-	json_write_end(out);
-	if (key_knows(key->record, QUORUM_FACTS)) {
-		json_write_unsigned(out, "manage-quorum", key->record->manage_quorum);
-		json_write_unsigned(out, "use-quorum", key->record->use_quorum);
+			json_write_text(out, row->name, key_value(key, order[i]));
 	}
 }
 
-static void put_copy(struct json_writer *out, const struct plan_key *key)
-{
-	if (key->copy != 0)
-		put_reference(out, "destination-reference", key->copy);
-	if (key->possible_copy != 0)
-		put_reference(out, "may-be-same-as", key->possible_copy);
-}
+#define DECISION_COLUMNS(X, decision)                                                              \
+	X(TEXT, "route", route_name((decision)->route))                                            \
+	X(TEXT, "reason", (decision)->reason)                                                      \
+	X(NONEMPTY, "guess", (decision)->guess)
 
-static void put_other_keys(struct json_writer *out, const struct plan_keys *keys)
-{
-	json_write_array(out, "other-keys");
-	for (size_t i = 0; i < keys->count; i++) {
-		const struct plan_key *key = &keys->rows[i];
+#define EACH_SHAREE for (const char *const *name = record->sharees; *name; name++)
 
-		json_write_object(out, NULL);
-		put_reference(out, "key-reference", key->record->reference);
-		json_write_text(out, "label", key->record->label);
-		if (key_is_described(key->record)) {
-			json_write_text(out, "owner", key->record->owner);
-			json_write_text(out, "key-type", key_type_name(key->record->spec.type));
-			json_write_text(out, "class", key_class_name(key->record->class));
-			put_listed(out, key);
-		}
-		put_copy(out, key);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define QUORUM_AND_COPY_COLUMNS(IF, has_quorum)                                                    \
+	IF(has_quorum, NUMBER, "manage-quorum", record->manage_quorum)                             \
+	IF(has_quorum, NUMBER, "use-quorum", record->use_quorum)                                   \
+	IF(key->copy != 0, REFERENCE, "destination-reference", key->copy)                          \
+	IF(key->possible_copy != 0, REFERENCE, "may-be-same-as", key->possible_copy)
 
-static void put_other_users(struct json_writer *out, const struct plan *plan)
-{
-	json_write_array(out, "other-users");
-	for (size_t i = 0; i < plan->n_destination_users; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, "username", plan->destination_users[i].name);
-		json_write_text(out, "role", user_role_name(plan->destination_users[i].role));
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+/* The preflight and verify compare attributes, sharees and quorum values with fresh lists. */
+#define KEY_COLUMNS(X, IF)                                                                         \
+	X(REFERENCE, "key-reference", record->reference)                                           \
+	X(TEXT, "label", record->label)                                                            \
+	X(TEXT, "owner", record->owner)                                                            \
+	DECISION_COLUMNS(X, &plan->decisions[key->decision])                                       \
+	X(TEXT, "key-type", key_type_name(record->spec.type))                                      \
+	X(TEXT, "class", key_class_name(record->class))                                            \
+	IF(key->needs_label, REFERENCE, "new-label", record->reference)                            \
+	IF(key->approvals > 0, NUMBER, "approvals", key->approvals)                                \
+	X(NONEMPTY, "key-spec", key->kms_spec)                                                     \
+	X(NONEMPTY, "key-usage", key->kms_usage)                                                   \
+	IF(key->private_key != 0, REFERENCE, "private-key", key->private_key)                      \
+	X(BY_HAND, "attributes", attribute_nodes, put_attributes(out, record))                     \
+	X(TEXTS, "sharees", EACH_SHAREE, *name)                                                    \
+	QUORUM_AND_COPY_COLUMNS(IF, key_knows(record, QUORUM_FACTS))                               \
+	IF(key->n_label_taken_by > 0, TEXTS, "label-taken-by", EACH(key->n_label_taken_by),        \
+	    REFERENCE_TEXT(key->label_taken_by[i]))
+JSON_ROW(put_key, KEY_COLUMNS, const struct plan *plan, const struct plan_key *key,
+    const struct key_record *record)
 
-static void put_new_cluster(struct json_writer *out, const struct plan *plan)
-{
-	json_write_array(out, "rehearsal-subnet-ids");
-	for (size_t i = 0; i < plan->n_subnets; i++)
-		json_write_text(out, NULL, plan->subnets[i]);
-	json_write_end(out);
-	if (plan->retention_days > 0)
-		json_write_unsigned(out, "backup-retention-days", plan->retention_days);
-	if (plan->source.presumed & SHOWN_TAGS)
-		return;
-	json_write_array(out, "tags");
-	for (size_t i = 0; i < plan->n_tags; i++) {
-		json_write_object(out, NULL);
-		json_write_text(out, "key", plan->tags[i].key);
-		json_write_text(out, "value", plan->tags[i].value);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
+#define OTHER_KEY_COLUMNS(X, IF)                                                                   \
+	X(REFERENCE, "key-reference", record->reference)                                           \
+	X(TEXT, "label", record->label)                                                            \
+	IF(key_is_described(record), TEXT, "owner", record->owner)                                 \
+	IF(key_is_described(record), TEXT, "key-type", key_type_name(record->spec.type))           \
+	IF(key_is_described(record), TEXT, "class", key_class_name(record->class))                 \
+	IF(key_is_described(record), BY_HAND, "attributes", attribute_nodes,                       \
+	    put_attributes(out, record))                                                           \
+	IF(key_is_described(record), TEXTS, "sharees", EACH_SHAREE, *name)                         \
+	QUORUM_AND_COPY_COLUMNS(IF, key_is_described(record) && key_knows(record, QUORUM_FACTS))
+JSON_ROW(
+    put_other_key, OTHER_KEY_COLUMNS, const struct plan_key *key, const struct key_record *record)
 
-static void put_origin(struct json_writer *out, const struct plan_place *place)
-{
-	if (!(place->presumed & SHOWN_QUORUM)) {
-		json_write_object(out, "quorum-values");
-		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
-			json_write_unsigned(
-			    out, quorum_service_name(service), place->quorum[service]);
-		json_write_end(out);
-	}
-	json_write_bool(out, "twin", place->is_twin);
-	json_write_optional(out, "certificate-sha256", place->certificate_sha256);
-	if (!place->is_twin)
-		return;
-	json_write_array(out, "presumed");
-	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++) {
+#define OTHER_KEYS(keys)                                                                           \
+	"other-keys", EACH((keys).count), put_other_key, &(keys).rows[i], (keys).rows[i].record
+
+#define OTHER_USER_COLUMNS(X, IF)                                                                  \
+	X(TEXT, "username", user->name)                                                            \
+	X(TEXT, "role", user_role_name(user->role))
+JSON_ROW(put_other_user, OTHER_USER_COLUMNS, const struct plan_user *user)
+
+#define USER_COLUMNS(X, IF)                                                                        \
+	OTHER_USER_COLUMNS(X, IF)                                                                  \
+	DECISION_COLUMNS(X, &plan->decisions[user->decision])                                      \
+	X(BOOL, "mfa", user->mfa)                                                                  \
+	X(BOOL, "quorum", user->quorum)                                                            \
+	X(BOOL, "logs-in", user->logs_in)                                                          \
+	X(BOOL, "approves", user->approves)
+JSON_ROW(put_user, USER_COLUMNS, const struct plan *plan, const struct plan_user *user)
+
+/* Places */
+
+#define TAG_COLUMNS(X, IF)                                                                         \
+	X(TEXT, "key", tag->key)                                                                   \
+	X(TEXT, "value", tag->value)
+JSON_ROW(put_tag, TAG_COLUMNS, const struct tag *tag)
+
+#define QUORUM_COLUMNS(X, IF)                                                                      \
+	X(NUMBER, "user", values[QUORUM_USER])                                                     \
+	X(NUMBER, "quorum", values[QUORUM_QUORUM])                                                 \
+	X(NUMBER, "cluster", values[QUORUM_CLUSTER])
+JSON_ROW(put_quorum, QUORUM_COLUMNS, const unsigned *values)
+
+#define EACH_PRESUMED                                                                              \
+	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++)                 \
 		if (place->presumed & fact->shown)
-			json_write_text(out, NULL, fact->member);
-	}
-	json_write_end(out);
-}
 
-static void put_places(struct json_writer *out, const struct plan *plan)
+#define SOURCE_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "cluster-id", place->cluster_id)                                                   \
+	X(TEXT, "region", place->region)                                                           \
+	X(TEXT, "hsm-type", hsm_type_name(place->type))                                            \
+	X(TEXT, "mode", cluster_mode_name(place->mode))                                            \
+	X(NUMBER, "hsms", place->n_hsms)                                                           \
+	IF(!(place->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum, place->quorum)  \
+	X(BOOL, "twin", place->is_twin)                                                            \
+	X(NONEMPTY, "certificate-sha256", place->certificate_sha256)                               \
+	IF(place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)                         \
+	IF(plan->listed_at != 0, TIME, "lists-date", plan->listed_at)
+JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan *plan, const struct plan_place *place)
+
+#define DESTINATION_COLUMNS(X, IF)                                                                 \
+	X(TEXT, "kind", destination_kind_name(plan->kind))                                         \
+	X(NONEMPTY, "cluster-id", place->cluster_id)                                               \
+	X(TEXT, "region", place->region)                                                           \
+	IF(place->n_hsms > 0, TEXT, "hsm-type", hsm_type_name(place->type))                        \
+	IF(place->n_hsms > 0, TEXT, "mode", cluster_mode_name(place->mode))                        \
+	IF(place->n_hsms > 0, NUMBER, "hsms", place->n_hsms)                                       \
+	IF(is_new, TEXTS, "rehearsal-subnet-ids", EACH(plan->n_subnets), plan->subnets[i])         \
+	IF(is_new && plan->retention_days > 0, NUMBER, "backup-retention-days",                    \
+	    plan->retention_days)                                                                  \
+	IF(is_new && !(plan->source.presumed & SHOWN_TAGS), LIST, "tags", EACH(plan->n_tags),      \
+	    put_tag, &plan->tags[i])                                                               \
+	IF(exists && !(place->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum,       \
+	    place->quorum)                                                                         \
+	IF(exists, BOOL, "twin", place->is_twin)                                                   \
+	IF(exists, NONEMPTY, "certificate-sha256", place->certificate_sha256)                      \
+	IF(exists && place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)               \
+	IF(exists, LIST, "other-users", EACH(plan->n_destination_users), put_other_user,           \
+	    &plan->destination_users[i])                                                           \
+	IF(exists, LIST, OTHER_KEYS(plan->destination_keys))
+JSON_ROW(put_destination, DESTINATION_COLUMNS, const struct plan *plan,
+    const struct plan_place *place, bool is_new, bool exists)
+
+#define EXTRA_HSM_COLUMNS(X, IF) X(TEXT, "availability-zone", zone)
+JSON_ROW(put_extra_hsm, EXTRA_HSM_COLUMNS, const char *zone)
+
+/* The verdict */
+
+#define LEFT_COLUMNS(X, IF)                                                                        \
+	X(NUMBER, "keys", decision->n_keys)                                                        \
+	DECISION_COLUMNS(X, decision)
+JSON_ROW(put_left, LEFT_COLUMNS, const struct plan_decision *decision)
+
+static bool leaves_keys(const struct plan_decision *decision)
 {
-	json_write_object(out, "source");
-	put_place(out, &plan->source);
-	put_origin(out, &plan->source);
-	if (plan->listed_at != 0)
-		json_write_time(out, "lists-date", plan->listed_at);
-	json_write_end(out);
-	json_write_object(out, "destination");
-	json_write_text(out, "kind", destination_kind_name(plan->kind));
-	put_place(out, &plan->destination);
-	if (plan_makes_cluster(plan))
-		put_new_cluster(out, plan);
-	if (plan_has_cluster(plan)) {
-		put_origin(out, &plan->destination);
-		put_other_users(out, plan);
-		put_other_keys(out, &plan->destination_keys);
-	}
-	json_write_end(out);
-	if (plan->extra_hsm_zone[0] == '\0')
-		return;
-	json_write_object(out, "extra-hsm");
-	json_write_text(out, "availability-zone", plan->extra_hsm_zone);
-	json_write_end(out);
+	return decision->n_keys > 0 && !route_moves(decision->route);
 }
 
-static void put_action_names(struct json_writer *out, const struct plan *plan, bool optional)
+#define NOTES(X, name, which)                                                                      \
+	X(TEXTS, name, EACH_IF(plan->n_notes, plan->notes[i].kind == (which)), plan->notes[i].text)
+#define SUMMARY_COLUMNS(X, IF)                                                                     \
+	X(APPENDED, "summary", plan_write_summary(&text, plan))                                    \
+	X(NUMBER, "source-keys", plan->total_keys)                                                 \
+	X(NUMBER, "selected-keys", plan->n_keys)                                                   \
+	X(NUMBER, "moving-keys", plan->n_moving)                                                   \
+	X(LIST, "left", EACH_IF(plan->n_decisions, leaves_keys(&plan->decisions[i])), put_left,    \
+	    &plan->decisions[i])                                                                   \
+	NOTES(X, "method", NOTE_METHOD)                                                            \
+	NOTES(X, "destination", NOTE_DESTINATION)                                                  \
+	NOTES(X, "first", NOTE_FIRST)                                                              \
+	NOTES(X, "split", NOTE_SPLIT)                                                              \
+	NOTES(X, "present", NOTE_PRESENT)                                                          \
+	NOTES(X, "lost", NOTE_LOST)                                                                \
+	NOTES(X, "downtime", NOTE_DOWNTIME)                                                        \
+	NOTES(X, "way-back", NOTE_WAY_BACK)                                                        \
+	NOTES(X, "presumed", NOTE_PRESUMED)                                                        \
+	NOTES(X, "unknown", NOTE_UNKNOWN)                                                          \
+	NOTES(X, "guesses", NOTE_GUESS)                                                            \
+	NOTES(X, "not-checked", NOTE_UNCHECKED)                                                    \
+	NOTES(X, "cut-over", NOTE_CUT_OVER)
+JSON_ROW(put_verdict, SUMMARY_COLUMNS, const struct plan *plan)
+
+#define NOTE_COLUMNS(X, IF)                                                                        \
+	X(NONEMPTY, "cluster-id", note->cluster_id)                                                \
+	X(TEXT, "what", note->what)                                                                \
+	X(TEXT, "reason", note->reason)
+JSON_ROW(put_note, NOTE_COLUMNS, const struct lists_note *note)
+
+#define ROUTE_COLUMNS(X, IF)                                                                       \
+	X(TEXT, "route", route_name(route))                                                        \
+	X(NUMBER, "keys", plan->by_route[route])
+JSON_ROW(put_route, ROUTE_COLUMNS, const struct plan *plan, enum route route)
+
+static void put_actions(struct json_writer *out, const struct plan *plan, bool optional)
 {
 	const char *action;
 
@@ -180,163 +214,38 @@ static void put_action_names(struct json_writer *out, const struct plan *plan, b
 		json_write_text(out, NULL, action);
 }
 
-static void put_actions(struct json_writer *out, const struct plan *plan)
+static struct error_words summary_of(const struct plan *plan)
 {
-	json_write_array(out, "iam-actions");
-	put_action_names(out, plan, false);
-	put_action_names(out, plan, true);
-	json_write_end(out);
-	json_write_array(out, "optional-iam-actions");
-	put_action_names(out, plan, true);
-	json_write_end(out);
+	struct bytes text = BYTES_INIT;
+	struct error_words words = {""};
+
+	plan_write_summary(&text, plan);
+	sentence_print(words.text, sizeof(words.text), "%s", bytes_text(&text));
+	bytes_done(&text);
+	return words;
 }
 
-static void put_decision(struct json_writer *out, const struct plan_decision *decision)
-{
-	json_write_text(out, "route", route_name(decision->route));
-	json_write_text(out, "reason", decision->reason);
-	json_write_optional(out, "guess", decision->guess);
-}
-
-static void put_left(struct json_writer *out, const struct plan *plan)
-{
-	json_write_array(out, "left");
-	for (size_t i = 0; i < plan->n_decisions; i++) {
-		const struct plan_decision *decision = &plan->decisions[i];
-
-		if (decision->n_keys == 0 || route_moves(decision->route))
-			continue;
-		json_write_object(out, NULL);
-		json_write_unsigned(out, "keys", decision->n_keys);
-		put_decision(out, decision);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-static void put_verdict(struct json_writer *out, const struct plan *plan)
-{
-	struct bytes summary = BYTES_INIT;
-
-	plan_write_summary(&summary, plan);
-	if (bytes_failed(&summary) && out->out)
-		out->out->failed = true;
-	json_write_object(out, "verdict");
-	json_write_text(out, "summary", bytes_text(&summary));
-	json_write_unsigned(out, "source-keys", plan->total_keys);
-	json_write_unsigned(out, "selected-keys", plan->n_keys);
-	json_write_unsigned(out, "moving-keys", plan->n_moving);
-	put_left(out, plan);
-	for (enum note_kind kind = 0; kind < NOTE_KINDS; kind++) {
-		json_write_array(out, plan_note_names[kind].member);
-		for (size_t i = 0; i < plan->n_notes; i++) {
-			if (plan->notes[i].kind == kind)
-				json_write_text(out, NULL, plan->notes[i].text);
-		}
-		json_write_end(out);
-	}
-	json_write_end(out);
-	bytes_done(&summary);
-}
-
-static void put_routes(struct json_writer *out, const struct plan *plan)
-{
-	json_write_array(out, "routes");
-	for (enum route route = 0; route < ROUTES; route++) {
-		if (plan->by_route[route] == 0)
-			continue;
-		json_write_object(out, NULL);
-		json_write_text(out, "route", route_name(route));
-		json_write_unsigned(out, "keys", plan->by_route[route]);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-static void put_key(struct json_writer *out, const struct plan *plan, const struct plan_key *key)
-{
-	json_write_object(out, NULL);
-	put_reference(out, "key-reference", key->record->reference);
-	json_write_text(out, "label", key->record->label);
-	json_write_text(out, "owner", key->record->owner);
-	put_decision(out, &plan->decisions[key->decision]);
-	json_write_text(out, "key-type", key_type_name(key->record->spec.type));
-	json_write_text(out, "class", key_class_name(key->record->class));
-	if (key->needs_label)
-		put_reference(out, "new-label", key->record->reference);
-	if (key->approvals > 0)
-		json_write_unsigned(out, "approvals", key->approvals);
-	json_write_optional(out, "key-spec", key->kms_spec);
-	json_write_optional(out, "key-usage", key->kms_usage);
-	if (key->private_key != 0)
-		put_reference(out, "private-key", key->private_key);
-	put_listed(out, key);
-	put_copy(out, key);
-	if (key->n_label_taken_by > 0) {
-		json_write_array(out, "label-taken-by");
-		for (size_t i = 0; i < key->n_label_taken_by; i++)
-			put_reference(out, NULL, key->label_taken_by[i]);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-static void put_user(struct json_writer *out, const struct plan *plan, const struct plan_user *user)
-{
-	json_write_object(out, NULL);
-	json_write_text(out, "username", user->name);
-	json_write_text(out, "role", user_role_name(user->role));
-	put_decision(out, &plan->decisions[user->decision]);
-	json_write_bool(out, "mfa", user->mfa);
-	json_write_bool(out, "quorum", user->quorum);
-	json_write_bool(out, "logs-in", user->logs_in);
-	json_write_bool(out, "approves", user->approves);
-	json_write_end(out);
-}
-
-static void put_differences(struct json_writer *out, const struct plan *plan, bool gaps)
-{
-	json_write_array(out, gaps ? "gaps" : "remarks");
-	for (size_t i = 0; i < plan->n_differences; i++) {
-		const struct lists_note *note = &plan->differences[i];
-
-		if (note->is_gap != gaps)
-			continue;
-		json_write_object(out, NULL);
-		json_write_optional(out, "cluster-id", note->cluster_id);
-		json_write_text(out, "what", note->what);
-		json_write_text(out, "reason", note->reason);
-		json_write_end(out);
-	}
-	json_write_end(out);
-}
-
-void plan_write_json(struct json_writer *out, const struct plan *plan)
-{
-	struct bytes summary = BYTES_INIT;
-
-	plan_write_summary(&summary, plan);
-	verdict_write_json(out, plan_passes(plan), bytes_text(&summary));
-	bytes_done(&summary);
-	json_write_unsigned(out, "format", FORMAT);
-	json_write_time(out, "date", plan->date);
-	json_write_bool(out, "complete", plan->gaps == 0);
-	json_write_bool(out, "all-keys-move", plan_moves_all(plan));
-	put_places(out, plan);
-	put_actions(out, plan);
-	put_verdict(out, plan);
-	if (plan->is_from_lists) {
-		put_differences(out, plan, true);
-		put_differences(out, plan, false);
-	}
-	put_routes(out, plan);
-	json_write_array(out, "keys");
-	for (size_t i = 0; i < plan->n_keys; i++)
-		put_key(out, plan, &plan->keys[i]);
-	json_write_end(out);
-	put_other_keys(out, &plan->other_keys);
-	json_write_array(out, "users");
-	for (size_t i = 0; i < plan->n_users; i++)
-		put_user(out, plan, &plan->users[i]);
-	json_write_end(out);
-}
+#define EACH_DIFFERENCE(gaps) EACH_IF(plan->n_differences, plan->differences[i].is_gap == (gaps))
+#define PLAN_COLUMNS(X, IF)                                                                        \
+	X(VERDICT, plan_passes(plan), summary_of(plan).text)                                       \
+	X(NUMBER, "format", FORMAT)                                                                \
+	X(TIME, "date", plan->date)                                                                \
+	X(BOOL, "complete", plan->gaps == 0)                                                       \
+	X(BOOL, "all-keys-move", plan_moves_all(plan))                                             \
+	X(OBJECT, "source", put_source, plan, &plan->source)                                       \
+	X(OBJECT, "destination", put_destination, plan, &plan->destination,                        \
+	    plan_makes_cluster(plan), plan_has_cluster(plan))                                      \
+	IF(plan->extra_hsm_zone[0] != '\0', OBJECT, "extra-hsm", put_extra_hsm,                    \
+	    plan->extra_hsm_zone)                                                                  \
+	X(TEXTS_BY, "iam-actions", (put_actions(out, plan, false), put_actions(out, plan, true)))  \
+	X(TEXTS_BY, "optional-iam-actions", put_actions(out, plan, true))                          \
+	X(OBJECT, "verdict", put_verdict, plan)                                                    \
+	IF(plan->is_from_lists, LIST, "gaps", EACH_DIFFERENCE(true), put_note,                     \
+	    &plan->differences[i])                                                                 \
+	IF(plan->is_from_lists, LIST, "remarks", EACH_DIFFERENCE(false), put_note,                 \
+	    &plan->differences[i])                                                                 \
+	X(LIST, "routes", EACH_IF(ROUTES, plan->by_route[i] > 0), put_route, plan, (enum route)i)  \
+	X(LIST, "keys", EACH(plan->n_keys), put_key, plan, &plan->keys[i], plan->keys[i].record)   \
+	X(LIST, OTHER_KEYS(plan->other_keys))                                                      \
+	X(LIST, "users", EACH(plan->n_users), put_user, plan, &plan->users[i])
+JSON_ANSWER(plan_reply, plan_write_json, PLAN_COLUMNS, const struct plan *plan)

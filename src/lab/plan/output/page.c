@@ -180,7 +180,7 @@ void plan_put_note_list(
 		if (plan->notes[i].kind != kind)
 			continue;
 		if (count++ == 0)
-			page_put(page, heading, "%s", plan_note_names[kind].term);
+			page_put(page, heading, "%s", plan_note_terms[kind]);
 		page_put(page, PAGE_ITEM, "%s", plan->notes[i].text);
 	}
 }
@@ -200,7 +200,7 @@ static void put_notes(struct page *page, const struct plan *plan)
 				page_say(page, "%s%s", count++ > 0 ? " " : "", plan->notes[i].text);
 		}
 		if (count > 0)
-			page_fact(page, plan_note_names[kind].term);
+			page_fact(page, plan_note_terms[kind]);
 	}
 }
 

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-struct item {
+struct shared_key {
 	struct key_record record;
 	size_t lineage;
 	size_t *material;
@@ -31,7 +31,7 @@ static int by_evidence(const struct key_record *a, const struct key_record *b)
 /* Keys that compare as equal get the same material. */
 static int by_material(const void *left, const void *right)
 {
-	const struct item *a = left, *b = right;
+	const struct shared_key *a = left, *b = right;
 	const struct key_evidence evidence = key_evidence(&a->record);
 	int order = by_evidence(&a->record, &b->record);
 
@@ -46,7 +46,7 @@ static int by_material(const void *left, const void *right)
 
 static int by_name(const void *left, const void *right)
 {
-	const struct item *a = left, *b = right;
+	const struct shared_key *a = left, *b = right;
 	const int order = by_evidence(&a->record, &b->record);
 
 	return order != 0 ? order : key_order(&a->record, &b->record, BY_NAME | FACT(ATTR_CLASS));
@@ -62,7 +62,7 @@ static size_t find_leader(size_t *leaders, size_t number)
 	return number;
 }
 
-static void join_copies(struct item *items, size_t count, size_t *leaders)
+static void join_copies(struct shared_key *items, size_t count, size_t *leaders)
 {
 	array_sort(items, count, sizeof(*items), by_name);
 	for (size_t i = 1; i < count; i++) {
@@ -75,7 +75,7 @@ static void join_copies(struct item *items, size_t count, size_t *leaders)
 	}
 }
 
-static void number_materials(struct pool *pool, struct item *items, size_t count)
+static void number_materials(struct pool *pool, struct shared_key *items, size_t count)
 {
 	size_t *leaders = pool_array(pool, count + 1, sizeof(*leaders));
 	size_t *numbers = pool_array(pool, count + 1, sizeof(*numbers)), n = 0, last = 0;
@@ -97,7 +97,7 @@ static void number_materials(struct pool *pool, struct item *items, size_t count
 int twin_number_materials(struct lists *lists, struct error *err)
 {
 	struct pool pool = {0};
-	struct item *items = NULL;
+	struct shared_key *items = NULL;
 	size_t count = 0;
 	int rc;
 
@@ -105,7 +105,7 @@ int twin_number_materials(struct lists *lists, struct error *err)
 		struct listed_cluster *cluster = &lists->clusters[i];
 
 		for (size_t j = 0; j < cluster->n_keys; j++) {
-			struct item *item = POOL_ADD(&pool, items, count);
+			struct shared_key *item = POOL_ADD(&pool, items, count);
 
 			listed_key_record(&pool, &cluster->keys[j], &item->record);
 			item->lineage = cluster->lineage;

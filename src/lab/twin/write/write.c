@@ -139,7 +139,7 @@ static int make_cluster(struct making *making, struct listed_cluster *cluster, s
 	if (rc == 0)
 		rc = twin_write_cluster(lab.estate, cluster, &making->materials,
 		    find_clone(making->twin, cluster), &refusals, err);
-	if (rc == 0 && making->twin->no_memory)
+	if (rc == 0 && making->twin->pool.failed)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = twin_write_gaps(
