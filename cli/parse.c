@@ -185,7 +185,7 @@ static bool is_clearly_positional(
     const struct parser *parser, const struct option_spec *option, const char *word)
 {
 	if ((option->flags & OPTION_IN_USAGE) == 0)
-		return false;
+		return option->type == OPTION_PATH && parser->after_secret && file_exists(word);
 	return !parser->after_secret || option->type != OPTION_PATH || strcmp(word, "-") == 0 ||
 	       file_exists(word);
 }

@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 	    .type = OPTION_PATH,
 	    .metavar = "DIRECTORY",
 	    .help = "Directory with the lists, as written by the collect script",
-	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED | OPTION_IN_USAGE,
+	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
     [OPT_PASSWORD] =
 	{

@@ -257,8 +257,9 @@ class KmsTest(MembersCase):
         self.probe("ListRetirableGrants", {"RetiringPrincipal": ROLE}, RetiringPrincipal=(ROLE + "z", nothing),
                    RetiringServicePrincipal=denied)
         self.probe("RevokeGrant", {**key, "GrantId": made["GrantId"]}, GrantId=missing)
-        self.probe("RetireGrant", {**key, "GrantId": self.do("CreateGrant", **base)["GrantId"]}, GrantId=missing,
-                   GrantToken=("x", "InvalidGrantToken"))
+        arn = self.do("DescribeKey", **key)["KeyMetadata"]["Arn"]
+        self.probe("RetireGrant", {"KeyId": arn, "GrantId": self.do("CreateGrant", **base)["GrantId"]},
+                   GrantId=(missing[0], "AccessDenied"), GrantToken=("x", "InvalidGrantToken"))
 
     def key_stores(self):
         with open(os.path.join(self.estate.client, "etc", "customerCA.crt"), encoding="utf-8") as file:

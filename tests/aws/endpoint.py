@@ -217,7 +217,7 @@ class ServerTest(EndpointTest):
     def test_a_port_that_is_taken(self):
         done = self.estate.run("localhsm", "serve", "--port", str(self.port))
         self.assertEqual(1, done.status)
-        self.assertIn(f"Cannot listen on port {self.port} of 127.0.0.1", done.stdout)
+        self.assertIn(f"Cannot listen on port {self.port} of 127.0.0.1", done.stderr)
 
     def test_settings_of_clients(self):
         shown = self.estate.run("localhsm", "serve", "--print-env", "--port", str(self.port), check=True).stdout

@@ -173,7 +173,7 @@ class StartTest(unittest.TestCase):
     def fails(self, text, *options):
         done = self.estate.run("localhsm", "serve", "--port", "0", *options, timeout=60)
         self.assertEqual(1, done.status, done)
-        self.assertIn(text, done.stdout)
+        self.assertIn(text, done.stderr)
 
     def need_namespaces(self):
         if not IP or subprocess.run(["unshare", "--net", IP, "link", "add", "type", "veth"],

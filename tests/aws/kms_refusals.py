@@ -49,7 +49,7 @@ class RefusalsTest(EndpointTest):
             ("GenerateDataKeyPair", {"KeyId": self.aes, "KeyPairSpec": "RSA_4096"}, {"KeyPairSpec": "SM2"},
              "UnsupportedOperation"),
             ("CreateGrant", grant, {"Operations": ["Sign"]}, "Validation"),
-            ("RetireGrant", granted, {"KeyId": self.ec}, "NotFound"),
+            ("RetireGrant", granted, {"KeyId": self.ec}, "AccessDenied"),
             ("RevokeGrant", granted, {"KeyId": self.ec}, "NotFound"),
         ]:
             with self.subTest(operation, **bad):

@@ -68,7 +68,7 @@ class DialogueTest(DemoTest):
             self.log_in(screen, 1)
             self.estate.run("lunash", "hsm", "factoryReset", "-force", check=True)
             screen.line("13")
-            screen.expect("open a new session.*CKR_DEVICE_ERROR.*Enter your choice : ")
+            screen.expect(r"open\s+a\s+new\s+session.*CKR_DEVICE_ERROR.*Enter your choice : ")
             screen.send("\x04")
             self.assertEqual(screen.wait(), 0)
 

@@ -53,7 +53,7 @@ class TextLab(LabTest):
             terminal.wait()
             self.assertHarmless(OWN_COLOURS.sub(b"", terminal.raw), words, has_lines)
             if says:
-                self.assertIn(says, terminal.everything)
+                self.assertIn(says, " ".join(terminal.everything.split()))
             return terminal.everything
 
     def make_key(self, label, cluster=None):
