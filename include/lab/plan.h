@@ -209,6 +209,7 @@ struct plan {
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
+	const char *summary; /* as plan_write_summary writes it */
 	/* What the lists of the request lack or presume. They own the texts. */
 	bool is_from_lists;
 	struct lists_note *differences;

@@ -312,8 +312,8 @@ class SessionTest(unittest.TestCase):
                                                                             {ck.KEY_TYPE: ck.RSA}),
                            (ck.ATTRIBUTE_TYPE_INVALID, {0x40000600: b""}), (ck.ATTRIBUTE_VALUE_INVALID,
                                                                             {ck.LABEL: b"a\0b"}),
-                           (ck.ATTRIBUTE_VALUE_INVALID, {ck.ID: bytes(129)}), (ck.ATTRIBUTE_VALUE_INVALID,
-                                                                              {ck.TOKEN: b"12"})):
+                           (ck.ATTRIBUTE_VALUE_INVALID, {ck.ID: bytes(129)}),
+                           (ck.ATTRIBUTE_VALUE_INVALID, {ck.TOKEN: b"12"})):
             with self.subTest(more):
                 template = {type_: value for type_, value in {ck.VALUE_LEN: 16, **more}.items() if value is not None}
                 self.refuses(code, session.generate, AES_KEY_GEN, template)

@@ -168,6 +168,7 @@ static void take_differences(struct plan *plan, const struct lists *lists)
 
 static int decide_all(struct planner *planner, struct error *err)
 {
+	struct bytes summary = BYTES_INIT;
 	int rc = plan_open_sides(planner, err);
 
 	/* Decision 0 stands in for those that memory did not suffice for. */
@@ -188,6 +189,8 @@ static int decide_all(struct planner *planner, struct error *err)
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
 	plan_write_verdict(planner);
+	plan_write_summary(&summary, planner->plan);
+	planner->plan->summary = pool_take(&planner->plan->pool, &summary);
 	return pool_check(&planner->plan->pool, err);
 }
 

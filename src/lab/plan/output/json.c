@@ -214,20 +214,9 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 		json_write_text(out, NULL, action);
 }
 
-static struct error_words summary_of(const struct plan *plan)
-{
-	struct bytes text = BYTES_INIT;
-	struct error_words words = {""};
-
-	plan_write_summary(&text, plan);
-	sentence_print(words.text, sizeof(words.text), "%s", bytes_text(&text));
-	bytes_done(&text);
-	return words;
-}
-
 #define EACH_DIFFERENCE(gaps) EACH_IF(plan->n_differences, plan->differences[i].is_gap == (gaps))
 #define PLAN_COLUMNS(X, IF)                                                                        \
-	X(VERDICT, plan_passes(plan), summary_of(plan).text)                                       \
+	X(VERDICT, plan_passes(plan), plan->summary)                                               \
 	X(NUMBER, "format", FORMAT)                                                                \
 	X(TIME, "date", plan->date)                                                                \
 	X(BOOL, "complete", plan->gaps == 0)                                                       \
