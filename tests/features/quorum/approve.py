@@ -178,7 +178,7 @@ class ApproveTest(SigningTest):
         self.estate.up("other", "--admins", "1")
         self.prompt(f"{LOGIN_ADMIN} mfa-token-sign --token token")
         self.refuses("does not say which cluster", "--as", "admin")
-        self.refuses("No HSM is in a cluster", "--cluster-id", "cluster-aaaaaaaaaaa")
+        self.refuses("There is no cluster cluster-aaaaaaaaaaa", "--cluster-id", "cluster-aaaaaaaaaaa")
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.estate.clusters["source"],
                                 "--tag-list", "Key=Name,Value=blue")
         self.assertEqual(self.approve("--as", "admin", "--cluster-id", "blue"), (["admin"], 0))
