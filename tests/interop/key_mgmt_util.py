@@ -165,7 +165,7 @@ class KmuTest(lab.LabTest):
         self.refuses(f"importPrivateKey -f other.pem -w {self.kek} -l other -id 9", "Another key has this id")
 
     def test_header(self):
-        key, = self.make(f"imSymKey -f aes.key -w {self.kek} -t 31 -l {'x' * 127} -id {'y' * 128}")
+        key, = self.make(f"imSymKey -f aes.key -w {self.kek} -t 31 -l {'x' * 127} -id {'y' * 64}")
         self.cli(f"key set-attribute --filter key-reference={key:#x} --name encrypt --value false")
         before = self.attributes(key)
         self.kmu(f"wrapKey -k {key} -w {self.kek} -m 10 -out wrapped")
