@@ -7,7 +7,7 @@
 /* Why even what the lists show of the key is no fact; or NULL. */
 static const char *doubt_listing(const struct key_record *key)
 {
-	if (key->provenance != PROVENANCE_LISTED)
+	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return NULL;
 	if (key->listed->has_conflict)
 		return "The lists disagree about the key";
@@ -19,7 +19,7 @@ static const char *doubt_listing(const struct key_record *key)
 /* A flag that a rehearsal has changed is no longer presumed. key_same_material judges material. */
 static uint64_t presumed_of(const struct key_record *key)
 {
-	if (key->provenance != PROVENANCE_LISTED)
+	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return 0;
 	return (key->presumed | key->disputed) & ~(key->listed->flags ^ key->flags) &
 	       ~(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT));

@@ -11,6 +11,7 @@
 
 #define REASON_MAX 600
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes it */
 bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text)
 {
 	if (text_is_among(text, *texts, *count))

@@ -83,9 +83,12 @@ static int test(struct filling *filling, const char *when, bool *holds)
 		const struct operand value = take(filling, when);
 		const char *values = when + strcspn(when, "= ");
 
-		if (*values == '=' && value.word && !value.text)
-			return refuse_value(filling, &value);
-		*holds = value.word && (*values != '=' || is_among(value.text, values));
+		*holds = value.word != NULL;
+		if (*holds && *values == '=') {
+			if (!value.text)
+				return refuse_value(filling, &value);
+			*holds = is_among(value.text, values);
+		}
 		when += strcspn(when, " ");
 	}
 	return 0;

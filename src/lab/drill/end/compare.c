@@ -66,8 +66,8 @@ static size_t count_items(const struct drill_end *end, const char *subject)
 	    &subject, end->items, end->n_items, sizeof(*end->items), compare_texts);
 	size_t count = 0;
 
-	while (
-	    first + count < end->n_items && strcmp(end->items[first + count].subject, subject) == 0)
+	while (end->items && first + count < end->n_items &&
+	       strcmp(end->items[first + count].subject, subject) == 0)
 		count++;
 	return count;
 }
