@@ -4,6 +4,7 @@
  */
 #include "client/private.h"
 
+#include "base/guess.h"
 #include "base/redact.h"
 #include "client/quorum/token-file.h"
 #include "crypto/crypto.h"
@@ -182,9 +183,10 @@ static int login_links(
 	}
 	if (accepted && refusal.code != ERR_LOGIN_STALE) {
 		/* Guesses that are spread over the HSMs are no better than those that one hears. */
-		int rc = locked ? log_out_links(connection, err) : 0;
+		const bool is_refused = locked && guess_holds(GUESS_PARTIAL_LOCK);
+		int rc = is_refused ? log_out_links(connection, err) : 0;
 
-		if (rc || !locked)
+		if (rc || !is_refused)
 			return rc;
 	}
 	*err = refusal;

@@ -133,6 +133,8 @@ static int find_signer(const struct partition *partition,
 		return refuse_signer(user->name, "has not registered a key." REGISTER, err);
 	rc = crypto_verify_sha256(user->public_key, user->public_key_len, digest,
 	    signature->signature.data, signature->signature.len, err);
+	if (rc == 0 && partition_user_is_locked(user) && !guess_holds(GUESS_LOCKED_APPROVER))
+		return refuse_signer(user->name, "is locked.", err);
 	return rc != ERR_SIGNATURE ? rc : refuse_signer(user->name,
 	    "has not signed this token with the registered key.", err);
 }

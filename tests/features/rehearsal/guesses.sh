@@ -16,6 +16,11 @@ fault_on_one() {
 	localhsm fault set --kind "$1" --hsm-id "$(localhsm status | jq -r '.data.clusters[0].hsms[0]["hsm-id"]')"
 }
 
+# lock NAME ROLE: locks the user on each HSM that answers.
+lock() {
+	for _ in {1..12}; do echo "login --username $1 --role $2 --password Wrong-one"; done | cloudhsm-cli interactive
+}
+
 # list_with FILTER: lists the users with a configuration that jq has changed.
 list_with() {
 	jq "$1" "$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg" >changed.cfg
