@@ -94,10 +94,12 @@ if get_option('record-errors')
 endif
 
 # embed.process(FILE, extra_args: NAME) is a source that defines the text of the file as a string.
-embed = generator(find_program('scripts/embed.sh'),
+embed_program = find_program('scripts/embed.sh')
+embed = generator(embed_program,
   arguments: ['@INPUT@', '@EXTRA_ARGS@'], output: '@PLAINNAME@.c', capture: true)
 
 subdir('packaging')
+subdir('scripts/migrate')
 subdir('src')
 subdir('cli')
 subdir('commands')
@@ -117,7 +119,7 @@ subdir('docs')
 install_data('share/estate.schema.json', 'share/estate.example.json', 'share/kms.example.json',
   'share/migration.example.json', 'share/network.example.json', 'share/quorum.example.json',
   install_dir: get_option('datadir') / 'localhsm')
-install_data('scripts/collect', 'scripts/migrate.sh', 'scripts/probe', 'scripts/sign-token',
+install_data('scripts/collect', 'scripts/probe', 'scripts/sign-token',
   install_dir: get_option('datadir') / 'localhsm', install_mode: 'rwxr-xr-x')
 install_subdir('scripts/runbooks', install_dir: get_option('datadir') / 'localhsm')
 if get_option('tests') != 'false'

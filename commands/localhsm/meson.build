@@ -71,7 +71,9 @@ sources = files(
   'set/show.c',
   'set/word.c',
 )
-sources += embed.process(root / 'scripts/migrate.sh', extra_args: 'migrate_sh')
+# A generator does not find a target of another folder.
+sources += custom_target(input: migrate_script, output: 'migrate.sh.c', capture: true,
+  command: [embed_program, '@INPUT@', 'migrate_sh'])
 sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 sources += embed.process(root / 'scripts/probe', extra_args: 'probe_sh')
 sources += embed.process('parity.sh', extra_args: 'parity_sh')

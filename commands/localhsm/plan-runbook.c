@@ -14,7 +14,7 @@
 #define PLAN_MODE 0666
 #define SCRIPT_MAX (1 << 20) /* bytes: no release has a longer one */
 
-/* The build makes these of scripts/migrate.sh and scripts/collect. */
+/* The build makes these of scripts/migrate and scripts/collect. */
 extern const char migrate_sh[], collect_sh[];
 
 enum runbook_contents { ABSENT, CURRENT, RELEASED, FOREIGN };

@@ -29,6 +29,7 @@ TIDY = ["clang-tidy", "--quiet",
 # Other versions lay out the same code differently.
 FORMAT_VERSION = 14
 SKIPPED = 77
+RUNBOOK_PARTS = "scripts/migrate/"
 OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if line and not line.startswith("#")}
 
 
@@ -92,8 +93,11 @@ def mandoc(build):
     return ["mandoc", "-T", "lint"], tree.files(".1", ".5", ".7", folders=[os.path.join(build, "man")])
 
 
-def shellcheck(_build):
-    return ["shellcheck", "--external-sources"], sorted(shell_scripts())
+def shellcheck(build):
+    """The parts of migrate.sh are no scripts by themselves, so it reads what the build has made of them."""
+    scripts = sorted(path for path in shell_scripts() if not path.startswith(RUNBOOK_PARTS))
+    return ["shellcheck", "--external-sources"], [*scripts, os.path.relpath(
+        os.path.join(build, RUNBOOK_PARTS, "migrate.sh"), tree.ROOT)]
 
 
 LINTERS = {linter.__name__.replace("_", "-"): linter

@@ -23,5 +23,6 @@ endforeach
 
 foreach linter : ['clang-format', 'clang-tidy', 'cppcheck', 'esbuild', 'flake8', 'mandoc', 'shellcheck']
   test('check-' + linter, python, args: [files('lint.py'), linter, meson.project_build_root()],
-    depends: linter == 'mandoc' ? man_pages : [], kwargs: static_check + {'suite': ['static', 'lint']})
+    depends: {'mandoc': man_pages, 'shellcheck': migrate_script}.get(linter, []),
+    kwargs: static_check + {'suite': ['static', 'lint']})
 endforeach

@@ -1,4 +1,4 @@
-"""What the tests of scripts/migrate.sh share: estates to migrate, a way to run it, and a judge of the outcome.
+"""What the tests of migrate.sh share: estates to migrate, a way to run it, and a judge of the outcome.
 
 The judge asks the clusters and KMS, and never reads the script's CSV.
 """

@@ -10,7 +10,8 @@ import lab
 from command import SCRIPT, PlanCase, Texts, routes, said
 from lab import ADMIN, ALICE, PASSWORD
 
-RELEASED = os.path.join(os.path.dirname(SCRIPT), "../tests/released/schema-10.tar.xz")
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
+RELEASED = os.path.join(ROOT, "tests/released/schema-10.tar.xz")
 AES = "key generate-symmetric aes --key-length-bytes 32 --label"
 PAIR = "key generate-asymmetric-pair ec --curve secp256r1"
 
@@ -110,7 +111,7 @@ class Description(ChangeCase):
 
     def test_a_runbook_takes_no_file_of_the_user(self):
         self.start()
-        with open(os.path.join(os.path.dirname(SCRIPT), "collect"), "rb") as file:
+        with open(os.path.join(ROOT, "scripts/collect"), "rb") as file:
             collect = file.read()
         os.mkdir(self.estate.path("book"))
         self.estate.write("book/collect", "mine")

@@ -13,7 +13,7 @@ import lists
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest
 from lists import CLUSTER
 
-SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../scripts/migrate.sh")
+SCRIPT = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "scripts", "migrate", "migrate.sh")
 ODD_LABELS = ['<script>alert("x")</script>', "=1+1", "a,b;\"c\"", "two\nlines", "\x1b[2Jgone", "`a|b`", "-x", "clé"]
 NO_USE = {"encrypt": False, "decrypt": False}
 

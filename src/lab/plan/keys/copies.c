@@ -1,4 +1,4 @@
-/* Finds the copy that a destination has of a key, as scripts/migrate.sh will recognize it. */
+/* Finds the copy that a destination has of a key, as migrate.sh will recognize it. */
 #include "lab/plan/private.h"
 
 #define NAMESAKE (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))

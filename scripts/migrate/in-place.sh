@@ -1,0 +1,43 @@
+### The migration in place [in-place]
+
+# No list shows a password. Only a key that its owner sees on every HSM proves that all of them took the login.
+name_uncompared_passwords() {
+	local user names=''
+	for user in $(users_of source admin) $(users_of source crypto-user); do
+		[[ ${role[source $user]} != admin && ${list_references[source $user]} ]] || names+=" $user"
+	done
+	say "The passwords of these users were not compared between the HSMs:$names. If an HSM has missed a change of" \
+		'one, the migration may bring the old password back. Unless you are sure, set them again first.'
+}
+
+await_migration() {
+	wait_until 'every HSM is replaced, which takes half an hour each' 900 is_settled source
+	$dry_run || [[ ${cluster[source state]} == ACTIVE && ${cluster[source type]} == "$hsm_type" ]] ||
+		die "AWS has reverted the migration:" \
+			"the cluster has ${cluster[source type]} (${cluster[source state]})." \
+			"${cluster[source message]:+${cluster[source message]} }Check the HSMs and the clients'" \
+			"versions, and run localhsm plan again"
+}
+
+migrate_in_place() {
+	is_resumed_in_place=$has_migrated
+	if ! $has_migrated; then
+		close_sessions
+		aws_change source cloudhsmv2 modify-cluster --cluster-id "${cluster_id[source]}" --hsm-type "$hsm_type" ||
+			die "the migration was refused: $cause"
+		$dry_run || pause 30
+		await_migration
+		has_migrated=true
+	fi
+	! $dry_run || return 0
+	cluster_option[destination]=${cluster_option[source]} cluster[destination active]=${cluster[source active]}
+	list_users destination || die "cloudhsm-cli cannot reach the migrated cluster: $cause"
+	note "A rollback is possible until ${cluster[source rollback]:-24 hours after the start}." \
+		"It loses later changes."
+}
+
+# The lists of the preflight stand for the source. After an interruption only the plan does.
+prove_keys_in_place() {
+	$dry_run || { can_log_in source "$owner" && check_login destination "$owner" && await_keys &&
+		in_parts 100 each_key prove_clone; }
+}

@@ -1,0 +1,135 @@
+### The run
+
+# each_owner ROUTES COMMAND: runs it with $owner, and that owner's keys on these routes as $batch.
+# If the command fails, so do the keys that are still pending.
+each_owner() {
+	local ref
+	for owner in "${owners[@]}"; do
+		batch=()
+		for ref in ${keys_of[$owner]}; do
+			[[ " $1 " != *" ${route[$ref]} "* || ${result[$ref]} != pending ]] || batch+=("$ref")
+		done
+		((${#batch[@]} > 0)) || continue
+		say "Keys of $owner"
+		: "${started:=$SECONDS}"
+		"$2" || each_key false
+		remove_temporary_keys
+		$dry_run || ((SECONDS - last_results < 60)) || write_results
+	done
+}
+
+# Keys may have come or changed during the run, and an HSM may have missed something.
+check_end_state() {
+	local ref user levels=Stop
+	[[ $kind != in-place ]] || levels=.
+	check_source_contents
+	if [[ $other_side ]]; then
+		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
+		check_agreement destination
+		for user in "${users[@]}"; do
+			[[ ${user_failure[create $user]} || ${is_disputed[destination $user]} == true ]] ||
+				! is_missing "$user" || fail_run "The destination now lacks $user."
+		done
+		for user in $(users_of destination crypto-user); do
+			[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
+			list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
+			for ref in ${keys_of[$user]}; do
+				[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
+					record "$ref" failed "${new_reference[$ref]} has left the destination"
+			done
+		done
+	fi
+	for ref in "${!drift[@]}"; do
+		[[ ${result[$ref]} != moved ]] || record "$ref" failed "after it was copied, ${drift[$ref]}"
+	done
+	report_findings "$levels" >&2 || fail_run 'The last check has findings, which are listed above.'
+}
+
+migrate() {
+	printf 'Proof of a key migration, %s\n' "$marker" >"$work/message"
+	remove_temporary_keys # of a killed run
+	case $kind in
+	in-place)
+		migrate_in_place
+		each_owner in-place prove_keys_in_place
+		;;
+	kms)
+		find_kms_keys
+		each_owner kms import_keys_of_owner
+		batch=("${references[@]}")
+		each_key follow_private_key
+		note 'KMS cannot export the keys, nor read what the cluster has encrypted with AES. Keep the source.'
+		;;
+	*)
+		prepare_destination
+		each_owner 'restore replicate' clone_keys_of_owner
+		each_owner 'wrap trusted-wrap pem' wrap_keys_of_owner
+		[[ ! ${planned[has trusted]} ]] ||
+			note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
+		;;
+	esac
+	$dry_run || save_lists check_end_state
+}
+
+conclude() {
+	repair_tries=2 makes_copy=false page=''
+	[[ $lists ]] || remove_temporary_keys
+	close_sessions
+	[[ ! $(saved extra-hsm) ]] ||
+		note "The source may still have the HSM that this script has added ($(saved extra-hsm))." \
+			"The next run removes it."
+	$dry_run || write_results || fail_run "Cannot write $csv."
+	summarize
+}
+
+# Runs at every exit except kill -9, even within a function that has redirected the output or changed IFS.
+finish() {
+	local status=$? IFS=$' \t\n'
+	trap '' INT TERM HUP
+	exec 1>&"$output_copy" 2>&"$errors_copy"
+	close_sessions
+	report_findings . >&2
+	# In a trap, a bare return gives the status from before the trap. In a subshell it does not.
+	! $has_begun || (conclude) || ((status != 0)) || status=1
+	clear_approval
+	[[ ! $work ]] || rm -rf "$work"
+	[[ ! $lock ]] || rm -f "$lock"
+	exit "$status"
+}
+
+main() {
+	work='' lock='' approval='' lists='' owner='' slot='' page='' extra_hsm='' other_side='' aws_output=''
+	marker='' queue_login='' sent_slot='' batch_process=''
+	has_begun=false has_failed=false has_migrated=false has_sessions=false reads_quotes=false
+	is_cluster_imagined=false is_resumed_in_place=false compares_material=true makes_copy=false
+	repair_tries=22 user_quorum=1 moving_keys=0 made_keys=0 progress=0 started='' last_progress=-5 last_results=0
+	read_options "$@"
+	check_options
+	directory=$(dirname -- "$(realpath -- "${BASH_SOURCE[0]}")")
+	plan=$directory/plan.json csv=$directory/result-$mode.csv
+	read_all_credentials
+	find_tools
+	"guard_$mode"
+
+	exec {output_copy}>&1 {errors_copy}>&2
+	trap finish EXIT
+	trap 'exit 130' INT TERM HUP
+	trap : PIPE
+	work=$(mktemp -d -t "$TAG.XXXXXXXXXX") && run_id=$(openssl rand -hex 4) || die 'cannot make a temporary directory'
+	read_plan
+	$reads_only || take_lock
+	preflight
+	judge_findings
+	if [[ $kind == @(clone|cluster) && ! ${usernames[destination]} ]]; then
+		configure_change
+		$dry_run || { check_destination_contents; check_planned_work; judge_findings; }
+	fi
+	close_sessions
+	has_begun=true
+
+	say "${mode^} run: from ${cluster_id[source]} to ${cluster_id[destination]:-$kind} in ${region[destination]}"
+	$dry_run || write_results || die "cannot write $csv"
+	migrate
+}
+
+main "$@"

@@ -1,0 +1,166 @@
+### Making the users of the destination [clone cluster]
+
+# password_change LOGIN PASSWORD WORD...: a command of an admin or of nobody, with a new password. A client that holds
+# its answers back gets the whole session at once, and the next list of users shows the outcome.
+password_change() {
+	local interactive=("$cli" interactive ${cluster_option[${1% *}]})
+	if $dry_run || $has_sessions; then
+		hsm_change "$1" "${@:3}" "--password=$2"
+	elif $allows_pipe && is_plain "$2" "${pin[$1]}"; then
+		printf '%s\n' ${pin[$1]:+"login --username ${1#* } --role admin --password=${pin[$1]#*:}"} \
+			"${*:3} --password=$2" quit | timeout "$ANSWER_TIMEOUT" "${interactive[@]}" >/dev/null 2>&1
+		return 0
+	else
+		say "cloudhsm-cli ${*:3} now asks for the new password. Type the one from the credentials"
+		answer=$([[ ! ${pin[$1]} ]] || export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=${pin[$1]}
+			"$cli" "${@:3}" ${cluster_option[${1% *}]} </dev/tty)
+		check_answer
+	fi
+}
+
+# is_missing USER: the plan puts the user on the destination, and not every HSM there has it yet.
+is_missing() {
+	[[ ${user_route[$1]} == @(create|replicate|restore) &&
+		"${is_whole[destination $1]} ${role[destination $1]}" != "true ${user_role[$1]}" ]]
+}
+
+# can_create USER ROLE
+can_create() {
+	local +x secret=${password[destination $1 $2]}
+	if [[ ! $secret ]]; then
+		refuse "the credentials have no line '$2 $1:PASSWORD'"
+	elif [[ ! $secret =~ ^[^:[:cntrl:]]{8,}$ ]] || (($(printf '%s' "$secret" | tr -d '\200-\277' | wc -c) > 32)); then
+		refuse 'a new password must have 8 to 32 characters, and no colon or tab.' \
+			'Give another in --destination-credentials'
+	elif has_refused_password "$1" "$2"; then
+		refuse 'the source has refused the password'
+	elif ! $has_sessions && ! { $allows_pipe && is_plain "$secret"; } && ! (: </dev/tty) 2>/dev/null; then
+		refuse "cloudhsm-cli must ask for the new password on a terminal, because $no_sessions." \
+			'Run the script on one'
+	fi
+}
+
+# service_quorum SIDE SERVICE: sets $value.
+service_quorum() {
+	value=1
+	[[ ! ${is_imagined[$1 admin]} ]] || return 0
+	run_cli "$1" quorum token-sign list-quorum-values || die "cannot read the $1: $cause"
+	[[ ! $answer =~ \"$2\":\ *([0-9]+) ]] || value=${BASH_REMATCH[1]}
+}
+
+# A replicated user keeps password and registration. But user replicate takes no approval, so a quorum rules it out.
+is_replicated() {
+	[[ $kind == *clone && ${user_route[$1]} != create ]] && ((user_quorum < 2))
+}
+
+# can_bring USER: what can be known before the destination exists.
+can_bring() {
+	[[ ${role[source $1]} ]] || refuse 'the source has no such user' || return
+	[[ ${role[destination $1]:-${user_role[$1]}} == "${user_role[$1]}" ]] ||
+		refuse 'the destination has a user of that name with another role' || return
+	if is_replicated "$1"; then can_log_in source "${admin[source]}"; else can_create "$1" "${user_role[$1]}"; fi
+}
+
+bring_user() {
+	local login="destination ${admin[destination]}" option=()
+	local who=(--username "${user_spelling[$1]}" --role "${user_role[$1]}")
+	if is_replicated "$1"; then
+		hsm_change "source ${admin[source]},$login" user replicate "${who[@]}" "${both_clusters[@]}"
+		return
+	elif ((user_quorum > 1)); then
+		find_approvers destination "$user_quorum" $(users_of destination admin) &&
+			approve $login "$user_quorum" "create the user $1" --service user || return
+		option=(--approval "$work/approved.json")
+	fi
+	password_change "$login" "${password[destination $1 ${user_role[$1]}]}" user create "${who[@]}" "${option[@]}"
+}
+
+# imagine_user USER [ROLE]
+imagine_user() {
+	usernames[destination]+=" $1" role[destination $1]=${2:-${user_role[$1]}} is_whole[destination $1]=true
+	is_locked[destination $1]=false is_imagined[destination $1]=true
+}
+
+# register_user USER KEY
+register_user() {
+	local token=$work/registration.json
+	hsm_change "destination $1" quorum token-sign generate --service registration --token "$token" || return
+	$dry_run || { run_openssl pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } || return
+	hsm_change "destination $1" user change-quorum token-sign register --public-key "$work/user.pub" \
+		--signed-token "$token"
+}
+
+# needs_registration USER: whom the source has registered for quorum, the destination should too.
+needs_registration() {
+	[[ ${is_registered[source $1]} == true && ${is_whole[destination $1]} == true &&
+		${is_registered[destination $1]} != true && ${user_route[$1]} != @(stays|undecided) ]]
+}
+
+# change_users create|register: fails while it finds work. A change that only some HSMs have taken is repeated.
+change_users() {
+	local user key busy=''
+	$dry_run || { reaches_every_hsm destination && list_users destination; } || return
+	for user in "${users[@]}"; do
+		[[ ! ${user_failure[$1 $user]} || ${is_disputed[destination $user]} == true ]] || continue
+		if [[ $1 == create ]]; then
+			is_missing "$user" || continue
+			can_bring "$user" && can_log_in destination "${admin[destination]}"
+		else
+			needs_registration "$user" || continue
+			find_signing_key destination "$user" && check_login destination "$user" &&
+				{ $has_sessions || refuse "$no_sessions"; }
+		fi || { user_failure[$1 $user]=$cause && continue; }
+		busy+=" $user" was_attempted+=" $1:$user"
+		save "user-$user" "$1"
+		if [[ $1 == create ]]; then bring_user "$user"; else register_user "$user" "$key"; fi &&
+			cause='the destination does not list the change'
+		user_failure[$1 $user]=$cause
+		$dry_run || continue
+		if [[ $1 == create ]]; then imagine_user "$user"; else is_registered[destination $user]=true; fi
+	done
+	[[ ! $busy ]] || refuse "not every HSM has the change of$busy"
+}
+
+provide_users() {
+	local user step was_attempted=''
+	service_quorum destination user
+	user_quorum=$value
+	for step in create register; do
+		until_seen 'every HSM has the users' change_users "$step" || fail_run "The users are not ready: $cause."
+	done
+	for user in "${users[@]}"; do
+		if is_missing "$user"; then
+			note "The user $user is not on the destination, or not on every HSM: ${user_failure[create $user]}."
+			[[ ${user_failure[create $user]} == *@(have no line|has no such user)* ]] || has_failed=true
+		elif ! $dry_run; then
+			user_failure[create $user]=''
+			! has_word "$was_attempted" "create:$user" || say "Made the user $user"
+			needs_registration "$user" || continue
+			note "$user must register for quorum on the destination with user change-quorum token-sign register" \
+				"(${user_failure[register $user]})."
+			! has_word "$was_attempted" "register:$user" || has_failed=true
+		fi
+	done
+}
+
+# What only the users themselves can restore, or what would have stood in the way of the migration.
+note_missing_protection() {
+	local user service wanted
+	for user in "${users[@]}"; do
+		[[ ${has_mfa[source $user]} != true || ! ${role[destination $user]} ||
+			( $kind == *clone && ${is_imagined[destination $user]} ) ||
+			${has_mfa[destination $user]} == true ]] ||
+			note "$user has no second factor on the destination. Set it with user change-mfa token-sign."
+	done
+	if [[ $kind == *cluster && ${cluster[source type]} != hsm1.medium ]] &&
+		run_cli source cluster mtls list-trust-anchors && [[ $answer == *certificate-reference* ]]; then
+		note 'The source has trust anchors for mTLS. Register them on the destination, and set the enforcement.'
+	fi
+	for service in user quorum cluster; do
+		service_quorum source "$service"
+		wanted=$value
+		((wanted < 2)) || { service_quorum destination "$service" && ((value >= wanted)); } ||
+			note "Last, run on the destination:" \
+				"quorum token-sign set-quorum-value --service $service --value $wanted"
+	done
+}

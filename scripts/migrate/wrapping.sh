@@ -1,0 +1,80 @@
+### Wrapping [clone cluster kms]
+
+# find_key_approvers SIDE REF: sets $quorum, and $approvers if there is one.
+find_key_approvers() {
+	setting "$1" "$2" manage-quorum
+	quorum=${value//[^0-9]/}
+	setting "$1" "$2" sharees
+	((quorum < 2)) || find_approvers "$1" "$quorum" "$owner" ${value//,/ }
+}
+
+# manage_key CALLBACK REF SIDE KEY APPROVAL_OPTION WORD...: submits a command that the quorum of KEY guards, if any.
+manage_key() {
+	local quorum
+	if [[ ${key_settings[$3 $4]} == *' manage-quorum='[01]' '* ]]; then
+		submit "$1" "$2" "$3 $owner" "${@:6}"
+	else
+		find_key_approvers "$3" "$4" &&
+			approve "$3" "$owner" "$quorum" "run '$6 $7' on key $4 of $owner" --service key-management \
+				--filter "key-reference=$4" || return
+		hsm_change "$3 $owner" "${@:6}" "$5" "$work/approved.json"
+		$1 "$2" $?
+	fi
+}
+
+# can_wrap REF: what can be known before anything is made for the key.
+can_wrap() {
+	local quorum
+	has_setting source "$1" extractable=true || refuse 'the key is not extractable. Run localhsm plan again' ||
+		return
+	has_setting source "$1" wrap-with-trusted=false || can_log_in source "${admin[source]}" || return
+	has_setting source "$1" manage-quorum=0 || find_key_approvers source "$1"
+}
+
+# An earlier run has proved the key, so its approvers need not come again.
+was_proved_with_approvals() {
+	[[ ${saved_reference[$1]} == "${new_reference[$1]}" && ${saved_proof[$1]} ]] &&
+		! has_setting source "$1" manage-quorum=0
+}
+
+# wrapped_data KEY: sets $value from the answer of key wrap, which must not be that for another key.
+wrapped_data() {
+	! member 'payload?key?reference' || [[ $value == "$1" ]] || refuse 'the answer is that for another key' || return
+	member 'wrapped?key?data' || refuse 'the answer has no wrapped key'
+}
+
+# take_wrapped SIDE KEY MECHANISM REF STATUS
+take_wrapped() {
+	(($5 == 0)) && wrapped_data "$2" || return
+	if [[ $3 == aes-zero-pad ]]; then witnessed[$1 $2]=$value; else exported[$4]=$value; fi
+}
+
+# wrap_key REF SIDE KEY WRAPPING_KEY MECHANISM [OPTION...]
+wrap_key() {
+	if has_setting "$2" "$3" wrap-with-trusted=true && ! has_setting "$2" "$4" trusted=true; then
+		can_log_in "$2" "${admin[$2]}" || return
+		until_seen 'the wrapping key is trusted' has_temporary_key "$2" "$4" trusted ||
+			refuse "the key has wrap-with-trusted, and its wrapping key did not become trusted: ${cause%.}." \
+				'If the next run says the same, rotate the key, or move it to a clone' || return
+	fi
+	manage_key "take_wrapped $2 $3 $5" "$1" "$2" "$3" --payload-approval key wrap "${@:5}" \
+		--payload-filter "key-reference=$3" --wrapping-filter "key-reference=$4"
+}
+
+# write_der FILE LINE...: the lines describe a sequence to openssl.
+write_der() {
+	printf '%s\n' 'asn1=SEQUENCE:all' '[all]' "${@:2}" >"$work/der.conf"
+	run_openssl asn1parse -genconf "$work/der.conf" -noout -out "$1"
+}
+
+# write_public_key REF: writes the public key that the source shows for an RSA or EC key to $work/public.der.
+write_public_key() {
+	local number=${key_material[source $1]% *} parameter=${key_material[source $1]#* } lines
+	case $parameter in
+	0x*) lines=('key=BITWRAP,SEQUENCE:rsa' '[rsa]' "n=INTEGER:$number" "e=INTEGER:$parameter" '[type]'
+		'a=OID:rsaEncryption' 'b=NULL') ;;
+	ed25519) lines=("key=FORMAT:HEX,BITSTRING:$number" '[type]' 'a=OID:1.3.101.112') ;;
+	*) lines=("key=FORMAT:HEX,BITSTRING:$number" '[type]' 'a=OID:id-ecPublicKey' "b=OID:$parameter") ;;
+	esac
+	write_der "$work/public.der" 'type=SEQUENCE:type' "${lines[@]}"
+}
