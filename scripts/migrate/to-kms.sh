@@ -65,26 +65,24 @@ call_kms() {
 		aws_change destination kms "$2" --key-id "${new_reference[$1]}" "${@:3}"
 }
 
-# import_material REF TIMES
+# import_material REF: AWS's guide asks for a new token and wrapping key for each import.
 import_material() {
-	local algorithm=RSA_AES_KEY_WRAP_SHA_256 mechanism=rsa-aes left failure
-	[[ ${key_kind[source $1]} != *secret-key ]] || algorithm=RSAES_OAEP_SHA_256 mechanism=rsa-oaep
-	call_kms "$1" get-parameters-for-import --wrapping-algorithm "$algorithm" --wrapping-key-spec "RSA_$rsa_bits" \
+	local ref=$1 algorithm=RSA_AES_KEY_WRAP_SHA_256 mechanism=rsa-aes status failure
+	[[ ${key_kind[source $ref]} != *secret-key ]] || algorithm=RSAES_OAEP_SHA_256 mechanism=rsa-oaep
+	call_kms "$ref" get-parameters-for-import --wrapping-algorithm "$algorithm" --wrapping-key-spec "RSA_$rsa_bits" \
 		--query '[ImportToken, PublicKey]' || return
 	$dry_run || decode "${answer%%$'\t'*}" "$work/import-token" || return
 	printf '%s\n' '-----BEGIN PUBLIC KEY-----' "${answer#*$'\t'}" '-----END PUBLIC KEY-----' | fold -w 64 \
 		>"$work/kms.pem"
 	import_wrapping_key kms || return
-	for ((left = $2; left > 0; left--)); do
-		exported[$1]=''
-		wrap_key "$1" source "$1" "${temporary[source kms]}" "$mechanism" "${OAEP[@]}" && flush &&
-			[[ ${exported[$1]} ]] && decode "${exported[$1]}" "$work/wrapped" || break
-		call_kms "$1" import-key-material --encrypted-key-material "fileb://$work/wrapped" \
-			--import-token "fileb://$work/import-token" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE || break
-	done
-	failure=$cause exported[$1]=''
+	exported[$ref]=''
+	wrap_key "$ref" source "$ref" "${temporary[source kms]}" "$mechanism" "${OAEP[@]}" && flush &&
+		[[ ${exported[$ref]} ]] && decode "${exported[$ref]}" "$work/wrapped" &&
+		call_kms "$ref" import-key-material --encrypted-key-material "fileb://$work/wrapped" \
+			--import-token "fileb://$work/import-token" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE
+	status=$? failure=$cause exported[$ref]=''
 	delete_temporary_key source "${temporary[source kms]}" # If this fails, the last sweep tries again.
-	((left == 0)) || refuse "$failure"
+	((status == 0)) || refuse "$failure"
 }
 
 move_key_to_kms() {
@@ -101,11 +99,12 @@ move_key_to_kms() {
 	else
 		imports=$((imports + 1)) # KMS takes only the same material again, so a second import proves the first.
 	fi
-	((imports == 0)) || import_material "$1" "$imports" || {
+	for (( ; imports > 0; imports--)); do
+		! import_material "$1" || continue
 		[[ ${kms_state[$1]} != PendingImport ]] ||
 			note "${new_reference[$1]} may lack the material of key $1. Run the script again, or delete that KMS key."
 		return 1
-	}
+	done
 	if [[ $how == 'public key' ]] && ! $dry_run; then
 		write_public_key "$1" && call_kms "$1" get-public-key --query PublicKey || return
 		[[ $answer == "$(base64 -w 0 "$work/public.der")" ]] || refuse 'the KMS key has another public key' || return

@@ -108,7 +108,8 @@ class KmsTest(SmallEstate):
         self.assertIn("cannot read the KMS key",
                       self.migrate_with_failures("describe-key", "AccessDeniedException", 99, status=1).stderr)
         self.migrate_with_failures("import-key-material", "ThrottlingException", 2)
-        self.assertEqual(self.count_calls("import-key-material"), 4)
+        self.assertEqual((self.count_calls("import-key-material"), self.count_calls("get-parameters-for-import")),
+                         (4, 2))
         self.assertMigrated()
 
     def test_a_throttled_create_key_is_repeated(self):

@@ -101,6 +101,7 @@ TESTED_IN = {
     **dict.fromkeys(["KMS_GRANT_PRINCIPAL", "KMS_RETIRE_BY_ID"], "aws/kms_grants.py"),
     **dict.fromkeys(["KMS_CONTEXT", "KMS_TAG_CHARACTERS", "KMS_IMPORTED_ROTATION_STATUS", "KMS_ED25519_DIGEST"],
                     "aws/kms_refusals.py"),
+    "KMS_USED_IMPORT_TOKEN": "aws/kms_crypto.py",
     **dict.fromkeys(["KMS_ROTATION_STATUS", "KMS_DISCONNECT_AGAIN"], "aws/kms_key_store.py"),
 
     # Java
