@@ -3,14 +3,17 @@
 
 usage: runbook.py [ROUNDS [KEYS...]]
 
-The keys are AES keys of 10 users. The run includes its preflight, proofs and final lists. The bare sessions make the
+The keys belong to 10 users. One estate has only AES keys. The mixed one has equal numbers of AES keys with blanks in
+their labels, HMAC keys and EC pairs. The run includes its preflight, proofs and final lists. The bare sessions make the
 same transport pair for each user, and check nothing. Memory is the greatest sum of the proportional set sizes of all
-processes of the run. Measure a build without sanitizers, on an idle machine.
+processes of the run. Measure a build without sanitizers, on an idle machine. On a busy one, only the ratio of the
+processor times has a meaning. LOCALHSM_TEST_ESTATES=mixed or AES chooses one estate.
 """
 
 import concurrent.futures
 import os
 import re
+import resource
 import shutil
 import statistics
 import sys
@@ -21,6 +24,15 @@ from lab import PASSWORD
 
 USERS = [f"user{number}" for number in range(10)]
 OAEP = "--hash-function sha256 --mgf mgf1-sha256"
+# For each estate, the commands that are repeated to fill it, and the types of the keys that each makes.
+ESTATES = {
+    "AES": {"key generate-symmetric aes --label {0} --key-length-bytes 32": ["aes"]},
+    "mixed": {
+        "key generate-symmetric aes --label 'data of {0}' --key-length-bytes 32": ["aes"],
+        "key generate-symmetric generic-secret --label mac-{0} --key-length-bytes 32 --attributes sign=true":
+            ["generic-secret"],
+        "key generate-asymmetric-pair ec --curve secp256r1 --public-label public-{0} --private-label private-{0} "
+        "--private-attributes sign=true": ["ec-public", "ec-private"]}}
 
 
 def session(estate, cluster, user, lines):
@@ -32,18 +44,20 @@ def session(estate, cluster, user, lines):
     return output
 
 
-def prepare(made, keys):
-    """Returns the estate, its two clusters, and the references of each user's keys."""
-    estate = lab.Estate(made, f"keys{keys}")
+def prepare(made, name, keys):
+    """Returns the estate, its two clusters, and the reference and type of each user's keys."""
+    estate = lab.Estate(made, f"{name}{keys}")
+    types = [each for made_types in ESTATES[name].values() for each in made_types]
+    repeats = keys // len(USERS) // len(types)
     estate.lab_command("set", "password-cost", "fast")
     source, destination = (estate.lab_command("up", "--admin-password", PASSWORD).data["cluster-id"] for _ in "12")
     references = {}
     for cluster in source, destination:
         estate.make_users(*USERS, cluster=cluster)
     for user in USERS:
-        references[user] = re.findall(r'"key-reference": "(\w+)"', session(estate, source, user, [
-            f"key generate-symmetric aes --label {user}-{number} --key-length-bytes 32"
-            for number in range(keys // len(USERS))]))
+        output = session(estate, source, user, [command.format(f"{user}-{number}") for number in range(repeats)
+                                                for command in ESTATES[name]])
+        references[user] = list(zip(re.findall(r'"key-reference": "(\w+)"', output), types * repeats))
     estate.write("people", f"admin admin:{PASSWORD}\n" + "".join(f"crypto-user {user}:{PASSWORD}\n" for user in USERS))
     estate.lab_command("plan", "--source-cluster-id", source, "--destination-cluster-id", destination, "--runbook",
                        "move")
@@ -51,9 +65,14 @@ def prepare(made, keys):
     return estate, source, destination, references
 
 
+def timed(function, *arguments):
+    """Elapsed seconds, the processor seconds of the programs, and the function's result."""
+    begin, used = time.perf_counter(), sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    result = function(*arguments)
+    return time.perf_counter() - begin, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used, result
+
+
 def bare(estate, source, destination, references):
-    """Seconds."""
-    begin = time.perf_counter()
     for user in USERS:
         session(estate, destination, user, [
             "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --public-label "
@@ -61,13 +80,15 @@ def bare(estate, source, destination, references):
             f"key generate-file --encoding pem --path out.pem --filter attr.label=out-{user}"])
         session(estate, source, user, [
             f"key import pem --path out.pem --label out-{user} --key-type-class rsa-public --attributes wrap=true"])
-        wrapped = re.findall(r'"wrapped.key.data": "(.+)"', session(estate, source, user, [
+        wrapped = iter(re.findall(r'"wrapped.key.data": "(.+)"', session(estate, source, user, [
+            f"key generate-file --encoding pem --path {reference}.pem --filter key-reference={reference}"
+            if its_type == "ec-public" else
             f"key wrap rsa-aes {OAEP} --payload-filter key-reference={reference} "
-            f"--wrapping-filter attr.label=out-{user}" for reference in references[user]]))
+            f"--wrapping-filter attr.label=out-{user}" for reference, its_type in references[user]])))
         session(estate, destination, user, [
-            f"key unwrap rsa-aes {OAEP} --filter attr.label=in --key-type-class aes --label {user}-{number} "
-            f"--data {data}" for number, data in enumerate(wrapped)])
-    return time.perf_counter() - begin
+            (f"key import pem --path {reference}.pem" if its_type == "ec-public" else
+             f"key unwrap rsa-aes {OAEP} --filter attr.label=in --data {next(wrapped)}")
+            + f" --key-type-class {its_type} --label {reference}" for reference, its_type in references[user]])
 
 
 def kilobytes(pid):
@@ -82,8 +103,8 @@ def kilobytes(pid):
 
 
 def runbook(estate):
-    """Seconds and megabytes."""
-    peak, begin = 0, time.perf_counter()
+    """Megabytes."""
+    peak = 0
     with concurrent.futures.ThreadPoolExecutor() as pool:
         running = pool.submit(estate.run, "localhsm", "run", "--", "sh", "-c",
                               "echo $$ >pid; exec bash move/migrate.sh --rehearsal --credentials people",
@@ -92,25 +113,31 @@ def runbook(estate):
             if os.path.exists(estate.path("pid")):
                 peak = max(peak, kilobytes(estate.read("pid").decode().strip() or "none"))
         running.result()
-    seconds = time.perf_counter() - begin
     shutil.rmtree(estate.path("move", "state"))
-    return seconds, peak / 1e3
+    return peak / 1e3
+
+
+def compare(made, name, keys, rounds):
+    estate, *clusters = prepare(made, name, keys)
+    ours, theirs = [], []
+    for _ in range(rounds):
+        estate.restore()
+        ours.append(timed(runbook, estate))
+        estate.restore()
+        theirs.append(timed(bare, estate, *clusters))
+    our, our_work, their, their_work = (statistics.median(run[column] for run in runs)
+                                        for runs in (ours, theirs) for column in (0, 1))
+    print(f"| {keys:,} {name} | {our:.1f} s | {their:.1f} s | {our / their:.1f} | {our_work:.1f} s | "
+          f"{their_work:.1f} s | {our_work / their_work:.1f} | {max(run[2] for run in ours):.0f} MB |", flush=True)
 
 
 def main(rounds="3", *sizes):
-    print("| Keys | `migrate.sh` | Per key | Bare sessions | Ratio | Memory |\n|" + " --- |" * 6, flush=True)
+    print("| Keys | `migrate.sh` | Bare sessions | Ratio | Processor | Bare sessions | Ratio | Memory |\n|"
+          + " --- |" * 8, flush=True)
     with lab.Lab() as made:
-        for keys in map(int, sizes or (400, 4000, 16600)):
-            estate, *clusters = prepare(made, keys)
-            ours, theirs = [], []
-            for _ in range(int(rounds)):
-                estate.restore()
-                ours.append(runbook(estate))
-                estate.restore()
-                theirs.append(bare(estate, *clusters))
-            our, their = statistics.median(seconds for seconds, _ in ours), statistics.median(theirs)
-            print(f"| {keys:,} | {our:.1f} s | {1000 * our / keys:.1f} ms | {their:.1f} s | {our / their:.1f} | "
-                  f"{max(megabytes for _, megabytes in ours):.0f} MB |", flush=True)
+        for name in os.environ.get("LOCALHSM_TEST_ESTATES", " ".join(ESTATES)).split():
+            for keys in map(int, sizes or (400, 4000, 16600)):
+                compare(made, name, keys, int(rounds))
 
 
 if __name__ == "__main__":
