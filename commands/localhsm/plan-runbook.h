@@ -13,8 +13,8 @@ struct plan;
 #define RUNBOOK_PLAN "plan.json"
 
 /*
- * Makes the directory if needed. It replaces the plan of an earlier runbook, and the script of an
- * earlier release, but no other file: ERR_PLAN. ERR_FILE_WRITE.
+ * Makes the directory if needed. It replaces the plan of an earlier runbook, and the scripts of
+ * another route or an earlier release, but no other file: ERR_PLAN. ERR_FILE_WRITE.
  */
 MUST_CHECK int runbook_write(const char *directory, const struct plan *plan,
     const struct file_owner *owner, struct error *err);

@@ -1,5 +1,7 @@
 ### Initializing and activating an unrelated cluster [cluster]
 
+routes+=(cluster)
+
 # The CA is kept outside of the saved progress: without its certificate no client can reach the cluster.
 make_ca() {
 	local folder=$directory/ca-$mode

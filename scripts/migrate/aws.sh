@@ -12,7 +12,9 @@ explain_failure() {
 
 # call_aws SIDE SERVICE OPERATION [OPTION...]: sets $answer, as text.
 call_aws() {
-	answer=$(aws "${@:2}" --region "${region[$1]}" --output "${aws_output:-text}" "${endpoint[@]}" \
+	local side=$1
+	[[ $4 == --generate-cli-skeleton ]] || allow "$READING_CALL" "${@:3}"
+	answer=$(aws "${@:2}" --region "${region[$side]}" --output "${aws_output:-text}" "${endpoint[@]}" \
 		2>"$work/errors" </dev/null) || explain_failure
 }
 

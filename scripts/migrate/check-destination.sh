@@ -125,3 +125,24 @@ check_existing_destination() {
 		check_client_for destination
 	fi
 }
+
+check_planned_users() {
+	local user
+	for user in "${users[@]}"; do
+		[[ $kind == new-cluster && $user != admin || $kind == @(clone|cluster) && ${usernames[destination]} ]] &&
+			is_missing "$user" || continue
+		can_bring "$user" || finding Warning 'These users cannot be made. The keys that they own or share will fail.' \
+			"$user: $cause"
+	done
+}
+
+check_destination() {
+	[[ $kind != *clone ]] || find_source_certificates
+	if [[ $kind == new-* ]]; then check_new_destination; else check_existing_destination; fi
+}
+
+# The rest of the preflight, for a destination that the client did not know. It changes only this host.
+check_added_destination() {
+	configure_change
+	$dry_run || { check_destination_contents; check_planned_work; judge_findings; }
+}

@@ -46,6 +46,7 @@ in_session() {
 # run_cli LOGIN WORD...: sets $answer. A single command does not show whether it or its login has failed: a list does.
 run_cli() {
 	local failure
+	allow "$READING_COMMAND" "${@:2}"
 	each_user "$1" can_log_in || return
 	if in_session "$@"; then
 		session_open "$1" && retry "$BUSY" session_ask "${@:2}"

@@ -19,8 +19,10 @@ network_advice() {
 configure() {
 	local permissions
 	! $dry_run || { show "$configure" "$@" && return; }
+	log "Change of this host: $(show "$configure" "$@")"
 	permissions=$(stat -c %a -- "$client_config" 2>/dev/null)
 	(umask 022 && exec "$configure" "$@" >/dev/null 2>"$work/errors" </dev/null) || explain_failure || return
+	log 'Result: done'
 	[[ ! $permissions || ! -O $client_config ]] || chmod "$permissions" -- "$client_config"
 }
 

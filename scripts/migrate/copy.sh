@@ -67,12 +67,12 @@ import_key() {
 	case ${key_kind[source $1]} in
 	*public-key) words=(import pem --path "$work/$1.pem") type+=-public ;;
 	generic-secret*)
-		words=(unwrap aes-zero-pad --data "${witnessed[source $1]}"
+		words=(unwrap aes-zero-pad "--data=${witnessed[source $1]}"
 			--filter "key-reference=${temporary[destination witness]}")
 		;;
 	*private-key) type+=-private ;&
 	*)
-		words=(unwrap rsa-aes "${OAEP[@]}" --data "${exported[$1]}"
+		words=(unwrap rsa-aes "${OAEP[@]}" "--data=${exported[$1]}"
 			--filter "key-reference=${temporary[destination transport]}")
 		;;
 	esac

@@ -16,6 +16,7 @@ report_findings() {
 		for name in "${findings[@]}"; do
 			[[ $name == "$level: "* ]] || continue
 			printf '%s' "$name${finding_subjects[$name]}"
+			log "$name${finding_subjects[$name]%$'\n'}"
 			[[ ! $level =~ ^($1) ]] || status=1
 		done
 	done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Moves the users and keys of an AWS CloudHSM cluster as plan.json in this directory says, and proves each key.
-# `localhsm plan --runbook DIR` writes both files, and collect. This script is the same for every plan.
+# `localhsm plan --runbook DIR` writes both files, and collect. This script is the same for every plan of a route.
 #
 # It has run only against the simulation, never against AWS. Read it, and rehearse it, before you use --real.
 #
@@ -33,14 +33,15 @@
 # key that the plan moves was proved and seen on every HSM, 2 for wrong usage, and 1 otherwise. After a failure or an
 # interruption, run the same command again: it finds what exists already, and makes nothing twice.
 #
+# Each run that may change something writes a log without secrets, rehearsal-TIME.log or real-TIME.log.
 # It deletes only what it has made: its own files, temporary keys, and the HSM that it adds to cause a backup.
 #
 # Passwords stay in variables, pipes and the environment of cloudhsm-cli. Do not put them into arguments, which all
 # users can read, or into here-documents and here-strings, which may be temporary files.
 #
 # Conventions: SIDE is "source" or "destination". LOGIN is "SIDE USER", two of those with a comma between them, or only
-# SIDE if nobody logs in. A function that fails returns 1 and leaves the reason in $cause. Only submit, the functions
-# whose names end in _change, and those that call them, change anything on a cluster or in AWS.
+# SIDE if nobody logs in. A function that fails returns 1 and leaves the reason in $cause. Whatever changes a
+# cluster or anything in AWS goes through the function "change", which refuses until the preflight is over.
 
 # shellcheck disable=SC2016 # programs of jq, and queries of aws
 # shellcheck disable=SC2015 # A && B || C means: if either fails
@@ -49,7 +50,7 @@
 # No -e, because one failed key must not stop the others. No -u, because bash 4.2 takes an empty array for unset.
 set +aeuvx -f -o pipefail
 umask 077
-export LC_ALL=C AWS_PAGER='' AWS_CLI_AUTO_PROMPT=off
+export LC_ALL=C TZ=UTC0 AWS_PAGER='' AWS_CLI_AUTO_PROMPT=off
 unset DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN CDPATH
 
 if ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] < 402)); then
@@ -75,7 +76,7 @@ declare -A password
 declare -A role has_mfa is_registered is_whole is_disputed is_locked login_style has_logged_in obstacle
 declare -A pin is_imagined leftovers
 # By "VIEW REFERENCE". VIEW is a SIDE, "SIDE-brief" for a list without details, or "plan". Labels are percent-encoded
-declare -A key_kind key_label key_material key_settings key_origin key_state witnessed
+declare -A key_kind key_label key_material key_settings key_origin key_state witnessed fingerprint
 # By the arguments of list_keys
 declare -A list_digest list_references
 # By "SIDE NAME": the references of the current owner's temporary keys
@@ -91,5 +92,5 @@ declare -A keys_of all_keys_of user_route user_role user_spelling user_protectio
 # By the slot of a session
 declare -A session_pid session_input session_output session_login
 declare -A is_found finding_subjects
-references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=()
+routes=() references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=()
 queue=() callbacks=() sent=() sent_callbacks=()

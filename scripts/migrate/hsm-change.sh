@@ -1,23 +1,33 @@
 ### Changes on the HSMs, singly and in batches [clone cluster kms]
 
-# hsm_change LOGIN WORD...: a dry run prints the command, and makes up its answer.
+# show_command LOGIN WORD...: sets $value to the command without passwords and wrapped keys, and $who to its user.
+show_command() {
+	local login=$1 words=("${@:2}")
+	who=nobody
+	[[ $login != *' '* ]] || who=${login##* }
+	words=("${words[@]/#--password=*/--password=PASSWORD}")
+	quote cloudhsm-cli "${words[@]/#--data=*/--data=DATA}" ${cluster_option[${login% *}]}
+}
+
+# hsm_change LOGIN WORD...: a dry run makes up the answer.
 hsm_change() {
-	$dry_run || { run_cli "$@"; return; }
-	local words=("${@:2}" ${cluster_option[${1% *}]}) user=nobody
-	each_user "$1" can_log_in || return
-	[[ $1 != *' '* ]] || user=${1##* }
-	printf '%s  # as %s\n' "$(show cloudhsm-cli "${words[@]/#--password=*/--password=PASSWORD}")" "$user"
-	answer='"key-reference": "NEW-KEY", "private_key": {"key-reference": "NEW-PRIVATE"}, "wrapped_key_data": "DATA"'
+	local login=$1 value who
+	each_user "$login" can_log_in || return
+	show_command "$@"
+	! $dry_run ||
+		answer='"key-reference": "NEW-KEY", "private_key": {"key-reference": "NEW-PRIVATE"}, "wrapped_key_data": "DATA"'
+	change "$who" "$value" run_cli "$@"
 }
 
 # submit CALLBACK REF LOGIN WORD...: runs a command for a key now, or with the next batch, and then CALLBACK REF STATUS.
 # A session goes on after an error. No command of a batch may therefore depend on another one in it.
 submit() {
-	local callback=$1 ref=$2 login=$3 makes_copy=false
+	local callback=$1 ref=$2 login=$3 makes_copy=false who
 	shift 3
 	if ! $dry_run && { [[ $login == "$queue_login" ]] || in_session "$login"; } && is_plain "$@"; then
 		[[ $login == "$queue_login" ]] || send_batch
-		queue_login=$login queue+=("$*") callbacks+=("$callback $ref")
+		show_command "$login" "$@"
+		queue_login=$login queue+=("$*") callbacks+=("$callback $ref") queue_user=$who queue_text+=$value$'\n'
 		((${#queue[@]} < BATCH_SIZE)) || send_batch
 	else
 		[[ $callback != take_copy ]] || makes_copy=true
@@ -34,11 +44,6 @@ exchange() {
 		-e '"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {].*'
 }
 
-await_batch() {
-	[[ ! $batch_process ]] || wait "$batch_process"
-	batch_process=''
-}
-
 # Sets $answers to those of the last batch. After a line "error:" they may be out of step, so none is believed.
 read_batch() {
 	local line answer='' slot=$sent_slot
@@ -50,21 +55,33 @@ read_batch() {
 	((${#answers[@]} == ${#sent[@]})) || session_close 0.1
 }
 
+start_batch() {
+	exchange "${sent[@]}" >"$work/batch" &
+	batch_process=$! sent_slot=$slot cause='the session of cloudhsm-cli gave no answer'
+}
+
 # Sends the queue, and calls the callbacks of the batch before while the HSMs work.
 send_batch() {
-	local commands=("${sent[@]}") to_call=("${sent_callbacks[@]}") login=$sent_login failure=$sent_failure answers=() i
+	local commands=("${sent[@]}") to_call=("${sent_callbacks[@]}") login=$sent_login failure=$sent_failure answers=()
+	local text=$queue_text first=$sent_number i status
 	[[ ! $sent_slot ]] || read_batch
-	sent=("${queue[@]}") sent_callbacks=("${callbacks[@]}") sent_login=$queue_login sent_slot='' queue=() callbacks=()
+	sent=("${queue[@]}") sent_callbacks=("${callbacks[@]}") sent_login=$queue_login sent_slot='' sent_number=''
+	queue=() callbacks=() queue_text=''
 	if ((${#sent[@]} > 0)) && each_user "$sent_login" can_log_in && session_open "$sent_login"; then
-		exchange "${sent[@]}" >"$work/batch" &
-		batch_process=$! sent_slot=$slot cause='the session of cloudhsm-cli gave no answer'
+		sent_number=$((changes + 1))
+		change "$queue_user" "$text" start_batch
 	fi
 	sent_failure=$cause
 	for i in "${!commands[@]}"; do
 		answer=${answers[i]:-'"data": "'${failure:-the session has lost step}\"}
-		check_answer || { [[ ${to_call[i]} != take_copy* && ( $cause =~ $BUSY || ! ${answers[i]}$failure ) ]] &&
-			run_cli "$login" ${commands[i]}; }
-		${to_call[i]} $? || record_failure "${to_call[i]##* }"
+		check_answer
+		status=$?
+		[[ ! $first ]] || log_result $((first + i)) "$status"
+		if ((status != 0)) && [[ ${to_call[i]} != take_copy* && ( $cause =~ $BUSY || ! ${answers[i]}$failure ) ]]; then
+			hsm_change "$login" ${commands[i]}
+			status=$?
+		fi
+		${to_call[i]} "$status" || record_failure "${to_call[i]##* }"
 	done
 }
 
@@ -79,4 +96,19 @@ flush() {
 take_doubt() {
 	doubt[$1]=''
 	(($2 == 0)) || doubt[$1]=$cause
+}
+
+# in_parts PERCENT COMMAND...: runs it for a part of $batch at a time. PERCENT is its share of the work on a key.
+in_parts() {
+	local all=("${batch[@]}") batch first size=$((10 * BATCH_SIZE)) left
+	$has_sessions && [[ $kind != kms ]] || size=10
+	for ((first = 0; first < ${#all[@]}; first += size)); do
+		batch=("${all[@]:first:size}")
+		"${@:2}"
+		progress=$((progress + $1 * ${#batch[@]}))
+		! $dry_run && ((SECONDS - last_progress >= 5)) || continue
+		last_progress=$SECONDS left=$(((SECONDS - started) * (100 * moving_keys - progress) / progress))
+		if ((left < 120)); then left+=' s'; else left="$((left / 60)) min"; fi
+		say "Progress: $((progress / moving_keys))% of $moving_keys keys, about $left left"
+	done
 }

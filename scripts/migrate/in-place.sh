@@ -1,5 +1,7 @@
 ### The migration in place [in-place]
 
+routes+=(in-place)
+
 # No list shows a password. Only a key that its owner sees on every HSM proves that all of them took the login.
 name_uncompared_passwords() {
 	local user names=''
@@ -19,7 +21,7 @@ await_migration() {
 			"versions, and run localhsm plan again"
 }
 
-migrate_in_place() {
+change_hsm_type() {
 	is_resumed_in_place=$has_migrated
 	if ! $has_migrated; then
 		close_sessions
@@ -38,6 +40,10 @@ migrate_in_place() {
 
 # The lists of the preflight stand for the source. After an interruption only the plan does.
 prove_keys_in_place() {
-	$dry_run || { can_log_in source "$owner" && check_login destination "$owner" && await_keys &&
-		in_parts 100 each_key prove_clone; }
+	$dry_run || { can_log_in source "$owner" && check_login destination "$owner" && await_keys && each_key prove_clone; }
+}
+
+migrate_in_place() {
+	change_hsm_type
+	each_owner in-place prove_keys_in_place
 }

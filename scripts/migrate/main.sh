@@ -13,32 +13,17 @@ each_owner() {
 		say "Keys of $owner"
 		: "${started:=$SECONDS}"
 		"$2" || each_key false
-		remove_temporary_keys
+		[[ $kind == in-place ]] || remove_temporary_keys
 		$dry_run || ((SECONDS - last_results < 60)) || write_results
 	done
 }
 
 # Keys may have come or changed during the run, and an HSM may have missed something.
 check_end_state() {
-	local ref user levels=Stop
+	local ref levels=Stop
 	[[ $kind != in-place ]] || levels=.
 	check_source_contents
-	if [[ $other_side ]]; then
-		list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
-		check_agreement destination
-		for user in "${users[@]}"; do
-			[[ ${user_failure[create $user]} || ${is_disputed[destination $user]} == true ]] ||
-				! is_missing "$user" || fail_run "The destination now lacks $user."
-		done
-		for user in $(users_of destination crypto-user); do
-			[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
-			list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
-			for ref in ${keys_of[$user]}; do
-				[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
-					record "$ref" failed "${new_reference[$ref]} has left the destination"
-			done
-		done
-	fi
+	[[ ! $other_side ]] || check_destination_again
 	for ref in "${!drift[@]}"; do
 		[[ ${result[$ref]} != moved ]] || record "$ref" failed "after it was copied, ${drift[$ref]}"
 	done
@@ -46,39 +31,24 @@ check_end_state() {
 }
 
 migrate() {
-	printf 'Proof of a key migration, %s\n' "$marker" >"$work/message"
-	remove_temporary_keys # of a killed run
 	case $kind in
-	in-place)
-		migrate_in_place
-		each_owner in-place prove_keys_in_place
-		;;
-	kms)
-		find_kms_keys
-		each_owner kms import_keys_of_owner
-		batch=("${references[@]}")
-		each_key follow_private_key
-		note 'KMS cannot export the keys, nor read what the cluster has encrypted with AES. Keep the source.'
-		;;
-	*)
-		prepare_destination
-		each_owner 'restore replicate' clone_keys_of_owner
-		each_owner 'wrap trusted-wrap pem' wrap_keys_of_owner
-		[[ ! ${planned[has trusted]} ]] ||
-			note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
-		;;
+	in-place) migrate_in_place ;;
+	kms) migrate_to_kms ;;
+	*) migrate_to_cluster ;;
 	esac
 	$dry_run || save_lists check_end_state
 }
 
 conclude() {
 	repair_tries=2 makes_copy=false page=''
-	[[ $lists ]] || remove_temporary_keys
+	[[ $lists || $kind == in-place ]] || remove_temporary_keys
 	close_sessions
 	[[ ! $(saved extra-hsm) ]] ||
 		note "The source may still have the HSM that this script has added ($(saved extra-hsm))." \
 			"The next run removes it."
 	$dry_run || write_results || fail_run "Cannot write $csv."
+	$is_log_whole || fail_run "Cannot write all of $log_file."
+	$dry_run || note "The log of this run is $log_file."
 	summarize
 }
 
@@ -91,7 +61,8 @@ finish() {
 	report_findings . >&2
 	# In a trap, a bare return gives the status from before the trap. In a subshell it does not.
 	! $has_begun || (conclude) || ((status != 0)) || status=1
-	clear_approval
+	log "Ended with the status $status"
+	[[ ! $approval ]] || clear_approval
 	[[ ! $work ]] || rm -rf "$work"
 	[[ ! $lock ]] || rm -f "$lock"
 	exit "$status"
@@ -99,13 +70,14 @@ finish() {
 
 main() {
 	work='' lock='' approval='' lists='' owner='' slot='' page='' extra_hsm='' other_side='' aws_output=''
-	marker='' queue_login='' sent_slot='' batch_process=''
+	marker='' queue_login='' queue_text='' sent_slot='' sent_number='' batch_process='' log_file=''
+	is_changing=false is_log_whole=true changes=0
 	has_begun=false has_failed=false has_migrated=false has_sessions=false reads_quotes=false
 	is_cluster_imagined=false is_resumed_in_place=false compares_material=true makes_copy=false
 	repair_tries=22 user_quorum=1 moving_keys=0 made_keys=0 progress=0 started='' last_progress=-5 last_results=0
 	read_options "$@"
 	check_options
-	directory=$(dirname -- "$(realpath -- "${BASH_SOURCE[0]}")")
+	script=$(realpath -- "${BASH_SOURCE[0]}") directory=${script%/*}
 	plan=$directory/plan.json csv=$directory/result-$mode.csv
 	read_all_credentials
 	find_tools
@@ -117,15 +89,13 @@ main() {
 	trap : PIPE
 	work=$(mktemp -d -t "$TAG.XXXXXXXXXX") && run_id=$(openssl rand -hex 4) || die 'cannot make a temporary directory'
 	read_plan
-	$reads_only || take_lock
+	$reads_only || { take_lock && open_log "$@"; }
 	preflight
 	judge_findings
-	if [[ $kind == @(clone|cluster) && ! ${usernames[destination]} ]]; then
-		configure_change
-		$dry_run || { check_destination_contents; check_planned_work; judge_findings; }
-	fi
+	[[ $kind != @(clone|cluster) || ${usernames[destination]} ]] || check_added_destination
 	close_sessions
 	has_begun=true
+	log 'The preflight is over'
 
 	say "${mode^} run: from ${cluster_id[source]} to ${cluster_id[destination]:-$kind} in ${region[destination]}"
 	$dry_run || write_results || die "cannot write $csv"

@@ -1,20 +1,34 @@
 ### Making the users of the destination [clone cluster]
 
-# password_change LOGIN PASSWORD WORD...: a command of an admin or of nobody, with a new password. A client that holds
-# its answers back gets the whole session at once, and the next list of users shows the outcome.
+# pipe_password LOGIN PASSWORD WORD...: a client that holds its answers back gets the whole session at once.
+pipe_password() {
+	local login=$1
+	printf '%s\n' ${pin[$login]:+"login --username ${login#* } --role admin --password=${pin[$login]#*:}"} \
+		"${*:3} --password=$2" quit |
+		timeout "$ANSWER_TIMEOUT" "$cli" interactive ${cluster_option[${login% *}]} >/dev/null 2>&1
+	answer=''
+	log 'The answer to this change is not read. The next list of users shows whether it was made'
+}
+
+# type_password LOGIN WORD...
+type_password() {
+	local login=$1
+	say "cloudhsm-cli ${*:2} now asks for the new password. Type the one from the credentials"
+	answer=$([[ ! ${pin[$login]} ]] || export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=${pin[$login]}
+		"$cli" "${@:2}" ${cluster_option[${login% *}]} </dev/tty)
+	check_answer
+}
+
+# password_change LOGIN PASSWORD WORD...: a command of an admin or of nobody, with a new password.
 password_change() {
-	local interactive=("$cli" interactive ${cluster_option[${1% *}]})
+	local +x login=$1 secret=$2 words=("${@:3}") value who
+	show_command "$login" "${words[@]}" --password=
 	if $dry_run || $has_sessions; then
-		hsm_change "$1" "${@:3}" "--password=$2"
-	elif $allows_pipe && is_plain "$2" "${pin[$1]}"; then
-		printf '%s\n' ${pin[$1]:+"login --username ${1#* } --role admin --password=${pin[$1]#*:}"} \
-			"${*:3} --password=$2" quit | timeout "$ANSWER_TIMEOUT" "${interactive[@]}" >/dev/null 2>&1
-		return 0
+		hsm_change "$login" "${words[@]}" "--password=$secret"
+	elif $allows_pipe && is_plain "$secret" "${pin[$login]}"; then
+		change "$who" "$value" pipe_password "$login" "$secret" "${words[@]}"
 	else
-		say "cloudhsm-cli ${*:3} now asks for the new password. Type the one from the credentials"
-		answer=$([[ ! ${pin[$1]} ]] || export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=${pin[$1]}
-			"$cli" "${@:3}" ${cluster_option[${1% *}]} </dev/tty)
-		check_answer
+		change "$who" "$value" type_password "$login" "${words[@]}"
 	fi
 }
 
@@ -62,14 +76,15 @@ can_bring() {
 }
 
 bring_user() {
-	local login="destination ${admin[destination]}" option=()
+	local login="destination ${admin[destination]}" option=() request
 	local who=(--username "${user_spelling[$1]}" --role "${user_role[$1]}")
 	if is_replicated "$1"; then
 		hsm_change "source ${admin[source]},$login" user replicate "${who[@]}" "${both_clusters[@]}"
 		return
 	elif ((user_quorum > 1)); then
+		request="Command: $(show cloudhsm-cli user create "${who[@]}" ${cluster_option[destination]})"
 		find_approvers destination "$user_quorum" $(users_of destination admin) &&
-			approve $login "$user_quorum" "create the user $1" --service user || return
+			approve $login "$user_quorum" "create the user $1"$'\n'"$request" --service user || return
 		option=(--approval "$work/approved.json")
 	fi
 	password_change "$login" "${password[destination $1 ${user_role[$1]}]}" user create "${who[@]}" "${option[@]}"

@@ -8,6 +8,7 @@ migrate_parts = files(
   'guards.sh',
   'credentials.sh',
   'state.sh',
+  'log.sh',
   'saved-keys.sh',
   'aws.sh',
   'waiting.sh',

@@ -103,8 +103,9 @@ read_plan() {
 	cluster_id=([source]=${planned[source id]} [destination]=${planned[destination id]})
 	region=([source]=${planned[source region]} [destination]=${planned[destination region]})
 	: "${hsm_count:=${planned[hsms]:-0}}"
-	{ has_word 'clone cluster new-clone new-cluster in-place kms' "$kind" && [[ $hsm_count =~ ^[0-9]+$ ]]; } ||
-		die "$plan has an unknown kind of destination"
+	has_word "${routes[*]}" "${kind#new-}" && [[ $hsm_count =~ ^[0-9]+$ ]] ||
+		die "$plan has a destination of the kind '$kind', and this script is for: ${routes[*]}." \
+			'Run localhsm plan --runbook again'
 	[[ $kind == new-* || ! $given_cluster$subnets ]] ||
 		usage_error '--destination-cluster-id and --subnet-ids are for a plan with a new cluster'
 	[[ $kind == new-clone || ! $given_backup ]] || usage_error '--backup-id is for a plan with a new clone'

@@ -1,5 +1,7 @@
 ### Replicating keys to a clone [clone]
 
+routes+=(clone)
+
 # replicate_key REF LOGIN VIEW: an admin's list does not show whether every HSM has the key.
 replicate_key() {
 	[[ ${key_kind[source$3 $1]} && ! ${drift[$1]} ]] || is_as_planned "$1" || return

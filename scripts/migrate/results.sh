@@ -7,7 +7,7 @@ record() {
 	if [[ $2 != moved ]]; then
 		warn "$1 ${shown_label[$1]}: $2: $3"
 	elif ! $dry_run; then
-		printf '%s\n' "  $1 -> ${new_reference[$1]} ${shown_label[$1]}: ${proof[$1]}"
+		say "  $1 -> ${new_reference[$1]} ${shown_label[$1]}: ${proof[$1]}"
 	fi
 }
 
@@ -32,22 +32,7 @@ each_key() {
 	for ref in "${batch[@]}"; do
 		[[ ${result[$ref]} != pending ]] || "$1" "$ref" "${@:2}" || record_failure "$ref"
 	done
-	flush
-}
-
-# in_parts PERCENT COMMAND...: runs it for a part of $batch at a time. PERCENT is its share of the work on a key.
-in_parts() {
-	local all=("${batch[@]}") batch first size=$((10 * BATCH_SIZE)) left
-	$has_sessions && [[ $kind != kms ]] || size=10
-	for ((first = 0; first < ${#all[@]}; first += size)); do
-		batch=("${all[@]:first:size}")
-		"${@:2}"
-		progress=$((progress + $1 * ${#batch[@]}))
-		! $dry_run && ((SECONDS - last_progress >= 5)) || continue
-		last_progress=$SECONDS left=$(((SECONDS - started) * (100 * moving_keys - progress) / progress))
-		if ((left < 120)); then left+=' s'; else left="$((left / 60)) min"; fi
-		say "Progress: $((progress / moving_keys))% of $moving_keys keys, about $left left"
-	done
+	((${#queue[@]} + ${#sent[@]} == 0)) || flush
 }
 
 write_results() {

@@ -20,6 +20,11 @@ session_start() {
 	session_input[$slot]=$input session_output[$slot]=$output
 }
 
+await_batch() {
+	[[ ! $batch_process ]] || wait "$batch_process"
+	batch_process=''
+}
+
 # session_close [SECONDS]: kills the client if it does not end in that time.
 session_close() {
 	local input=${session_input[$slot]} output=${session_output[$slot]}

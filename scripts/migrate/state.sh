@@ -1,16 +1,29 @@
 ### Files: the lock, and saved progress
 
+# find_files DIRECTORY PATTERN...: sets $files. This is the only place where the shell expands a pattern.
+find_files() {
+	local place=$1 patterns=("${@:2}") pattern file
+	files=()
+	set +f
+	for pattern in "${patterns[@]}"; do
+		for file in "$place"/$pattern; do
+			[[ ! -e $file ]] || files+=("$file")
+		done
+	done
+	set -f
+}
+
 # Each runner holds a FIFO open, and so do the commands that it has started. Opening a FIFO for writing without
 # blocking fails once all of them have ended, however they ended. The FIFO is named after its runner's $work.
 is_alone() {
-	local other
-	while IFS= read -r other; do
-		other=$directory/state/$other
-		[[ $other == */lock.* && $other != "$lock" && -p $other ]] || continue
+	local files other
+	find_files "$directory/state" 'lock.*'
+	for other in "${files[@]}"; do
+		[[ $other != "$lock" && -p $other ]] || continue
 		! dd if=/dev/null of="$other" oflag=nonblock conv=nocreat,notrunc 2>/dev/null || return 1
 		[[ ! -O ${work%.*}.${other##*.} ]] || rm -rf "${work%.*}.${other##*.}"
 		rm -f "$other"
-	done < <(ls "$directory/state")
+	done
 }
 
 take_lock() {
@@ -41,15 +54,19 @@ digest() {
 
 # A twin shares ids and references with its original, but not the cluster certificate. $marker therefore tells this
 # migration from every other: it names the saved progress, and marks what the script makes. No option changes it.
-# shellcheck disable=SC2012 # only names of this form count
 find_progress() {
+	local files name
 	source_identity=$(digest "${cluster_id[source]}" "${cluster[source certificate]}")
 	marker=$(digest "$source_identity" "$kind" "${cluster_id[destination]}" "${region[destination]}" \
 		"$hsm_type" "$hsm_mode")
 	state=$directory/state/$mode-$marker
 	$reads_only || mkdir -p "$state" || die "cannot make $state"
-	# Earlier plans in this directory had other markers.
-	own_markers=$marker$(ls "$directory/state" 2>/dev/null | sed -n "s/^$mode-\([0-9a-f]\{32\}\)$/|\1/p" | tr -d '\n')
+	# Earlier plans in this directory had other markers. A migration in place deletes no key, so it claims none.
+	own_markers=$marker
+	find_files "$directory/state" "$mode-*"
+	for name in "${files[@]}"; do
+		[[ $kind == in-place || ! $name =~ -([0-9a-f]{32})$ ]] || own_markers+=\|${BASH_REMATCH[1]}
+	done
 }
 
 # save NAME TEXT
@@ -60,7 +77,7 @@ save() {
 
 # saved NAME
 saved() {
-	[[ ! -f $state/$1 ]] || cat "$state/$1"
+	[[ ! -f $state/$1 ]] || printf '%s\n' "$(<"$state/$1")"
 }
 
 forget() {

@@ -46,10 +46,16 @@ make_temporary_key() {
 	done
 }
 
-# import_wrapping_key NAME: from $work/NAME.pem, into the source.
+# import_wrapping_key NAME: from $work/NAME.pem, into the source. Its fingerprint is the SHA-256 of its DER form.
 import_wrapping_key() {
-	make_temporary_key source "$1" key import pem --path "$work/$1.pem" --key-type-class rsa-public \
-		--attributes wrap=true
+	local name=$1 text sum=FINGERPRINT
+	if ! $dry_run; then
+		text=$(<"$work/$name.pem") text=${text#*KEY-----} text=${text%-----END*}
+		sum=$(printf '%s' "$text" | base64 -d -i | sha256sum) || refuse 'cannot read the transport key' || return
+		log "The next transport key of $owner has the fingerprint SHA-256 ${sum%% *}"
+	fi
+	make_temporary_key source "$name" key import pem --path "$work/$name.pem" --key-type-class rsa-public \
+		--attributes wrap=true && fingerprint[source ${temporary[source $name]}]=${sum%% *}
 }
 
 # once NAME COMMAND: an owner's temporary key is made at the first need. A failure counts for all keys that need it.

@@ -2,7 +2,7 @@
 
 prepare_destination() {
 	local user file=$directory/destination-$mode.txt
-	[[ ! $given_cluster$given_backup ]] || remove_extra_hsm # of a killed run
+	[[ $kind != *clone || ! $given_cluster$given_backup ]] || remove_extra_hsm # of a killed run
 	[[ ${cluster_id[destination]} ]] || create_cluster
 	$dry_run || [[ ${planned[kind]} != new-* || ( -e $file && ! $(<"$file") =~ ^cluster-[a-z0-9]+$ ) ]] ||
 		echo "${cluster_id[destination]}" >"$file"
@@ -26,4 +26,32 @@ prepare_destination() {
 	find_admin destination
 	provide_users
 	note_missing_protection
+}
+
+migrate_to_cluster() {
+	printf 'Proof of a key migration, %s\n' "$marker" >"$work/message"
+	remove_temporary_keys # of a killed run
+	prepare_destination
+	[[ $kind != *clone ]] || each_owner 'restore replicate' clone_keys_of_owner
+	each_owner 'wrap trusted-wrap pem' wrap_keys_of_owner
+	[[ ! ${planned[has trusted]} ]] ||
+		note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
+}
+
+check_destination_again() {
+	local user ref
+	list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
+	check_agreement destination
+	for user in "${users[@]}"; do
+		[[ ${user_failure[create $user]} || ${is_disputed[destination $user]} == true ]] ||
+			! is_missing "$user" || fail_run "The destination now lacks $user."
+	done
+	for user in $(users_of destination crypto-user); do
+		[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
+		list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
+		for ref in ${keys_of[$user]}; do
+			[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
+				record "$ref" failed "${new_reference[$ref]} has left the destination"
+		done
+	done
 }

@@ -1,5 +1,7 @@
 ### The migration to KMS [kms]
 
+routes+=(kms)
+
 # The description names the source key, so that a later run finds the KMS key without any saved progress.
 kms_description() {
 	echo "CloudHSM key $1 of ${cluster_id[source]} ($source_identity)"
@@ -126,4 +128,13 @@ follow_private_key() {
 		refuse "$private is not its private key" || return
 	new_reference[$1]=${new_reference[$private]} proof[$1]='public key'
 	record "$1" moved
+}
+
+migrate_to_kms() {
+	remove_temporary_keys # of a killed run
+	find_kms_keys
+	each_owner kms import_keys_of_owner
+	batch=("${references[@]}")
+	each_key follow_private_key
+	note 'KMS cannot export the keys, nor read what the cluster has encrypted with AES. Keep the source.'
 }

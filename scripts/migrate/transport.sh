@@ -15,7 +15,7 @@ make_witness() {
 	local witness=${temporary[source witness]}
 	hsm_change "source $owner" key wrap rsa-aes "${OAEP[@]}" --payload-filter "key-reference=$witness" \
 		--wrapping-filter "key-reference=${temporary[source transport]}" && wrapped_data "$witness" || return
-	make_temporary_key destination witness key unwrap rsa-aes "${OAEP[@]}" --data "$value" --key-type-class aes \
+	make_temporary_key destination witness key unwrap rsa-aes "${OAEP[@]}" "--data=$value" --key-type-class aes \
 		--filter "key-reference=${temporary[destination transport]}" \
 		--attributes wrap=true unwrap=true extractable=false || return
 	# From now on it is guarded as well as any key that it wraps.

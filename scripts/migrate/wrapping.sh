@@ -8,17 +8,36 @@ find_key_approvers() {
 	((quorum < 2)) || find_approvers "$1" "$quorum" "$owner" ${value//,/ }
 }
 
+# describe_request REF SIDE KEY WORD...: sets $request to what the approvers of the key are asked to allow.
+describe_request() {
+	local ref=$1 side=$2 key=$3 wrapping=${*: -1} value who target=${cluster_id[destination]:-KMS}
+	show_command "$side $owner" "${@:4}"
+	request="Key: $key ${shown_label[$ref]} of $owner, in ${cluster_id[$side]}"$'\n'"Command: $value"
+	wrapping=${wrapping#key-reference=}
+	if [[ ${fingerprint[$side $wrapping]} ]]; then
+		request+=$'\n'"Wrapping key: $wrapping, the transport key"
+	elif [[ $5 == wrap ]]; then
+		request+=$'\n'"Wrapping key: $wrapping, an AES key that left the source only under the transport key"
+		side=source wrapping=${temporary[source transport]}
+	else
+		return 0
+	fi
+	request+=" of $target in ${region[destination]}"
+	request+=$'\n'"Fingerprint of the transport key: SHA-256 ${fingerprint[$side $wrapping]}"
+}
+
 # manage_key CALLBACK REF SIDE KEY APPROVAL_OPTION WORD...: submits a command that the quorum of KEY guards, if any.
 manage_key() {
-	local quorum
-	if [[ ${key_settings[$3 $4]} == *' manage-quorum='[01]' '* ]]; then
-		submit "$1" "$2" "$3 $owner" "${@:6}"
+	local callback=$1 ref=$2 side=$3 key=$4 option=$5 words=("${@:6}") quorum request
+	if [[ ${key_settings[$side $key]} == *' manage-quorum='[01]' '* ]]; then
+		submit "$callback" "$ref" "$side $owner" "${words[@]}"
 	else
-		find_key_approvers "$3" "$4" &&
-			approve "$3" "$owner" "$quorum" "run '$6 $7' on key $4 of $owner" --service key-management \
-				--filter "key-reference=$4" || return
-		hsm_change "$3 $owner" "${@:6}" "$5" "$work/approved.json"
-		$1 "$2" $?
+		describe_request "$ref" "$side" "$key" "${words[@]}"
+		find_key_approvers "$side" "$key" &&
+			approve "$side" "$owner" "$quorum" "run '${words[*]:0:2}' on key $key of $owner"$'\n'"$request" \
+				--service key-management --filter "key-reference=$key" || return
+		hsm_change "$side $owner" "${words[@]}" "$option" "$work/approved.json"
+		$callback "$ref" $?
 	fi
 }
 

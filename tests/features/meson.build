@@ -45,6 +45,7 @@ feature_tests = {
   'migration/runbook_guards': ['long'],
   'migration/runbook_options': ['long'],
   'migration/runbook_preflight': ['long'],
+  'migration/runbook_review': [],
   'migration/runbook_safety': ['long'],
   'migration/runbook_walk': ['long'],
   'parity/command': ['thorough'],

@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """A runbook moves keys on each route, once. The other tests of the runbook are in the suite thorough."""
 
+import hashlib
 import random
+import re
 
 import lab
 from runbook_case import MOVING, REGION, SOURCE, Inventory, RunbookTest, login
+
+READING = (r"^$|^\S+ (--version|interactive|login|quit|(user|key) '?list|cluster hsm-info)|--generate-cli-skeleton|"
+           r"^\S+ (\S+ ){1,2}(describe-|list-|get-enforcement|get-public-key)")
 
 
 class RoutesTest(RunbookTest):
@@ -23,6 +28,20 @@ class RoutesTest(RunbookTest):
         output = self.migrate()
         self.assertMigrated()
         self.assertTrue(self.verify(output)["complete"])
+        self.assertLogged()
+
+    def assertLogged(self):
+        """The log has the tools, the digests, and each change that the programs got, with its result."""
+        log, = (path.read_text() for path in self.book.glob("rehearsal-*.log"))
+        self.assertRegex(log, r"\A(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ .*\n)+\Z")
+        for name in "migrate.sh", "plan.json":
+            self.assertIn(f"SHA-256 of {name}: {hashlib.sha256((self.book / name).read_bytes()).hexdigest()}", log)
+        self.assertRegex(log, r"(?s)bash \d.*cloudhsm-cli \d.*/aws: localhsm \d.*jq-\d.*OpenSSL \d.*status 0\n\Z")
+        changes = re.findall(r"Z Change (\d+)(?:, as \w+)?: (\S+ \S+ \S+)", log.partition("preflight is over")[2])
+        self.assertEqual([change for _, change in changes],
+                         [" ".join(call.split()[:3]) for call in self.calls if not re.search(READING, call)])
+        self.assertEqual(re.findall(r"Z Result (\d+): done", log), [number for number, _ in changes])
+        self.assertNotRegex(log, f"{lab.PASSWORD[:-1]}|[A-Za-z0-9+]{{70}}|--data=(?!DATA)")
 
     def test_to_an_unrelated_cluster(self):
         self.make_source()

@@ -2,6 +2,7 @@
 """migrate.sh keeps passwords secret, labels text, and the user's things whole, and it waits for approvers."""
 
 import concurrent.futures
+import hashlib
 import os
 import pathlib
 import random
@@ -189,12 +190,25 @@ class ApprovalTest(SmallEstate):
             while not running.done() and not (token.exists() and token.stat().st_size):
                 time.sleep(0.05)
             second = self.migrate(status=None)
+            request = (token.parent / "request.txt").read_text()
+            signed = token.read_bytes()
+            transport, = (key for key in self.keys(self.other).values() if key["attributes"]["class"] == "public-key")
+            self.on_other("user2", "key", "generate-file", "--encoding", "pem", "--path", "transport.pem", "--filter",
+                          f"key-reference={transport['key-reference']}")
             for name in ("user0", "user2"):
                 signing.openssl("pkeyutl", "-sign", "-inkey", f"{self.estate.home}/user-keys/{SOURCE}/{name}.pem",
                                 "-pkeyopt",
                                 "digest:sha256", "-in", str(token), "-out", str(token.parent / f"{name}.sig"))
             self.assertIn("user0 must register for quorum", running.result().stdout)
         self.assertIn("another run", second.stderr)
+        fingerprint = hashlib.sha256(signing.openssl("pkey", "-pubin", "-outform", "DER",
+                                                     data=self.estate.read("transport.pem"))).hexdigest()
+        logs = "".join(path.read_text() for path in self.book.glob("rehearsal-*.log"))
+        for text in (f'"guarded" of user2, in {SOURCE}', "key wrap rsa-aes", f"transport key of {self.other}",
+                     f"SHA-256 {fingerprint}", f"Token: {signed.hex()}"):
+            for place in request, running.result().stdout, logs:
+                self.assertIn(text, place)
+        self.assertIn("Signed by: user2 user0", logs)
         self.assertEqual([key["key-info"] for key in self.keys(self.other).values()],
                          [self.before[self.plan["keys"][0]["key-reference"]]["key-info"]])
 

@@ -7,11 +7,11 @@ import os
 import tarfile
 
 import lab
-from command import SCRIPT, PlanCase, Texts, routes, said
+from command import PlanCase, Texts, routes, said, script_of
 from lab import ADMIN, ALICE, PASSWORD
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
-RELEASED = os.path.join(ROOT, "tests/released/schema-10.tar.xz")
+RELEASED = os.path.join(ROOT, "tests/released/version-0.3.0.tar.xz")
 AES = "key generate-symmetric aes --key-length-bytes 32 --label"
 PAIR = "key generate-asymmetric-pair ec --curve secp256r1"
 
@@ -126,15 +126,16 @@ class Description(ChangeCase):
     def test_a_released_runbook_is_replaced_unless_it_was_edited(self):
         self.start()
         with tarfile.open(RELEASED) as archive:
-            released = archive.extractfile("migration/work/first/migrate.sh").read()
+            released, collect = (archive.extractfile(f"migration/work/first/{name}").read()
+                                 for name in ("migrate.sh", "collect"))
         os.mkdir(self.estate.path("book"))
+        self.estate.write("book/collect", collect)
         self.estate.write("book/plan.json", "{}")
         self.estate.write("book/migrate.sh", released + b"# mine\n")
         self.assertIn("Move it away", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
         self.estate.write("book/migrate.sh", released)
         plan = self.to("kms", "--runbook", "book")
-        with open(SCRIPT, "rb") as file:
-            self.assertEqual(self.estate.read("book/migrate.sh"), file.read())
+        self.assertEqual(self.estate.read("book/migrate.sh"), script_of(plan))
         self.assertEqual(json.loads(self.estate.read("book/plan.json")), plan)
 
     def test_a_long_plan_is_whole(self):

@@ -7,6 +7,7 @@ import html.parser
 import io
 import json
 import os
+import re
 
 import lab
 import lists
@@ -16,6 +17,15 @@ from lists import CLUSTER
 SCRIPT = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "scripts", "migrate", "migrate.sh")
 ODD_LABELS = ['<script>alert("x")</script>', "=1+1", "a,b;\"c\"", "two\nlines", "\x1b[2Jgone", "`a|b`", "-x", "clé"]
 NO_USE = {"encrypt": False, "decrypt": False}
+
+
+def script_of(plan):
+    """The parts of the whole script whose titles name the plan's route, or none."""
+    route = plan["destination"]["kind"].removeprefix("new-").encode()
+    with open(SCRIPT, "rb") as file:
+        parts = re.split(b"^(?=### )", file.read(), flags=re.M)
+    return b"".join(part for part in parts
+                    if not (named := re.match(rb".*\[(.*)\]", part)) or route in named[1].split())
 
 
 def secret(kind, length, **attributes):
@@ -357,11 +367,13 @@ class Output(PlanCase):
         self.plan(self.estate, "--to", "cluster", "--region", "ap-south-1", "--runbook", "book")
         self.assertEqual(contents(), before)
 
-    def test_runbook_has_the_plan_and_always_the_same_script(self):
+    def test_runbook_has_the_plan_and_the_script_of_its_route(self):
+        self.plan(self.estate, "--to", "kms", "--runbook", "new/book")
         with open(SCRIPT, "rb") as file:
-            script = file.read()
+            self.estate.write("new/book/migrate.sh", file.read())
         for target in ("kms", "cluster"):
             plan = self.plan(self.estate, "--to", target, "--runbook", "new/book")
+            script = script_of(plan)
             self.assertEqual(json.loads(self.estate.read("new/book/plan.json")), plan)
             self.assertEqual(self.estate.read("new/book/migrate.sh"), script)
         self.estate.write("new/book/migrate.sh", script + b"# mine\n")

@@ -57,10 +57,12 @@ int plan_write_file(const struct plan *plan, struct file_draft *draft, struct er
 
 bool plan_is_released_script(const struct bytes *script)
 {
-	/* The SHA-256 of migrate.sh in each release. */
+	/* The SHA-256 of migrate.sh in each release, and then of collect. */
 	static const char *const released[] = {
 	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
 	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
+	    "aab8d5be707e1a77306597d0f052d5c6a681b5aee1296e39f1ffacde3379bfeb",
+	    "4454e05bc37964a79ff9512ba8b770a8443a364c15ff41a4ad31aa9d470af401",
 	};
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	struct error ignored = ERROR_INIT;
