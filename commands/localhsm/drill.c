@@ -18,6 +18,8 @@
 #include "lab/workspace.h"
 #include "lab/apply.h"
 #include "lab/movement.h"
+#include "localhsm/config.h"
+#include "localhsm/host-places.h"
 #include "localhsm/journal.h"
 #include "localhsm/snapshot.h"
 
@@ -89,7 +91,9 @@ static const struct option_spec options[] = {
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text = "10m for a clean run; for a trial, 10s more than ten times the clean run's",
+	.default_text =
+	    "10m for a clean run; for a trial, 10s more than ten times the clean run's, "
+	    "plus its longest sleep of up to a minute",
 	.help = "End a run after this time, like 90s or 10m. A bare number counts seconds"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
@@ -123,18 +127,38 @@ static int check(const struct args *args, struct error *err)
 	return read_timeout(args, &seconds, err);
 }
 
-/* *path stays NULL if the user has no estate. */
-static int save_own_estate(struct app *app, const struct scratch *scratch, char buffer[PATH_MAX],
-    const char **path, struct error *err)
+/* The client host that cloudhsm-cli finds, with the CA file that it borrows from the prefix. */
+static int copy_own_client(struct host *host, const struct scratch *scratch, struct error *err)
 {
-	int rc = host_find(&app->host, HOME_MAKE, err);
+	const struct home *home = &host->home;
+	char path[PATH_MAX];
+	char *shared = home->prefix ? path_join(home->prefix, CONFIG_CA_FILE) : NULL;
+	struct bytes text = BYTES_INIT;
+	int rc =
+	    drill_copy_client(home->client, home_is_own(home), scratch->path, &host->ports, err);
 
-	if (rc == 0)
-		rc = host_open_estate(&app->host, false, err);
+	(void)workspace_path(scratch, TRIAL_ESTATE "/client/" CONFIG_CA_FILE, path);
+	if (rc == 0 && shared && home_is_own(home) && file_exists_in(home->client, "etc") &&
+	    !file_exists(path) && file_read_regular(shared, CONFIG_CA_FILE_MAX, &text, NULL) == 0)
+		rc = file_write(path, text.data, text.len, 0600, NULL, err);
+	bytes_done(&text);
+	free(shared);
+	return rc;
+}
+
+/* start stays as it is if the user has no estate. */
+static int save_own_estate(struct app *app, const struct scratch *scratch, char buffer[PATH_MAX],
+    struct fresh_contents *start, struct error *err)
+{
+	int rc = host_open_estate(&app->host, false, err);
+
 	if (rc == 0) {
-		*path = workspace_path(scratch, "snapshot", buffer);
-		rc = snapshot_save(app->host.estate, *path, false, NULL, err);
+		start->snapshot = workspace_path(scratch, "snapshot", buffer);
+		start->has_users_client = true;
+		rc = snapshot_save(app->host.estate, start->snapshot, false, NULL, err);
 	}
+	if (rc == 0)
+		rc = copy_own_client(&app->host, scratch, err);
 	host_close(&app->host);
 	if (rc != ERR_ESTATE_MISSING)
 		return rc;
@@ -163,7 +187,7 @@ static int make_start(struct command_context *context, const struct scratch *scr
 	int rc = 0;
 
 	if (!start.snapshot && !start.plan)
-		rc = save_own_estate(app, scratch, path, &start.snapshot, err);
+		rc = save_own_estate(app, scratch, path, &start, err);
 	app->host.ports.trial = &no_faults;
 	if (rc == 0)
 		rc = run_make_estate(context, scratch, &start, err);
@@ -194,7 +218,8 @@ static void say_lines(struct command_context *context, const struct bytes *lines
 }
 
 static int run_trials(struct command_context *context, const struct args *args,
-    const struct scratch *scratch, struct drill *drill, struct error *err)
+    const struct scratch *scratch, const struct bytes *places, struct drill *drill,
+    struct error *err)
 {
 	struct app *app = context->app;
 	struct bytes explanation = BYTES_INIT;
@@ -202,6 +227,7 @@ static int run_trials(struct command_context *context, const struct args *args,
 	struct drill_request request = {
 	    .program = realpath("/proc/self/exe", program),
 	    .workspace = scratch->path,
+	    .places = places,
 	    .ports = &app->host.ports,
 	    .jobs = (unsigned)args_number(args, OPT_JOBS, count_processors()),
 	    .tries_all = args_has(args, OPT_ALL),
@@ -281,6 +307,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	    .is_strict = true};
 	struct error failure = ERROR_INIT;
 	struct scratch scratch = {NULL};
+	struct bytes places = BYTES_INIT;
 	struct drill drill = {.n_trials = 0};
 	int rc = app_export_password(app, err);
 
@@ -292,6 +319,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	interrupt_hold(&app->host.ports);
 	rc = workspace_make(&scratch, getenv, err);
 	if (rc == 0)
+		rc = host_list_places(&app->host, &places, err);
+	if (rc == 0)
 		rc = make_start(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
 	/* Each run has a namespace of its own inside this one, but its warnings are not shown. */
@@ -300,7 +329,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	app->host.ports.context = context;
 	app->host.ports.progress = app_show_progress;
 	if (rc == 0)
-		rc = run_trials(context, args, &scratch, &drill, err);
+		rc = run_trials(context, args, &scratch, &places, &drill, err);
+	bytes_done(&places);
 	if (workspace_remove(&scratch, &failure) != 0)
 		context_warn(context, failure.text);
 	if (rc == 0)
@@ -314,9 +344,11 @@ const struct command command_drill = {
     .summary = "Find the faults and guesses that break a script",
     .description =
 	"Runs the command many times from one estate, and compares the ends. Write -- before the "
-	"command. Each run is in strict mode, on a copy of that estate. It has its own client "
-	"host, no way to AWS, and no input. It also has its own copy of the current directory. "
-	"Files outside of that directory are shared by all runs, and are not restored.\n\n"
+	"command. Each run is in strict mode, on a copy of that estate. It has no way to "
+	"AWS, and its own copies of your client host and of the current directory. Files elsewhere "
+	"are shared by all runs, and are not restored: see localhsm-environment(7). Standard "
+	"input, unless it is a terminal, is read when a run asks for it, and given to every "
+	"run.\n\n"
 	"Two clean runs come first. They must succeed and end alike. Then each trial gives one "
 	"change one fault: an HSM is away (unreachable), refuses (refuses) or loses the write "
 	"(lost-write); the answer is lost (lost-answer); the request is throttled beyond the "

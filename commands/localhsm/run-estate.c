@@ -2,6 +2,8 @@
 #include "commands/localhsm/run-estate.h"
 
 #include "base/error.h"
+#include "base/pool.h"
+#include "base/sandbox.h"
 #include "base/trial.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
@@ -9,12 +11,18 @@
 #include "commands/localhsm/environment.h"
 #include "lab/workspace.h"
 #include "lab/apply.h"
+#include "lab/cover.h"
+#include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/share.h"
 #include "localhsm/snapshot.h"
 
+#include <errno.h>
+#include <linux/capability.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 /* Programs that make clusters may choose another client host than those that use them. */
 static bool has_one_client(const struct host *host)
@@ -57,16 +65,36 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 	return rc == 0 ? environment_set("LOCALHSM_HOME", host->home.estate, err) : rc;
 }
 
-static int load(struct command_context *context, const char *path, struct error *err)
+/* A library of the user may use the file of cloudhsm-cli, and must still do so in strict mode. */
+static int keep_client(struct command_context *context, struct error *err)
+{
+	struct app *app = context->app;
+	struct error ignored = ERROR_INIT;
+	bool is_configured;
+	int rc;
+
+	if (config_state_at(app->host.home.client) != CONFIG_CONFIGURED)
+		return client_host_configure(context, app, &is_configured, err);
+	/* If the file is invalid, the programs that need it say so. */
+	if (estate_is_strict(app->host.estate) || host_edit_config(&app->host, &ignored) != 0)
+		return 0;
+	rc = config_share(app->host.config, err);
+	return rc == 0 ? host_save_config(&app->host, err) : rc;
+}
+
+static int load(
+    struct command_context *context, const struct fresh_contents *fresh, struct error *err)
 {
 	struct app *app = context->app;
 	struct snapshot_contents contents;
 	bool is_configured;
 	int rc = snapshot_load(
-	    app->host.home.estate, path, false, NULL, &app->host.ports, &contents, err);
+	    app->host.home.estate, fresh->snapshot, false, NULL, &app->host.ports, &contents, err);
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
+	if (rc == 0 && fresh->has_users_client)
+		return keep_client(context, err);
 	return rc == 0 ? client_host_configure(context, app, &is_configured, err) : rc;
 }
 
@@ -86,15 +114,18 @@ static int apply(struct app *app, const struct fresh_contents *contents, struct 
 	return rc;
 }
 
-static int choose_home(struct host *host, const struct scratch *scratch, struct error *err)
+static int choose_home(
+    struct host *host, const struct scratch *scratch, bool has_users_client, struct error *err)
 {
 	char path[PATH_MAX];
 	/* The drill copies the estate from here for each trial. */
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
 	/* These name a configuration and an appliance of the user's estate. */
-	(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
-	(void)unsetenv("LOCALHSM_LUNA");
+	if (!has_users_client) {
+		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
+		(void)unsetenv("LOCALHSM_LUNA");
+	}
 	if (rc == 0)
 		rc = environment_set("LOCALHSM_HOME", host->home.estate, err);
 	return rc == 0 ? environment_set("LOCALHSM_CLIENT", host->home.client, err) : rc;
@@ -104,10 +135,10 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
     const struct fresh_contents *contents, struct error *err)
 {
 	struct app *app = context->app;
-	int rc = choose_home(&app->host, scratch, err);
+	int rc = choose_home(&app->host, scratch, contents->has_users_client, err);
 
 	if (rc == 0 && contents->snapshot)
-		rc = load(context, contents->snapshot, err);
+		rc = load(context, contents, err);
 	if (rc == 0)
 		rc = host_open_estate(&app->host, true, err);
 	if (rc == 0)
@@ -119,4 +150,55 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	/* The configurations that it would renew do not exist here. */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;
+}
+
+/* Without the right to mount, the description alone protects the places. */
+static int cover_places(
+    const struct scratch *scratch, const struct bytes *places, struct error *err)
+{
+	const char *const needed[] = {scratch->path, "/proc/self/exe"};
+	struct pool pool = {.failed = false};
+	struct covers covers;
+	int rc;
+
+	covers_find(&pool, places, needed, ARRAY_LENGTH(needed), &covers);
+	rc = pool_check(&pool, err);
+	if (rc == 0 && covers.count > 0 && covers_unshare())
+		(void)!covers_mount(&covers, scratch->path);
+	pool_done(&pool);
+	return rc;
+}
+
+/*
+ * A new user namespace has given this process all capabilities. Its descendants have none, and may
+ * see its descriptors in /proc only after it has given them up.
+ */
+static void drop_capabilities(void)
+{
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
+
+	if (geteuid() == 0 || syscall(SYS_capget, &header, sets) != 0)
+		return;
+	for (size_t i = 0; i < ARRAY_LENGTH(sets); i++) {
+		sets[i].permitted &= sets[i].inheritable;
+		sets[i].effective &= sets[i].inheritable;
+	}
+	(void)syscall(SYS_capset, &header, sets);
+}
+
+int run_hide_places(const struct scratch *scratch, const struct bytes *places, struct error *err)
+{
+	/* A trial already refuses more than this run would. */
+	const bool is_new = places && !sandbox_variable(TRIAL_DIRECTORY);
+	const char *directory = is_new ? scratch->path : sandbox_value("directory");
+	const int rc = is_new ? cover_places(scratch, places, err) : 0;
+
+	if (rc != 0 || !directory)
+		return rc;
+	drop_capabilities();
+	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_keep(directory))
+		return error_raisef(
+		    err, ERR_RUN, "Cannot hide your estate from the command: %s", strerror(errno));
+	return 0;
 }

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+struct bytes;
 struct command_context;
 struct error;
 struct host;
@@ -18,6 +19,8 @@ struct fresh_contents {
 	const char *plan_path;
 	struct lab_plan *plan; /* applied after the snapshot is loaded */
 	bool is_strict;
+	/* The directory has a copy of the user's client host, and the snapshot is the user's. */
+	bool has_users_client;
 };
 
 /* Both functions leave the estate open in the host, and name it in the environment. */
@@ -27,5 +30,13 @@ MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct erro
 /* Makes an estate and its client host in the scratch directory. */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);
+
+/*
+ * After network_guard, with one thread: keeps the descendants of this process away from the user's
+ * places (base/sandbox.h), with mounts where it may make them. places is NULL if the run has no
+ * temporary estate: a sandbox in which it runs then goes on. ERR_RUN, ERR_MEMORY.
+ */
+MUST_CHECK int run_hide_places(
+    const struct scratch *scratch, const struct bytes *places, struct error *err);
 
 #endif

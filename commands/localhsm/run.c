@@ -1,6 +1,7 @@
 /* run: a command that finds the simulation in place of AWS. */
 #include "commands/localhsm/commands.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/guess.h"
 #include "cli/args.h"
@@ -13,6 +14,7 @@
 #include "lab/workspace.h"
 #include "lab/apply.h"
 #include "lab/run.h"
+#include "localhsm/host-places.h"
 #include "localhsm/server.h"
 
 #include <stdlib.h>
@@ -73,6 +75,7 @@ struct run {
 	struct command_context *context;
 	const struct args *args;
 	struct fresh_contents contents;
+	struct bytes places; /* of the user, if the estate is temporary */
 	struct scratch scratch;
 	struct child child;
 };
@@ -88,14 +91,19 @@ static void warn_of_empty_estate(const struct run *run)
 		    "turns this warning off");
 }
 
+static bool is_temporary(const struct run *run)
+{
+	return args_has(run->args, OPT_FRESH) || run->contents.plan_path ||
+	       run->contents.snapshot || run->contents.is_strict;
+}
+
 static int prepare_estate(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
 	int rc;
 
 	warn_of_empty_estate(run);
-	if (args_has(run->args, OPT_FRESH) || run->contents.plan || run->contents.snapshot ||
-	    run->contents.is_strict)
+	if (is_temporary(run))
 		rc = run_make_estate(run->context, &run->scratch, &run->contents, err);
 	else
 		rc = run_use_estate(&app->host, args_has(run->args, OPT_NETWORK), err);
@@ -126,6 +134,8 @@ static int prepare(struct run *run, struct error *err)
 	interrupt_hold(&app->host.ports);
 	app->host.ports.progress = NULL;
 	rc = workspace_make(&run->scratch, getenv, err);
+	if (rc == 0 && is_temporary(run))
+		rc = host_list_places(&app->host, &run->places, err);
 	if (rc == 0)
 		rc = prepare_estate(run, err);
 	child_block_signals();
@@ -140,6 +150,8 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = network_guard(run->context,
 		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, err);
+	if (rc == 0)
+		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
 	return rc;
 }
 
@@ -234,6 +246,7 @@ static int run_command(struct command_context *context, const struct args *args,
 	int rc = prepare(&run, &failure);
 
 	lab_plan_free(run.contents.plan);
+	bytes_done(&run.places);
 	if (rc == 0)
 		rc = serve_command(&run, &failure);
 	if (rc != 0)
@@ -265,7 +278,9 @@ const struct command command_run = {
 	"not against hostile code: the command can read your files.\n\n"
 	"The command uses your estate, which is created if it does not exist. With --fresh, "
 	"--apply, --snapshot or --strict it gets a temporary estate and client host instead, with "
-	"fast password checks. A snapshot is loaded before a file is applied. A shared estate "
+	"fast password checks. Yours are then hidden, also from programs that clear their "
+	"environment: see localhsm-environment(7). A snapshot is loaded before a file is applied. "
+	"A shared estate "
 	"needs --network, unless its database is reached by a Unix socket.\n\n"
 	"Where the behaviour of AWS is not known, localhsm guesses. With --guess, the programs, "
 	"the "

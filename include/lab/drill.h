@@ -96,6 +96,8 @@ struct drill {
 	size_t n_skipped;       /* changes that have no trial, because the default is a sample */
 	unsigned limit_seconds; /* after which a run was ended */
 	unsigned clean_milliseconds; /* of a clean run */
+	bool has_mounts; /* each run had a mount namespace, with its copies over the user's files */
+	bool has_input;  /* the runs read the drill's standard input */
 };
 void drill_done(struct drill *drill);
 
@@ -105,6 +107,7 @@ struct drill_request {
 	const char *program; /* the path of localhsm */
 	/* A directory that is the drill's own. Its subdirectory estate has the start, closed. */
 	const char *workspace;
+	const struct bytes *places; /* of the user: see base/sandbox.h */
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
@@ -112,6 +115,12 @@ struct drill_request {
 	unsigned limit_seconds;  /* of a run; 0: a multiple of the clean run's time */
 	uint64_t copy_megabytes; /* the most that the current directory may hold */
 };
+/*
+ * Copies the files of a client host, without its logs, to the start in the workspace. Of one that
+ * is_own to an estate it copies all, and of another only etc. ERR_RUN.
+ */
+MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
+    const struct ports *ports, struct error *err);
 /*
  * Runs the drill in child processes, so the caller must have one thread. ERR_RUN if the command
  * cannot be drilled: explanation then gets lines for the user, if there are any. ERR_INTERRUPTED.

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/leniency.h"
+#include "base/sandbox.h"
 
 #include <assert.h>
 #include <stdatomic.h>
@@ -78,7 +79,7 @@ const char *guess_page(enum guess_id id)
 
 static enum guess_id read_variable(void)
 {
-	const char *name = secure_getenv(GUESS_VARIABLE);
+	const char *name = sandbox_variable(GUESS_VARIABLE);
 	const int id = name ? guess_find_line(name, strlen(name)) : -1;
 
 	return id >= 0 && id < GUESS_COUNT && guesses[id].other ? (enum guess_id)id : GUESS_COUNT;

@@ -23,6 +23,7 @@ sources = files(
   'redact.c',
   'region.c',
   'reword.c',
+  'sandbox.c',
   'secret.c',
   'sentence.c',
   'source.c',

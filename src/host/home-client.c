@@ -2,6 +2,7 @@
 #include "host/home-private.h"
 
 #include "base/error.h"
+#include "base/sandbox.h"
 #include "localhsm/config.h"
 
 #include <errno.h>
@@ -54,6 +55,16 @@ static const char *choose_client(const struct home *home, enum home_use use)
 		   : home->own;
 }
 
+char *home_find_prefix(host_prefix_fn *find_prefix)
+{
+	char *prefix = find_prefix ? find_prefix() : NULL;
+
+	if (!prefix || has_client(prefix))
+		return prefix;
+	free(prefix);
+	return NULL;
+}
+
 int home_find_client(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err)
 {
@@ -62,11 +73,7 @@ int home_find_client(
 	home->own = path_join(home->estate, "client");
 	if (!home->own)
 		return error_raise(err, ERR_MEMORY);
-	home->prefix = find_prefix ? find_prefix() : NULL;
-	if (home->prefix && !has_client(home->prefix)) {
-		free(home->prefix);
-		home->prefix = NULL;
-	}
+	home->prefix = sandbox_state() == SANDBOX_NONE ? home_find_prefix(find_prefix) : NULL;
 	home->client = named ? home_resolve(named) : strdup(choose_client(home, use));
 	if (home->client)
 		return 0;
@@ -109,5 +116,5 @@ int home_complete(const struct home *home, struct config *config, struct error *
 		return config_set_fallbacks(config, NULL, home->own, err);
 	if (home->prefix && home_is_own(home))
 		return config_set_fallbacks(config, home->prefix, NULL, err);
-	return 0;
+	return home_fit_log(config, err);
 }

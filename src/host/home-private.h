@@ -21,8 +21,9 @@ void home_explain(const struct home *home, struct error *err);
 #define HOME_VARIABLE "LOCALHSM_HOME"
 #define STATE_VARIABLE "XDG_STATE_HOME"
 #define CLIENT_VARIABLE "LOCALHSM_CLIENT"
-/* The estate's directory below $XDG_STATE_HOME. */
+/* The estate's directory below $XDG_STATE_HOME, and below $HOME. */
 #define BELOW_STATE "localhsm"
+#define BELOW_HOME ".local/state/" BELOW_STATE
 
 /* home.c */
 /* The value of a variable; NULL if it is not set or empty. */
@@ -36,9 +37,22 @@ bool home_read_id(const char *text, unsigned *number);
  */
 char *home_resolve(const char *path);
 
-/* home-client.c: sets client, own and prefix. estate is set. */
+/* home-client.c */
+/* The prefix in fresh memory, or NULL if it is no client host. find_prefix may be NULL. */
+char *home_find_prefix(host_prefix_fn *find_prefix);
+/* Sets client, own and prefix. estate is set. */
 MUST_CHECK int home_find_client(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
+
+/* home-sandbox.c: for a process under a drill, or under run with a temporary estate. */
+/* ERR_RUN if the process cannot tell which places it may use. */
+MUST_CHECK int home_check_sandbox_access(struct error *err);
+/* The estate to use in place of the usual one, which may be NULL; NULL if the usual one stays. */
+const char *home_sandbox_estate(const char *usual);
+/* Calls the places of the sandbox by their own names, and refuses those of the user. ERR_RUN. */
+MUST_CHECK int home_fit_sandbox(struct home *home, struct error *err);
+/* Moves a log on a client host of the user to that of the sandbox. ERR_MEMORY. */
+MUST_CHECK int home_fit_log(struct config *config, struct error *err);
 
 /* home-sudo.c: ERR_SUDO_DROPPED, with the command line that keeps the variables. */
 MUST_CHECK int home_check_sudo(const struct home *home, struct error *err);
@@ -58,10 +72,7 @@ void host_log_copies(struct host *host);
 void host_ensure_log(struct host *host, const char *config_file);
 void host_close_log(struct host *host);
 
-/*
- * trial.c: once the home is known. In a trial of the drill it sets that port, and refuses a home
- * outside of the trial's directory, which it then forgets. ERR_RUN.
- */
-MUST_CHECK int host_join_trial(struct host *host, struct error *err);
+/* trial.c: once the home is known. In a trial of the drill it sets that port. */
+void host_join_trial(struct host *host);
 
 #endif

@@ -108,21 +108,34 @@ static int find_named_estate(struct home *home, const char *named, struct error 
 	return 0;
 }
 
-static int find_estate(struct home *home, const struct caller *caller, struct error *err)
+static int find_usual_estate(struct home *home, const struct caller *caller)
 {
-	const char *named = home_variable(HOME_VARIABLE), *state = home_variable(STATE_VARIABLE);
+	const char *state = home_variable(STATE_VARIABLE);
 	const char *dir = caller->home ? caller->home : home_variable("HOME");
 
-	if (named)
-		return find_named_estate(home, named, err);
 	/* The XDG Base Directory Specification: a relative path here is to be ignored. */
 	if (state && state[0] == '/')
 		home->estate = path_join(state, BELOW_STATE);
 	else if (dir && dir[0] == '/')
-		home->estate = path_join(dir, ".local/state/" BELOW_STATE);
+		home->estate = path_join(dir, BELOW_HOME);
 	else
-		return error_raise(err, ERR_HOME_UNKNOWN);
-	return home->estate ? 0 : error_raise(err, ERR_MEMORY);
+		return ERR_HOME_UNKNOWN;
+	return home->estate ? 0 : ERR_MEMORY;
+}
+
+static int find_estate(struct home *home, const struct caller *caller, struct error *err)
+{
+	const char *named = home_variable(HOME_VARIABLE);
+	const int rc = named ? 0 : find_usual_estate(home, caller);
+
+	if (rc == ERR_MEMORY)
+		return error_raise(err, ERR_MEMORY);
+	if (!named)
+		named = home_sandbox_estate(home->estate);
+	if (!named)
+		return rc == 0 ? 0 : error_raise(err, ERR_HOME_UNKNOWN);
+	free(home->estate);
+	return find_named_estate(home, named, err);
 }
 
 int home_find(struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err)
@@ -133,12 +146,16 @@ int home_find(struct home *home, host_prefix_fn *find_prefix, enum home_use use,
 	*home = (struct home){.has_owner = caller.home != NULL,
 	    .owner = caller.owner,
 	    .everybody = {.user = geteuid(), .group = getegid(), .for_all = true}};
-	rc = find_estate(home, &caller, err);
+	rc = home_check_sandbox_access(err);
+	if (rc == 0)
+		rc = find_estate(home, &caller, err);
 	free(caller.home);
 	if (rc == 0)
 		rc = home_find_client(home, find_prefix, use, err);
 	if (rc == 0)
 		rc = home_check_sudo(home, err);
+	if (rc == 0)
+		rc = home_fit_sandbox(home, err);
 	if (rc != 0)
 		home_done(home);
 	return rc;

@@ -64,22 +64,29 @@ int host_find(struct host *host, enum home_use use, struct error *err)
 {
 	int rc = host->home.estate ? 0 : home_find(&host->home, host->find_prefix, use, err);
 
-	return rc == 0 ? host_join_trial(host, err) : rc;
+	if (rc == 0)
+		host_join_trial(host);
+	return rc;
 }
 
 int host_choose(struct host *host, const char *directory, struct error *err)
 {
 	struct home *home = &host->home;
+	int rc = home_check_sandbox_access(err);
 
+	if (rc != 0)
+		return rc;
 	home->estate = home_resolve(directory);
 	if (!home->estate)
 		return error_raise(err, ERR_HOME_UNUSABLE, directory, strerror(errno));
 	home->own = path_join(home->estate, "client");
 	home->client = home->own ? strdup(home->own) : NULL;
-	if (home->client)
-		return host_join_trial(host, err);
-	home_done(home);
-	return error_raise(err, ERR_MEMORY);
+	rc = home->client ? home_fit_sandbox(home, err) : error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		host_join_trial(host);
+	else
+		home_done(home);
+	return rc;
 }
 
 int host_open_estate(struct host *host, bool create, struct error *err)

@@ -5,6 +5,7 @@ sources = files(
   'home.c',
   'home-access.c',
   'home-client.c',
+  'home-sandbox.c',
   'home-sudo.c',
   'host.c',
   'luna.c',

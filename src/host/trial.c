@@ -1,8 +1,8 @@
 /* Counts the changes of a trial, across its processes, and says which one meets the fault. */
 #include "base/trial.h"
 
-#include "base/error.h"
 #include "base/files.h"
+#include "base/sandbox.h"
 #include "host/home-private.h"
 
 #include <errno.h>
@@ -20,7 +20,7 @@
 /* Returns the size of the file with these bytes, or 0. The drill has made it. */
 static off_t append(const char *name, const char *bytes, size_t len)
 {
-	const char *directory = secure_getenv(TRIAL_DIRECTORY);
+	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
 	char path[PATH_MAX];
 	off_t size = 0;
 	int file = -1;
@@ -37,7 +37,7 @@ static off_t append(const char *name, const char *bytes, size_t len)
 
 static void begin_change(struct trial_change *change)
 {
-	const char *target = secure_getenv(TRIAL_TARGET);
+	const char *target = sandbox_variable(TRIAL_TARGET);
 	const char *kind = target ? strchr(target, ' ') : NULL;
 	const size_t len = strlen(change->kind);
 	char *rest;
@@ -61,7 +61,7 @@ static void begin_change(struct trial_change *change)
  */
 static void kill_trial(void)
 {
-	const char *target = secure_getenv(TRIAL_TARGET);
+	const char *target = sandbox_variable(TRIAL_TARGET);
 	const long group = target ? strtol(target, NULL, 10) : 0;
 
 	if (group > 1 && group <= INT_MAX && kill((pid_t)-group, SIGKILL) == 0)
@@ -91,24 +91,13 @@ static void begin_elsewhere(struct trial_change *change)
 	change->fault = TRIAL_NO_FAULT;
 }
 
-int host_join_trial(struct host *host, struct error *err)
+void host_join_trial(struct host *host)
 {
 	static const struct trial_port own = {begin_change, end_change};
 	static const struct trial_port other = {begin_elsewhere, end_change};
-	const char *directory = secure_getenv(TRIAL_DIRECTORY), *estate;
-	struct home *home = &host->home;
+	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
+	const char *estate = directory ? path_within(directory, host->home.estate) : NULL;
 
-	if (!directory)
-		return 0;
-	estate = path_within(directory, home->estate);
-	if (estate && path_within(directory, home->client)) {
-		host->ports.trial = strcmp(estate, "/" TRIAL_ESTATE) == 0 ? &own : &other;
-		return 0;
-	}
-	error_raisef(err, ERR_RUN,
-	    "A command under localhsm drill must not use %s. Leave LOCALHSM_HOME and "
-	    "LOCALHSM_CLIENT as the drill has set them",
-	    estate ? home->client : home->estate);
-	home_done(home);
-	return ERR_RUN;
+	if (directory)
+		host->ports.trial = estate && strcmp(estate, "/" TRIAL_ESTATE) == 0 ? &own : &other;
 }

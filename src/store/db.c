@@ -2,12 +2,21 @@
 #include "store/db.h"
 
 #include "base/error.h"
+#include "base/sandbox.h"
+#include "base/trial.h"
 #include "store/driver.h"
 
 #include <stdlib.h>
 
 int db_new(const struct db_place *place, struct db **db, struct error *err)
 {
+	/* No mount hides a database, and each way to one leads through here. */
+	if (place->address && sandbox_variable(TRIAL_DIRECTORY)) {
+		sandbox_report_refusal();
+		return error_raise(err, ERR_RUN,
+		    "A command under localhsm drill must not use a shared estate. Join it before "
+		    "the drill, which then gives each run a copy");
+	}
 	return (place->address ? &postgres_driver : &sqlite_driver)->make(place, db, err);
 }
 

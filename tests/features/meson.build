@@ -27,6 +27,7 @@ feature_tests = {
   'config/volume': [],
   'document/verdicts': [],
   'drill/command': [],
+  'drill/isolation': ['thorough'],
   'drill/verdicts': ['long'],
   'key/absence': [],
   'key/capacity': ['long'],

@@ -17,6 +17,7 @@ import subprocess
 import unittest
 
 import lab
+import namespaces
 import postgres
 import tables
 from lab import ADMIN, PASSWORD
@@ -339,6 +340,24 @@ class SharingTest(lab.LabTest):
         self.assertIn(self.name, self.first.lab_command("run", "--network", "--", "localhsm", "status").stdout)
         for words in ["--fresh"], ["--snapshot", snapshot]:
             self.assertNotIn("shared", self.first.lab_command("run", *words, "--", "localhsm", "status").data)
+
+    def test_a_drill_never_reaches_the_database(self):
+        self.make_shared()
+        state = self.first.path("..", "state")
+        os.mkdir(state)
+        os.symlink(self.first.home, state + "/localhsm")
+        create = f"cloudhsm-cli user create --username carol --role crypto-user --password '{PASSWORD}'"
+        bare = f"env -u LOCALHSM_HOME -u LOCALHSM_CLIENT -u LOCALHSM_TRIAL XDG_STATE_HOME={state}"
+        for machine in namespaces.MACHINES.values():
+            self.first.run(*machine, "localhsm", "drill", "--fail-on", "never", "--only", "user-create:1:throttled",
+                           "--", "sh", "-c", f"{bare} {create}", env=ADMIN, check=True)
+            self.first.run(*machine, "localhsm", "run", "--fresh", "--", "sh", "-c", f"{bare} {create}", env=ADMIN)
+        self.first.shell(f"cp -r {self.first.home} {state}/copy")
+        for script in ("localhsm destroy --yes; localhsm join team.json",
+                       f'rm "$LOCALHSM_HOME"/estate.*; cp {state}/copy/* "$LOCALHSM_HOME"'):
+            result = self.first.run("localhsm", "drill", "--", "sh", "-c", f"{script}; {create}", env=ADMIN)
+            self.assertIn("must not use a shared estate", result.stdout + result.stderr)
+        self.assertUsers(self.first)
 
     def test_examples_of_the_manual(self):
         commands = {command.path: command for command in tables.programs()["localhsm"][0]}

@@ -229,6 +229,7 @@ class Namer:
     ]
     VALUES = [
         ("pem", transcript.KINDS["pem"]),
+        ("protection", transcript.KINDS["protection"]),
         ("serial", r'(?<="serial-number": ")[^"]+'),
         ("serial", r"(?<=Serial Number        :).+"),
         ("hash", r"^[0-9a-f]{64}$"),

@@ -1,5 +1,5 @@
 /* Gives each trial its own copy of the estate and of the current directory. */
-#include "lab/drill/private.h"
+#include "lab/drill/isolation.h"
 
 #include "base/files.h"
 #include "base/ports.h"
@@ -16,12 +16,15 @@
 #include <unistd.h>
 
 #define BLOCK 4096 /* what the smallest file or directory counts for */
-#define CONFIG_MAX ((size_t)1 << 20)
 
 struct copy {
-	const struct setup *setup;
+	const struct ports *ports;
 	const char *root;
-	uint64_t megabytes, bytes;
+	const char *left_out;        /* a path, or NULL */
+	const struct covers *covers; /* more that is left out, or NULL */
+	/* A linked file is copied, because it may be rewritten. An unreadable one is left out. */
+	bool is_client;
+	uint64_t megabytes, bytes; /* megabytes: the limit, or 0 for none */
 	struct error *err;
 };
 
@@ -40,7 +43,7 @@ static int refuse(const char *path, struct error *err)
 static bool copy_file(const char *from, const char *to, const struct stat *status)
 {
 	const struct timespec times[] = {status->st_atim, status->st_mtim};
-	const int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	const int in = open(from, O_RDONLY | O_CLOEXEC);
 	const int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	ssize_t sent = out < 0 ? -1 : 1;
 	int failure;
@@ -84,14 +87,24 @@ static bool copy_link(const struct copy *copy, const char *from, const char *to)
 	return is_made;
 }
 
+static bool is_left_out(const struct copy *copy, const char *path)
+{
+	for (size_t i = 0; copy->covers && i < copy->covers->count; i++) {
+		if (strcmp(path, copy->covers->items[i].real) == 0)
+			return true;
+	}
+	return (copy->left_out && strcmp(path, copy->left_out) == 0) ||
+	       (copy->is_client && access(path, R_OK) != 0);
+}
+
 static int copy_entry(struct copy *copy, const char *from, const char *to);
 
 /* NOLINTNEXTLINE(misc-no-recursion): PATH_MAX limits the depth */
 static int copy_directory(struct copy *copy, const char *from, const char *to, mode_t mode)
 {
 	DIR *directory = mkdir(to, (mode & 0777) | S_IRWXU) == 0 ? opendir(from) : NULL;
-	int rc = directory ? ports_check_interrupt(copy->setup->request->ports, copy->err)
-			   : refuse(from, copy->err);
+	int rc =
+	    directory ? ports_check_interrupt(copy->ports, copy->err) : refuse(from, copy->err);
 
 	for (const struct dirent *entry; rc == 0 && directory && (entry = readdir(directory));) {
 		char *source, *target;
@@ -102,7 +115,7 @@ static int copy_directory(struct copy *copy, const char *from, const char *to, m
 		target = path_join(to, entry->d_name);
 		if (!source || !target)
 			rc = error_raise(copy->err, ERR_MEMORY);
-		else if (strcmp(source, copy->setup->request->workspace) != 0)
+		else if (!is_left_out(copy, source))
 			rc = copy_entry(copy, source, target);
 		free(source);
 		free(target);
@@ -115,10 +128,13 @@ static int copy_directory(struct copy *copy, const char *from, const char *to, m
 /* NOLINTNEXTLINE(misc-no-recursion): see copy_directory */
 static int copy_entry(struct copy *copy, const char *from, const char *to)
 {
-	struct stat status;
+	struct stat status, target;
 
 	if (lstat(from, &status) != 0)
 		return errno == ENOENT ? 0 : refuse(from, copy->err);
+	if (copy->is_client && stat(from, &target) == 0 &&
+	    (S_ISREG(target.st_mode) || strcmp(from + strlen(copy->root), "/etc") == 0))
+		status = target;
 	copy->bytes += status.st_size > BLOCK ? (uint64_t)status.st_size : BLOCK;
 	if (copy->megabytes > 0 && copy->bytes > copy->megabytes * 1000000)
 		return error_raisef(copy->err, ERR_RUN,
@@ -136,66 +152,75 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 		   : 0;
 }
 
-int copy_tree(const struct setup *setup, const char *from, const char *to, uint64_t megabytes,
-    struct error *err)
+int copy_current_directory(const struct setup *setup, struct error *err)
 {
-	struct copy copy = {.setup = setup, .root = from, .megabytes = megabytes, .err = err};
+	const struct drill_request *request = setup->request;
+	struct copy copy = {.ports = request->ports,
+	    .root = setup->isolation->directory,
+	    .left_out = request->workspace,
+	    .covers = &setup->isolation->covers,
+	    .megabytes = request->copy_megabytes,
+	    .err = err};
+	char to[PATH_MAX];
 
-	return copy_entry(&copy, from, to);
+	(void)snprintf(to, sizeof(to), "%s/" TRIAL_WORK, request->workspace);
+	return copy_entry(&copy, copy.root, to);
 }
 
-/* A configuration names its log and its CA files by absolute paths. */
-static int move_paths(const struct setup *setup, size_t number, const char *path, struct error *err)
+int drill_copy_client(const char *client, bool is_own, const char *workspace,
+    const struct ports *ports, struct error *err)
 {
-	const char *name = strrchr(setup->request->workspace, '/');
-	struct bytes text = BYTES_INIT, moved = BYTES_INIT;
-	char old[NAME_MAX + sizeof("//estate/")];
-	int rc = file_read_regular(path, CONFIG_MAX, &text, err);
-	const char *at = bytes_text(&text);
+	char root[PATH_MAX], from[PATH_MAX + sizeof("/etc")], logs[sizeof(from)], to[PATH_MAX];
+	struct copy copy = {
+	    .ports = ports, .root = root, .left_out = logs, .is_client = true, .err = err};
+	const char *part = is_own ? "" : "/etc";
+	int rc;
 
-	(void)snprintf(old, sizeof(old), "%s/estate/", name);
-	for (const char *found; (found = strstr(at, old)) != NULL; at = found + strlen(old)) {
-		bytes_append(&moved, at, (size_t)(found - at));
-		bytes_append_format(&moved, "%s/%zu/estate/", name, number);
-	}
-	if (rc == 0 && moved.len > 0) {
-		bytes_append_text(&moved, at);
-		rc = bytes_failed(&moved)
-			 ? error_raise(err, ERR_MEMORY)
-			 : file_write(path, moved.data, moved.len, 0600, NULL, err);
-	}
-	bytes_done(&text);
-	bytes_done(&moved);
-	return rc;
+	if (!realpath(client, root))
+		return errno == ENOENT ? 0 : refuse(client, err);
+	(void)snprintf(from, sizeof(from), "%s%s", root, part);
+	(void)snprintf(logs, sizeof(logs), "%s/run", root);
+	(void)snprintf(to, sizeof(to), "%s/" TRIAL_ESTATE "%s", workspace, is_own ? "" : "/client");
+	rc = directory_make(to, NULL, err);
+	(void)snprintf(to, sizeof(to), "%s/" TRIAL_ESTATE "/client%s", workspace, part);
+	if (rc == 0)
+		rc = copy_entry(&copy, from, to);
+	(void)snprintf(to, sizeof(to), "%s/" TRIAL_ESTATE "/client/run", workspace);
+	return rc == 0 ? directory_make(to, NULL, err) : rc;
 }
 
-static int move_configurations(const struct setup *setup, size_t number, struct error *err)
+/* Where the current directory has the user's estate or client, its copy has links to the trial's.
+ */
+static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {
-	char etc[PATH_MAX];
-	DIR *directory = opendir(trial_path(setup, number, "estate/client/etc", etc));
+	const struct isolation *isolation = setup->isolation;
 	int rc = 0;
 
-	for (const struct dirent *entry; rc == 0 && directory && (entry = readdir(directory));) {
-		const char *ending = strrchr(entry->d_name, '.');
-		char *path;
+	for (size_t i = 0; rc == 0 && i < isolation->covers.count; i++) {
+		const struct cover *cover = &isolation->covers.items[i];
+		const char *rest = path_within(isolation->directory, cover->real);
+		char target[PATH_MAX], link[PATH_MAX];
 
-		if (!ending || (strcmp(ending, ".cfg") != 0 && strcmp(ending, ".conf") != 0))
+		if (!rest)
 			continue;
-		path = path_join(etc, entry->d_name);
-		rc = path ? move_paths(setup, number, path, err) : error_raise(err, ERR_MEMORY);
-		free(path);
+		rc =
+		    directory_make(trial_path(setup, number, cover->substitute, target), NULL, err);
+		(void)trial_path(
+		    setup, number, pool_format(setup->pool, TRIAL_WORK "%s", rest), link);
+		/* One cover can be inside another. */
+		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
+			rc = refuse(cover->real, err);
 	}
-	if (directory)
-		(void)closedir(directory);
 	return rc;
 }
 
 int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 {
-	static const char *const directories[] = {"", "tmp"}, *const trees[] = {
-								  TRIAL_ESTATE, "work"};
+	static const char *const directories[] = {"", "tmp"};
+	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_WORK};
 	static const char *const files[] = {TRIAL_CHANGES, TRIAL_COUNTER};
 	char from[PATH_MAX], to[PATH_MAX];
+	struct copy copy = {.ports = setup->request->ports, .root = from, .err = err};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(directories); i++) {
@@ -208,7 +233,9 @@ int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(trees); i++) {
 		(void)snprintf(from, sizeof(from), "%s/%s", setup->request->workspace, trees[i]);
-		rc = copy_tree(setup, from, trial_path(setup, number, trees[i], to), 0, err);
+		rc = copy_entry(&copy, from, trial_path(setup, number, trees[i], to));
 	}
-	return rc == 0 ? move_configurations(setup, number, err) : rc;
+	if (rc == 0)
+		rc = link_covers(setup, number, err);
+	return rc == 0 ? client_move_paths(setup, number, err) : rc;
 }

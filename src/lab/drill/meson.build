@@ -2,11 +2,16 @@
 
 sources = files(
   'changes.c',
+  'client.c',
   'copy.c',
+  'descendants.c',
   'drill.c',
   'end/compare.c',
   'end/item.c',
   'end/read.c',
+  'input.c',
+  'isolation.c',
+  'listing.c',
   'output/findings.c',
   'output/grid.c',
   'output/json.c',

@@ -14,8 +14,7 @@
 struct setup {
 	const struct drill_request *request;
 	struct pool *pool; /* the drill's */
-	/* The current directory: without links, and as the user's shell names it. */
-	char *directory, *logical_directory;
+	struct isolation *isolation;
 	unsigned limit_ms; /* of a run */
 	unsigned
 	    waiting_ms; /* a run without a change for so long waits for the service; 0: never */
@@ -27,14 +26,15 @@ struct setup {
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX]);
 
+/* isolation.c */
+
+/* Copies the current directory, and finds out what protects it. ERR_RUN. */
+MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
+/* Tells the drill which protection it had. Call it in any case. */
+void isolation_end(struct setup *setup, struct drill *drill);
+
 /* copy.c */
 
-/*
- * Copies a tree to a new directory, without the workspace, sockets and devices. megabytes: the
- * limit, or 0 for none. ERR_RUN.
- */
-MUST_CHECK int copy_tree(const struct setup *setup, const char *from, const char *to,
-    uint64_t megabytes, struct error *err);
 /* Makes the directory of a trial: its own estate, client host and working directory. ERR_RUN. */
 MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct error *err);
 

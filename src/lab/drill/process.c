@@ -1,11 +1,10 @@
 /* One run of the command: under localhsm run, within a time limit, and with nothing left running.
  */
-#include "lab/drill/private.h"
+#include "lab/drill/isolation.h"
 
-#include "base/files.h"
 #include "base/guess.h"
+#include "base/sandbox.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -19,6 +18,7 @@
 #include <unistd.h>
 
 #define POLL_MS 5
+#define PAUSE_POLL_MS 500
 #define OUTPUT_MAX ((off_t)64 << 20) /* a command that prints more is taken to be in a loop */
 #define TAIL_SHORT 2000
 #define TAIL_LONG 1000000
@@ -37,8 +37,7 @@ int64_t milliseconds_now(void)
 static bool set_environment(const struct setup *setup, size_t number, const char *target)
 {
 	static const char *const paths[][2] = {{"LOCALHSM_HOME", TRIAL_ESTATE},
-	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {"TMPDIR", "tmp"}, {"PWD", "work"},
-	    {TRIAL_DIRECTORY, ""}};
+	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {"TMPDIR", "tmp"}, {TRIAL_DIRECTORY, ""}};
 	char text[PATH_MAX];
 	/* The command must meet each fault itself, and not the retries of an SDK. */
 	bool is_set = setenv("AWS_MAX_ATTEMPTS", "1", 1) == 0 && unsetenv("OLDPWD") == 0 &&
@@ -52,35 +51,11 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 	return is_set && setenv(TRIAL_TARGET, text, 1) == 0;
 }
 
-/*
- * A path into the current directory, also as an option's value, must lead into the trial's copy,
- * and one out of it to where it led. The process is about to be replaced, so nothing is freed.
- */
-static const char *fit_word(const struct setup *setup, const char *work, const char *word)
-{
-	const char *equals = strchr(word, '='), *path = equals ? equals + 1 : word;
-	const bool goes_up = strncmp(path, "../", 3) == 0;
-	const char *real = goes_up || path[0] == '/' ? realpath(path, NULL) : NULL;
-	const char *inside = path_within(setup->logical_directory, path);
-	char *fitted = NULL;
-
-	if (!inside)
-		inside = path_within(setup->directory, real ? real : path);
-	if (!inside && !(goes_up && real))
-		return word;
-	if (asprintf(&fitted, "%.*s%s%s", (int)(path - word), word, inside ? work : "",
-		inside ? inside : real) < 0)
-		_exit(STATUS_NOT_STARTED);
-	return fitted;
-}
-
-static _Noreturn void execute(
-    const struct setup *setup, size_t number, const char *target, const char *guess, int output)
+static _Noreturn void execute(const struct setup *setup, size_t number, const char *target,
+    const char *guess, int input, int output)
 {
 	const size_t n_words = setup->request->n_words;
 	const char **argv = calloc(n_words + 6, sizeof(*argv));
-	const int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	char work[PATH_MAX];
 	sigset_t none;
 	size_t n = 0;
 
@@ -89,8 +64,7 @@ static _Noreturn void execute(
 	for (int i = 1; i < NSIG; i++)
 		(void)sigaction(i, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
 	if (!argv || setsid() < 0 || dup2(input, STDIN_FILENO) < 0 ||
-	    dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 ||
-	    !set_environment(setup, number, target))
+	    dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0)
 		_exit(STATUS_NOT_STARTED);
 	argv[n++] = setup->request->program;
 	argv[n++] = "run";
@@ -99,53 +73,12 @@ static _Noreturn void execute(
 		argv[n++] = guess;
 	}
 	argv[n++] = "--";
-	(void)trial_path(setup, number, "work", work);
-	for (size_t i = 0; i < n_words; i++)
-		argv[n++] = fit_word(setup, work, setup->request->words[i]);
-	if (chdir(work) == 0)
+	memcpy(argv + n, setup->request->words, n_words * sizeof(*argv));
+	if (isolation_enter(setup, number, argv + n) && set_environment(setup, number, target) &&
+	    (!guess || setenv(GUESS_VARIABLE, guess, 1) == 0) && isolation_describe(setup, number))
 		execv(argv[0], (char *const *)(void *)argv);
+	(void)dprintf(STDERR_FILENO, "Cannot start the run: %s\n", strerror(errno));
 	_exit(STATUS_NOT_STARTED);
-}
-
-static bool is_our_child(const char *pid)
-{
-	char path[sizeof("/proc//stat") + NAME_MAX], text[512] = "";
-	const char *name_end;
-	int file;
-
-	(void)snprintf(path, sizeof(path), "/proc/%s/stat", pid);
-	file = open(path, O_RDONLY | O_CLOEXEC);
-	if (file < 0)
-		return false;
-	(void)!read(file, text, sizeof(text) - 1);
-	(void)close(file);
-	/* The name is followed by the state and by the parent. */
-	name_end = strrchr(text, ')');
-	return name_end && strlen(name_end) > 4 && strtol(name_end + 4, NULL, 10) == getpid();
-}
-
-/* The worker is a subreaper, so what has left the group becomes its child, one level at a time. */
-static void end_descendants(void)
-{
-	for (bool has_killed = true; has_killed;) {
-		DIR *processes;
-		pid_t ended;
-
-		while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
-			continue;
-		processes = ended == 0 ? opendir("/proc") : NULL;
-		has_killed = false;
-		for (const struct dirent *entry; processes && (entry = readdir(processes));) {
-			const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-			if (pid > 0 && is_our_child(entry->d_name) && kill(pid, SIGKILL) == 0) {
-				(void)waitpid(pid, NULL, 0);
-				has_killed = true;
-			}
-		}
-		if (processes)
-			(void)closedir(processes);
-	}
 }
 
 /* The child stays a zombie, so that its group cannot become another's. */
@@ -164,23 +97,52 @@ static off_t size_of(const struct setup *setup, size_t number, const char *name)
 	return stat(trial_path(setup, number, name, path), &status) == 0 ? status.st_size : 0;
 }
 
-static int watch(
-    const struct setup *setup, size_t number, pid_t child, struct drill_run *run, struct error *err)
+/* The longest sleep of a run does not count as its time: a retry after a minute is no hang. */
+struct pauses {
+	uint64_t current;
+	int64_t began, seen, longest;
+};
+
+static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
+{
+	uint64_t pause;
+
+	if (now - pauses->seen < PAUSE_POLL_MS)
+		return pauses->longest;
+	pause = descendants_find_pause(child);
+	if (pause != pauses->current)
+		pauses->began = pauses->seen;
+	pauses->current = pause;
+	pauses->seen = now;
+	if (pause != 0 && now - pauses->began > pauses->longest)
+		pauses->longest = now - pauses->began;
+	if (pauses->longest > PAUSE_MAX_MS)
+		pauses->longest = PAUSE_MAX_MS;
+	return pauses->longest;
+}
+
+static int watch(const struct setup *setup, size_t number, pid_t child, struct feed *feed,
+    struct drill_run *run, struct error *err)
 {
 	const int64_t began = milliseconds_now();
 	struct pollfd stop = {.fd = setup->stop, .events = POLLIN};
 	struct error ignored = ERROR_INIT;
+	struct pauses pauses = {.seen = began};
 	int64_t changed = began;
 	off_t changes = 0;
 
 	while (!run->timed_out && !has_ended(child)) {
 		const int64_t now = milliseconds_now();
 		const off_t size = size_of(setup, number, TRIAL_CHANGES);
+		const int64_t paused =
+		    setup->request->limit_seconds == 0 ? longest_pause(&pauses, child, now) : 0;
 
 		changed = size == changes ? changed : now;
 		changes = size;
-		run->timed_out =
-		    now - began > setup->limit_ms || size_of(setup, number, "output") > OUTPUT_MAX;
+		run->timed_out = now - began - paused > setup->limit_ms ||
+				 size_of(setup, number, "output") > OUTPUT_MAX;
+		if (feed_step(feed, err) != 0)
+			return ERR_RUN;
 		if (poll(&stop, 1, POLL_MS) > 0)
 			return error_raise(err, ERR_INTERRUPTED);
 		/* This fails if the command is replacing the estate, and is tried again. */
@@ -212,26 +174,28 @@ static int read_tail(
 	return pool_check(pool, err);
 }
 
-int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
-    struct drill_run *run, struct error *err)
+static int run_child(const struct setup *setup, size_t number, const char *target,
+    const char *guess, struct drill_run *run, struct error *err)
 {
 	char path[PATH_MAX];
 	const int output = open(trial_path(setup, number, "output", path),
 	    O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
-	const pid_t child = output < 0 ? -1 : fork();
+	struct feed feed;
+	const pid_t child = feed_open(&feed, setup->isolation->input) && output >= 0 ? fork() : -1;
 	int status = 0, rc;
 
 	if (child == 0)
-		execute(setup, number, target, guess, output);
+		execute(setup, number, target, guess, feed.reader, output);
 	if (child < 0) {
 		rc = error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 	} else {
-		rc = watch(setup, number, child, run, err);
+		rc = watch(setup, number, child, &feed, run, err);
 		(void)kill(-child, SIGKILL);
 		(void)kill(child, SIGKILL);
 		(void)waitpid(child, &status, 0);
-		end_descendants();
+		descendants_end();
 	}
+	feed_close(&feed);
 	run->status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 	if (run->timed_out)
 		run->status = STATUS_TIMED_OUT;
@@ -240,5 +204,44 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 		    setup->pool, output, setup->request->only ? TAIL_LONG : TAIL_SHORT, run, err);
 	if (output >= 0)
 		(void)close(output);
+	return rc;
+}
+
+/* With the variable, the worker itself opens no shared estate that a run has left in the trial. */
+static int keep_sandbox(
+    const struct setup *setup, size_t number, sigset_t *refusal, struct error *err)
+{
+	char path[PATH_MAX];
+
+	(void)sigemptyset(refusal);
+	(void)sigaddset(refusal, SANDBOX_REFUSAL);
+	(void)sigprocmask(SIG_BLOCK, refusal, NULL);
+	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
+	    sandbox_keep(path))
+		return 0;
+	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
+}
+
+int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
+    struct drill_run *run, struct error *err)
+{
+	const bool is_checked = number == 0 && !setup->isolation->has_mounts;
+	struct listing before = {.count = 0};
+	sigset_t refusal;
+	int rc = keep_sandbox(setup, number, &refusal, err);
+
+	if (rc == 0 && is_checked)
+		listing_read(setup, &before);
+	if (rc == 0)
+		rc = run_child(setup, number, target, guess, run, err);
+	if (rc == 0 && is_checked)
+		rc = listing_check(setup, &before, err);
+	/* A run that fails shows the refusal in its output. */
+	if (sigtimedwait(&refusal, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
+		rc = error_raise(err, ERR_RUN,
+		    "The command was refused an estate or a client host outside of its trial, and "
+		    "went on, so its end proves nothing. Let all its programs keep LOCALHSM_HOME "
+		    "and "
+		    "LOCALHSM_CLIENT as the drill sets them");
 	return rc;
 }

@@ -90,13 +90,7 @@ static int prepare(struct setup *setup, struct error *err)
 	char path[PATH_MAX];
 	int rc;
 
-	setup->directory = getcwd(NULL, 0);
-	setup->logical_directory = get_current_dir_name();
-	if (!setup->directory || !setup->logical_directory)
-		return error_raisef(
-		    err, ERR_RUN, "Cannot find the current directory: %s", strerror(errno));
-	(void)snprintf(path, sizeof(path), "%s/work", request->workspace);
-	rc = copy_tree(setup, setup->directory, path, request->copy_megabytes, err);
+	rc = isolation_begin(setup, err);
 	(void)snprintf(path, sizeof(path), "%s/" TRIAL_ESTATE, request->workspace);
 	if (rc == 0)
 		rc = estate_open(path, false, NULL, request->ports, &estate, err);
@@ -115,7 +109,8 @@ static int refuse_failure(const struct setup *setup, const struct drill_run *run
 	if (run->timed_out)
 		return error_raisef(err, ERR_RUN,
 		    "Without any fault, the command was still running after %u s, or printed more "
-		    "than 64 MB. It gets no input. If it needs more time, raise --timeout",
+		    "than 64 MB. If it needs more time, raise --timeout. If it waits for input, "
+		    "give the drill that input, or </dev/null",
 		    setup->limit_ms / 1000);
 	return error_raisef(err, ERR_RUN,
 	    "Without any fault, the command ends with status %d, so there is no clean end to "
@@ -254,11 +249,12 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 {
 	struct setup setup = {.request = request, .pool = &drill->pool};
 	struct guess_set guesses = {.has = {false}};
-	int rc = prepare(&setup, err);
+	int rc;
 
 	*drill = (struct drill){.words = request->words, .n_words = request->n_words};
 	/* If it is ignored, the kernel discards the status of each child. */
 	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+	rc = prepare(&setup, err);
 	if (rc == 0)
 		rc = run_clean(&setup, drill, &guesses, explanation, err);
 	if (rc == 0)
@@ -267,7 +263,6 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 		rc = run_workers(&setup, drill->trials, drill->n_trials, CLEAN_RUNS, "Trials", err);
 	drill_end_free(setup.clean);
 	drill_end_free(setup.start);
-	free(setup.directory);
-	free(setup.logical_directory);
+	isolation_end(&setup, drill);
 	return rc;
 }

@@ -3,6 +3,7 @@
 sources = files(
   'aws-clients.c',
   'aws-profiles.c',
+  'cover.c',
   'programs.c',
   'workspace.c',
 )

@@ -3,20 +3,16 @@
 
 import grp
 import os
-import pathlib
 import socket
-import subprocess
 import sys
 import unittest
 
 import lab
 import sanitizers
 from lab import ADMIN, PASSWORD, LabTest
+from namespaces import AS_CONTAINER, AS_ROOT, AS_USER, HAS_NAMESPACES, IS_REAL_ROOT
 
-AS_ROOT = ["unshare", "--user", "--map-root-user"]
 NO_NAMESPACES = "echo 0 >/proc/sys/user/max_net_namespaces"
-AS_USER = ["unshare", "--user", "--map-user=1234", "--map-group=4321"]
-AS_CONTAINER = ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"]
 PROBE = """import os, socket, sys
 def reaches(port):
     with socket.socket() as end:
@@ -28,8 +24,6 @@ MOUNT = """import ctypes, os, sys
 assert ctypes.CDLL(None).mount(b"none", os.fsencode(sys.argv[1]), b"tmpfs", ctypes.c_ulong(8), None) == 0
 os.execvp(sys.argv[2], sys.argv[2:])
 """
-HAS_NAMESPACES = subprocess.run([*AS_USER, *AS_ROOT, "--net", "true"], check=False).returncode == 0
-IS_REAL_ROOT = os.geteuid() == 0 and "4294967295" in pathlib.Path("/proc/self/uid_map").read_text(encoding="ascii")
 
 
 @unittest.skipIf(sanitizers.IS_TSAN, "ThreadSanitizer starts a thread, and then the kernel refuses a user namespace")

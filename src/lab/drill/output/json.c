@@ -56,5 +56,9 @@ JSON_ROW(put_counts, COUNT_COLUMNS, const struct drill *drill)
 	X(NUMBER, "changes", view->drill->n_changes)                                               \
 	X(NUMBER, "changes-without-trial", view->drill->n_skipped)                                 \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
+	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
+	X(TEXT, "protection-text", drill_protection(view->drill))                                  \
+	X(TEXT, "not-protected", DRILL_SHARED)                                                     \
+	X(BOOL, "input-read", view->drill->has_input)                                              \
 	X(LIST, "trials", EACH(view->drill->n_trials), put_trial, view, &view->drill->trials[i])
 JSON_ANSWER(drill_reply, drill_write_json, DRILL_COLUMNS, const struct drill_view *view)

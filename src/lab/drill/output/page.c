@@ -76,6 +76,9 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		drill_put_grid(&page, view->drill);
 		drill_put_findings(&page, view);
 	}
+	page_put(&page, PAGE_PARAGRAPH, "Protection: %s.", drill_protection(view->drill));
+	page_put(&page, PAGE_PARAGRAPH, DRILL_SHARED "%s",
+	    view->drill->has_input ? " Each got the same input: give it again to repeat one." : "");
 	if (page.is_screen)
 		put_banner(&page, view);
 	page_end(&page);

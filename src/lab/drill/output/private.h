@@ -14,6 +14,9 @@ void drill_append_command(const struct drill *drill, struct bytes *out);
 /* The command line that runs only this trial. */
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
+/* What protected the files of the user, and what nothing protects. */
+#define DRILL_SHARED "Files outside the current directory are shared by all runs."
+const char *drill_protection(const struct drill *drill);
 
 /* grid.c */
 void drill_put_grid(struct page *page, const struct drill *drill);

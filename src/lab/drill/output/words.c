@@ -65,3 +65,9 @@ void drill_append_repeat(
 	quoted_append_word(out, trial->name);
 	bytes_append_format(out, " %s", view->after_only);
 }
+
+const char *drill_protection(const struct drill *drill)
+{
+	return drill->has_mounts ? "a mount namespace over your estate, client and directory"
+				 : "no mount namespace, but refusals and redirected paths";
+}

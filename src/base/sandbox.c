@@ -1,0 +1,262 @@
+/* Writes the description of a sandbox, and finds it again through /proc. */
+#include "base/sandbox.h"
+
+#include "base/bytes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The keeper's descriptor of the directory follows. Anyone may read the name of a process. */
+#define KEEPER_NAME "localhsm:"
+#define DESCRIPTION ".localhsm-sandbox" /* "name=value", each with a null character after it */
+#define DESCRIPTION_MAX 65536
+#define ANCESTORS_MAX 1024
+
+static struct {
+	pthread_once_t once;
+	enum sandbox_state state;
+	struct bytes description;
+} own = {.once = PTHREAD_ONCE_INIT};
+/* Not on the heap: a library can be unloaded. */
+static unsigned char own_text[DESCRIPTION_MAX];
+
+/* Places */
+
+bool sandbox_resolve(const char *path, char resolved[PATH_MAX])
+{
+	char known[PATH_MAX];
+	size_t len = strlen(path), used;
+
+	if (len >= sizeof(known))
+		return false;
+	memcpy(known, path, len + 1);
+	while (!realpath(len > 0 ? known : path[0] == '/' ? "/" : ".", resolved)) {
+		const char *slash = strrchr(known, '/');
+
+		if (len == 0)
+			return false;
+		len = slash ? (size_t)(slash - known) : 0;
+		known[len] = '\0';
+	}
+	path += len + strspn(path + len, "/");
+	used = strcmp(resolved, "/") == 0 ? 0 : strlen(resolved);
+	return path[0] == '\0' ||
+	       snprintf(resolved + used, PATH_MAX - used, "/%s", path) < (int)(PATH_MAX - used);
+}
+
+const char *sandbox_next_place(const struct bytes *places, const char *name, const char *previous)
+{
+	const char *text = bytes_text(places);
+	const size_t len = strlen(name);
+
+	for (const char *at = previous ? previous + strlen(previous) + 1 : text;
+	     at < text + places->len; at += strlen(at) + 1) {
+		if (strncmp(at, name, len) == 0 && at[len] == '=')
+			return at + len + 1;
+	}
+	return NULL;
+}
+
+static void add_entry(struct bytes *list, const char *name, const char *value)
+{
+	bytes_append_format(list, "%s=", name);
+	bytes_append(list, value, strlen(value) + 1);
+}
+
+void sandbox_add_place(struct bytes *places, const char *name, const char *path)
+{
+	char resolved[PATH_MAX];
+
+	if (!sandbox_resolve(path, resolved))
+		return;
+	for (const char *at = NULL; (at = sandbox_next_place(places, name, at)) != NULL;) {
+		if (strcmp(at, resolved) == 0)
+			return;
+	}
+	add_entry(places, name, resolved);
+}
+
+/* The keeper */
+
+static void add_variables(struct bytes *text)
+{
+	static const char *const patterns[] = {
+	    "LOCALHSM_HOME=*", "LOCALHSM_CLIENT=*", "LOCALHSM_GUESS=*", "LOCALHSM_TRIAL*"};
+
+	for (char **entry = environ; entry && *entry; entry++) {
+		for (size_t i = 0; i < ARRAY_LENGTH(patterns); i++) {
+			if (fnmatch(patterns[i], *entry, 0) == 0)
+				bytes_append(text, *entry, strlen(*entry) + 1);
+		}
+	}
+}
+
+bool sandbox_describe(const char *directory, const struct bytes *places)
+{
+	struct bytes text = BYTES_INIT;
+	char path[PATH_MAX];
+	bool is_written;
+	int file = -1;
+
+	add_entry(&text, "directory", directory);
+	add_variables(&text);
+	bytes_append(&text, places->data, places->len);
+	(void)snprintf(path, sizeof(path), "%s/" DESCRIPTION, directory);
+	errno = ENOMEM;
+	if (!bytes_failed(&text) && !bytes_failed(places) && text.len < DESCRIPTION_MAX)
+		file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	is_written = file >= 0 && write(file, text.data, text.len) == (ssize_t)text.len;
+	if (file >= 0 && close(file) != 0)
+		is_written = false;
+	bytes_done(&text);
+	return is_written;
+}
+
+bool sandbox_keep(const char *directory)
+{
+	/* It stays open until the process ends. */
+	const int kept = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	char name[32];
+
+	(void)snprintf(name, sizeof(name), KEEPER_NAME "%d", kept);
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+	return kept >= 0 && prctl(PR_SET_NAME, name) == 0;
+}
+
+/* Its descendants */
+
+struct ancestor {
+	long process; /* 0: this one */
+	long parent;
+	long kept; /* the descriptor of a keeper, or -1 */
+	unsigned steps;
+};
+
+static bool read_status(struct ancestor *at)
+{
+	char path[64] = "/proc/self/stat", text[128] = "";
+	const char *name, *end;
+	int file;
+
+	if (at->process != 0)
+		(void)snprintf(path, sizeof(path), "/proc/%ld/stat", at->process);
+	file = open(path, O_RDONLY | O_CLOEXEC);
+	if (file < 0)
+		return false;
+	(void)!read(file, text, sizeof(text) - 1);
+	(void)close(file);
+	/* "17 (name) S 16 …", and the name may contain any character. */
+	name = strchr(text, '(');
+	end = strrchr(text, ')');
+	if (!name || !end || strlen(end) <= 4)
+		return false;
+	at->parent = strtol(end + 4, NULL, 10);
+	at->kept = strncmp(name + 1, KEEPER_NAME, strlen(KEEPER_NAME)) == 0
+		       ? strtol(name + 1 + strlen(KEEPER_NAME), NULL, 10)
+		       : -1;
+	return true;
+}
+
+/* Goes up to the next keeper. at begins with zeros. */
+static bool next_keeper(struct ancestor *at)
+{
+	if (at->steps == 0 && !read_status(at))
+		return false;
+	while (at->parent > 0 && ++at->steps < ANCESTORS_MAX) {
+		const long child = at->process, missing = at->parent;
+
+		at->process = at->parent;
+		if (read_status(at)) {
+			if (at->kept >= 0)
+				return true;
+			continue;
+		}
+		/* It is hidden from this user, or it has just ended and its child is adopted. */
+		at->process = child;
+		if (!read_status(at)) {
+			at->process = 0;
+			if (!read_status(at))
+				return false;
+		} else if (at->parent == missing) {
+			return false;
+		}
+	}
+	return false;
+}
+
+static bool read_description(const char *path, bool must_own)
+{
+	const int file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	struct stat status;
+	ssize_t len = 0;
+
+	if (file < 0)
+		return false;
+	if (fstat(file, &status) == 0 && (!must_own || status.st_uid == geteuid()))
+		len = read(file, own_text, sizeof(own_text) - 1);
+	(void)close(file);
+	if (len > 0)
+		own.description = (struct bytes){.data = own_text, .len = (size_t)len};
+	return len > 0;
+}
+
+/*
+ * The description names a process group to kill. Another user's process, such as root's under sudo,
+ * accepts it only if it was allowed to keep the variables.
+ */
+static void find_sandbox(void)
+{
+	const int number = errno;
+	const char *estate = secure_getenv("LOCALHSM_HOME");
+	struct ancestor keeper = {.process = 0};
+	char path[PATH_MAX];
+
+	if (next_keeper(&keeper)) {
+		(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%ld/" DESCRIPTION, keeper.process,
+		    keeper.kept);
+		own.state = read_description(path, true) ? SANDBOX_OPEN : SANDBOX_CLOSED;
+	}
+	if (own.state != SANDBOX_OPEN && estate &&
+	    snprintf(path, sizeof(path), "%s/../" DESCRIPTION, estate) < (int)sizeof(path) &&
+	    read_description(path, false))
+		own.state = SANDBOX_OPEN;
+	errno = number;
+}
+
+enum sandbox_state sandbox_state(void)
+{
+	(void)pthread_once(&own.once, find_sandbox);
+	return own.state;
+}
+
+const struct bytes *sandbox_description(void)
+{
+	(void)sandbox_state();
+	return &own.description;
+}
+
+const char *sandbox_value(const char *name)
+{
+	return sandbox_next_place(sandbox_description(), name, NULL);
+}
+
+const char *sandbox_variable(const char *name)
+{
+	const char *value = secure_getenv(name);
+
+	return value ? value : sandbox_value(name);
+}
+
+void sandbox_report_refusal(void)
+{
+	for (struct ancestor keeper = {.process = 0}; next_keeper(&keeper);)
+		(void)kill((pid_t)keeper.process, SANDBOX_REFUSAL);
+}

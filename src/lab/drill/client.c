@@ -1,0 +1,116 @@
+/* Makes the paths in a trial's copy of the client's configurations lead into that trial. */
+#include "lab/drill/isolation.h"
+
+#include "base/files.h"
+#include "json/json.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define CONFIG_MAX ((size_t)1 << 20)
+
+/* Appends the string of JSON that begins at text, and returns its end. */
+static const char *move_string(
+    const struct setup *setup, size_t number, const char *text, struct bytes *out)
+{
+	struct bytes moved = BYTES_INIT;
+	const char *end = text + 1, *path;
+	struct json *string;
+	char reason[128];
+
+	while (*end != '\0' && *end != '"')
+		end += end[0] == '\\' && end[1] != '\0' ? 2 : 1;
+	end += *end == '"';
+	string = json_parse(text, (size_t)(end - text), reason, sizeof(reason));
+	path = string ? json_string(string) : NULL;
+	if (path && path[0] == '/' && isolation_map(setup, number, path, &moved))
+		json_print_string(bytes_text(&moved), out);
+	else
+		bytes_append(out, text, (size_t)(end - text));
+	out->failed = out->failed || bytes_failed(&moved);
+	json_free(string);
+	bytes_done(&moved);
+	return end;
+}
+
+/* The same for the value in "Name = /path;" of Chrystoki.conf. */
+static const char *move_value(
+    const struct setup *setup, size_t number, const char *text, struct bytes *out)
+{
+	const size_t len = strcspn(text, ";\n");
+	char *path = strndup(text, len);
+
+	if (!path || !isolation_map(setup, number, path, out))
+		bytes_append(out, text, len);
+	out->failed = out->failed || !path;
+	free(path);
+	return text + len;
+}
+
+/* Not file_write: that waits for the disk. */
+static int rewrite(const char *path, const struct bytes *text, struct error *err)
+{
+	const int file = unlink(path) == 0 ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
+	const bool is_written =
+	    file >= 0 && write(file, text->data, text->len) == (ssize_t)text->len;
+
+	if ((file >= 0 && close(file) != 0) || !is_written)
+		return error_raisef(
+		    err, ERR_RUN, "Cannot write %s for a trial: %s", path, strerror(errno));
+	return 0;
+}
+
+/* The rest stays byte for byte: in strict mode, the client refuses what is not plain JSON. */
+static int move_paths(
+    const struct setup *setup, size_t number, const char *path, bool is_json, struct error *err)
+{
+	struct bytes text = BYTES_INIT, moved = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	const bool is_text = file_read_regular(path, CONFIG_MAX, &text, &ignored) == 0 &&
+			     strlen(bytes_text(&text)) == text.len;
+	int rc = 0;
+
+	for (const char *at = bytes_text(&text); is_text && *at != '\0';) {
+		if (is_json && *at == '"')
+			at = move_string(setup, number, at, &moved);
+		else if (!is_json && *at == '/')
+			at = move_value(setup, number, at, &moved);
+		else
+			bytes_append_char(&moved, *at++);
+	}
+	if (is_text)
+		rc = bytes_failed(&moved) ? error_raise(err, ERR_MEMORY)
+					  : rewrite(path, &moved, err);
+	bytes_done(&text);
+	bytes_done(&moved);
+	return rc;
+}
+
+int client_move_paths(const struct setup *setup, size_t number, struct error *err)
+{
+	char etc[PATH_MAX];
+	DIR *directory = opendir(trial_path(setup, number, TRIAL_ESTATE "/client/etc", etc));
+	struct bytes names = BYTES_INIT;
+	int rc = 0;
+
+	/* All names first: a file that is written anew could be listed again. */
+	for (const struct dirent *entry; directory && (entry = readdir(directory)) != NULL;)
+		bytes_append(&names, entry->d_name, strlen(entry->d_name) + 1);
+	if (directory)
+		(void)closedir(directory);
+	for (size_t at = 0; rc == 0 && at < names.len; at += strlen(bytes_text(&names) + at) + 1) {
+		const char *name = bytes_text(&names) + at, *ending = strrchr(name, '.');
+
+		if (ending && (strcmp(ending, ".cfg") == 0 || strcmp(ending, ".conf") == 0))
+			rc = move_paths(setup, number, pool_format(setup->pool, "%s/%s", etc, name),
+			    strcmp(ending, ".cfg") == 0, err);
+	}
+	if (rc == 0 && bytes_failed(&names))
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_done(&names);
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}

@@ -1,0 +1,190 @@
+/*
+ * Gives each run the drill's standard input. A piece is only looked at until a run has read it, so
+ * a command that reads nothing waits for nothing, and leaves the input to the drill's caller.
+ */
+#include "lab/drill/isolation.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PIECE 65536 /* what a pipe holds */
+#define INPUT_MEGABYTES 256
+
+/* In memory that all workers share, under the lock of copy. */
+struct input {
+	mode_t type;    /* of standard input */
+	int copy;       /* of all pieces so far; not on a disk, because it may have passwords */
+	off_t size;     /* of copy */
+	size_t pending; /* its last bytes are still in standard input */
+	bool has_ended, was_read;
+};
+
+static int refuse(struct error *err)
+{
+	return error_raisef(err, ERR_RUN, "Cannot pass on standard input: %s", strerror(errno));
+}
+
+int input_open(struct input **input, struct error *err)
+{
+	struct input *made;
+	struct stat status;
+
+	if (fstat(STDIN_FILENO, &status) != 0 ||
+	    !(S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISREG(status.st_mode)))
+		return 0;
+	made = mmap(NULL, sizeof(*made), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (made == MAP_FAILED)
+		return refuse(err);
+	*made = (struct input){.type = status.st_mode, .copy = memfd_create("input", MFD_CLOEXEC)};
+	*input = made;
+	return made->copy < 0 ? refuse(err) : 0;
+}
+
+bool input_was_read(const struct input *input)
+{
+	return input && input->was_read;
+}
+
+void input_close(struct input *input)
+{
+	if (!input)
+		return;
+	if (input->copy >= 0)
+		(void)close(input->copy);
+	(void)munmap(input, sizeof(*input));
+}
+
+/* As a read that does not wait, and that leaves the bytes where they are. */
+static ssize_t peek(const struct input *input, char piece[PIECE])
+{
+	int ends[2], failure;
+	ssize_t len;
+
+	if (S_ISREG(input->type))
+		return pread(STDIN_FILENO, piece, PIECE, lseek(STDIN_FILENO, 0, SEEK_CUR));
+	if (S_ISSOCK(input->type))
+		return recv(STDIN_FILENO, piece, PIECE, MSG_PEEK | MSG_DONTWAIT);
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return -1;
+	len = tee(STDIN_FILENO, ends[1], PIECE, SPLICE_F_NONBLOCK);
+	if (len > 0)
+		len = read(ends[0], piece, (size_t)len);
+	failure = errno;
+	(void)close(ends[0]);
+	(void)close(ends[1]);
+	errno = failure;
+	return len;
+}
+
+/* A run has read all of the copy. */
+static int fetch(struct input *input, struct error *err)
+{
+	struct pollfd ready = {.fd = STDIN_FILENO, .events = POLLIN};
+	char piece[PIECE];
+	ssize_t len;
+
+	if (input->pending > 0 && poll(&ready, 1, 0) > 0)
+		(void)!read(STDIN_FILENO, piece, input->pending);
+	input->pending = 0;
+	if (poll(&ready, 1, 0) <= 0)
+		return 0;
+	len = peek(input, piece);
+	if (len < 0 && (errno == EAGAIN || errno == EINTR))
+		return 0;
+	/* Input that is not open for reading, or not connected, is empty. */
+	if (len < 0 && errno != EBADF && errno != ENOTCONN && errno != ECONNRESET)
+		return refuse(err);
+	input->has_ended = len <= 0;
+	if (input->has_ended)
+		return 0;
+	if (input->size > (off_t)INPUT_MEGABYTES * 1000000)
+		return error_raisef(err, ERR_RUN,
+		    "The command reads more than %d MB of input, which each run must get again. "
+		    "Let "
+		    "it read a file",
+		    INPUT_MEGABYTES);
+	if (pwrite(input->copy, piece, (size_t)len, input->size) != len)
+		return refuse(err);
+	input->size += len;
+	input->pending = (size_t)len;
+	return 0;
+}
+
+bool feed_open(struct feed *feed, struct input *input)
+{
+	int ends[2];
+
+	*feed = (struct feed){.input = input, .reader = -1, .writer = -1};
+	if (!input) {
+		feed->reader = open("/dev/null", O_RDONLY | O_CLOEXEC);
+		return feed->reader >= 0;
+	}
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return false;
+	feed->reader = ends[0];
+	feed->writer = ends[1];
+	return fcntl(feed->writer, F_SETFL, O_NONBLOCK) == 0;
+}
+
+static void end_feed(struct feed *feed)
+{
+	if (feed->writer >= 0)
+		(void)close(feed->writer);
+	feed->writer = -1;
+}
+
+/* How much of what it was given the run has not read; -1 if that is not known. */
+static int count_unread(const struct feed *feed)
+{
+	int unread;
+
+	return ioctl(feed->reader, FIONREAD, &unread) == 0 ? unread : -1;
+}
+
+static int give(struct feed *feed, struct error *err)
+{
+	struct input *input = feed->input;
+	char piece[PIECE];
+	ssize_t len;
+	int rc = 0;
+
+	if (feed->given == input->size && !input->has_ended && count_unread(feed) == 0)
+		rc = fetch(input, err);
+	len = feed->given < input->size ? pread(input->copy, piece, PIECE, feed->given) : 0;
+	if (len > 0)
+		len = write(feed->writer, piece, (size_t)len);
+	if (len > 0)
+		feed->given += len;
+	if (feed->given == input->size && input->has_ended)
+		end_feed(feed);
+	return rc;
+}
+
+int feed_step(struct feed *feed, struct error *err)
+{
+	int rc;
+
+	/* Another worker has the lock for a moment, and the next step comes soon. */
+	if (feed->writer < 0 ||
+	    fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)
+		return 0;
+	rc = give(feed, err);
+	(void)fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_UNLCK});
+	return rc;
+}
+
+void feed_close(struct feed *feed)
+{
+	if (feed->given > 0 && count_unread(feed) < feed->given)
+		feed->input->was_read = true;
+	end_feed(feed);
+	if (feed->reader >= 0)
+		(void)close(feed->reader);
+}

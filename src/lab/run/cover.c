@@ -1,0 +1,93 @@
+/* Mounts a temporary estate and client host over those of the user. */
+#include "lab/cover.h"
+
+#include "base/error.h"
+#include "base/files.h"
+#include "base/pool.h"
+#include "base/sandbox.h"
+#include "base/trial.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+
+struct search {
+	struct pool *pool;
+	const char *const *needed;
+	size_t n_needed;
+	struct covers *covers;
+};
+
+static bool contains(const char *real, const char *path)
+{
+	char resolved[PATH_MAX];
+
+	return realpath(path, resolved) && path_within(real, resolved);
+}
+
+static void add_cover(const struct search *search, const char *path, const char *substitute)
+{
+	struct covers *covers = search->covers;
+	char real[PATH_MAX];
+	struct stat status;
+
+	/* The root directory has an etc and a run, too. */
+	if (!realpath(path, real) || stat(real, &status) != 0 || !S_ISDIR(status.st_mode) ||
+	    strcmp(real, "/etc") == 0 || strcmp(real, "/run") == 0 || contains(real, "."))
+		return;
+	for (size_t i = 0; i < search->n_needed; i++) {
+		if (contains(real, search->needed[i]))
+			return;
+	}
+	for (size_t i = 0; i < covers->count; i++) {
+		if (path_within(covers->items[i].real, real))
+			return;
+	}
+	*POOL_ADD(search->pool, covers->items, covers->count) =
+	    (struct cover){pool_text(search->pool, real), substitute};
+}
+
+/* Of a client host only two directories, because a prefix also has the programs. */
+void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
+    size_t n_needed, struct covers *covers)
+{
+	const struct search search = {pool, needed, n_needed, covers};
+
+	*covers = (struct covers){.count = 0};
+	for (const char *at = NULL; (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;)
+		add_cover(&search, at, TRIAL_ESTATE);
+	for (const char *at = NULL;
+	     (at = sandbox_next_place(places, SANDBOX_CLIENT, at)) != NULL;) {
+		add_cover(&search, pool_format(pool, "%s/etc", at), TRIAL_ESTATE "/client/etc");
+		add_cover(&search, pool_format(pool, "%s/run", at), TRIAL_ESTATE "/client/run");
+	}
+}
+
+/* As a slave, it still sees what the machine mounts later, but nothing goes the other way. */
+bool covers_unshare(void)
+{
+	return unshare(CLONE_NEWNS) == 0 && mount("none", "/", "", MS_REC | MS_SLAVE, NULL) == 0;
+}
+
+bool covers_mount(const struct covers *covers, const char *sandbox)
+{
+	for (size_t i = 0; i < covers->count; i++) {
+		const struct cover *cover = &covers->items[i];
+		struct error ignored = ERROR_INIT;
+		char path[PATH_MAX];
+		struct file_id id;
+
+		(void)snprintf(path, sizeof(path), "%s/%s", sandbox, cover->substitute);
+		if (directory_make(path, NULL, &ignored) != 0 || !file_id_read(AT_FDCWD, path, &id))
+			return false;
+		if (!file_id_matches(&id, AT_FDCWD, cover->real) &&
+		    mount(path, cover->real, "", MS_BIND, NULL) != 0 && errno != ENOENT)
+			return false;
+	}
+	return true;
+}

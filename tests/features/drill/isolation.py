@@ -1,0 +1,259 @@
+#!/usr/bin/env python3
+"""Neither a drill nor a run with a temporary estate changes what is the user's, as root or not, with mounts or not.
+
+The user is the test: each HOME, estate and prefix that a script finds is one that the test has made.
+"""
+
+import json
+import os
+import pathlib
+import shlex
+import shutil
+import socket
+import subprocess
+import sys
+import unittest
+
+import lab
+import sanitizers
+import sharing
+from drill_case import PRELUDE, DrillCase
+from lab import PASSWORD
+from namespaces import IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS
+
+ONE_TRIAL = ("--fail-on", "never", "--only", "user-create:1:throttled")
+BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(f"{k}={v}" for k, v in sanitizers.inherited().items())} "$@"; }}
+ALICE='CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:{PASSWORD}'
+ADMIN='CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:{PASSWORD}'
+"""
+# Deletes the key kek through the library.
+DELETE = f"""import ctypes as c, sys
+library, slot, count, session, key = c.CDLL(sys.argv[1]), c.c_ulong(), c.c_ulong(1), c.c_ulong(), c.c_ulong()
+label, pin = c.create_string_buffer(b"kek"), b"alice:{PASSWORD}"
+sys.exit(library.C_Initialize(None) or library.C_GetSlotList(1, c.byref(slot), c.byref(count)) or
+         library.C_OpenSession(slot, c.c_ulong(6), None, None, c.byref(session)) or
+         library.C_Login(session, c.c_ulong(1), pin, c.c_ulong(len(pin))) or
+         library.C_FindObjectsInit(session, (c.c_ulong * 3)(3, c.addressof(label), 3), c.c_ulong(1)) or
+         library.C_FindObjects(session, c.byref(key), c.c_ulong(1), c.byref(count)) or
+         library.C_FindObjectsFinal(session) or library.C_DestroyObject(session, key) or library.C_Finalize(None))
+"""
+THROUGH_LIBRARY = shlex.join([*(f"{name}={value}" for name, value in sanitizers.for_python().items()), sys.executable,
+                              "-c", DELETE, lab.built("LOCALHSM_TEST_PKCS11", "libcloudhsm_pkcs11.so")[0]])
+
+
+def one_of(machines):
+    return list(machines.values())[-1:]
+
+
+def files_of(directory):
+    """Without the database, which a reader may touch."""
+    return {str(path): path.read_bytes() for path in pathlib.Path(directory).rglob("*")
+            if path.is_file() and not path.name.startswith("estate.")}
+
+
+class IsolationCase(DrillCase):
+    def setUp(self):
+        super().setUp()
+        self.user = os.path.join(self.estate.dir, "user")
+        self.env = {"HOME": self.user}
+        os.makedirs(self.user + "/.local/state")
+        os.symlink(self.estate.home, self.user + "/.local/state/localhsm")
+
+    def start(self, machine, script, *words, **more):
+        self.estate.write("script.sh", PRELUDE + BARE + "set -e\n" + script)
+        before = self.estate.tables(), files_of(self.estate.client), files_of(self.estate.home)
+        result = self.estate.run(*machine, "localhsm", *words, "--", "bash", "script.sh", env=self.env, **more)
+        self.assertEqual((self.estate.tables(), files_of(self.estate.client), files_of(self.estate.home)), before)
+        return result
+
+    def passes(self, machine, script, *options, **more):
+        result = self.start(machine, script, "drill", *(options or ONE_TRIAL), **more)
+        self.assertEqual((result.status, result.answer["error_code"]), (0, 0), str(result))
+        return result.data
+
+
+class EstateTest(IsolationCase):
+    def test_children_with_an_environment_of_their_own_work_in_the_trial_and_meet_its_fault(self):
+        for name, machine in MACHINES.items():
+            with self.subTest(name):
+                data = self.passes(machine, f"""
+                    bare HOME="$HOME" $ADMIN cloudhsm-cli user create --username carol --role crypto-user \\
+                        --password '{PASSWORD}'
+                    bare HOME="$HOME" {THROUGH_LIBRARY}
+                    bare HOME="$HOME" configure-cli --log-level debug
+                    mkfifo done
+                    bare $ALICE setsid -f sh -c 'cloudhsm-cli key delete --filter attr.label=data >done'
+                    cat done
+                    [ "$(keys data)$(keys kek)" = '[][]' ]""")
+                trial, = data["trials"]
+                self.assertEqual((trial["fault-met"], trial["verdict"]), (True, "recovered"))
+                self.assertEqual(data["protection"], "mount-namespace" if name in WITH_MOUNTS else "redirection")
+                self.assertIn("are shared", data["not-protected"])
+
+    def test_the_paths_of_the_users_estate_and_client_lead_to_the_trials(self):
+        for machine in WITH_MOUNTS.values():
+            self.passes(machine, f"""LOCALHSM_HOME={self.estate.home} LOCALHSM_CLIENT={self.estate.client} carol
+                touch {self.estate.home}/new {self.estate.client}/etc/new; [ -e "$LOCALHSM_CLIENT/etc/new" ]""")
+
+    def test_without_mounts_they_are_refused(self):
+        for machine in WITHOUT_MOUNTS.values():
+            for name, path in ("LOCALHSM_HOME", self.estate.home), ("LOCALHSM_CLIENT", self.estate.client):
+                result = self.start(machine, f"bare {name}={path} $ADMIN cloudhsm-cli user list", "drill")
+                self.assertIn(f"must not use {path}", result.stderr)
+
+    def test_a_refusal_that_the_script_ignores_stops_the_drill(self):
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol", "drill")
+            self.assertRefused(result)
+            self.assertIn("was refused an estate", result.data)
+
+    def test_any_other_estate_is_refused_too(self):
+        for machine in one_of(WITH_MOUNTS):
+            result = self.start(machine, f"ln -s {self.user} out; bare LOCALHSM_HOME=out/other localhsm kms create-key",
+                                "drill")
+            self.assertIn("must not use", result.stderr)
+            self.assertEqual(os.listdir(self.user), [".local"])
+
+    @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
+    def test_a_process_of_another_user_is_refused(self):
+        os.chmod(self.lab.dir, 0o755)
+        result = self.start(["env"], 'bare HOME="$HOME" setpriv --reuid=1234 cloudhsm-cli user list', "drill")
+        self.assertIn("cannot find the temporary estate", result.stderr)
+
+    @sharing.local_only("it moves the estate")
+    def test_an_estate_in_the_current_directory(self):
+        self.env["TMPDIR"] = self.user
+        self.estate.write("script.sh", PRELUDE + 'LOCALHSM_HOME=$PWD/home LOCALHSM_CLIENT=client carol')
+        before = self.estate.tables()
+        for machine in MACHINES.values():
+            result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "work/script.sh",
+                                     cwd=self.estate.dir, env=self.env, check=True)
+            self.assertEqual((result.data["trials"][0]["verdict"], self.estate.tables()), ("recovered", before))
+
+    def test_a_run_with_a_temporary_estate_hides_the_users_but_not_the_directory(self):
+        for name, machine in MACHINES.items():
+            with self.subTest(name):
+                result = self.start(machine, f"""
+                    bare HOME="$HOME" localhsm kms create-key >/dev/null
+                    (bare HOME="$HOME" localhsm run -- env -u LOCALHSM_HOME localhsm kms create-key >/dev/null)
+                    LOCALHSM_HOME=own LOCALHSM_CLIENT= localhsm kms create-key >/dev/null
+                    localhsm kms list-keys --query 'length(Keys)'
+                    bare LOCALHSM_HOME={self.estate.home} localhsm kms list-keys --query 'length(Keys)'
+                    """, "run", "--fresh")
+                shutil.rmtree(self.estate.path("own"))
+                self.assertEqual(result.stdout.split(), ["2", "2"] if name in WITH_MOUNTS else ["2"], str(result))
+                self.assertEqual("under localhsm run must not use" in result.stderr, name in WITHOUT_MOUNTS)
+
+
+class DirectoryTest(IsolationCase):
+    def test_every_path_to_it_leads_into_the_copy(self):
+        os.symlink(self.estate.work, self.user + "/link")
+        for machine in WITH_MOUNTS.values():
+            self.passes(machine, f"""touch {self.estate.work}/a "$HOME/link/b" ../work/c; rm a b c
+                [ "$PWD" = {self.estate.work} ]; carol""")
+            self.assertEqual(os.listdir(self.estate.work), ["script.sh"])
+
+    def test_without_mounts_variables_lead_into_the_copy(self):
+        os.symlink(self.estate.work, self.user + "/link")
+        self.env |= {"OUT": self.estate.work + "/", "LINKED": self.user + "/link/b", "UP": "../work/c",
+                     "LIST": f"/nowhere:{self.estate.path('d')}"}
+        for machine in WITHOUT_MOUNTS.values():
+            self.passes(machine, 'touch "${OUT}a" "$LINKED" "$UP" "${LIST#/nowhere:}"; rm a b c d; carol')
+            self.assertEqual(os.listdir(self.estate.work), ["script.sh"])
+
+    def test_without_mounts_the_first_run_that_changes_it_is_the_last(self):
+        for machine in one_of(WITHOUT_MOUNTS):
+            for verb, change in ("made", "touch"), ("changed", "echo more >>"), ("removed", "rm"):
+                path = self.estate.path("state")
+                result = self.start(machine, f'echo run >>"$HOME/{verb}"; {change} {path}; carol', "drill", "--jobs", "1")
+                self.assertRefused(result)
+                self.assertIn(f"has {verb} {path} in your own directory", result.data)
+                self.assertEqual(pathlib.Path(self.user, verb).read_text(), "run\n")
+
+    def test_the_drills_own_output_is_no_change(self):
+        for machine in one_of(WITHOUT_MOUNTS):
+            # The script writes to them as the drill would, while the first run lasts.
+            self.estate.write("script.sh", PRELUDE + f"cd {self.estate.work}; echo >>errors; echo >>report; carol")
+            self.estate.run(*machine, "bash", "-eo", "pipefail", "-c",
+                            f"localhsm drill {shlex.join(ONE_TRIAL)} -- bash script.sh 2>errors | tee report",
+                            check=True)
+
+
+class ClientTest(IsolationCase):
+    def test_each_program_has_the_users_settings_and_its_changes_stay_in_the_trial(self):
+        self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], "--log-level", "trace",
+                        check=True)
+        self.estate.run("configure-cli", "--disable-key-availability-check", "--log-file", "cli.log", check=True)
+        linked = pathlib.Path(self.user, "cli.cfg")
+        os.rename(self.estate.config_path(), linked)
+        os.symlink(linked, self.estate.config_path())
+        before = linked.read_bytes()
+        for machine in one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS):
+            self.passes(machine, f"""etc=$LOCALHSM_CLIENT/etc
+                grep '"disable_key_availability_check": true' "$etc/cloudhsm-cli.cfg"; grep trace "$etc"/*pkcs11.cfg
+                configure-cli --log-level debug; carol; ls cli.log*
+                env {THROUGH_LIBRARY}; ls "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*""")
+            self.assertEqual((linked.read_bytes(), os.listdir(self.estate.work)), (before, ["script.sh"]))
+
+    def test_a_cluster_that_only_another_host_has_stays_unknown(self):
+        self.estate.lab_command("up", "--admin-password", PASSWORD, env={"LOCALHSM_CLIENT": self.user + "/other"})
+        self.estate.lab_command("set", "strict", "on")
+        self.passes(["env"], "carol")
+
+    def test_a_library_borrows_as_it_does_for_the_user_and_a_named_file_stays(self):
+        config = self.estate.config()
+        pathlib.Path(self.estate.config_path()).write_text(json.dumps({name: config[name]
+                                                                       for name in ("clusters", "logging")}))
+        self.passes(["env"], f"carol; env {THROUGH_LIBRARY}")
+        self.env["CLOUDHSM_CONFIG_FILENAME"] = shutil.copy(self.estate.config_path(), self.user)
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.passes(machine, f'[ -f "$CLOUDHSM_CONFIG_FILENAME" ]; carol; env {THROUGH_LIBRARY}')
+
+    def test_the_client_host_of_the_prefix(self):
+        etc = pathlib.Path(self.lab.prefix, "etc")
+        self.addCleanup(shutil.rmtree, etc)
+        shutil.move(self.estate.client + "/etc", etc)
+        self.env["LOCALHSM_CLIENT"] = None
+        before = files_of(etc)
+        for machine in one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS):
+            self.passes(machine, "bare configure-cli --log-level debug; carol")
+            self.start(machine, "bare configure-cli -a 10.0.0.1", "run", "--fresh", check=True)
+            self.assertEqual(files_of(etc), before)
+
+
+class InputTest(IsolationCase):
+    def test_every_run_gets_all_of_it(self):
+        text = "".join(f"line {number}\n" for number in range(30000))
+        self.estate.write("expected", text)
+        data = self.passes(["env"], "cmp - expected; carol", stdin=text)
+        self.assertEqual((data["trials"][0]["verdict"], data["input-read"]), ("recovered", True))
+
+    def drill_with(self, stdin, *command):
+        done = subprocess.run([self.lab.program("localhsm"), "drill", *ONE_TRIAL, "--", *command], stdin=stdin,
+                              cwd=self.estate.work, env=self.estate.environment(lab.ADMIN), capture_output=True,
+                              timeout=120, check=True)
+        return json.loads(done.stdout)["data"]
+
+    def test_a_session_reads_a_file_or_a_socket(self):
+        lines = (f"login --username admin --role admin --password {PASSWORD}\n"
+                 f"user create --username carol --role crypto-user --password {PASSWORD}\n")
+        ours, theirs = socket.socketpair()
+        with ours, theirs, open(self.estate.write("lines", lines), encoding="utf-8") as file:
+            ours.sendall(lines.encode())
+            ours.shutdown(socket.SHUT_WR)
+            for stdin in file, theirs:
+                self.assertTrue(self.drill_with(stdin, "cloudhsm-cli", "interactive")["trials"][0]["fault-met"])
+
+    def test_input_that_no_run_reads_is_not_waited_for_and_stays_where_it_is(self):
+        reader, writer = os.pipe()
+        self.addCleanup(os.close, reader)
+        self.addCleanup(os.close, writer)
+        os.write(writer, b"for the caller\n")
+        self.estate.write("script.sh", PRELUDE + "carol")
+        self.assertFalse(self.drill_with(reader, "bash", "script.sh")["input-read"])
+        os.set_blocking(reader, False)
+        self.assertEqual(os.read(reader, 100), b"for the caller\n")
+
+
+if __name__ == "__main__":
+    lab.main()

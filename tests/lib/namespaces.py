@@ -1,0 +1,26 @@
+"""Words before a command that run it as another kind of user, or on a system that allows no namespaces."""
+
+import os
+import pathlib
+import subprocess
+
+import sanitizers
+
+AS_ROOT = ["unshare", "--user", "--map-root-user"]
+AS_USER = ["unshare", "--user", "--map-user=1234", "--map-group=4321"]
+AS_CONTAINER = ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"]
+# The limits are those of the new user namespace, not of the machine.
+REFUSING = [*AS_ROOT, "sh", "-ec", 'for kind in mnt net; do echo 0 >/proc/sys/user/max_${kind}_namespaces; done; '
+            'exec "$@"', "sh"]
+
+HAS_NAMESPACES = subprocess.run([*AS_USER, *AS_ROOT, "--net", "true"], check=False).returncode == 0
+IS_REAL_ROOT = os.geteuid() == 0 and "4294967295" in pathlib.Path("/proc/self/uid_map").read_text(encoding="ascii")
+
+# By name. ThreadSanitizer starts a thread, and then the kernel refuses a user namespace.
+WITH_MOUNTS = {"root": AS_ROOT, "user": AS_USER, "container": [*AS_ROOT, *AS_CONTAINER]}
+WITHOUT_MOUNTS = {"refused root": REFUSING, "refused user": [*REFUSING, *AS_USER]}
+if not HAS_NAMESPACES or sanitizers.IS_TSAN:
+    WITH_MOUNTS, WITHOUT_MOUNTS = {}, {}
+    MAY_MOUNT = subprocess.run(["unshare", "--mount", "true"], stderr=subprocess.DEVNULL, check=False).returncode == 0
+    (WITH_MOUNTS if MAY_MOUNT else WITHOUT_MOUNTS)["this machine"] = ["env"]
+MACHINES = WITH_MOUNTS | WITHOUT_MOUNTS
