@@ -118,11 +118,10 @@ static int make_twin(
 	char path[PATH_MAX];
 	int rc = host_choose(host, workspace_path(scratch, "estate", path), err);
 
-	/* No plan looks into a backup or uses a key, and making them takes most of a twin's time.
-	 */
+	/* No plan looks into a backup or uses a key. Making them takes most of a twin's time. */
 	lists->has_stand_ins = true;
 	for (size_t i = 0; i < lists->n_clusters; i++)
-		lists->clusters[i].n_backups = 0;
+		lists->clusters[i].skips_backups = true;
 	if (rc == 0 && secret_set_text(&passwords.common, PASSWORD) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)

@@ -32,6 +32,7 @@ enum option {
 	OPT_TO,
 	OPT_HSM_TYPE,
 	OPT_MODE,
+	OPT_UNRELATED,
 	OPT_REGION,
 	OPT_KEY_USAGE,
 	OPT_HMAC_HASH,
@@ -87,6 +88,9 @@ static const struct option_spec options[] = {
 	CHOICES(modes),
 	.default_text = "that of the source",
 	.help = "With --to cluster: its mode"},
+    [OPT_UNRELATED] = {.name = "unrelated",
+	.type = OPTION_FLAG,
+	.help = "With --to cluster: make no clone, so that it gets a certificate of its own"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
@@ -139,8 +143,8 @@ static int check_target(const struct args *args, struct error *err)
 	static const struct {
 		enum option option;
 		enum plan_target target;
-	} needs[] = {{OPT_HSM_TYPE, TO_CLUSTER}, {OPT_MODE, TO_CLUSTER}, {OPT_KEY_USAGE, TO_KMS},
-	    {OPT_HMAC_HASH, TO_KMS}};
+	} needs[] = {{OPT_HSM_TYPE, TO_CLUSTER}, {OPT_MODE, TO_CLUSTER},
+	    {OPT_UNRELATED, TO_CLUSTER}, {OPT_KEY_USAGE, TO_KMS}, {OPT_HMAC_HASH, TO_KMS}};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(needs); i++) {
 		if (args_has(args, needs[i].option) &&
@@ -179,6 +183,7 @@ static struct plan_request request_of(const struct args *args)
 	    .mode = args_choice(args, OPT_MODE) == CLUSTER_MODE_NON_FIPS ? CLUSTER_MODE_NON_FIPS
 									 : CLUSTER_MODE_FIPS,
 	    .has_mode = args_has(args, OPT_MODE),
+	    .is_unrelated = args_has(args, OPT_UNRELATED),
 	    .to_kms = args_choice(args, OPT_TO) == TO_KMS,
 	    .key_usage = usage < 0 ? NULL : usages[usage].value,
 	    .hmac_hash = (enum hash_function)(HASH_SHA224 + args_choice(args, OPT_HMAC_HASH)),
@@ -241,19 +246,16 @@ static void conclude(
     struct command_context *context, const struct args *args, const struct plan *plan)
 {
 	const bool fails = args_has(args, OPT_CHECK) && !plan_passes(plan);
-	struct bytes summary = BYTES_INIT;
 
-	plan_write_summary(&summary, plan);
 	if (fails || plan_is_doubtful(plan))
-		context_warn_after(context, bytes_text(&summary));
+		context_warn_after(context, plan->summary);
 	else if (plan->n_keys + plan->n_users > ROWS_IN_SIGHT)
-		context_hint_after(context, bytes_text(&summary));
+		context_hint_after(context, plan->summary);
 	warn_of_gaps(context, plan);
 	if (args_has(args, OPT_RUNBOOK))
 		advise_rehearsal(context, plan, args_text(args, OPT_RUNBOOK));
 	if (fails)
 		context_set_status(context, 1);
-	bytes_done(&summary);
 }
 
 static int plan_in_estate(
@@ -315,7 +317,8 @@ const struct command command_plan = {
     .summary = "Show which keys can move to another cluster or to KMS, and how",
     .description =
 	"Gives each key and user of a cluster a route to the destination, or the reason why there "
-	"is none. The verdict comes first: how many keys move, which do not, what to do first, who "
+	"is none. The verdict comes first: how many keys move, which do not, what to do first, "
+	"which findings of check remain, who "
 	"must be present, what is lost, the downtime and the way back. The cut-over list and the "
 	"IAM actions of the run follow. Of an existing destination it shows the labels that are "
 	"taken, and the users and keys that only it has. plan needs no login and changes "
@@ -330,7 +333,7 @@ const struct command command_plan = {
 	"A key is undecided until you repair or choose what its reason names.\n\n"
 	"--to cluster takes the route that carries most. A change of the HSM type alone is done in "
 	"place, unless you give --region. Otherwise the new cluster is a clone, if a backup can be "
-	"restored to it, or else an unrelated cluster.\n\n"
+	"restored to it. If not, or with --unrelated, it is an unrelated cluster.\n\n"
 	"With --runbook, plan also writes a bash script that carries the plan out and proves each "
 	"key. Rehearse it with 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials "
 	"FILE'. The script has run only against this simulation, never against AWS.",

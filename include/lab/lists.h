@@ -77,6 +77,7 @@ enum shown_fact {
 	SHOWN_MTLS = 1U << 11,
 	SHOWN_KEY_STORES = 1U << 12,
 	SHOWN_CLONES = 1U << 13, /* unless only equal keys suggest that it is a clone */
+	SHOWN_NETWORK_TYPE = 1U << 14,
 };
 
 struct listed_hsm {
@@ -97,6 +98,7 @@ struct listed_cluster {
 	char region[REGION_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
+	bool is_dual_stack;
 	int64_t created;
 	unsigned retention_days; /* 0: not known */
 	char source_backup_id[RESOURCE_ID_MAX + 1];
@@ -117,6 +119,7 @@ struct listed_cluster {
 	size_t n_omitted;
 	struct listed_backup *backups;
 	size_t n_backups;
+	bool skips_backups;             /* nobody will restore them, so twin_write makes none */
 	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
 	const char **anchors;           /* trust anchors for clients, PEM */
 	size_t n_anchors;

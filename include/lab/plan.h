@@ -9,6 +9,7 @@
 #include "base/attributes.h"
 #include "base/pool.h"
 #include "base/reply-node.h"
+#include "lab/check.h"
 #include "lab/document.h"
 #include "lab/key.h"
 #include "localhsm/estate.h"
@@ -78,6 +79,7 @@ enum destination_kind {
 	DESTINATION_IN_PLACE,
 	DESTINATION_KMS,
 };
+#define DESTINATION_KINDS (DESTINATION_KMS + 1)
 const char *destination_kind_name(enum destination_kind kind); /* "new-clone" */
 
 struct plan_request {
@@ -91,7 +93,8 @@ struct plan_request {
 	/* A new cluster */
 	enum hsm_type type;
 	enum cluster_mode mode;
-	bool has_mode; /* otherwise the source's */
+	bool has_mode;     /* otherwise the source's */
+	bool is_unrelated; /* also if it could be a clone */
 
 	bool to_kms;
 	const char *key_usage; /* for keys that could have several; or NULL */
@@ -127,6 +130,7 @@ struct plan_key {
 	size_t decision;                  /* index */
 	unsigned approvals;               /* that its route takes */
 	bool needs_label;                 /* it has none, and its route cannot make a key without */
+	bool has_inexact_label;           /* lists cannot show its bytes */
 	bool shares_label, shares_id;     /* with another key that will be on the destination */
 	const char *kms_spec, *kms_usage; /* of its KMS key; or NULL */
 	uint64_t private_key;             /* with which a public key goes to KMS; or 0 */
@@ -144,8 +148,9 @@ struct plan_keys {
 enum note_kind {
 	NOTE_METHOD,
 	NOTE_DESTINATION,
-	NOTE_FIRST, /* what the user must do before */
-	NOTE_SPLIT, /* another way that leaves fewer keys behind */
+	NOTE_FIRST,   /* what the user must do before */
+	NOTE_REMAINS, /* what check finds, also after the migration */
+	NOTE_SPLIT,   /* another way that leaves fewer keys behind */
 	NOTE_PRESENT,
 	NOTE_LOST,
 	NOTE_DOWNTIME,
@@ -162,11 +167,32 @@ struct plan_note {
 	const char *text; /* sentences, with no text of users other than plain names */
 };
 
+/* The findings of one rule of check, and of one severity, that the route keeps. */
+struct plan_finding {
+	const char *rule, *title;
+	enum severity severity;
+	bool is_of_destination; /* otherwise they come from the source */
+	size_t count;
+	const char *subjects; /* the first few users or keys, or their number; "" for a cluster */
+	const char *details;  /* sentences, each after a blank */
+	unsigned ended_by;    /* a bit for each enum destination_kind */
+	const char *way_out;  /* a sentence */
+};
+
+/* A member of the source's description by DescribeClusters. */
+struct plan_member {
+	const char *name; /* "NetworkType" */
+	enum member_fate { MEMBER_CARRIED, MEMBER_LOST, MEMBER_UNKNOWN } fate;
+	const char *what; /* as the verdict calls it; NULL if it is carried over */
+};
+
 struct plan_place {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": it does not exist yet, or is KMS */
 	char region[REGION_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
+	bool is_dual_stack;
+	bool knows_network_type; /* otherwise the run gives a new cluster the source's */
 	size_t n_hsms;
 	unsigned quorum[QUORUM_VALUES]; /* of the services of an existing cluster */
 	bool is_twin;
@@ -209,7 +235,11 @@ struct plan {
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
-	const char *summary; /* as plan_write_summary writes it */
+	struct plan_finding *findings; /* those of the source first, and of each the worst first */
+	size_t n_findings;
+	struct plan_member *members;
+	size_t n_members;
+	const char *summary; /* the verdict in brief: "329 of 394 keys can move. 65 cannot." */
 	/* What the lists of the request lack or presume. They own the texts. */
 	bool is_from_lists;
 	struct lists_note *differences;
@@ -246,7 +276,5 @@ void plan_write_json(struct json_writer *out, const struct plan *plan);
 void plan_write_page(struct bytes *out, const struct plan *plan, struct page_medium medium);
 /* A row for each key and user. For a terminal, control characters are shown as escapes. */
 void plan_write_csv(struct bytes *out, const struct plan *plan, bool for_terminal);
-/* The verdict in a sentence or two: "329 of 394 keys can move. 65 cannot." */
-void plan_write_summary(struct bytes *out, const struct plan *plan);
 
 #endif

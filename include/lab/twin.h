@@ -94,6 +94,7 @@ struct twin_record {
 	unsigned shown;                            /* enum shown_fact */
 	int64_t listed_at;                         /* microseconds since 1970; 0: not known */
 	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
+	int64_t certificate_expires;               /* of that one; 0: not known */
 	/* Of the real cluster. The twin enforces nothing, so that clients can reach it. */
 	enum mtls_level mtls_level;
 	struct listed_key_store *key_stores; /* the twin has none of them */

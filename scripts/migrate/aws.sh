@@ -35,9 +35,9 @@ teach_aws() {
 	! aws_knows_hsm2m || return 0
 	mkdir -p "$folder"
 	printf '%s\n' '{"version": 1.0, "merge": {"shapes": {
-		"ClusterMode": {"type": "string"},
-		"Cluster": {"members": {"Mode": {"shape": "ClusterMode"}}},
-		"CreateClusterRequest": {"members": {"Mode": {"shape": "ClusterMode"}}},
+		"ClusterMode": {"type": "string"}, "NetworkType": {"type": "string"},
+		"Cluster": {"members": {"Mode": {"shape": "ClusterMode"}, "NetworkType": {"shape": "NetworkType"}}},
+		"CreateClusterRequest": {"members": {"Mode": {"shape": "ClusterMode"}, "NetworkType": {"shape": "NetworkType"}}},
 		"ModifyClusterRequest": {"required": ["ClusterId"], "members": {"HsmType": {"shape": "HsmType"}}}
 	}}}' >"$folder/service-2.sdk-extras.json"
 	export AWS_DATA_PATH=$work/models${AWS_DATA_PATH:+:$AWS_DATA_PATH}

@@ -1,7 +1,7 @@
 ### What AWS says about a cluster
 
 readonly CLUSTER_LINES='.Clusters[0] // empty | "state \(.State)", "type \(.HsmType)", "mode \(.Mode // "")",
-	(.StateMessage // empty | "message \(tojson)"),
+	"network \(.NetworkType // "")", (.StateMessage // empty | "message \(tojson)"),
 	"rollback \(.HsmTypeRollbackExpiration // "")", "group \(.SecurityGroup)",
 	"zones \(.SubnetMapping | keys | join(" "))", "subnets \([.SubnetMapping[]] | join(" "))",
 	"hsms \([.Hsms[]? | select(.State != "DELETED")

@@ -34,6 +34,9 @@ create_cluster() {
 	options=(--subnet-ids ${subnets//,/ } ${backup:+--source-backup-id $backup}
 		${planned[days]:+--backup-retention-policy Type=DAYS,Value=${planned[days]}})
 	[[ $hsm_type == hsm1.medium ]] || options+=(--mode "$hsm_mode")
+	# No call changes it later. The lists of an old aws do not show it.
+	[[ $hsm_type == hsm1.medium || ${planned[network]:-${cluster[source network]}} != DUALSTACK ]] ||
+		options+=(--network-type DUALSTACK)
 	aws_change destination cloudhsmv2 create-cluster --hsm-type "$hsm_type" "${options[@]}" --query Cluster.ClusterId \
 		--tag-list "${tags%]}{\"Key\":\"$TAG\",\"Value\":\"$marker\"}]" || die "cannot create the cluster: $cause"
 	cluster_id[destination]=$answer cluster_option[destination]="--cluster-id $answer"

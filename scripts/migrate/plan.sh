@@ -37,8 +37,8 @@ readonly PLAN_LINES=$KEY_FORMS'
 		+ (.source | {"source id": ."cluster-id", "source region": .region, "source type": ."hsm-type",
 			"source mode": .mode, "source hsms": .hsms, twin, certificate: ."certificate-sha256"} | map_values(word))
 		+ (.destination | ({kind, "destination id": ."cluster-id", "destination region": .region, hsms,
-			"destination type": ."hsm-type", "destination mode": .mode, days: ."backup-retention-days"}
-			| map_values(word))
+			"destination type": ."hsm-type", "destination mode": .mode, days: ."backup-retention-days",
+			network: ."network-type"} | map_values(word))
 			+ {subnets: (."rehearsal-subnet-ids" | words), users: ([."other-users"[]?.username] | words),
 				tags: ([.tags[]? | {Key: .key, Value: .value}] | tojson | @uri)})
 		| to_entries[] | ["fact", .key, .value]),

@@ -59,7 +59,7 @@ LAYERS = {
     "src/lab/status/read": ["src/store", "src/partition", "src/topology", "src/kms", "src/lab/inventory"],
     "src/lab/translate": [],
     "src/lab/twin": ["src/lab/document"],
-    "src/lab/twin/facts": ["src/crypto", "src/partition", "src/estate"],
+    "src/lab/twin/facts": ["src/crypto", "src/partition", "src/estate", "src/lab/lists"],
     "src/lab/twin/write": STORAGE + ["src/partition", "src/estate"],
     "src/lab/up": [],
     "src/lab/verify": ["src/crypto", "src/json", "src/lab/document", "src/lab/inventory"],

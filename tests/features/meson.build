@@ -56,6 +56,7 @@ feature_tests = {
   'plan/change': ['thorough'],
   'plan/command': ['thorough'],
   'plan/from_lists': ['thorough'],
+  'plan/truth': ['long'],
   'quorum/approval_expiry': [],
   'quorum/approve': ['thorough'],
   'quorum/bad_approvals': ['long'],

@@ -51,6 +51,7 @@ int inventory_open(struct pool *pool, struct estate *estate, const struct cluste
 	    .created = store_shown(store, row->created),
 	    .shown = UINT_MAX,
 	    .name = "",
+	    .is_dual_stack = row->dual_stack,
 	    .retention_days = row->retention_days,
 	    .certificate = pool_text(pool, row->cluster_certificate),
 	    .ca_certificate = pool_text(pool, row->trust_anchor),
@@ -141,6 +142,7 @@ static int read_subnets(struct inventory *inventory, struct error *err)
 		    POOL_ADD(inventory->pool, inventory->subnets, inventory->n_subnets);
 
 		SET_TEXT(subnet->zone, rows[i].zone);
+		SET_TEXT(subnet->subnet_id, rows[i].subnet_id);
 	}
 	free(rows);
 	return rc;
@@ -237,6 +239,8 @@ void inventory_use_facts(struct inventory *inventory, const struct twin_facts *f
 	inventory->shown = twin->shown;
 	inventory->lists.saved_at = twin->listed_at;
 	memcpy(inventory->certificate_sha256, twin->certificate_sha256, TWIN_SHA256_SIZE);
+	inventory->certificate_expires = twin->certificate_expires;
+	inventory->ca_expires = 0;
 	if (twin->mtls_level != MTLS_NONE)
 		inventory->mtls_level = twin->mtls_level;
 }

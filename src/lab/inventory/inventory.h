@@ -107,6 +107,7 @@ struct inventory {
 	struct subnet_view *subnets;
 	size_t n_subnets;
 	char vpc_id[32], security_group[32];
+	bool is_dual_stack;
 	unsigned retention_days;
 	bool shows_backups, has_copy; /* a copy in another region */
 	struct listed_backup newest_backup;

@@ -176,9 +176,19 @@ static void note_members(
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		lists_note(lists, cluster, "State", "the cluster is %s; here it is ACTIVE",
 		    json_text(object, "State"));
-	if (strcmp(json_text(object, "NetworkType"), "DUALSTACK") == 0)
+}
+
+/* An old AWS CLI leaves it out. */
+static void take_network_type(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
+{
+	const char *type = json_text(object, "NetworkType");
+
+	cluster->is_dual_stack = strcmp(type, "DUALSTACK") == 0;
+	cluster->evidence->has_network_type = cluster->is_dual_stack || strcmp(type, "IPV4") == 0;
+	if (*type && !cluster->evidence->has_network_type)
 		lists_note(lists, cluster, "NetworkType",
-		    "the cluster is DUALSTACK; here it has only IPv4");
+		    "this version does not know its value; here the cluster has only IPv4");
 }
 
 static void fill_cluster(
@@ -215,6 +225,7 @@ static void fill_cluster(
 		take_subnet(lists, cluster, at);
 	for (const struct json *at = lists_first(object, "TagList"); at; at = json_next(at))
 		take_tag(lists, cluster, at);
+	take_network_type(lists, cluster, object);
 	take_certificate(lists, cluster, object);
 	note_members(lists, cluster, object);
 }

@@ -7,7 +7,7 @@
 struct lists_evidence {
 	bool is_described;            /* by the control plane */
 	bool is_active, is_migrating; /* by that description */
-	bool has_type, has_mode, has_hsms, has_users, has_anchors;
+	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
 	bool users_are_cut, anchors_are_cut; /* so an entry does not stand for a whole list */
 	const char *certificate;             /* the cluster's, as it is described */
 	uint64_t torn_anchors;               /* a bit for each anchor that some HSMs lack */

@@ -148,6 +148,7 @@ static void find_shown(struct listed_cluster *cluster)
 	} facts[] = {
 	    {SHOWN_TYPE, evidence->has_type},
 	    {SHOWN_MODE, evidence->has_mode || is_hsm1},
+	    {SHOWN_NETWORK_TYPE, evidence->has_network_type || is_hsm1},
 	    {SHOWN_HSMS, cluster->n_hsms > 0 && evidence->n_serials <= cluster->n_hsms},
 	    {SHOWN_SUBNETS, cluster->n_subnets > 0},
 	    {SHOWN_SECURITY_GROUP, cluster->security_group[0] != '\0'},

@@ -21,7 +21,9 @@ sources = files(
   'output/page-details.c',
   'verdict/cut-over.c',
   'verdict/doubts.c',
+  'verdict/findings.c',
   'verdict/first.c',
+  'verdict/members.c',
   'verdict/verdict.c',
 )
 plan = static_library('plan', sources, kwargs: layer)

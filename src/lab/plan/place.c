@@ -30,6 +30,9 @@ void plan_take_place(struct plan_side *side, struct plan_place *place)
 	memcpy(place->quorum, cluster->quorum, sizeof(place->quorum));
 	place->type = cluster->type;
 	place->mode = cluster->mode;
+	place->is_dual_stack = cluster->is_dual_stack;
+	place->knows_network_type =
+	    cluster->type == HSM_TYPE_HSM1_MEDIUM || inventory_shows(cluster, SHOWN_NETWORK_TYPE);
 	place->n_hsms = cluster->n_partitions;
 	place->is_twin = cluster->twin != NULL;
 	for (size_t i = 0; i < cluster->n_key_stores; i++)

@@ -1,6 +1,7 @@
 /* The steps of making a plan, and its lists of decisions and notes. */
 #include "lab/plan/private.h"
 
+#include "lab/plan/words.h"
 #include "store/store.h"
 
 #include <stdarg.h>

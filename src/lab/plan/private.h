@@ -26,6 +26,8 @@ struct name_list {
 struct plan_side {
 	struct inventory cluster;
 	struct check_report checks;
+	struct check_report listed_checks; /* of the request's lists, which show more than a twin */
+	bool has_no_admin;
 	struct partition new_hsm;
 	struct name_list key_stores; /* that are bound to it */
 };
@@ -38,6 +40,7 @@ struct plan_tally {
 	size_t left_by_split;                    /* of all selected keys */
 	size_t refused_by_clone, indestructible; /* of all keys of the source; of those refused */
 	size_t tags_left, present;
+	size_t with_quorum, ed25519; /* on any route */
 };
 
 struct planner {
@@ -183,10 +186,13 @@ MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error 
 /* After all keys: public keys follow their private keys. */
 void plan_pair_public_keys(struct planner *planner);
 
-/* verdict/verdict.c, which calls first.c, cut-over.c and doubts.c */
+/* verdict/verdict.c, which calls the other files of its folder */
 
 void plan_write_verdict(struct planner *planner);
 void plan_note_first(struct planner *planner);
+void plan_note_findings(struct planner *planner);
+void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side);
+void plan_note_members(struct planner *planner);
 void plan_note_cut_over(struct planner *planner);
 void plan_note_doubts(struct planner *planner);
 

@@ -102,6 +102,25 @@ static bool needs_fingerprints(const struct planner *planner)
 	return planner->destination.cluster.merged_keys.count > 0;
 }
 
+/* A twin lacks the real states, backups and certificates. */
+static int check_listed(const struct planner *planner, struct plan_side *side, struct error *err)
+{
+	const struct lists *lists = planner->request->lists;
+	const struct listed_cluster *listed =
+	    lists ? lists_find_cluster(lists, side->cluster.cluster_id) : NULL;
+	struct pool pool = {0};
+	struct inventory cluster;
+	int rc;
+
+	if (!listed)
+		return 0;
+	rc = inventory_from_lists(&pool, lists, listed, planner->plan->date, &cluster, err);
+	if (rc == 0)
+		rc = check_apply(&cluster, SEVERITY_ADVICE, &side->listed_checks, err);
+	pool_done(&pool);
+	return rc == 0 ? check_sort(&side->listed_checks, err) : rc;
+}
+
 static int read_side(struct planner *planner, struct plan_side *side, struct error *err)
 {
 	struct inventory *cluster = &side->cluster;
@@ -109,17 +128,21 @@ static int read_side(struct planner *planner, struct plan_side *side, struct err
 	    inventory_read_keys(cluster, needs_fingerprints(planner) ? cluster->store : NULL, err);
 
 	if (rc == 0)
-		rc = check_apply(cluster, SEVERITY_WARNING, &side->checks, err);
+		rc = check_apply(cluster,
+		    planner->request->lists ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,
+		    err);
 	if (rc == 0)
 		rc = check_sort(&side->checks, err);
+	side->has_no_admin = check_find(&side->checks, RULE_ADMINS_LOCKED, NULL) != NULL;
 	find_obstacle(planner, side);
-	return rc;
+	return rc == 0 ? check_listed(planner, side, err) : rc;
 }
 
 void plan_side_done(struct plan_side *side)
 {
 	inventory_done(&side->cluster);
 	check_report_done(&side->checks);
+	check_report_done(&side->listed_checks);
 }
 
 const char *plan_side_name(const struct planner *planner, const struct plan_side *side)
@@ -176,11 +199,14 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 	to->type = request->type;
 	to->mode = request->has_mode ? request->mode : plan->source.mode;
 	to->n_hsms = plan->source.n_hsms;
+	to->is_dual_stack = plan->source.is_dual_stack && to->type != HSM_TYPE_HSM1_MEDIUM;
+	to->knows_network_type =
+	    plan->source.knows_network_type || to->type == HSM_TYPE_HSM1_MEDIUM;
 	planner->destination.new_hsm = plan_new_hsm(planner, to->type, to->mode);
 	planner->destination.cluster.partitions = &planner->destination.new_hsm;
 	planner->destination.cluster.n_partitions = 1;
 	rc = check_kind(planner, err);
-	if (rc == 0)
+	if (rc == 0 && !request->is_unrelated)
 		rc = can_restore(planner, &is_clone, err);
 	planner->could_be_in_place = is_clone && to->type != plan->source.type && !request->region;
 	if (planner->could_be_in_place && planner->in_place_refusal.code == ERR_OK) {

@@ -26,7 +26,7 @@ bool plan_user_is_consistent(const struct plan_side *side, const struct merged_u
 
 bool plan_has_admin(const struct plan_side *side)
 {
-	return !check_find(&side->checks, RULE_ADMINS_LOCKED, NULL);
+	return !side->has_no_admin;
 }
 
 static size_t decide_existing(

@@ -10,6 +10,7 @@ const char *const plan_note_terms[NOTE_KINDS] = {
     [NOTE_METHOD] = "Method",
     [NOTE_DESTINATION] = "Destination",
     [NOTE_FIRST] = "Do first",
+    [NOTE_REMAINS] = "Findings that remain",
     [NOTE_SPLIT] = "Better",
     [NOTE_PRESENT] = "Present",
     [NOTE_LOST] = "Lost",

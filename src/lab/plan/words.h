@@ -7,6 +7,9 @@
 /* What each kind of note is called on a page. */
 extern const char *const plan_note_terms[NOTE_KINDS];
 
+/* For plan->summary. */
+void plan_write_summary(struct bytes *out, const struct plan *plan);
+
 /* What the lists of a twin may lack, in JSON and in a sentence. The last has no member. */
 extern const struct fact_name {
 	unsigned shown; /* enum shown_fact */

@@ -97,7 +97,8 @@ class Description(ChangeCase):
         new = {"CreateCluster", "TagResource", "CreateHsm"}
         self.assertEqual(actions("cluster"), {"ModifyCluster"})
         self.assertEqual(actions("cluster", "--region", "us-east-1"), new | {"DeleteHsm"})
-        self.assertEqual(actions("cluster", "--region", "eu-west-1"), new | {"DeleteHsm", "CopyBackupToRegion"})
+        self.assertEqual(actions("cluster", "--region", "eu-west-1"), new | {"DeleteHsm", "CopyBackupToRegion",
+                                                                             "UntagResource"})
         self.assertEqual(actions("cluster", "--mode", "NON_FIPS"), new | {"InitializeCluster"})
         self.assertEqual(actions("kms"), set())
         plan = self.to("cluster", "--region", "eu-west-1")
@@ -209,7 +210,13 @@ class Situations(ChangeCase):
                 ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 if they verify ECDSA", ["in place"]),
                 ("cut-over", r"needs SDK 5\.9", ["in place", "clone", "unrelated"]),
                 ("downtime", "can fail while .*backup", ["in place", "clone"]),
-                ("downtime", "None", ["unrelated", "kms"]),
+                ("downtime", "usable on the source", ["unrelated", "kms"]),
+                ("downtime", "no new token keys.*--allow-new-keys", ["clone", "unrelated", "kms"]),
+                ("downtime", "must not change, unless .*--allow-new-keys", ["in place"]),
+                ("downtime", "key store", []),
+                ("first", "Terraform may replace a cluster", ["in place"]),
+                ("cut-over", r"Known issues of hsm2m.*slower.*5\.12\.0.*5\.16\.2", ["in place", "clone", "unrelated"]),
+                ("way-back", "Users cannot be replicated back", ["clone"]),
                 ("first", "DeleteHsm, which AWS's power-user policy lacks", ["clone"]),
                 ("cut-over", r"reference files of Windows \(KSP\) again", ["in place", "clone", "unrelated"]),
                 ("way-back", "deleted users and keys return", ["in place"]),
@@ -229,7 +236,8 @@ class Situations(ChangeCase):
         })).data["clusters"][0]["cluster-id"]
         plan = self.to("cluster")
         self.assertIn("disconnect it", said(plan, "first"))
-        self.assertIn("Every crypto user logs in", said(plan, "present"))
+        self.assertRegex(said(plan, "downtime"), "key store cannot be used.*--allow-connected-key-store")
+        self.assertRegex(said(plan, "present"), "Every crypto user logs in.*--allow-missing-passwords")
         self.assertIn("connect it again", said(plan, "cut-over"))
         plan = self.to("cluster", "--region", "eu-west-1")
         self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) is bound to the source.*disconnect")

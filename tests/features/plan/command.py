@@ -164,7 +164,7 @@ class Routes(PlanCase):
             self.assertEqual(plan["destination"]["kind"], "new-cluster")
             self.assertIn(f"A split would leave 1 key behind instead of {left}", said(plan, "split"))
             self.assertIn("refuse 3DES keys", said(plan, "guesses"))
-            self.assertEqual("FIPS mode." in plan["verdict"]["lost"], words[1] == "NON_FIPS")
+            self.assertEqual("FIPS mode" in said(plan, "lost"), words[1] == "NON_FIPS")
 
     def test_better_plans_reckon_with_keys_outside_the_filter(self):
         words = "--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.key-type=aes"
@@ -193,7 +193,8 @@ class Routes(PlanCase):
     def test_in_place_unless_sdk3_was_used(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))
         plan = self.plan(estate, "--to", "cluster")
-        self.assertEqual((routes(plan), said(plan, "lost")), ({"sealed": "in-place"}, "Access by Client SDK 3."))
+        self.assertEqual((routes(plan), plan["verdict"]["lost"]), ({"sealed": "in-place"}, [
+            "Of the source: the type hsm1.medium; the ids of the HSMs.", "Access by Client SDK 3."]))
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "eu-west-1")), {"sealed": "restore"})
         self.assertIn("A clone in FIPS mode would leave 0 keys behind instead of 1",
                       said(self.plan(estate, "--to", "cluster", "--mode", "NON_FIPS"), "split"))

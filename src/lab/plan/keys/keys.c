@@ -1,7 +1,10 @@
 /* Goes through the keys of the source, and notes what the moving ones need. */
 #include "lab/plan/private.h"
 
+#include "base/utf8.h"
+
 #include <stdio.h>
+#include <string.h>
 
 int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, struct error *err)
 {
@@ -55,8 +58,11 @@ static void note_needs(const struct candidate *candidate)
 
 	if (!by_owner)
 		candidate->row->approvals = 0;
-	if (route_moves(route))
-		note_people(candidate, by_owner);
+	if (!route_moves(route))
+		return;
+	note_people(candidate, by_owner);
+	tally->with_quorum += key->manage_quorum > 0 || key->use_quorum > 0;
+	tally->ed25519 += key->spec.type == KEY_EC && key->spec.curve == CURVE_ED25519;
 	if (!by_owner)
 		return;
 	candidate->row->needs_label = is_remade && key->label[0] == '\0';
@@ -120,6 +126,18 @@ static void add_doubts(struct candidate *candidate)
 	plan_add_reason(planner, candidate->row, sentence);
 }
 
+/* Lists show U+FFFD for a byte that is not UTF-8. */
+static void check_label(struct candidate *candidate)
+{
+	struct plan_key *key = candidate->row;
+
+	if (utf8_is_text(key->record->label) && (key->record->provenance == PROVENANCE_OWN ||
+						    !strstr(key->record->label, "\xef\xbf\xbd")))
+		return;
+	key->has_inexact_label = true;
+	plan_add_reason(candidate->planner, key, "Lists cannot show its label exactly.");
+}
+
 static int decide_key(struct candidate *candidate, struct error *err)
 {
 	const bool to_kms = candidate->planner->plan->kind == DESTINATION_KMS;
@@ -131,6 +149,7 @@ static int decide_key(struct candidate *candidate, struct error *err)
 		return rc;
 	note_needs(candidate);
 	add_doubts(candidate);
+	check_label(candidate);
 	candidate->planner->tally.present += candidate->copy > COPY_DIFFERENT;
 	return 0;
 }

@@ -13,7 +13,10 @@ enum occasion {
 	OPTIONAL_NEW_CLUSTER,
 };
 
-/* Those of EC2 and IAM are from the power-user policy in AWS's guide. */
+/*
+ * Those of EC2 and IAM are from the power-user policy in AWS's guide. By AWS's Service
+ * Authorization Reference, CopyBackupToRegion needs TagResource and UntagResource.
+ */
 static const struct {
 	const char *name;
 	enum occasion occasion;
@@ -27,6 +30,7 @@ static const struct {
     {"cloudhsm:InitializeCluster", NEW_UNRELATED},
     {"cloudhsm:DeleteHsm", EXTRA_HSM},
     {"cloudhsm:CopyBackupToRegion", OTHER_REGION},
+    {"cloudhsm:UntagResource", OTHER_REGION},
     {"cloudhsm:ModifyCluster", IN_PLACE},
     {"ec2:AuthorizeSecurityGroupEgress", NEW_CLUSTER},
     {"ec2:AuthorizeSecurityGroupIngress", NEW_CLUSTER},

@@ -61,6 +61,7 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 	X(TEXT, "key-type", key_type_name(record->spec.type))                                      \
 	X(TEXT, "class", key_class_name(record->class))                                            \
 	IF(key->needs_label, REFERENCE, "new-label", record->reference)                            \
+	IF(key->has_inexact_label, BOOL, "label-inexact", true)                                    \
 	IF(key->approvals > 0, NUMBER, "approvals", key->approvals)                                \
 	X(NONEMPTY, "key-spec", key->kms_spec)                                                     \
 	X(NONEMPTY, "key-usage", key->kms_usage)                                                   \
@@ -120,11 +121,24 @@ JSON_ROW(put_quorum, QUORUM_COLUMNS, const unsigned *values)
 	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++)                 \
 		if (place->presumed & fact->shown)
 
+static const char *const fates[] = {
+    [MEMBER_CARRIED] = "carried", [MEMBER_LOST] = "lost", [MEMBER_UNKNOWN] = "unknown"};
+#define MEMBER_COLUMNS(X, IF)                                                                      \
+	X(TEXT, "member", member->name)                                                            \
+	X(TEXT, "fate", fates[member->fate])                                                       \
+	X(NONEMPTY, "what", member->what)
+JSON_ROW(put_member, MEMBER_COLUMNS, const struct plan_member *member)
+
+#define NETWORK_COLUMN(IF)                                                                         \
+	IF(place->knows_network_type, TEXT, "network-type",                                        \
+	    place->is_dual_stack ? "DUALSTACK" : "IPV4")
+
 #define SOURCE_COLUMNS(X, IF)                                                                      \
 	X(TEXT, "cluster-id", place->cluster_id)                                                   \
 	X(TEXT, "region", place->region)                                                           \
 	X(TEXT, "hsm-type", hsm_type_name(place->type))                                            \
 	X(TEXT, "mode", cluster_mode_name(place->mode))                                            \
+	NETWORK_COLUMN(IF)                                                                         \
 	X(NUMBER, "hsms", place->n_hsms)                                                           \
 	IF(!(place->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum, place->quorum)  \
 	X(BOOL, "twin", place->is_twin)                                                            \
@@ -139,6 +153,7 @@ JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan *plan, const struct plan_
 	X(TEXT, "region", place->region)                                                           \
 	IF(place->n_hsms > 0, TEXT, "hsm-type", hsm_type_name(place->type))                        \
 	IF(place->n_hsms > 0, TEXT, "mode", cluster_mode_name(place->mode))                        \
+	NETWORK_COLUMN(IF)                                                                         \
 	IF(place->n_hsms > 0, NUMBER, "hsms", place->n_hsms)                                       \
 	IF(is_new, TEXTS, "rehearsal-subnet-ids", EACH(plan->n_subnets), plan->subnets[i])         \
 	IF(is_new && plan->retention_days > 0, NUMBER, "backup-retention-days",                    \
@@ -174,7 +189,7 @@ static bool leaves_keys(const struct plan_decision *decision)
 #define NOTES(X, name, which)                                                                      \
 	X(TEXTS, name, EACH_IF(plan->n_notes, plan->notes[i].kind == (which)), plan->notes[i].text)
 #define SUMMARY_COLUMNS(X, IF)                                                                     \
-	X(APPENDED, "summary", plan_write_summary(&text, plan))                                    \
+	X(TEXT, "summary", plan->summary)                                                          \
 	X(NUMBER, "source-keys", plan->total_keys)                                                 \
 	X(NUMBER, "selected-keys", plan->n_keys)                                                   \
 	X(NUMBER, "moving-keys", plan->n_moving)                                                   \
@@ -183,6 +198,7 @@ static bool leaves_keys(const struct plan_decision *decision)
 	NOTES(X, "method", NOTE_METHOD)                                                            \
 	NOTES(X, "destination", NOTE_DESTINATION)                                                  \
 	NOTES(X, "first", NOTE_FIRST)                                                              \
+	NOTES(X, "remains", NOTE_REMAINS)                                                          \
 	NOTES(X, "split", NOTE_SPLIT)                                                              \
 	NOTES(X, "present", NOTE_PRESENT)                                                          \
 	NOTES(X, "lost", NOTE_LOST)                                                                \
@@ -194,6 +210,15 @@ static bool leaves_keys(const struct plan_decision *decision)
 	NOTES(X, "not-checked", NOTE_UNCHECKED)                                                    \
 	NOTES(X, "cut-over", NOTE_CUT_OVER)
 JSON_ROW(put_verdict, SUMMARY_COLUMNS, const struct plan *plan)
+
+#define FINDING_COLUMNS(X, IF)                                                                     \
+	X(TEXT, "rule", finding->rule)                                                             \
+	X(TEXT, "severity", severity_name(finding->severity))                                      \
+	X(TEXT, "of", finding->is_of_destination ? "destination" : "source")                       \
+	X(NUMBER, "count", finding->count)                                                         \
+	X(TEXTS, "ended-by", EACH_IF(DESTINATION_KINDS, (finding->ended_by >> i) & 1U),            \
+	    destination_kind_name((enum destination_kind)i))
+JSON_ROW(put_finding, FINDING_COLUMNS, const struct plan_finding *finding)
 
 #define NOTE_COLUMNS(X, IF)                                                                        \
 	X(NONEMPTY, "cluster-id", note->cluster_id)                                                \
@@ -229,6 +254,8 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 	X(TEXTS_BY, "iam-actions", (put_actions(out, plan, false), put_actions(out, plan, true)))  \
 	X(TEXTS_BY, "optional-iam-actions", put_actions(out, plan, true))                          \
 	X(OBJECT, "verdict", put_verdict, plan)                                                    \
+	X(LIST, "findings", EACH(plan->n_findings), put_finding, &plan->findings[i])               \
+	X(LIST, "members", EACH(plan->n_members), put_member, &plan->members[i])                   \
 	IF(plan->is_from_lists, LIST, "gaps", EACH_DIFFERENCE(true), put_note,                     \
 	    &plan->differences[i])                                                                 \
 	IF(plan->is_from_lists, LIST, "remarks", EACH_DIFFERENCE(false), put_note,                 \

@@ -37,16 +37,13 @@ static void put_banner(struct page *page, const struct plan *plan)
 {
 	const size_t left = plan->n_keys - plan->n_moving;
 	char from[PLACE_SIZE], to[PLACE_SIZE], date[TIME_TEXT_SIZE];
-	struct bytes summary = BYTES_INIT;
 	enum page_tone tone = plan->n_keys > 0 ? PAGE_GOOD : PAGE_NEUTRAL;
 
 	if (left > plan->by_route[ROUTE_UNDECIDED] || plan->needs_repair)
 		tone = PAGE_BAD;
 	else if (left > 0 || plan->gaps > 0 || plan->n_labels_taken > 0)
 		tone = PAGE_WARNING;
-	plan_write_summary(&summary, plan);
-	page->out->failed = page->out->failed || bytes_failed(&summary);
-	page_say(page, "%s", bytes_text(&summary));
+	page_say(page, "%s", plan->summary);
 	page_banner(page, tone);
 	page_put(page, PAGE_PARAGRAPH, "From %s (%s) to %s (%s).", plan->source.cluster_id,
 	    describe(&plan->source, from), destination_name(plan),
@@ -57,7 +54,6 @@ static void put_banner(struct page *page, const struct plan *plan)
 		    page, ", from lists of %s", time_format(plan->listed_at, TIME_RFC3339, date));
 	page_put(page, PAGE_PARAGRAPH, ".");
 	page_end_banner(page);
-	bytes_done(&summary);
 }
 
 /* "wrap", or "(243 wrap, 39 pem)". */
@@ -193,7 +189,7 @@ static void put_notes(struct page *page, const struct plan *plan)
 	for (enum note_kind kind = 0; kind < NOTE_KINDS; kind++) {
 		size_t count = 0;
 
-		if (kind == NOTE_FIRST || kind == NOTE_CUT_OVER)
+		if (kind == NOTE_FIRST || kind == NOTE_REMAINS || kind == NOTE_CUT_OVER)
 			continue;
 		for (size_t i = 0; i < plan->n_notes; i++) {
 			if (plan->notes[i].kind == kind)
@@ -310,6 +306,7 @@ void plan_write_page(struct bytes *out, const struct plan *plan, struct page_med
 	put_flow(&page, plan);
 	put_left(&page, plan);
 	plan_put_note_list(&page, plan, NOTE_FIRST, PAGE_SUBHEADING);
+	plan_put_note_list(&page, plan, NOTE_REMAINS, PAGE_SUBHEADING);
 	put_notes(&page, plan);
 	page_break(&page);
 	plan_put_details(&page, plan);

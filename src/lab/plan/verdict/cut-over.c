@@ -12,9 +12,8 @@ static void note_key_stores(struct planner *planner)
 			   "in use, or re-encrypt their data.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
-		fate =
-		    "Give it the password of " KMS_USER " with 'aws kms update-custom-key-store', "
-		    "and connect it again.";
+		fate = "If you have disconnected it, give it the password of " KMS_USER
+		       " with 'aws kms update-custom-key-store', and connect it again.";
 	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
 		fate =
 		    "It stays there until you disconnect it, give it the clone's id with 'aws kms "
@@ -88,10 +87,20 @@ static void note_reference_files(struct planner *planner)
 
 static void note_versions(struct planner *planner)
 {
-	plan_note(planner, NOTE_CUT_OVER, "Client versions: %s",
-	    hsm_type_takes_sdk3(planner->plan->destination.type)
-		? "hsm1.medium takes SDK 3 and SDK 5."
-		: "hsm2m.medium needs SDK 5.9 or later, and 5.13 to verify ECDSA signatures.");
+	const struct plan *plan = planner->plan;
+	const bool is_old = hsm_type_takes_sdk3(plan->destination.type);
+
+	plan_note(planner, NOTE_CUT_OVER, "Client versions: %s%s%s%s",
+	    is_old ? "hsm1.medium takes SDK 3 and SDK 5."
+		   : "hsm2m.medium needs SDK 5.9 or later, and 5.13 to verify ECDSA signatures.",
+	    planner->source.cluster.mtls_level != MTLS_NONE ? " Mutual TLS needs 5.13." : "",
+	    planner->tally.with_quorum > 0 ? " Keys with a quorum need 5.14." : "",
+	    planner->tally.ed25519 > 0 ? " Ed25519 keys need 5.17." : "");
+	if (!is_old && hsm_type_takes_sdk3(plan->source.type))
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Known issues of hsm2m.medium: logins and searches for keys are slower, so "
+		    "test under load. SDK 5.12.0 cannot read attributes. Before 5.16.2, clients do "
+		    "not retry some throttled calls.");
 }
 
 static void note_labels(struct planner *planner)

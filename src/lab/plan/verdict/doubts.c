@@ -140,6 +140,8 @@ static void note_unchecked(struct planner *planner)
 		    "While a key store is connected, only KMS has the password of " KMS_USER
 		    ". Its keys then cannot be listed in full or proved, and leave a gap in a "
 		    "twin.");
+	plan_note_unapplied_rules(planner, &planner->source);
+	plan_note_unapplied_rules(planner, &planner->destination);
 }
 
 void plan_note_doubts(struct planner *planner)

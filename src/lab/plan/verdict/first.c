@@ -126,6 +126,38 @@ static void note_clashes(struct planner *planner)
 		    COUNTED(same_id.count, "key"), name_list_text(&same_id));
 }
 
+static const char *fate_of_label(const struct plan *plan, size_t remade)
+{
+	if (plan->kind == DESTINATION_KMS)
+		return "The description of the KMS key gets that too.";
+	if (remade > 0)
+		return "A key that is wrapped or imported gets that too, and an application that "
+		       "searches for the old bytes does not find it. Rename the keys, here and in "
+		       "the application.";
+	return "The keys keep their labels, but neither the run nor verify can prove that.";
+}
+
+static void note_inexact_labels(struct planner *planner)
+{
+	struct name_list keys = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+	size_t remade = 0;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		const enum route route = plan->decisions[plan->keys[i].decision].route;
+
+		if (!plan->keys[i].has_inexact_label || !route_moves(route))
+			continue;
+		name_list_add_key(&keys, &plan->keys[i]);
+		remade += route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP || route == ROUTE_PEM;
+	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "Check the label of %zu %s (%s): lists show U+FFFD in the place of bytes that "
+		    "are not UTF-8. %s",
+		    COUNTED(keys.count, "key"), name_list_text(&keys), fate_of_label(plan, remade));
+}
+
 /* The host that runs the script */
 
 /* A twin's client host is configured to fit, which says nothing about the real one. */
@@ -152,13 +184,17 @@ static void note_in_place(struct planner *planner)
 {
 	plan_note(planner, NOTE_FIRST,
 	    "Make sure that a client has connected in the last 7 days, and that all that did have "
-	    "SDK 5.9 or later; 5.13 if they verify ECDSA signatures. Otherwise AWS may refuse or "
-	    "revert the migration.");
+	    "SDK 5.9 or later; 5.13 if they verify ECDSA signatures. None may use a deprecated "
+	    "mechanism. Otherwise AWS may refuse or revert the migration.");
+	plan_note(planner, NOTE_FIRST,
+	    "If Terraform manages the cluster, give it prevent_destroy, and apply nothing until "
+	    "hsm_type has the new value. Terraform may replace a cluster whose type differs, which "
+	    "deletes it with its keys.");
 	if (plan_may_have_key_store(&planner->source))
 		plan_note(planner, NOTE_FIRST,
 		    "If a KMS key store is connected, disconnect it, and have an admin set the "
-		    "password of " KMS_USER ". The run does not start unless it can check all "
-		    "keys. KMS cannot use the keys of the store meanwhile.");
+		    "password of " KMS_USER ", so that the run can check its keys. AWS does not "
+		    "ask for that: see Downtime.");
 }
 
 /* A new cluster */
@@ -252,6 +288,7 @@ void plan_note_first(struct planner *planner)
 	note_lock_outs(planner, &planner->destination);
 	note_gaps(planner);
 	note_clashes(planner);
+	note_inexact_labels(planner);
 	note_client(planner, &planner->source);
 	note_client(planner, &planner->destination);
 	if (plan->kind == DESTINATION_IN_PLACE)

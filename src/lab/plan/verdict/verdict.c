@@ -27,6 +27,8 @@ static void note_no_clone(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 
+	if (planner->request->is_unrelated)
+		return;
 	if (plan->source.mode != plan->destination.mode) {
 		plan_note(planner, NOTE_METHOD, "It cannot be a clone: a backup keeps its mode.");
 	} else if (estate_check_backup_copy(plan->source.region, plan->destination.region, NULL) !=
@@ -94,6 +96,15 @@ static void note_new_destination(struct planner *planner)
 	else
 		plan_note(planner, NOTE_DESTINATION,
 		    "Its backup retention is AWS's default, because the source's is unknown.");
+	if (!plan_changes_region(plan))
+		plan_note(planner, NOTE_DESTINATION,
+		    "It is in the source's subnets, unless you give the run --subnet-ids.");
+	if (plan->destination.is_dual_stack)
+		plan_note(planner, NOTE_DESTINATION,
+		    "Its network type is DUALSTACK, so its subnets need IPv6 addresses.");
+	else if (!plan->destination.knows_network_type)
+		plan_note(planner, NOTE_DESTINATION,
+		    "It gets the source's network type, which the lists do not show.");
 	if (plan->n_tags > 0)
 		plan_note(planner, NOTE_DESTINATION, "It gets %zu %s of the source%s.",
 		    COUNTED(plan->n_tags, "tag"),
@@ -225,7 +236,8 @@ static void note_present(struct planner *planner)
 	note_users(planner, NOTE_PRESENT, "Approvers, for each key with a quorum:", approves, ".");
 	if (plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_PRESENT,
-		    "Every crypto user logs in, so that the run can check all keys first.");
+		    "Every crypto user logs in, so that the run can check all keys first. AWS does "
+		    "not ask for that: see the run's --allow-missing-passwords.");
 	if (plan->n_notes == before)
 		plan_note(planner, NOTE_PRESENT, "Nobody has to log in%s.",
 		    plan->n_moving > 0 ? ", except the owners to prove their keys" : "");
@@ -255,12 +267,8 @@ static void note_lost_in_cluster(struct planner *planner)
 	const struct plan_tally *tally = &planner->tally;
 	const size_t created = count_users(plan, ROUTE_CREATE);
 
-	if (plan->source.mode == CLUSTER_MODE_FIPS && plan->destination.mode != CLUSTER_MODE_FIPS)
-		plan_note(planner, NOTE_LOST, "FIPS mode.");
 	if (hsm_type_takes_sdk3(plan->source.type) && !hsm_type_takes_sdk3(plan->destination.type))
 		plan_note(planner, NOTE_LOST, "Access by Client SDK 3.");
-	if (plan_makes_cluster(plan))
-		plan_note(planner, NOTE_LOST, "The cluster id and the addresses.");
 	if (plan->kind == DESTINATION_NEW_CLONE)
 		plan_note(planner, NOTE_LOST,
 		    "Changes made after the backup, until they are replicated.");
@@ -325,14 +333,31 @@ static void note_lost_in_kms(struct planner *planner)
 
 static void note_lost(struct planner *planner)
 {
-	const size_t before = planner->plan->n_notes;
-
+	plan_note_members(planner);
 	if (planner->plan->kind == DESTINATION_KMS)
 		note_lost_in_kms(planner);
 	else
 		note_lost_in_cluster(planner);
-	if (planner->plan->n_notes == before)
-		plan_note(planner, NOTE_LOST, "Nothing.");
+}
+
+/* What the run's own guards cost. AWS asks for neither. */
+static void note_guards(struct planner *planner)
+{
+	const bool is_in_place = planner->plan->kind == DESTINATION_IN_PLACE;
+
+	if (is_in_place && plan_may_have_key_store(&planner->source))
+		plan_note(planner, NOTE_DOWNTIME,
+		    "The keys of a KMS key store cannot be used from before collect until after "
+		    "the run, which wants the store disconnected, unless you give it "
+		    "--allow-connected-key-store.");
+	if (is_in_place)
+		plan_note(planner, NOTE_DOWNTIME,
+		    "From collect on, users and token keys must not change, unless you give the "
+		    "run --allow-new-keys and --allow-warnings.");
+	else
+		plan_note(planner, NOTE_DOWNTIME,
+		    "From collect until the cut-over, the source must get no new token keys. With "
+		    "the run's --allow-new-keys, a second run must move them.");
 }
 
 static void note_downtime(struct planner *planner)
@@ -347,16 +372,17 @@ static void note_downtime(struct planner *planner)
 		    plan->source.n_hsms * MINUTES_PER_HSM);
 	else if (kind == DESTINATION_KMS)
 		plan_note(planner, NOTE_DOWNTIME,
-		    "None for the source. Applications need new code that calls KMS.");
+		    "Keys stay usable on the source. Applications need new code that calls KMS.");
 	else
 		plan_note(planner, NOTE_DOWNTIME, "%s Clients restart with the new configuration.",
 		    kind == DESTINATION_NEW_CLONE
 			? "Operations on the source can fail while the backup is made."
-			: "None for the source.");
+			: "Keys stay usable on the source.");
 	if ((kind == DESTINATION_CLONE || kind == DESTINATION_NEW_CLONE) &&
 	    plan_may_have_key_store(&planner->source))
 		plan_note(planner, NOTE_DOWNTIME,
 		    "The keys of a KMS key store cannot be used while it moves to the clone.");
+	note_guards(planner);
 }
 
 static void note_way_back(struct planner *planner)
@@ -366,8 +392,8 @@ static void note_way_back(struct planner *planner)
 
 	if (plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_WAY_BACK,
-		    "A rollback within 24 hours of the start. It restores an older backup: later "
-		    "changes are undone, and deleted users and keys return.");
+		    "A rollback within 24 hours of the start. After the migration it restores an "
+		    "older backup: later changes are undone, and deleted users and keys return.");
 	else if (plan->kind == DESTINATION_KMS)
 		plan_note(planner, NOTE_WAY_BACK, "%s KMS exports none, so keep it, or a backup.",
 		    keep_source);
@@ -375,6 +401,11 @@ static void note_way_back(struct planner *planner)
 		plan_note(planner, NOTE_WAY_BACK,
 		    "%s Keys made on the destination must be %s back.", keep_source,
 		    plan_is_unrelated(plan) ? "wrapped" : "replicated");
+	if ((plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_NEW_CLONE) &&
+	    plan->source.type == HSM_TYPE_HSM1_MEDIUM &&
+	    plan->destination.type != plan->source.type)
+		plan_note(
+		    planner, NOTE_WAY_BACK, "Users cannot be replicated back to hsm1.medium.");
 }
 
 void plan_write_verdict(struct planner *planner)
@@ -385,6 +416,7 @@ void plan_write_verdict(struct planner *planner)
 	else
 		note_existing_destination(planner);
 	plan_note_first(planner);
+	plan_note_findings(planner);
 	note_split(planner);
 	note_present(planner);
 	note_lost(planner);

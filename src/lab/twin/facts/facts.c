@@ -5,8 +5,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pool.h"
+#include "base/time.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
+#include "lab/lists/evidence.h"
 #include "localhsm/hsm-rules.h"
 
 #include <stdio.h>
@@ -101,6 +103,8 @@ static void put_key(struct bytes *out, const struct listed_key *key)
 
 static void put_cluster(struct bytes *out, const struct listed_cluster *cluster, const char *sha256)
 {
+	const char *pem = cluster->evidence->certificate;
+
 	bytes_append_u32(out, FORMAT);
 	bytes_append_u32(out, cluster->shown);
 	bytes_append_u64(out, (uint64_t)cluster->listed_at);
@@ -116,6 +120,7 @@ static void put_cluster(struct bytes *out, const struct listed_cluster *cluster,
 		put_key(out, &cluster->keys[i]);
 	for (size_t i = 0; i < cluster->n_omitted; i++)
 		put_key(out, &cluster->omitted[i]);
+	bytes_append_u64(out, (uint64_t)(pem ? crypto_certificate_expiry(pem) * USEC_PER_SEC : 0));
 }
 
 int twin_write_facts(struct estate *estate, const struct listed_cluster *cluster, struct error *err)
@@ -228,6 +233,9 @@ static void get_cluster(struct bytes_reader *in, struct pool *pool, struct twin_
 		listed_key_record(pool, &key, &record->keys[record->n_keys++]);
 		key_view_done(&key.view);
 	}
+	/* The facts of earlier releases end here. */
+	if (!bytes_reader_at_end(in))
+		record->certificate_expires = (int64_t)bytes_read_u64(in);
 }
 
 /* Facts in a format of a later version count as none. */

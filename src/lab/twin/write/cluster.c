@@ -424,6 +424,7 @@ static int make_row(struct cluster_making *making, const char *clone_of,
 	memcpy(row->region, estate->region, sizeof(row->region));
 	row->type = shape->type;
 	row->mode = shape->mode;
+	row->dual_stack = shape->is_dual_stack;
 	row->state = CLUSTER_ACTIVE;
 	if (rc == 0)
 		rc = stamp(estate->store, shape->created, &row->created, err);
@@ -482,7 +483,7 @@ static int add(struct cluster_making *making, const char *clone_of, struct hsm_i
 		rc = fill(making, err);
 	if (rc == 0)
 		rc = add_hsms(making, err);
-	if (rc == 0)
+	if (rc == 0 && !making->shape->skips_backups)
 		rc = add_backups(making, err);
 	/* A client has connected to the real cluster to make the lists. */
 	if (rc == 0)

@@ -2,6 +2,7 @@
  */
 #include "lab/plan.h"
 
+#include "api/cloudhsmv2/cloudhsmv2.h"
 #include "topology/topology.h"
 #include "lists-fixture.h"
 
@@ -196,6 +197,20 @@ START_TEST(a_backup_carries_every_key)
 }
 END_TEST
 
+START_TEST(each_member_of_a_cluster_has_a_fate)
+{
+	make(to_new_clone);
+	for (size_t i = 0; i < CLUSTER_FIELDS; i++) {
+		size_t count = 0;
+
+		for (size_t j = 0; j < plan.n_members; j++)
+			count += strcmp(plan.members[j].name, cluster_fields[i].name) == 0;
+		ck_assert_msg(count == 1, "src/lab/plan/verdict/members.c needs one row for %s",
+		    cluster_fields[i].name);
+	}
+}
+END_TEST
+
 START_TEST(a_clone_gets_replicas_of_what_it_lacks)
 {
 	make(to_clone);
@@ -310,6 +325,7 @@ int main(void)
 	tcase_add_test(tests, a_user_on_whom_hsms_disagree_keeps_the_keys_back);
 	tcase_add_test(tests, trusted_wrapping_needs_an_admin);
 	tcase_add_test(tests, with_a_filter_only_the_users_of_its_keys_move);
+	tcase_add_test(tests, each_member_of_a_cluster_has_a_fate);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

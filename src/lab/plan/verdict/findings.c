@@ -1,0 +1,344 @@
+/* The findings of check that the route keeps, and the routes that would end them. */
+#include "lab/plan/private.h"
+
+#include "base/array.h"
+#include "base/bytes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* What a finding is a trait of. That decides on which routes it comes along. */
+enum bearer {
+	OF_HSMS,         /* these very HSMs, their state and their backups */
+	OF_DISAGREEMENT, /* among them */
+	OF_SHAPE,        /* what a new cluster takes over: zones, HSMs, retention */
+	OF_TYPE,         /* the HSM type */
+	OF_CERTIFICATE,  /* what all clones share */
+	OF_CONTENTS,     /* what only a backup carries: policies, locks, leftovers */
+	OF_KEY_COUNT,    /* the number of keys */
+	OF_USERS,        /* the users, also if they are created anew */
+	OF_KEY,          /* one key, also if it is wrapped */
+	OF_KEY_STORE,    /* it stays bound to the source */
+	OF_DESTINATION,  /* any finding of an existing destination */
+	BEARERS
+};
+
+/* It has no default, so that the compiler asks for each new rule. */
+static enum bearer bearer_of(enum rule_id rule)
+{
+	switch (rule) {
+	case RULE_NOT_READY:
+	case RULE_NO_HSM:
+	case RULE_UNREACHABLE:
+	case RULE_HSM_FAULT:
+	case RULE_KEY_AVAILABILITY:
+	case RULE_ONE_HSM:
+	case RULE_BACKUP_AGE:
+		return OF_HSMS;
+	case RULE_INCONSISTENT_USER:
+	case RULE_INCONSISTENT_PASSWORD:
+	case RULE_INCONSISTENT_POLICY:
+	case RULE_INCONSISTENT_KEY:
+		return OF_DISAGREEMENT;
+	case RULE_TWO_HSMS:
+	case RULE_ONE_ZONE:
+	case RULE_BACKUP_RETENTION:
+	case RULE_BACKUP_COPY:
+		return OF_SHAPE;
+	case RULE_OLD_HSM_TYPE:
+		return OF_TYPE;
+	case RULE_CERTIFICATE_EXPIRY:
+		return OF_CERTIFICATE;
+	case RULE_ADMINS_LOCKED:
+	case RULE_QUORUM_UNMET:
+	case RULE_QUORUM_NO_SPARE:
+	case RULE_MTLS_ANCHOR:
+	case RULE_LOCKED_USER:
+	case RULE_TRANSPORT_KEY:
+		return OF_CONTENTS;
+	case RULE_KEY_CAPACITY:
+		return OF_KEY_COUNT;
+	case RULE_ONE_ADMIN:
+	case RULE_USER_CAPACITY:
+	case RULE_NO_QUORUM:
+	case RULE_ADMIN_MFA:
+		return OF_USERS;
+	case RULE_KEY_QUORUM_UNMET:
+	case RULE_KEY_QUORUM_NO_SPARE:
+	case RULE_KEY_OWNER:
+	case RULE_EXTRACTABLE_KEY:
+	case RULE_WRAP_AND_DECRYPT:
+	case RULE_TRUSTED_KEY:
+	case RULE_RETIRED_ALGORITHM:
+	case RULE_DUPLICATE_LABEL:
+	case RULE_DUPLICATE_ID:
+		return OF_KEY;
+	case RULE_KEY_STORE:
+		return OF_KEY_STORE;
+	case RULE_COUNT:
+		break;
+	}
+	return OF_USERS;
+}
+
+#define KIND(name) (1U << DESTINATION_##name)
+#define BY_BACKUP (KIND(IN_PLACE) | KIND(NEW_CLONE))
+#define LIKE_SOURCE (BY_BACKUP | KIND(NEW_CLUSTER))
+#define EXISTING (KIND(CLONE) | KIND(CLUSTER))
+#define ALL_KINDS (LIKE_SOURCE | EXISTING | KIND(KMS))
+
+#define REPAIR "See 'localhsm check' for a repair."
+
+/* The masks have a bit for each enum destination_kind. */
+static const struct {
+	unsigned kept_by, ended_by;
+	const char *way_out;
+} bearers[BEARERS] = {
+    [OF_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE), "A new cluster ends that: plan with --region."},
+    [OF_DISAGREEMENT] = {KIND(IN_PLACE), 0, "No route ends that without a loss. " REPAIR},
+    [OF_SHAPE] = {LIKE_SOURCE, ~LIKE_SOURCE,
+	"An existing cluster or KMS ends that, but no new cluster."},
+    [OF_TYPE] = {LIKE_SOURCE, ALL_KINDS, "Each route to another --hsm-type ends that."},
+    [OF_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
+	"Only an unrelated cluster or KMS ends that: plan with --to cluster --unrelated."},
+    [OF_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
+	"An unrelated cluster or KMS ends that. " REPAIR},
+    [OF_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP,
+	"A larger --hsm-type, or --unrelated with --filter, ends that."},
+    [OF_USERS] = {~KIND(KMS), KIND(KMS), "Every route to a cluster keeps that. " REPAIR},
+    [OF_KEY] = {~KIND(KMS), KIND(KMS), "Every route to a cluster keeps that. " REPAIR},
+    [OF_KEY_STORE] = {ALL_KINDS, 0, "Every route keeps that. " REPAIR},
+    [OF_DESTINATION] = {ALL_KINDS, 0, "The run does not change that. " REPAIR},
+};
+
+/* Which findings remain */
+
+static int by_reference(const void *reference, const void *key)
+{
+	return COMPARE(
+	    *(const uint64_t *)reference, ((const struct plan_key *)key)->record->reference);
+}
+
+/* A copy that is there already has the destination's finding. */
+static bool brings_key(const struct plan *plan, const char *name)
+{
+	const uint64_t reference = strtoull(name, NULL, 16);
+	const struct plan_key *key =
+	    array_find(&reference, plan->keys, plan->n_keys, sizeof(*key), by_reference);
+
+	return key && key->copy == 0 && route_moves(plan->decisions[key->decision].route);
+}
+
+static bool is_added(const struct plan *plan, const struct plan_user *user)
+{
+	const enum route route = plan->decisions[user->decision].route;
+
+	return route == ROUTE_CREATE || route == ROUTE_REPLICATE;
+}
+
+static bool adds_admin(const struct plan *plan)
+{
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (plan->users[i].role == ROLE_ADMIN && is_added(plan, &plan->users[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Of a destination that gets no backup. What is not of a key or a user is its own if it exists. */
+static bool brings_subject(const struct planner *planner, const struct check_finding *found)
+{
+	const struct plan *plan = planner->plan;
+	const struct inventory *source = &planner->source.cluster;
+	const struct inventory_user *user;
+	const struct plan_user *row;
+
+	if (found->label)
+		return brings_key(plan, found->name);
+	user = inventory_user(source, found->name);
+	if (!user)
+		return !plan_has_cluster(plan);
+	row = &plan->users[user - source->users];
+	return plan_has_cluster(plan) ? is_added(plan, row)
+				      : route_moves(plan->decisions[row->decision].route);
+}
+
+/* What the run ends although the route does not. */
+static bool is_ended_by_run(const struct planner *planner, enum rule_id rule)
+{
+	const struct plan *plan = planner->plan;
+
+	if (rule == RULE_ONE_ADMIN)
+		return adds_admin(plan);
+	if (rule == RULE_ONE_ZONE)
+		return plan_makes_cluster(plan) &&
+		       (plan_changes_region(plan) || planner->source.cluster.n_subnets > 1);
+	return false;
+}
+
+static bool remains(
+    const struct planner *planner, const struct check_finding *found, enum bearer bearer)
+{
+	const struct plan *plan = planner->plan;
+	const unsigned kind = 1U << plan->kind;
+
+	if (!(bearers[bearer].kept_by & kind) || is_ended_by_run(planner, found->rule))
+		return false;
+	if ((bearer == OF_TYPE || bearer == OF_KEY_COUNT) &&
+	    plan->destination.type != plan->source.type)
+		return false;
+	if (bearer == OF_DESTINATION || bearer == OF_KEY_STORE || (kind & BY_BACKUP))
+		return true;
+	if (bearer == OF_KEY_COUNT)
+		return plan->n_keys == plan->total_keys;
+	return brings_subject(planner, found);
+}
+
+/* The findings of one rule and severity that remain. */
+struct remainder {
+	struct plan_finding row;
+	struct name_list subjects;
+	struct bytes dates;
+};
+
+/* Advice can be about every key. */
+static bool is_counted(const struct check_finding *found)
+{
+	return found->label && found->severity == SEVERITY_ADVICE;
+}
+
+static void add_finding(struct remainder *remainder, const struct check_finding *found)
+{
+	const char *name = found->label && name_is_plain(found->label) ? found->label : found->name;
+
+	remainder->row.count++;
+	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
+		name_list_add(&remainder->subjects, name_is_plain(name) ? name : "?");
+	/* Other messages can have the users' own text. */
+	if (found->rule == RULE_CERTIFICATE_EXPIRY)
+		bytes_append_format(&remainder->dates, " %s", found->message);
+}
+
+static void add_group(struct planner *planner, const struct check_group *group, enum bearer bearer)
+{
+	const struct check_finding *first = group->first;
+	struct plan *plan = planner->plan;
+	struct remainder remainder = {.dates = BYTES_INIT};
+
+	for (const struct check_finding *at = first; at < first + group->count; at++) {
+		if (remains(planner, at, bearer))
+			add_finding(&remainder, at);
+	}
+	if (remainder.row.count == 0)
+		return;
+	remainder.row.rule = check_rules[first->rule].name;
+	remainder.row.title = check_rules[first->rule].title;
+	remainder.row.severity = first->severity;
+	remainder.row.is_of_destination = bearer == OF_DESTINATION;
+	remainder.row.subjects =
+	    is_counted(first)
+		? pool_format(&plan->pool, "%zu %s", COUNTED(remainder.row.count, "key"))
+		: pool_text(&plan->pool, name_list_text(&remainder.subjects));
+	remainder.row.details = pool_take(&plan->pool, &remainder.dates);
+	remainder.row.ended_by = bearers[bearer].ended_by;
+	remainder.row.way_out = bearers[bearer].way_out;
+	*POOL_ADD(&plan->pool, plan->findings, plan->n_findings) = remainder.row;
+}
+
+static const struct check_report *report_of(const struct plan_side *side)
+{
+	return side->listed_checks.n_clusters > 0 ? &side->listed_checks : &side->checks;
+}
+
+static void take_findings(struct planner *planner, const struct plan_side *side)
+{
+	const struct check_report *report = report_of(side);
+	struct check_group group = {NULL, 0};
+
+	while (report->n_clusters > 0 &&
+	       check_next_group(report, report->clusters[0].cluster_id, &group))
+		add_group(planner, &group,
+		    side == &planner->source ? bearer_of(group.first->rule) : OF_DESTINATION);
+}
+
+/* Sentences */
+
+static void say_rule(struct bytes *out, const struct plan_finding *finding)
+{
+	bytes_append_text(out, finding->rule);
+	if (*finding->subjects)
+		bytes_append_format(out, " (%s)", finding->subjects);
+}
+
+static void note_finding(struct planner *planner, const struct plan_finding *finding)
+{
+	struct bytes rule = BYTES_INIT;
+
+	say_rule(&rule, finding);
+	plan_note(planner, NOTE_REMAINS, "%s%s%s: %s.%s %s",
+	    finding->severity == SEVERITY_CRITICAL ? "Critical: " : "", finding->title,
+	    finding->is_of_destination ? ", on the destination" : "",
+	    pool_take(&planner->scratch, &rule), finding->details, finding->way_out);
+}
+
+static bool is_advice_like(const struct plan_finding *finding, const struct plan_finding *other)
+{
+	return finding->severity == SEVERITY_ADVICE &&
+	       strcmp(finding->way_out, other->way_out) == 0;
+}
+
+/* The first advice that has a way out names all that have the same. */
+static void note_advice(struct planner *planner, const struct plan_finding *first)
+{
+	const struct plan *plan = planner->plan;
+	struct bytes rules = BYTES_INIT;
+
+	for (const struct plan_finding *at = plan->findings; at < first; at++) {
+		if (is_advice_like(at, first))
+			return;
+	}
+	for (const struct plan_finding *at = first; at < plan->findings + plan->n_findings; at++) {
+		if (!is_advice_like(at, first))
+			continue;
+		bytes_append_text(&rules, at > first ? ", " : "");
+		say_rule(&rules, at);
+	}
+	plan_note(planner, NOTE_REMAINS, "Advice%s: %s. %s",
+	    first->is_of_destination ? " for the destination" : "",
+	    pool_take(&planner->scratch, &rules), first->way_out);
+}
+
+void plan_note_findings(struct planner *planner)
+{
+	struct plan *plan = planner->plan;
+
+	take_findings(planner, &planner->source);
+	take_findings(planner, &planner->destination);
+	for (size_t i = 0; i < plan->n_findings; i++) {
+		if (plan->findings[i].severity == SEVERITY_ADVICE)
+			note_advice(planner, &plan->findings[i]);
+		else
+			note_finding(planner, &plan->findings[i]);
+	}
+	plan->pool.failed |= planner->scratch.failed;
+}
+
+void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side)
+{
+	const struct check_report *report = report_of(side);
+	struct name_list rules = NAME_LIST_INIT;
+	bool is_named[RULE_COUNT] = {false};
+
+	for (size_t i = 0; side->cluster.twin && i < report->n_omissions; i++) {
+		const enum rule_id rule = report->omissions[i].rule;
+
+		if (rule == RULE_COUNT || is_named[rule])
+			continue;
+		is_named[rule] = true;
+		name_list_add(&rules, check_rules[rule].name);
+	}
+	if (rules.count > 0)
+		plan_note(planner, NOTE_UNCHECKED,
+		    "The lists of the %s do not show all that these rules of check need: %s.",
+		    plan_side_name(planner, side), name_list_text(&rules));
+}

@@ -1,0 +1,242 @@
+/* What becomes of each member of the source's description, as DescribeClusters has them. */
+#include "lab/plan/private.h"
+
+#include "base/bytes.h"
+
+#include <string.h>
+
+/* Each returns what the destination will lack of a member, or NULL if it will have all of it. */
+typedef const char *loss_fn(struct planner *planner);
+
+static bool is_in_place(const struct planner *planner)
+{
+	return planner->plan->kind == DESTINATION_IN_PLACE;
+}
+
+static const char *no_loss(struct planner *planner UNUSED)
+{
+	return NULL;
+}
+
+static const char *lost_id(struct planner *planner)
+{
+	return is_in_place(planner) ? NULL : "the cluster id";
+}
+
+static const char *lost_history(struct planner *planner)
+{
+	return is_in_place(planner) ? NULL : "the cluster's history";
+}
+
+static const char *lost_security_group(struct planner *planner)
+{
+	return is_in_place(planner) ? NULL : "the security group and its rules";
+}
+
+static const char *lost_hsms(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	if (is_in_place(planner))
+		return "the ids of the HSMs";
+	if (plan->destination.n_hsms >= plan->source.n_hsms ||
+	    ((plan->source.presumed | plan->destination.presumed) & SHOWN_HSMS))
+		return "the HSMs' ids and addresses";
+	return pool_format(&planner->plan->pool, "the HSMs' ids and addresses, and %zu of %zu HSMs",
+	    plan->source.n_hsms - plan->destination.n_hsms, plan->source.n_hsms);
+}
+
+static const char *lost_type(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	return plan->destination.type == plan->source.type
+		   ? NULL
+		   : pool_format(
+			 &planner->plan->pool, "the type %s", hsm_type_name(plan->source.type));
+}
+
+static const char *lost_mode(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	return plan->destination.mode == plan->source.mode
+		   ? NULL
+		   : pool_format(
+			 &planner->plan->pool, "%s mode", cluster_mode_name(plan->source.mode));
+}
+
+static const char *lost_certificates(struct planner *planner)
+{
+	return plan_is_unrelated(planner->plan) ? "the certificates" : NULL;
+}
+
+static bool has_subnets_of(const struct inventory *cluster, const struct inventory *other)
+{
+	size_t shared = 0;
+
+	for (size_t i = 0; i < other->n_subnets; i++) {
+		for (size_t j = 0; j < cluster->n_subnets; j++)
+			shared +=
+			    strcmp(other->subnets[i].subnet_id, cluster->subnets[j].subnet_id) == 0;
+	}
+	return shared == other->n_subnets;
+}
+
+static const char *lost_subnets(struct planner *planner)
+{
+	const bool keeps =
+	    !plan_changes_region(planner->plan) &&
+	    (!plan_has_cluster(planner->plan) ||
+		has_subnets_of(&planner->destination.cluster, &planner->source.cluster));
+
+	return keeps ? NULL : "the subnets";
+}
+
+static const char *lost_vpc(struct planner *planner)
+{
+	const bool keeps =
+	    !plan_changes_region(planner->plan) &&
+	    (!plan_has_cluster(planner->plan) ||
+		strcmp(planner->destination.cluster.vpc_id, planner->source.cluster.vpc_id) == 0);
+
+	return keeps ? NULL : "the VPC";
+}
+
+static const char *lost_network_type(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	return plan->source.is_dual_stack && !plan->destination.is_dual_stack
+		   ? "the network type DUALSTACK with its IPv6 addresses"
+		   : NULL;
+}
+
+static const char *lost_retention(struct planner *planner)
+{
+	const unsigned days = planner->source.cluster.retention_days;
+
+	if (!plan_has_cluster(planner->plan) || planner->destination.cluster.retention_days == days)
+		return NULL;
+	return pool_format(&planner->plan->pool, "the backup retention of %u days", days);
+}
+
+static bool has_tag(const struct tag *tags, size_t count, const struct tag *tag)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(tags[i].key, tag->key) == 0)
+			return strcmp(tags[i].value, tag->value) == 0;
+	}
+	return false;
+}
+
+static const char *lost_tags(struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster,
+			       *to = &planner->destination.cluster;
+	struct name_list keys = NAME_LIST_INIT;
+	struct plan *plan = planner->plan;
+
+	for (size_t i = 0; !is_in_place(planner) && i < from->n_tags; i++) {
+		const struct tag *tag = &from->tags[i];
+
+		if (plan_has_cluster(plan) ? has_tag(to->tags, to->n_tags, tag)
+					   : has_tag(plan->tags, plan->n_tags, tag))
+			continue;
+		if (name_is_plain(tag->key))
+			name_list_add(&keys, tag->key);
+		else
+			keys.count++;
+	}
+	if (keys.count == 0)
+		return NULL;
+	return keys.named == 0 ? pool_format(&plan->pool, "%zu %s", COUNTED(keys.count, "tag"))
+			       : pool_format(&plan->pool, "%zu %s (%s)", COUNTED(keys.count, "tag"),
+				     name_list_text(&keys));
+}
+
+/* In the order of the sentence. */
+static const struct member {
+	const char *name;
+	loss_fn *loss;
+	unsigned facts;    /* enum shown_fact: what the lists must show for an answer */
+	const char *words; /* for a sentence about those */
+} members[] = {
+    {"Mode", lost_mode, SHOWN_MODE, "the mode"}, {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
+    {"NetworkType", lost_network_type, SHOWN_NETWORK_TYPE, "the network type"},
+    {"BackupRetentionPolicy", lost_retention, SHOWN_RETENTION, "the backup retention"},
+    {"TagList", lost_tags, SHOWN_TAGS, "the tags"}, {"Certificates", lost_certificates},
+    {"ClusterId", lost_id}, {"Hsms", lost_hsms}, {"SecurityGroup", lost_security_group},
+    {"SubnetMapping", lost_subnets, SHOWN_SUBNETS, "the subnets"},
+    {"VpcId", lost_vpc, SHOWN_SUBNETS, "the VPC"}, {"CreateTimestamp", lost_history},
+    {"SourceBackupId", lost_history}, {"HsmTypeRollbackExpiration", lost_history},
+    {"StateMessage", lost_history}, {"PreCoPassword", lost_history},
+    {"BackupPolicy", no_loss}, /* AWS has only one */
+    {"State", no_loss},        /* both are ACTIVE */
+};
+
+/* The run reads the network of the source itself, so no list has to show that. */
+static bool is_unknown(const struct planner *planner, const struct member *member)
+{
+	const struct plan *plan = planner->plan;
+
+	if (is_in_place(planner) || (member->facts == SHOWN_SUBNETS &&
+					(plan_makes_cluster(plan) || plan_changes_region(plan))))
+		return false;
+	if (member->facts == SHOWN_NETWORK_TYPE && plan_makes_cluster(plan) &&
+	    plan->destination.type != HSM_TYPE_HSM1_MEDIUM)
+		return false;
+	if (!inventory_shows(&planner->source.cluster, member->facts))
+		return true;
+	if (member->facts == SHOWN_NETWORK_TYPE && !plan->source.is_dual_stack)
+		return false;
+	return plan_has_cluster(plan) &&
+	       !inventory_shows(&planner->destination.cluster, member->facts);
+}
+
+static struct plan_member judge(struct planner *planner, const struct member *member)
+{
+	const char *loss;
+
+	if (planner->plan->kind == DESTINATION_KMS)
+		return (struct plan_member){member->name, MEMBER_LOST,
+		    "the cluster, with its settings, network, certificates and tags"};
+	if (is_unknown(planner, member))
+		return (struct plan_member){member->name, MEMBER_UNKNOWN, member->words};
+	loss = member->loss(planner);
+	return (struct plan_member){member->name, loss ? MEMBER_LOST : MEMBER_CARRIED, loss};
+}
+
+/* Members that have the same words follow one another. */
+static void note_members(
+    struct planner *planner, enum member_fate fate, enum note_kind kind, const char *before)
+{
+	struct plan *plan = planner->plan;
+	struct bytes text = BYTES_INIT;
+	const char *last = "";
+
+	for (size_t i = 0; i < plan->n_members; i++) {
+		const struct plan_member *member = &plan->members[i];
+
+		if (member->fate != fate || strcmp(member->what, last) == 0)
+			continue;
+		bytes_append_format(&text, "%s%s", *last ? "; " : "", member->what);
+		last = member->what;
+	}
+	if (*last)
+		plan_note(planner, kind, "%s: %s.", before, pool_take(&plan->pool, &text));
+}
+
+void plan_note_members(struct planner *planner)
+{
+	struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
+		const struct plan_member member = judge(planner, &members[i]);
+
+		*POOL_ADD(&plan->pool, plan->members, plan->n_members) = member;
+	}
+	note_members(planner, MEMBER_LOST, NOTE_LOST, "Of the source");
+	note_members(
+	    planner, MEMBER_UNKNOWN, NOTE_UNKNOWN, "The lists do not show whether these are lost");
+}

@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+"""What a plan says of findings, of the source's members and of IAM is what its runbook then does.
+
+The judges are localhsm check and describe-clusters before and after the run, and the calls of aws that it makes.
+"""
+
+import json
+import os
+import pathlib
+import re
+import time
+
+import lab
+import lists
+from change import AES, ChangeCase
+from command import said
+from from_lists import OTHER, ListsCase, cluster_files, key
+from lab import ADMIN, PASSWORD
+from lists import CLUSTER
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+DAY = 86400
+# It notes each call that would be sent.
+AWS = '#!/bin/sh\ncase $* in *--generate-cli-skeleton*) ;; *) echo "$*" >>"$CALLS" ;; esac\nexec localhsm "$@"\n'
+PREFIXES = {"cloudhsmv2": "cloudhsm", "kms": "kms", "iam": "iam", "service-quotas": "servicequotas"}
+CALL = re.compile(rf"(?<![\w-])({'|'.join(PREFIXES)}) ([a-z]+-[a-z-]+)")
+
+
+def actions_in(text):
+    return {f"{PREFIXES[service]}:{operation.title().replace('-', '')}" for service, operation in CALL.findall(text)}
+
+
+def kept(plan):
+    return {finding["rule"] for finding in plan["findings"]}
+
+
+def fates(plan):
+    return {row["member"]: row["fate"] for row in plan["members"]}
+
+
+class Runs(ChangeCase):
+    def make_neglected_source(self, *options):
+        """Its certificate has three weeks left. The clock ends a day ahead, where the run's new CA is valid."""
+        self.estate = estate = lab.Estate(self.lab, self._testMethodName)
+        estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("clock", "set", "--time",
+                           time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3629 * DAY)))
+        self.source = self.cluster("source", *options)
+        estate.lab_command("clock", "advance", "--by", "3630d")
+        self.aws("modify-cluster", "--cluster-id", self.source, "--backup-retention-policy", "Type=DAYS,Value=7")
+        estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.source, "--tag-list",
+                           "Key=team,Value=pay")
+        self.make(self.source, f"{AES} twice", f"{AES} twice --attributes wrap=true decrypt=true")
+        estate.write("people", "".join(f"{user}:{PASSWORD}\n"
+                                       for user in ("admin admin", "crypto-user alice", "crypto-user bob")))
+        os.mkdir(estate.path("bin"))
+        os.chmod(estate.write("bin/aws", AWS), 0o700)
+
+    def findings(self, cluster):
+        return {finding["rule"] for finding in self.estate.run("localhsm", "check", "--cluster-id",
+                                                               cluster).data["findings"]}
+
+    def describe(self, cluster, region="us-east-1"):
+        found, = self.aws("describe-clusters", "--region", region, "--filters", f"clusterIds={cluster}")["Clusters"]
+        found["TagList"] = [tag for tag in found["TagList"] if tag["Key"] != "localhsm-migrate"]
+        # The others are those of its first HSM.
+        found["Certificates"] = found["Certificates"]["ClusterCertificate"]
+        return found
+
+    def migrate(self, *options):
+        calls = self.estate.write("calls", "")
+        self.estate.run("localhsm", "run", "--", "sh", "-c", 'PATH=$PWD/bin:$PATH exec bash "$@"', "sh",
+                        "book/migrate.sh", "--rehearsal", "--credentials", "people", *options, env={"CALLS": calls},
+                        timeout=3600, check=True)
+        return actions_in(self.estate.read("calls").decode())
+
+    def assertComesTrue(self, kind, *words):
+        plan = self.to(*words, "--runbook", "book")
+        there, source = plan["destination"], self.describe(self.source)
+        self.assertEqual(there["kind"], kind)
+        before = self.findings(self.source) | (self.findings(there["cluster-id"]) if kind == "cluster" else set())
+        # A real run takes the subnets of the source by itself.
+        options = ["--subnet-ids", ",".join(source["SubnetMapping"].values())]
+        called = self.migrate(*(options if kind.startswith("new-") and there["region"] == "us-east-1" else []))
+        self.assertIn("cloudhsm:DescribeClusters", called)
+        self.assertLessEqual(called, set(plan["iam-actions"]))
+        if kind == "kms":
+            self.assertEqual((kept(plan), set(fates(plan).values())), (set(), {"lost"}))
+            return plan
+        cluster = there.get("cluster-id") or self.estate.read("book/destination-rehearsal.txt").decode().strip()
+        self.assertEqual(kept(plan), before & self.findings(cluster))
+        for rule in kept(plan):
+            self.assertIn(rule, said(plan, "remains"))
+        destination = self.describe(cluster, there["region"])
+        self.assertEqual({name: fates(plan)[name] for name in source},
+                         {name: "carried" if destination.get(name) == value else "lost"
+                          for name, value in source.items()})
+        for row in plan["members"]:
+            self.assertIn(row.get("what", ""), said(plan, "lost"))
+        return plan
+
+    def test_in_place(self):
+        self.make_neglected_source("--hsm-type", "hsm1.medium")
+        plan = self.assertComesTrue("in-place", "cluster")
+        self.assertRegex(said(plan, "remains"), r"certificate expires on \d{4}-.*Only an unrelated cluster or KMS")
+        self.assertEqual({finding["rule"]: finding["ended-by"] for finding in plan["findings"]}["certificate-expiry"],
+                         ["cluster", "new-cluster", "kms"])
+
+    def test_a_clone_in_another_region(self):
+        self.make_neglected_source()
+        self.assertIn("certificate-expiry", kept(self.assertComesTrue("new-clone", "cluster", "--region", "eu-west-1")))
+
+    def test_the_advised_route_ends_the_expiry(self):
+        self.make_neglected_source()
+        self.assertNotIn("certificate-expiry", kept(self.assertComesTrue("new-cluster", "cluster", "--unrelated")))
+
+    def test_an_existing_cluster(self):
+        self.make_neglected_source("--hsms", "3")
+        self.estate.ask("user", "create", "--username", "second", "--role", "admin", "--password", PASSWORD,
+                        as_user=ADMIN)
+        self.estate.write("people", self.estate.read("people").decode() + f"admin second:{PASSWORD}\n")
+        plan = self.assertComesTrue("cluster", "--destination-cluster-id", self.estate.up("other")["cluster-id"])
+        self.assertRegex(said(plan, "lost"), r"retention of 7 days; 1 tag \(team\).*1 of 3 HSMs")
+
+    def test_kms(self):
+        self.make_neglected_source()
+        self.assertComesTrue("kms", "kms")
+
+    def test_a_dual_stack_is_carried_over_also_if_the_lists_lack_it(self):
+        self.estate = lab.Estate(self.lab, self._testMethodName)
+        self.estate.lab_command("set", "password-cost", "fast")
+        lists.write(self.estate.path("lists"), cluster_files([], NetworkType="DUALSTACK"))
+        self.estate.lab_command("twin", "lists", "--password", PASSWORD)
+        self.estate.clusters["source"] = CLUSTER
+        self.estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
+        os.mkdir(self.estate.path("bin"))
+        os.chmod(self.estate.write("bin/aws", AWS), 0o700)
+        self.assertEqual(self.to("cluster")["destination"]["network-type"], "DUALSTACK")
+        self.assertIn("DUALSTACK", said(self.to("cluster", "--hsm-type", "hsm1.medium"), "lost"))
+        lists.write(self.estate.path("old"), cluster_files([], NetworkType=None))
+        plan = self.to("cluster", "--lists", "old", "--runbook", "book")
+        self.assertIn("source's network type, which the lists do not show", said(plan, "destination"))
+        self.migrate()
+        self.assertEqual(self.aws("describe-clusters", "--region", "eu-west-1", "--query", "Clusters[].NetworkType"),
+                         ["DUALSTACK"] * 2)
+
+    def test_each_call_in_the_scripts_has_an_action_on_some_route(self):
+        """Also those that only --real makes."""
+        self.start("--hsm-type", "hsm1.medium")
+        routes = ["cluster"], ["cluster", "--region", "eu-west-1"], ["cluster", "--unrelated"], ["kms"]
+        planned = {action for words in routes for action in self.to(*words)["iam-actions"]}
+        lines = [line for path in [*(ROOT / "scripts" / "migrate").glob("*.sh"), ROOT / "scripts" / "collect"]
+                 for line in path.read_text().splitlines() if not line.lstrip().startswith("#")]
+        called = actions_in(re.sub(r'call_kms "\$\w+"', "kms", "\n".join(lines)))
+        self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:ImportKeyMaterial"}, called)
+        self.assertLessEqual(called, planned)
+
+    def test_a_label_that_is_not_utf_8(self):
+        self.start()
+        self.make(self.source, f"{AES} real\ufffd")
+        self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--login", "--pin",
+                        f"alice:{PASSWORD}", "--keygen", "--key-type", "aes:32", "--label", "caf\udce9", "--private",
+                        "--sensitive", "--extractable")
+        for words, fate in (["cluster"], "keep their labels"), (["cluster", "--unrelated"], "does not find it"):
+            plan = self.to(*words)
+            self.assertEqual({row["label"]: row.get("label-inexact") for row in plan["keys"]},
+                             {"real\ufffd": None, "caf\ufffd": True})
+            self.assertRegex(said(plan, "first"), rf"label of 1 key \(0x\w+\): lists show U\+FFFD.*{fate}")
+
+
+class Lists(ListsCase):
+    def test_the_findings_are_those_of_the_real_cluster(self):
+        self.estate.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-keyout", "key", "-out", "crt", "-subj", "/CN=old", "-days", "20", check=True)
+        certificates = {"ClusterCertificate": self.estate.read("crt").decode()}
+        directory = self.save(cluster_files([key(1, "caf\ufffd")], Certificates=certificates))
+        checked = {finding["rule"] for finding in self.estate.run("localhsm", "check", "--lists",
+                                                                  directory).data["findings"]}
+        plan = self.estate.lab_command("plan", "--lists", directory, "--to", "cluster").data
+        self.assertIn("certificate-expiry", checked)
+        self.assertEqual(kept(plan), checked)
+        self.assertTrue(plan["keys"][0]["label-inexact"])
+        self.estate.lab_command("twin", directory, "--password", PASSWORD)
+        self.assertIn("certificate-expiry", kept(self.estate.lab_command("plan", "--to", "cluster").data))
+
+    def test_what_they_do_not_show_is_neither_carried_nor_lost(self):
+        files = {**cluster_files([], NetworkType="DUALSTACK"),
+                 **cluster_files([], OTHER, NetworkType=None, BackupRetentionPolicy=None)}
+        plan = self.run_plan(files, "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
+        self.assertEqual({name for name, fate in fates(plan).items() if fate == "unknown"},
+                         {"NetworkType", "BackupRetentionPolicy"})
+        self.assertIn("whether these are lost: the network type; the backup retention", said(plan, "unknown"))
+        self.assertNotIn("DUALSTACK", json.dumps(plan["verdict"]["lost"]))
+
+
+if __name__ == "__main__":
+    lab.main()
