@@ -196,6 +196,13 @@ int main(void)
 	    "2026-03-31. localhsm still creates them, so that you can rehearse migrating from "
 	    "them.",
 	    &page);
+	bytes_append_text(&page, ".Pp\n");
+	man_sentences(
+	    "Three entries are guesses: that 3DES keys can still be unwrapped on hsm1.medium, that "
+	    "hsm2m.medium refuses them in FIPS mode, and that it keeps DSA keys. In FIPS mode, "
+	    "hsm2m.medium is known to refuse a generic secret of 1 byte, and to make one of 16; "
+	    "strict mode refuses fewer than 16. AWS documents the rest.",
+	    &page);
 	for (enum policy_group group = 0; group < POLICY_GROUPS; group++)
 		print_group(group, &page);
 	print_weak_hashes(&page);

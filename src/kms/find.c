@@ -9,7 +9,8 @@
 
 #define HEX "0123456789abcdefABCDEF"
 
-int kms_refuse_access(struct store *store, const char *region, struct error *err)
+int kms_refuse_access(
+    struct store *store, const char *region, const char *denied, struct error *err)
 {
 	struct identity caller;
 	int rc = store_caller(store, region, &caller, err);
@@ -17,10 +18,10 @@ int kms_refuse_access(struct store *store, const char *region, struct error *err
 	if (rc != 0)
 		return rc;
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
-	    "User: %s is not authorized to perform: kms:{operation} on this resource because the "
+	    "User: %s is not authorized to perform: kms:%s because the "
 	    "resource does not exist in this Region, no resource-based policies allow access, or a "
 	    "resource-based policy explicitly denies access",
-	    caller.arn);
+	    caller.arn, denied);
 }
 
 /* No key of another account has a policy that lets this one in. */
@@ -30,7 +31,7 @@ static int check_account(
 	bool is_own = false;
 	int rc = store_account_is_own(store, account, &is_own, err);
 
-	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, err);
+	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, KMS_THIS_RESOURCE, err);
 }
 
 /* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */

@@ -92,8 +92,11 @@ class CryptoTest(EndpointTest):
             damaged = bytes(byte ^ (i == place) for i, byte in enumerate(blob))
             self.refused("InvalidCiphertextException", None, decrypt, CiphertextBlob=damaged,
                          EncryptionContext={"a": "1", "b": "2"})
-        self.refused("AccessDeniedException", "refers to a customer master key that does not exist", decrypt,
-                     CiphertextBlob=blob[:5] + bytes(32) + blob[37:])
+        unknown = blob[:5] + bytes(32) + blob[37:]
+        denied = "is not authorized to perform: kms:{} on the resource associated with this ciphertext because the"
+        self.refused("AccessDeniedException", denied.format("Decrypt"), decrypt, CiphertextBlob=unknown)
+        self.refused("AccessDeniedException", denied.format("ReEncryptFrom"), self.kms.re_encrypt,
+                     CiphertextBlob=unknown, DestinationKeyId=self.make()[0])
         self.refused("IncorrectKeyException", "does not identify a CMK that can perform this operation.", decrypt,
                      CiphertextBlob=blob, KeyId=self.make()[0])
 

@@ -22,8 +22,8 @@ static int begin(
 
 	*key = (struct kms_key){.number = 0};
 	if (rc == 0 && strstr(target, KMS_ALIAS_START))
-		rc = error_raise_known(
-		    err, ERR_API_INVALID_REQUEST, "%s", "Aliases must refer to keys. Not aliases");
+		rc = error_raisef(
+		    err, ERR_API_INVALID_REQUEST, "Aliases must refer to keys. Not aliases");
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_FLUSH, err);
 	if (rc == 0)

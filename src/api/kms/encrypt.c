@@ -16,9 +16,11 @@ static const struct api_shape modifier = {
     .type = JSON_STRING, .words = (const char *const[]){"IGNORE_CIPHERTEXT", NULL}};
 static const struct api_shape modifiers = {.type = JSON_ARRAY, .elements = &modifier};
 
+#define OF_CIPHERTEXT " on the resource associated with this ciphertext"
+
 /* The key that has made the blob, and the material that it had then. */
-static int find_sealer(struct estate *estate, const struct secret *blob, struct kms_key *key,
-    struct secret *material, struct error *err)
+static int find_sealer(struct estate *estate, const char *operation, const struct secret *blob,
+    struct kms_key *key, struct secret *material, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct bytes id = BYTES_INIT;
@@ -33,9 +35,10 @@ static int find_sealer(struct estate *estate, const struct secret *blob, struct 
 	if (rc != 0)
 		return rc;
 	if (!found)
-		return error_raise_known(err, ERR_API_ACCESS_DENIED, "%s",
-		    "The ciphertext refers to a customer master key that does not exist, does not "
-		    "exist in this region, or you are not allowed to access.");
+		return kms_refuse_access(store, estate_chosen_region(estate),
+		    strcmp(operation, "ReEncrypt") == 0 ? "ReEncryptFrom" OF_CIPHERTEXT
+							: "Decrypt" OF_CIPHERTEXT,
+		    err);
 	rc = kms_key_at(store, row.key, key, &found, err);
 	/* Answers name the material that made the blob. */
 	if (rc == 0 && found)
@@ -166,7 +169,7 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 	if (rc == 0 && !kms_is_blob(blob))
 		rc = kms_refuse_ciphertext(err);
 	if (rc == 0)
-		rc = find_sealer(estate, blob, key, &material, err);
+		rc = find_sealer(estate, side->operation, blob, key, &material, err);
 	if (rc == 0 && name && named != key->number)
 		rc = error_raise_known(err, ERR_KMS_INCORRECT_KEY, "%s",
 		    "The key ID in the request does not identify a CMK that can perform this "
