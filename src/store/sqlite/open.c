@@ -7,11 +7,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+
+#define REMOVAL_WAIT_MS 250
 
 int sqlite_new(const struct db_place *place, struct sqlite_db **out, struct error *err)
 {
@@ -60,6 +64,30 @@ static void checkpoint_anew(const struct sqlite_db *db)
 	db_free(&fresh->base);
 }
 
+static bool lacks_side_file(const struct sqlite_db *db, const char *suffix)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s%s", db->path, suffix);
+	return !file_exists(path);
+}
+
+/*
+ * A script that stops a program often removes its estate without waiting for it. If a side file has
+ * gone, the database may go next, and a file that is put back meanwhile makes 'rm -r' fail.
+ */
+static void let_removal_finish(struct sqlite_db *db)
+{
+	struct deadline deadline = deadline_after(REMOVAL_WAIT_MS);
+
+	if (sqlite_is_in_place(&db->base))
+		return;
+	while (database_is_in_place(db) &&
+	       (lacks_side_file(db, "-wal") || lacks_side_file(db, "-shm")) &&
+	       deadline_pause(&deadline))
+		continue;
+}
+
 /* A writer leaves a database that is complete by itself, for those who copy it or open it next. */
 void sqlite_checkpoint(struct db *handle)
 {
@@ -69,6 +97,8 @@ void sqlite_checkpoint(struct db *handle)
 	if (!vfs_verify(&db->vfs))
 		return;
 	db_rollback(&db->base);
+	if (db->has_flushed || !vfs_log_is_in_place(&db->vfs))
+		let_removal_finish(db);
 	checkpoint_end(db);
 	log_restore(db);
 	if (db->has_flushed && database_is_in_place(db) && !sqlite_is_in_place(handle))

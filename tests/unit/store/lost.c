@@ -5,8 +5,10 @@
 #include "files-fixture.h"
 #include "fixed-ports.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/time.h>
 
 static struct fixed fixed;
 static struct ports ports;
@@ -116,6 +118,28 @@ START_TEST(a_writer_still_leaves_the_database_whole)
 	harm("estate.db-wal", REMOVE);
 	ck_assert_int_eq(reopen(&holder), 0);
 	ck_assert(has(holder, "first"));
+}
+END_TEST
+
+static void remove_database(int number)
+{
+	(void)number;
+	(void)unlink("estate.db");
+}
+
+/* As 'kill; rm -r' does it. A signal stands for rm, so that no load can make it late. */
+START_TEST(nothing_is_put_back_into_an_estate_that_is_being_removed)
+{
+	const char *name = _i == 0 ? "estate.db-shm" : "estate.db-wal";
+	const struct itimerval soon = {.it_value = {.tv_usec = 50000}};
+
+	set_by_holder("first");
+	harm(name, REMOVE);
+	ck_assert(signal(SIGALRM, remove_database) != SIG_ERR);
+	ck_assert_int_eq(setitimer(ITIMER_REAL, &soon, NULL), 0);
+	store_close(holder);
+	holder = NULL;
+	ck_assert(!file_exists("estate.db") && !file_exists(name));
 }
 END_TEST
 
@@ -229,6 +253,7 @@ int main(void)
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_loop_test(tcase, the_index_and_the_lock_hold_no_data, 0, 2 * N_HARMS);
 	tcase_add_loop_test(tcase, a_writer_still_leaves_the_database_whole, 0, 2);
+	tcase_add_loop_test(tcase, nothing_is_put_back_into_an_estate_that_is_being_removed, 0, 2);
 	tcase_add_test(tcase, a_checkpoint_behind_a_reader_moves_nothing);
 	tcase_add_loop_test(tcase, a_truncated_index_is_not_touched, TRUNCATE, N_HARMS);
 	tcase_add_loop_test(tcase, others_wait_until_the_log_is_put_back, 0, 2 * PUT_COPY);
