@@ -18,7 +18,7 @@ char *openssl_config_path(void);
 /* A provider or an engine that a configuration names. */
 struct openssl_module {
 	enum openssl_kind kind;
-	const char *name;
+	const char *name, *section;
 	const char *path; /* NULL: OpenSSL looks for the name in its directory */
 	bool is_ignored;  /* it is in [provider_sect], which the configuration does not use */
 };

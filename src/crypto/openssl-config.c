@@ -50,7 +50,7 @@ static void read_section(
 		const CONF_VALUE *line = sk_CONF_VALUE_value(lines, i);
 		const char *name = NCONF_get_string(
 		    reading->conf, line->value, is_provider ? "identity" : "engine_id");
-		const struct openssl_module module = {kind, name ? name : line->name,
+		const struct openssl_module module = {kind, name ? name : line->name, line->value,
 		    NCONF_get_string(
 			reading->conf, line->value, is_provider ? "module" : "dynamic_path"),
 		    is_ignored};

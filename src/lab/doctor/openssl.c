@@ -1,4 +1,5 @@
 /* Whether the OpenSSL of applications can read its configuration, and finds our modules. */
+#include "base/array.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/openssl-config.h"
 
@@ -15,15 +16,16 @@
 #define OUR_MODULE "cloudhsm"
 
 static const struct module_kind {
-	const char *noun, *variable, *folder;
+	const char *noun, *variable, *folder, *setting;
 } kinds[] = {
-    [OPENSSL_KIND_PROVIDER] = {"provider", "OPENSSL_MODULES", "ossl-modules"},
-    [OPENSSL_KIND_ENGINE] = {"engine", "OPENSSL_ENGINES", "engines-3"},
+    [OPENSSL_KIND_PROVIDER] = {"provider", "OPENSSL_MODULES", "ossl-modules", "module"},
+    [OPENSSL_KIND_ENGINE] = {"engine", "OPENSSL_ENGINES", "engines-3", "dynamic_path"},
 };
 
 struct config_reading {
 	struct doctor *doctor;
 	const char *path;
+	bool gives_file[ARRAY_LENGTH(kinds)]; /* of our module, so that no directory matters */
 };
 
 static const char *directory_of(const struct doctor *doctor, enum openssl_kind kind)
@@ -77,15 +79,35 @@ static void repair_config(struct doctor *doctor, const char *path)
 		doctor_step(doctor, "sudoedit", path);
 }
 
+/*
+ * Not OPENSSL_MODULES, which would hide OpenSSL's own modules. A section can be opened again, and
+ * its last line counts.
+ */
+static void repair_provider(
+    struct doctor *doctor, const char *path, const char *section, const char *dir)
+{
+	struct bytes line = BYTES_INIT;
+
+	bytes_append_text(&line, "module = ");
+	for (const char *at = dir; *at != '\0'; at++)
+		bytes_append_format(&line, "%s%c", strchr("\\$#\"'", *at) ? "\\" : "", *at);
+	bytes_append_text(&line, "/" OUR_MODULE ".so");
+	doctor_step(doctor, "printf", "%s\\n", "", pool_format(&doctor->pool, "[%s]", section),
+	    pool_take(&doctor->pool, &line));
+	doctor_append(doctor, " >>");
+	doctor_words(doctor, path);
+}
+
 static void check_module(void *context, const struct openssl_module *module)
 {
-	const struct config_reading *reading = context;
+	struct config_reading *reading = context;
 	struct doctor *doctor = reading->doctor;
 	const struct module_kind *kind = &kinds[module->kind];
 	const char *dir = directory_of(doctor, module->kind);
 	const char *file = module->path ? module->path : module->name;
 	const bool is_ours = strcmp(module->name, OUR_MODULE) == 0;
 	char installed[PATH_MAX];
+	bool is_installed;
 
 	if (module->is_ignored && is_ours) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN,
@@ -97,23 +119,29 @@ static void check_module(void *context, const struct openssl_module *module)
 		doctor_append(doctor, " >>");
 		doctor_words(doctor, reading->path);
 	}
+	if (is_ours && !module->is_ignored && file[0] == '/' && file_exists(file))
+		reading->gives_file[module->kind] = true;
 	if (module->is_ignored || has_module(dir, file))
 		return;
 	doctor_report(doctor, CONFIG_CHECK, is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING,
 	    "%s loads the %s %s, but there is no %s%s%s", reading->path, kind->noun, module->name,
 	    file, file[0] == '/' ? "" : " in ", file[0] == '/' ? "" : dir);
-	if (is_ours && find_installed(doctor, module->kind, installed) &&
-	    has_module(installed, file))
+	is_installed = is_ours && find_installed(doctor, module->kind, installed);
+	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
+		repair_provider(doctor, reading->path, module->section, installed);
+	/* An engine's lines are carried out in order, so dynamic_path cannot be appended. */
+	else if (is_installed && has_module(installed, file))
 		doctor_export(doctor, kind->variable, installed);
 	else
 		repair_config(doctor, reading->path);
 }
 
-static void check_config(struct doctor *doctor, const char *path)
+static void check_config(struct config_reading *reading)
 {
+	struct doctor *doctor = reading->doctor;
+	const char *path = reading->path;
 	const bool is_named = doctor_variable(doctor, "OPENSSL_CONF") != NULL;
 	const size_t before = doctor->n_findings;
-	struct config_reading reading = {doctor, path};
 	struct error error = ERROR_INIT;
 	struct stat status;
 
@@ -126,7 +154,7 @@ static void check_config(struct doctor *doctor, const char *path)
 	} else if (!S_ISREG(status.st_mode)) {
 		doctor_report(
 		    doctor, CONFIG_CHECK, DOCTOR_SKIPPED, "%s is not a regular file", path);
-	} else if (openssl_config_read(path, check_module, &reading, &error) != 0) {
+	} else if (openssl_config_read(path, check_module, reading, &error) != 0) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN, "%s", error.text);
 		repair_config(doctor, path);
 	} else if (doctor->n_findings == before) {
@@ -134,28 +162,30 @@ static void check_config(struct doctor *doctor, const char *path)
 	}
 }
 
-static void check_directory(struct doctor *doctor, enum openssl_kind id)
+static void check_directory(const struct config_reading *reading, enum openssl_kind id)
 {
+	struct doctor *doctor = reading->doctor;
 	const struct module_kind *kind = &kinds[id];
 	const char *dir = directory_of(doctor, id);
 	char installed[PATH_MAX];
-	const bool is_installed = find_installed(doctor, id, installed);
 
 	if (has_module(dir, OUR_MODULE)) {
 		doctor_report(
 		    doctor, PATH_CHECK, DOCTOR_OK, "OpenSSL finds the %s in %s", kind->noun, dir);
-	} else if (doctor_variable(doctor, kind->variable)) {
+	} else if (doctor_variable(doctor, kind->variable) &&
+		   !(reading->gives_file[id] && file_exists(dir))) {
 		doctor_report(doctor, PATH_CHECK, file_exists(dir) ? DOCTOR_WARNING : DOCTOR_BROKEN,
 		    "%s names %s, which %s", kind->variable, dir,
 		    file_exists(dir) ? "has no cloudhsm.so" : "does not exist");
-		if (is_installed)
-			doctor_export(doctor, kind->variable, installed);
-		else
-			doctor_step(doctor, "unset", kind->variable);
-	} else if (is_installed) {
+		doctor_step(doctor, "unset", kind->variable);
+	} else if (reading->gives_file[id]) {
+		doctor_report(doctor, PATH_CHECK, DOCTOR_OK, "%s gives the path of the %s",
+		    reading->path, kind->noun);
+	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "To use the %s by its name, set %s to %s", kind->noun, kind->variable,
-		    installed);
+		    "To use the %s, write '%s = %s/cloudhsm.so' in its section of OpenSSL's "
+		    "configuration",
+		    kind->noun, kind->setting, installed);
 	} else {
 		doctor_report(
 		    doctor, PATH_CHECK, DOCTOR_SKIPPED, "The %s is not installed", kind->noun);
@@ -165,14 +195,15 @@ static void check_directory(struct doctor *doctor, enum openssl_kind id)
 void doctor_check_openssl(struct doctor *doctor)
 {
 	char *path = openssl_config_path();
+	struct config_reading reading = {doctor, path};
 
 	if (!path)
 		doctor->pool.failed = true;
 	else if (path[0] == '\0')
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED, "OPENSSL_CONF is empty");
 	else
-		check_config(doctor, path);
+		check_config(&reading);
+	check_directory(&reading, OPENSSL_KIND_PROVIDER);
+	check_directory(&reading, OPENSSL_KIND_ENGINE);
 	free(path);
-	check_directory(doctor, OPENSSL_KIND_PROVIDER);
-	check_directory(doctor, OPENSSL_KIND_ENGINE);
 }

@@ -264,7 +264,12 @@ class DoctorTest(LabTest):
                   "export OPENSSL_CONF=$PWD/a.cnf OPENSSL_MODULES=$PWD")
         self.repair("openssl-config", "providers = provider_sect")
         self.repair("openssl-config", "loads the provider cloudhsm")
-        self.assertEqual((self.findings(), self.env["OPENSSL_MODULES"]), ([], str(modules)))
+        self.assertEqual(self.findings(), [])
+        self.assertEqual(self.type("tail -n 2 a.cnf").stdout, f"[c]\nmodule = {modules}/cloudhsm.so\n")
+        # That variable would hide OpenSSL's own providers.
+        self.assertNotIn("OPENSSL_MODULES", str(self.doctor()))
+        self.type("unset OPENSSL_CONF OPENSSL_MODULES")
+        self.assertIn(f"module = {modules}/cloudhsm.so", str(self.doctor()))
 
     def test_a_stopped_writer_is_named(self):
         self.start()
