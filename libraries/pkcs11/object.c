@@ -393,7 +393,9 @@ static void explain_absence(const struct session *session, const struct search *
 	const CK_ATTRIBUTE *id = NULL, *class = NULL;
 	bool asks_more = false;
 
-	for (const CK_ATTRIBUTE *wanted = template; wanted < template + count; wanted++) {
+	for (CK_ULONG i = 0; i < count; i++) {
+		const CK_ATTRIBUTE *wanted = &template[i];
+
 		if (wanted->type == CKA_ID)
 			id = wanted;
 		else if (wanted->type == CKA_CLASS)
@@ -436,7 +438,7 @@ struct result object_find_init(
 	if (is_possible && is_ok(result) && store_has(session) &&
 	    template_may_be_certificate(&(struct wanted){template, count}))
 		result = search_certificates(session, template, count);
-	if (is_possible && is_ok(result) && session->n_found == 0 && count > 0)
+	if (is_possible && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
 	session->is_finding = true;
 	if (!is_ok(result))

@@ -214,6 +214,30 @@ class CauseTest(p.Pkcs11Case):
                                    "Hint: .*'configure-pkcs11 --cluster-id .*\n$")
 
 
+class MissingLoginTest(p.Pkcs11Case):
+    def causes(self, template):
+        before = len(self.log())
+        self.assertEqual(self.session.find(template), [])
+        return [line.partition("No key was found. ")[2] for line in self.log()[before:] if "No key was" in line]
+
+    def test_a_search_names_the_missing_login(self):
+        for label in "one", "other":
+            self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "16", "--label", label,
+                            as_user=ALICE)
+        self.session.call("C_Logout")
+        # An empty template is that of `pkcs11-tool --list-objects`.
+        [cause] = self.causes({})
+        self.assertIn("exists, but no user is logged in. Log in before you search.", cause)
+        label = "other" if "(one)" in cause else "one"
+        [cause] = self.causes({ck.LABEL: label.encode()})
+        self.assertIn(f"({label}) exists, but no user is logged in", cause)
+        self.assertEqual(self.causes({ck.LABEL: b"nowhere"}), [])
+        self.session.login(f"bob:{PASSWORD}")
+        self.assertEqual(self.causes({}), [])
+        [cause] = self.causes({ck.LABEL: label.encode()})
+        self.assertIn("belongs to alice, and is not shared with bob", cause)
+
+
 class OneHsmTest(p.Pkcs11Case):
     RECIPE = "single"
 

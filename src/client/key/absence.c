@@ -289,7 +289,9 @@ const char *key_explain_absence(
 {
 	const struct inquiry inquiry = {connection, filter, test};
 	struct store *store = connection->client->store;
-	struct absence *absence = filter->count > 0 ? recall(&inquiry) : NULL;
+	/* It is normal that a user has no keys. */
+	struct absence *absence =
+	    filter->count > 0 || connection->role == ROLE_NONE ? recall(&inquiry) : NULL;
 
 	if (!absence)
 		return "";
