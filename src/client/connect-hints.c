@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/quoted.h"
+#include "base/text.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
 #include "store/share.h"
@@ -480,6 +481,9 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		bytes_clear(&there);
 		config_list_ids(client->config, &there);
 		error_raise(err, ERR_CLUSTER_NOWHERE, cluster_id, bytes_text(&there));
+		if (!starts_with(cluster_id, "cluster-"))
+			error_advise(err,
+			    "Give the id of the cluster, as on AWS. Only localhsm takes its name.");
 	}
 	bytes_done(&there);
 	bytes_done(&gone);

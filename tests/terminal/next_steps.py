@@ -161,6 +161,7 @@ class NextStepTest(LabTest):
         self.assertIn(f"Hint: Add --cluster-id with one of {ids[0]}, {ids[1]}.\n", result.stderr)
         for cluster in ids:
             self.assertEqual(self.on_terminal(*LIST, "--cluster-id", cluster).status, 0)
+        self.assertIn("Hint: Give the id of the cluster", self.on_terminal(*LIST, "--cluster-id", "source").stderr)
         # One that is gone is named apart.
         with open(self.estate.config_path(), encoding="utf-8") as file:
             text = file.read().replace(ids[1], NO_CLUSTER)
