@@ -24,8 +24,9 @@ struct guess {
 /* What a guess is about, besides the outcome. */
 static const struct subject {
 	const char *paths[4]; /* patterns for fields */
-	const char *steps[2]; /* for a guess that the journal does not tie to its steps */
+	const char *steps[3]; /* for a guess that the journal does not tie to its steps */
 	bool wording, file, extra_output;
+	bool has_more; /* than the steps can try, so they never confirm it */
 } subjects[GUESS_COUNT + LENIENCY_COUNT] = {
     [GUESS_EXPIRED_TOKEN] = {.wording = true},
     [GUESS_UNKNOWN_TOKEN] = {.wording = true},
@@ -46,6 +47,8 @@ static const struct subject {
 	.file = true},
     [GUESS_LIST_ORDER] = {.steps = {"user-order", "key-order"}, .file = true},
     [GUESS_DUPLICATE_KEY_ID] = {.steps = {"same-id", "same-id-pair"}},
+    [GUESS_KEY_LIMITS] = {.steps = {"longest-id", "label-characters", "widest-exponent"},
+	.has_more = true},
     [GUESS_SESSION_PROMPTS] = {.steps = {"session-whole", "session"}, .extra_output = true},
     [GUESS_SESSION_ANSWERS] = {.steps = {"session"}},
 };
@@ -122,7 +125,7 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 		return REFUTED;
 	if (subject->file && !has_files)
 		return UNTESTED;
-	return step->verdict == SAME ? CONFIRMED : OPEN;
+	return step->verdict == SAME && !subject->has_more ? CONFIRMED : OPEN;
 }
 
 /* Not within a longer word or number. */

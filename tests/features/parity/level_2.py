@@ -78,6 +78,9 @@ class LevelTwoTest(LabTest):
         self.assertEqual((self.self_check.status, report["findings"], guesses(report, "refuted")), (0, [], {}))
         self.assertRegex(report["summary"], r"^self-check: (\d{3}) of \1 steps have the same outcome, \1 the same")
 
+    def test_a_guess_that_is_tried_in_part_stays_open(self):
+        self.assertIn("KEY_LIMITS", guesses(self.self_check.data, "open"))
+
     def test_no_guess_drops_out(self):
         with open(os.path.join(HERE, "reached.txt"), encoding="utf-8") as file:
             listed = {line.strip() for line in file if not line.startswith("#")}
