@@ -156,6 +156,17 @@ class Version030Test(Archive, LabTest):
     ARCHIVE = "version-0.3.0.tar.xz"
     ANSWERS = 13
 
+    def test_its_runbook_makes_a_clone(self):
+        """That release left a clone UNINITIALIZED until its first HSM. It also made the plan, from the lists."""
+        estate = self.of_files("migration")
+        os.mkdir(estate.path("clone"))
+        for name in "migrate.sh", "collect":
+            shutil.copy(estate.path(f"rest/{name}"), estate.path("clone"))
+        shutil.copy(os.path.join(HERE, "clone-plan-0.3.0.json"), estate.path("clone/plan.json"))
+        estate.lab_command("run", "--", "bash", "clone/migrate.sh", "--rehearsal", "--credentials", "people")
+        rows = estate.read("clone/result-rehearsal.csv").decode().splitlines()[1:]
+        self.assertEqual({tuple(row.split(",")[4:6]) for row in rows}, {('"restore"', '"moved"')})
+
 
 class Schema10Test(Archive, LabTest):
     """KMS in several regions, and a migration that is half done, with the lists and scripts of then."""
