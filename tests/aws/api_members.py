@@ -224,18 +224,21 @@ class KmsTest(MembersCase):
         self.probe("VerifyMac", {**hmac, "Mac": made["Mac"]}, Mac=probes["Message"], **probes)
 
     def imports(self):
-        key = self.key(Origin="EXTERNAL")
-        given = self.probe("GetParametersForImport",
-                           {**key, "WrappingAlgorithm": "RSAES_OAEP_SHA_1", "WrappingKeySpec": "RSA_2048"},
-                           WrappingAlgorithm=("RSAES_PKCS1_V1_5", "not supported"),
-                           WrappingKeySpec=("SM2", "not simulated"))
-        self.estate.write("wrapping", base64.b64decode(given["PublicKey"]))
-        wrapped = subprocess.run(
-            "openssl pkeyutl -encrypt -pubin -keyform DER -inkey wrapping -pkeyopt rsa_padding_mode:oaep".split(),
-            input=os.urandom(32), stdout=subprocess.PIPE, cwd=self.estate.work, check=True).stdout
-        base = {**key, "ImportToken": given["ImportToken"], "EncryptedKeyMaterial": wrapped,
-                "ExpirationModel": "KEY_MATERIAL_DOES_NOT_EXPIRE"}
-        self.do("ImportKeyMaterial", **base)
+        def import_with(given):
+            self.estate.write("wrapping", base64.b64decode(given["PublicKey"]))
+            wrapped = subprocess.run(
+                "openssl pkeyutl -encrypt -pubin -keyform DER -inkey wrapping -pkeyopt rsa_padding_mode:oaep".split(),
+                input=material, stdout=subprocess.PIPE, cwd=self.estate.work, check=True).stdout
+            return {**key, "ImportToken": given["ImportToken"], "EncryptedKeyMaterial": wrapped,
+                    "ExpirationModel": "KEY_MATERIAL_DOES_NOT_EXPIRE"}
+
+        key, material = self.key(Origin="EXTERNAL"), os.urandom(32)
+        asked = {**key, "WrappingAlgorithm": "RSAES_OAEP_SHA_1", "WrappingKeySpec": "RSA_2048"}
+        self.do("ImportKeyMaterial", **import_with(self.probe(
+            "GetParametersForImport", asked, WrappingAlgorithm=("RSAES_PKCS1_V1_5", "not supported"),
+            WrappingKeySpec=("SM2", "not simulated"))))
+        # Strict mode takes each token once.
+        base = import_with(self.do("GetParametersForImport", **asked))
         self.probe("ImportKeyMaterial", base, ImportToken=(b"x", "InvalidImportToken"),
                    EncryptedKeyMaterial=(b"x", "InvalidCiphertext"), ValidTo=(time.time(), "must not be set"),
                    ExpirationModel=("KEY_MATERIAL_EXPIRES", "must be set"),
