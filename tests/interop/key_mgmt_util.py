@@ -179,6 +179,15 @@ class KmuTest(lab.LabTest):
             self.estate.write("wrapped", broken)
             self.refuses(unwrap, "The file does not begin with a header of wrapKey")
 
+    def test_the_room_of_the_header(self):
+        for label, letter in (91, "y"), (92, "z"):
+            key, = self.make(f"genSymKey -t 31 -s 16 -l {'x' * label} -id {letter * 128}")
+            wrap = f"wrapKey -k {key} -w {self.kek} -m 4 -out wrapped"
+            if label == 92:
+                self.refuses(wrap, "The header has room for a label of 91 bytes")
+                wrap += " -noheader"
+            self.kmu(wrap)
+
     def test_rsa_signatures(self):
         self.import_rsa()
         for number in range(10):

@@ -62,7 +62,8 @@ static const struct manual_section manual[] = {
 		"random: a script must read them from the answers."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
     {"CAVEATS", "The header of wrapKey and masked objects use localhsm's own formats, which the "
-		"real service cannot read. -attest checks no firmware and no signature: it reads "
+		"real service cannot read. The header has room for 219 bytes of label and id. "
+		"-attest checks no firmware and no signature: it reads "
 		"the new key back, and compares its boolean attributes and check value. Session "
 		"keys cannot be shared or masked. Data of less than 8 bytes cannot be wrapped "
 		"with PKCS #5 padding.\n\n"
