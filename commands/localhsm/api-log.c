@@ -12,6 +12,7 @@
 #include "commands/localhsm/lab-time.h"
 #include "commands/localhsm/log-gap.h"
 #include "commands/localhsm/output.h"
+#include "json/json-twins.h"
 #include "json/json.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
@@ -127,8 +128,7 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 
 static int reply_record(void *to, const char *record, struct error *err)
 {
-	char reason[160];
-	struct json *document = json_parse(record, strlen(record), reason, sizeof(reason));
+	struct json *document = json_parse_with_twins(record);
 
 	if (!document)
 		return error_raise(err, ERR_MEMORY);
@@ -142,8 +142,8 @@ static int reply_record(void *to, const char *record, struct error *err)
 
 static int put_row(void *to, const char *record, struct error *err)
 {
-	char reason[160], row[256];
-	struct json *call = json_parse(record, strlen(record), reason, sizeof(reason));
+	char row[256];
+	struct json *call = json_parse_with_twins(record);
 	const char *source, *refusal;
 
 	if (!call)

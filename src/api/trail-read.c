@@ -2,6 +2,7 @@
 #include "localhsm/api.h"
 
 #include "base/time.h"
+#include "json/json-twins.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 #include "store/rows/estate.h"
@@ -25,10 +26,7 @@ struct walk {
 
 static bool has_name(const char *record, const char *event_name)
 {
-	char reason[160];
-	struct json *json = strstr(record, event_name)
-				? json_parse(record, strlen(record), reason, sizeof(reason))
-				: NULL;
+	struct json *json = strstr(record, event_name) ? json_parse_with_twins(record) : NULL;
 	const char *text = json_string(json_member(json, "eventName"));
 	bool same = text && strcmp(text, event_name) == 0;
 

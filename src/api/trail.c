@@ -1,6 +1,6 @@
 /*
  * The record of calls, in the format of CloudTrail. The ids of the caller and of its access key are
- * those of AWS's documentation.
+ * those of AWS's documentation. A record of an earlier release can have twins: see json-twins.h.
  */
 #include "api/private.h"
 
@@ -21,10 +21,14 @@
 /* For how long the record of a call that changed nothing waits for others who write. */
 #define WAIT_MS 1000
 
-static void put_json(struct json_writer *writer, const char *name, const struct json *value);
+static void put_json(struct json_writer *writer, const char *name, const struct json *value,
+    const struct api_shape *shape);
 
-/* "ClusterId" as CloudTrail writes it: "clusterId". */
-static void put_member(struct json_writer *writer, const struct json *member)
+/*
+ * "ClusterId" as CloudTrail writes it: "clusterId". The keys of a map are the caller's, and stay.
+ * within is NULL in an answer.
+ */
+static void put_member(struct json_writer *writer, const struct json *member, const struct api_shape *within)
 {
 	char *name = strdup(json_name(member));
 
@@ -32,12 +36,14 @@ static void put_member(struct json_writer *writer, const struct json *member)
 		writer->out->failed = true;
 		return;
 	}
-	name[0] = (char)tolower((unsigned char)name[0]);
-	put_json(writer, name, member);
+	if (!within || !within->elements)
+		name[0] = (char)tolower((unsigned char)name[0]);
+	put_json(writer, name, member, within ? api_member_shape(within, json_name(member)) : NULL);
 	free(name);
 }
 
-static void put_json(struct json_writer *writer, const char *name, const struct json *value)
+static void put_json(struct json_writer *writer, const char *name, const struct json *value,
+    const struct api_shape *shape)
 {
 	enum json_type type = json_type_of(value);
 
@@ -51,18 +57,19 @@ static void put_json(struct json_writer *writer, const char *name, const struct 
 		json_write_array(writer, name);
 	for (const struct json *at = json_first(value); at; at = json_next(at)) {
 		if (type == JSON_OBJECT)
-			put_member(writer, at);
+			put_member(writer, at, shape);
 		else
-			put_json(writer, NULL, at);
+			put_json(writer, NULL, at, shape ? shape->elements : NULL);
 	}
 	json_write_end(writer);
 }
 
 /* null for what has no members. */
-static void put_members(struct json_writer *writer, const char *name, const struct json *value)
+static void put_members(struct json_writer *writer, const char *name, const struct json *value,
+    const struct api_shape *shape)
 {
 	if (value && json_count(value) > 0)
-		put_json(writer, name, value);
+		put_json(writer, name, value, shape);
 	else
 		json_write_raw(writer, name, "null");
 }
@@ -130,9 +137,9 @@ static void put_outcome(struct json_writer *writer, const struct trail_call *cal
 		    writer, "errorCode", call->service->exception_name(call->error->code));
 		json_write_text(writer, "errorMessage", bytes_text(&message));
 	}
-	put_members(writer, "requestParameters", input);
+	put_members(writer, "requestParameters", input, &call->operation->input);
 	put_members(
-	    writer, "responseElements", call->operation->is_read_only ? NULL : call->answer);
+	    writer, "responseElements", call->operation->is_read_only ? NULL : call->answer, NULL);
 	writer->out->failed = writer->out->failed || !input || bytes_failed(&message);
 	bytes_done(&message);
 	json_free(input);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "json/json-twins.h"
 
 #include <cjson/cJSON.h>
 #include <stdlib.h>
@@ -55,12 +56,8 @@ static void add(struct json_writer *writer, const char *name, struct json *value
 		writer->tree = value;
 	} else if (name) {
 		append_characters(&characters, name, strlen(name));
-		/* Not json_set, which would search all members for each new one. */
-		writer->failed = bytes_failed(&characters) || json_type_of(parent) != JSON_OBJECT ||
-				 !cJSON_AddItemToObject(
-				     (cJSON *)parent, bytes_text(&characters), (cJSON *)value);
-		if (writer->failed)
-			json_free(value);
+		writer->failed = !json_add_member(parent, bytes_text(&characters), value) ||
+				 bytes_failed(&characters);
 		bytes_done(&characters);
 	} else {
 		writer->failed = !json_append(parent, value);

@@ -2,6 +2,7 @@
 #include "json/json.h"
 
 #include "base/secret.h"
+#include "json/json-twins.h"
 
 #include <cjson/cJSON.h>
 #include <math.h>
@@ -251,6 +252,15 @@ bool json_set(struct json *object, const char *name, struct json *value)
 	if (!ok)
 		cJSON_Delete(node);
 	return ok;
+}
+
+bool json_add_member(struct json *object, const char *name, struct json *value)
+{
+	if (value && cJSON_IsObject(node_of(object)) &&
+	    cJSON_AddItemToObject(node_of(object), name, node_of(value)))
+		return true;
+	json_free(value);
+	return false;
 }
 
 bool json_set_text(struct json *object, const char *name, const char *text)

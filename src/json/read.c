@@ -6,6 +6,7 @@
 
 #include "base/encoding.h"
 #include "base/leniency.h"
+#include "json/json-twins.h"
 #include "json/mistake.h"
 #include "json/scan.h"
 
@@ -57,6 +58,15 @@ static bool find_twins(const cJSON *tree, struct twins *twins)
 			return false;
 	}
 	return true;
+}
+
+bool json_find_twins(const struct json *object, bool *found)
+{
+	struct twins twins = {NULL, NULL};
+	const bool ok = find_twins_in((const cJSON *)object, &twins);
+
+	*found = twins.a != NULL;
+	return ok;
 }
 
 /* A text that json_scan takes, and how far it has been gone through. */
@@ -163,18 +173,20 @@ static void tell_twins(
 	    reason, reason_size);
 }
 
+enum reader { READER_OURS, READER_TWINS, READER_CLIENT, READER_SIGNATURES };
+
 static struct json *parse_text(
-    const struct decoded *text, bool takes_wrapped, char *reason, size_t reason_size)
+    const struct decoded *text, enum reader reader, char *reason, size_t reason_size)
 {
 	struct cursor cursor = {.text = text->start, .len = text->len};
 	struct twins twins = {NULL, NULL};
 	size_t at = 0, line = 1;
 	cJSON *tree;
 
-	if (!json_scan(text->start, text->len, takes_wrapped, reason, reason_size))
+	if (!json_scan(text->start, text->len, reader == READER_SIGNATURES, reason, reason_size))
 		return NULL;
 	tree = text->len < INT_MAX ? cJSON_ParseWithLength(text->start, text->len) : NULL;
-	if (!tree || !keep_text(tree, &cursor) || !find_twins(tree, &twins)) {
+	if (!tree || !keep_text(tree, &cursor) || (reader != READER_TWINS && !find_twins(tree, &twins))) {
 		snprintf(reason, reason_size, "out of memory");
 		json_free((struct json *)tree);
 		return NULL;
@@ -187,8 +199,6 @@ static struct json *parse_text(
 	number_lines(tree, text->start, &at, &line);
 	return (struct json *)tree;
 }
-
-enum reader { READER_OURS, READER_CLIENT, READER_SIGNATURES };
 
 /* Whether AWS's client would read a text that was parsed, or the estate is lenient. */
 static bool suits_client(const struct decoded *text, const void *data, enum reader reader,
@@ -211,10 +221,10 @@ static struct json *parse(
 	struct decoded text;
 
 	if (decoded_open(&text, data, len) == 0)
-		json = parse_text(&text, reader == READER_SIGNATURES, reason, reason_size);
+		json = parse_text(&text, reader, reason, reason_size);
 	else
 		snprintf(reason, reason_size, "out of memory");
-	if (json && reader != READER_OURS && !suits_client(&text, data, reader, reason, reason_size)) {
+	if (json && reader >= READER_CLIENT && !suits_client(&text, data, reader, reason, reason_size)) {
 		json_free(json);
 		json = NULL;
 	}
@@ -225,6 +235,13 @@ static struct json *parse(
 struct json *json_parse(const void *data, size_t len, char *reason, size_t reason_size)
 {
 	return parse(data, len, READER_OURS, reason, reason_size);
+}
+
+struct json *json_parse_with_twins(const char *text)
+{
+	char reason[160];
+
+	return parse(text, strlen(text), READER_TWINS, reason, sizeof(reason));
 }
 
 struct json *json_parse_client_file(const void *data, size_t len, char *reason, size_t reason_size)

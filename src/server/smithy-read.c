@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "json/json-twins.h"
 #include "json/json.h"
 #include "localhsm/api-model.h"
 
@@ -279,16 +280,25 @@ static bool read_member(
 		return fail(reader, "this key is not a text");
 	append_string(reader, key, &name);
 	shape = api_member_shape(within, bytes_text(&name));
-	if (json_member(object, bytes_text(&name)))
-		ok = fail(reader, "the map has this key twice");
-	else if (bytes_failed(&name) || !next_token(reader, &value))
+	if (bytes_failed(&name) || !next_token(reader, &value))
 		ok = false;
 	else if (shape)
-		ok = json_set(object, bytes_text(&name), read_value(reader, &value, shape));
+		ok = json_add_member(object, bytes_text(&name), read_value(reader, &value, shape));
 	else
 		ok = skip(reader, &value, 0);
 	bytes_done(&name);
 	return ok;
+}
+
+static bool check_keys(struct reader *reader, size_t start, const struct json *map)
+{
+	bool has_twins = false;
+
+	if (!json_find_twins(map, &has_twins))
+		return false;
+	if (has_twins)
+		reader->start = start;
+	return !has_twins || fail(reader, "this map has a key twice");
 }
 
 /* One that the shape does not expect stays empty: the check of the input refuses it. */
@@ -296,6 +306,7 @@ static struct json *read_container(
     struct reader *reader, struct token *token, const struct api_shape *shape)
 {
 	const bool is_map = token->kind == TOKEN_MAP;
+	const size_t start = reader->start;
 	struct json *container = is_map ? json_new_object() : json_new_array();
 	bool ok = container != NULL;
 	struct token child;
@@ -307,7 +318,7 @@ static struct json *read_container(
 			ok = is_map ? read_member(reader, &child, shape, container)
 				    : json_append(
 					  container, read_value(reader, &child, shape->elements));
-	if (ok)
+	if (ok && (!is_map || check_keys(reader, start, container)))
 		return container;
 	json_free(container);
 	return NULL;

@@ -171,6 +171,16 @@ class ServerTest(EndpointTest):
         self.assertEqual({"keyId": key}, records[1]["requestParameters"])
         self.assertEqual((None, True), (records[1]["responseElements"], records[1]["readOnly"]))
 
+    def test_the_record_keeps_the_keys_of_a_context(self):
+        key, context = self.make()[0], {"Team": "a", "team": "b"}
+        self.kms.create_grant(KeyId=key, GranteePrincipal="arn:aws:iam::111122223333:root", Operations=["Encrypt"],
+                              Constraints={"EncryptionContextEquals": {"Team": "a"}})
+        self.kms.encrypt(KeyId=key, Plaintext=b"text", EncryptionContext=context)
+        grant, use = (record["requestParameters"] for record in self.estate.lab_command(
+            "api-log", "--limit", "2").data["Records"])
+        self.assertEqual({"encryptionContextEquals": {"Team": "a"}}, grant["constraints"])
+        self.assertEqual(context, use["encryptionContext"])
+
     def test_the_estate_changes_hands(self):
         key, _ = self.make()
         saved = self.estate.path("saved")

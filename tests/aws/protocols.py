@@ -200,6 +200,7 @@ class BodyTest(CborCase):
                 (b"\xbf\x60\xff", "a break"), (b"\x7f\x41x\xff", "no chunk"), (b"\x5f\x5f\xff\xff", "no chunk"),
                 (b"\xa1\x65KeyId\x61\xff", "not UTF-8"), (b"\xa1\x65KeyId\x7f\x61\xc3\x61\xa4\xff", "not UTF-8"),
                 (b"\xa1\x65KeyId\x62a\x00", "NUL"), (b"\xa1\x01\x01", "key is not a text"),
+                (b"\xa1\x71EncryptionContext\xa3\x61a\x60\x61b\x60\x61a\x60", "offset 19: this map has a key twice"),
                 (b"\xa2" + b"\x65KeyId\x61a" * 2, "twice"), (b"\xa1\x65KeyId\x41a", "not a byte string"),
                 (b"\xa1\x69Plaintext\x64YQ==", "not a text"), (b"\xa1\x65KeyId\xc1\x01", "takes no tag"),
                 (b"\xa1\x65KeyId\xf9\x7e\x00", "not finite"), (b"\x80", "Expected a structure"),

@@ -2,6 +2,7 @@
 #include "json/json.h"
 
 #include "base/bytes.h"
+#include "json/json-twins.h"
 #include "unit.h"
 
 #include <string.h>
@@ -247,6 +248,19 @@ START_TEST(takes_wrapped_base64_where_it_is_expected)
 }
 END_TEST
 
+/* Earlier releases recorded the encryption context {"A": 1, "a": 2} so. */
+START_TEST(a_stored_text_may_have_twins)
+{
+	struct json *record = json_parse_with_twins("{\"context\": {\"a\": 1, \"a\": 2}}");
+	bool found = true;
+
+	ck_assert_uint_eq(json_count(json_member(record, "context")), 2);
+	ck_assert(json_find_twins(record, &found) && !found);
+	ck_assert(json_find_twins(json_member(record, "context"), &found) && found);
+	json_free(record);
+}
+END_TEST
+
 START_TEST(depth_at_the_limit)
 {
 	static const char deep[] = DEEP_32("[") DEEP_32("]");
@@ -281,6 +295,7 @@ int main(void)
 	tcase_add_test(cases, refuses_a_nul_in_the_text);
 	tcase_add_test(cases, refuses_what_is_wrong_in_utf_16);
 	tcase_add_test(cases, takes_wrapped_base64_where_it_is_expected);
+	tcase_add_test(cases, a_stored_text_may_have_twins);
 	tcase_add_test(cases, depth_at_the_limit);
 	tcase_add_test(cases, many_members);
 	suite_add_tcase(suite, cases);

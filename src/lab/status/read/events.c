@@ -2,6 +2,7 @@
 #include "lab/status/read/private.h"
 
 #include "base/time.h"
+#include "json/json-twins.h"
 #include "json/json.h"
 #include "partition/audit-names.h"
 #include "store/rows/summary.h"
@@ -181,8 +182,7 @@ static const char *subject_of(const struct json *record)
 static int add_call(struct status *status, const struct api_call_row *row, struct error *err)
 {
 	struct status_event event = {.at = row->at};
-	char reason[160];
-	struct json *record = json_parse(row->record, strlen(row->record), reason, sizeof(reason));
+	struct json *record = json_parse_with_twins(row->record);
 	const char *subject;
 
 	/* The row's MAC has shown that it is JSON. */
