@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/files.h"
+#include "base/process.h"
 #include "base/sentence.h"
 #include "base/visible.h"
 
@@ -121,27 +122,17 @@ static long find_in_kernel_list(struct search *search)
 	return search_lines(search, "/proc/locks", "", file) == FOUND ? search->pid : 0;
 }
 
-/* From "812 (nginx) T …", where the name may hold any character. Adds nothing if it has ended. */
+/* Adds nothing if it has ended. */
 static void describe(long pid, struct lock_holder *holder)
 {
-	char path[64], line[LINE_SIZE];
 	struct bytes name = BYTES_INIT;
-	const char *start, *end;
-	FILE *stream;
+	struct process_status status;
 
-	(void)snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
-	stream = fopen(path, "re");
-	if (!stream)
-		return;
-	line[fread(line, 1, sizeof(line) - 1, stream)] = '\0';
-	(void)fclose(stream);
-	start = strchr(line, '(');
-	end = start ? strrchr(start, ')') : NULL;
-	if (!end)
+	if (pid <= 0 || !process_read_status((pid_t)pid, &status))
 		return;
 	holder->process = (int)pid;
-	holder->is_stopped = strncasecmp(end, ") T", 3) == 0;
-	visible_append(&name, VISIBLE_LINE, start + 1, (size_t)(end - start - 1));
+	holder->is_stopped = status.state == 'T' || status.state == 't';
+	visible_append(&name, VISIBLE_LINE, status.name, strlen(status.name));
 	sentence_print(holder->name, sizeof(holder->name), "process %ld (%s%s)", pid,
 	    bytes_text(&name), holder->is_stopped ? ", stopped" : "");
 	bytes_done(&name);

@@ -18,6 +18,7 @@ sources = files(
   'plural.c',
   'pool.c',
   'ports.c',
+  'process.c',
   'quoted.c',
   'real-time.c',
   'redact.c',

@@ -2,6 +2,7 @@
 #include "base/sandbox.h"
 
 #include "base/bytes.h"
+#include "base/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -134,34 +135,22 @@ bool sandbox_keep(const char *directory)
 /* Its descendants */
 
 struct ancestor {
-	long process; /* 0: this one */
-	long parent;
+	pid_t process; /* 0: this one */
+	pid_t parent;
 	long kept; /* the descriptor of a keeper, or -1 */
 	unsigned steps;
 };
 
 static bool read_status(struct ancestor *at)
 {
-	char path[64] = "/proc/self/stat", text[128] = "";
-	const char *name, *end;
-	int file;
+	const size_t len = strlen(KEEPER_NAME);
+	struct process_status status;
 
-	if (at->process != 0)
-		(void)snprintf(path, sizeof(path), "/proc/%ld/stat", at->process);
-	file = open(path, O_RDONLY | O_CLOEXEC);
-	if (file < 0)
+	if (!process_read_status(at->process, &status))
 		return false;
-	(void)!read(file, text, sizeof(text) - 1);
-	(void)close(file);
-	/* "17 (name) S 16 …", and the name may contain any character. */
-	name = strchr(text, '(');
-	end = strrchr(text, ')');
-	if (!name || !end || strlen(end) <= 4)
-		return false;
-	at->parent = strtol(end + 4, NULL, 10);
-	at->kept = strncmp(name + 1, KEEPER_NAME, strlen(KEEPER_NAME)) == 0
-		       ? strtol(name + 1 + strlen(KEEPER_NAME), NULL, 10)
-		       : -1;
+	at->parent = status.parent;
+	at->kept =
+	    strncmp(status.name, KEEPER_NAME, len) == 0 ? strtol(status.name + len, NULL, 10) : -1;
 	return true;
 }
 
@@ -171,7 +160,7 @@ static bool next_keeper(struct ancestor *at)
 	if (at->steps == 0 && !read_status(at))
 		return false;
 	while (at->parent > 0 && ++at->steps < ANCESTORS_MAX) {
-		const long child = at->process, missing = at->parent;
+		const pid_t child = at->process, missing = at->parent;
 
 		at->process = at->parent;
 		if (read_status(at)) {
@@ -220,8 +209,8 @@ static void find_sandbox(void)
 	char path[PATH_MAX];
 
 	if (next_keeper(&keeper)) {
-		(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%ld/" DESCRIPTION, keeper.process,
-		    keeper.kept);
+		(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%ld/" DESCRIPTION,
+		    (long)keeper.process, keeper.kept);
 		own.state = read_description(path, true) ? SANDBOX_OPEN : SANDBOX_CLOSED;
 	}
 	if (own.state != SANDBOX_OPEN && estate &&
@@ -258,5 +247,5 @@ const char *sandbox_variable(const char *name)
 void sandbox_report_refusal(void)
 {
 	for (struct ancestor keeper = {.process = 0}; next_keeper(&keeper);)
-		(void)kill((pid_t)keeper.process, SANDBOX_REFUSAL);
+		(void)kill(keeper.process, SANDBOX_REFUSAL);
 }

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/process.h"
 #include "base/quoted.h"
 #include "base/secret.h"
 
@@ -15,7 +16,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define STATUS_MAX 4096
 #define ENVIRONMENT_MAX ((size_t)4 * 1024 * 1024)
 #define ANCESTORS_MAX 64
 #define PROC_PATH_MAX 64
@@ -26,39 +26,16 @@ struct dropped {
 	struct bytes assignments; /* as sudo takes them */
 };
 
-/* Returns the parent of a process, or 0 if there is none or it cannot be read. *is_sudo is set only
- * if the process is sudo. */
-static long parent_of(long process, bool *is_sudo)
-{
-	struct bytes status = BYTES_INIT;
-	char path[PROC_PATH_MAX];
-	const char *name, *end;
-	long parent = 0;
-
-	(void)snprintf(path, sizeof(path), "/proc/%ld/stat", process);
-	/* "17 (name) S 16 …", and the name may contain any character. */
-	if (file_read(path, STATUS_MAX, &status, NULL) == 0) {
-		name = strchr(bytes_text(&status), '(');
-		end = strrchr(bytes_text(&status), ')');
-		if (name && end && strlen(end) > 4)
-			parent = strtol(end + 4, NULL, 10);
-		*is_sudo = name && end && end - name == 5 && memcmp(name, "(sudo", 5) == 0;
-	}
-	bytes_done(&status);
-	return parent;
-}
-
 static long find_sudo(void)
 {
-	long process = getppid();
+	struct process_status status;
+	pid_t process = getppid();
 
-	for (int i = 0; i < ANCESTORS_MAX && process > 0; i++) {
-		bool is_sudo = false;
-		long parent = parent_of(process, &is_sudo);
-
-		if (is_sudo)
+	for (int i = 0; i < ANCESTORS_MAX && process > 0 && process_read_status(process, &status);
+	     i++) {
+		if (strcmp(status.name, "sudo") == 0)
 			return process;
-		process = parent;
+		process = status.parent;
 	}
 	return 0;
 }

@@ -2,6 +2,8 @@
  */
 #include "lab/drill/isolation.h"
 
+#include "base/process.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,7 +17,8 @@
 #define SWITCHES "\nvoluntary_ctxt_switches:"
 
 struct process {
-	pid_t pid, parent, session;
+	pid_t pid;
+	struct process_status status;
 };
 
 /* "" if the process has gone. */
@@ -38,19 +41,9 @@ static const char *read_file(pid_t pid, const char *name, char text[TEXT_MAX])
 static bool next_process(DIR *processes, struct process *process)
 {
 	for (const struct dirent *entry; processes && (entry = readdir(processes)) != NULL;) {
-		char text[TEXT_MAX], *rest;
-		const char *name_end;
-
 		process->pid = (pid_t)strtol(entry->d_name, NULL, 10);
-		name_end =
-		    process->pid > 0 ? strrchr(read_file(process->pid, "stat", text), ')') : NULL;
-		if (!name_end || strlen(name_end) <= 4)
-			continue;
-		/* The name is followed by the state, the parent, the group and the session. */
-		process->parent = (pid_t)strtol(name_end + 4, &rest, 10);
-		(void)strtol(rest, &rest, 10);
-		process->session = (pid_t)strtol(rest, NULL, 10);
-		return true;
+		if (process->pid > 0 && process_read_status(process->pid, &process->status))
+			return true;
 	}
 	return false;
 }
@@ -67,7 +60,7 @@ void descendants_end(void)
 		processes = ended == 0 ? opendir("/proc") : NULL;
 		has_killed = false;
 		for (struct process process; next_process(processes, &process);) {
-			if (process.parent == getpid() && kill(process.pid, SIGKILL) == 0) {
+			if (process.status.parent == getpid() && kill(process.pid, SIGKILL) == 0) {
 				(void)waitpid(process.pid, NULL, 0);
 				has_killed = true;
 			}
@@ -78,14 +71,14 @@ void descendants_end(void)
 }
 
 /* Of sleep(1) the length is known, and one that is too long is not waited for. */
-static bool is_pausing(pid_t pid)
+static bool is_pausing(const struct process *process)
 {
 	char text[TEXT_MAX], *unit;
 	double seconds;
 
-	if (strcmp(read_file(pid, "comm", text), "sleep\n") != 0)
-		return strstr(read_file(pid, "wchan", text), "nanosleep") != NULL;
-	(void)read_file(pid, "cmdline", text);
+	if (strcmp(process->status.name, "sleep") != 0)
+		return strstr(read_file(process->pid, "wchan", text), "nanosleep") != NULL;
+	(void)read_file(process->pid, "cmdline", text);
 	seconds = strtod(text + strlen(text) + 1, &unit);
 	if (*unit == 'm')
 		seconds *= 60;
@@ -101,7 +94,7 @@ uint64_t descendants_find_pause(pid_t session)
 		char text[TEXT_MAX];
 		const char *switches;
 
-		if (process.session != session || !is_pausing(process.pid))
+		if (process.status.session != session || !is_pausing(&process))
 			continue;
 		switches = strstr(read_file(process.pid, "status", text), SWITCHES);
 		pause = (uint64_t)process.pid << 32;
