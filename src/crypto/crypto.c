@@ -2,6 +2,7 @@
 #include "crypto/crypto.h"
 
 #include "base/error.h"
+#include "crypto/known-hashes.h"
 #include "crypto/private.h"
 #include "localhsm/crypto-context.h"
 
@@ -186,6 +187,7 @@ void crypto_queue_password_hashes(void)
 int crypto_password_verifier(const struct secret *password, const unsigned char salt[16],
     uint64_t cost, unsigned char verifier[32], struct error *err)
 {
+	struct known_hash known;
 	uint64_t memory;
 	int result;
 
@@ -193,6 +195,8 @@ int crypto_password_verifier(const struct secret *password, const unsigned char 
 		return error_raise(
 		    err, ERR_CRYPTO, "the cost of scrypt is not a power of two in range");
 	crypto_start();
+	if (known_hash_find(&known, password, salt, cost, verifier))
+		return 0;
 	/* V, B and the working block of RFC 7914, section 5 and 6, with room to spare. */
 	memory = 128 * SCRYPT_R * (cost + SCRYPT_P + 8);
 	if (has_hash_queue)
@@ -201,7 +205,10 @@ int crypto_password_verifier(const struct secret *password, const unsigned char 
 	    SCRYPT_P, memory, verifier, 32);
 	if (has_hash_queue)
 		pthread_mutex_unlock(&hash_queue);
-	return result == 1 ? 0 : crypto_fail(err, "scrypt");
+	if (result != 1)
+		return crypto_fail(err, "scrypt");
+	known_hash_add(&known, verifier);
+	return 0;
 }
 
 /* What a seal is made and opened with; the IV stands before the ciphertext. */

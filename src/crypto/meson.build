@@ -12,6 +12,7 @@ sources = files(
   'gcm.c',
   'generate.c',
   'key.c',
+  'known-hashes.c',
   'many.c',
   'numbers.c',
   'open.c',

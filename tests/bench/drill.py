@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""The drill's own work for each trial, on an estate of 1,000 keys. Prints medians.
+"""The default drill of a script with ten changes, and the drill's own work for each trial. Prints medians.
 
 usage: drill.py [ROUNDS]
 
-The command makes ten KMS keys. Its own time is measured beside the drill, and subtracted.
+The script makes users, keys and a KMS key with its alias. Its drill gets two processors. For the drill's own work, a
+command makes ten KMS keys beside 1,000 keys of a cluster. Its own time is measured beside the drill, and subtracted.
 """
 
+import os
+import resource
 import sys
 import time
 
@@ -14,6 +17,24 @@ import lab
 
 KEYS, CHANGES = 1000, 10
 COMMAND = ["sh", "-c", f"for i in $(seq {CHANGES}); do localhsm kms create-key || exit; done"]
+SCRIPT = f"""set -euo pipefail
+admin() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{lab.PASSWORD}' cloudhsm-cli "$@"; }}
+ann() {{ CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='ann:{lab.PASSWORD}' cloudhsm-cli "$@"; }}
+for name in ann ben cat; do
+    coverage=$(admin user list | jq -r --arg name $name '.data.users[] | select(.username == $name)."cluster-coverage"')
+    [ "$coverage" = full ] || admin user create --username $name --role crypto-user --password '{lab.PASSWORD}'
+done
+for label in orders invoices backups; do
+    count=$(ann key list --filter attr.label=$label | jq -e .data.total_key_count)
+    [ "$count" != 0 ] || ann key generate-symmetric aes --label $label --key-length-bytes 32
+done
+ann key set-attribute --filter attr.label=orders --name decrypt --value true
+ann key share --filter attr.label=orders --username ben --role crypto-user
+key=$(localhsm kms list-keys --query 'Keys[0].KeyId' --output text)
+[ "$key" != None ] || key=$(localhsm kms create-key --query KeyMetadata.KeyId --output text)
+aliases=$(localhsm kms list-aliases --key-id "$key" --query 'length(Aliases)')
+[ "$aliases" != 0 ] || localhsm kms create-alias --alias-name alias/orders --target-key-id "$key"
+"""
 
 
 def timed(estate, *words):
@@ -22,8 +43,30 @@ def timed(estate, *words):
     return time.monotonic() - began, result
 
 
+def busy_seconds():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def ten_changes(made, rounds):
+    estate = lab.Estate(made, "ten")
+    estate.up("source", "--hsms", "3")
+    estate.write("script.sh", SCRIPT)
+    processors = ",".join(map(str, sorted(os.sched_getaffinity(0))[:2]))
+    figures = []
+    for _ in range(rounds):
+        before = busy_seconds()
+        whole, result = timed(estate, "taskset", "-c", processors, "localhsm", "drill", "--", "bash", "script.sh")
+        assert result.answer["error_code"] == 0 and result.data["changes"] == CHANGES, str(result)
+        figures.append((whole, busy_seconds() - before))
+    bench.title("Default drill of ten changes", "Time", "Processor time", "Goal")
+    whole, busy = (bench.median(column) for column in zip(*figures))
+    print(f"| {len(result.data['trials'])} trials on two processors | {whole:.1f} s | {busy:.1f} s | 60 s |")
+
+
 def main(rounds="5"):
     with lab.Lab() as made:
+        ten_changes(made, int(rounds))
         side = bench.Bench(made)
         side.generate(KEYS)
         figures = []

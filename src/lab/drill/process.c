@@ -13,11 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #define POLL_MS 5
+#define IDLE_POLL_MS 50
 #define PAUSE_POLL_MS 500
 #define OUTPUT_MAX ((off_t)64 << 20) /* a command that prints more is taken to be in a loop */
 #define TAIL_SHORT 2000
@@ -125,13 +127,16 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
     struct drill_run *run, struct error *err)
 {
 	const int64_t began = milliseconds_now();
-	struct pollfd stop = {.fd = setup->stop, .events = POLLIN};
+	/* Linux before 5.3 cannot tell the end of a child by a descriptor. */
+	const int end = (int)syscall(SYS_pidfd_open, child, 0);
+	struct pollfd events[] = {{setup->stop, POLLIN}, {end, POLLIN}};
 	struct error ignored = ERROR_INIT;
 	struct pauses pauses = {.seen = began};
 	int64_t changed = began;
 	off_t changes = 0;
+	int rc = 0;
 
-	while (!run->timed_out && !has_ended(child)) {
+	while (rc == 0 && !run->timed_out && !has_ended(child)) {
 		const int64_t now = milliseconds_now();
 		const off_t size = size_of(setup, number, TRIAL_CHANGES);
 		const int64_t paused =
@@ -141,16 +146,19 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		changes = size;
 		run->timed_out = now - began - paused > setup->limit_ms ||
 				 size_of(setup, number, "output") > OUTPUT_MAX;
-		if (feed_step(feed, err) != 0)
-			return ERR_RUN;
-		if (poll(&stop, 1, POLL_MS) > 0)
-			return error_raise(err, ERR_INTERRUPTED);
+		rc = feed_step(feed, err);
+		if (rc == 0 &&
+		    poll(events, 2, end < 0 || feed->writer >= 0 ? POLL_MS : IDLE_POLL_MS) > 0 &&
+		    events[0].revents != 0)
+			rc = error_raise(err, ERR_INTERRUPTED);
 		/* This fails if the command is replacing the estate, and is tried again. */
 		if (!run->has_waited && setup->waiting_ms > 0 && now - changed > setup->waiting_ms)
 			run->has_waited =
 			    trial_catch_up(setup, number, SYNCHRONIZATION_MINUTES, &ignored) == 0;
 	}
-	return 0;
+	if (end >= 0)
+		(void)close(end);
+	return rc;
 }
 
 /* From the start of a line, if it is cut. */

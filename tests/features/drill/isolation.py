@@ -195,6 +195,11 @@ class ClientTest(IsolationCase):
                 env {THROUGH_LIBRARY}; ls "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*""")
             self.assertEqual((linked.read_bytes(), os.listdir(self.estate.work)), (before, ["script.sh"]))
 
+    def test_a_password_that_an_earlier_login_has_hashed_lets_no_other_in(self):
+        self.passes(["env"], """alice key list; alice key list; ls -d "$LOCALHSM_TRIAL"/../hash-*
+            for _ in 1 2; do env $ALICE-not cloudhsm-cli key list && exit 1; done
+            carol""")
+
     def test_a_cluster_that_only_another_host_has_stays_unknown(self):
         self.estate.lab_command("up", "--admin-password", PASSWORD, env={"LOCALHSM_CLIENT": self.user + "/other"})
         self.estate.lab_command("set", "strict", "on")
@@ -253,6 +258,20 @@ class InputTest(IsolationCase):
         self.assertFalse(self.drill_with(reader, "bash", "script.sh")["input-read"])
         os.set_blocking(reader, False)
         self.assertEqual(os.read(reader, 100), b"for the caller\n")
+
+
+class LimitTest(IsolationCase):
+    """The default limit is 10 s more than ten times the clean run's time."""
+
+    def timed_out(self, after_failure):
+        result = self.start(["env"], f"carol || {{ {after_failure}; }}", "drill", *ONE_TRIAL, timeout=280)
+        return result.data["trials"][0]["runs"][0]["timed-out"]
+
+    def test_a_long_sleep_before_a_retry_is_no_hang(self):
+        self.assertFalse(self.timed_out("sleep 20; carol"))
+
+    def test_sleeping_again_and_again_is_one(self):
+        self.assertTrue(self.timed_out("sleep 1h & while sleep 1; do :; done"))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 #include "store/sqlite/vfs/private.h"
 
 #include "base/files.h"
+#include "base/sandbox.h"
+#include "base/trial.h"
 
 #include <errno.h>
 #include <string.h>
@@ -66,6 +68,9 @@ static int vfs_sync(sqlite3_file *base, int flags UNUSED)
 {
 	struct vfs_file *file = (struct vfs_file *)base;
 
+	/* The estate of a drill's trial need not survive a crash of the machine. */
+	if (sandbox_variable(TRIAL_DIRECTORY))
+		return SQLITE_OK;
 	if (fdatasync(fd_of(base)) != 0)
 		return SQLITE_IOERR_FSYNC;
 	if (file->may_be_new)
