@@ -27,6 +27,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define JOBS_MAX 256
 #define COPY_MEGABYTES 100
@@ -39,6 +40,7 @@ enum option {
 	OPT_ALL,
 	OPT_ONLY,
 	OPT_FAIL_ON,
+	OPT_FAIL_FAST,
 	OPT_TIMEOUT,
 	OPT_MAX_COPY,
 	OPT_OUTPUT,
@@ -47,8 +49,8 @@ enum option {
 /* From DRILL_RECOVERED to DRILL_VERDICTS. */
 static const struct option_choice verdicts[] = {
     {"recovered", "Also if a run failed, and the second run repaired it"},
-    {"stuck", "Also if the command failed twice"},
-    {"silent", "If the status was 0 and the end differs, or key material is lost"},
+    {"stuck", "Also if the command failed twice without harm"},
+    {"silent", "If the status was 0 and the end differs, or after harm or a run without end"},
     {"lost", "Only if key material is lost"},
     {"never", "Only report"},
 };
@@ -77,7 +79,8 @@ static const struct option_spec options[] = {
 	.help = "How many trials run at the same time"},
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
-	.help = "Try each change, and not only the first, a middle and the last of each kind"},
+	.help =
+	    "Try each change and read, and not only the first, a middle and the last of each kind"},
     [OPT_ONLY] = {.name = "only",
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
@@ -88,6 +91,9 @@ static const struct option_spec options[] = {
 	.metavar = "VERDICT",
 	.default_text = "silent",
 	.help = "The mildest verdict that makes the exit status 1"},
+    [OPT_FAIL_FAST] = {.name = "fail-fast",
+	.type = OPTION_FLAG,
+	.help = "Stop at the first trial that makes the exit status 1"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
@@ -217,6 +223,13 @@ static void say_lines(struct command_context *context, const struct bytes *lines
 	}
 }
 
+static enum drill_verdict read_fail_on(const struct args *args)
+{
+	const int choice = args_choice(args, OPT_FAIL_ON);
+
+	return choice < 0 ? DRILL_SILENT : (enum drill_verdict)(DRILL_RECOVERED + choice);
+}
+
 static int run_trials(struct command_context *context, const struct args *args,
     const struct scratch *scratch, const struct bytes *places, struct drill *drill,
     struct error *err)
@@ -231,6 +244,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .ports = &app->host.ports,
 	    .jobs = (unsigned)args_number(args, OPT_JOBS, count_processors()),
 	    .tries_all = args_has(args, OPT_ALL),
+	    .fails_fast = args_has(args, OPT_FAIL_FAST),
+	    .fail_on = read_fail_on(args),
+	    .environment = environ,
 	    .only = args_text(args, OPT_ONLY),
 	    .copy_megabytes = args_number(args, OPT_MAX_COPY, COPY_MEGABYTES),
 	};
@@ -270,12 +286,11 @@ static int show(struct command_context *context, const struct args *args, const 
     struct reply *reply, struct error *err)
 {
 	struct output output = output_begin(args, reply);
-	const int fail_on = args_choice(args, OPT_FAIL_ON);
 	struct bytes before = BYTES_INIT, after = BYTES_INIT;
 	struct drill_view view = {
 	    .drill = drill,
 	    .shows_output = args_has(args, OPT_ONLY),
-	    .fail_on = fail_on < 0 ? DRILL_SILENT : (enum drill_verdict)(DRILL_RECOVERED + fail_on),
+	    .fail_on = read_fail_on(args),
 	};
 	int rc = 0;
 
@@ -349,20 +364,39 @@ const struct command command_drill = {
 	"are shared by all runs, and are not restored: see localhsm-environment(7). Standard "
 	"input, unless it is a terminal, is read when a run asks for it, and given to every "
 	"run.\n\n"
-	"Two clean runs come first. They must succeed and end alike. Then each trial gives one "
+	"Two clean runs come first. They must succeed and end alike, but labels and names may "
+	"hold a time or a random part. Then each trial gives one "
 	"change one fault: an HSM is away (unreachable), refuses (refuses) or loses the write "
 	"(lost-write); the answer is lost (lost-answer); the request is throttled beyond the "
 	"client's retries (throttled); or the command is killed just after the change (killed). "
 	"Calls of the control plane and of KMS get the last three, and AWS_MAX_ATTEMPTS is 1. "
+	"A read is throttled, or the whole cluster or the endpoint is unreachable for it. Reads "
+	"are logins, lists, searches, wraps, and the calls that change nothing. "
 	"Further trials give the other answer to each guess on which the clean run relied.\n\n"
-	"After each run the clock advances by six hours, so that the service catches up, and all "
-	"ends are read after twelve. It advances by six minutes during a run that makes no change "
+	"A command that fails is run once more, without the fault. Before that the clock advances "
+	"by six hours, so that the service catches up, and all ends are read after twelve. It also "
+	"advances by six minutes during a run that makes no change "
 	"for three times as long as the clean run took, for scripts that wait for the copy of a "
-	"key. A command that fails is run once more, without the fault.\n\n"
-	"The verdict is same for status 0 and the clean end; recovered if the second run reached "
-	"it; stuck after two failures; silent for status 0 and another end; and lost if key "
-	"material of the start and of the clean end is in no cluster and not in KMS. The exit "
-	"status is 1 for silent or lost, and if the command cannot be drilled.",
+	"key.\n\n"
+	"Trials that pass are then repeated, with a suffix to their name. +GUESS gives the other "
+	"answer to a guess on which the fault made the command rely. +at-once starts the second "
+	"run "
+	"before the service has caught up, if it had anything to do; after another failure a third "
+	"run waits. HSMs and clusters take time only after 'localhsm set lag realistic'. +rerun "
+	"gives a read its fault in a run that follows a clean one, if the command went on after "
+	"that failure, and if two clean runs in a row end like one.\n\n"
+	"The verdict is same for status 0 and the clean end; recovered if a later run reached "
+	"it; stuck if the last run failed, or one did not end; silent for status 0 and another "
+	"end; and lost if key material of the start and of the clean end is in no cluster and not "
+	"in KMS. A stuck trial is harmed if something is doubled, if something of the start and of "
+	"the clean end is gone or locked, or if a password is not kept. A password is kept if it "
+	"is "
+	"in the command's directory, TMPDIR, words, variables or last output. If a clean run keeps "
+	"it elsewhere, an admin counts as locked out when the last login of the last run was "
+	"refused.\n\n"
+	"The exit status is 1 for silent, lost, harm, and a run without end. It is also 1 if the "
+	"command cannot be drilled, if no trial met its fault, or none of those of one change or "
+	"kind of read.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -1,11 +1,13 @@
 /*
- * The drill: runs a command many times from one estate, with a fault at one of its changes or with
- * a guess answered the other way, and compares each end with that of a run without either.
+ * The drill: runs a command many times from one estate, with a fault at one of its changes or
+ * reads, or with a guess answered the other way, and compares each end with that of a run without
+ * either.
  */
 #ifndef LOCALHSM_LAB_DRILL_H
 #define LOCALHSM_LAB_DRILL_H
 
 #include "base/attributes.h"
+#include "base/guess-set.h"
 #include "base/pool.h"
 #include "base/reply-node.h"
 #include "base/trial.h"
@@ -24,7 +26,7 @@ struct ports;
 enum drill_verdict {
 	DRILL_SAME,      /* status 0, and the clean end */
 	DRILL_RECOVERED, /* it failed, and the second run reached the clean end */
-	DRILL_STUCK,     /* it failed twice */
+	DRILL_STUCK,     /* it failed twice, or a run did not end */
 	DRILL_SILENT,    /* status 0 in either run, and another end */
 	DRILL_LOST,      /* key material of the start and of the clean end is gone */
 	DRILL_VERDICTS
@@ -33,6 +35,7 @@ const char *drill_verdict_name(enum drill_verdict verdict);
 
 enum drill_difference_kind {
 	END_LOST,         /* key material that is in no cluster and not in KMS */
+	END_LOCKED_OUT,   /* nobody has a password with which to log in */
 	END_MISSING,      /* only the clean end has it */
 	END_DOUBLED,      /* the clean end has fewer of it */
 	END_LEFT_OVER,    /* the clean end does not have it */
@@ -42,24 +45,33 @@ enum drill_difference_kind {
 };
 const char *drill_difference_name(enum drill_difference_kind kind); /* "left-over" */
 
+enum drill_thing { THING_OTHER, THING_KEY, THING_USER, THING_CLUSTER, THING_KMS };
+
+/* What cannot be just a step on the way from the start to the clean end. */
+enum drill_harm { HARM_NONE, HARM_DOUBLED, HARM_GONE };
+
 /* How an end differs from the clean one. The texts may hold users' labels and names. */
 struct drill_difference {
 	enum drill_difference_kind kind;
 	const char *subject; /* "the key data of alice in cluster-abc" */
 	const char *detail;  /* continues the subject: "is on 2 of 3 HSMs" */
+	enum drill_thing thing;
+	enum drill_harm harm;
+	unsigned holders, hsms; /* of what is left over on HSMs; otherwise 0 */
 };
 struct drill_differences {
 	struct drill_difference *items; /* the worst kind first */
 	size_t count;
 };
 
-/* A change that the clean run made. */
+/* A change or a read that the clean run made. */
 struct drill_change {
 	const char *kind;    /* "user-create"; of the control plane and KMS "CreateHsm" */
 	unsigned ordinal;    /* among the requests of that kind, from 1; refused ones count */
 	bool is_call;        /* of the control plane or KMS: the faults of one HSM do not apply */
 	const char *subject; /* a username or a label; "" if it is not known */
 	const char *command; /* the command or call, without secrets; of a library its program */
+	bool is_read;
 };
 
 /* One run of the command. */
@@ -70,31 +82,56 @@ struct drill_run {
 	bool has_waited;    /* it made no change for long, so the clock was advanced */
 };
 
+enum drill_variant {
+	VARIANT_NONE,
+	VARIANT_AT_ONCE, /* the second run comes before the service has caught up; a third waits */
+	VARIANT_RERUN,   /* a clean run has come before the run with the fault */
+};
+#define DRILL_RUNS_MAX 3
+
 struct drill_trial {
-	const char *name; /* for --only: "user-create:2:refuses", "guess:ADMIN_KEY_LIST" */
-	/* Either a change of the drill and its fault, or NULL, TRIAL_NO_FAULT and a guess. */
+	/* For --only: "user-create:2:refuses", "guess:ADMIN_KEY_LIST", "login:1:throttled+rerun" */
+	const char *name;
+	/* A change or read of the drill and its fault, or NULL and TRIAL_NO_FAULT. */
 	const struct drill_change *change;
 	enum trial_fault fault;
-	int guess; /* an enum guess_id, or -1 */
+	int guess; /* an enum guess_id that has its other answer, or -1 */
+	enum drill_variant variant;
+	enum drill_verdict
+	    plain_weight; /* of the trial that it repeats; DRILL_SAME if that has not run */
 
 	enum drill_verdict verdict;
-	bool is_met;         /* false: this time the command did not come to that change */
+	bool is_met;      /* false: this time the command did not come to that change */
+	bool has_gone_on; /* the run with the fault made another change after it */
+	bool has_lagged;  /* the service changed something between the first run and the second */
 	const char *command; /* that met the fault, as in struct drill_change; NULL for a guess */
-	struct drill_run runs[2];
-	size_t n_runs;
+	struct drill_run runs[DRILL_RUNS_MAX];
+	size_t n_runs; /* 0: it has not run */
 	struct drill_differences differences;
+	struct guess_set guesses; /* on which its runs relied */
 };
+/* Whether it repeats the trial of a fault, with a guess or as a variant. */
+bool drill_is_repetition(const struct drill_trial *trial);
+bool drill_is_harmed(const struct drill_trial *trial);
+bool drill_is_endless(const struct drill_trial *trial);
+/* The verdict, for --fail-on. A stuck trial that is harmed or endless weighs as DRILL_SILENT. */
+enum drill_verdict drill_weight(const struct drill_trial *trial);
 
 struct drill {
 	struct pool pool;
 	const char *const *words; /* the command */
 	size_t n_words;
-	struct drill_change *changes; /* in the order of the clean run */
-	size_t n_changes;
-	struct drill_trial *trials; /* by change, then by fault; the guesses come last */
+	struct drill_change *changes, *reads; /* in the order of the clean run */
+	size_t n_changes, n_reads;
+	/* By change and then by fault, the same for the reads, the guesses, and the repetitions. */
+	struct drill_trial *trials;
 	size_t n_trials;
-	size_t n_skipped;       /* changes that have no trial, because the default is a sample */
-	unsigned limit_seconds; /* after which a run was ended */
+	/* Those that have no trial, because the default is a sample. */
+	size_t n_skipped, n_skipped_reads;
+	bool has_stopped;     /* at the first trial that failed */
+	const char **varying; /* names that differ from run to run: "signer-<varies>" */
+	size_t n_varying;
+	unsigned limit_seconds;      /* after which a run was ended */
 	unsigned clean_milliseconds; /* of a clean run */
 	bool has_mounts; /* each run had a mount namespace, with its copies over the user's files */
 	bool has_input;  /* the runs read the drill's standard input */
@@ -111,9 +148,12 @@ struct drill_request {
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
-	const char *only;        /* the name of a trial, or NULL */
-	unsigned limit_seconds;  /* of a run; 0: a multiple of the clean run's time */
-	uint64_t copy_megabytes; /* the most that the current directory may hold */
+	bool fails_fast; /* no trial begins after one has weighed fail_on */
+	enum drill_verdict fail_on;
+	char *const *environment; /* the command's, in which it may keep passwords */
+	const char *only;         /* the name of a trial, or NULL */
+	unsigned limit_seconds;   /* of a run; 0: a multiple of the clean run's time */
+	uint64_t copy_megabytes;  /* the most that the current directory may hold */
 };
 /*
  * Copies the files of a client host, without its logs, to the start in the workspace. Of one that
@@ -139,7 +179,7 @@ struct drill_view {
 	bool shows_output;          /* all output of each run: for --only */
 	enum drill_verdict fail_on; /* DRILL_VERDICTS: it always passes */
 };
-/* Whether every verdict is better than fail_on. */
+/* Whether every trial weighs less than fail_on, and the trials have met their faults. */
 bool drill_passes(const struct drill_view *view);
 /* Writes the members that drill_reply declares into an open object. */
 extern const struct reply_node drill_reply;

@@ -75,12 +75,20 @@ static bool is_guessed(const struct api_service *service, const struct error *er
 	return err->cause != CAUSE_KNOWN_MESSAGE && err->cause != CAUSE_NO_MESSAGE;
 }
 
-/* In a trial of the drill, a call that changes something is counted, and may meet a fault. */
+/* In a trial of the drill, each call is counted, and may meet a fault. */
 static const struct trial_port *trial_of(struct estate *estate, const struct trail_call *call)
 {
-	return call->input && !call->operation->is_read_only && !call->caller->is_own
-		   ? store_ports(estate_store(estate))->trial
-		   : NULL;
+	return call->input && !call->caller->is_own ? store_ports(estate_store(estate))->trial
+						    : NULL;
+}
+
+/* The cause tells the endpoint to send no answer at all. */
+static int raise_unreachable(
+    struct estate *estate, const struct api_service *service, struct error *err)
+{
+	error_raise(err, ERR_API_ENDPOINT, service->name, estate_chosen_region(estate));
+	error_advise(err, "The drill has made the endpoint unreachable for this call.");
+	return error_classify(err, ERR_API_ENDPOINT, CAUSE_NO_MESSAGE, 0);
 }
 
 /* The call of an operation that exists. input is NULL if err says why it was unreadable. */
@@ -99,6 +107,7 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	const struct trial_port *trial = trial_of(estate, &record);
 	struct trial_change change = {.kind = operation->name,
 	    .is_call = true,
+	    .is_read = operation->is_read_only,
 	    .entry = store_entry(estate_store(estate)),
 	    .fault = TRIAL_NO_FAULT};
 	struct estate *view = estate;
@@ -113,8 +122,13 @@ static int call(struct estate *estate, const struct api_caller *caller,
 		return rc;
 	if (trial)
 		trial->begin(&change);
+	if (trial && change.fault == TRIAL_UNREACHABLE) {
+		trial->end(&change, false);
+		return raise_unreachable(view, record.service, err);
+	}
 	if (change.fault == TRIAL_THROTTLED)
-		rc = error_raise(err, ERR_API_THROTTLED);
+		rc = error_classify(
+		    err, error_raise(err, ERR_API_THROTTLED), CAUSE_KNOWN_MESSAGE, 0);
 	else
 		rc = input ? run(view, caller, operation, input, answer, err) : (int)err->code;
 	if (rc != 0)

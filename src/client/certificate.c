@@ -62,7 +62,7 @@ int certificate_count_call(
 int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err)
 {
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "certificate-list", err);
 
 	if (rc)
 		return rc;

@@ -2,6 +2,7 @@
 #include "client/private.h"
 
 #include "base/guess.h"
+#include "base/leniency.h"
 #include "store/rows/journal.h"
 
 #define RETRIES 3
@@ -70,6 +71,17 @@ int connection_request(struct connection *connection, struct error *err)
 		       : connection_delay(connection, connection_chosen_delay(connection), err);
 }
 
+static int lose_answer(struct connection *connection, struct error *err)
+{
+	struct error failure = ERROR_INIT;
+
+	if (!guess_holds(GUESS_LOST_ANSWER) && client_logout(connection, &failure) != 0)
+		connection_forget_login(connection);
+	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::request",
+	    "The HSMs made the change, and the fault lost-answer dropped their answer");
+	return error_raise(err, ERR_ANSWER_LOST);
+}
+
 int connection_receive_answer(struct connection *connection, struct error *err)
 {
 	struct error failure = ERROR_INIT;
@@ -83,11 +95,7 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 		    "The lost answer was not counted: %s", failure.text);
 	else if (!is_lost)
 		return 0;
-	if (!guess_holds(GUESS_LOST_ANSWER) && client_logout(connection, &failure) != 0)
-		connection_forget_login(connection);
-	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::request",
-	    "The HSMs made the change, and the fault lost-answer dropped their answer");
-	return error_raise(err, ERR_ANSWER_LOST);
+	return lose_answer(connection, err);
 }
 
 void connection_count_refusal(struct connection *connection)
@@ -128,8 +136,7 @@ static int send_with_fault(struct connection *connection, struct fan_out *fan_ou
 	connection->trial_change = NULL;
 	connection->seen = (struct store_mark){.is_filled = false};
 	connection->missed_hsm = change->fault == TRIAL_UNREACHABLE;
-	return rc == 0 && change->fault == TRIAL_LOST_ANSWER ? error_raise(err, ERR_ANSWER_LOST)
-							     : rc;
+	return rc == 0 && change->fault == TRIAL_LOST_ANSWER ? lose_answer(connection, err) : rc;
 }
 
 int connection_send_in_trial(
@@ -151,4 +158,44 @@ int connection_send_in_trial(
 	/* A change of a session key goes to one HSM, and leaves nothing behind. */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;
+}
+
+static int read_in_trial(
+    struct connection *connection, const char *kind, const char *subject, struct error *err)
+{
+	const struct trial_port *trial = connection->client->ports->trial;
+	struct trial_change read = {.kind = kind,
+	    .is_read = true,
+	    .subject = subject,
+	    .entry = store_entry(connection->client->store)};
+
+	trial->begin(&read);
+	trial->end(&read, false);
+	if (read.fault == TRIAL_NO_FAULT)
+		return 0;
+	return error_raise(
+	    err, read.fault == TRIAL_THROTTLED ? ERR_THROTTLED : ERR_HSM_DISCONNECTED);
+}
+
+int connection_trial_read(struct connection *connection, const char *kind, struct error *err)
+{
+	return connection->client->ports->trial && connection->meets_faults
+		   ? read_in_trial(connection, kind, NULL, err)
+		   : 0;
+}
+
+int connection_trial_login(struct connection *connection, const char *username, struct error *err)
+{
+	/* localhsm's own tools have no judge, and only KMS brings its own anchor. */
+	return connection->client->ports->trial && leniency_has_judge() &&
+		       !connection->client->anchor
+		   ? read_in_trial(connection, "login", username, err)
+		   : 0;
+}
+
+int connection_begin_list(struct connection *connection, const char *kind, struct error *err)
+{
+	const int rc = connection_trial_read(connection, kind, err);
+
+	return rc != 0 ? rc : connection_begin_read(connection, err);
 }

@@ -94,8 +94,12 @@ int connection_check_sdk3(const struct connection *connection, struct error *err
 int client_hsm_info(
     struct connection *connection, struct hsm_info **infos, size_t *count, struct error *err)
 {
-	struct hsm_info *list = calloc(connection->n_links, sizeof(*list));
+	struct hsm_info *list;
+	const int rc = connection_trial_read(connection, "hsm-info", err);
 
+	if (rc != 0)
+		return rc;
+	list = calloc(connection->n_links, sizeof(*list));
 	if (!list)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < connection->n_links; i++)

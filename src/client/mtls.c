@@ -96,7 +96,7 @@ int mtls_list(
     struct connection *connection, struct mtls_anchor **anchors, size_t *count, struct error *err)
 {
 	struct anchor_list list = {NULL, NULL, 0};
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "mtls-list", err);
 
 	if (rc)
 		return rc;

@@ -250,6 +250,16 @@ void connection_add_trial_fault(
 MUST_CHECK int connection_send_in_trial(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
+/* Counts a read of a front end in a trial. ERR_THROTTLED or ERR_HSM_DISCONNECTED, if it fails. */
+MUST_CHECK int connection_trial_read(
+    struct connection *connection, const char *kind, struct error *err);
+/* The same of a login, which comes before connection_request has marked the connection. */
+MUST_CHECK int connection_trial_login(
+    struct connection *connection, const char *username, struct error *err);
+/* connection_trial_read, and then connection_begin_read. */
+MUST_CHECK int connection_begin_list(
+    struct connection *connection, const char *kind, struct error *err);
+
 /* wait.c: none of them inside a transaction */
 
 /* Whether the estate has the delays of the service; false if that cannot be read. */
@@ -274,6 +284,9 @@ bool connection_try_again(
 
 /* user/login.c */
 
+/* Tells a trial of the drill, if there is one, of a password. */
+void client_tell_trial(const struct client *client, enum password_use use,
+    const struct secret *password, const struct password_verifier *verifier);
 MUST_CHECK int client_verifier(struct client *client, const struct secret *password,
     struct password_verifier *verifier, struct error *err);
 /* Logs in to HSMs that joined since; those that refuse are not asked again. */

@@ -1,8 +1,9 @@
-/* Counts the changes of a trial, across its processes, and says which one meets the fault. */
+/* Counts the requests of a trial, across its processes, and says which one meets the fault. */
 #include "base/trial.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"
+#include "base/secret.h"
 #include "host/home-private.h"
 
 #include <errno.h>
@@ -74,15 +75,30 @@ static void end_change(const struct trial_change *change, bool is_made)
 	char line[512];
 	int len;
 
-	len = snprintf(line, sizeof(line), "%.64s\t%d\t%d\t%d\t%" PRId64 "\t%.64s\t", change->kind,
-	    change->is_call, is_made, change->fault != TRIAL_NO_FAULT, change->entry,
-	    program_invocation_short_name);
+	len = snprintf(line, sizeof(line), "%.64s\t%d\t%d\t%d\t%d\t%" PRId64 "\t%.64s\t",
+	    change->kind, change->is_call, change->is_read, is_made,
+	    change->fault != TRIAL_NO_FAULT, change->entry, program_invocation_short_name);
 	for (const char *at = change->subject; at && *at && len < (int)sizeof(line) - 1; at++)
 		line[len++] = (char)(*at == '\t' || *at == '\n' ? ' ' : *at);
 	line[len++] = '\n';
 	(void)append(TRIAL_CHANGES, line, (size_t)len);
+	if (is_made && !change->is_read)
+		(void)append(TRIAL_MADE, ".", 1);
 	if (change->fault == TRIAL_KILLED)
 		kill_trial();
+}
+
+static void note_password(
+    enum password_use use, const struct secret *password, const unsigned char *salt)
+{
+	struct trial_password note = {.len = (uint32_t)password->len, .use = use};
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < password->len; i++)
+		sum = sum * PASSWORD_FACTOR + password->data[i];
+	note.fingerprint = PASSWORD_FINGERPRINT(sum);
+	memcpy(&note.verifier, salt, sizeof(note.verifier));
+	(void)append(TRIAL_PASSWORDS, (const char *)&note, sizeof(note));
 }
 
 static void begin_elsewhere(struct trial_change *change)
@@ -93,7 +109,7 @@ static void begin_elsewhere(struct trial_change *change)
 
 void host_join_trial(struct host *host)
 {
-	static const struct trial_port own = {begin_change, end_change};
+	static const struct trial_port own = {begin_change, end_change, note_password};
 	static const struct trial_port other = {begin_elsewhere, end_change};
 	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
 	const char *estate = directory ? path_within(directory, host->home.estate) : NULL;

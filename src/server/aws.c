@@ -120,6 +120,7 @@ int handle_aws(struct host *host, const struct server_access *access, const stru
 		answer->type = NULL;
 	if (rc == 0)
 		return 0;
+	answer->is_dropped = err.code == ERR_API_ENDPOINT && err.cause == CAUSE_NO_MESSAGE;
 	is_theirs = error_class_of(err.code) == CLASS_API || err.code == ERR_API_ENDPOINT;
 	answer_error(answer, is_theirs ? MHD_HTTP_BAD_REQUEST : MHD_HTTP_INTERNAL_SERVER_ERROR,
 	    err.code == ERR_API_ENDPOINT ? "UnrecognizedClientException"

@@ -195,7 +195,7 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct ans
 	struct MHD_Response *response;
 	enum MHD_Result result;
 	size_t len = 0;
-	char *text = bytes_detach(&answer->body, &len);
+	char *text = answer->is_dropped ? NULL : bytes_detach(&answer->body, &len);
 
 	if (!text)
 		return MHD_NO;

@@ -59,6 +59,7 @@ struct answer {
 	char request_id[UUID_SIZE];
 	const char *type; /* NULL: it has no body */
 	bool is_cbor;
+	bool is_dropped; /* the connection is closed in its place: a fault of the drill */
 	const struct api_service *service;   /* whose errors it has, in CBOR; NULL: none */
 	bool is_page;                        /* it is for a browser */
 	char etag[STATUS_PAGE_VERSION_SIZE]; /* of a page; empty: none */

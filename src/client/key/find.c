@@ -179,8 +179,11 @@ static int list(struct connection *connection, const struct key_filter *filter, 
     uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
 {
 	unsigned waited = 0;
-	int rc;
+	int rc = connection_trial_read(connection, "key-list", err);
 
+	memset(page, 0, sizeof(*page));
+	if (rc != 0)
+		return rc;
 	do {
 		rc = try_list(connection, filter, offset, max_items, packed, page, err);
 	} while (connection_try_again(connection, rc, &waited, err));
@@ -225,8 +228,10 @@ int key_find(struct connection *connection, const struct key_filter *filter, uin
 	struct selection selection;
 	uint64_t *found = NULL;
 	unsigned waited = 0;
-	int rc;
+	int rc = connection_trial_read(connection, "key-find", err);
 
+	if (rc != 0)
+		return rc;
 	do {
 		rc = try_find(connection, filter, &selection, err);
 	} while (connection_try_again(connection, rc, &waited, err));

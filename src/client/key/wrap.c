@@ -170,9 +170,11 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	    .wrapping = wrapping,
 	    .approvals = approvals ? approvals : &none,
 	    .wrapped = WRAPPED_KEY_INIT};
-	int rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
-			: wrap_at_once(connection, &context, err);
+	int rc = connection_trial_read(connection, "key-wrap", err);
 
+	if (rc == 0)
+		rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
+			    : wrap_at_once(connection, &context, err);
 	if (rc) {
 		wrapped_key_done(&context.wrapped);
 		return rc;

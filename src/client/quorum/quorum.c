@@ -240,7 +240,7 @@ int quorum_tokens(struct connection *connection, struct quorum_token_view **toke
     struct error *err)
 {
 	struct heard_tokens list = {NULL, 0};
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "quorum-list", err);
 
 	if (rc)
 		return rc;
@@ -312,7 +312,7 @@ static void warn_of_lower(struct connection *connection, const struct quorum_val
 int quorum_get_values(
     struct connection *connection, struct quorum_values *values, struct error *err)
 {
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "quorum-list-values", err);
 
 	if (rc)
 		return rc;

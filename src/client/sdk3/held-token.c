@@ -85,7 +85,7 @@ static int list_link(
 int held_token_list(
     struct connection *connection, struct held_token **tokens, size_t *count, struct error *err)
 {
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "quorum-list", err);
 
 	if (rc != 0)
 		return rc;

@@ -20,7 +20,7 @@ int hsm_user_list(
 	struct user_row *rows = NULL;
 	struct hsm_user *list;
 	size_t n = 0;
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "user-list", err);
 
 	if (rc != 0)
 		return rc;

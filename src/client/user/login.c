@@ -13,6 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+void client_tell_trial(const struct client *client, enum password_use use,
+    const struct secret *password, const struct password_verifier *verifier)
+{
+	const struct trial_port *trial = client->ports->trial;
+
+	if (trial && trial->password)
+		trial->password(use, password, verifier->salt);
+}
+
 int client_verifier(struct client *client, const struct secret *password,
     struct password_verifier *verifier, struct error *err)
 {
@@ -25,9 +34,12 @@ int client_verifier(struct client *client, const struct secret *password,
 	store_end_read(client->store);
 	if (!rc)
 		rc = ports_random(client->ports, verifier->salt, sizeof(verifier->salt), err);
-	return rc ? rc
-		  : crypto_password_verifier(
-			password, verifier->salt, verifier->cost, verifier->hash, err);
+	if (!rc)
+		rc = crypto_password_verifier(
+		    password, verifier->salt, verifier->cost, verifier->hash, err);
+	if (!rc)
+		client_tell_trial(client, PASSWORD_SET, password, verifier);
+	return rc;
 }
 
 /* A password hashed for one HSM: found again by its partition, since HSMs come and go meanwhile. */
@@ -120,6 +132,9 @@ static int attempt_prepare(
 	if (!rc)
 		rc = ports_random(
 		    connection->client->ports, &attempt->start, sizeof(attempt->start), err);
+	/* A trial of the drill must be repeatable. It takes the HSM that gets the faults. */
+	if (connection->client->ports->trial)
+		attempt->start = (uint32_t)attempt->count - 1;
 	return rc ? rc : store_login_prepare(connection->client->store, err);
 }
 
@@ -228,6 +243,17 @@ static int attempt_make(
 	return rc;
 }
 
+static void tell_trial_of_login(const struct connection *connection, const struct attempt *attempt, bool is_accepted)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		const struct offer *offer = offer_for(attempt, &connection->links[i]);
+
+		if (offer && (!is_accepted || connection->links[i].session.role != ROLE_NONE))
+			client_tell_trial(connection->client, is_accepted ? PASSWORD_ACCEPTED : PASSWORD_REFUSED,
+			    attempt->password, &offer->verifier);
+	}
+}
+
 /* How often a login is begun anew because a password or the HSMs changed under it. */
 #define ATTEMPTS 3
 
@@ -240,6 +266,8 @@ static int login(struct connection *connection, struct attempt *attempt, struct 
 		rc = attempt_prepare(connection, attempt, err);
 		if (!rc)
 			rc = attempt_make(connection, attempt, err);
+		if (attempt->role == ROLE_ADMIN && (rc == 0 || rc == ERR_CREDENTIALS))
+			tell_trial_of_login(connection, attempt, rc == 0);
 		attempt_done(attempt);
 	}
 	return rc;
@@ -270,6 +298,9 @@ int connection_login(struct connection *connection, const char *username, enum u
 		return error_raise(err, ERR_ALREADY_LOGGED_IN);
 	if (user_name_normalise(username, name, err) != 0)
 		return error_raise(err, ERR_CREDENTIALS);
+	rc = connection_trial_login(connection, name, err);
+	if (rc != 0)
+		return rc;
 	rc = login(connection, &attempt, err);
 	connection_wait_for_slow(connection);
 	if (!rc && secret_copy(&connection->password, password))

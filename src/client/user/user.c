@@ -129,7 +129,7 @@ int user_list(
 {
 	struct heard *list = NULL;
 	size_t n = 0;
-	int rc = connection_begin_read(connection, err);
+	int rc = connection_begin_list(connection, "user-list", err);
 
 	if (rc)
 		return rc;
@@ -218,6 +218,7 @@ static int hash_first_password(struct connection *connection, struct user_reques
 		return rc;
 	if (verifier->cost == 0)
 		return client_verifier(connection->client, password, verifier, err);
+	client_tell_trial(connection->client, PASSWORD_SET, password, verifier);
 	return crypto_password_verifier(
 	    password, verifier->salt, verifier->cost, verifier->hash, err);
 }

@@ -1,4 +1,5 @@
-/* The changes of a run, as the engine wrote them down, with their commands from the journal. */
+/* The changes and reads of a run, as the engine wrote them down, with their commands from the
+ * journal. */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
@@ -11,7 +12,7 @@
 #define CHANGES_MAX ((size_t)256 << 20)
 
 /* The columns of TRIAL_CHANGES. */
-enum change_column { KIND, IS_CALL, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
+enum change_column { KIND, IS_CALL, IS_READ, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
 
 struct record {
 	struct bytes text;
@@ -103,13 +104,22 @@ static void add_change(
     struct drill *drill, struct record *record, char *const columns[COLUMNS], unsigned ordinal)
 {
 	struct pool *pool = &drill->pool;
+	const struct drill_change change = {.kind = pool_text(pool, columns[KIND]),
+	    .ordinal = ordinal,
+	    .is_call = columns[IS_CALL][0] == '1',
+	    .subject = pool_text(pool, columns[SUBJECT]),
+	    .command = describe(pool, find_command(record, columns[ENTRY]), columns),
+	    .is_read = columns[IS_READ][0] == '1'};
 
-	*POOL_ADD(pool, drill->changes, drill->n_changes) =
-	    (struct drill_change){.kind = pool_text(pool, columns[KIND]),
-		.ordinal = ordinal,
-		.is_call = columns[IS_CALL][0] == '1',
-		.subject = pool_text(pool, columns[SUBJECT]),
-		.command = describe(pool, find_command(record, columns[ENTRY]), columns)};
+	if (change.is_read)
+		*POOL_ADD(pool, drill->reads, drill->n_reads) = change;
+	else
+		*POOL_ADD(pool, drill->changes, drill->n_changes) = change;
+}
+
+static bool is_made_change(char *const columns[COLUMNS])
+{
+	return columns[IS_MADE][0] == '1' && columns[IS_READ][0] != '1';
 }
 
 static void add_guesses(const char *lines, struct guess_set *guesses)
@@ -124,6 +134,13 @@ static void add_guesses(const char *lines, struct guess_set *guesses)
 	}
 }
 
+static void read_guesses(const struct record *record, struct guess_set *guesses)
+{
+	for (size_t i = 0; i < record->journal.n_commands; i++)
+		add_guesses(record->journal.commands[i].guesses, guesses);
+	add_guesses(record->journal.other_guesses, guesses);
+}
+
 int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err)
 {
@@ -134,23 +151,23 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 
 	while (rc == 0 && next_line(&record, columns)) {
 		const unsigned ordinal = count_request(&tally, columns[KIND]);
+		const bool is_elsewhere = strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0;
+		const bool is_read = columns[IS_READ][0] == '1';
 
-		if (strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0)
+		if (is_elsewhere && !is_read)
 			rc = error_raise(err, ERR_RUN,
 			    "The command changes an estate of its own, which the drill cannot "
 			    "compare. Let it use the one in LOCALHSM_HOME");
-		else if (columns[IS_MADE][0] == '1')
+		else if (!is_elsewhere && (is_read || is_made_change(columns)))
 			add_change(drill, &record, columns, ordinal);
 	}
-	for (size_t i = 0; i < record.journal.n_commands; i++)
-		add_guesses(record.journal.commands[i].guesses, guesses);
-	add_guesses(record.journal.other_guesses, guesses);
+	read_guesses(&record, guesses);
 	record_done(&record);
 	return rc;
 }
 
 int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_trial *trial, struct error *err)
+    size_t run_end, struct drill_trial *trial, struct error *err)
 {
 	struct record record = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	const struct journal_command *command = NULL;
@@ -164,6 +181,10 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		command = find_command(&record, columns[ENTRY]);
 	/* The trial's own line has the ids and references that its output has. */
 	trial->command = command ? describe(setup->pool, command, columns) : trial->change->command;
+	while (rc == 0 && !trial->has_gone_on && next_line(&record, columns) &&
+	       columns[KIND] < (char *)record.text.data + run_end)
+		trial->has_gone_on = is_made_change(columns);
+	read_guesses(&record, &trial->guesses);
 	record_done(&record);
 	return rc;
 }

@@ -12,9 +12,39 @@ const char *drill_verdict_name(enum drill_verdict verdict)
 const char *drill_difference_name(enum drill_difference_kind kind)
 {
 	static const char *const names[END_KINDS] = {
-	    "lost", "missing", "doubled", "left-over", "inconsistent", "changed"};
+	    "lost", "locked-out", "missing", "doubled", "left-over", "inconsistent", "changed"};
 
 	return names[kind];
+}
+
+bool drill_is_repetition(const struct drill_trial *trial)
+{
+	return trial->change && (trial->guess >= 0 || trial->variant != VARIANT_NONE);
+}
+
+bool drill_is_harmed(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->differences.count; i++) {
+		if (trial->differences.items[i].harm != HARM_NONE)
+			return true;
+	}
+	return false;
+}
+
+bool drill_is_endless(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->n_runs; i++) {
+		if (trial->runs[i].timed_out)
+			return true;
+	}
+	return false;
+}
+
+enum drill_verdict drill_weight(const struct drill_trial *trial)
+{
+	return trial->verdict == DRILL_STUCK && (drill_is_harmed(trial) || drill_is_endless(trial))
+		   ? DRILL_SILENT
+		   : trial->verdict;
 }
 
 void drill_done(struct drill *drill)

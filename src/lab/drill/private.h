@@ -10,6 +10,16 @@
 
 #include <limits.h>
 
+/* Clean runs have the first numbers: two before the trials, and the others if a name may vary. */
+#define CLEAN_RUNS_MAX 4
+
+/* What the clean runs show of the way in which the command keeps passwords. */
+struct clean_passwords {
+	struct password_notes runs[2];
+	bool are_hidden;    /* it keeps a new one where the drill does not find it */
+	bool are_unchecked; /* a clean run leaves no admin who can log in either */
+};
+
 /* What all trials share. */
 struct setup {
 	const struct drill_request *request;
@@ -19,6 +29,9 @@ struct setup {
 	unsigned
 	    waiting_ms; /* a run without a change for so long waits for the service; 0: never */
 	struct drill_end *start, *clean;
+	struct guess_set guesses; /* on which the clean run relied */
+	struct clean_passwords passwords;
+	size_t n_clean_runs;
 	int stop; /* in a worker: a pipe whose other end is closed when the drill ends */
 };
 
@@ -48,10 +61,52 @@ int64_t milliseconds_now(void);
 MUST_CHECK int process_run(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
 
+/* run.c */
+
+/*
+ * Runs the trials that have not run yet, numbered from first. what is for the progress. A failure
+ * of one ends the others, and so does a trial that weighs stop_on, unless that is DRILL_VERDICTS.
+ */
+MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
+    size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
+
+/* clean.c */
+
+/* Runs the command twice without a fault, and notes what trials are compared with. */
+MUST_CHECK int clean_run(
+    struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
+/* Runs it again if a name may hold the minute or the day. *has_learnt: earlier ends are in doubt.
+ */
+MUST_CHECK int clean_run_later(
+    struct setup *setup, struct drill *drill, bool *has_learnt, struct error *err);
+
+/* choose.c */
+
+/* The trials with one fault or one guess, or the one that the request names. ERR_RUN. */
+MUST_CHECK int choose_trials(const struct setup *setup, struct drill *drill, struct error *err);
+/* Whether the command went on after a failed read, which may do harm when all is there already. */
+bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
+/* Adds the repetitions that the results call for. may_rerun: a second clean run changes nothing. */
+void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
+
+/* passwords.c */
+
+/* They are in the drill's pool. */
+MUST_CHECK int passwords_read_notes(
+    const struct setup *setup, size_t number, struct password_notes *notes, struct error *err);
+/* After the two clean runs; run is the first. */
+MUST_CHECK int passwords_learn(
+    struct setup *setup, const struct drill_trial *run, struct error *err);
+/* Adds a difference for each password that is gone. last_run: where its notes begin, in bytes. */
+MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
+    const struct drill_end *end, struct drill_trial *trial, struct error *err);
+
 /* trial.c */
 
 MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
+MUST_CHECK int trial_read_end(const struct setup *setup, size_t number, struct estate *estate,
+    struct drill_end **end, struct error *err);
 /* Advances the clock of the trial's estate, and runs what the service has to do meanwhile. */
 MUST_CHECK int trial_catch_up(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
@@ -63,11 +118,14 @@ MUST_CHECK int trial_load(
 
 /* changes.c */
 
-/* The changes that a clean run made, and the guesses on which it relied. */
+/* The changes and reads that a clean run made, and the guesses on which it relied. */
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
-/* Sets is_met and command of a trial with a fault. */
+/*
+ * Sets is_met, has_gone_on, command and guesses of a trial with a fault. run_end: the size of
+ * TRIAL_CHANGES after the run that had the fault.
+ */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_trial *trial, struct error *err);
+    size_t run_end, struct drill_trial *trial, struct error *err);
 
 #endif

@@ -138,7 +138,7 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 
 	while (rc == 0 && !run->timed_out && !has_ended(child)) {
 		const int64_t now = milliseconds_now();
-		const off_t size = size_of(setup, number, TRIAL_CHANGES);
+		const off_t size = size_of(setup, number, TRIAL_MADE);
 		const int64_t paused =
 		    setup->request->limit_seconds == 0 ? longest_pause(&pauses, child, now) : 0;
 

@@ -1,8 +1,7 @@
-/* The steps of a drill: two clean runs, the choice of trials, and the workers that run them. */
+/* The steps of a drill: the start, the rounds of trials, and the workers that run them. */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
-#include "base/guess.h"
 #include "base/ports.h"
 #include "localhsm/estate.h"
 
@@ -16,10 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CLEAN_RUNS 2
-#define CLEAN_LIMIT_MS 600000U
 #define POLL_MS 5
-#define DIFFERENCES_SHOWN 10
 
 /* Workers */
 
@@ -35,20 +31,20 @@ static _Noreturn void work(
 	_exit(0);
 }
 
-/* Trials are numbered from first. A failure of one ends the others. */
-static int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
-    const char *what, struct error *err)
+int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
+    const char *what, enum drill_verdict stop_on, struct error *err)
 {
 	const struct ports *ports = setup->request->ports;
 	pid_t *workers = calloc(count + 1, sizeof(*workers));
 	size_t started = 0, ended = 0;
+	bool is_enough = false;
 	int stop[2], rc = 0;
 
 	if (!workers || pipe2(stop, O_CLOEXEC) != 0) {
 		free(workers);
 		return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 	}
-	while (rc == 0 && ended < count) {
+	while (rc == 0 && !is_enough && ended < count) {
 		const pid_t pid = started > ended ? waitpid(-1, NULL, WNOHANG) : 0;
 
 		for (size_t i = 0; pid > 0 && i < started; i++) {
@@ -57,8 +53,12 @@ static int run_workers(struct setup *setup, struct drill_trial *trials, size_t c
 			workers[i] = 0;
 			ended++;
 			rc = trial_load(setup, first + i, &trials[i], err);
+			is_enough = drill_weight(&trials[i]) >= stop_on;
 		}
-		if (rc == 0 && started < count && started - ended < setup->request->jobs) {
+		for (; started < count && trials[started].n_runs > 0; started++)
+			ended++;
+		if (rc == 0 && !is_enough && started < count &&
+		    started - ended < setup->request->jobs) {
 			workers[started] = fork();
 			if (workers[started] == 0)
 				work(setup, first + started, &trials[started], stop);
@@ -95,160 +95,102 @@ static int prepare(struct setup *setup, struct error *err)
 	if (rc == 0)
 		rc = estate_open(path, false, NULL, request->ports, &estate, err);
 	if (rc == 0)
-		rc = drill_end_read(estate, NULL, &setup->start, err);
+		rc = drill_end_read(estate, NULL, NULL, &setup->start, err);
 	estate_close(estate);
 	return rc;
 }
 
-/* The clean runs */
+/* The trials */
 
-static int refuse_failure(const struct setup *setup, const struct drill_run *run,
-    struct bytes *explanation, struct error *err)
+static bool has_failed(const struct drill_request *request, const struct drill *drill)
 {
-	bytes_append_text(explanation, run->output);
-	if (run->timed_out)
-		return error_raisef(err, ERR_RUN,
-		    "Without any fault, the command was still running after %u s, or printed more "
-		    "than 64 MB. If it needs more time, raise --timeout. If it waits for input, "
-		    "give the drill that input, or </dev/null",
-		    setup->limit_ms / 1000);
-	return error_raisef(err, ERR_RUN,
-	    "Without any fault, the command ends with status %d, so there is no clean end to "
-	    "compare with. The drill runs it in strict mode. To repeat that, use 'localhsm run "
-	    "--strict' with the drill's --apply or --snapshot, or with a snapshot of your estate",
-	    run->status);
-}
-
-static int compare_clean_ends(const struct setup *setup, const struct drill_end *second,
-    struct bytes *explanation, struct error *err)
-{
-	struct drill_differences differences = {.count = 0};
-	int rc = drill_end_compare(setup->pool, setup->clean, second, &differences, err);
-
-	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
-		bytes_append_format(explanation, "In the second run, %s %s\n",
-		    differences.items[i].subject, differences.items[i].detail);
-	if (rc == 0 && differences.count > 0)
-		rc = error_raisef(err, ERR_RUN,
-		    "Two runs without any fault end differently, in %zu places, so no trial can be "
-		    "judged. Give the command fixed labels and names, without times or random "
-		    "parts",
-		    differences.count);
-	return rc;
-}
-
-static int read_clean_ends(struct setup *setup, struct drill *drill, struct guess_set *guesses,
-    struct bytes *explanation, struct error *err)
-{
-	struct drill_end *second = NULL;
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < CLEAN_RUNS; i++) {
-		struct estate *estate = NULL;
-
-		rc = trial_open_estate(setup, i, &estate, err);
-		if (rc == 0)
-			rc = drill_end_read(estate, setup->start, i ? &second : &setup->clean, err);
-		if (rc == 0 && i == 0)
-			rc = changes_read(setup, i, estate, drill, guesses, err);
-		estate_close(estate);
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (drill->trials[i].n_runs > 0 &&
+		    drill_weight(&drill->trials[i]) >= request->fail_on)
+			return true;
 	}
-	if (rc == 0)
-		rc = compare_clean_ends(setup, second, explanation, err);
-	drill_end_free(second);
-	return rc;
+	return false;
 }
 
-static int run_clean(struct setup *setup, struct drill *drill, struct guess_set *guesses,
-    struct bytes *explanation, struct error *err)
+static bool has_differences(const struct drill *drill, size_t from)
+{
+	for (size_t i = from; i < drill->n_trials; i++) {
+		if (drill->trials[i].differences.count > 0)
+			return true;
+	}
+	return false;
+}
+
+static void forget_different_ends(struct drill *drill, size_t from)
+{
+	for (size_t i = from; i < drill->n_trials; i++) {
+		struct drill_trial *trial = &drill->trials[i];
+
+		if (trial->differences.count > 0)
+			*trial = (struct drill_trial){trial->name, trial->change, trial->fault,
+			    trial->guess, trial->variant, trial->plain_weight};
+	}
+}
+
+/* Runs the trials from that index on. */
+static int run_round(
+    struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
 {
 	const struct drill_request *request = setup->request;
-	struct drill_trial runs[CLEAN_RUNS] = {{.guess = -1}, {.guess = -1}};
-	const int64_t began = milliseconds_now();
-	int rc;
+	bool is_due = from < drill->n_trials;
+	int rc = pool_check(setup->pool, err);
 
-	setup->limit_ms = request->limit_seconds ? request->limit_seconds * 1000 : CLEAN_LIMIT_MS;
-	rc = run_workers(setup, runs, CLEAN_RUNS, 0, "Clean runs", err);
-	drill->clean_milliseconds =
-	    (unsigned)(milliseconds_now() - began) / (request->jobs == 1 ? CLEAN_RUNS : 1);
-	for (size_t i = 0; i < CLEAN_RUNS; i++) {
-		if (rc == 0 && runs[i].runs[0].status != 0)
-			rc = refuse_failure(setup, &runs[i].runs[0], explanation, err);
+	while (rc == 0 && is_due) {
+		is_due = false;
+		rc = run_workers(setup, drill->trials + from, drill->n_trials - from,
+		    CLEAN_RUNS_MAX + from, what,
+		    request->fails_fast ? request->fail_on : DRILL_VERDICTS, err);
+		if (rc == 0 && has_differences(drill, from))
+			rc = clean_run_later(setup, drill, &is_due, err);
+		if (is_due)
+			forget_different_ends(drill, from);
 	}
-	/* Generous, because a busy machine must not change a verdict. */
-	if (request->limit_seconds == 0)
-		setup->limit_ms = 10 * drill->clean_milliseconds + 10000;
-	setup->waiting_ms = 3 * drill->clean_milliseconds + 3000;
-	drill->limit_seconds = setup->limit_ms / 1000;
-	return rc == 0 ? read_clean_ends(setup, drill, guesses, explanation, err) : rc;
+	drill->has_stopped = request->fails_fast && !request->only && has_failed(request, drill);
+	return rc;
 }
 
-/* The choice of trials */
-
-/* Whether it is the first, the middle or the last change of its kind. */
-static bool is_in_sample(const struct drill *drill, size_t index)
+static int repeat_trials(struct setup *setup, struct drill *drill, struct error *err)
 {
-	size_t before = 0, count = 0;
+	struct drill_trial twice = {.name = "of a second clean run",
+	    .fault = TRIAL_NO_FAULT,
+	    .guess = -1,
+	    .variant = VARIANT_RERUN};
+	const size_t from = drill->n_trials;
+	int rc = 0;
 
-	for (size_t i = 0; i < drill->n_changes; i++) {
-		if (strcmp(drill->changes[i].kind, drill->changes[index].kind) != 0)
-			continue;
-		before += i < index;
-		count++;
-	}
-	return before == 0 || before == count / 2 || before == count - 1;
+	if (choose_wants_rerun(setup, drill))
+		rc = run_workers(
+		    setup, &twice, 1, CLEAN_RUNS_MAX + from, "Clean runs", DRILL_VERDICTS, err);
+	if (rc != 0)
+		return rc;
+	choose_repetitions(setup, drill, twice.n_runs > 0 && twice.verdict == DRILL_SAME);
+	return run_round(setup, drill, from, "Repeated trials", err);
 }
 
-static void add_trial(
-    const struct drill_request *request, struct drill *drill, struct drill_trial trial)
+/* A repetition that has not met its fault shows nothing: a rerun may need fewer reads. */
+static void drop_idle_trials(const struct drill_request *request, struct drill *drill)
 {
-	if (!request->only || strcmp(trial.name, request->only) == 0)
-		*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = trial;
-}
+	size_t kept = 0;
 
-static int choose_trials(const struct drill_request *request, const struct guess_set *guesses,
-    struct drill *drill, struct error *err)
-{
-	struct pool *pool = &drill->pool;
-	const char *example = "";
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
 
-	for (size_t i = 0; i < drill->n_changes; i++) {
-		const struct drill_change *change = &drill->changes[i];
-		enum trial_fault fault = change->is_call ? TRIAL_LOST_ANSWER : TRIAL_UNREACHABLE;
-
-		if (!request->tries_all && !request->only && !is_in_sample(drill, i)) {
-			drill->n_skipped++;
-			continue;
-		}
-		for (; fault < TRIAL_FAULTS; fault++) {
-			const char *name = pool_format(pool, "%s:%u:%s", change->kind,
-			    change->ordinal, trial_fault_name(fault));
-
-			add_trial(
-			    request, drill, (struct drill_trial){name, change, fault, .guess = -1});
-		}
+		if (trial->n_runs > 0 &&
+		    (request->only || trial->is_met || trial->variant != VARIANT_RERUN))
+			drill->trials[kept++] = *trial;
 	}
-	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (guesses->has[id] && guess_other_answer(id))
-			add_trial(request, drill,
-			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
-				.fault = TRIAL_NO_FAULT, .guess = (int)id});
-	}
-	if (pool->failed || !request->only || drill->n_trials > 0)
-		return pool_check(pool, err);
-	if (drill->n_changes > 0)
-		example = pool_format(pool, ", such as %s:%u:%s", drill->changes[0].kind,
-		    drill->changes[0].ordinal, trial_fault_name(TRIAL_KILLED));
-	return error_raisef(err, ERR_RUN,
-	    "This command has no trial '%s'. Run the drill without --only to see the names%s",
-	    request->only, example);
+	drill->n_trials = kept;
 }
 
 int drill_run(const struct drill_request *request, struct drill *drill, struct bytes *explanation,
     struct error *err)
 {
 	struct setup setup = {.request = request, .pool = &drill->pool};
-	struct guess_set guesses = {.has = {false}};
 	int rc;
 
 	*drill = (struct drill){.words = request->words, .n_words = request->n_words};
@@ -256,11 +198,14 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
 	rc = prepare(&setup, err);
 	if (rc == 0)
-		rc = run_clean(&setup, drill, &guesses, explanation, err);
+		rc = clean_run(&setup, drill, explanation, err);
 	if (rc == 0)
-		rc = choose_trials(request, &guesses, drill, err);
+		rc = choose_trials(&setup, drill, err);
 	if (rc == 0)
-		rc = run_workers(&setup, drill->trials, drill->n_trials, CLEAN_RUNS, "Trials", err);
+		rc = run_round(&setup, drill, 0, "Trials", err);
+	if (rc == 0 && !request->only && !drill->has_stopped)
+		rc = repeat_trials(&setup, drill, err);
+	drop_idle_trials(request, drill);
 	drill_end_free(setup.clean);
 	drill_end_free(setup.start);
 	isolation_end(&setup, drill);

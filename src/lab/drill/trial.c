@@ -8,6 +8,7 @@
 #include "localhsm/estate.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
 /* Joins, replacements, copies of keys and a migration of a few HSMs end within this time. */
 #define CATCH_UP_MINUTES (6 * 60)
@@ -23,6 +24,15 @@ int trial_open_estate(
 	    setup->request->ports, estate, err);
 }
 
+int trial_read_end(const struct setup *setup, size_t number, struct estate *estate,
+    struct drill_end **end, struct error *err)
+{
+	struct password_notes notes;
+	const int rc = passwords_read_notes(setup, number, &notes, err);
+
+	return rc == 0 ? drill_end_read(estate, setup->start, &notes, end, err) : rc;
+}
+
 int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, struct error *err)
 {
 	struct estate *estate = NULL;
@@ -36,15 +46,98 @@ int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, s
 	return rc;
 }
 
-/* The fault is in the first run only. The other answer to a guess holds in both. */
-static int run_once(
-    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
-{
-	const char *target = trial->change && trial->n_runs == 0 ? trial->name : NULL;
-	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
-	int rc = process_run(setup, number, target, guess, &trial->runs[trial->n_runs++], err);
+/* How far a trial has come. */
+struct course {
+	const struct setup *setup;
+	size_t number;
+	struct drill_trial *trial;
+	unsigned minutes;      /* by which its clock was advanced between runs */
+	size_t fault_run_end;  /* the size of TRIAL_CHANGES after the first run */
+	size_t last_run_begin; /* the size of TRIAL_PASSWORDS before the last */
+};
 
-	return rc == 0 ? trial_catch_up(setup, number, CATCH_UP_MINUTES, err) : rc;
+static size_t file_size(const struct course *course, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	return stat(trial_path(course->setup, course->number, name, path), &status) == 0
+		   ? (size_t)status.st_size
+		   : 0;
+}
+
+static int wait_until(struct course *course, unsigned minutes, struct error *err)
+{
+	const unsigned step = minutes - course->minutes;
+
+	course->minutes = minutes;
+	return step > 0 ? trial_catch_up(course->setup, course->number, step, err) : 0;
+}
+
+/* The fault is in the first run only. The other answer to a guess holds in all. */
+static int run_once(struct course *course, struct error *err)
+{
+	struct drill_trial *trial = course->trial;
+	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
+	const char *target = NULL;
+
+	if (trial->change && trial->n_runs == 0)
+		target = pool_format(course->setup->pool, "%s:%u:%s", trial->change->kind,
+		    trial->change->ordinal, trial_fault_name(trial->fault));
+	course->last_run_begin = file_size(course, TRIAL_PASSWORDS);
+	return process_run(
+	    course->setup, course->number, target, guess, &trial->runs[trial->n_runs++], err);
+}
+
+static bool has_failed(const struct drill_trial *trial)
+{
+	return trial->runs[trial->n_runs - 1].status != 0;
+}
+
+static int read_end(const struct course *course, struct drill_end **end, struct error *err)
+{
+	struct estate *estate = NULL;
+	int rc = trial_open_estate(course->setup, course->number, &estate, err);
+
+	if (rc == 0)
+		rc = trial_read_end(course->setup, course->number, estate, end, err);
+	estate_close(estate);
+	return rc;
+}
+
+/* Waits for the service, and sets has_lagged: only then would an earlier run find something else.
+ */
+static int wait_and_look(struct course *course, struct error *err)
+{
+	struct drill_end *before = NULL, *after = NULL;
+	struct drill_differences differences = {.count = 0};
+	int rc = read_end(course, &before, err);
+
+	if (rc == 0)
+		rc = wait_until(course, CATCH_UP_MINUTES, err);
+	if (rc == 0)
+		rc = read_end(course, &after, err);
+	if (rc == 0)
+		rc = drill_end_compare(course->setup->pool, before, after, &differences, err);
+	course->trial->has_lagged = differences.count > 0;
+	drill_end_free(before);
+	drill_end_free(after);
+	return rc;
+}
+
+/* What an operator does after a failure. */
+static int run_again(struct course *course, struct error *err)
+{
+	const struct drill_trial *trial = course->trial;
+	int rc = trial->variant == VARIANT_AT_ONCE ? run_once(course, err) : 0;
+
+	if (rc != 0 || !has_failed(trial))
+		return rc;
+	if (trial->change && !drill_is_repetition(trial))
+		rc = wait_and_look(course, err);
+	else
+		rc = wait_until(course, CATCH_UP_MINUTES, err);
+	return rc == 0 ? run_once(course, err) : rc;
 }
 
 static enum drill_verdict verdict_of(const struct drill_trial *trial)
@@ -53,27 +146,34 @@ static enum drill_verdict verdict_of(const struct drill_trial *trial)
 
 	if (differences->count > 0 && differences->items[0].kind == END_LOST)
 		return DRILL_LOST;
-	if (trial->runs[trial->n_runs - 1].status != 0)
+	if (has_failed(trial))
 		return DRILL_STUCK;
 	if (differences->count > 0)
 		return DRILL_SILENT;
+	if (drill_is_endless(trial))
+		return DRILL_STUCK;
 	return trial->n_runs == 1 ? DRILL_SAME : DRILL_RECOVERED;
 }
 
-static int judge(
-    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
+static int judge(const struct course *course, struct error *err)
 {
+	const struct setup *setup = course->setup;
+	struct drill_trial *trial = course->trial;
 	struct drill_end *end = NULL;
 	struct estate *estate = NULL;
-	int rc = trial_open_estate(setup, number, &estate, err);
+	int rc = trial_open_estate(setup, course->number, &estate, err);
 
 	trial->is_met = true;
 	if (rc == 0 && trial->change)
-		rc = changes_find_fault(setup, number, estate, trial, err);
+		rc = changes_find_fault(
+		    setup, course->number, estate, course->fault_run_end, trial, err);
 	if (rc == 0)
-		rc = drill_end_read(estate, setup->start, &end, err);
+		rc = trial_read_end(setup, course->number, estate, &end, err);
 	if (rc == 0)
 		rc = drill_end_compare(setup->pool, setup->clean, end, &trial->differences, err);
+	if (rc == 0)
+		rc =
+		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);
 	trial->verdict = verdict_of(trial);
 	drill_end_free(end);
 	estate_close(estate);
@@ -83,17 +183,26 @@ static int judge(
 static int carry_out(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
+	struct course course = {setup, number, trial};
 	int rc = copy_for_trial(setup, number, err);
 
+	if (rc == 0 && trial->variant == VARIANT_RERUN) {
+		rc = process_run(setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
+		if (rc == 0)
+			rc = wait_until(&course, CATCH_UP_MINUTES / 2, err);
+	}
 	if (rc == 0)
-		rc = run_once(setup, number, trial, err);
+		rc = run_once(&course, err);
+	course.fault_run_end = file_size(&course, TRIAL_CHANGES);
+	if (rc == 0 && trial->name && has_failed(trial))
+		rc = run_again(&course, err);
 	/* All ends have the same time, or what expires in between would be blamed on the command.
 	 */
-	if (rc == 0 && trial->name && trial->runs[0].status != 0)
-		rc = run_once(setup, number, trial, err);
-	else if (rc == 0)
-		rc = trial_catch_up(setup, number, CATCH_UP_MINUTES, err);
-	return rc == 0 && trial->name ? judge(setup, number, trial, err) : rc;
+	if (rc == 0)
+		rc = wait_until(&course, CATCH_UP_MINUTES, err);
+	if (rc == 0)
+		rc = wait_until(&course, 2 * CATCH_UP_MINUTES, err);
+	return rc == 0 && trial->name ? judge(&course, err) : rc;
 }
 
 /* The result */
@@ -102,6 +211,9 @@ static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
 	bytes_append_u32(out, trial->verdict);
 	bytes_append_u32(out, trial->is_met);
+	bytes_append_u32(out, trial->has_gone_on);
+	bytes_append_u32(out, trial->has_lagged);
+	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
 	bytes_append_text_blob(out, trial->command ? trial->command : "");
 	bytes_append_u32(out, (uint32_t)trial->n_runs);
 	for (size_t i = 0; i < trial->n_runs; i++) {
@@ -115,6 +227,10 @@ static void write_result(const struct drill_trial *trial, struct bytes *out)
 		bytes_append_u32(out, trial->differences.items[i].kind);
 		bytes_append_text_blob(out, trial->differences.items[i].subject);
 		bytes_append_text_blob(out, trial->differences.items[i].detail);
+		bytes_append_u32(out, trial->differences.items[i].thing);
+		bytes_append_u32(out, trial->differences.items[i].harm);
+		bytes_append_u32(out, trial->differences.items[i].holders);
+		bytes_append_u32(out, trial->differences.items[i].hsms);
 	}
 }
 
@@ -159,10 +275,13 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 
 	trial->verdict = (enum drill_verdict)(bytes_read_u32(reader) % DRILL_VERDICTS);
 	trial->is_met = bytes_read_u32(reader) != 0;
+	trial->has_gone_on = bytes_read_u32(reader) != 0;
+	trial->has_lagged = bytes_read_u32(reader) != 0;
+	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
 	trial->command = read_text(pool, reader);
 	if (!trial->change)
 		trial->command = NULL;
-	trial->n_runs = bytes_read_u32(reader) == 1 ? 1 : 2;
+	trial->n_runs = bytes_read_u32(reader) % (DRILL_RUNS_MAX + 1);
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		trial->runs[i].status = (int)bytes_read_u32(reader);
 		trial->runs[i].timed_out = bytes_read_u32(reader) != 0;
@@ -177,6 +296,10 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 		item->kind = (enum drill_difference_kind)(bytes_read_u32(reader) % END_KINDS);
 		item->subject = read_text(pool, reader);
 		item->detail = read_text(pool, reader);
+		item->thing = (enum drill_thing)bytes_read_u32(reader);
+		item->harm = (enum drill_harm)bytes_read_u32(reader);
+		item->holders = bytes_read_u32(reader);
+		item->hsms = bytes_read_u32(reader);
 	}
 	return !pool->failed && bytes_reader_at_end(reader);
 }
@@ -193,7 +316,9 @@ int trial_load(
 
 	bytes_reader_init(&reader, text.data, text.len);
 	failure = read_text(setup->pool, &reader);
-	if (rc == 0 && failure[0] != '\0')
+	if (rc == 0 && failure[0] != '\0' && !trial->name)
+		rc = error_raisef(err, ERR_RUN, "%s", failure);
+	else if (rc == 0 && failure[0] != '\0')
 		rc = error_raisef(err, ERR_RUN, "The trial %s could not be run: %s", name, failure);
 	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
 		rc = error_raisef(err, ERR_RUN,

@@ -70,8 +70,8 @@ class CommandTest(DrillCase):
     def test_a_trial_that_hangs_is_ended_with_all_its_processes(self):
         trial, = self.drill("""carol && exit
             setsid sleep 500 & echo $! $$ >>"$OUTSIDE/pids"; trap '' TERM; wait""", "--timeout", "4", *ONE_TRIAL,
-                            env=self.env).values()
-        self.assertEqual((trial["verdict"], trial["runs"][0]["timed-out"]), ("recovered", True))
+                            env=self.env, status=1).values()
+        self.assertEqual((trial["verdict"], trial["runs"][0]["timed-out"]), ("stuck", True))
         self.assertCleanedUp()
 
     def test_a_script_that_waits_for_the_copy_of_a_key_gets_it(self):
@@ -109,7 +109,7 @@ class CommandTest(DrillCase):
     def test_after_a_kill_the_trials_end_and_the_next_drill_removes_the_files(self):
         self.interrupt(signal.SIGKILL)
         for _ in range(1200):
-            self.drill("", env=self.env)
+            self.drill("", env=self.env, status=1)
             if not os.listdir(self.env["TMPDIR"]):
                 break
             time.sleep(0.1)
@@ -123,7 +123,7 @@ class CommandTest(DrillCase):
         self.assertNotIn("\033", result.stderr)
 
     def test_a_command_that_ends_differently_each_time(self):
-        result = self.run_drill("aes key-$$")
+        result = self.run_drill('aes key-$$; mkdir "$OUTSIDE/first" || aes key-again', env=self.env)
         self.assertRefused(result)
         self.assertIn("end differently", result.data)
         self.assertIn("key-", result.stderr)
@@ -135,7 +135,7 @@ class CommandTest(DrillCase):
         self.estate.write("large", "x" * 2_000_000)
         self.assertIn("more than 1 MB. Run the drill in a smaller directory, or raise --max-copy",
                       self.run_drill("", "--max-copy", "1").data)
-        self.drill("", "--max-copy", "3")
+        self.drill("", "--max-copy", "3", status=1)
 
 
 if __name__ == "__main__":

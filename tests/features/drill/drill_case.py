@@ -42,8 +42,11 @@ class DrillCase(signing.SharedLab):
         self.assertEqual((result.status, result.answer["error_code"]), (status, 0), str(result))
         return {trial["trial"]: trial for trial in result.data["trials"]}
 
+    def trial(self, script, name, status=0, **more):
+        return self.drill(script, "--only", name, status=status, **more)[name]
+
     def assertVerdicts(self, trials, expected):
-        """Those that are not named are same or recovered."""
+        """Those that are not named are same or recovered, or repeat another trial."""
         found = {name: trial["verdict"] for name, trial in trials.items()
-                 if trial["verdict"] not in ("same", "recovered")}
+                 if trial["verdict"] not in ("same", "recovered") and "+" not in name}
         self.assertEqual(found, expected, json.dumps([trials[name] for name in found], indent=1))

@@ -27,7 +27,13 @@ class KnownFaultsTest(DrillCase):
         trial = trials["key-generate:1:lost-answer"]
         self.assertIn("key generate-symmetric aes --key-length-bytes 32 --label new", trial["command"])
         self.assertEqual([difference["kind"] for difference in trial["differences"]], ["doubled"])
-        self.assertVerdicts(self.drill('[ "$(keys new)" != [] ] || aes new'), {})
+
+    def test_faults_with_one_cause_are_one_finding_with_advice(self):
+        findings = self.run_drill("aes new").data["findings"]
+        self.assertEqual({finding["cause"]: finding["trials"] for finding in findings}, {
+            "doubled": [f"key-generate:1:{fault}" for fault in ("refuses", "lost-answer", "killed")],
+            "exit-status": [f"{kind}:1:throttled+CLI_EXIT_STATUS" for kind in ("key-generate", "login")]})
+        self.assertEqual([len(finding["example"].splitlines()) for finding in findings], [2, 2])
 
     def test_a_cluster_has_the_name_that_it_alone_had_at_the_start(self):
         source = self.estate.clusters["source"]
@@ -47,19 +53,89 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual(subjects(), [f"the key new of alice in {source}"])
 
     def test_a_move_that_deletes_the_source_after_a_failed_unwrap(self):
-        trials = self.drill(f"{UNWRAP}\n{DELETE}", status=1)
-        self.assertEqual(trials["key-unwrap:1:throttled"]["verdict"], "lost")
-        self.assertIn("data", json.dumps(trials["key-unwrap:1:throttled"]["differences"][0]))
-        self.assertVerdicts(self.drill(f"""[ "$(keys moved)" != [] ] || {{ {UNWRAP}; }}
-            [ "$(keys moved)" = '["full"]' ] || exit 1
-            configure-cli --disable-key-availability-check
-            [ "$(keys data)" = [] ] || {DELETE}
-            [ "$(keys data)" = [] ]"""), {})
+        for name in "key-unwrap:1:throttled", "key-wrap:1:throttled":
+            trial = self.trial(f"{UNWRAP}\n{DELETE}", name, status=1)
+            self.assertEqual(trial["verdict"], "lost")
+            self.assertIn("data", json.dumps(trial["differences"][0]))
+
+    def test_a_move_that_trusts_the_exit_status(self):
+        script = f"{UNWRAP} && {DELETE}"
+        self.assertEqual(self.trial(script, "key-unwrap:1:throttled")["verdict"], "recovered")
+        trial = self.trial(script, "key-unwrap:1:throttled+CLI_EXIT_STATUS", status=1)
+        self.assertEqual((trial["verdict"], trial["guess"]), ("lost", "CLI_EXIT_STATUS"))
+
+    def test_a_failed_list_is_tried_where_the_key_is_there(self):
+        trials = self.drill("alice key list | grep -q '\"new\"' || aes new", status=1)
+        self.assertVerdicts(trials, {})
+        for name in "key-list:1:throttled+rerun", "login:1:unreachable+rerun":
+            self.assertEqual([found["kind"] for found in trials[name]["differences"]], ["doubled"])
+
+    def test_a_second_run_at_once_meets_an_hsm_that_is_still_joining(self):
+        self.estate.lab_command("set", "lag", "realistic")
+        script = f"""set -e
+            states=$(localhsm cloudhsmv2 describe-clusters --output text --query 'Clusters[].Hsms[].State')
+            [ $(grep -o ACTIVE <<<$states | wc -l) = 4 ] || localhsm cloudhsmv2 create-hsm \\
+                --availability-zone us-east-1a --cluster-id {self.estate.clusters["source"]}"""
+        finding, = self.run_drill(script).data["findings"]
+        self.assertEqual((finding["cause"], finding["trials"]),
+                         ("lag", ["CreateHsm:1:lost-answer+at-once", "CreateHsm:1:killed+at-once"]))
+
+    def test_two_failures_do_not_excuse_harm(self):
+        trial = self.trial("aes root && carol", "user-create:1:killed", status=1)
+        self.assertEqual((trial["verdict"], trial["harmed"]), ("stuck", True))
+        trial = self.trial("carol && aes root", "user-create:1:killed")
+        self.assertEqual((trial["verdict"], trial["harmed"]), ("stuck", False))
+
+    def test_an_admin_needs_a_password_that_the_script_has_kept(self):
+        change = """CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$({} <pw) \\
+            cloudhsm-cli user change-password --username admin --role admin --password $new"""
+        plain, hidden, draw = change.format("cat"), change.format("rev"), "new=$(openssl rand -hex 8)"
+        for script, password, fault, is_locked_out in (
+                (f"{draw}; {plain} && echo $new >pw", PASSWORD, "killed", True),
+                (f"{draw}; echo $new >>next; {plain} && echo $new >pw", PASSWORD, "killed", False),
+                (f"new=Fixed-pass; {plain} && echo $new >pw", PASSWORD, "killed", False),
+                (f"{draw}; {plain}; s=$?; echo $new >pw; exit $s", PASSWORD, "throttled", True),
+                (f"{draw}; {hidden} && rev <<<$new >pw", PASSWORD[::-1], "killed", True),
+                (f"{draw}; {hidden} && rev <<<$new >pw", PASSWORD[::-1], "throttled", False)):
+            with self.subTest(script=script, fault=fault):
+                self.estate.write("pw", password)
+                # The prelude has the password, so the script must not be in its directory.
+                trial, = self.estate.run("localhsm", "drill", "--only", f"user-change-password:1:{fault}", "--",
+                                         "bash", "-c", script).data["trials"]
+                self.assertEqual("locked-out" in [found["kind"] for found in trial["differences"]], is_locked_out)
+
+    def test_a_refused_login_from_which_the_script_recovers_is_no_finding(self):
+        script = f"""change() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$1 \\
+                cloudhsm-cli user change-password --username admin --role admin --password $(cat next); }}
+            [ -s next ] || openssl rand -hex 8 >next
+            change '{PASSWORD}' || change $(cat next)"""
+        self.assertEqual(self.trial(script, "user-change-password:1:killed")["verdict"], "recovered")
+
+    def test_names_with_the_time_or_a_random_part_are_allowed_for(self):
+        script = """aes "signer-$(date +%F-%T)" && aes "$(openssl rand -hex 4).wrap" && aes fixed-1"""
+        data = self.run_drill(script, "--only", "key-generate:1:throttled").data
+        self.assertEqual((data["passed"], data["varying-names"]), (True, ["<varies>.wrap", "signer-<varies>"]))
+        trial = self.trial(script, "key-generate:1:lost-answer", status=1)
+        self.assertEqual([(found["kind"], found["subject"].split()[2]) for found in trial["differences"]],
+                         [("doubled", "signer-<varies>")])
+
+    def test_a_name_that_changes_after_the_first_clean_runs_is_allowed_for(self):
+        runs = os.path.join(self.lab.dir, "runs")
+        trial = self.trial(f"echo >>{runs}; aes day-$(($(wc -l <{runs}) > 2))", "key-generate:1:throttled")
+        self.assertEqual(trial["verdict"], "recovered")
+
+    def test_no_pass_without_a_fault(self):
+        self.assertEqual(self.drill("", status=1), {})
+        runs = os.path.join(self.lab.dir, "only-twice")
+        trials = self.drill(f"echo >>{runs}; [ $(wc -l <{runs}) -le 2 ] && carol", status=1)
+        self.assertEqual({trial["fault-met"] for trial in trials.values()}, {False})
+        self.assertIn("user-list:1:unreachable", self.drill("cloudhsm-cli user list"))
 
     def test_a_script_that_greps_for_a_guessed_text(self):
         script = "alice key delete --filter attr.label=none | grep -q 'matched 0 keys'"
         trials = self.drill(script)
-        self.assertEqual({trial["verdict"] for trial in trials.values()}, {"same", "stuck"})
+        self.assertEqual({trial["verdict"] for name, trial in trials.items() if name.startswith("guess:")},
+                         {"same", "stuck"})
         self.drill(script, "--fail-on", "stuck", status=1)
         self.assertVerdicts(self.drill('[ "$(keys none)" = [] ]', "--fail-on", "stuck"), {})
 
@@ -69,7 +145,7 @@ class KnownFaultsTest(DrillCase):
                                      "user-create:1:lost-answer": "stuck", "user-create:1:killed": "stuck"})
         self.assertEqual([trials[f"user-create:1:{fault}"]["verdict"] for fault in ("refuses", "throttled")],
                          ["recovered", "recovered"])
-        self.assertVerdicts(self.drill(f"carol; {IS_FULL}", "--fail-on", "stuck"), {})
+        self.assertVerdicts(self.drill(f"carol; {IS_FULL} | grep -q true", "--fail-on", "stuck"), {})
 
     def test_only_repeats_a_finding_ten_times_out_of_ten(self):
         # The wrap works only on the HSM that missed the change.
@@ -107,7 +183,8 @@ class ClientsTest(DrillCase):
                   for label in ("k1", "brief --session", "k2", "k3", "k4")]
         script = "cloudhsm-cli interactive <<'END'\n" + "\n".join(lines) + "\nEND"
         trials = self.drill(script, status=1)
-        self.assertEqual([trial["command"].split()[-1] for name, trial in trials.items() if name.endswith("throttled")],
+        self.assertEqual([trial["command"].split()[-1] for name, trial in trials.items()
+                          if name.startswith("key-generate") and name.endswith("throttled")],
                          ["k1", "k3", "k4"])
         self.assertIn("k3", json.dumps(trials["key-generate:3:throttled"]["differences"]))
         self.assertEqual(trials["key-generate:1:unreachable"]["verdict"], "same")
@@ -127,10 +204,36 @@ class ClientsTest(DrillCase):
             self.assertEqual(trial["verdict"], verdict)
             self.assertIn(text, trial["runs"][0]["output"])
 
+    def test_reads_fail_in_json_and_in_cbor(self):
+        self.estate.write("app.py", """import http.client, os, sys
+cbor = {"smithy-protocol": "rpc-v2-cbor", "Content-Type": "application/cbor"}
+plain = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
+scope = {"Authorization": "AWS4-HMAC-SHA256 Credential=test/20250101/us-east-1/kms/aws4_request"}
+for path, body, headers in ("/", b"{}", plain), ("/service/TrentService/operation/ListKeys", b"\\xa0", cbor):
+    connection = http.client.HTTPConnection(os.environ["AWS_ENDPOINT_URL_KMS"].partition("//")[2])
+    connection.request("POST", path, body, {**headers, **scope})
+    try:
+        answer = connection.getresponse()
+        print(answer.status, b"ThrottlingException" in answer.read(), end=";")
+    except ConnectionError:
+        print("closed", end=";")
+""")
+        trials = self.drill(f"{sys.executable} -I app.py")
+        self.assertEqual({name: trial["runs"][0]["output"] for name, trial in trials.items()}, {
+            "ListKeys:1:unreachable": "closed;200 False;", "ListKeys:1:throttled": "400 True;200 False;",
+            "ListKeys:2:unreachable": "200 False;closed;", "ListKeys:2:throttled": "200 False;400 True;"})
+
+    def test_reads_of_client_sdk_3_fail(self):
+        estate = self.lab.estate("sdk3")
+        trials = estate.run("localhsm", "drill", "--", "key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s",
+                            "alice", "-p", PASSWORD, "findKey").data["trials"]
+        self.assertEqual({trial["trial"]: trial["verdict"] for trial in trials if "fault" in trial}, {
+            f"{kind}:1:{fault}": "recovered" for kind in ("login", "key-list") for fault in ("unreachable", "throttled")})
+
     def test_calls_get_no_faults_of_one_hsm(self):
         trials = self.drill("localhsm cloudhsmv2 create-hsm --availability-zone us-east-1a --cluster-id "
                             + self.estate.clusters["source"], status=1)
-        self.assertEqual({name: trial["verdict"] for name, trial in trials.items() if "guess" not in name}, {
+        self.assertEqual({name: trial["verdict"] for name, trial in trials.items() if name.count(":") == 2}, {
             "CreateHsm:1:lost-answer": "silent", "CreateHsm:1:throttled": "recovered", "CreateHsm:1:killed": "silent"})
 
     @unittest.skipIf(sanitizers.RUNTIME, "Python would need the sanitizer's library")
@@ -149,6 +252,7 @@ for label in "first", "second":
         trials = self.drill(f"PYTHONPATH={os.path.dirname(lab.__file__)} {sys.executable} -B app.py", status=1)
         self.assertVerdicts(trials, {f"key-generate:{number}:{fault}": "silent"
                                      for number in (1, 2) for fault in ("throttled", "killed")})
+        self.assertEqual(trials["login:1:throttled"]["verdict"], "recovered")
         self.assertIn("key-generate second", trials["key-generate:2:throttled"]["command"])
 
 

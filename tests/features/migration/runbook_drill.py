@@ -114,8 +114,8 @@ class DrillTest(RunbookTest):
         self.make_plan("--to", "kms")
         trials = self.drill(command=("sh", "the user's runbook/collect", "--region", REGION, "--credentials", "people",
                                      "collected"))
-        self.assertEqual({(name.split(":")[0], trial["verdict"]) for name, trial in trials.items()},
-                         {("guess", "same")})
+        self.assertEqual({trial["verdict"] for name, trial in trials.items() if name.startswith("guess:")}, {"same"})
+        self.assertEqual([name for name in trials if name.endswith(":killed")], [])
 
 
 if __name__ == "__main__":

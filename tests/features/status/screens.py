@@ -87,7 +87,7 @@ class ScreenTest(LabTest):
         self.estate.write("script.sh", f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{PASSWORD}' cloudhsm-cli user create "
                           f"--username {LONG_USER} --role crypto-user --password '{PASSWORD}'\n")
         text = self.screen("drill", "--", "sh", "script.sh", "w" * 100)
-        self.assertRegex(text, r"(?s)\n1\. stuck: .*\n\d\. silent: .*\nFailed: \d+ of \d+ trials")
+        self.assertRegex(text, r"(?s)\n1\. stuck, without harm: .*\n\d\. silent: .*\nFailed: \d+ of \d+ trials")
         self.assertRegex(text, r"\n  Repeat +localhsm drill --only \S+ -- sh script.sh w{100}\n")
 
     def test_the_audit_log_has_a_line_for_each_event(self):

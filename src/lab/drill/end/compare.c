@@ -10,10 +10,14 @@ struct end_comparison {
 	struct bytes detail; /* of the next difference */
 };
 
-static void report(struct end_comparison *c, enum drill_difference_kind kind, const char *subject)
+static struct drill_difference *report(struct end_comparison *c, enum drill_difference_kind kind,
+    const struct end_item *item, enum drill_harm harm)
 {
-	*POOL_ADD(c->pool, c->found.items, c->found.count) = (struct drill_difference){
-	    kind, pool_text(c->pool, subject), pool_take(c->pool, &c->detail)};
+	struct drill_difference *found = POOL_ADD(c->pool, c->found.items, c->found.count);
+
+	*found = (struct drill_difference){kind, pool_text(c->pool, item->subject),
+	    pool_take(c->pool, &c->detail), item->thing, harm};
+	return found;
 }
 
 /* A public key is no substitute for its private key, and no loss beside it. */
@@ -41,6 +45,25 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
 		bytes_append_text(out, ", unlike in the clean run");
 }
 
+/* A command that replaces an HSM has one more or one less on its way. */
+static enum drill_harm harm_of_pair(
+    const struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
+{
+	const struct drill_end *start = c->end->start->unchanged;
+	const struct end_item *old =
+	    array_find(item, start->items, start->n_items, sizeof(*item), compare_texts);
+	const size_t had = old ? old->amount : 0;
+
+	if (item->amount > clean->amount && item->amount > had + 1)
+		return HARM_DOUBLED;
+	if (item->amount < clean->amount &&
+	    (item->amount + 1 < had || (item->amount == 0 && had > 0)))
+		return HARM_GONE;
+	return item->is_out_of_use && !clean->is_out_of_use && !(old && old->is_out_of_use)
+		   ? HARM_GONE
+		   : HARM_NONE;
+}
+
 static void report_pair(
     struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
 {
@@ -49,7 +72,8 @@ static void report_pair(
 	if (strcmp(was, is) != 0) {
 		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is the same on every HSM",
 		    *was ? ", but after the clean run it " : "", was);
-		report(c, *was ? END_CHANGED : END_INCONSISTENT, item->subject);
+		report(
+		    c, *was ? END_CHANGED : END_INCONSISTENT, item, harm_of_pair(c, clean, item));
 		return;
 	}
 	for (const char *a = bytes_text(&clean->properties), *b = bytes_text(&item->properties);
@@ -57,7 +81,7 @@ static void report_pair(
 		if (strcmp(a, b) != 0)
 			append_change(&c->detail, a, b);
 	}
-	report(c, END_CHANGED, item->subject);
+	report(c, END_CHANGED, item, harm_of_pair(c, clean, item));
 }
 
 static size_t count_items(const struct drill_end *end, const char *subject)
@@ -80,12 +104,29 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 		bytes_append_format(out, "%s %zu times", before, count);
 }
 
+/* Things whose subject has a placeholder may be several things that a command needs for a while. */
+static enum drill_harm harm_of_number(
+    const struct end_comparison *c, const struct end_item *item, size_t count, size_t wanted)
+{
+	const size_t had = count_items(c->end->start->unchanged, item->subject);
+	const bool has_own_name =
+	    !strstr(item->subject, NAME_VARIES) && !strstr(item->subject, "<new>");
+
+	if (count < wanted)
+		return count < had ? HARM_GONE : HARM_NONE;
+	return count > had && (wanted > 0 || item->is_further || (count > 1 && has_own_name))
+		   ? HARM_DOUBLED
+		   : HARM_NONE;
+}
+
 /* The ends have different numbers of items with the subject of this one. */
 static void report_number(struct end_comparison *c, const struct end_item *item)
 {
 	size_t wanted = count_items(c->clean, item->subject);
 	size_t count = count_items(c->end, item->subject);
 	enum drill_difference_kind extra = wanted > 0 ? END_DOUBLED : END_LEFT_OVER;
+	const bool names_holders = wanted == 0 && count == 1 && item->hsms > 0;
+	struct drill_difference *found;
 
 	if (count > 0 && wanted > 0) {
 		append_times(&c->detail, "exists", count);
@@ -93,10 +134,13 @@ static void report_number(struct end_comparison *c, const struct end_item *item)
 	} else {
 		bytes_append_text(&c->detail, count == 0 ? "is missing" : "is left over");
 	}
-	if (wanted == 0 && count == 1 && item->hsms > 0)
+	if (names_holders)
 		bytes_append_format(
 		    &c->detail, ", on %zu of %zu %s", item->holders, COUNTED(item->hsms, "HSM"));
-	report(c, count < wanted ? END_MISSING : extra, item->subject);
+	found = report(
+	    c, count < wanted ? END_MISSING : extra, item, harm_of_number(c, item, count, wanted));
+	found->holders = names_holders ? (unsigned)item->holders : 0;
+	found->hsms = names_holders ? (unsigned)item->hsms : 0;
 }
 
 /* The items of a that b lacks, in order, and then NULL. For free(); NULL without memory. */
@@ -139,6 +183,11 @@ static int by_kind(const void *left, const void *right)
 	return order != 0 ? order : strcmp(a->detail, b->detail);
 }
 
+void drill_differences_sort(struct drill_differences *differences)
+{
+	array_sort(differences->items, differences->count, sizeof(*differences->items), by_kind);
+}
+
 int drill_end_compare(struct pool *pool, const struct drill_end *clean, const struct drill_end *end,
     struct drill_differences *differences, struct error *err)
 {
@@ -155,9 +204,9 @@ int drill_end_compare(struct pool *pool, const struct drill_end *clean, const st
 		if (!is_lost(&c, old))
 			continue;
 		bytes_append_text(&c.detail, "is lost: its material is on no HSM and not in KMS");
-		report(&c, END_LOST, clean->start->items[old->item].subject);
+		report(&c, END_LOST, &clean->start->items[old->item], HARM_GONE);
 	}
-	array_sort(c.found.items, c.found.count, sizeof(*c.found.items), by_kind);
+	drill_differences_sort(&c.found);
 	*differences = c.found;
 	return pool_check(pool, err);
 }

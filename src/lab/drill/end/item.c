@@ -65,7 +65,7 @@ static void append_masked(struct reader *r, const char *text, struct bytes *out)
 	bytes_append(out, text, strlen(text) + 1);
 }
 
-void end_add_item(struct reader *r, const char *subject, ...)
+void end_add_item(struct reader *r, enum drill_thing thing, const char *subject, ...)
 {
 	struct drill_end *end = r->end;
 	struct bytes masked = BYTES_INIT;
@@ -77,7 +77,8 @@ void end_add_item(struct reader *r, const char *subject, ...)
 	va_end(args);
 	r->item = POOL_ADD(&end->pool, end->items, end->n_items);
 	append_masked(r, text, &masked);
-	*r->item = (struct end_item){.subject = pool_take(&end->pool, &masked), .holders = 1};
+	*r->item = (struct end_item){
+	    .subject = pool_take(&end->pool, &masked), .holders = 1, .thing = thing};
 	/* Nobody frees the buffers of a spare item. */
 	r->item->properties.failed = r->item->exact.failed = end->pool.failed;
 }
@@ -156,8 +157,9 @@ int end_compare_items(const void *left, const void *right)
 
 static int compare_identities(const struct end_item *a, const struct end_item *b)
 {
-	return a->reference != 0 ? COMPARE(a->reference, b->reference)
-				 : strcmp(a->subject, b->subject);
+	if (a->reference != 0)
+		return COMPARE(a->reference, b->reference);
+	return a->name && b->name ? strcmp(a->name, b->name) : strcmp(a->subject, b->subject);
 }
 
 /* Of one thing, the newest version comes first. */
@@ -206,8 +208,10 @@ size_t end_merge(struct reader *r, size_t from, size_t hsms)
 	for (size_t i = from, next; i < end->n_items; i = next) {
 		for (next = i + 1;
 		     next < end->n_items && compare_identities(&items[i], &items[next]) == 0;
-		     next++)
+		     next++) {
 			items[i].holders += items[next].holders;
+			items[i].is_out_of_use |= items[next].is_out_of_use;
+		}
 		items[i].hsms = hsms;
 		find_inconsistency(&items[i], next - i);
 		r->end->pool.failed |= items[i].inconsistency.failed;

@@ -40,6 +40,21 @@ struct end_item {
 	size_t holders, hsms;       /* hsms is 0 if it is not kept on HSMs */
 	uint64_t reference;         /* if 0, the subject identifies it on each HSM */
 	int64_t version;
+	const char *name; /* of a user, also where the subject has a pattern; otherwise NULL */
+	enum drill_thing thing;
+	size_t amount;      /* of a cluster: its HSMs */
+	bool is_out_of_use; /* a user who is locked, a KMS key that waits for its deletion */
+	bool is_further;    /* a new cluster that is not the first */
+};
+
+struct names {
+	const char **items; /* sorted */
+	size_t count;
+};
+
+/* A name that varies has this text before and after the part that does. */
+struct name_pattern {
+	const char *before, *after;
 };
 
 struct drill_end {
@@ -48,16 +63,26 @@ struct drill_end {
 	struct end_item *items;
 	size_t n_items;
 	struct value *values;
-	void *value_tree; /* for tsearch */
+	void *value_tree;   /* for tsearch */
+	struct names names; /* except those of the start */
+	struct drill_login *logins;
+	size_t n_logins;
+	/* Of a start only: */
+	struct drill_end *unchanged; /* the end of a run that does nothing */
+	struct names fixed_names;    /* new, and the same in all clean ends */
+	struct name_pattern *patterns;
+	size_t n_patterns;
 };
 
 struct reader {
 	struct store *store;
 	struct error *err;
 	struct drill_end *end;
+	const struct password_notes *notes; /* or NULL */
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
+	size_t hsm, n_hsms;    /* whose contents are being read, of how many */
 	struct end_item *item; /* the one that is being described */
 };
 
@@ -67,7 +92,8 @@ const struct value *end_find_value(const struct drill_end *end, const char *text
 bool end_is_old(const struct reader *r, const char *id);
 
 /* These two write "<new>" for each generated id that the start did not have. */
-void end_add_item(struct reader *r, const char *subject, ...) PRINTF_LIKE(2, 3);
+void end_add_item(struct reader *r, enum drill_thing thing, const char *subject, ...)
+    PRINTF_LIKE(3, 4);
 void end_set(struct reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
 /* The property says whether the data is new, and so does the result. name is a noun. */
 bool end_set_data(
@@ -77,5 +103,11 @@ const char *end_next_property(const char *property); /* "" at the end */
 size_t end_merge(struct reader *r, size_t from, size_t hsms);
 int end_compare_items(const void *left, const void *right);
 void end_item_done(struct end_item *item);
+
+/* names.c */
+
+#define NAME_VARIES "<varies>"
+/* Notes a name that the command can choose. Returns it, or its pattern. */
+const char *end_name(struct reader *r, const char *name);
 
 #endif

@@ -21,7 +21,7 @@ static int add_policy(struct reader *r, const char *cluster, const struct partit
 	size_t count = 0;
 	int rc = store_anchor_list(r->store, hsm->row.id, &rows, &count, r->err);
 
-	end_add_item(r, "the policy of %s", cluster);
+	end_add_item(r, THING_OTHER, "the policy of %s", cluster);
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		end_set(r, "%s-quorum=%u", quorum_service_name(i), hsm->row.quorum[i]);
 	end_set(r, "mtls-enforcement=%s", mtls_level_name(hsm->row.mtls_level));
@@ -30,6 +30,40 @@ static int add_policy(struct reader *r, const char *cluster, const struct partit
 		    NO_MATERIAL);
 	anchor_rows_free(rows, count);
 	return rc;
+}
+
+static void add_login(struct reader *r, const char *cluster, const struct user_row *user)
+{
+	struct drill_login *login = POOL_ADD(&r->end->pool, r->end->logins, r->end->n_logins);
+
+	*login = (struct drill_login){.subject = r->item->subject,
+	    .cluster = pool_text(&r->end->pool, cluster),
+	    .hsm = r->hsm,
+	    .n_hsms = r->n_hsms,
+	    .is_admin = user->role != ROLE_CRYPTO_USER,
+	    .is_locked = r->item->is_out_of_use};
+	memcpy(&login->verifier, user->verifier.salt, sizeof(login->verifier));
+}
+
+/* Each request draws another salt. Only a repair of a new user keeps one, with any password. */
+static void set_password(struct reader *r, const struct password_verifier *verifier)
+{
+	const uint64_t *fingerprint = NULL;
+	bool is_ambiguous = false;
+
+	for (size_t i = 0; r->notes && i < r->notes->count; i++) {
+		const struct trial_password *note = &r->notes->items[i];
+
+		if (note->use != PASSWORD_SET ||
+		    memcmp(&note->verifier, verifier->salt, sizeof(note->verifier)) != 0)
+			continue;
+		is_ambiguous = is_ambiguous || (fingerprint && *fingerprint != note->fingerprint);
+		fingerprint = &note->fingerprint;
+	}
+	if (fingerprint && !is_ambiguous)
+		end_set_data(r, "password", fingerprint, sizeof(*fingerprint), NO_MATERIAL);
+	else
+		end_set_data(r, "password", verifier->hash, sizeof(verifier->hash), NO_MATERIAL);
 }
 
 static int add_users(struct reader *r, const char *cluster, const struct partition *hsm)
@@ -43,13 +77,15 @@ static int add_users(struct reader *r, const char *cluster, const struct partiti
 
 		if (user->role == ROLE_APPLIANCE_USER)
 			continue;
-		end_add_item(r, "the user %s in %s", user->name, cluster);
+		end_add_item(r, THING_USER, "the user %s in %s", end_name(r, user->name), cluster);
+		r->item->name = pool_text(&r->end->pool, user->name);
+		r->item->is_out_of_use = partition_user_is_locked(user);
+		add_login(r, cluster, user);
 		end_set(r, "role=%s", user_role_name(user->role));
-		end_set(r, "locked=%s", booleans[partition_user_is_locked(user)]);
+		end_set(r, "locked=%s", booleans[r->item->is_out_of_use]);
 		end_set(r, "mfa=%s", booleans[user->mfa]);
 		end_set(r, "quorum=%s", booleans[user->quorum]);
-		end_set_data(
-		    r, "password", user->verifier.hash, sizeof(user->verifier.hash), NO_MATERIAL);
+		set_password(r, &user->verifier);
 		if (user->public_key_len > 0)
 			end_set_data(
 			    r, "public key", user->public_key, user->public_key_len, NO_MATERIAL);
@@ -66,7 +102,7 @@ static int add_certificates(struct reader *r, const char *cluster, const struct 
 	int rc = store_certificate_list(r->store, hsm->row.id, &rows, &count, r->err);
 
 	for (size_t i = 0; i < count; i++) {
-		end_add_item(r, "a stored certificate in %s", cluster);
+		end_add_item(r, THING_OTHER, "a stored certificate in %s", cluster);
 		r->item->reference = rows[i].reference;
 		end_set_data(
 		    r, "content", rows[i].attributes.data, rows[i].attributes.len, NO_MATERIAL);
@@ -97,7 +133,7 @@ static void describe_key(struct reader *r, const struct key_object *object)
 		pool_done(&texts);
 		return;
 	}
-	end_set(r, "label=%s", key.label);
+	end_set(r, "label=%s", end_name(r, key.label));
 	end_set(r, "key-type=%s", key_value(&key, ATTR_KEY_TYPE));
 	end_set(r, "size=%" PRIu64, key.spec.size);
 	end_set(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
@@ -106,12 +142,14 @@ static void describe_key(struct reader *r, const struct key_object *object)
 	/* Scripts draw the id of a new key at random. */
 	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
 		id = END_PHRASE "an id";
+	else
+		id = end_name(r, id);
 	end_set(r, "id=%s", id);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
 		if (FLAG_FACTS & FACT(i))
 			end_set(r, "%s=%s", key_attribute_name(i), key_value(&key, i));
 	}
-	end_set(r, "shared-users=%s", key_value(&key, FACT_SHAREES));
+	end_set(r, "shared-users=%s", end_name(r, key_value(&key, FACT_SHAREES)));
 	end_set(r, "manage-key-quorum-value=%u", key.manage_quorum);
 	end_set(r, "use-key-quorum-value=%u", key.use_quorum);
 	end_set(r, "wrap-template=%s", object->wrap_template.len > 0 ? "set" : "");
@@ -136,8 +174,9 @@ static int add_key(struct reader *r, const char *cluster, const struct partition
 	if (rc != 0 || !found)
 		return rc;
 	end_add_value(r, key_reference_text(merged->handle, reference), NO_MATERIAL);
-	end_add_item(r, "the %s %s of %s in %s", nouns[key.view.class],
-	    *key.view.label ? key.view.label : "\"\"", key.view.owner, cluster);
+	end_add_item(r, THING_KEY, "the %s %s of %s in %s", nouns[key.view.class],
+	    *key.view.label ? end_name(r, key.view.label) : "\"\"", end_name(r, key.view.owner),
+	    cluster);
 	r->item->reference = merged->handle;
 	r->item->version = row.version;
 	r->item->holders = merged->differs ? 1 : merged->holders;
@@ -155,9 +194,10 @@ static int add_contents(
 	size_t from = r->end->n_items;
 	int rc = merged_keys_list(hsms, n_hsms, &merged, r->err);
 
+	r->n_hsms = n_hsms;
 	for (size_t part = 0; part < ARRAY_LENGTH(parts); part++) {
-		for (size_t i = 0; rc == 0 && i < n_hsms; i++)
-			rc = parts[part](r, cluster, &hsms[i]);
+		for (r->hsm = 0; rc == 0 && r->hsm < n_hsms; r->hsm++)
+			rc = parts[part](r, cluster, &hsms[r->hsm]);
 		from = end_merge(r, from, n_hsms);
 	}
 	/* A key is read once, unless the HSMs disagree on it. */
@@ -227,7 +267,9 @@ static int add_cluster(struct reader *r, const struct cluster_row *row)
 		if (rows[i].state == HSM_ACTIVE)
 			rc = partition_open(r->store, rows[i].partition, &hsms[n_hsms++], r->err);
 	}
-	end_add_item(r, "%s", name);
+	end_add_item(r, THING_CLUSTER, "%s", name);
+	r->item->amount = n_hsms;
+	r->item->is_further = name == buffer && strcmp(name, "new cluster 1") != 0;
 	end_set(r, "region=%s", row->region);
 	end_set(r, "state=%s", cluster_state_name(row->state));
 	end_set(r, "hsm-type=%s", hsm_type_name(row->type));
@@ -253,11 +295,12 @@ static void add_backup(struct reader *r, const struct backup_row *row)
 	    (row->state == BACKUP_DELETED && end_is_old(r, name)))
 		return;
 	if (end_is_old(r, row->backup_id))
-		end_add_item(r, "%s", row->backup_id); /* also one that has expired */
+		end_add_item(r, THING_OTHER, "%s", row->backup_id); /* also one that has expired */
 	else if (*row->source_backup && end_is_old(r, row->source_backup))
-		end_add_item(r, "the copy of %s in %s", row->source_backup, row->region);
+		end_add_item(
+		    r, THING_OTHER, "the copy of %s in %s", row->source_backup, row->region);
 	else if (*row->source_backup)
-		end_add_item(r, "the copy in %s of a new backup of %s", row->region,
+		end_add_item(r, THING_OTHER, "the copy in %s of a new backup of %s", row->region,
 		    name_cluster(r, row->source_cluster, name));
 }
 
@@ -282,19 +325,21 @@ static int set_kms_materials(struct reader *r, const struct kms_key *key)
 static int add_kms_key(struct reader *r, struct kms_key *key)
 {
 	const struct kms_range range = {.region = key->region, .key = key->number};
-	const char *description = key->description ? key->description : "", *subject;
+	const char *description = key->description ? end_name(r, key->description) : "", *subject;
 	struct kms_alias *aliases = NULL;
 	size_t count = 0;
 	int rc = kms_check_key_store(r->store, key, r->err);
 
 	/* New keys are known by their description, so that a second one shows as doubled. */
 	if (end_is_old(r, key->id))
-		end_add_item(r, "the KMS key %s in %s", key->id, key->region);
+		end_add_item(r, THING_KMS, "the KMS key %s in %s", key->id, key->region);
 	else if (*description)
-		end_add_item(r, "the new KMS key \"%s\" in %s", description, key->region);
+		end_add_item(
+		    r, THING_KMS, "the new KMS key \"%s\" in %s", description, key->region);
 	else
-		end_add_item(r, "the new KMS key in %s", key->region);
+		end_add_item(r, THING_KMS, "the new KMS key in %s", key->region);
 	subject = r->item->subject;
+	r->item->is_out_of_use = kms_state(key) == KMS_PENDING_DELETION;
 	end_set(r, "key-spec=%s", kms_spec_names[key->spec]);
 	end_set(r, "key-usage=%s", kms_usage_names[key->usage]);
 	end_set(r, "origin=%s", kms_origin_names[key->origin]);
@@ -306,7 +351,8 @@ static int add_kms_key(struct reader *r, struct kms_key *key)
 	if (rc == 0)
 		rc = kms_alias_list(r->store, &range, &aliases, &count, r->err);
 	for (size_t i = 0; !r->end->pool.failed && i < count; i++) {
-		end_add_item(r, "the alias %s in %s", aliases[i].name, key->region);
+		end_add_item(
+		    r, THING_KMS, "the alias %s in %s", end_name(r, aliases[i].name), key->region);
 		end_set(r, "target=%s", subject);
 	}
 	free(aliases);
@@ -323,7 +369,8 @@ static int add_kms_region(struct reader *r, const char *region)
 
 	for (size_t i = 0; i < n_stores; i++) {
 		end_add_value(r, stores[i].id, NO_MATERIAL);
-		end_add_item(r, "the key store %s in %s", stores[i].name, region);
+		end_add_item(
+		    r, THING_KMS, "the key store %s in %s", end_name(r, stores[i].name), region);
 		end_set(r, "cluster=%s", name_cluster(r, stores[i].cluster_id, name));
 		end_set(r, "connection-state=%s", key_store_state_name(stores[i].state));
 	}
@@ -361,10 +408,10 @@ static int read_items(struct reader *r)
 	return rc == 0 ? pool_check(&r->end->pool, r->err) : rc;
 }
 
-int drill_end_read(
-    struct estate *estate, const struct drill_end *start, struct drill_end **end, struct error *err)
+static int read_end(struct estate *estate, const struct drill_end *start,
+    const struct password_notes *notes, struct drill_end **end, struct error *err)
 {
-	struct reader r = {.store = estate_store(estate), .err = err};
+	struct reader r = {.store = estate_store(estate), .err = err, .notes = notes};
 	int rc;
 
 	r.end = calloc(1, sizeof(*r.end));
@@ -381,11 +428,33 @@ int drill_end_read(
 	regfree(&r.id_pattern);
 	if (rc == 0 && start)
 		array_sort(r.end->items, r.end->n_items, sizeof(*r.end->items), end_compare_items);
+	array_sort(r.end->names.items, r.end->names.count, sizeof(char *), compare_texts);
 	if (rc == 0)
 		*end = r.end;
 	else
 		drill_end_free(r.end);
 	return rc;
+}
+
+int drill_end_read(struct estate *estate, const struct drill_end *start,
+    const struct password_notes *notes, struct drill_end **end, struct error *err)
+{
+	struct drill_end *read = NULL;
+	int rc = read_end(estate, start, notes, &read, err);
+
+	if (rc == 0 && read && !start)
+		rc = read_end(estate, read, NULL, &read->unchanged, err);
+	if (rc == 0)
+		*end = read;
+	else
+		drill_end_free(read);
+	return rc;
+}
+
+const struct drill_login *drill_end_logins(const struct drill_end *end, size_t *count)
+{
+	*count = end->n_logins;
+	return end->logins;
 }
 
 static void leave_to_pool(void *value UNUSED)
@@ -394,11 +463,12 @@ static void leave_to_pool(void *value UNUSED)
 
 void drill_end_free(struct drill_end *end)
 {
-	if (!end)
-		return;
-	for (size_t i = 0; i < end->n_items; i++)
-		end_item_done(&end->items[i]);
-	tdestroy(end->value_tree, leave_to_pool);
-	pool_done(&end->pool);
-	free(end);
+	for (struct drill_end *next; end; end = next) {
+		next = end->unchanged;
+		for (size_t i = 0; i < end->n_items; i++)
+			end_item_done(&end->items[i]);
+		tdestroy(end->value_tree, leave_to_pool);
+		pool_done(&end->pool);
+		free(end);
+	}
 }

@@ -3,7 +3,6 @@
 
 #include "base/guess.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* What a finding shows. --only and JSON have all differences and more output. */
@@ -11,6 +10,15 @@
 #define ALIKE_MAX 6
 #define LAST_LINES 8
 #define LAST_BYTES 1000
+
+static const char *qualify(const struct drill_trial *trial)
+{
+	if (trial->verdict != DRILL_STUCK)
+		return "";
+	if (drill_is_harmed(trial))
+		return ", with harm";
+	return drill_is_endless(trial) ? ", without end" : ", without harm";
+}
 
 static void say_cause(struct page *page, const struct drill_trial *trial)
 {
@@ -24,13 +32,27 @@ static void say_cause(struct page *page, const struct drill_trial *trial)
 	    [TRIAL_KILLED] = "the command is killed just after",
 	};
 
-	page_say(page, "%s: ", drill_verdict_name(trial->verdict));
-	if (!trial->change)
-		page_say(page, "a guess about AWS has its other answer");
-	else if (!trial->is_met)
-		page_say(page, "the command did not come to its fault at %s", trial->change->kind);
+	page_say(page, "%s%s: ", drill_verdict_name(trial->verdict), qualify(trial));
+	if (!trial->change) {
+		page_say(page, "the guess %s has its other answer",
+		    guess_name((enum guess_id)trial->guess));
+		return;
+	}
+	if (!trial->is_met)
+		page_say(page, "the command did not come to its fault at");
+	else if (trial->change->is_read && trial->fault == TRIAL_UNREACHABLE)
+		page_say(page, "the %s is unreachable for",
+		    trial->change->is_call ? "endpoint" : "cluster");
 	else
-		page_say(page, "%s %s", faults[trial->fault], trial->change->kind);
+		page_say(page, "%s", faults[trial->fault]);
+	page_say(page, " %s", trial->change->kind);
+	if (trial->guess >= 0)
+		page_say(page, ", and the guess %s has its other answer",
+		    guess_name((enum guess_id)trial->guess));
+	else if (trial->variant == VARIANT_AT_ONCE)
+		page_say(page, ", and the second run comes at once");
+	else if (trial->variant == VARIANT_RERUN)
+		page_say(page, ", in a run after a clean one");
 }
 
 /*
@@ -56,7 +78,7 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 {
 	page_quote(page, trial->name);
 	page_fact(page, "Trial");
-	if (!trial->change) {
+	if (trial->guess >= 0) {
 		const enum guess_id guess = (enum guess_id)trial->guess;
 
 		page_say(page, "localhsm guesses %s. The script ", guess_text(guess));
@@ -67,10 +89,18 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 		page_fact(page, "Guess");
 		page_say(page, "This trial supposed %s.", guess_other_answer(guess));
 		page_fact(page, "Other answer");
-	} else if (trial->is_met && trial->command) {
+	}
+	if (trial->is_met && trial->command) {
 		page_quote(page, trial->command);
 		page_fact(page, "Fault in");
 	}
+}
+
+static const char *run_name(const struct drill_trial *trial, size_t run)
+{
+	static const char *const names[DRILL_RUNS_MAX] = {"first run", "second run", "third run"};
+
+	return trial->n_runs == 1 ? "run" : names[run];
 }
 
 static void put_status(
@@ -88,7 +118,8 @@ static void put_status(
 		if (trial->runs[i].has_waited)
 			page_say(page, " (it waited, so the clock was advanced)");
 	}
-	page_say(page, "%s", trial->n_runs > 1 ? " in a second run" : "");
+	if (trial->n_runs > 1)
+		page_say(page, " in a %s", run_name(trial, trial->n_runs - 1));
 	page_fact(page, "Status");
 }
 
@@ -111,6 +142,38 @@ static void put_differences(struct page *page, const struct drill_differences *a
 		page_say(page, "all is as after a clean run");
 		page_fact(page, "At the end");
 	}
+}
+
+static void put_harm(struct page *page, const struct drill_trial *trial)
+{
+	if (trial->verdict != DRILL_STUCK)
+		return;
+	if (drill_is_harmed(trial))
+		page_say(
+		    page, "Something is doubled or gone, and another run does not repair that.");
+	else if (trial->differences.count > 0)
+		page_say(page, "None: nothing is doubled, lost or locked. The work is unfinished.");
+	else
+		page_say(page, "None: the work is done, but the script does not see that.");
+	page_fact(page, "Harm");
+}
+
+static void put_facts(
+    struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t max)
+{
+	put_cause(page, trial);
+	put_status(page, drill, trial);
+	put_differences(page, &trial->differences, max);
+	put_harm(page, trial);
+}
+
+static void put_advice(struct page *page, const struct drill_trial *trial)
+{
+	const struct drill_advice *advice = drill_advice(trial);
+
+	page_say(page, "%s", advice->sentence);
+	page_fact(page, "To avoid it");
+	page_put_lines(page, advice->shell);
 }
 
 static void put_repeat(
@@ -143,7 +206,7 @@ static const char *last_lines(const char *text)
 static void put_output(
     struct page *page, const struct drill_trial *trial, size_t run, bool is_whole)
 {
-	const char *name = trial->n_runs == 1 ? "run" : run == 0 ? "first run" : "second run";
+	const char *name = run_name(trial, run);
 	const char *output = trial->runs[run].output, *shown;
 
 	/* As text, it must not look like the heading of the next finding. */
@@ -163,55 +226,42 @@ void drill_put_trial(
 {
 	say_cause(page, trial);
 	page_end_block(page, PAGE_HEADING);
-	put_cause(page, trial);
-	put_status(page, view->drill, trial);
-	put_differences(page, &trial->differences, SIZE_MAX);
+	put_facts(page, view->drill, trial, SIZE_MAX);
+	if (trial->verdict >= DRILL_STUCK)
+		put_advice(page, trial);
 	for (size_t i = 0; i < trial->n_runs; i++)
 		put_output(page, trial, i, true);
 }
 
-static enum drill_difference_kind worst_difference(const struct drill_trial *trial)
-{
-	return trial->differences.count > 0 ? trial->differences.items[0].kind : END_KINDS;
-}
-
-/* A script that cannot be run twice stops at the same place after many different faults. */
-static bool are_stuck_alike(const struct drill_trial *one, const struct drill_trial *other)
-{
-	const char *output = one->runs[1].output, *other_output = other->runs[1].output;
-
-	return one->verdict == DRILL_STUCK && output && other_output && *output != '\0' &&
-	       one->runs[1].status == other->runs[1].status &&
-	       strcmp(last_lines(output), last_lines(other_output)) == 0;
-}
-
-static bool have_one_cause(const struct drill_trial *one, const struct drill_trial *other)
-{
-	if (!one->change || !other->change || one->verdict != other->verdict ||
-	    one->is_met != other->is_met)
-		return false;
-	return are_stuck_alike(one, other) ||
-	       (one->fault == other->fault && strcmp(one->change->kind, other->change->kind) == 0 &&
-		   worst_difference(one) == worst_difference(other));
-}
-
-/* Names the later trials of the same cause, and marks them as shown. */
-static void put_alike(struct page *page, const struct drill *drill, size_t first, bool *is_shown)
+static void put_alike(
+    struct page *page, const struct drill_view *view, const struct drill_trial *lead)
 {
 	size_t count = 0;
 
-	for (size_t i = first + 1; i < drill->n_trials; i++) {
-		if (is_shown[i] || !have_one_cause(&drill->trials[first], &drill->trials[i]))
-			continue;
-		is_shown[i] = true;
-		if (count++ >= ALIKE_MAX)
+	for (size_t i = 0; i < view->drill->n_trials; i++) {
+		const struct drill_trial *trial = &view->drill->trials[i];
+
+		if (trial == lead || !drill_is_alike(view, lead, trial) || count++ >= ALIKE_MAX)
 			continue;
 		page_say(page, "%s", count > 1 ? ", " : "");
-		page_quote(page, drill->trials[i].name);
+		page_quote(page, trial->name);
 	}
 	page_say(page, "%s", and_more(count, ALIKE_MAX).text);
 	if (count > 0)
 		page_fact(page, "Also in");
+}
+
+/* How to repeat and to avoid it, and what the operator would have to go by. */
+static void put_next_steps(
+    struct page *page, const struct drill_view *view, const struct drill_trial *trial)
+{
+	const size_t last = trial->n_runs - 1;
+
+	put_repeat(page, view, trial);
+	if (trial->verdict >= DRILL_STUCK || trial->verdict >= view->fail_on)
+		put_advice(page, trial);
+	if (last > 0 && trial->runs[last].status != 0)
+		put_output(page, trial, last, false);
 }
 
 void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
@@ -223,46 +273,30 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
 	say_cause(&page, trial);
 	page_end_plain(&page);
 	page_begin_plain(&page, facts);
-	put_cause(&page, trial);
-	put_status(&page, view->drill, trial);
-	put_differences(&page, &trial->differences, DIFFERENCES_MAX);
-	put_repeat(&page, view, trial);
-	if (trial->n_runs > 1 && trial->runs[1].status != 0)
-		put_output(&page, trial, 1, false);
+	put_facts(&page, view->drill, trial, DIFFERENCES_MAX);
+	put_next_steps(&page, view, trial);
 	page_end_plain(&page);
 }
 
 void drill_put_findings(struct page *page, const struct drill_view *view)
 {
 	const struct drill *drill = view->drill;
-	const unsigned mildest = view->fail_on == DRILL_RECOVERED ? DRILL_RECOVERED : DRILL_STUCK;
-	bool *is_shown = calloc(drill->n_trials + 1, sizeof(*is_shown));
 	size_t number = 0;
 
-	if (!is_shown) {
-		page->out->failed = true;
-		return;
-	}
-	for (unsigned rank = mildest; rank <= DRILL_LOST; rank++) {
-		const unsigned verdict = page->is_screen ? rank : DRILL_LOST - (rank - mildest);
+	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
+		const unsigned weight = page->is_screen ? rank : DRILL_LOST - rank;
 
 		for (size_t i = 0; i < drill->n_trials; i++) {
 			const struct drill_trial *trial = &drill->trials[i];
 
-			if (trial->verdict != verdict || is_shown[i])
+			if (drill_weight(trial) != weight || !drill_leads_finding(view, trial))
 				continue;
 			page_say(page, "%zu. ", ++number);
 			say_cause(page, trial);
 			page_end_block(page, PAGE_HEADING);
-			put_cause(page, trial);
-			put_status(page, drill, trial);
-			put_differences(page, &trial->differences, DIFFERENCES_MAX);
-			put_alike(page, drill, i, is_shown);
-			put_repeat(page, view, trial);
-			/* What the operator would have to go by. */
-			if (trial->n_runs > 1 && trial->runs[1].status != 0)
-				put_output(page, trial, 1, false);
+			put_facts(page, drill, trial, DIFFERENCES_MAX);
+			put_alike(page, view, trial);
+			put_next_steps(page, view, trial);
 		}
 	}
-	free(is_shown);
 }

@@ -1,4 +1,4 @@
-/* The verdict of each trial: a grid of changes against faults, the guesses, and a legend. */
+/* The verdict of each trial: a grid of requests against faults, the guesses, and a legend. */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
@@ -13,7 +13,7 @@
 #define CELL_WIDTH 6
 #define ELLIPSIS "..."
 
-enum { MARK_UNMET = DRILL_VERDICTS, MARK_NONE, MARKS };
+enum { MARK_HARMED = DRILL_VERDICTS, MARK_ENDLESS, MARK_UNMET, MARK_NONE, MARKS };
 
 static const struct mark {
 	const char *word;
@@ -25,11 +25,15 @@ static const struct mark {
     [DRILL_RECOVERED] = {"recovered", "recov.", PAGE_GOOD,
 	"It failed, and a second run reached the clean end"},
     [DRILL_STUCK] = {"stuck", "STUCK", PAGE_WARNING,
-	"It failed twice: a person must repair something"},
+	"It failed twice, but nothing is doubled, lost or locked"},
     [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD, "Status 0, but another end than a clean run"},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "Key material is in no cluster and not in KMS"},
-    [MARK_UNMET] = {"unmet", "unmet", PAGE_NEUTRAL, "The command did not come to the change"},
-    [MARK_NONE] = {"-", "-", PAGE_NEUTRAL, "The fault does not apply"},
+    [MARK_HARMED] = {"harmed", "HARMED", PAGE_BAD,
+	"Stuck, and something is doubled, lost or locked"},
+    [MARK_ENDLESS] = {"hangs", "HANGS", PAGE_BAD, "Stuck: a run did not end"},
+    [MARK_UNMET] = {"unmet", "unmet", PAGE_NEUTRAL, "The command did not come to the request"},
+    [MARK_NONE] = {"-", "-", PAGE_NEUTRAL,
+	"Not tried: the fault does not apply, or the drill had stopped"},
 };
 
 struct grid {
@@ -45,8 +49,16 @@ static const struct mark *mark_of(struct grid *grid, const struct drill_trial *t
 
 	if (mark == DRILL_SAME && trial->change && !trial->is_met)
 		mark = MARK_UNMET;
+	else if (mark == DRILL_STUCK && drill_weight(trial) > DRILL_STUCK)
+		mark = drill_is_harmed(trial) ? MARK_HARMED : MARK_ENDLESS;
 	grid->is_used[mark] = true;
 	return &marks[mark];
+}
+
+static bool is_in_grid(const struct drill *drill, size_t index)
+{
+	return index < drill->n_trials && drill->trials[index].change &&
+	       !drill_is_repetition(&drill->trials[index]);
 }
 
 static void say_mark(struct page *page, const struct mark *mark)
@@ -87,9 +99,9 @@ static void make_label(const struct drill_change *change, struct bytes *label)
 
 static size_t measure_labels(const struct drill *drill)
 {
-	size_t widest = strlen("Change");
+	size_t widest = strlen("Request");
 
-	for (size_t i = 0; i < drill->n_trials && drill->trials[i].change; i++) {
+	for (size_t i = 0; is_in_grid(drill, i); i++) {
 		struct bytes label = BYTES_INIT;
 
 		make_label(drill->trials[i].change, &label);
@@ -131,7 +143,7 @@ static void put_text_head(const struct grid *grid)
 		}
 		blanks += padding(grid, fault, len);
 	}
-	bytes_append_format(out, "\n  %-*s", (int)grid->label_width, "Change");
+	bytes_append_format(out, "\n  %-*s", (int)grid->label_width, "Request");
 	blanks = grid->gap;
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 		bytes_append_format(out, "%*s%s", blanks, "", lower_head(fault));
@@ -165,7 +177,7 @@ static void put_text_row(
 
 static void put_table_head(struct page *page)
 {
-	const char *heads[1 + TRIAL_FAULTS] = {"Change"};
+	const char *heads[1 + TRIAL_FAULTS] = {"Request"};
 
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++)
 		heads[1 + fault] = trial_fault_name(fault);
@@ -193,12 +205,12 @@ static size_t put_faults(struct grid *grid, const struct drill *drill)
 		put_text_head(grid);
 	else
 		put_table_head(grid->page);
-	while (at < drill->n_trials && drill->trials[at].change) {
+	while (is_in_grid(drill, at)) {
 		const struct drill_change *change = drill->trials[at].change;
 		const struct mark *cells[TRIAL_FAULTS];
 
 		for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
-			bool was_tried = at < drill->n_trials &&
+			bool was_tried = is_in_grid(drill, at) &&
 					 drill->trials[at].change == change &&
 					 drill->trials[at].fault == fault;
 
@@ -244,6 +256,63 @@ static void put_guesses(struct grid *grid, const struct drill_trial *trials, siz
 	}
 }
 
+static const char *suffix_of(const struct drill_trial *trial)
+{
+	return strchr(trial->name, '+');
+}
+
+/* The worst of the repetitions that end like the first. NULL: an earlier one has stood for them. */
+static const struct drill_trial *find_worst(
+    const struct drill_trial *trials, size_t count, size_t first, size_t *n_alike)
+{
+	const struct drill_trial *worst = &trials[first];
+
+	*n_alike = 0;
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(suffix_of(&trials[i]), suffix_of(worst)) != 0)
+			continue;
+		if (i < first)
+			return NULL;
+		++*n_alike;
+		worst = drill_weight(&trials[i]) > drill_weight(worst) ? &trials[i] : worst;
+	}
+	return worst;
+}
+
+static void put_repetitions(struct grid *grid, const struct drill_trial *trials, size_t count)
+{
+	static const char *const heads[] = {"Repeated", "Trials", "Worst verdict"};
+	struct page *page = grid->page;
+	int widest = (int)strlen(heads[0]);
+
+	for (size_t i = 0; i < count; i++)
+		widest = (int)strlen(suffix_of(&trials[i])) > widest
+			     ? (int)strlen(suffix_of(&trials[i]))
+			     : widest;
+	if (page->form == PAGE_TEXT)
+		bytes_append_format(
+		    page_raw(page), "  %-*s  %s  %s", widest, heads[0], heads[1], heads[2]);
+	else
+		page_table(page, heads, ARRAY_LENGTH(heads));
+	for (size_t i = 0, n_alike; i < count; i++) {
+		const struct drill_trial *worst = find_worst(trials, count, i, &n_alike);
+		const struct mark *mark = worst ? mark_of(grid, worst) : NULL;
+
+		if (mark && page->form == PAGE_TEXT) {
+			bytes_append_format(
+			    page->out, "\n  %-*s  %6zu  ", widest, suffix_of(worst), n_alike);
+			page_append_coloured(page, mark->tone, mark->narrow);
+		} else if (mark) {
+			page_put_quoted(page, suffix_of(worst));
+			page_put(page, PAGE_CELL, "%zu", n_alike);
+			say_mark(page, mark);
+			page_end_block(page, PAGE_CELL);
+		}
+	}
+	if (page->form != PAGE_TEXT)
+		page_end_table(page);
+}
+
 /* Below a table, a list of facts would look like more rows. */
 static void put_legend(const struct grid *grid)
 {
@@ -265,12 +334,16 @@ static void put_legend(const struct grid *grid)
 void drill_put_grid(struct page *page, const struct drill *drill)
 {
 	struct grid grid = {.page = page, .label_width = measure_labels(drill)};
-	size_t n_faults = 0;
+	size_t n_faults = 0, n_first;
 
 	grid.gap = grid.label_width + TRIAL_FAULTS <= LABEL_WIDTH_MAX ? 2 : 1;
-	if (drill->n_trials > 0 && drill->trials[0].change)
+	if (is_in_grid(drill, 0))
 		n_faults = put_faults(&grid, drill);
-	if (n_faults < drill->n_trials)
-		put_guesses(&grid, drill->trials + n_faults, drill->n_trials - n_faults);
+	for (n_first = n_faults; n_first < drill->n_trials && !drill->trials[n_first].change;)
+		n_first++;
+	if (n_faults < n_first)
+		put_guesses(&grid, drill->trials + n_faults, n_first - n_faults);
+	if (n_first < drill->n_trials)
+		put_repetitions(&grid, drill->trials + n_first, drill->n_trials - n_first);
 	put_legend(&grid);
 }

@@ -26,9 +26,10 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 #define TRIAL_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "trial", trial->name)                                                              \
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
-	IF(!trial->change, TEXT, "guess", guess_name((enum guess_id)trial->guess))                 \
-	IF(!trial->change, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))            \
-	IF(!trial->change, NONEMPTY, "other-answer",                                               \
+	IF(trial->verdict == DRILL_STUCK, BOOL, "harmed", drill_is_harmed(trial))                  \
+	IF(trial->guess >= 0, TEXT, "guess", guess_name((enum guess_id)trial->guess))              \
+	IF(trial->guess >= 0, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))         \
+	IF(trial->guess >= 0, NONEMPTY, "other-answer",                                            \
 	    guess_other_answer((enum guess_id)trial->guess))                                       \
 	IF(trial->change, TEXT, "fault", trial_fault_name(trial->fault))                           \
 	IF(trial->change, OBJECT, "change", put_change, trial->change)                             \
@@ -39,6 +40,19 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 	    &trial->differences.items[i])                                                          \
 	X(APPENDED, "repeat", drill_append_repeat(view, trial, &text))
 JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct drill_trial *trial)
+
+#define FINDING_COLUMNS(X, IF)                                                                     \
+	X(TEXT, "cause", drill_advice(lead)->cause)                                                \
+	X(TEXT, "verdict", drill_verdict_name(lead->verdict))                                      \
+	X(BOOL, "fails", drill_weight(lead) >= view->fail_on)                                      \
+	IF(lead->guess >= 0, TEXT, "guess", guess_name((enum guess_id)lead->guess))                \
+	X(TEXT, "advice", drill_advice(lead)->sentence)                                            \
+	X(TEXT, "example", drill_advice(lead)->shell)                                              \
+	X(TEXTS, "trials",                                                                         \
+	    EACH_IF(view->drill->n_trials, drill_is_alike(view, lead, &view->drill->trials[i])),   \
+	    view->drill->trials[i].name)
+JSON_ROW(
+    put_finding, FINDING_COLUMNS, const struct drill_view *view, const struct drill_trial *lead)
 
 #define COUNT_COLUMNS(X, IF)                                                                       \
 	X(NUMBER, "same", drill_count(drill, DRILL_SAME))                                          \
@@ -55,10 +69,16 @@ JSON_ROW(put_counts, COUNT_COLUMNS, const struct drill *drill)
 	X(OBJECT, "counts", put_counts, view->drill)                                               \
 	X(NUMBER, "changes", view->drill->n_changes)                                               \
 	X(NUMBER, "changes-without-trial", view->drill->n_skipped)                                 \
+	X(NUMBER, "reads", view->drill->n_reads)                                                   \
+	X(NUMBER, "reads-without-trial", view->drill->n_skipped_reads)                             \
+	X(TEXTS, "varying-names", EACH(view->drill->n_varying), view->drill->varying[i])           \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \
 	X(TEXT, "not-protected", DRILL_SHARED)                                                     \
 	X(BOOL, "input-read", view->drill->has_input)                                              \
+	X(LIST, "findings",                                                                        \
+	    EACH_IF(view->drill->n_trials, drill_leads_finding(view, &view->drill->trials[i])),    \
+	    put_finding, view, &view->drill->trials[i])                                            \
 	X(LIST, "trials", EACH(view->drill->n_trials), put_trial, view, &view->drill->trials[i])
 JSON_ANSWER(drill_reply, drill_write_json, DRILL_COLUMNS, const struct drill_view *view)

@@ -3,6 +3,8 @@
 
 #include "lab/document/junit.h"
 
+#include <string.h>
+
 static void add_trial(
     struct junit *junit, const struct drill_view *view, const struct drill_trial *trial)
 {
@@ -11,10 +13,17 @@ static void add_trial(
 	bytes_append_text(&junit->name, trial->name);
 	if (trial->verdict != DRILL_SAME || is_unmet)
 		drill_append_finding(view, trial, &junit->message, &junit->detail);
-	if (trial->verdict >= view->fail_on)
+	if (drill_weight(trial) >= view->fail_on)
 		junit_add(junit, JUNIT_FAILED);
 	else
 		junit_add(junit, is_unmet ? JUNIT_SKIPPED : JUNIT_PASSED);
+}
+
+static const char *suite_of(const struct drill_trial *trial)
+{
+	if (drill_is_repetition(trial))
+		return "repetitions";
+	return trial->change ? "faults" : "guesses";
 }
 
 void drill_write_junit(const struct drill_view *view, struct bytes *out)
@@ -27,8 +36,8 @@ void drill_write_junit(const struct drill_view *view, struct bytes *out)
 	for (size_t i = 0; i < drill->n_trials; i++) {
 		const struct drill_trial *trial = &drill->trials[i];
 
-		if (i == 0 || (!trial->change && drill->trials[i - 1].change))
-			junit_suite(&junit, trial->change ? "faults" : "guesses");
+		if (i == 0 || strcmp(suite_of(trial), suite_of(trial - 1)) != 0)
+			junit_suite(&junit, suite_of(trial));
 		add_trial(&junit, view, trial);
 	}
 	drill_append_summary(view, &summary);

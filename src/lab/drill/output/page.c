@@ -1,28 +1,58 @@
 /* A drill as a document: the verdict, what limits it, the grid and the findings. */
 #include "lab/drill/output/private.h"
 
+#define VARYING_MAX 3
+
+static void put_sample(struct page *page, const struct drill *drill)
+{
+	page_say(page, "This is a sample of ");
+	if (drill->n_skipped > 0)
+		page_say(page, "%zu of the %zu changes%s", drill->n_changes - drill->n_skipped,
+		    drill->n_changes, drill->n_skipped_reads > 0 ? ", and of " : "");
+	if (drill->n_skipped_reads > 0)
+		page_say(page, "%zu of the %zu reads", drill->n_reads - drill->n_skipped_reads,
+		    drill->n_reads);
+	page_put(page, PAGE_PARAGRAPH, ". --all tries each.");
+}
+
+static void put_varying(struct page *page, const struct drill *drill)
+{
+	page_say(page, "These names vary from run to run, which is allowed for: ");
+	for (size_t i = 0; i < drill->n_varying && i < VARYING_MAX; i++) {
+		page_say(page, "%s", i > 0 ? ", " : "");
+		page_quote(page, drill->varying[i]);
+	}
+	page_put(page, PAGE_PARAGRAPH, "%s.", and_more(drill->n_varying, VARYING_MAX).text);
+}
+
 static void put_limits(struct page *page, const struct drill_view *view, size_t n_unmet)
 {
 	const struct drill *drill = view->drill;
 	size_t n_timed_out = 0;
 
-	for (size_t i = 0; i < drill->n_trials; i++) {
-		const struct drill_trial *trial = &drill->trials[i];
-
-		n_timed_out +=
-		    trial->runs[0].timed_out || (trial->n_runs > 1 && trial->runs[1].timed_out);
-	}
-	if (drill->n_changes == 0)
+	for (size_t i = 0; i < drill->n_trials; i++)
+		n_timed_out += drill_is_endless(&drill->trials[i]);
+	if (drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command made no change that can get a fault, so none was tried.");
-	if (drill->n_skipped > 0 && !view->shows_output)
+		    "The command made no change or read that can get a fault. Check that it comes "
+		    "to "
+		    "its work.");
+	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "This is a sample of %zu of the %zu changes. --all tries each.",
-		    drill->n_changes - drill->n_skipped, drill->n_changes);
+		    "The command made no change, so only its reads were tried.");
+	if (drill->has_stopped)
+		page_put(page, PAGE_PARAGRAPH, "--fail-fast ended the drill at the first failure.");
+	else if (drill->n_skipped + drill->n_skipped_reads > 0 && !view->shows_output)
+		put_sample(page, drill);
+	if (drill->n_varying > 0)
+		put_varying(page, drill);
 	if (n_unmet > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu %s met no fault, because the command did not come to the change.",
-		    COUNTED(n_unmet, "trial"));
+		    "%zu %s met no fault, because the command did not come to the request.%s",
+		    COUNTED(n_unmet, "trial"),
+		    drill_count_gaps(drill) > 0
+			? " Check that it keeps no state outside its directory."
+			: "");
 	if (n_timed_out > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The limit of %u s, or of 64 MB of output, ended a run in %zu %s.",

@@ -4,6 +4,8 @@
 #include "base/plural.h"
 #include "base/quoted.h"
 
+#include <string.h>
+
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict)
 {
 	size_t count = 0;
@@ -18,28 +20,74 @@ static size_t count_failed(const struct drill_view *view)
 	size_t count = 0;
 
 	for (size_t i = 0; i < view->drill->n_trials; i++)
-		count += view->drill->trials[i].verdict >= view->fail_on;
+		count += drill_weight(&view->drill->trials[i]) >= view->fail_on;
 	return count;
+}
+
+/* How often a command polls may vary, so any read of a kind stands for all. */
+static bool is_same_duty(const struct drill_change *a, const struct drill_change *b)
+{
+	return a && b && (a == b || (a->is_read && strcmp(a->kind, b->kind) == 0));
+}
+
+static bool opens_gap(const struct drill *drill, size_t index)
+{
+	const struct drill_change *change = drill->trials[index].change;
+
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (is_same_duty(drill->trials[i].change, change) &&
+		    (i < index || drill->trials[i].is_met))
+			return false;
+	}
+	return true;
+}
+
+size_t drill_count_gaps(const struct drill *drill)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < drill->n_trials; i++)
+		count += drill->trials[i].change && !drill->trials[i].is_met && opens_gap(drill, i);
+	return count;
+}
+
+/* Guesses alone are evidence only for a user who has asked for one. */
+static bool has_met_fault(const struct drill_view *view)
+{
+	for (size_t i = 0; i < view->drill->n_trials; i++) {
+		const struct drill_trial *trial = &view->drill->trials[i];
+
+		if (trial->is_met && (trial->change || view->shows_output))
+			return true;
+	}
+	return false;
 }
 
 bool drill_passes(const struct drill_view *view)
 {
-	return count_failed(view) == 0;
+	return view->fail_on == DRILL_VERDICTS || (count_failed(view) == 0 && has_met_fault(view) &&
+						      drill_count_gaps(view->drill) == 0);
 }
 
 void drill_append_summary(const struct drill_view *view, struct bytes *out)
 {
-	const size_t n_trials = view->drill->n_trials;
+	const size_t n_trials = view->drill->n_trials, n_failed = count_failed(view);
 	const char *separator = " (";
 
 	if (n_trials == 0) {
-		bytes_append_text(out, "There was nothing to try.");
+		bytes_append_format(
+		    out, "%s was nothing to try.", drill_passes(view) ? "There" : "Failed: there");
 		return;
 	}
-	if (!drill_passes(view))
-		bytes_append_format(out, "Failed: %zu of ", count_failed(view));
-	else
+	if (drill_passes(view))
 		bytes_append_text(out, view->fail_on == DRILL_VERDICTS ? "Ran " : "Passed: ");
+	else if (n_failed > 0)
+		bytes_append_format(out, "Failed: %zu of ", n_failed);
+	else if (!has_met_fault(view))
+		bytes_append_text(out, "Failed: no fault was met in ");
+	else
+		bytes_append_format(out, "Failed: %zu %s met no fault in ",
+		    COUNTED(drill_count_gaps(view->drill), "request"));
 	bytes_append_format(out, "%zu %s", COUNTED(n_trials, "trial"));
 	for (enum drill_verdict verdict = DRILL_VERDICTS; verdict-- > 0;) {
 		size_t count = drill_count(view->drill, verdict);

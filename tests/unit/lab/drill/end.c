@@ -91,7 +91,7 @@ static void prepare_start(void)
 static void setup_run(void)
 {
 	setup();
-	succeed(drill_end_read(estate, NULL, &start, &err));
+	succeed(drill_end_read(estate, NULL, NULL, &start, &err));
 	log_in("alice", ROLE_CRYPTO_USER);
 }
 
@@ -108,7 +108,7 @@ static void run_again(void)
 {
 	struct fixed later = machine;
 
-	succeed(drill_end_read(estate, start, &clean, &err));
+	succeed(drill_end_read(estate, start, NULL, &clean, &err));
 	teardown();
 	setup();
 	machine = later;
@@ -123,7 +123,7 @@ static void expect(const char *wanted)
 	struct drill_end *end = NULL;
 	struct bytes text = BYTES_INIT, shown = BYTES_INIT;
 
-	succeed(drill_end_read(estate, start, &end, &err));
+	succeed(drill_end_read(estate, start, NULL, &end, &err));
 	succeed(drill_end_compare(&pool, clean, end, &differences, &err));
 	drill_end_free(end);
 	for (size_t i = 0; i < differences.count; i++)
@@ -480,8 +480,8 @@ START_TEST(a_backup_that_was_deleted_before_the_start_is_no_difference)
 	succeed(estate_delete_backup(estate, backup, &view, &err));
 	backup_view_done(&view);
 	drill_end_free(start);
-	succeed(drill_end_read(estate, NULL, &start, &err));
-	succeed(drill_end_read(estate, start, &clean, &err));
+	succeed(drill_end_read(estate, NULL, NULL, &start, &err));
+	succeed(drill_end_read(estate, start, NULL, &clean, &err));
 	machine.now += 8 * USEC_PER_DAY;
 	succeed(estate_settle(estate, &err));
 	expect("");

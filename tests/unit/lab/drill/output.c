@@ -15,6 +15,10 @@
 static const char *const words[] = {"sh", "my script.sh"};
 static struct drill_change changes[4];
 static struct drill_difference differences[8];
+static struct drill_difference lost_key = {
+    END_LOST, "the key data", "is lost", THING_KEY, HARM_GONE};
+static struct drill_difference second_key = {
+    END_DOUBLED, "the key data", "exists twice, not once", THING_KEY, HARM_DOUBLED};
 static struct drill_trial trials[16];
 static struct drill drill;
 static struct drill_view view;
@@ -63,7 +67,8 @@ static struct drill_trial *add(
 	    .command = changes[change].command,
 	    .runs = {{has_failed, false, "first\n"}, {verdict == DRILL_STUCK, false, "second\n"}},
 	    .n_runs = has_failed ? 2 : 1,
-	    .differences = {differences, verdict >= DRILL_STUCK}};
+	    .differences = {
+		verdict == DRILL_LOST ? &lost_key : differences, verdict >= DRILL_STUCK}};
 	return trial;
 }
 
@@ -109,7 +114,7 @@ START_TEST(the_grid_fits_80_columns_and_needs_no_colour)
 	find(page(PAGE_TEXT),
 	    "\n"
 	    "                                                  lost-  lost-\n"
-	    "  Change                      unreachable refuses write  answer throttled killed\n"
+	    "  Request                     unreachable refuses write  answer throttled killed\n"
 	    "  user-create:1 alice         STUCK       -       SILENT -      -         recov.\n"
 	    "  user-create:2 <b>|`\\u{1b... -           same    SILENT -      -         -\n"
 	    "  CreateHsm:1                 -           -       -      LOST   -         -\n"
@@ -139,25 +144,81 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 			  "  At the end    the user <alice> is on 2 of 3 HSMs\n"
 			  "  Also in       user-create:2:lost-write\n"
 			  "  Repeat        localhsm drill --only user-create:1:lost-write -- sh "
-			  "'my script.sh'\n");
-	text = find(text, "3. stuck: one HSM is unreachable during user-create\n");
+			  "'my script.sh'\n"
+			  "  To avoid it   A change can miss an HSM");
+	text = find(text, "3. stuck, without harm: one HSM is unreachable during user-create\n");
 	find(text, "1, then 1 in a second run\n");
 	find(text, "The second run printed:\n\n  | second");
 	ck_assert_ptr_null(strstr(text, "4. "));
 }
 END_TEST
 
-START_TEST(second_runs_that_fail_alike_are_one_finding)
+START_TEST(faults_that_double_one_thing_are_one_finding)
+{
+	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SILENT)->differences.items = &second_key;
+	add("CreateHsm:1:lost-answer", 2, TRIAL_LOST_ANSWER, DRILL_STUCK)->differences.items =
+	    &second_key;
+	add("CreateHsm:1:killed", 2, TRIAL_KILLED, DRILL_RECOVERED);
+	find(page(PAGE_TEXT), "Also in       CreateHsm:1:lost-answer\n");
+	find(page(PAGE_TEXT), "look for its result before");
+	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "2. "));
+	view.fail_on = DRILL_RECOVERED;
+	find(page(PAGE_TEXT), "2. recovered: the command is killed");
+}
+END_TEST
+
+START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 {
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK);
-	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_STUCK)->runs[1].output = "other";
-	add("CreateHsm:1:throttled", 2, TRIAL_THROTTLED, DRILL_STUCK);
-	add("CreateHsm:1:killed", 2, TRIAL_KILLED, DRILL_RECOVERED);
-	find(find(page(PAGE_TEXT), "Also in       CreateHsm:1:throttled\n"),
-	    "2. stuck: one HSM refuses");
+	add("user-create:1:killed+REFUSAL_TEXTS", 0, TRIAL_KILLED, DRILL_STUCK)->guess =
+	    GUESS_REFUSAL_TEXTS;
+	add("user-create:1:killed+CLI_EXIT_STATUS", 0, TRIAL_KILLED, DRILL_SILENT)->guess =
+	    GUESS_CLI_EXIT_STATUS;
+	add("CreateHsm:1:killed+CLI_EXIT_STATUS", 2, TRIAL_KILLED, DRILL_LOST)->guess =
+	    GUESS_CLI_EXIT_STATUS;
+	trials[1].plain_weight = trials[2].plain_weight = DRILL_STUCK;
+	find(page(PAGE_TEXT),
+	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
+	find(page(PAGE_MARKDOWN),
+	    "1. lost: the command is killed just after CreateHsm, and the guess");
+	find(find(page(PAGE_TEXT), "Also in       user-create:1:killed+CLI_EXIT_STATUS\n"),
+	    "Also in       user-create:1:killed+REFUSAL_TEXTS\n");
 	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "3. "));
-	view.fail_on = DRILL_RECOVERED;
-	find(page(PAGE_TEXT), "3. recovered: the command is killed");
+}
+END_TEST
+
+START_TEST(stuck_fails_with_harm_or_without_end)
+{
+	struct drill_trial *trial = add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK);
+
+	trial->differences.count = 0;
+	ck_assert(drill_passes(&view));
+	find(page(PAGE_TEXT), "Harm          None: the work is done");
+	trial->runs[0].timed_out = true;
+	ck_assert(!drill_passes(&view));
+	find(find(page(PAGE_TEXT), " HANGS\n"), "1. stuck, without end");
+	trial->runs[0].timed_out = false;
+	trial->differences = (struct drill_differences){&second_key, 1};
+	ck_assert(!drill_passes(&view));
+	find(find(page(PAGE_TEXT), " HARMED\n"), "1. stuck, with harm");
+}
+END_TEST
+
+START_TEST(a_pass_needs_a_fault_at_each_change)
+{
+	ck_assert(!drill_passes(&view));
+	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->is_met = false;
+	find(page(PAGE_TEXT), "Failed: no fault was met in 1 trial");
+	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->is_met = false;
+	add("user-create:2:killed", 1, TRIAL_KILLED, DRILL_SAME);
+	find(page(PAGE_TEXT), "Failed: 1 request met no fault in 3 trials");
+	trials[0].is_met = true;
+	ck_assert(drill_passes(&view));
+	drill.n_trials = 0;
+	add_guess(DRILL_SAME);
+	ck_assert(!drill_passes(&view));
+	view.fail_on = DRILL_VERDICTS;
+	ck_assert(drill_passes(&view));
 }
 END_TEST
 
@@ -178,6 +239,7 @@ END_TEST
 
 START_TEST(a_finding_names_its_guess_and_the_probe)
 {
+	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
 	add_guess(DRILL_STUCK);
 	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK\n");
 	find(page(PAGE_MARKDOWN), guess_text(GUESS_TRUSTED_RSA));
@@ -260,7 +322,10 @@ int main(void)
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_add_test(tests, the_grid_fits_80_columns_and_needs_no_colour);
 	tcase_add_test(tests, findings_come_worst_first_and_once_for_each_cause);
-	tcase_add_test(tests, second_runs_that_fail_alike_are_one_finding);
+	tcase_add_test(tests, faults_that_double_one_thing_are_one_finding);
+	tcase_add_test(tests, a_repetition_blames_its_guess_only_if_it_ends_worse);
+	tcase_add_test(tests, stuck_fails_with_harm_or_without_end);
+	tcase_add_test(tests, a_pass_needs_a_fault_at_each_change);
 	tcase_add_test(tests, a_finding_is_cut_and_a_single_trial_is_whole);
 	tcase_add_test(tests, a_finding_names_its_guess_and_the_probe);
 	tcase_add_test(tests, it_says_what_it_did_not_try);

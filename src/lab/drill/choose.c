@@ -1,0 +1,218 @@
+/* Which trials a drill has: a fault at a change or a read, a guess, and repetitions of those. */
+#include "lab/drill/private.h"
+
+#include "base/guess.h"
+
+#include <string.h>
+
+static const char *const variant_names[] = {
+    [VARIANT_AT_ONCE] = "at-once", [VARIANT_RERUN] = "rerun"};
+
+/* Whether it is the first, the middle or the last of its kind. */
+static bool is_in_sample(const struct drill_change *all, size_t n_all, size_t index)
+{
+	size_t before = 0, count = 0;
+
+	for (size_t i = 0; i < n_all; i++) {
+		if (strcmp(all[i].kind, all[index].kind) != 0)
+			continue;
+		before += i < index;
+		count++;
+	}
+	return before == 0 || before == count / 2 || before == count - 1;
+}
+
+static bool applies(const struct drill_change *change, enum trial_fault fault)
+{
+	if (change->is_read)
+		return fault == TRIAL_UNREACHABLE || fault == TRIAL_THROTTLED;
+	return !change->is_call || fault >= TRIAL_LOST_ANSWER;
+}
+
+static void add_trial(struct drill *drill, struct drill_trial trial)
+{
+	*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = trial;
+}
+
+static void add_repetition(
+    struct drill *drill, const struct drill_trial *plain, int guess, enum drill_variant variant)
+{
+	const char *name = pool_format(&drill->pool, "%s+%s", plain->name,
+	    guess >= 0 ? guess_name((enum guess_id)guess) : variant_names[variant]);
+
+	add_trial(drill, (struct drill_trial){name, plain->change, plain->fault, guess, variant,
+			     drill_weight(plain)});
+}
+
+/* Adds the trial, or that repetition of it, if only names it. */
+static void add_if_named(struct drill *drill, const struct drill_trial *plain, const char *only)
+{
+	const size_t len = strlen(plain->name);
+	const char *suffix;
+
+	if (strcmp(only, plain->name) == 0)
+		add_trial(drill, *plain);
+	if (!plain->change || strncmp(only, plain->name, len) != 0 || only[len] != '+')
+		return;
+	suffix = only + len + 1;
+	for (enum drill_variant variant = VARIANT_AT_ONCE; variant <= VARIANT_RERUN; variant++) {
+		if (strcmp(suffix, variant_names[variant]) == 0)
+			add_repetition(drill, plain, -1, variant);
+	}
+	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
+		if (guess_other_answer(id) && strcmp(suffix, guess_name(id)) == 0)
+			add_repetition(drill, plain, (int)id, VARIANT_NONE);
+	}
+}
+
+static void offer(
+    const struct drill_request *request, struct drill *drill, struct drill_trial trial)
+{
+	if (request->only)
+		add_if_named(drill, &trial, request->only);
+	else
+		add_trial(drill, trial);
+}
+
+/* Returns how many get no trial. */
+static size_t offer_faults(const struct drill_request *request, struct drill *drill,
+    const struct drill_change *all, size_t n_all)
+{
+	size_t n_skipped = 0;
+
+	for (size_t i = 0; i < n_all; i++) {
+		if (!request->tries_all && !request->only && !is_in_sample(all, n_all, i)) {
+			n_skipped++;
+			continue;
+		}
+		for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
+			const char *name = pool_format(&drill->pool, "%s:%u:%s", all[i].kind,
+			    all[i].ordinal, trial_fault_name(fault));
+
+			if (applies(&all[i], fault))
+				offer(request, drill,
+				    (struct drill_trial){name, &all[i], fault, .guess = -1});
+		}
+	}
+	return n_skipped;
+}
+
+int choose_trials(const struct setup *setup, struct drill *drill, struct error *err)
+{
+	const struct drill_request *request = setup->request;
+	const struct drill_change *first = drill->n_changes > 0 ? drill->changes : drill->reads;
+	struct pool *pool = &drill->pool;
+	const char *example = "";
+
+	drill->n_skipped = offer_faults(request, drill, drill->changes, drill->n_changes);
+	drill->n_skipped_reads = offer_faults(request, drill, drill->reads, drill->n_reads);
+	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
+		if (setup->guesses.has[id] && guess_other_answer(id))
+			offer(request, drill,
+			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
+				.fault = TRIAL_NO_FAULT, .guess = (int)id});
+	}
+	if (pool->failed || !request->only || drill->n_trials > 0)
+		return pool_check(pool, err);
+	if (first)
+		example = pool_format(pool, ", such as %s:%u:%s", first->kind, first->ordinal,
+		    trial_fault_name(first->is_read ? TRIAL_THROTTLED : TRIAL_KILLED));
+	return error_raisef(err, ERR_RUN,
+	    "This command has no trial '%s'. Run the drill without --only to see the names%s",
+	    request->only, example);
+}
+
+/* Repetitions */
+
+/* A trial that is bad already needs no further trouble to show that. */
+static bool is_open(const struct setup *setup, const struct drill_trial *trial)
+{
+	return trial->is_met && !drill_is_endless(trial) &&
+	       drill_weight(trial) <
+		   (setup->request->fail_on == DRILL_LOST ? DRILL_LOST : DRILL_SILENT);
+}
+
+static bool has_passed_over_read(const struct setup *setup, const struct drill_trial *trial)
+{
+	return trial->change && trial->change->is_read && is_open(setup, trial) &&
+	       trial->has_gone_on;
+}
+
+bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (has_passed_over_read(setup, &drill->trials[i]))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The guesses of the clean run have had their own trials. Those about refusals are tried again,
+ * because a refusal that a command expects says nothing of one that it does not.
+ */
+static struct guess_set settled_guesses(const struct setup *setup, const struct drill *drill)
+{
+	struct guess_set settled = setup->guesses;
+
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
+
+		if (trial->verdict == DRILL_SAME &&
+		    (trial->guess == GUESS_CLI_EXIT_STATUS || trial->guess == GUESS_REFUSAL_TEXTS ||
+			trial->guess == GUESS_API_MESSAGE))
+			settled.has[trial->guess] = false;
+	}
+	return settled;
+}
+
+static size_t count_kind(const struct drill *drill, const struct drill_change *change)
+{
+	const struct drill_change *all = change->is_read ? drill->reads : drill->changes;
+	size_t count = 0;
+
+	for (size_t i = 0; i < (change->is_read ? drill->n_reads : drill->n_changes); i++)
+		count += strcmp(all[i].kind, change->kind) == 0;
+	return count;
+}
+
+/*
+ * Three requests of a kind are likely to come from one loop, which treats a guess alike each time.
+ * But what follows an unnoticed failure depends on where it is.
+ */
+static bool is_sampled(
+    const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
+{
+	if ((guess == GUESS_CLI_EXIT_STATUS && trial->fault == TRIAL_THROTTLED) ||
+	    count_kind(drill, trial->change) < 3)
+		return false;
+	for (const struct drill_trial *other = drill->trials;
+	     other < drill->trials + drill->n_trials; other++) {
+		if (other->change && other->guess == (int)guess && other->fault == trial->fault &&
+		    strcmp(other->change->kind, trial->change->kind) == 0)
+			return true;
+	}
+	return false;
+}
+
+void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun)
+{
+	const struct guess_set settled = settled_guesses(setup, drill);
+	const size_t count = drill->n_trials;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct drill_trial trial = drill->trials[i]; /* the array may move */
+
+		if (!trial.change || !is_open(setup, &trial))
+			continue;
+		if (may_rerun && has_passed_over_read(setup, &trial))
+			add_repetition(drill, &trial, -1, VARIANT_RERUN);
+		if (trial.has_lagged)
+			add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
+		for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
+			if (trial.guesses.has[id] && !settled.has[id] && guess_other_answer(id) &&
+			    (setup->request->tries_all || !is_sampled(drill, &trial, id)))
+				add_repetition(drill, &trial, (int)id, VARIANT_NONE);
+		}
+	}
+}

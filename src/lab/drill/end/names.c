@@ -1,0 +1,161 @@
+/* Labels and names with a time or a random part: clean runs show them, and patterns replace them.
+ */
+#include "lab/drill/end/private.h"
+
+#include "base/text.h"
+
+#include <ctype.h>
+
+static bool has_name(const struct names *names, const char *name)
+{
+	return array_find(&name, names->items, names->count, sizeof(name), compare_texts) != NULL;
+}
+
+static size_t fixed_length(const struct name_pattern *pattern)
+{
+	return strlen(pattern->before) + strlen(pattern->after);
+}
+
+static bool matches(const struct name_pattern *pattern, const char *name)
+{
+	const size_t len = strlen(name);
+
+	return len > fixed_length(pattern) && starts_with(name, pattern->before) &&
+	       strcmp(name + len - strlen(pattern->after), pattern->after) == 0;
+}
+
+static const char *pattern_text(struct pool *pool, const struct name_pattern *pattern)
+{
+	return pool_format(pool, "%s" NAME_VARIES "%s", pattern->before, pattern->after);
+}
+
+const char *end_name(struct reader *r, const char *name)
+{
+	struct drill_end *end = r->end;
+	const struct drill_end *start = end->start;
+	const struct name_pattern *best = NULL;
+
+	if (!name || *name == '\0' || (start && has_name(&start->names, name)))
+		return name;
+	*POOL_ADD(&end->pool, end->names.items, end->names.count) = pool_text(&end->pool, name);
+	if (!start || has_name(&start->fixed_names, name))
+		return name;
+	for (size_t i = 0; i < start->n_patterns; i++) {
+		const struct name_pattern *pattern = &start->patterns[i];
+
+		if (matches(pattern, name) && (!best || fixed_length(pattern) > fixed_length(best)))
+			best = pattern;
+	}
+	return best ? pattern_text(&end->pool, best) : name;
+}
+
+bool drill_end_has_numbered_name(const struct drill_end *end)
+{
+	for (size_t i = 0; i < end->names.count; i++) {
+		if (strpbrk(end->names.items[i], "0123456789"))
+			return true;
+	}
+	return false;
+}
+
+/* Bytes of UTF-8 count as letters, so that no pattern ends within a character. */
+static bool is_in_word(char c)
+{
+	return (c & 0x80) != 0 || isalnum((unsigned char)c);
+}
+
+static size_t word_start(const char *name, size_t at)
+{
+	while (at > 0 && is_in_word(name[at - 1]))
+		at--;
+	return at;
+}
+
+/*
+ * How much two names share at their start and at their end. The words in which they differ do not
+ * count, nor do the numbers beside them: the hour of a time changes too, only later.
+ */
+static void measure(const char *name, const char *other, size_t *before, size_t *after)
+{
+	const size_t len = strlen(name);
+	size_t from = 0, to = len;
+
+	while (name[from] != '\0' && name[from] == other[from])
+		from++;
+	for (size_t rest = strlen(other);
+	     to > from && rest > from && name[to - 1] == other[rest - 1]; rest--)
+		to--;
+	from = word_start(name, from);
+	while (from > 1 && isdigit((unsigned char)name[word_start(name, from - 1)]))
+		from = word_start(name, from - 1);
+	while (is_in_word(name[to]) || (name[to] != '\0' && isdigit((unsigned char)name[to + 1])))
+		to++;
+	*before = from;
+	*after = len - to;
+}
+
+/* The name's pattern comes from the most similar name that only another clean end has. */
+static void add_pattern(
+    struct drill_end *start, struct drill_end *const *clean, size_t n_clean, const char *name)
+{
+	size_t most_before = 0, most_after = 0;
+	struct name_pattern pattern;
+	bool has_other = false;
+
+	for (size_t i = 1; i < n_clean; i++) {
+		for (size_t j = 0; j < clean[i]->names.count; j++) {
+			const char *other = clean[i]->names.items[j];
+			size_t before, after;
+
+			if (has_name(&clean[0]->names, other))
+				continue;
+			measure(name, other, &before, &after);
+			has_other = true;
+			if (before + after > most_before + most_after) {
+				most_before = before;
+				most_after = after;
+			}
+		}
+	}
+	pattern = (struct name_pattern){pool_copy(&start->pool, name, most_before),
+	    pool_text(&start->pool, name + strlen(name) - most_after)};
+	for (size_t i = 0; i < start->n_patterns; i++) {
+		if (strcmp(start->patterns[i].before, pattern.before) == 0 &&
+		    strcmp(start->patterns[i].after, pattern.after) == 0)
+			return;
+	}
+	if (has_other)
+		*POOL_ADD(&start->pool, start->patterns, start->n_patterns) = pattern;
+}
+
+int drill_end_learn_names(struct drill_end *start, struct drill_end *const *clean, size_t n_clean,
+    struct pool *pool, const char ***patterns, size_t *n_patterns, struct error *err)
+{
+	const struct names *names = &clean[0]->names;
+	struct names *fixed = &start->fixed_names, texts = {NULL, 0};
+
+	*fixed = texts;
+	start->patterns = NULL;
+	start->n_patterns = 0;
+	for (size_t i = 0; i < names->count; i++) {
+		const char *name = names->items[i];
+		size_t holders = 1;
+
+		if (i > 0 && strcmp(name, names->items[i - 1]) == 0)
+			continue;
+		while (holders < n_clean && has_name(&clean[holders]->names, name))
+			holders++;
+		if (holders == n_clean)
+			*POOL_ADD(&start->pool, fixed->items, fixed->count) =
+			    pool_text(&start->pool, name);
+		else
+			add_pattern(start, clean, n_clean, name);
+	}
+	for (size_t i = 0; i < start->n_patterns; i++)
+		*POOL_ADD(pool, texts.items, texts.count) = pattern_text(pool, &start->patterns[i]);
+	array_sort(texts.items, texts.count, sizeof(*texts.items), compare_texts);
+	*patterns = texts.items;
+	*n_patterns = texts.count;
+	pool->failed |= start->pool.failed;
+	return pool_check(pool, err);
+}
