@@ -248,35 +248,49 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 
 /* Finding */
 
-/* The engine looks for labels and ids by itself; the rest is compared key by key. */
-#define CONDITIONS_MAX 2
+/* The engine looks for a label, an id and a class by itself; the rest is compared key by key. */
+#define CONDITIONS_MAX 3
 
 struct search {
 	struct key_condition conditions[CONDITIONS_MAX];
 	size_t count;
 	char label[KEY_LABEL_SIZE];
-	bool has_id;
+	bool has_id, has_class;
+	bool is_for_keys; /* false if no key has the class */
 };
 
-/* False: no key can have such a value. */
+static void add_class(struct search *search, const CK_ATTRIBUTE *wanted)
+{
+	CK_OBJECT_CLASS value = CK_UNAVAILABLE_INFORMATION;
+	enum key_class class = KEY_CLASS_SECRET;
+
+	if (wanted->ulValueLen == sizeof(value))
+		memcpy(&value, wanted->pValue, sizeof(value));
+	search->has_class = true;
+	search->is_for_keys = key_class_from_pkcs11(value, &class);
+	if (search->is_for_keys)
+		search->conditions[search->count++] = (struct key_condition){
+		    .attribute = ATTR_CLASS, .text = key_class_name(class), .number = class};
+}
+
+/* False: no object can have such a value. */
 static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
 {
-	struct key_condition *condition = &search->conditions[search->count];
-
 	if (wanted->type == CKA_LABEL && search->label[0] == '\0') {
 		if (wanted->ulValueLen >= sizeof(search->label))
 			return false;
 		if (wanted->ulValueLen == 0 || memchr(wanted->pValue, 0, wanted->ulValueLen))
 			return true;
 		memcpy(search->label, wanted->pValue, wanted->ulValueLen);
-		*condition = (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
-		search->count++;
+		search->conditions[search->count++] =
+		    (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
 	} else if (wanted->type == CKA_ID && wanted->ulValueLen > 0 && !search->has_id) {
 		/* The value is borrowed from the template. */
-		*condition = (struct key_condition){.attribute = ATTR_ID,
+		search->conditions[search->count++] = (struct key_condition){.attribute = ATTR_ID,
 		    .binary = {.data = wanted->pValue, .len = wanted->ulValueLen}};
 		search->has_id = true;
-		search->count++;
+	} else if (wanted->type == CKA_CLASS && !search->has_class) {
+		add_class(search, wanted);
 	}
 	return true;
 }
@@ -313,9 +327,10 @@ static void take(void *context, const struct key_view *key)
 		matches->session->found[matches->session->n_found++] = key->reference;
 }
 
-static struct result search_keys(struct session *session, const struct key_filter *filter,
-    const CK_ATTRIBUTE *template, CK_ULONG count)
+static struct result search_keys(
+    struct session *session, struct search *search, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
+	const struct key_filter *filter = &(struct key_filter){search->conditions, search->count};
 	struct matches matches = {template, count, session};
 	struct connection *connection = session_connection(session);
 	struct key_page page = {.keys = NULL};
@@ -326,6 +341,8 @@ static struct result search_keys(struct session *session, const struct key_filte
 	/* Certificates need no login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED && template_is_certificate(&(struct wanted){template, count})))
+		return RESULT_OK;
+	if (rc == 0 && !search->is_for_keys)
 		return RESULT_OK;
 	if (rc == 0 && count == filter->count) {
 		session->n_found = n_candidates;
@@ -363,61 +380,33 @@ static struct result search_certificates(
 	return RESULT_OK;
 }
 
-/* False if no key has this class. */
-static bool read_class(const CK_ATTRIBUTE *wanted, struct key_condition *condition)
-{
-	enum key_class class = KEY_CLASS_SECRET;
-	CK_OBJECT_CLASS value;
-
-	if (wanted->ulValueLen != sizeof(value))
-		return false;
-	memcpy(&value, wanted->pValue, sizeof(value));
-	if (value == CKO_PRIVATE_KEY || value == CKO_PUBLIC_KEY)
-		class = value == CKO_PRIVATE_KEY ? KEY_CLASS_PRIVATE : KEY_CLASS_PUBLIC;
-	else if (value != CKO_SECRET_KEY)
-		return false;
-	*condition = (struct key_condition){
-	    .attribute = ATTR_CLASS, .text = key_class_name(class), .number = class};
-	return true;
-}
-
 /*
  * Logs why a search has found nothing. The label or the id, with the class, says which key was
  * meant. Without those two, the class must be all that the template asks for.
  */
-static void explain_absence(const struct session *session, const struct search *search,
+static void explain_absence(const struct session *session, struct search *search,
     const CK_ATTRIBUTE *template, CK_ULONG count)
 {
-	struct key_condition conditions[3] = {search->conditions[0]};
-	struct key_filter filter = {conditions, search->count};
-	const CK_ATTRIBUTE *id = NULL, *class = NULL;
-	bool asks_more = false;
+	const bool is_named = search->label[0] != '\0' || search->has_id;
 
 	for (CK_ULONG i = 0; i < count; i++) {
 		const CK_ATTRIBUTE *wanted = &template[i];
 
-		if (wanted->type == CKA_ID)
-			id = wanted;
-		else if (wanted->type == CKA_CLASS)
-			class = wanted;
-		else if (wanted->type != CKA_TOKEN)
-			asks_more = true;
-		else if (wanted->ulValueLen > 0 && *(const CK_BBOOL *)wanted->pValue == CK_FALSE)
+		if (wanted->type == CKA_TOKEN) {
+			if (wanted->ulValueLen > 0 && *(const CK_BBOOL *)wanted->pValue == CK_FALSE)
+				return;
+		} else if (wanted->type != CKA_CLASS && !is_named) {
 			return;
+		}
 	}
-	if (id && id->ulValueLen > 0)
-		conditions[filter.count++] = (struct key_condition){
-		    .attribute = ATTR_ID, .binary = {.data = id->pValue, .len = id->ulValueLen}};
-	if ((filter.count == 0 && (asks_more || id)) ||
-	    (class && !read_class(class, &conditions[filter.count++])))
-		return;
-	(void)key_explain_absence(session_connection(session), &filter, NULL);
+	(void)key_explain_absence(session_connection(session),
+	    &(struct key_filter){search->conditions, search->count}, NULL);
 }
 
 struct result object_find_init(
     struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
-	struct search search = {.count = 0};
+	struct search search = {.is_for_keys = true};
 	bool is_possible = true;
 	struct result result = RESULT_OK;
 
@@ -432,13 +421,11 @@ struct result object_find_init(
 		is_possible = add(&search, &template[i]);
 	session->n_found = session->n_returned = 0;
 	if (is_possible)
-		result = search_keys(session,
-		    &(struct key_filter){.conditions = search.conditions, .count = search.count},
-		    template, count);
+		result = search_keys(session, &search, template, count);
 	if (is_possible && is_ok(result) && store_has(session) &&
 	    template_may_be_certificate(&(struct wanted){template, count}))
 		result = search_certificates(session, template, count);
-	if (is_possible && is_ok(result) && session->n_found == 0)
+	if (is_possible && search.is_for_keys && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
 	session->is_finding = true;
 	if (!is_ok(result))

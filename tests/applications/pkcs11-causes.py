@@ -64,7 +64,7 @@ class CauseTest(p.Pkcs11Case):
         # The user sees a key of this label, and a certificate is no key.
         self.assertEqual(causes({ck.LABEL: b"bobs", ck.KEY_TYPE: ck.AES}), [])
         self.assertEqual(causes({**named, ck.CLASS: CERTIFICATE}), [])
-        for template, label in (named, "bobs"), ({ck.ID: b"other"}, "other"):
+        for template, label in ({**named, ck.ID: b"bobs", ck.TOKEN: True}, "bobs"), ({ck.ID: b"other"}, "other"):
             [cause] = causes(template, times=50)
             self.assertIn(f"({label}) belongs to bob, and is not shared with alice", cause)
 
