@@ -248,11 +248,26 @@ int key_find(struct connection *connection, const struct key_filter *filter, uin
 	return found ? 0 : error_raise(err, ERR_MEMORY);
 }
 
+static bool names_session_key(const struct connection *connection, const struct key_filter *filter)
+{
+	if (filter->count != 1 || !filter->conditions->is_reference)
+		return false;
+	for (size_t i = 0; i < connection->n_links; i++) {
+		if (session_keys_get(
+			&connection->links[i].session.keys, filter->conditions->reference))
+			return true;
+	}
+	return false;
+}
+
 int key_get(struct connection *connection, const struct key_filter *filter, struct key_view *key,
     struct error *err)
 {
 	struct selected_key selected;
-	int rc = connection_begin_read(connection, err);
+	/* A session key is in this process, so it needs no snapshot. */
+	int rc = names_session_key(connection, filter)
+		     ? connection_begin_cached_read(connection, err)
+		     : connection_begin_read(connection, err);
 
 	if (rc)
 		return rc;
