@@ -116,7 +116,8 @@ class UndeclaredTest(unittest.TestCase):
 
 class SummaryTest(unittest.TestCase):
     def summary(self, *results):
-        lines = [json.dumps(dict(zip(("name", "result", "stdout", "duration"), result))) for result in results]
+        members = ("name", "result", "stdout", "duration")
+        lines = [json.dumps(each if isinstance(each, dict) else dict(zip(members, each))) for each in results]
         done = subprocess.run([sys.executable, HERE / "summary.py"], input="\n".join(lines), capture_output=True,
                               text=True, check=False)
         return done.returncode, done.stdout.splitlines()
@@ -131,6 +132,10 @@ class SummaryTest(unittest.TestCase):
                                 ("unit - localhsm:b", "SKIP", "no root\nProcessor time: 2.50 s\n", 3))
         self.assertEqual(["3.5 8.0 all tests", "3.5 8.0 suite unit", "1.0 5.0 suite long", "2.5 3.0 b", "1.0 5.0 a", "",
                           "Skipped: b: no root"], [" ".join(line.split()) for line in lines[1:-1]])
+
+    def test_each_part_has_its_minutes(self):
+        results = {"part": "gcc"}, ("a", "OK"), {"seconds": 90}, {"part": "static"}, {"seconds": 6}
+        self.assertEqual((0, ["Minutes: gcc 1.5, static 0.1", "1 passed, 0 failed, 0 skipped"]), self.summary(*results))
 
     def test_a_timeout_is_a_failure(self):
         self.assertEqual((1, ["Failed: a", "1 passed, 1 failed, 0 skipped"]),

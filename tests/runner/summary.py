@@ -6,8 +6,8 @@ the end of a log.
 usage: summary.py [TIMES [NOTE]] <RESULTS
 
 Each line of RESULTS is one result, as in Meson's testlog.json, or {"part": NAME} before the results of a part of
-scripts/test. The file TIMES gets the times of all tests; the summary has those of the slowest.
-NOTE precedes the totals.
+scripts/test, or {"seconds": N} after them. The file TIMES gets the times of all tests; the summary has those of the
+slowest. NOTE precedes the totals.
 """
 
 import collections
@@ -38,13 +38,16 @@ def result_of(logged):
 
 
 def read_parts(lines):
-    parts, part = collections.defaultdict(list), "all"
+    """The results of each part, and how long it took with its build."""
+    parts, seconds, part = collections.defaultdict(list), {}, "all"
     for logged in map(json.loads, lines):
         if "part" in logged:
             part = logged["part"]
+        elif "seconds" in logged:
+            seconds[part] = logged["seconds"]
         else:
             parts[part].append(result_of(logged))
-    return parts
+    return parts, seconds
 
 
 def time_rows(groups):
@@ -82,12 +85,17 @@ def failures(results):
             yield from ("    " + line[:200] for line in result.output.splitlines()[-FAILURE_LINES:])
 
 
+def minutes(seconds):
+    if seconds:
+        yield "Minutes: " + ", ".join(f"{part} {each / 60:.1f}" for part, each in seconds.items())
+
+
 def main(times_path=None, *note):
-    parts = read_parts(sys.stdin)
+    parts, seconds = read_parts(sys.stdin)
     results = [result for part in parts.values() for result in part]
     if times_path:
         pathlib.Path(times_path).write_text("\n".join(times(parts)), encoding="utf-8")
-    for line in (*times(parts, SLOWEST), *skips(results), *failures(results), *note):
+    for line in (*times(parts, SLOWEST), *skips(results), *failures(results), *minutes(seconds), *note):
         print(line)
     totals = collections.Counter(result.outcome for result in results)
     print(", ".join(f"{totals[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))
