@@ -107,18 +107,14 @@ static int check_region_is_free(
     struct store *store, const struct kms_key *replica, struct error *err)
 {
 	struct kms_key other;
-	char arn[KMS_ARN_SIZE];
 	bool found = false;
 	int rc = kms_key_get(store, replica->region, replica->id, &other, &found, err);
 
 	if (rc != 0 || !found)
 		return rc;
-	kms_arn(&other, arn);
 	kms_key_done(&other);
-	return error_raise_known(err, ERR_KMS_EXISTS,
-	    "%s already exists. You can create only one replica of each primary key in each AWS "
-	    "Region.",
-	    arn);
+	return error_raise_known(err, ERR_KMS_EXISTS, "%s",
+	    "You can create only one replica of each primary key in each AWS Region.");
 }
 
 int kms_replicate(struct store *store, const struct kms_key *primary, struct kms_key *replica,

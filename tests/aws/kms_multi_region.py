@@ -104,7 +104,9 @@ class ReplicaTest(RegionsTest):
         key = self.replicated(WEST)
         replicate, move = self.kms.replicate_key, self.kms.update_primary_region
         for region in (WEST, HOME):
-            self.refused("AlreadyExistsException", "only one replica", replicate, KeyId=key, ReplicaRegion=region)
+            with self.assertRaisesRegex(self.kms.exceptions.AlreadyExistsException,
+                                        "operation: You can create only one replica of each primary key"):
+                replicate(KeyId=key, ReplicaRegion=region)
         for region in ("us-gov-west-1", "no-where-1"):
             self.refused(UNSUPPORTED, "partition", replicate, KeyId=key, ReplicaRegion=region)
         self.refused("ValidationException", "at 'replicaRegion'", replicate, KeyId=key, ReplicaRegion="Tokyo")
