@@ -37,6 +37,8 @@ enum option {
 	OPT_KEY_USAGE,
 	OPT_HMAC_HASH,
 	OPT_FILTER,
+	OPT_LEAVE_KEY,
+	OPT_LEAVE_USER,
 	OPT_OUTPUT,
 	OPT_CHECK,
 	OPT_RUNBOOK,
@@ -107,6 +109,14 @@ static const struct option_spec options[] = {
 	.type = OPTION_LIST,
 	.help = "Selects keys as in key list: by key-reference=0x<HEX>, or by one or more "
 		"attr.<KEY_ATTRIBUTE>=<VALUE> that must all match"},
+    [OPT_LEAVE_KEY] = {.name = "leave-key",
+	.type = OPTION_LIST,
+	.metavar = "KEY",
+	.help = "References or labels of keys without which the migration is complete"},
+    [OPT_LEAVE_USER] = {.name = "leave-user",
+	.type = OPTION_LIST,
+	.metavar = "USERNAME",
+	.help = "Users without whom it is complete, such as an admin whom you make by hand"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
@@ -294,6 +304,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	int rc = read_filter(args, &filter, err);
 
 	request.filter = &filter;
+	request.left_keys = args_list(args, OPT_LEAVE_KEY, &request.n_left_keys);
+	request.left_users = args_list(args, OPT_LEAVE_USER, &request.n_left_users);
 	if (rc == 0 && args_has(args, OPT_LISTS))
 		rc = plan_from_lists(
 		    args_text(args, OPT_LISTS), &request, &app->host.ports, &lists, &plan, err);

@@ -71,6 +71,16 @@ enum route {
 const char *route_name(enum route route); /* "trusted-wrap" */
 bool route_moves(enum route route);
 
+/* Why a migration can be complete without a key or a user. */
+enum waiver {
+	WAIVER_NONE,
+	WAIVER_FILTER,
+	WAIVER_USER,  /* --leave-key or --leave-user, and verify's --allow-new-keys */
+	WAIVER_FINAL, /* it cannot go there */
+	WAIVERS
+};
+const char *waiver_name(enum waiver waiver); /* "filter"; NULL for none */
+
 enum destination_kind {
 	DESTINATION_CLONE,   /* these two exist */
 	DESTINATION_CLUSTER, /* no clone of the source */
@@ -87,6 +97,8 @@ struct plan_request {
 	const char *destination_id; /* NULL: a new cluster, or KMS */
 	const char *region;         /* of these two. NULL: the source's, and it may be in place */
 	const struct key_filter *filter;
+	const char *const *left_users, *const *left_keys; /* names; references or labels */
+	size_t n_left_users, n_left_keys;
 	const struct config *config; /* of the client host; may be NULL */
 	const struct lists *lists; /* if the estate was made of them only for this plan; or NULL */
 
@@ -116,7 +128,9 @@ struct plan_user {
 	bool mfa, quorum; /* what the user is registered for */
 	size_t decision;  /* index */
 	/* What the migration needs of the user. */
-	bool logs_in, approves;
+	bool logs_in, approves, needs_password;
+	bool is_waived, is_locked;
+	bool is_unlisted; /* so the plan may lack keys of the user */
 };
 
 #define PLAN_TAKEN_MAX 10
@@ -125,6 +139,7 @@ struct plan_key {
 	const struct key_record *record;
 	uint64_t copy;          /* the reference that it has on the other side; or 0 */
 	uint64_t possible_copy; /* the same, if the lists cannot tell whether it is this key */
+	enum waiver waiver;     /* by the filter or by the user */
 
 	/* Of keys that the filter selects: */
 	size_t decision;                  /* index */
@@ -152,6 +167,8 @@ enum note_kind {
 	NOTE_REMAINS, /* what check finds, also after the migration */
 	NOTE_SPLIT,   /* another way that leaves fewer keys behind */
 	NOTE_PRESENT,
+	NOTE_PASSWORDS,
+	NOTE_WAIVED,
 	NOTE_LOST,
 	NOTE_DOWNTIME,
 	NOTE_WAY_BACK,
@@ -196,6 +213,7 @@ struct plan_place {
 	size_t n_hsms;
 	unsigned quorum[QUORUM_VALUES]; /* of the services of an existing cluster */
 	bool is_twin;
+	int64_t listed_at; /* when its lists were saved; 0: unknown */
 	unsigned presumed; /* enum shown_fact: what the plan uses, and the lists do not show */
 	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */
 };
@@ -204,7 +222,7 @@ struct plan_place {
 
 struct plan {
 	struct pool pool;
-	int64_t date, listed_at; /* the second is of the source's lists; 0: unknown */
+	int64_t date;
 	struct plan_place source, destination;
 	enum destination_kind kind;
 	/* Where a rehearsal can make the new cluster. */
@@ -218,7 +236,7 @@ struct plan {
 
 	size_t gaps;       /* of the twins that it is about; 0: the plan is complete */
 	size_t total_keys; /* of the source, selected or not */
-	size_t by_route[ROUTES], n_moving;
+	size_t by_route[ROUTES], n_moving, n_waived;
 	size_t n_labels_taken;
 	bool needs_repair; /* it is in place, and the HSMs disagree */
 
@@ -249,7 +267,8 @@ void plan_done(struct plan *plan);
 bool plan_makes_cluster(const struct plan *plan);
 bool plan_has_cluster(const struct plan *plan); /* as its destination, beside the source */
 bool plan_changes_region(const struct plan *plan);
-/* Whether it is complete, needs no repair first, and moves every selected key. */
+/* Whether it is complete, needs no repair first, and moves every selected key that is not waived.
+ */
 bool plan_moves_all(const struct plan *plan);
 /* It has gaps, needs a repair, or its filter selects nothing, perhaps because of a typo. */
 bool plan_is_doubtful(const struct plan *plan);
@@ -257,8 +276,8 @@ bool plan_passes(const struct plan *plan); /* all keys move, without a doubt */
 
 /*
  * Plans from one consistent state of the estate. The caller calls plan_done, also on failure.
- * ERR_PLAN for a destination that cannot be made; ERR_LAB for an unknown region, and for a cluster
- * that does not exist, is not ACTIVE or has no HSM.
+ * ERR_PLAN for a destination that cannot be made, and for a waiver that names nothing; ERR_LAB for
+ * an unknown region, and for a cluster that does not exist, is not ACTIVE or has no HSM.
  */
 MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *request,
     struct plan *plan, struct error *err);

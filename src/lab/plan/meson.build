@@ -6,6 +6,7 @@ sources = files(
   'plan.c',
   'side.c',
   'users.c',
+  'waivers.c',
   'words.c',
   'keys/clashes.c',
   'keys/copies.c',

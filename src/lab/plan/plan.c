@@ -64,7 +64,8 @@ bool plan_is_unrelated(const struct plan *plan)
 
 bool plan_moves_all(const struct plan *plan)
 {
-	return plan->gaps == 0 && !plan->needs_repair && plan->n_moving == plan->n_keys;
+	return plan->gaps == 0 && !plan->needs_repair &&
+	       plan->n_moving + plan->n_waived == plan->n_keys;
 }
 
 bool plan_is_doubtful(const struct plan *plan)
@@ -145,6 +146,7 @@ static void count_routes(struct plan *plan)
 		decision->n_keys++;
 		plan->by_route[decision->route]++;
 		plan->n_moving += route_moves(decision->route);
+		plan->n_waived += plan->keys[i].waiver == WAIVER_USER;
 	}
 }
 
@@ -181,6 +183,10 @@ static int decide_all(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
+		rc = plan_waive_users(planner, err);
+	if (rc == 0)
+		rc = plan_find_left_keys(planner, err);
+	if (rc == 0)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
@@ -190,6 +196,7 @@ static int decide_all(struct planner *planner, struct error *err)
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
 	plan_write_verdict(planner);
+	plan_note_obligations(planner);
 	plan_write_summary(&summary, planner->plan);
 	planner->plan->summary = pool_take(&planner->plan->pool, &summary);
 	return pool_check(&planner->plan->pool, err);

@@ -58,6 +58,7 @@ struct planner {
 	bool rests_on_des3;     /* the verdict does, on GUESS_DES3_IN_FIPS */
 
 	bool *is_needed; /* for each user: a moving key names it */
+	bool *is_left;   /* for each key of the source: --leave-key names it */
 	int64_t new_users;
 	struct key_counts arrivals; /* keys that the destination will have more */
 	struct key_pairing copies;  /* of the keys of both sides, in their order */
@@ -151,6 +152,15 @@ typedef int plan_step_fn(struct candidate *candidate, struct error *err);
 /* Runs steps up to the one that decides. The list ends with NULL. */
 MUST_CHECK int plan_run_steps(
     struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
+
+/* waivers.c */
+
+/* After the routes of users, and before those of keys. ERR_PLAN if a word names nothing. */
+MUST_CHECK int plan_waive_users(struct planner *planner, struct error *err);
+MUST_CHECK int plan_find_left_keys(struct planner *planner, struct error *err);
+enum waiver plan_find_waiver(const struct candidate *candidate);
+/* The notes on what a complete migration needs, and what it does not. */
+void plan_note_obligations(struct planner *planner);
 
 /* keys/copies.c */
 

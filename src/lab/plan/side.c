@@ -234,7 +234,7 @@ int plan_open_sides(struct planner *planner, struct error *err)
 		    planner, request->destination_id, destination, &plan->destination, err);
 	if (rc == 0)
 		rc = read_side(planner, source, err);
-	plan->listed_at = source->cluster.lists.saved_at;
+	plan->source.listed_at = source->cluster.lists.saved_at;
 	plan->total_keys = source->cluster.n_keys;
 	if (rc != 0 || request->to_kms)
 		return rc;
@@ -243,5 +243,7 @@ int plan_open_sides(struct planner *planner, struct error *err)
 	plan->kind = inventory_are_clones(&source->cluster, &destination->cluster)
 			 ? DESTINATION_CLONE
 			 : DESTINATION_CLUSTER;
-	return read_side(planner, destination, err);
+	rc = read_side(planner, destination, err);
+	plan->destination.listed_at = destination->cluster.lists.saved_at;
+	return rc;
 }

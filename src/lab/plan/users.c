@@ -175,6 +175,8 @@ int plan_users(struct planner *planner, struct error *err)
 		*row = (struct plan_user){
 		    .role = user->row.role, .mfa = user->row.mfa, .quorum = user->row.quorum};
 		memcpy(row->name, user->row.name, sizeof(row->name));
+		row->is_locked = planner->source.cluster.users[i].is_locked;
+		row->is_unlisted = planner->source.cluster.users[i].is_unlisted;
 		rc = decide(planner, user, &row->decision, err);
 	}
 	list_destination_users(planner);

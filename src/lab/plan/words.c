@@ -13,6 +13,8 @@ const char *const plan_note_terms[NOTE_KINDS] = {
     [NOTE_REMAINS] = "Findings that remain",
     [NOTE_SPLIT] = "Better",
     [NOTE_PRESENT] = "Present",
+    [NOTE_PASSWORDS] = "Passwords",
+    [NOTE_WAIVED] = "Waived",
     [NOTE_LOST] = "Lost",
     [NOTE_DOWNTIME] = "Downtime",
     [NOTE_WAY_BACK] = "Way back",
@@ -42,7 +44,7 @@ const struct fact_name plan_fact_names[] = {
 void plan_write_summary(struct bytes *out, const struct plan *plan)
 {
 	const size_t undecided = plan->by_route[ROUTE_UNDECIDED];
-	const size_t never = plan->n_keys - plan->n_moving - undecided;
+	const size_t never = plan->n_keys - plan->n_moving - plan->n_waived - undecided;
 	const bool is_part = plan->n_keys < plan->total_keys;
 
 	if (plan->gaps > 0)
@@ -59,6 +61,9 @@ void plan_write_summary(struct bytes *out, const struct plan *plan)
 		    plural(plan->n_keys, "key", "keys"));
 	if (never > 0)
 		bytes_append_format(out, " %zu cannot.", never);
+	if (plan->n_waived > 0)
+		bytes_append_format(
+		    out, " %zu %s waived.", plan->n_waived, plural(plan->n_waived, "is", "are"));
 	if (undecided > 0)
 		bytes_append_format(
 		    out, " %zu %s undecided.", undecided, plural(undecided, "is", "are"));

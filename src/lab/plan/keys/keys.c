@@ -15,6 +15,28 @@ int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, stru
 	return rc;
 }
 
+static int step_waived(struct candidate *candidate, struct error *err UNUSED)
+{
+	if (candidate->row->waiver != WAIVER_USER)
+		return 0;
+	return DECIDE(candidate, ROUTE_STAYS, NULL,
+	    "The key is waived with --leave-key, so the run neither copies nor checks it.");
+}
+
+/* A key that cannot move any more may have moved before. */
+static void check_earlier_copy(struct candidate *candidate)
+{
+	const enum route route =
+	    candidate->planner->plan->decisions[candidate->row->decision].route;
+
+	if (candidate->row->waiver == WAIVER_NONE &&
+	    (route == ROUTE_ROTATE || route == ROUTE_STAYS) &&
+	    (candidate->copy == COPY_DIFFERENT || candidate->copy == COPY_UNFINISHED))
+		candidate->row->decision = plan_decide(candidate->planner, ROUTE_UNDECIDED, NULL,
+		    "The key cannot move, but the destination has a copy with other attributes, "
+		    "sharees or quorum values. Change or delete it there, or give --leave-key.");
+}
+
 static int step_consistent(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (!candidate->row->record->is_inconsistent)
@@ -142,11 +164,12 @@ static int decide_key(struct candidate *candidate, struct error *err)
 {
 	const bool to_kms = candidate->planner->plan->kind == DESTINATION_KMS;
 	plan_step_fn *const steps[] = {
-	    step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
+	    step_waived, step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
 	int rc = plan_run_steps(candidate, steps, err);
 
 	if (rc != 0)
 		return rc;
+	check_earlier_copy(candidate);
 	note_needs(candidate);
 	add_doubts(candidate);
 	check_label(candidate);
@@ -161,6 +184,7 @@ static void add_row(struct candidate *candidate)
 	candidate->row = candidate->is_selected ? &plan->keys[plan->n_keys++]
 						: &plan->other_keys.rows[plan->other_keys.count++];
 	candidate->row->record = &candidate->planner->source.cluster.keys[candidate->index];
+	candidate->row->waiver = plan_find_waiver(candidate);
 	plan_find_copy(candidate);
 }
 

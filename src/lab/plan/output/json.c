@@ -46,9 +46,10 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 
 #define EACH_SHAREE for (const char *const *name = record->sharees; *name; name++)
 
-#define QUORUM_AND_COPY_COLUMNS(IF, has_quorum)                                                    \
+#define QUORUM_AND_COPY_COLUMNS(X, IF, has_quorum)                                                 \
 	IF(has_quorum, NUMBER, "manage-quorum", record->manage_quorum)                             \
 	IF(has_quorum, NUMBER, "use-quorum", record->use_quorum)                                   \
+	X(NONEMPTY, "waiver", waiver_name(key->waiver))                                            \
 	IF(key->copy != 0, REFERENCE, "destination-reference", key->copy)                          \
 	IF(key->possible_copy != 0, REFERENCE, "may-be-same-as", key->possible_copy)
 
@@ -68,7 +69,7 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 	IF(key->private_key != 0, REFERENCE, "private-key", key->private_key)                      \
 	X(BY_HAND, "attributes", attribute_nodes, put_attributes(out, record))                     \
 	X(TEXTS, "sharees", EACH_SHAREE, *name)                                                    \
-	QUORUM_AND_COPY_COLUMNS(IF, key_knows(record, QUORUM_FACTS))                               \
+	QUORUM_AND_COPY_COLUMNS(X, IF, key_knows(record, QUORUM_FACTS))                            \
 	IF(key->n_label_taken_by > 0, TEXTS, "label-taken-by", EACH(key->n_label_taken_by),        \
 	    REFERENCE_TEXT(key->label_taken_by[i]))
 JSON_ROW(put_key, KEY_COLUMNS, const struct plan *plan, const struct plan_key *key,
@@ -77,13 +78,14 @@ JSON_ROW(put_key, KEY_COLUMNS, const struct plan *plan, const struct plan_key *k
 #define OTHER_KEY_COLUMNS(X, IF)                                                                   \
 	X(REFERENCE, "key-reference", record->reference)                                           \
 	X(TEXT, "label", record->label)                                                            \
+	IF(record->is_omitted &&key_is_described(record), BOOL, "unseen", true)                    \
 	IF(key_is_described(record), TEXT, "owner", record->owner)                                 \
 	IF(key_is_described(record), TEXT, "key-type", key_type_name(record->spec.type))           \
 	IF(key_is_described(record), TEXT, "class", key_class_name(record->class))                 \
 	IF(key_is_described(record), BY_HAND, "attributes", attribute_nodes,                       \
 	    put_attributes(out, record))                                                           \
 	IF(key_is_described(record), TEXTS, "sharees", EACH_SHAREE, *name)                         \
-	QUORUM_AND_COPY_COLUMNS(IF, key_is_described(record) && key_knows(record, QUORUM_FACTS))
+	QUORUM_AND_COPY_COLUMNS(X, IF, key_is_described(record) && key_knows(record, QUORUM_FACTS))
 JSON_ROW(
     put_other_key, OTHER_KEY_COLUMNS, const struct plan_key *key, const struct key_record *record)
 
@@ -92,7 +94,8 @@ JSON_ROW(
 
 #define OTHER_USER_COLUMNS(X, IF)                                                                  \
 	X(TEXT, "username", user->name)                                                            \
-	X(TEXT, "role", user_role_name(user->role))
+	X(TEXT, "role", user_role_name(user->role))                                                \
+	IF(user->is_waived, TEXT, "waiver", waiver_name(WAIVER_USER))
 JSON_ROW(put_other_user, OTHER_USER_COLUMNS, const struct plan_user *user)
 
 #define USER_COLUMNS(X, IF)                                                                        \
@@ -100,8 +103,11 @@ JSON_ROW(put_other_user, OTHER_USER_COLUMNS, const struct plan_user *user)
 	DECISION_COLUMNS(X, &plan->decisions[user->decision])                                      \
 	X(BOOL, "mfa", user->mfa)                                                                  \
 	X(BOOL, "quorum", user->quorum)                                                            \
+	X(BOOL, "needs-password", user->needs_password)                                            \
 	X(BOOL, "logs-in", user->logs_in)                                                          \
-	X(BOOL, "approves", user->approves)
+	X(BOOL, "approves", user->approves)                                                        \
+	X(BOOL, "locked-out", user->is_locked)                                                     \
+	X(BOOL, "unlisted", user->is_unlisted)
 JSON_ROW(put_user, USER_COLUMNS, const struct plan *plan, const struct plan_user *user)
 
 /* Places */
@@ -144,8 +150,8 @@ JSON_ROW(put_member, MEMBER_COLUMNS, const struct plan_member *member)
 	X(BOOL, "twin", place->is_twin)                                                            \
 	X(NONEMPTY, "certificate-sha256", place->certificate_sha256)                               \
 	IF(place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)                         \
-	IF(plan->listed_at != 0, TIME, "lists-date", plan->listed_at)
-JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan *plan, const struct plan_place *place)
+	IF(place->listed_at != 0, TIME, "lists-date", place->listed_at)
+JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan_place *place)
 
 #define DESTINATION_COLUMNS(X, IF)                                                                 \
 	X(TEXT, "kind", destination_kind_name(plan->kind))                                         \
@@ -165,6 +171,7 @@ JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan *plan, const struct plan_
 	IF(exists, BOOL, "twin", place->is_twin)                                                   \
 	IF(exists, NONEMPTY, "certificate-sha256", place->certificate_sha256)                      \
 	IF(exists && place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)               \
+	IF(exists && place->listed_at != 0, TIME, "lists-date", place->listed_at)                  \
 	IF(exists, LIST, "other-users", EACH(plan->n_destination_users), put_other_user,           \
 	    &plan->destination_users[i])                                                           \
 	IF(exists, LIST, OTHER_KEYS(plan->destination_keys))
@@ -201,6 +208,8 @@ static bool leaves_keys(const struct plan_decision *decision)
 	NOTES(X, "remains", NOTE_REMAINS)                                                          \
 	NOTES(X, "split", NOTE_SPLIT)                                                              \
 	NOTES(X, "present", NOTE_PRESENT)                                                          \
+	NOTES(X, "passwords", NOTE_PASSWORDS)                                                      \
+	NOTES(X, "waived", NOTE_WAIVED)                                                            \
 	NOTES(X, "lost", NOTE_LOST)                                                                \
 	NOTES(X, "downtime", NOTE_DOWNTIME)                                                        \
 	NOTES(X, "way-back", NOTE_WAY_BACK)                                                        \
@@ -246,7 +255,7 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 	X(TIME, "date", plan->date)                                                                \
 	X(BOOL, "complete", plan->gaps == 0)                                                       \
 	X(BOOL, "all-keys-move", plan_moves_all(plan))                                             \
-	X(OBJECT, "source", put_source, plan, &plan->source)                                       \
+	X(OBJECT, "source", put_source, &plan->source)                                             \
 	X(OBJECT, "destination", put_destination, plan, &plan->destination,                        \
 	    plan_makes_cluster(plan), plan_has_cluster(plan))                                      \
 	IF(plan->extra_hsm_zone[0] != '\0', OBJECT, "extra-hsm", put_extra_hsm,                    \

@@ -49,9 +49,9 @@ static void put_banner(struct page *page, const struct plan *plan)
 	    describe(&plan->source, from), destination_name(plan),
 	    describe(&plan->destination, to));
 	page_say(page, "Planned at %s", time_format(plan->date, TIME_RFC3339, date));
-	if (plan->listed_at != 0)
-		page_say(
-		    page, ", from lists of %s", time_format(plan->listed_at, TIME_RFC3339, date));
+	if (plan->source.listed_at != 0)
+		page_say(page, ", from lists of %s",
+		    time_format(plan->source.listed_at, TIME_RFC3339, date));
 	page_put(page, PAGE_PARAGRAPH, ".");
 	page_end_banner(page);
 }

@@ -1,0 +1,255 @@
+/* What the user leaves behind by choice, and whose passwords the rest needs. */
+#include "lab/plan/private.h"
+
+#include "base/array.h"
+#include "localhsm/api-kms.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* A word of --leave-key: a label, which may also be a reference. */
+struct key_name {
+	const char *text; /* first, for compare_texts */
+	bool is_used;
+};
+
+const char *waiver_name(enum waiver waiver)
+{
+	static const char *const names[WAIVERS] = {
+	    [WAIVER_FILTER] = "filter", [WAIVER_USER] = "user", [WAIVER_FINAL] = "final"};
+
+	return names[waiver];
+}
+
+static const struct inventory_user *find_user(const struct plan_side *side, const char *word)
+{
+	for (size_t i = 0; i < side->cluster.n_users; i++) {
+		if (strcasecmp(side->cluster.users[i].name, word) == 0)
+			return &side->cluster.users[i];
+	}
+	return NULL;
+}
+
+static bool is_left(const struct planner *planner, const char *name)
+{
+	for (size_t i = 0; i < planner->request->n_left_users; i++) {
+		if (strcasecmp(planner->request->left_users[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
+int plan_waive_users(struct planner *planner, struct error *err)
+{
+	struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < planner->request->n_left_users; i++) {
+		const char *word = planner->request->left_users[i];
+
+		if (!find_user(&planner->source, word) && !find_user(&planner->destination, word))
+			return error_raisef(err, ERR_PLAN,
+			    "--leave-user names '%s', and the plan has no such user. Plan without "
+			    "the option to see all users",
+			    word);
+	}
+	for (size_t i = 0; i < plan->n_destination_users; i++)
+		plan->destination_users[i].is_waived =
+		    is_left(planner, plan->destination_users[i].name);
+	for (struct plan_user *user = plan->users; user < plan->users + plan->n_users; user++) {
+		const enum route route = plan->decisions[user->decision].route;
+
+		user->is_waived = is_left(planner, user->name);
+		if (user->is_waived &&
+		    (route == ROUTE_CREATE || route == ROUTE_REPLICATE || route == ROUTE_UNDECIDED))
+			user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
+			    "The user is waived with --leave-user, so the run does not make it. "
+			    "Its "
+			    "keys, and those that it shares, need --leave-key.");
+	}
+	return 0;
+}
+
+static const char *spell_name(struct pool *pool, const char *word)
+{
+	const size_t digits = strlen(word) - (strncmp(word, "0x", 2) == 0 ? 2 : 0);
+	char text[KEY_REFERENCE_SIZE];
+
+	if (digits == strlen(word) || digits == 0 || digits > 2 * sizeof(uint64_t) ||
+	    strspn(word + 2, "0123456789abcdefABCDEF") != digits)
+		return word;
+	return pool_text(pool, key_reference_text(strtoull(word, NULL, 16), text));
+}
+
+/* Marks each word with that text as used. */
+static bool use_name(struct key_name *names, size_t count, const char *text)
+{
+	size_t at = array_lower_bound(&text, names, count, sizeof(*names), compare_texts);
+	const size_t first = at;
+
+	for (; at < count && strcmp(names[at].text, text) == 0; at++)
+		names[at].is_used = true;
+	return at > first;
+}
+
+int plan_find_left_keys(struct planner *planner, struct error *err)
+{
+	const struct inventory *source = &planner->source.cluster;
+	const size_t count = planner->request->n_left_keys,
+		     n_keys = source->n_keys + source->n_omitted;
+	struct pool *pool = &planner->scratch;
+	struct key_name *names = pool_array(pool, count, sizeof(*names));
+	char text[KEY_REFERENCE_SIZE];
+
+	planner->is_left = pool_array(pool, n_keys, sizeof(*planner->is_left));
+	if (!names || !planner->is_left)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < count; i++)
+		names[i].text = spell_name(pool, planner->request->left_keys[i]);
+	array_sort(names, count, sizeof(*names), compare_texts);
+	for (size_t i = 0; count > 0 && i < n_keys; i++) {
+		const struct key_record *key = &source->keys[i];
+		const bool by_label =
+		    key->label[0] != '\0' && use_name(names, count, spell_name(pool, key->label));
+
+		planner->is_left[i] =
+		    use_name(names, count, key_reference_text(key->reference, text)) || by_label;
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (!names[i].is_used)
+			return error_raisef(err, ERR_PLAN,
+			    "--leave-key names '%s', and the source has no key with that reference "
+			    "or label. Plan without the option to see all keys",
+			    names[i].text);
+	}
+	return pool_check(pool, err);
+}
+
+/* Whether a condition fails by what the lists show of the key. */
+static bool is_filtered_out(const struct key_filter *filter, const struct key_record *key)
+{
+	struct error failure = ERROR_INIT;
+	struct key_view view = {0};
+	bool is_out = false;
+
+	if (filter->count > 0 && key_record_view(key, &view, &failure) == 0) {
+		for (size_t i = 0; i < filter->count && !is_out; i++) {
+			struct key_condition *condition = &filter->conditions[i];
+
+			is_out =
+			    (condition->is_reference ||
+				key_knows(key, FACT(condition->attribute))) &&
+			    !key_filter_matches(&(const struct key_filter){condition, 1}, &view);
+		}
+	}
+	key_view_done(&view);
+	return is_out;
+}
+
+enum waiver plan_find_waiver(const struct candidate *candidate)
+{
+	const struct key_record *key = candidate->row->record;
+
+	if (candidate->planner->is_left[candidate->index])
+		return WAIVER_USER;
+	if (candidate->is_selected ||
+	    (key->is_omitted && !is_filtered_out(candidate->planner->request->filter, key)))
+		return WAIVER_NONE;
+	return WAIVER_FILTER;
+}
+
+/* The verdict */
+
+static void note_waivers(struct planner *planner)
+{
+	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_users + plan->n_destination_users; i++) {
+		const struct plan_user *user = i < plan->n_users
+						   ? &plan->users[i]
+						   : &plan->destination_users[i - plan->n_users];
+
+		if (user->is_waived)
+			name_list_add(&users, user->name);
+	}
+	for (size_t i = 0; i < plan->n_keys + plan->other_keys.count; i++) {
+		const struct plan_key *key =
+		    i < plan->n_keys ? &plan->keys[i] : &plan->other_keys.rows[i - plan->n_keys];
+
+		if (key->waiver == WAIVER_USER)
+			name_list_add_key(&keys, key);
+	}
+	if (users.count > 0)
+		plan_note(planner, NOTE_WAIVED, "The migration can be complete without %zu %s: %s.",
+		    COUNTED(users.count, "user"), name_list_text(&users));
+	if (keys.count > 0)
+		plan_note(planner, NOTE_WAIVED, "The migration can be complete without %zu %s: %s.",
+		    COUNTED(keys.count, "key"), name_list_text(&keys));
+}
+
+static void note_unseen_keys(struct planner *planner)
+{
+	struct name_list keys = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; plan->kind == DESTINATION_CLONE && i < plan->other_keys.count; i++) {
+		const struct plan_key *key = &plan->other_keys.rows[i];
+
+		if (key->waiver == WAIVER_NONE && key->copy == 0 && key->possible_copy == 0)
+			name_list_add_key(&keys, key);
+	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "Have an admin copy %zu %s (%s) with key replicate. The clone lacks them, and "
+		    "the lists show too little of them for the run, as of the keys of a key store.",
+		    COUNTED(keys.count, "key"), name_list_text(&keys));
+}
+
+/* Without the list of each crypto user, nothing shows that no key is missing. */
+static bool lists_keys(const struct plan_user *user)
+{
+	return user->role == ROLE_CRYPTO_USER && !user->is_waived &&
+	       strcmp(user->name, KMS_USER) != 0;
+}
+
+static void note_passwords(struct planner *planner)
+{
+	struct name_list listers = NAME_LIST_INIT, theirs = listers, admins = listers;
+	struct plan *plan = planner->plan;
+	const bool is_new = plan->kind == DESTINATION_NEW_CLUSTER;
+
+	for (struct plan_user *user = plan->users; user < plan->users + plan->n_users; user++) {
+		const enum route route = plan->decisions[user->decision].route;
+
+		user->needs_password = lists_keys(user) || route == ROUTE_CREATE;
+		if (user->needs_password)
+			name_list_add(lists_keys(user) ? &listers : &admins, user->name);
+		/* Activating a new cluster sets the password of its first admin. */
+		user->needs_password |= route == ROUTE_EXISTS && is_new;
+	}
+	for (size_t i = 0; i < plan->n_destination_users; i++) {
+		if (lists_keys(&plan->destination_users[i]))
+			name_list_add(&theirs, plan->destination_users[i].name);
+	}
+	plan_note(planner, NOTE_PASSWORDS, "A complete migration needs those of %s%s%s.",
+	    is_new ? "the user admin" : "an admin",
+	    listers.count > 0 ? ", and of each crypto user: " : "", name_list_text(&listers));
+	if (admins.count > 0)
+		plan_note(planner, NOTE_PASSWORDS,
+		    "The run also needs one for each admin that it makes: %s. --leave-user "
+		    "waives a user whom you make by hand.",
+		    name_list_text(&admins));
+	if (theirs.count > 0)
+		plan_note(planner, NOTE_PASSWORDS,
+		    "The lists of the destination need those of its own crypto users: %s. "
+		    "--leave-user waives that.",
+		    name_list_text(&theirs));
+}
+
+void plan_note_obligations(struct planner *planner)
+{
+	note_unseen_keys(planner);
+	note_waivers(planner);
+	note_passwords(planner);
+}
