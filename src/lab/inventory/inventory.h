@@ -67,6 +67,7 @@ struct inventory_lists {
 	bool is_inactive;           /* the control plane shows another state than ACTIVE */
 	bool relies_on_admin;       /* for the keys of a user without a list */
 	const char *only_unlisted;  /* the crypto user without a list, if there is one; or "" */
+	bool has_admin_list;        /* of keys, which shows those of all users by reference */
 };
 
 struct inventory {

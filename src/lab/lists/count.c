@@ -309,6 +309,8 @@ static void take_listed_by(struct census *census)
 
 		if (user)
 			census->users[user - cluster->users].is_listed = true;
+		if (user && user->role == ROLE_ADMIN)
+			cluster->evidence->has_admin_list = true;
 	}
 }
 
@@ -373,7 +375,7 @@ void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 
 	if (!users || !admin_saw)
 		return;
-	census.has_admin_list = has_admin_list(cluster);
+	cluster->evidence->has_admin_list = census.has_admin_list = has_admin_list(cluster);
 	count_visible(&census);
 	take_listed_by(&census);
 	for (size_t i = 0; i < cluster->evidence->n_pages; i++)

@@ -20,6 +20,7 @@ struct lists_evidence {
 	const char **listed_by; /* users whose keys are known to be all there */
 	size_t n_listed_by;
 	bool relies_on_admin; /* for the keys of a user without a list */
+	bool has_admin_list;  /* of keys */
 	const char **serials; /* of HSMs */
 	size_t n_serials;
 	const char **folders; /* taken for this cluster without having its id */

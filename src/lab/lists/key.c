@@ -214,11 +214,16 @@ static refusal read_key(struct lists *lists, const struct json *object, struct l
 	return kind ? kind : words;
 }
 
+/*
+ * A label or a username can be that word. Where the HSMs disagree about a label, a list looks the
+ * same, and only a search by that label tells.
+ */
 /* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
 static bool is_inconsistent(const struct json *value)
 {
 	for (const struct json *at = json_first(value); at; at = json_next(at)) {
-		if (is_inconsistent(at))
+		if (is_inconsistent(at) && at != json_member(value, "label") &&
+		    at != json_member(value, "username"))
 			return true;
 	}
 	return json_string(value) && strcmp(json_string(value), inconsistent) == 0;

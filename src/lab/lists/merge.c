@@ -96,6 +96,10 @@ static bool check_key(
 		    "those of other clusters");
 	if (key->is_inconsistent)
 		lists_note(lists, cluster, name, "HSMs disagree about it; here they all have it");
+	else if (strcmp(key->view.label, "inconsistent") == 0)
+		lists_note(lists, cluster, name,
+		    "its label is taken to be 'inconsistent'. If 'key list --filter "
+		    "attr.label=inconsistent' does not find it, the HSMs disagree about its label");
 	return true;
 }
 
