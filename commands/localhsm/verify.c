@@ -8,7 +8,14 @@
 #include "commands/localhsm/output.h"
 #include "localhsm/host.h"
 
-enum option { OPT_PLAN, OPT_LISTS, OPT_RESULTS, OPT_DESTINATION_CLUSTER_ID, OPT_OUTPUT };
+enum option {
+	OPT_PLAN,
+	OPT_LISTS,
+	OPT_RESULTS,
+	OPT_DESTINATION_CLUSTER_ID,
+	OPT_ALLOW_NEW_KEYS,
+	OPT_OUTPUT
+};
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
@@ -33,6 +40,9 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "the one that the run made",
 	.help = "If the plan has a new cluster: its id or name"},
+    [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
+	.type = OPTION_FLAG,
+	.help = "Waive the keys and users of the source that are newer than the plan"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -51,6 +61,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	    .lists = args_text(args, OPT_LISTS),
 	    .results = args_text(args, OPT_RESULTS),
 	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
+	    .allows_new_keys = args_has(args, OPT_ALLOW_NEW_KEYS),
 	};
 	struct verification *verification = NULL;
 	struct output output;
@@ -92,9 +103,12 @@ const struct command command_verify = {
 	"if the lists show nothing of its material, as of generic secrets and the keys of "
 	"kmsuser: the answer then has what the run's CSV claims. The other results are differs, "
 	"missing, and extra for a key that the plan lacks.\n\n"
-	"The exit status is 1 if a planned key or user is missing or differs, if a transport key "
-	"is left, or if the lists are incomplete, older than the plan or of other clusters. Keys "
-	"that are unproved or extra, and what the plan leaves behind or lists as lost, give 0.",
+	"The migration is complete if every key and user of the source is on the destination as "
+	"planned, or is waived: by the filter, because it cannot move, by --leave-key or "
+	"--leave-user of plan, or by --allow-new-keys. Otherwise the exit status is 1. That "
+	"includes a key that the plan left undecided or could not see, a label that finds more "
+	"keys than on the source, a transport key that is left, and lists that are incomplete, "
+	"older than those of the plan or of other clusters.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

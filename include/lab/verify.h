@@ -22,6 +22,7 @@ struct verify_request {
 	const char *lists;          /* of a directory with the lists of both sides */
 	const char *results;        /* of the run's CSV; NULL: it is looked for beside the plan */
 	const char *destination_id; /* NULL: the plan, the run or the lists name it */
+	bool allows_new_keys;       /* and users: those that the plan lacks are waived */
 	int64_t now;
 };
 

@@ -33,6 +33,39 @@ const char *verify_topic_name(enum topic topic)
 	return topics[topic];
 }
 
+/* NULL for a row that is no obligation. */
+static const char *end_name(enum end end)
+{
+	static const char *const names[ENDS] = {
+	    [END_GAP] = "gap",
+	    [END_FAILED] = "failed",
+	    [END_MET] = "met",
+	    [END_MET_BY_RUN] = "met",
+	    [END_LIMIT] = "limit",
+	    [END_WAIVED] = "waived",
+	};
+
+	return names[end];
+}
+
+#define ENDS_COLUMNS(X, IF)                                                                        \
+	X(NUMBER, "proved-by-lists", ends[END_MET])                                                \
+	X(NUMBER, "proved-by-run", ends[END_MET_BY_RUN])                                           \
+	X(NUMBER, "not-proved", ends[END_LIMIT])                                                   \
+	X(NUMBER, "waived", ends[END_WAIVED])                                                      \
+	X(NUMBER, "failed", ends[END_FAILED])                                                      \
+	X(NUMBER, "gaps", ends[END_GAP])
+JSON_ROW(put_ends, ENDS_COLUMNS, const size_t *ends)
+
+#define COUNTS_COLUMNS(X, IF)                                                                      \
+	X(OBJECT, "keys", put_ends, verification->key_ends)                                        \
+	X(OBJECT, "users", put_ends, verification->user_ends)
+JSON_ROW(put_counts, COUNTS_COLUMNS, const struct verification *verification)
+
+#define END_COLUMNS(X)                                                                             \
+	X(NONEMPTY, "end", end_name(row->end))                                                     \
+	X(NONEMPTY, "waiver", waiver_name(row->waiver))
+
 #define INPUT_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "path", input->path)                                                               \
 	X(TEXT, "sha256", input->sha256)                                                           \
@@ -76,7 +109,8 @@ JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
 	IF(row->route, TEXT, "route", row->route)                                                  \
 	X(TEXT, "result", verify_result_name(row->result))                                         \
 	X(BOOL, "planned", row->is_planned)                                                        \
-	X(BOOL, "fails", row->fails)
+	X(BOOL, "fails", row_fails(row))                                                           \
+	END_COLUMNS(X)
 
 #define DETAIL_COLUMNS(IF)                                                                         \
 	IF(row->detail, TEXT, "detail", row->detail)                                               \
@@ -89,6 +123,7 @@ JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
 	X(TEXT, "new-reference", row->new_reference)                                               \
 	X(TEXT, "owner", row->owner ? row->owner : "")                                             \
 	RESULT_COLUMNS(X, IF)                                                                      \
+	X(NONEMPTY, "reason", row->reason)                                                         \
 	IF(row->proof, TEXT, "proof", row->proof)                                                  \
 	DETAIL_COLUMNS(IF)                                                                         \
 	IF(row->claim && row->result != RESULT_SAME, OBJECT, "claim", put_claim, row->claim)
@@ -99,7 +134,8 @@ JSON_ROW(put_key, KEY_COLUMNS, const struct row *row)
 	X(TEXT, "old-reference", row->old_reference)                                               \
 	X(TEXT, "owner", row->owner ? row->owner : "")                                             \
 	IF(row->route, TEXT, "route", row->route)                                                  \
-	X(TEXT, "reason", row->detail)
+	X(TEXT, "reason", row->detail)                                                             \
+	END_COLUMNS(X)
 JSON_ROW(put_left_key, LEFT_KEY_COLUMNS, const struct row *row)
 
 #define USER_COLUMNS(X, IF)                                                                        \
@@ -117,6 +153,7 @@ JSON_ROW(put_user, USER_COLUMNS, const struct row *row)
 	X(OBJECT, "source", put_side, &verification->source, NULL)                                 \
 	X(OBJECT, "destination", put_side, &verification->destination,                             \
 	    destination_kind_name(verification->plan.kind))                                        \
+	X(OBJECT, "counts", put_counts, verification)                                              \
 	X(OBJECT, "inputs", put_inputs, verification)                                              \
 	X(LIST, "findings", EACH(verification->n_findings), put_finding,                           \
 	    &verification->findings[i])                                                            \

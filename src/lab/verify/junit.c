@@ -8,7 +8,7 @@ static void add_row(struct junit *junit, const struct row *row)
 	bytes_append_text(
 	    &junit->message, row->result == RESULT_SAME ? "" : verify_result_name(row->result));
 	verify_append_outcome(row, &junit->detail);
-	if (row->fails)
+	if (row_fails(row))
 		junit_add(junit, JUNIT_FAILED);
 	else
 		junit_add(junit, row->result == RESULT_SAME ? JUNIT_PASSED : JUNIT_SKIPPED);
@@ -48,6 +48,8 @@ void verify_write_junit(struct bytes *out, const struct verification *verificati
 	}
 	junit_suite(&junit, "left-behind");
 	for (size_t i = 0; i < verification->left.count; i++) {
+		if (row_fails(&verification->left.at[i]))
+			continue;
 		name_key(&junit, &verification->left.at[i]);
 		bytes_append_text(&junit.message, verification->left.at[i].detail);
 		junit_add(&junit, JUNIT_SKIPPED);

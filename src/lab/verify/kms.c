@@ -181,6 +181,7 @@ void verify_add_extra_kms_keys(struct verification *verification)
 				.old_reference = "",
 				.new_reference = key->arn,
 				.result = RESULT_EXTRA,
+				.end = END_NONE,
 				.detail = "KMS has this key, and the plan does not put it there."});
 	}
 }

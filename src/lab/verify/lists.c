@@ -124,10 +124,37 @@ static bool ends_sentence(const char *text)
 	return text[0] != '\0' && text[strlen(text) - 1] == '.';
 }
 
+/* Whether the migration can be complete without the key list of that user. */
+static bool is_excused(const struct migration_plan *plan, const char *name)
+{
+	const struct planned_user *user = verify_find_user(plan, name);
+
+	for (size_t i = 0; i < plan->n_foreign_users; i++) {
+		if (plan->foreign_users[i].is_waived &&
+		    strcmp(plan->foreign_users[i].name, name) == 0)
+			return true;
+	}
+	return user ? user->is_waived : is_in_place(plan) && name[0] != '\0';
+}
+
+/* Only an admin sees which keys a connected key store has. */
+static void check_key_store(struct verification *verification, const struct verify_side *side)
+{
+	const struct inventory_user *user =
+	    side->cluster ? inventory_user(side->cluster, KMS_USER) : NULL;
+
+	if (user && user->is_unlisted && !side->cluster->lists.has_admin_list &&
+	    (is_clone(&verification->plan) || is_in_place(&verification->plan)))
+		verify_fail(verification, TOPIC_LISTS,
+		    "No list of the %s has the keys of " KMS_USER
+		    ". Run collect again, with a line for an admin.",
+		    side->name);
+}
+
 static void report_gaps(struct verification *verification)
 {
 	struct verify_side *destination = &verification->destination;
-	bool lacks_kms_user = false;
+	bool lacks_kms_user = false, lacks_other_user = false;
 
 	for (size_t i = 0; i < verification->listed.n_notes; i++) {
 		const struct lists_note *note = &verification->listed.notes[i];
@@ -140,6 +167,10 @@ static void report_gaps(struct verification *verification)
 			continue;
 		if (strcmp(note->keys_of, KMS_USER) == 0) {
 			lacks_kms_user = true;
+			continue;
+		}
+		if (is_excused(&verification->plan, note->keys_of)) {
+			lacks_other_user = true;
 			continue;
 		}
 		destination->has_gaps = destination->has_gaps || side != &verification->source;
@@ -155,22 +186,29 @@ static void report_gaps(struct verification *verification)
 		verify_unchecked(verification,
 		    "The keys of " KMS_USER
 		    ", beyond the references and labels that an admin sees.");
+	if (lacks_other_user)
+		verify_unchecked(verification,
+		    "The keys of users without a list, whom the plan waives or does not have.");
 }
 
 /*
- * A plan has the time of its estate, whose clock a rehearsal advances beyond the machine's. The
- * time of the file cannot stand in, because that may be a copy. 0 if it is unknown.
+ * The time of what the plan knows: that of its own lists, or else of its estate, whose clock a
+ * rehearsal advances beyond the machine's. The time of the file cannot stand in, because that may
+ * be a copy. 0 if it is unknown.
  */
-static int64_t time_of_plan(const struct verification *verification)
+static int64_t time_of_plan(const struct verification *verification, const struct verify_side *side)
 {
 	const int64_t date = verification->plan_file.date, saved = verification->plan.saved_at;
 
+	if (side->listed_at > 0)
+		return side->listed_at;
 	return saved > 0 && saved + USEC_PER_SEC < date ? 0 : date;
 }
 
 static void check_age(struct verification *verification, const struct verify_side *side)
 {
-	const int64_t planned = time_of_plan(verification), dated = side->cluster->lists.saved_at;
+	const int64_t planned = time_of_plan(verification, side),
+		      dated = side->cluster->lists.saved_at;
 	/* Copying makes a file younger, so its time can only show that it is too old. */
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];
@@ -179,8 +217,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists of the %s are of %s, and older than the plan. Run collect again.",
-		    side->name, time_format(listed, TIME_RFC3339, then));
+		    "The lists of the %s are of %s, and older than the plan%s. Run collect again.",
+		    side->name, time_format(listed, TIME_RFC3339, then),
+		    side->listed_at > 0 ? "'s own lists" : "");
 	else if (dated == 0 || planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
@@ -213,6 +252,7 @@ static void check_side(struct verification *verification, const struct verify_si
 	if (side->cluster) {
 		check_age(verification, side);
 		check_reach(verification, side);
+		check_key_store(verification, side);
 		if (side->cluster->lists.relies_on_admin)
 			verify_unchecked(
 			    verification, pool_format(&verification->pool,

@@ -6,6 +6,7 @@ sources = files(
   'junit.c',
   'keys.c',
   'kms.c',
+  'labels.c',
   'lists.c',
   'page.c',
   'pair.c',
@@ -13,6 +14,7 @@ sources = files(
   'record.c',
   'results.c',
   'store.c',
+  'unplanned.c',
   'users.c',
   'verify.c',
 )

@@ -86,6 +86,10 @@ static void say_outcome(struct page *page, const struct row *row)
 		begin_sentence(page);
 		page_say(page, "%s", row->detail);
 	}
+	if (row->reason) {
+		begin_sentence(page);
+		say_foreign(page, row->reason);
+	}
 	if (row->claim && (row->result == RESULT_UNPROVED || row->result == RESULT_MISSING) &&
 	    row->is_planned)
 		say_claim(page, row);
@@ -125,6 +129,15 @@ static void put_banner(struct page *page, const struct verification *verificatio
 	page_end_banner(page);
 }
 
+static const char *failure_words(const struct row *row)
+{
+	if (row->result == RESULT_DIFFERS)
+		return "differs:";
+	if (row->result == RESULT_UNPROVED && row->is_planned)
+		return "lacks evidence.";
+	return row->result == RESULT_MISSING ? "is missing." : "is not settled.";
+}
+
 static void put_failing_rows(struct page *page, const struct rows *rows, const char *noun)
 {
 	size_t count = 0;
@@ -132,12 +145,12 @@ static void put_failing_rows(struct page *page, const struct rows *rows, const c
 	for (size_t i = 0; i < rows->count; i++) {
 		const struct row *row = &rows->at[i];
 
-		if (!row->fails || !row->is_planned || count++ >= ROWS_MAX)
+		if (!row_fails(row) || row->has_finding || count++ >= ROWS_MAX)
 			continue;
 		page_say(page, "%s %s%s", noun, row->old_reference ? row->old_reference : "",
 		    row->old_reference && *row->name != '\0' ? " " : "");
 		page_quote(page, row->name);
-		page_say(page, row->result == RESULT_MISSING ? " is missing." : " differs:");
+		page_say(page, " %s", failure_words(row));
 		say_outcome(page, row);
 		page_end_block(page, PAGE_ITEM);
 	}

@@ -92,7 +92,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 	}
 }
 
-/* Neither a transport key nor the copy of a key that does not move can stand for a key that does.
+/*
+ * Neither a transport key nor the copy of a key that does not move can stand for a key that does.
+ * Such a copy is still judged, unless the user has waived its key.
  */
 static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -101,9 +103,14 @@ static void leave_out(const struct verification *verification, struct key_pairin
 	for (size_t i = 0; i < pairing->n_originals; i++) {
 		const struct planned_key *key = &verification->plan.keys[i];
 		struct key_slot *copy = find_free(side, pairing, key->earlier_copy);
+		const enum key_match match =
+		    copy ? key_same_material(&key->wanted, copy->key, NULL) : MATCH_DIFFERENT;
 
-		if (copy && !key->must_arrive &&
-		    key_same_material(&key->wanted, copy->key, NULL) != MATCH_DIFFERENT)
+		if (key->must_arrive || match == MATCH_DIFFERENT || pairing->originals[i].partner)
+			continue;
+		if (key->route < ROUTES && key->waiver != WAIVER_USER && !key->may_be_other)
+			key_pair(&pairing->originals[i], copy);
+		else
 			copy->key = NULL;
 	}
 	for (size_t i = 0; i < side->n_keys; i++) {
@@ -144,7 +151,10 @@ bool verify_keeps_reference(const struct migration_plan *plan, const struct plan
 {
 	if (route_moves(key->route))
 		return route_copies(key->route);
-	return plan->kind == DESTINATION_IN_PLACE || is_clone(plan);
+	/* A key can also have been wrapped into a clone. */
+	if (key->earlier_copy != 0 && key->earlier_copy != key->facts.reference && !key->is_unseen)
+		return false;
+	return is_in_place(plan) || is_clone(plan);
 }
 
 bool verify_was_there(const struct verification *verification, const struct key_record *key)

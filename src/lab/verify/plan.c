@@ -85,6 +85,22 @@ static bool take_route(const struct json *value, void *place)
 	return route < ROUTES;
 }
 
+static bool take_waiver(const struct json *value, void *place)
+{
+	for (enum waiver waiver = WAIVER_FILTER; waiver <= WAIVER_USER; waiver++) {
+		*(enum waiver *)place = waiver;
+		if (strcmp(waiver_name(waiver), json_string(value)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool take_user_waiver(const struct json *value, void *place)
+{
+	*(bool *)place = strcmp(json_string(value), waiver_name(WAIVER_USER)) == 0;
+	return *(bool *)place;
+}
+
 static bool take_kind(const struct json *value, void *place)
 {
 	for (enum destination_kind kind = 0; kind <= DESTINATION_KMS; kind++) {
@@ -108,6 +124,8 @@ struct planned_entry {
 	uint64_t reference, private_key, earlier_copy, manage_quorum, use_quorum;
 	char owner[USERNAME_MAX + 1];
 	enum route route;
+	enum waiver waiver;
+	bool is_unseen;
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	const struct json *attributes, *sharees;
 };
@@ -119,6 +137,8 @@ static const struct json_field key_fields[] = {
     {"owner", JSON_STRING, 0, IN_KEY(owner), .take = take_username},
     {"destination-reference", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
     {"may-be-same-as", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
+    {"waiver", JSON_STRING, 0, IN_KEY(waiver), .take = take_waiver},
+    {"unseen", JSON_BOOL, 0, IN_KEY(is_unseen)},
     {"attributes", JSON_OBJECT, 0, IN_KEY(attributes)},
     {"sharees", JSON_ARRAY, 0, IN_KEY(sharees), .max = HSM_USERS_MAX},
     {"manage-quorum", JSON_NUMBER, 0, IN_KEY(manage_quorum)},
@@ -199,8 +219,15 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 	if (rc != 0)
 		return rc;
 	key->route = entry.route;
+	key->waiver = entry.waiver;
+	/* Earlier versions do not say why a key has no route. */
+	key->is_unseen = !has_route && (entry.is_unseen ||
+					   (!plan->is_complete && !key_is_described(&key->facts)));
+	if (!has_route && !key->is_unseen && key->waiver == WAIVER_NONE)
+		key->waiver = WAIVER_FILTER;
 	key->private_key = entry.private_key;
 	key->earlier_copy = entry.earlier_copy;
+	key->may_be_other = json_member(object, "may-be-same-as") != NULL;
 	key->reason = route_moves(entry.route) ? NULL : copy(reading, entry.reason);
 	key->new_label = copy(reading, entry.new_label);
 	key->kms_spec = copy(reading, entry.kms_spec);
@@ -256,6 +283,14 @@ static const struct json_field user_fields[] = {
     {"route", JSON_STRING, JSON_REQUIRED, IN_USER(route), .take = take_route},
     {"mfa", JSON_BOOL, JSON_REQUIRED, IN_USER(mfa)},
     {"quorum", JSON_BOOL, JSON_REQUIRED, IN_USER(quorum)},
+    {"waiver", JSON_STRING, 0, IN_USER(is_waived), .take = take_user_waiver},
+    {"unlisted", JSON_BOOL, 0, IN_USER(is_unlisted)},
+    {"locked-out", JSON_BOOL, 0, IN_USER(may_be_locked)},
+};
+
+static const struct json_field foreign_user_fields[] = {
+    {"username", JSON_STRING, JSON_REQUIRED, IN_USER(name), .take = take_username},
+    {"waiver", JSON_STRING, 0, IN_USER(is_waived), .take = take_user_waiver},
 };
 
 static int read_users(struct reading *reading, const struct json *users)
@@ -267,10 +302,32 @@ static int read_users(struct reading *reading, const struct json *users)
 		struct planned_user *user =
 		    POOL_ADD(&reading->verification->pool, plan->users, plan->n_users);
 
+		user->may_be_locked = true;
 		rc = READ(reading, at, user_fields, user);
 		user->role = copy(reading, user->role);
 	}
 	return rc;
+}
+
+static int read_foreign_users(struct reading *reading, const struct json *users)
+{
+	struct migration_plan *plan = &reading->verification->plan;
+	int rc = 0;
+
+	for (const struct json *at = json_first(users); rc == 0 && at; at = json_next(at))
+		rc = READ(reading, at, foreign_user_fields,
+		    POOL_ADD(
+			&reading->verification->pool, plan->foreign_users, plan->n_foreign_users));
+	return rc;
+}
+
+struct planned_user *verify_find_user(const struct migration_plan *plan, const char *name)
+{
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (strcmp(plan->users[i].name, name) == 0)
+			return &plan->users[i];
+	}
+	return NULL;
 }
 
 #define IN_SIDE(member) offsetof(struct verify_side, member)
@@ -282,6 +339,7 @@ static const struct json_field side_fields[] = {
     {"mode", JSON_STRING, 0, IN_SIDE(mode), .take = take_word},
     {"certificate-sha256", JSON_STRING, 0, IN_SIDE(certificate), .take = take_word},
     {"twin", JSON_BOOL, 0, IN_SIDE(is_twin)},
+    {"lists-date", JSON_STRING, 0, IN_SIDE(listed_at), .take = take_date},
 };
 
 static int read_quorum(
@@ -318,6 +376,7 @@ static const struct json_field destination_fields[] = {
     {"kind", JSON_STRING, JSON_REQUIRED, IN_PLAN(kind), .take = take_kind},
     {"hsms", JSON_NUMBER, 0, IN_PLAN(hsms)},
     {"other-keys", JSON_ARRAY, 0, JSON_NOWHERE},
+    {"other-users", JSON_ARRAY, 0, JSON_NOWHERE},
 };
 
 struct root {
@@ -354,9 +413,22 @@ static int read_sides(struct reading *reading, const struct root *root)
 		rc = read_side(reading, root->destination, &verification->destination);
 	if (rc == 0)
 		rc = read_foreign_keys(reading, json_member(root->destination, "other-keys"));
-	if (plan->kind == DESTINATION_IN_PLACE)
+	if (rc == 0)
+		rc = read_foreign_users(reading, json_member(root->destination, "other-users"));
+	if (verification->destination.listed_at == 0)
+		verification->destination.listed_at = verification->source.listed_at;
+	if (is_in_place(plan))
 		verification->destination.id = verification->source.id;
 	return rc;
+}
+
+static void count_unnamed(struct migration_plan *plan, const struct json *verdict)
+{
+	const struct json *member = json_member(verdict, "source-keys");
+	uint64_t total;
+
+	if (member && json_uint(member, &total) && total > plan->n_keys)
+		plan->n_unnamed = total - plan->n_keys;
 }
 
 static int read_root(struct reading *reading, const struct json *object)
@@ -365,15 +437,17 @@ static int read_root(struct reading *reading, const struct json *object)
 	struct root root = {0};
 	int rc = READ(reading, object, root_fields, &root);
 
+	verification->plan_file.date = root.date;
+	verification->plan.is_complete = root.is_complete;
+	verification->plan.has_attributes = json_member(root.source, "twin") != NULL;
 	if (rc == 0)
 		rc = read_sides(reading, &root);
 	if (rc == 0)
 		rc = read_keys(reading, root.keys, root.other_keys);
 	if (rc == 0)
 		rc = read_users(reading, root.users);
-	verification->plan_file.date = root.date;
-	verification->plan.is_complete = root.is_complete;
-	verification->plan.has_attributes = json_member(root.source, "twin") != NULL;
+	if (!root.other_keys)
+		count_unnamed(&verification->plan, json_member(object, "verdict"));
 	return rc;
 }
 

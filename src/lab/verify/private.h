@@ -24,16 +24,24 @@ struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
+#define KEY_STORE_STAYS "The key belongs to a key store of KMS, which can move only to a clone."
 
 static inline const char *truth(bool value)
 {
 	return value ? "true" : "false";
 }
 
-/* A row of the run's CSV. It helps to find a key, and proves nothing. */
+/* A row of the run's CSV. It helps to find a key, and speaks of what no list shows. */
 struct claim {
 	uint64_t reference;
 	const char *new_reference, *result, *proof, *detail;
+};
+
+/* A user finds more keys of one class under a label than on the source. */
+struct label_clash {
+	const char *user; /* NULL: nobody does */
+	size_t expected, actual;
+	uint64_t other; /* the reference of one of them */
 };
 
 struct planned_key {
@@ -42,7 +50,12 @@ struct planned_key {
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	uint64_t private_key;
 	uint64_t earlier_copy; /* that the plan found on the destination, or may have; or 0 */
+	bool may_be_other;     /* that is only a key which the plan could not tell from it */
+	enum waiver waiver;
+	bool is_unseen; /* the plan's lists showed too little of it for a route */
+	/* A key that neither must arrive nor is waived is open: the plan has not settled it. */
 	bool must_arrive, is_transport_key;
+	struct label_clash clash;
 	struct key_record wanted; /* of its copy */
 	const struct claim *claim;
 	const struct key_record *on_source, *copy; /* in the lists, or NULL */
@@ -54,6 +67,9 @@ struct planned_user {
 	const char *role;
 	enum route route;
 	bool mfa, quorum;
+	bool is_waived;
+	bool is_unlisted;   /* so the plan may lack keys of the user */
+	bool may_be_locked; /* it was, or the plan is of a version that does not say */
 };
 
 /* The source or the destination. */
@@ -62,7 +78,8 @@ struct verify_side {
 	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
 	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
 	bool is_twin;                              /* the plan was made on a twin of it */
-	const struct inventory *cluster;           /* NULL: there are no lists of it */
+	int64_t listed_at;               /* when the plan's own lists were saved; 0: not known */
+	const struct inventory *cluster; /* NULL: there are no lists of it */
 	bool has_gaps;
 	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
 	const struct key_record *keys;  /* sorted by reference */
@@ -81,13 +98,14 @@ struct migration_plan {
 	bool is_complete;
 	bool has_attributes;      /* the first version of plans has only label, type and owner */
 	int64_t saved_at;         /* of the file; 0: not known */
+	uint64_t n_unnamed;       /* keys outside the filter, which the first version only counts */
 	uint64_t hsms;            /* of the destination */
 	struct planned_key *keys; /* sorted by reference */
 	size_t n_keys;
 	struct foreign_key *foreign_keys; /* sorted by reference */
 	size_t n_foreign_keys;
-	struct planned_user *users;
-	size_t n_users;
+	struct planned_user *users, *foreign_users; /* the second are only on the destination */
+	size_t n_users, n_foreign_users;
 };
 
 struct kms_key {
@@ -101,6 +119,18 @@ struct kms_key {
 
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
+/* How an obligation ends. Each key and each user of the source is one. */
+enum end {
+	END_GAP,        /* the inputs should have shown it, and do not */
+	END_FAILED,     /* they show the opposite */
+	END_MET,        /* by the lists */
+	END_MET_BY_RUN, /* the lists show no difference, and the run has proved the rest */
+	END_LIMIT,      /* they show no difference, and no list could show more */
+	END_WAIVED,
+	END_NONE, /* the row is no obligation */
+	ENDS
+};
+
 struct mismatch {
 	const char *name, *expected, *actual;
 	bool is_on_source;
@@ -111,9 +141,13 @@ struct row {
 	const char *name; /* label or username */
 	const char *old_reference, *new_reference, *owner, *role, *route;
 	enum result result;
-	bool is_planned, fails;
+	enum end end;
+	enum waiver waiver;
+	bool is_planned;
+	bool has_finding; /* that says all of it */
 	const char *proof;
 	const char *detail; /* our own sentences, or NULL; of a left key, the plan's */
+	const char *reason; /* the plan's, if it has not settled the key; or NULL */
 	const struct claim *claim;
 	struct mismatch *differences;
 	size_t n_differences;
@@ -123,6 +157,11 @@ struct rows {
 	struct row *at;
 	size_t count;
 };
+
+static inline bool row_fails(const struct row *row)
+{
+	return row->end == END_GAP || row->end == END_FAILED;
+}
 
 enum topic {
 	TOPIC_LISTS,
@@ -165,8 +204,10 @@ struct verification {
 	bool knows_material; /* what the plan says of material is of the listed source */
 
 	struct rows keys, left, users;
-	size_t planned[RESULTS]; /* keys that must arrive, by their result */
-	size_t new_keys;         /* of the source, that neither the plan nor a clone has */
+	size_t key_ends[ENDS], user_ends[ENDS];
+	/* Why keys fail: */
+	size_t failing[RESULTS]; /* those that must arrive, by their result */
+	size_t open_keys, new_keys;
 	struct verify_finding *findings;
 	size_t n_findings;
 	const char **unchecked;
@@ -192,6 +233,9 @@ void verify_add_detail(struct verification *verification, struct row *row, const
 void verify_add_difference(
     struct verification *verification, struct row *row, const struct mismatch *difference);
 void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
+/* Each obligation passes through one of these once. */
+void verify_settle_key(struct verification *verification, struct row *row, enum end end);
+void verify_settle_user(struct verification *verification, struct row *row, enum end end);
 
 /* record.c */
 
@@ -234,6 +278,15 @@ void verify_check_lists(struct verification *verification);
 void verify_check_keys(struct verification *verification);
 void verify_check_users(struct verification *verification);
 
+/* plan.c. NULL if the source had no such user. */
+struct planned_user *verify_find_user(const struct migration_plan *plan, const char *name);
+
+/* labels.c, after the pairing */
+void verify_find_label_clashes(struct verification *verification);
+
+/* unplanned.c: the rows of the keys that the plan lacks, on both sides. */
+void verify_add_unplanned_keys(struct verification *verification);
+
 /* lists.c */
 
 /* NULL unless there are lists of its users or keys. */
@@ -260,7 +313,13 @@ void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
 void verify_add_extra_kms_keys(struct verification *verification);
 
-/* keys.c: adds the facts of which to the row's differences. */
+/* keys.c */
+
+/* Gives a key that is left behind its rows and its end. */
+void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
+/* Says why the lists show so little of a key of kmsuser. */
+void verify_explain_owner(struct verification *verification, struct row *row);
+/* Adds the facts of which to the row's differences. */
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
     const struct key_record *expected, const struct key_record *actual);
 
@@ -274,6 +333,16 @@ const char *verify_topic_name(enum topic topic);
 static inline bool is_clone(const struct migration_plan *plan)
 {
 	return plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_NEW_CLONE;
+}
+
+static inline bool is_in_place(const struct migration_plan *plan)
+{
+	return plan->kind == DESTINATION_IN_PLACE;
+}
+
+static inline const char *or_empty(const char *text)
+{
+	return text ? text : "";
 }
 
 /* Whether a key or a user arrives whole, and a key keeps its reference. */

@@ -75,6 +75,18 @@ void verify_add_row(struct verification *verification, struct rows *rows, const 
 	*POOL_ADD(&verification->pool, rows->at, rows->count) = *row;
 }
 
+void verify_settle_key(struct verification *verification, struct row *row, enum end end)
+{
+	row->end = end;
+	verification->key_ends[end]++;
+}
+
+void verify_settle_user(struct verification *verification, struct row *row, enum end end)
+{
+	row->end = end;
+	verification->user_ends[end]++;
+}
+
 void verify_free(struct verification *verification)
 {
 	if (!verification)

@@ -4,6 +4,8 @@
  */
 #include "lab/verify/private.h"
 
+#include "localhsm/api-kms.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,21 +19,12 @@ static const struct inventory_user *find_listed(const struct verify_side *side, 
 	return shows(side, SHOWN_USERS) ? inventory_user(side->cluster, name) : NULL;
 }
 
-static const struct planned_user *find_planned(const struct migration_plan *plan, const char *name)
-{
-	for (size_t i = 0; i < plan->n_users; i++) {
-		if (strcmp(plan->users[i].name, name) == 0)
-			return &plan->users[i];
-	}
-	return NULL;
-}
-
 static void add_difference(struct verification *verification, struct row *row, bool fails,
     const struct mismatch *difference)
 {
 	verify_add_difference(verification, row, difference);
 	row->result = RESULT_DIFFERS;
-	row->fails = row->fails || fails;
+	row->end = fails ? END_FAILED : row->end;
 }
 
 /* Returns whether the user has yet to register. */
@@ -53,14 +46,16 @@ static bool compare_user(struct verification *verification, const struct planned
 	bool lacks_mfa, lacks_quorum;
 
 	row->result = RESULT_SAME;
+	row->end = END_MET;
 	if (strcmp(role, user->role) != 0)
 		add_difference(
 		    verification, row, true, &(struct mismatch){"role", user->role, role});
 	if (copy->is_inconsistent)
 		add_difference(verification, row, true,
 		    &(struct mismatch){"coverage", "full", "inconsistent"});
-	/* A plan does not say who was locked before. */
-	if (copy->is_locked && !copy->lock_differs && original && !original->is_locked)
+	if (copy->is_locked && !copy->lock_differs &&
+	    (original ? !original->is_locked
+		      : is_in_place(&verification->plan) && !user->may_be_locked))
 		add_difference(
 		    verification, row, true, &(struct mismatch){"locked", "false", "true"});
 	else if (copy->is_locked)
@@ -79,7 +74,33 @@ static bool compare_user(struct verification *verification, const struct planned
 
 static bool must_arrive(const struct migration_plan *plan, const struct planned_user *user)
 {
-	return route_moves(user->route) || plan->kind == DESTINATION_IN_PLACE;
+	return !user->is_waived && (route_moves(user->route) || is_in_place(plan));
+}
+
+static enum waiver find_waiver(const struct planned_user *user)
+{
+	if (user->is_waived)
+		return WAIVER_USER;
+	if (user->route != ROUTE_STAYS)
+		return WAIVER_NONE;
+	return strcmp(user->name, KMS_USER) == 0 ? WAIVER_FINAL : WAIVER_FILTER;
+}
+
+static void judge_left_user(const struct planned_user *user, bool is_there, struct row *row)
+{
+	static const char *const reasons[WAIVERS] = {
+	    [WAIVER_NONE] = "The plan left the user undecided. Remove the cause, then plan and run "
+			    "again. 'localhsm plan --leave-user' waives a user.",
+	    [WAIVER_FILTER] = "No selected key needs the user.",
+	    [WAIVER_USER] = "--leave-user waives the user.",
+	    [WAIVER_FINAL] = "A key store of KMS can move only to a clone.",
+	};
+
+	row->is_planned = false;
+	row->result = is_there ? RESULT_EXTRA : RESULT_MISSING;
+	row->waiver = find_waiver(user);
+	row->end = row->waiver == WAIVER_NONE ? END_GAP : END_WAIVED;
+	row->detail = reasons[row->waiver];
 }
 
 static void check_planned_users(struct verification *verification)
@@ -97,18 +118,18 @@ static void check_planned_users(struct verification *verification)
 		    .is_planned = true};
 
 		if (!must_arrive(plan, user)) {
-			left += !copy;
-			continue;
-		}
-		if (copy) {
+			judge_left_user(user, copy != NULL, &row);
+			left += !copy && row.end == END_WAIVED;
+		} else if (copy) {
 			unregistered += compare_user(verification, user, copy, &row);
 		} else if (shows(side, SHOWN_USERS)) {
 			row.result = RESULT_MISSING;
-			row.fails = true;
+			row.end = END_FAILED;
 		} else {
 			row.result = RESULT_UNPROVED;
 			row.detail = "No list has the users of the destination.";
 		}
+		verify_settle_user(verification, &row, row.end);
 		verify_add_row(verification, &verification->users, &row);
 	}
 	if (unregistered > 0)
@@ -122,23 +143,54 @@ static void check_planned_users(struct verification *verification)
 		    COUNTED(left, "user"));
 }
 
+/* A user of the source whom the plan lacks, or has with another role. */
+static void judge_new_user(
+    struct verification *verification, const struct inventory_user *user, struct row *row)
+{
+	const struct inventory_user *copy = find_listed(&verification->destination, user->name);
+
+	row->detail = "The source has this user, and the plan lacks it.";
+	row->end = END_WAIVED;
+	if (copy && copy->role == user->role && !copy->is_inconsistent) {
+		row->end = END_MET;
+		verify_add_detail(verification, row, "The destination has it, too.");
+	} else if (strcmp(user->name, KMS_USER) == 0 && !is_clone(&verification->plan)) {
+		row->waiver = WAIVER_FINAL;
+	} else if (verification->request.allows_new_keys) {
+		row->waiver = WAIVER_USER;
+	} else {
+		row->end = END_FAILED;
+		verify_add_detail(
+		    verification, row, "Plan and run again, or give --allow-new-keys.");
+	}
+	verify_settle_user(verification, row, row->end);
+}
+
+static bool is_known(const struct verification *verification, const struct verify_side *side,
+    const struct inventory_user *user)
+{
+	const struct planned_user *planned = verify_find_user(&verification->plan, user->name);
+
+	if (side == &verification->destination)
+		return planned || find_listed(&verification->source, user->name);
+	return planned && (user->role == ROLE_INCONSISTENT ||
+			      strcmp(planned->role, user_role_name(user->role)) == 0);
+}
+
 static void add_extra_users(struct verification *verification, const struct verify_side *side)
 {
-	const bool is_source = side == &verification->source;
-
 	for (size_t i = 0; shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++) {
 		const struct inventory_user *user = &side->cluster->users[i];
-		const struct planned_user *planned = find_planned(&verification->plan, user->name);
-		struct row row = {
-		    .name = user->name, .role = user_role_name(user->role), .result = RESULT_EXTRA};
+		struct row row = {.name = user->name,
+		    .role = user_role_name(user->role),
+		    .result = RESULT_EXTRA,
+		    .end = END_NONE,
+		    .detail = "The destination has this user, and the plan does not put it there."};
 
-		if (is_source ? planned || find_listed(&verification->destination, user->name)
-			      : planned && must_arrive(&verification->plan, planned))
+		if (is_known(verification, side, user))
 			continue;
-		row.detail = is_source
-				 ? "The source has this user, and the plan lacks it."
-				 : "The destination has this user, and the plan does not put it "
-				   "there.";
+		if (side == &verification->source)
+			judge_new_user(verification, user, &row);
 		if (user->is_inconsistent)
 			verify_add_detail(verification, &row, "Its HSMs disagree about it.");
 		verify_add_row(verification, &verification->users, &row);

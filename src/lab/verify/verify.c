@@ -10,7 +10,7 @@ static size_t count_failing(const struct rows *rows)
 	size_t count = 0;
 
 	for (size_t i = 0; i < rows->count; i++)
-		count += rows->at[i].fails;
+		count += row_fails(&rows->at[i]);
 	return count;
 }
 
@@ -46,19 +46,31 @@ static void say_count(struct bytes *out, size_t count, const char *one, const ch
 
 static void say_keys(struct bytes *out, const struct verification *verification)
 {
-	const size_t *planned = verification->planned;
-	size_t total = 0;
+	const size_t *ends = verification->key_ends, *failing = verification->failing;
 
-	for (enum result result = 0; result < RESULTS; result++)
-		total += planned[result];
-	if (total == 0)
-		bytes_append_text(out, "The plan moves no key.");
-	else
-		bytes_append_format(out, "%zu of %zu planned %s %s the same.", planned[RESULT_SAME],
-		    COUNTED(total, "key"), planned[RESULT_SAME] == 1 || total == 1 ? "is" : "are");
-	say_count(out, planned[RESULT_MISSING], "is missing", "are missing");
-	say_count(out, planned[RESULT_DIFFERS], "differs", "differ");
-	say_count(out, planned[RESULT_UNPROVED], "is unproved", "are unproved");
+	bytes_append_format(out,
+	    "Keys: %zu proved by the lists, %zu proved only by the run, %zu not proved, %zu "
+	    "waived.",
+	    ends[END_MET], ends[END_MET_BY_RUN], ends[END_LIMIT], ends[END_WAIVED]);
+	say_count(out, failing[RESULT_MISSING], "key is missing", "keys are missing");
+	say_count(out, failing[RESULT_DIFFERS], "key differs", "keys differ");
+	say_count(out, failing[RESULT_UNPROVED], "key lacks evidence", "keys lack evidence");
+	say_count(out, verification->open_keys, "key is undecided or unseen",
+	    "keys are undecided or unseen");
+}
+
+static void say_users(struct bytes *out, const struct verification *verification)
+{
+	const size_t *ends = verification->user_ends;
+
+	if (verification->plan.kind == DESTINATION_KMS)
+		return;
+	bytes_append_format(
+	    out, " Users: %zu proved by the lists, %zu waived.", ends[END_MET], ends[END_WAIVED]);
+	say_count(
+	    out, ends[END_FAILED], "user is missing or differs", "users are missing or differ");
+	say_count(out, ends[END_GAP], "user is undecided or not listed",
+	    "users are undecided or not listed");
 }
 
 static void summarize(struct verification *verification)
@@ -69,8 +81,7 @@ static void summarize(struct verification *verification)
 	    verification->is_rehearsal ? "rehearsal" : "migration",
 	    verify_is_complete(verification) ? "complete" : "not complete");
 	say_keys(&text, verification);
-	say_count(&text, count_failing(&verification->users), "user is missing or differs",
-	    "users are missing or differ");
+	say_users(&text, verification);
 	say_count(&text, count_failures(verification, TOPIC_TRANSPORT_KEY), "transport key is left",
 	    "transport keys are left");
 	if (count_failures(verification, TOPIC_LISTS) > 0)
@@ -80,8 +91,8 @@ static void summarize(struct verification *verification)
 		count_failures(verification, TOPIC_MTLS) >
 	    0)
 		bytes_append_text(&text, " The cluster is not as planned.");
-	say_count(&text, verification->left.count, "key is left behind, as planned",
-	    "keys are left behind, as planned");
+	if (count_failures(verification, TOPIC_PLAN) > (verification->open_keys > 0))
+		bytes_append_text(&text, " The plan lacks the keys of a user.");
 	say_count(&text, verification->new_keys, "key of the source is not in the plan",
 	    "keys of the source are not in the plan");
 	verification->outcome = pool_take(&verification->pool, &text);
@@ -104,7 +115,7 @@ static void note_limits(struct verification *verification)
 			: "Whether keys have changed on both sides alike: the plan is of an "
 			  "earlier "
 			  "version, and has only their labels, types and owners.");
-	if (verification->planned[RESULT_UNPROVED] > 0)
+	if (verification->key_ends[END_MET_BY_RUN] + verification->key_ends[END_LIMIT] > 0)
 		verify_unchecked(verification, "The material of unproved keys.");
 	verify_unchecked(verification,
 	    plan->kind == DESTINATION_KMS

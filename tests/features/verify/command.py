@@ -24,6 +24,8 @@ TARGETS = {
     "in-place": ["--to", "cluster"],
     "kms": ["--to", "kms"],
     "filtered": ["--to", "cluster", "--filter", "attr.label=orders"],
+    "waived": ["--to", "cluster", "--mode", "NON_FIPS", "--leave-key", "same", "shared", "0x40001",
+               "--leave-user", "Bob"],
 }
 CLUSTERS = ("cluster", "new-cluster", "new-clone", "in-place")
 ODD_LABEL = '=<b>"a",\n`|\x1b[31m'
@@ -103,7 +105,8 @@ class VerifyTest(LabTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.estate = estate = lab.Estate(cls.lab, "estate")
-        cls.foreign = [secret(800, "mac"), make_key(801, "orders", wrap_with_trusted=True)]
+        # alice does not see the namesakes of her keys.
+        cls.foreign = [secret(800, "mac", owner="bob"), make_key(801, "orders", "bob", wrap_with_trusted=True)]
         lists.write(estate.path("before/source"), Side(SOURCE, source_keys()).lists())
         lists.write(estate.path("before/other"), unrelated(cls.foreign).lists())
         estate.lab_command("set", "password-cost", "fast")
@@ -115,7 +118,7 @@ class VerifyTest(LabTest):
         """Sets the plan, both sides and the CSV to what a good run leaves."""
         self.plan = copy.deepcopy(self.plans[target])
         kind = self.plan["destination"]["kind"]
-        self.assertEqual(kind, "in-place" if target == "filtered" else target)
+        self.assertEqual(kind, {"filtered": "in-place", "waived": "new-cluster"}.get(target, target))
         self.source, self.files = Side(SOURCE, source_keys()), {}
         self.copies = {key["key-reference"]: key for key in source_keys()}
         moving = [row for row in self.plan["keys"] if row["route"] not in ("rotate", "stays")]
@@ -274,7 +277,7 @@ class VerifyTest(LabTest):
     def test_the_proof_of_a_replaced_secret_is_not_taken_for_the_new_one(self):
         self.migrate("cluster")
         self.copy_of("mac")["key-reference"] = reference(700)
-        self.assertFinding(0, "results", "names another copy")
+        self.assertFinding(1, "results", "names another copy")
         self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
 
     def test_a_secret_that_an_earlier_run_has_moved(self):
@@ -285,14 +288,104 @@ class VerifyTest(LabTest):
             self.assertPaired()
             self.assertEqual(self.row("mac")["result"], "unproved")
 
-    def test_a_key_that_the_plan_lacks_is_said(self):
+    def test_the_summary_counts_the_ends(self):
+        for _ in self.each("new-cluster"):
+            self.verify(0)
+            by_run = 2 if self.rows else 0
+            self.assertEqual(self.data["counts"]["keys"], {
+                "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 2 - by_run, "waived": 1, "failed": 0,
+                "gaps": 0})
+            self.assertIn(f"9 proved by the lists, {by_run} proved only by the run, {2 - by_run} not proved, 1 waived",
+                          self.data["summary"])
+        self.migrate("new-clone")
+        self.assertEqual(self.verify(0)["counts"]["keys"]["not-proved"], 2)
+
+    def test_keys_and_users_that_are_newer_than_the_plan_fail_unless_allowed(self):
         self.migrate("new-clone")
         self.source.keys += [make_key(50, "restored"), make_key(51, "new")]
         self.destination.keys.append(make_key(50, "restored"))
-        self.assertFinding(0, "new-keys", "1 key that the plan lacks")
+        self.assertFinding(1, "new-keys", "1 key that the plan lacks")
         self.assertIn("1 key of the source is not in the plan.", self.data["summary"])
-        self.assertEqual([(row["label"], row["new-reference"], row["result"]) for row in self.data["keys"][-2:]],
-                         [("restored", reference(50), "extra"), ("new", "", "extra")])
+        self.assertEqual([(row["label"], row["new-reference"], row["result"], row["end"])
+                          for row in self.data["keys"][-2:]],
+                         [("restored", reference(50), "extra", "met"), ("new", "", "extra", "failed")])
+        self.assertFinding(0, "new-keys", "waives 1 key", "--allow-new-keys")
+        self.plan["users"][1]["unlisted"] = True
+        self.assertFinding(1, "plan", "could not see it", "--allow-new-keys")
+        self.migrate("cluster")
+        self.source.users.append(lists.user("officer", "admin"))
+        self.assertFails("officer", "extra")
+        self.assertEqual(self.verify(0, "--allow-new-keys")["counts"]["users"]["waived"], 1)
+        self.migrate("in-place")
+        self.destination.users.append(lists.user("officer", "admin"))
+        self.destination.keys.append(make_key(51, "orders"))
+        self.verify(0)
+
+    def test_what_the_plan_has_not_settled_fails(self):
+        for target in ("new-cluster", "kms"):
+            self.migrate(target)
+            self.plan["keys"][OLD["root"]]["route"] = "undecided"
+            self.assertFails("root", "missing")
+            self.assertEqual(self.row("root")["end"], "gap")
+            del self.plan["keys"][OLD["root"]]
+            self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(8), "label": "root"}]})
+            self.assertFinding(1, "plan", "could not see it", "--allow-new-keys")
+            self.plan["other-keys"][0]["waiver"] = "filter"
+            self.verify(0)
+        self.migrate("new-cluster")
+        self.plan["users"][0]["route"] = "undecided"
+        self.assertFails("admin", "extra")
+        self.migrate("in-place")
+        self.plan["users"][1]["unlisted"] = True
+        self.assertFinding(1, "plan", "lacks the key list of alice")
+
+    def test_the_users_waivers_count(self):
+        self.migrate("waived")
+        del self.destination.users[2]
+        self.assertEqual([(row["label"], row["waiver"]) for row in self.verify(0)["left"]],
+                         [("mac", "user"), ("shared", "user"), ("same", "user"), ("same", "user"), ("root", "final")])
+        self.assertEqual([(row["username"], row["result"], row["end"]) for row in self.data["users"]][-1],
+                         ("bob", "missing", "waived"))
+        self.source.files["gaps.json"] = {"collect-gaps": [
+            {"cluster-id": SOURCE, "file": "keys.json", "keys-of": "bob", "reason": "no line"}]}
+        self.verify(0)
+
+    def test_a_label_must_not_find_more_keys_than_on_the_source(self):
+        public = {"key_type": "ec", "curve": "secp256r1", "ec_point": "0x04" + "11" * 64, "class": "public-key"}
+        for key, label in ((make_key(700, "orders"), "orders"), (secret(700, "orders"), "orders"),
+                           (make_key(700, "orders", "bob", ["alice"]), "orders"), (make_key(700, "shared"), "shared"),
+                           (make_key(700, reference(7)), ""), (make_key(700, "orders", **public), None),
+                           (make_key(700, "root"), None), (make_key(700, ""), None)):
+            self.migrate("new-cluster")
+            self.destination.keys.append(key)
+            if label is None:
+                self.verify(0)
+            else:
+                self.assertFails(label, "differs", "keys-with-label")
+                self.assertIn(reference(700), self.row(label)["detail"])
+        self.migrate("new-clone")
+        self.destination.keys.append(make_key(700, "signer", "bob", **public))
+        self.assertFails(reference(10), "differs", "keys-with-label")
+
+    def test_an_earlier_copy_of_a_key_that_cannot_move_must_not_differ(self):
+        self.migrate("cluster")
+        self.plan["keys"][OLD["root"]]["destination-reference"] = reference(700)
+        self.destination.keys.append({**make_key(8, "root", extractable=False), "key-reference": reference(700)})
+        self.verify(0)
+        self.destination.keys[-1]["attributes"]["extractable"] = True
+        self.assertFails("root", "differs", "extractable")
+
+    def test_a_label_that_lists_cannot_show_is_named(self):
+        self.migrate("new-cluster")
+        for place in (self.plan["keys"][0], self.source.keys[0]["attributes"], self.copy_of("orders")["attributes"]):
+            place["label"] = "caf\ufffd"
+        self.assertFinding(0, "plan", "U+FFFD")
+
+    def test_a_key_can_have_the_label_inconsistent(self):
+        self.migrate("in-place")
+        self.plan["keys"][0]["label"] = self.copy_of("orders")["attributes"]["label"] = "inconsistent"
+        self.verify(0)
+        self.assertEqual(self.row("orders")["result"], "same")
 
     def test_in_place_all_keys_must_stay_whatever_the_filter(self):
         self.migrate("filtered")
@@ -323,6 +416,25 @@ class VerifyTest(LabTest):
             self.verify(0)
             self.assertEqual([(row["owner"], row["result"]) for row in self.data["keys"] if row["label"] == "of KMS"],
                              [("kmsuser", "unproved")])
+
+    def test_a_clone_and_the_cluster_in_place_must_have_the_keys_of_a_key_store(self):
+        for target, status in (("new-clone", 1), ("in-place", 1), ("new-cluster", 0), ("kms", 0)):
+            self.migrate(target)
+            self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(60), "label": "of KMS"}]})
+            for side in filter(None, (self.source, self.destination if status else None)):
+                side.data["keys"] = {"listed_by": [user["username"] for user in side.users]}
+                side.users.append(lists.user("kmsuser", "crypto-user"))
+            if self.source:
+                self.source.keys.append(brief(make_key(60, "of KMS")))
+            self.verify(status)
+            if status:
+                self.assertEqual(self.failures(), {reference(60): ("missing",)})
+                self.destination.keys.append(brief(make_key(60, "of KMS")))
+                self.verify(0)
+                self.destination.data["keys"]["listed_by"].remove("admin")
+                self.assertFinding(1, "lists", "with a line for an admin")
+            else:
+                self.assertIn(("of KMS", "final"), [(row["label"], row["waiver"]) for row in self.data["left"]])
 
     # Users and clusters
 
@@ -421,9 +533,22 @@ class VerifyTest(LabTest):
         self.destination.description["Certificates"] = lists.certificate("third")
         self.assertFinding(1, "lists", "another certificate")
 
+    def test_lists_need_only_be_newer_than_those_of_the_plan(self):
+        self.migrate("in-place")
+        self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
+        self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-03T00:00:00Z"}}
+        self.verify(0)
+        self.plan["source"]["lists-date"] = "2020-01-04T00:00:00Z"
+        self.assertFinding(1, "lists", "older than the plan's own lists")
+        self.migrate("cluster")
+        self.plan["destination"]["lists-date"] = "2020-01-02T00:00:00Z"
+        self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
+        self.verify(0)
+
     def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
         self.migrate("in-place")
         self.plan["date"] = "2099-01-01T00:00:00Z"
+        del self.plan["source"]["lists-date"]
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
         self.assertIn("advanced clock", " ".join(self.verify(0)["not-checked"]))
 
@@ -465,6 +590,13 @@ class VerifyTest(LabTest):
             self.destination.keys.remove(self.copy_of("orders"))
             self.assertFails("orders", "missing")
 
+    def test_a_plan_of_the_first_version_only_counts_what_its_filter_leaves(self):
+        self.migrate("new-cluster")
+        del self.plan["other-keys"], self.plan["keys"][OLD["root"]]
+        self.verify(0)
+        self.source.keys.append(make_key(51, "new"))
+        self.assertFinding(1, "new-keys", "2 keys")
+
     def test_a_damaged_plan_is_refused(self):
         for name, value in (("key-reference", "5"), ("route", "fly"), ("sharees", [1]), ("attributes", {"sign": 1}),
                             ("key-reference", reference(1))):
@@ -485,7 +617,7 @@ class VerifyTest(LabTest):
         self.assertFinding(0, "results", "lacks the columns")
         self.files = {}
         self.rows = [[old, self.rows[index - 1][1], "", "failed", ""] for index, (old, *_) in enumerate(self.rows)]
-        self.assertFinding(0, "results", "2 unproved keys")
+        self.assertFinding(1, "results", "2 unproved keys")
         self.assertPaired()
 
     # KMS

@@ -1,0 +1,141 @@
+/*
+ * Applications find a key by its label and class. If that finds more keys on the destination than
+ * on the source, they fail or use the wrong one.
+ */
+#include "lab/verify/private.h"
+
+#include <string.h>
+
+/* In the place of a user: all of them see a public key. */
+#define EVERYBODY ""
+
+/* A user finds a key under a label. */
+struct sighting {
+	const char *label, *user;
+	enum key_class class;
+	bool is_copy; /* of a key of the plan */
+	uint64_t reference;
+};
+
+struct sightings {
+	struct sighting *at;
+	size_t count;
+};
+
+static int by_search(const void *a, const void *b)
+{
+	const struct sighting *x = a, *y = b;
+	int order = strcmp(x->label, y->label);
+
+	if (order == 0)
+		order = COMPARE(x->class, y->class);
+	return order != 0 ? order : strcmp(x->user, y->user);
+}
+
+/* For the end of what a search finds. */
+static int after_search(const void *wanted, const void *item)
+{
+	return by_search(wanted, item) >= 0 ? 1 : -1;
+}
+
+/* The keys that the migration has not made come first. */
+static int by_search_and_origin(const void *a, const void *b)
+{
+	const struct sighting *x = a, *y = b;
+	int order = by_search(x, y);
+
+	if (order == 0)
+		order = COMPARE(x->is_copy, y->is_copy);
+	return order != 0 ? order : COMPARE(x->reference, y->reference);
+}
+
+/* The owner, and then each sharee. NULL after the last. */
+static const char *viewer(const struct key_record *key, size_t index)
+{
+	if (key->class == KEY_CLASS_PUBLIC)
+		return index == 0 ? EVERYBODY : NULL;
+	if (index == 0)
+		return key->owner;
+	return key_knows(key, FACT(FACT_SHAREES)) ? key->sharees[index - 1] : NULL;
+}
+
+static bool has_label(const struct key_record *key)
+{
+	return key_is_described(key) && key->label[0] != '\0';
+}
+
+static void add_key(
+    struct pool *pool, struct sightings *sightings, const struct key_record *key, bool is_copy)
+{
+	for (size_t i = 0; has_label(key) && viewer(key, i); i++)
+		*POOL_ADD(pool, sightings->at, sightings->count) = (struct sighting){
+		    key->label, viewer(key, i), key->class, is_copy, key->reference};
+}
+
+/* The source as it is now. The plan adds the keys that it lacks by now, and their new labels. */
+static void add_source(
+    const struct verification *verification, struct pool *pool, struct sightings *sightings)
+{
+	const struct migration_plan *plan = &verification->plan;
+
+	for (size_t i = 0; i < verification->source.n_keys; i++)
+		add_key(pool, sightings, &verification->source.keys[i], false);
+	for (const struct planned_key *key = plan->keys; key < plan->keys + plan->n_keys; key++) {
+		if (key->must_arrive && !(key->on_source && has_label(key->on_source)))
+			add_key(pool, sightings, &key->wanted, false);
+	}
+}
+
+/* Sets *first to the place of the first. */
+static size_t count_found(
+    const struct sightings *sightings, const struct sighting *search, size_t *first)
+{
+	*first =
+	    array_lower_bound(search, sightings->at, sightings->count, sizeof(*search), by_search);
+	return array_lower_bound(
+		   search, sightings->at, sightings->count, sizeof(*search), after_search) -
+	       *first;
+}
+
+static void check_key(
+    struct planned_key *key, const struct sightings *before, const struct sightings *after)
+{
+	const struct key_record *wanted = &key->wanted;
+
+	for (size_t i = 0; viewer(wanted, i) && !key->clash.user; i++) {
+		const struct sighting search = {wanted->label, viewer(wanted, i), wanted->class};
+		size_t first;
+		const size_t expected = count_found(before, &search, &first),
+			     actual = count_found(after, &search, &first);
+
+		/* A label that the source has changed makes a difference of its own. */
+		if (expected > 0 && actual > expected)
+			key->clash =
+			    (struct label_clash){*search.user ? search.user : wanted->owner,
+				expected, actual, after->at[first].reference};
+	}
+}
+
+void verify_find_label_clashes(struct verification *verification)
+{
+	const struct verify_side *side = &verification->destination;
+	const struct migration_plan *plan = &verification->plan;
+	struct sightings before = {NULL, 0}, after = before;
+	struct pool scratch = {0};
+
+	/* In place there is no source to compare with, and later keys are no fault. */
+	if (plan->kind == DESTINATION_KMS || is_in_place(plan))
+		return;
+	add_source(verification, &scratch, &before);
+	for (size_t i = 0; i < side->n_keys; i++)
+		add_key(&scratch, &after, &side->keys[i], side->is_paired[i]);
+	array_sort(before.at, before.count, sizeof(*before.at), by_search);
+	array_sort(after.at, after.count, sizeof(*after.at), by_search_and_origin);
+	for (size_t i = 0; !scratch.failed && i < plan->n_keys; i++) {
+		if (plan->keys[i].must_arrive && plan->keys[i].copy &&
+		    has_label(&plan->keys[i].wanted))
+			check_key(&plan->keys[i], &before, &after);
+	}
+	verification->pool.failed |= scratch.failed;
+	pool_done(&scratch);
+}
