@@ -36,8 +36,10 @@ check_destination_contents() {
 	for user in $(users_of destination admin) $(users_of destination crypto-user); do
 		[[ ${user_role[$user]} ]] || has_word "admin ${planned[users]}" "$user" ||
 			finding Warning 'The destination has users that are not in the plan. Check who has made them.' "$user"
-		[[ ${role[destination $user]} != admin ]] || continue
-		if check_login destination "$user"; then
+		if [[ ${role[destination $user]} == admin ]]; then
+			[[ ! ${password[destination $user admin]} ]] || check_login destination "$user" || is_missing "$user" ||
+				finding Warning 'These admins cannot log in.' "$cause"
+		elif check_login destination "$user"; then
 			check_destination_keys "$user"
 		elif ! is_missing "$user" && [[ ${keys_of[$user]}${password[destination $user crypto-user]} ]]; then
 			login_finding destination "$user"

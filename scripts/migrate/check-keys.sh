@@ -8,7 +8,7 @@ is_as_planned() {
 
 # key_finding REF WHAT: a key of the plan is gone or has changed.
 key_finding() {
-	! looks_temporary plan "$1" || return 0
+	! looks_temporary plan "$1" && [[ ! ${planned[waived $1]} ]] || return 0
 	drift[$1]="the key $2. Run localhsm plan again"
 	finding Warning "These keys are not as in the plan, and do not move. $PLAN_AGAIN." \
 		"$1 ${shown_label[$1]} $2"
@@ -18,7 +18,13 @@ key_finding() {
 new_key() {
 	local level=Stop step='or give --allow-new-keys'
 	[[ ! ${result[$1]} ]] || return 0
-	if [[ $kind == in-place ]]; then step='so that the plan stands for the source'; elif $allows_new_keys; then
+	if [[ $kind == in-place ]]; then
+		step='so that the plan stands for the source'
+	elif leave_key_store "$1" "\"${2//%20/ }\""; then
+		return 0
+	elif [[ ${planned[unlisted $3]} && $3 != kmsuser ]] && ! is_excused "$3"; then
+		step="because the plan lacked the list of $3"
+	elif $allows_new_keys; then
 		level=Warning step='to move them later'
 	fi
 	new_keys+=("$1")
@@ -35,15 +41,22 @@ is_transport_key() {
 	looks_temporary "$1" "$2" || return 1
 	! is_temporary "$1" "$2" || return 0
 	finding Warning "Each of these is a $text" "$2 of $owner on the $1"
-	note "Key $2 of $owner on the $1 is a $text"
+	fail_run "Key $2 of $owner on the $1 is a $text"
+}
+
+# has_split_label REF: a list shows "inconsistent" if the HSMs disagree about a label, but no search finds that word.
+has_split_label() {
+	local answer page=''
+	! run_cli "source $owner" key list --filter attr.label=inconsistent --max-items "$PAGE_SIZE" ||
+		[[ $answer != *\"$1\"* ]]
 }
 
 # check_key REF: compares a key of $owner on the source with the plan. What the plan does not know reads none or null.
 check_key() {
 	local now="source $1" old="plan $1" material=${key_material[plan $1]/#none/*} differences
 	! is_transport_key source "$1" || return 0
-	if [[ ${key_state[$now]} != whole ||
-		( ${key_label[$now]} == inconsistent && ${key_label[$old]} != inconsistent ) ]]; then
+	owner_of[$1]=$owner
+	if [[ ${key_state[$now]} != whole ]] || { [[ ${key_label[$now]} == inconsistent ]] && has_split_label "$1"; }; then
 		disagreement source "key $1 \"${key_label[$now]//%20/ }\" of $owner"
 		drift[$1]='the HSMs of the source disagree about the key'
 	fi

@@ -21,9 +21,10 @@ check_agreement() {
 check_source_users() {
 	local user text="These users are not as in the plan. $PLAN_AGAIN."
 	for user in $(users_of source admin) $(users_of source crypto-user); do
-		[[ ${user_role[$user]} ]] || finding Warning "$text" "$user is new"
+		[[ ${user_role[$user]} ]] || $has_migrated || finding Warning "$text" "$user is new"
 	done
 	for user in "${users[@]}"; do
+		[[ ! ${planned[waived $user]} ]] || continue
 		if [[ ${role[source $user]} != "${user_role[$user]}" ]]; then
 			finding Warning "$text" "the ${user_role[$user]} $user is gone"
 		elif [[ ${user_protection[$user]} != "${has_mfa[source $user]} ${is_registered[source $user]}" ]]; then
@@ -34,6 +35,7 @@ check_source_users() {
 
 # login_finding SIDE USER: a refused password is a finding, and so is a missing one that keys need.
 login_finding() {
+	[[ ${keys_of[$2]} || ! ${planned[waived $2]} ]] || return 0
 	if [[ ${keys_of[$2]} && $2 != kmsuser || ${obstacle[$1 $2]} == 'the login failed'* ]]; then
 		finding Warning 'These users cannot log in, so their keys cannot move or cannot be proved.' "$cause"
 	else
@@ -48,7 +50,8 @@ check_admin() {
 
 # It runs before the first change, and again after the last.
 check_source_contents() {
-	local user unlisted=()
+	local user
+	unlisted_users=()
 	list_users source || { finding Stop "cloudhsm-cli cannot reach the source: $cause. Check the client."; return 1; }
 	check_agreement source
 	check_source_users
@@ -60,7 +63,7 @@ check_source_contents() {
 		else
 			continue
 		fi
-		unlisted+=("$user")
+		unlisted_users+=("$user")
 	done
 	for user in $(users_of source admin); do
 		[[ ! ${password[source $user admin]} ]] || check_login source "$user" ||
@@ -73,7 +76,7 @@ check_source_contents() {
 		[[ $answer != *'"inconsistent"'* ]] || disagreement source 'the enforcement of mutual TLS'
 		break
 	done
-	check_unlisted_keys "${unlisted[@]}"
+	check_unlisted_keys "${unlisted_users[@]}"
 }
 
 # check_cluster SIDE: the control plane's view.

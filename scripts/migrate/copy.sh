@@ -117,6 +117,7 @@ copy_keys() {
 wrap_keys_of_owner() {
 	local step unfinished='' options options_of=''
 	refresh_keys && check_login destination "$owner" && await_keys || return
+	each_key keep_earlier_copy
 	each_key can_copy
 	recognize_keys
 	in_parts 70 copy_keys

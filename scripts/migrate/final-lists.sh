@@ -16,7 +16,7 @@ collect_side() {
 save_lists() {
 	local side user
 	local -A process
-	for user in ${other_side:+$(users_of destination crypto-user)}; do
+	for user in ${usernames[destination]}; do
 		check_login destination "$user"
 	done
 	close_sessions
@@ -29,7 +29,9 @@ save_lists() {
 	done
 	"$1"
 	for side in source $other_side; do
-		wait "${process[$side]}" ||
-			note "The lists of the $side have gaps: $(tail -n 1 "$work/$side.log" | tr -cd '[:print:]')"
+		wait "${process[$side]}" || check_gaps "$side"
 	done
+	check_refusals
+	[[ ! $other_side ]] || check_labels
+	report_lacks
 }

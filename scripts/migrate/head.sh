@@ -12,7 +12,7 @@
 #   --destination-credentials FILE  the passwords that differ on the destination, also those of new users
 #   --preflight                     only compare the clusters with the plan, as every run does first
 #   --dry-run                       log in and list, but only print the commands that change something
-#   --allow-new-keys                go on although the source has keys that the plan lacks, and list them
+#   --allow-new-keys                go on although the source has keys or users that the plan lacks, and list them
 #   --skip-iam-check                do not ask IAM's policy simulator about the rights that the run needs
 #   --single-commands               send no password to cloudhsm-cli on a pipe. Each command then logs in
 #   --signing-keys DIR              sign quorum and MFA tokens with DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem
@@ -30,7 +30,7 @@
 # It needs bash 4.2, coreutils, GNU grep and sed, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
 #
 # result-rehearsal.csv or result-real.csv lists each key with its old and new reference. The exit status is 0 if every
-# key that the plan moves was proved and seen on every HSM, 2 for wrong usage, and 1 otherwise. After a failure or an
+# key and user has arrived on every HSM or is waived, 2 for wrong usage, and 1 otherwise. After a failure or an
 # interruption, run the same command again: it finds what exists already, and makes nothing twice.
 #
 # Each run that may change something writes a log without secrets, rehearsal-TIME.log or real-TIME.log.
@@ -63,6 +63,7 @@ readonly ANSWER_TIMEOUT=180 # seconds; the client itself retries for 87
 readonly TOKEN_LIFETIME=600
 readonly SIMULATED_ACCOUNT=111122223333 SIMULATED_USER=AIDACKCEVSQ6C2EXAMPLE
 readonly TAG=localhsm-migrate PLAN_AGAIN='Run collect and localhsm plan --lists again'
+readonly EARLIER_PROOF='an earlier run'
 readonly OAEP=(--hash-function sha256 --mgf mgf1-sha256)
 readonly BUSY='Response Code: 187' # Only this number tells a busy HSM from one that refuses.
 
@@ -83,7 +84,7 @@ declare -A list_digest list_references
 declare -A temporary
 # By reference on the source: the plan, the saved progress, and the outcome
 declare -A route shown_label new_label kms_spec kms_usage private_half
-declare -A seen_label csv_cells drift saved_reference saved_proof exported doubt
+declare -A seen_label csv_cells drift saved_reference saved_proof exported doubt owner_of
 declare -A new_reference result proof detail kms_state
 # By reference on the destination: the source key that it stands for
 declare -A claimed_by saved_original
@@ -91,6 +92,6 @@ declare -A claimed_by saved_original
 declare -A keys_of all_keys_of user_route user_role user_spelling user_protection user_failure
 # By the slot of a session
 declare -A session_pid session_input session_output session_login
-declare -A is_found finding_subjects
-routes=() references=() new_keys=() owners=() users=() notes=() findings=() mtls_options=()
+declare -A is_found finding_subjects lacking
+routes=() references=() new_keys=() owners=() users=() notes=() findings=() lacks=() unlisted_users=() mtls_options=()
 queue=() callbacks=() sent=() sent_callbacks=()

@@ -47,3 +47,19 @@ migrate_in_place() {
 	change_hsm_type
 	each_owner in-place prove_keys_in_place
 }
+
+# The plan stands for the source, so what it lacks cannot be checked.
+check_in_place_end() {
+	local user service
+	for user in "${users[@]}"; do
+		[[ ! ${planned[unlisted $user]} || $user == kmsuser ]] || is_excused "$user" ||
+			lack 'The plan lacks the key lists of these users. Plan from whole lists, or with --leave-user.' "$user"
+		[[ ! ${planned[unlocked $user]} || ${is_locked[source $user]} != true ]] || is_excused "$user" ||
+			lack 'These users are locked. An admin unlocks them with user change-password.' "$user"
+	done
+	for service in user quorum cluster; do
+		((${planned[source quorum $service]:-0} >= 2)) && run_cli source quorum token-sign list-quorum-values &&
+			[[ $answer =~ \"$service\":\ *([0-9]+) ]] && ((BASH_REMATCH[1] < ${planned[source quorum $service]})) &&
+			lack 'The quorum values of these services are lower than in the plan. Set them again.' "$service"
+	done
+}

@@ -21,11 +21,13 @@ each_owner() {
 # Keys may have come or changed during the run, and an HSM may have missed something.
 check_end_state() {
 	local ref levels=Stop
-	[[ $kind != in-place ]] || levels=.
+	[[ $kind != in-place ]] || levels='Stop|Warning' # What was not checked is a gap in the lists.
 	check_source_contents
 	[[ ! $other_side ]] || check_destination_again
+	if [[ $kind == in-place ]]; then check_in_place_end; else check_unsettled; fi
 	for ref in "${!drift[@]}"; do
-		[[ ${result[$ref]} != moved ]] || record "$ref" failed "after it was copied, ${drift[$ref]}"
+		[[ ${result[$ref]} != moved || ${proof[$ref]} == "$EARLIER_PROOF" ]] ||
+			record "$ref" failed "after it was copied, ${drift[$ref]}"
 	done
 	report_findings "$levels" >&2 || fail_run 'The last check has findings, which are listed above.'
 }

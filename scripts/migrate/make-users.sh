@@ -34,7 +34,7 @@ password_change() {
 
 # is_missing USER: the plan puts the user on the destination, and not every HSM there has it yet.
 is_missing() {
-	[[ ${user_route[$1]} == @(create|replicate|restore) &&
+	[[ ${user_route[$1]} == @(create|replicate|restore) && ! ${planned[waived $1]} &&
 		"${is_whole[destination $1]} ${role[destination $1]}" != "true ${user_role[$1]}" ]]
 }
 
@@ -127,6 +127,7 @@ change_users() {
 		fi || { user_failure[$1 $user]=$cause && continue; }
 		busy+=" $user" was_attempted+=" $1:$user"
 		save "user-$user" "$1"
+		[[ $1 != create ]] || forget_refusal destination "$user"
 		if [[ $1 == create ]]; then bring_user "$user"; else register_user "$user" "$key"; fi &&
 			cause='the destination does not list the change'
 		user_failure[$1 $user]=$cause
@@ -145,8 +146,7 @@ provide_users() {
 	done
 	for user in "${users[@]}"; do
 		if is_missing "$user"; then
-			note "The user $user is not on the destination, or not on every HSM: ${user_failure[create $user]}."
-			[[ ${user_failure[create $user]} == *@(have no line|has no such user)* ]] || has_failed=true
+			! $dry_run || fail_run "The user $user would not be made: ${user_failure[create $user]}."
 		elif ! $dry_run; then
 			user_failure[create $user]=''
 			! has_word "$was_attempted" "create:$user" || say "Made the user $user"
@@ -174,8 +174,28 @@ note_missing_protection() {
 	for service in user quorum cluster; do
 		service_quorum source "$service"
 		wanted=$value
-		((wanted < 2)) || { service_quorum destination "$service" && ((value >= wanted)); } ||
-			note "Last, run on the destination:" \
-				"quorum token-sign set-quorum-value --service $service --value $wanted"
+		((wanted >= ${planned[source quorum $service]:-0})) || wanted=${planned[source quorum $service]}
+		((wanted >= 2)) && service_quorum destination "$service" && ((value < wanted)) || continue
+		note "Last, run on the destination: quorum token-sign set-quorum-value --service $service --value $wanted"
+		# The plan lists as lost only what the destination lacked then.
+		[[ ${planned[kind]} != new-clone ]] && ((value >= ${planned[destination quorum $service]:-0})) || has_failed=true
 	done
+	[[ ${planned[kind]} != new-clone || ${cluster[source type]} == hsm1.medium ]] || check_mtls_of_clone
+}
+
+# count_mtls SIDE: sets $value to the number of trust anchors, and $answer to the enforcement.
+count_mtls() {
+	run_cli "$1" cluster mtls list-trust-anchors || return
+	value=${answer//certificate-reference/$'\a'} value=${value//[^$'\a']/} value=${#value}
+	local found=$value
+	[[ ${admin[$1]} ]] && run_cli "$1 ${admin[$1]}" cluster mtls get-enforcement && value=$found
+}
+
+# An older backup lacks what was set later.
+check_mtls_of_clone() {
+	local anchors enforcement
+	! $dry_run && count_mtls source && ((value > 0)) && anchors=$value enforcement=$answer && count_mtls destination ||
+		return 0
+	((value >= anchors)) && [[ $enforcement != *'"cluster"'* || $answer == *'"cluster"'* ]] ||
+		fail_run 'The clone has less mutual TLS than the source. Register its trust anchors, and set the enforcement.'
 }

@@ -43,6 +43,18 @@ readonly PLAN_LINES=$KEY_FORMS'
 				tags: ([.tags[]? | {Key: .key, Value: .value}] | tojson | @uri)})
 		| to_entries[] | ["fact", .key, .value]),
 	(.destination."other-keys"[]? | ["fact", "key \(."key-reference" | word)", "true"]),
+	(.complete as $is_complete | {undecided: [.keys[] | select(.route == "undecided")."key-reference"],
+		unseen: [."other-keys"[]? | select((.unseen or (.owner or $is_complete | not)) and (.waiver | not))
+			| ."key-reference"],
+		copies: [.keys[] | select((.route == "rotate" or .route == "stays") and (.waiver | not))
+			| select(."destination-reference") | "\(."key-reference"):\(."destination-reference")"]}
+		| to_entries[] | ["fact", .key, (.value | words)]),
+	($keys[], .users[], .destination."other-users"[]? | select(.waiver == "user")
+		| ["fact", "waived \(.username // ."key-reference" | word | ascii_downcase)", "true"]),
+	(.users[] | select(."locked-out" == false) | ["fact", "unlocked \(.username | word | ascii_downcase)", "true"]),
+	(.users[] | select(.unlisted) | ["fact", "unlisted \(.username | word | ascii_downcase)", "true"]),
+	(("source", "destination") as $side | .[$side]."quorum-values" // {} | to_entries[]
+		| ["fact", "\($side) quorum \(.key | word)", (.value | word)]),
 	(.users[] | ["user", (.username | ascii_downcase, .), .role, .route, (.mfa, .quorum | tostring)] | map(word)),
 	($keys | (["all"] + by_owner), (map(select(moves)) | ["owner"] + by_owner)
 		| if .[0:2] == ["owner", ""] then error("it names no owner of the keys \(.[2])") else . end),

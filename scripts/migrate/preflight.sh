@@ -5,6 +5,7 @@ check_planned_work() {
 	[[ $kind == in-place ]] || check_approvals
 	[[ $kind != in-place || ${planned[ready]} == true ]] || $has_migrated ||
 		finding Warning 'The plan is incomplete, or asks for a repair. Do what it says first, and plan again.'
+	[[ $kind == in-place ]] || warn_of_undecided
 	$reads_only || [[ ! -e $csv || $(head -n 1 "$csv") == *old-reference* ]] ||
 		finding Stop "$csv is not a result of this script. Move it away."
 	[[ -f $directory/collect ]] || finding Warning "$directory lacks collect. Run localhsm plan --runbook again."

@@ -25,6 +25,7 @@ clone_keys_of_owner() {
 	local why login="source ${admin[source]},destination ${admin[destination]}"
 	if can_log_in source "$owner" && check_login destination "$owner"; then
 		refresh_keys && list_keys destination "$owner" || return
+		each_key keep_earlier_copy
 		in_parts 100 each_key replicate_key "source $owner,destination $owner" ''
 		$dry_run || { await_keys && each_key prove_clone; }
 	else
@@ -36,5 +37,19 @@ clone_keys_of_owner() {
 		$dry_run || in_parts 50 each_key replicate_key "$login" -brief
 		$dry_run || { list_keys destination "${admin[destination]}" && reaches_every_hsm destination &&
 			each_key prove_presence "$why"; }
+	fi
+}
+
+# check_unseen_on_clone REF: of a key that the plan knows only by its reference and label.
+check_unseen_on_clone() {
+	local user=${admin[destination]}
+	[[ ! ${owner_of[$1]} ]] || ! can_log_in destination "${owner_of[$1]}" || user=${owner_of[$1]}
+	[[ ${is_found[last list of $user]} ]] || list_keys destination "$user" || return
+	is_found[last list of $user]=true
+	if [[ ${role[destination $user]} == admin ]]; then
+		[[ ${key_kind[destination-brief $1]} && ${key_label[destination-brief $1]} == "${key_label[plan $1]}" ]] ||
+			refuse 'the clone has no key with this reference and label'
+	else
+		prove_clone "$1"
 	fi
 }

@@ -50,7 +50,8 @@ write_results() {
 
 # Fails unless every key that the plan moves has arrived, and nothing else is wrong.
 summarize() {
-	local ref text
+	local ref text option=''
+	! $allows_new_keys || option=' --allow-new-keys'
 	local -A count=([moved]=0 [left]=0 [failed]=0 [unproved]=0 [pending]=0 [partly]=0)
 	for ref in "${references[@]}"; do
 		count[${result[$ref]}]=$((count[${result[$ref]}] + 1))
@@ -77,7 +78,7 @@ summarize() {
 	for text in "${notes[@]}"; do
 		say "- $text"
 	done
-	[[ ! $lists ]] || say "To prove the migration: $(show localhsm verify --plan "$plan" --lists "$lists")"
+	[[ ! $lists ]] || say "To prove the migration: $(show localhsm verify --plan "$plan" --lists "$lists")$option"
 	! $dry_run || count[pending]=0
 	((count[failed] + count[unproved] + count[pending] == 0)) && ! $has_failed
 }

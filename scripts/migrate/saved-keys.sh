@@ -14,3 +14,9 @@ load_saved_keys() {
 save_key() {
 	$dry_run || printf '%s\n' "$1 ${new_reference[$1]} $2" >>"$saved_keys" || die "cannot write to $state"
 }
+
+# keep_key REF: the source has changed since an earlier run, but the copy is as planned.
+keep_key() {
+	proof[$1]=$EARLIER_PROOF
+	record "$1" moved "${drift[$1]}"
+}

@@ -37,21 +37,3 @@ migrate_to_cluster() {
 	[[ ! ${planned[has trusted]} ]] ||
 		note 'Trusted keys are trusted again, but without their wrap and unwrap templates. No list shows those.'
 }
-
-check_destination_again() {
-	local user ref
-	list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
-	check_agreement destination
-	for user in "${users[@]}"; do
-		[[ ${user_failure[create $user]} || ${is_disputed[destination $user]} == true ]] ||
-			! is_missing "$user" || fail_run "The destination now lacks $user."
-	done
-	for user in $(users_of destination crypto-user); do
-		[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
-		list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
-		for ref in ${keys_of[$user]}; do
-			[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
-				record "$ref" failed "${new_reference[$ref]} has left the destination"
-		done
-	done
-}

@@ -87,6 +87,15 @@ import_material() {
 	((status == 0)) || refuse "$failure"
 }
 
+# keep_kms_key REF: KMS has only the material, so what else has changed on the source does not matter to it.
+keep_kms_key() {
+	local holder=${private_half[$1]:-$1}
+	[[ ${drift[$1]} == 'the key '* && ${drift[$1]} != *@(type|material)* && ${kms_state[$holder]} == Enabled &&
+		${saved_proof[$holder]} && ${saved_reference[$holder]} == "${new_reference[$holder]}" ]] || return 0
+	new_reference[$1]=${new_reference[$holder]}
+	keep_key "$1"
+}
+
 move_key_to_kms() {
 	local how='second import' imports=0
 	is_as_planned "$1" || return
@@ -117,14 +126,14 @@ move_key_to_kms() {
 }
 
 import_keys_of_owner() {
-	refresh_keys && in_parts 100 each_key move_key_to_kms
+	refresh_keys && each_key keep_kms_key && in_parts 100 each_key move_key_to_kms
 }
 
 # A public key has no KMS key of its own.
 follow_private_key() {
 	local private=${private_half[$1]}
 	[[ ${result[$private]} == moved ]] || refuse "its private key $private did not move" || return
-	[[ ${key_material[source $1]} == "${key_material[source $private]}" ]] ||
+	[[ ${key_material[source $1]} == "${key_material[source $private]}" || ${proof[$private]} == "$EARLIER_PROOF" ]] ||
 		refuse "$private is not its private key" || return
 	new_reference[$1]=${new_reference[$private]} proof[$1]='public key'
 	record "$1" moved

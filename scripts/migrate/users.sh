@@ -41,7 +41,10 @@ can_log_in() {
 # a refused login, so the list of users tells why it failed. It succeeds if an outage was the cause, and has ended.
 bar() {
 	local failure="the login failed ($cause), and is not tried again"
+	local is_refused=false
+	[[ ${has_logged_in[$1 $2]} || $cause =~ $BUSY || $cause == 'the session of'* ]] || is_refused=true
 	if ! list_users "$1"; then
+		is_refused=false
 		[[ ! ${has_logged_in[$1 $2]} ]] || ! until_seen "the $1 answers" list_users "$1" || return 0
 		failure+=". The cluster does not answer, so the password may be right"
 	elif [[ ${is_disputed[$1 $2]} == true ]]; then
@@ -53,7 +56,9 @@ bar() {
 	else
 		failure+='. Give the right password in --destination-credentials before the next run'
 	fi
+	! $is_refused || [[ ${is_disputed[$1 $2]} == true ]] || ! reaches_every_hsm "$1" || remember_refusal "$1" "$2"
 	login_style[$1 $2]='' obstacle[$1 $2]=$failure
+	[[ $kind != in-place ]] || login_style[source $2]='' obstacle[source $2]=$failure # Both sides are one cluster.
 	can_log_in "$1" "$2"
 }
 
@@ -89,8 +94,11 @@ find_obstacle() {
 		refuse 'the user is not on every HSM, so the password was not tried'
 	elif [[ ${is_locked[$name]} != false ]]; then
 		refuse 'the user is locked. An admin unlocks it with user change-password'
-	elif [[ $1 == destination ]] && has_refused_password "$2" "${role[$name]}"; then
-		refuse 'the source has refused the same password'
+	elif [[ $kind:$1 == in-place:destination ]] && has_refused_password "$2" "${role[$name]}"; then
+		refuse "${obstacle[source $2]}"
+	elif was_refused "$1" "$2"; then
+		refuse 'the login failed in an earlier run, and is not tried again until its line of the credentials changes.' \
+			"If the password is right by now, delete $value"
 	elif [[ ${has_mfa[$name]} == true ]] && ! { find_signing_key "$1" "$2" && $has_sessions; }; then
 		refuse "the user has a second factor, which takes a session and its private key as $2.pem in --signing-keys." \
 			'Give both, or turn MFA off for the migration'
@@ -115,6 +123,7 @@ check_login() {
 				login_style[$name]=session
 			fi
 			[[ ${is_imagined[$name]} ]] || { try_login "$1" "$2" && has_logged_in[$name]=true; }
+			[[ ! ${has_logged_in[$name]} ]] || forget_refusal "$1" "$2"
 		else
 			obstacle[$name]=$cause
 		fi

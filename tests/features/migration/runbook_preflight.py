@@ -151,6 +151,21 @@ class InPlaceTest(RunbookTest):
         self.assertNotIn("half", [user["username"] for user in self.estate.ask("user", "list")["users"]])
         self.assertIn("The migration lost the user half.", self.estate.lab_command("report", "--output", "text").stdout)
 
+    def test_it_tells_the_label_inconsistent_from_labels_that_differ(self):
+        inventory = Inventory(random.Random(7), users=1)
+        inventory.add("inconsistent")
+        self.make_estate(inventory)
+        self.make_plan("--to", "cluster")
+        self.migrate("--preflight")
+        self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "lost-write")
+        for name in "data", "other":
+            self.estate.ask("key", "set-attribute", "--filter", f"key-reference={inventory.keys[0]['key-reference']}",
+                            "--name", "label", "--value", name, as_user=login("user0"))
+            self.estate.lab_command("fault", "clear")
+            self.estate.lab_command("fault", "set", "--hsm-id", lists.hsm(0)["HsmId"], "--kind", "lost-write")
+        self.estate.lab_command("fault", "clear")
+        self.assertIn("The HSMs of the source disagree", self.migrate("--preflight", status=1).stdout)
+
     def test_it_finds_a_quorum_value_that_an_hsm_has_missed(self):
         inventory = Inventory(random.Random(7), users=1)
         inventory.users.append(lists.user("officer", "admin"))

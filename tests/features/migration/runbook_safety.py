@@ -35,10 +35,12 @@ class PasswordTest(SmallEstate):
 
     def test_a_wrong_password_is_tried_once_and_a_later_run_finishes(self):
         self.plan_to_other()
-        for options in ["--single-commands", "--preflight"], []:
+        for options, password, tries in ((["--single-commands", "--preflight"], "Wr0ng-pass", 1),
+                                         (["--preflight"], "Wr0ng-pass", 0), ([], "Wr0ng-again", 1)):
             result = self.migrate(*options, status=1,
-                                  credentials=self.credentials.replace(f"user2:{PASSWORD}", "user2:Wr0ng-pass"))
-            self.assertEqual(self.count_calls("--username user2 ") + self.count_calls("# as user2"), 1)
+                                  credentials=self.credentials.replace(f"user2:{PASSWORD}", f"user2:{password}"))
+            self.assertEqual(self.count_calls("--username user2 ") + self.count_calls("# as user2"), tries)
+            self.assertEqual("failed in an earlier run" in result.stdout, tries == 0)
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "failed"})
         self.assertIn("shared with user2", result.stderr)
         self.migrate()
@@ -51,8 +53,18 @@ class PasswordTest(SmallEstate):
         self.assertIn("password in --destination-credentials", self.migrate(status=1).stderr)
         self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username admin"), 1)
         self.estate.write("new", "admin admin:0ther-pass\n")
-        self.migrate("--destination-credentials", "new", credentials=f"crypto-user user0:{PASSWORD}\n")
+        self.migrate("--destination-credentials", "new", credentials=self.credentials.partition("\n")[2])
         self.assertEqual(self.results(), {"data": "moved"})
+
+    def test_each_admin_is_tried_on_both_sides_and_verify_learns_of_a_refusal(self):
+        for cluster, password in ((SOURCE, PASSWORD), (self.other, "0ther-pass")):
+            self.estate.ask("user", "create", "--username", "officer", "--role", "admin", "--password", password,
+                            "--cluster-id", cluster, as_user=login("admin"))
+        self.plan_to_other("data")
+        result = self.migrate(status=1, credentials=f"{self.credentials}admin officer:{PASSWORD}\n")
+        self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username officer"), 1)
+        self.assertIn("officer on the destination: the login failed", result.stdout)
+        self.assertIn("the login of officer failed", str(self.verify(result, status=1)["findings"]))
 
     def test_a_bad_line_stops_everything_and_is_not_quoted(self):
         self.plan_to_other()
@@ -62,7 +74,8 @@ class PasswordTest(SmallEstate):
 
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
-        self.migrate(credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
+        result = self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
+        self.assertIn("The lists of the source have gaps", result.stdout)
         self.assertEqual([row["proof"] for row in self.rows().values()],
                          ["equal lists"] * 2 + ["reference and label only"] * 2)
         self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:Wr0ng-pass\n")
@@ -97,7 +110,7 @@ class ResumeTest(SmallEstate):
         self.plan_to_other()
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
-        self.migrate()
+        self.assertRegex(self.migrate(status=1).stdout, 'These labels find more keys.*\n.* "data"\n.* "mac"\n')
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
@@ -146,7 +159,7 @@ class ResumeTest(SmallEstate):
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
         shutil.move(self.book / "state", self.estate.path("state"))
-        self.assertIn("temporary key of another runbook, and may be trusted", self.migrate().stdout)
+        self.assertIn("temporary key of another runbook, and may be trusted", self.migrate(status=1).stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
         # The saved progress shows that an earlier plan in this directory has made the key.
         self.forget_progress()
@@ -235,9 +248,9 @@ class ProtectedTest(RunbookTest):
         self.credentials = self.credentials.replace(f"admin officer:{PASSWORD}\n", "")
         self.assertIn("second factor",
                       self.migrate("--signing-keys", "lists", "--approval-timeout", "0", status=1).stderr)
-        output = self.migrate().stdout
+        output = self.migrate(status=1).stdout
         self.assertIn("admin has no second factor on the destination", output)
-        self.assertIn("The user officer is not on the destination", output)
+        self.assertIn("officer is missing", output)
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
 
