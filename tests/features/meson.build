@@ -83,6 +83,7 @@ feature_tests = {
   'up/officers': ['thorough'],
   'user/lockout': ['long'],
   'verify/command': ['thorough'],
+  'verify/verdicts': ['long'],
 }
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""In generated migrations with mishaps, verify says what an oracle finds by trying, and the run says the same.
+
+A false pass is "complete" although the oracle finds harm. A false alarm is the opposite, if the plan is fresh and the
+user has given every password. A run disagrees if its status is not that of verify on the run's own lists.
+
+LOCALHSM_TEST_SEED chooses the first world, and LOCALHSM_TEST_ROUNDS their number.
+"""
+
+import collections
+import os
+
+import lab
+import worlds
+
+
+def faults_of(verdict):
+    return [name for name, is_there in (
+        ("false pass", verdict.complete and verdict.harm),
+        ("false alarm", not verdict.complete and not verdict.harm and verdict.is_fair),
+        ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete)) if is_there]
+
+
+class VerdictTest(lab.LabTest):
+    estates = {}
+
+    def play(self, story):
+        if story.has_store not in self.estates:
+            self.estates[story.has_store] = worlds.prepare(self.lab, story.has_store)
+        world = worlds.World(self.estates[story.has_store], story)
+        for count, step in enumerate(story.steps, 1):
+            world.take_step(*step)
+            if world.verdicts and faults_of(world.verdicts[-1]):
+                return world.verdicts, story._replace(steps=story.steps[:count])
+        return world.verdicts, story
+
+    def shrink(self, story, verdict):
+        """Leaves out each step without which the same fault comes. The first plan stays."""
+        for index in reversed(range(len(story.steps) - 1)):
+            steps = story.steps[:index] + story.steps[index + 1:]
+            names = [step[0] for step in steps]
+            if "plan" not in names or {"run", "kill_run", "verify"} & set(names[:names.index("plan")]):
+                continue
+            verdicts, shorter = self.play(story._replace(steps=steps))
+            if verdicts and faults_of(verdicts[-1]) == faults_of(verdict):
+                story, verdict = shorter, verdicts[-1]
+        return story, verdict
+
+    def test_the_verdicts_are_true(self):
+        counts = collections.Counter()
+        for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):
+            verdicts, story = self.play(worlds.tell(seed))
+            counts["worlds"] += 1
+            for verdict in verdicts:
+                counts.update(["broken" if verdict.harm else "sound" if verdict.is_fair else "sound, without evidence",
+                               *["runs"] * (verdict.run is not None), *faults_of(verdict)])
+            with self.subTest(seed=seed):
+                if verdicts and faults_of(verdicts[-1]):
+                    print(self.describe(seed, story, verdicts[-1]._replace(output="")), "\nShrinking", flush=True)
+                    self.fail(self.describe(seed, *self.shrink(story, verdicts[-1])))
+        print(", ".join(f"{name}: {count}" for name, count in sorted(counts.items())))
+        if counts["worlds"] >= 10:
+            self.assertTrue(counts["broken"] and counts["sound"] and counts["runs"], counts)
+
+    @staticmethod
+    def describe(seed, story, verdict):
+        steps = "".join(f"  {' '.join(map(str, step))}\n" for step in story.steps)
+        return (f"{verdict.output}\nLOCALHSM_TEST_SEED={seed} LOCALHSM_TEST_ROUNDS=1: a "
+                f"{' and a '.join(faults_of(verdict))}, to {story.route}{' with a key store' * story.has_store}\n"
+                f"{steps}The oracle finds: {'; '.join(verdict.harm) or 'no harm'}")
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,0 +1,400 @@
+"""Small worlds to migrate, the mishaps that befall them, and the stories that a seed makes of these.
+
+Everything happens through the public commands. A mishap that a world refuses is no mishap.
+"""
+
+import collections
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+
+import cryptoki as ck
+import lab
+import oracle
+from lab import PASSWORD
+
+SHIM = pathlib.Path(__file__).resolve().parents[1] / "migration" / "runbook-shim.sh"
+COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect")
+ROUTES = ("cluster", "clone", "in-place", "kms", "new-cluster", "new-clone")
+USERS = {"admin": "admin", "officer": "admin", "alice": "crypto-user", "bob": "crypto-user", "carol": "crypto-user"}
+# The keys that mishaps befall: the owner, and the words that make such a key.
+AES = "aes --key-length-bytes 32 --attributes encrypt=true decrypt=true"
+HMAC = "generic-secret --key-length-bytes 32 --attributes sign=true"
+KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES), "inconsistent": ("alice", AES),
+        "shared": ("bob", AES), "signer": ("bob", None)}
+CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
+
+# Who tells the story: the route, whether the source has a key store, and the steps.
+Story = collections.namedtuple("Story", "route has_store steps")
+# What the judges and the oracle say at one moment. run is None for lists that the user has collected.
+Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output")
+
+
+def secret(label, owner="alice", **more):
+    return {"key-type": "aes", "label": label, "owner": owner, "key-length-bytes": 32,
+            "attributes": {"encrypt": True, "decrypt": True}, **more}
+
+
+def prepare(laboratory, has_store):
+    """A source, a clone of it, and an unrelated cluster."""
+    estate = lab.Estate(laboratory, f"world{has_store:d}")
+    source = {"name": "source", "hsm-type": "hsm1.medium", "admin-password": PASSWORD,
+              "users": [{"username": name, "role": role, "password": PASSWORD} for name, role in USERS.items()
+                        if name != "admin"],
+              "keys": [secret("orders"), secret("inconsistent"), secret("spare"),
+                       secret("mac", **{"key-type": "generic-secret", "attributes": {"sign": True}}),
+                       secret("root", attributes={"encrypt": True, "decrypt": True, "extractable": False}),
+                       secret("shared", "bob", **{"shared-with": ["alice"]}),
+                       {"key-type": "ec", "curve": "secp256r1", "owner": "bob", "private-label": "signer",
+                        "public-label": "signer", "private-attributes": {"sign": True},
+                        "public-attributes": {"verify": True}}]}
+    kms = {"key-stores": [{"name": "store", "cluster": "source", "password": PASSWORD}],
+           "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
+    estate.lab_command("set", "password-cost", "fast")
+    estate.lab_command("set", "quota-hsms", "--number", "12")
+    estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
+    estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
+    estate.ask("key", "generate-symmetric", *AES.split(), "--label", "spare", as_user=lab.ALICE)
+    estate.up("clone", "--hsm-type", "hsm2m.medium", "--source-backup-id", estate.newest_backup())
+    estate.up("cluster", "--hsm-type", "hsm2m.medium", "--mode", "NON_FIPS")
+    os.mkdir(estate.path("shims"))
+    for program in ("aws", "cloudhsm-cli"):
+        os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
+    estate.freeze()
+    return estate
+
+
+class World:
+    def __init__(self, estate, story):
+        estate.restore()
+        self.estate, self.route, self.source = estate, story.route, estate.clusters["source"]
+        self.store = story.has_store and self.aws(
+            "kms", "describe-custom-key-stores")["CustomKeyStores"][0]["CustomKeyStoreId"]
+        self.ciphertexts = {}
+        if self.store:
+            self.encrypt("alias/volumes")
+        self.roles = dict(USERS)
+        self.passwords = dict.fromkeys(USERS, PASSWORD)
+        # The lines of the user's credentials.
+        self.lines = dict(self.passwords)
+        self.options, self.allows_new, self.users_there, self.brings_all_users = (), False, set(), False
+        # What has come since the plan, and what makes it unfair to expect a pass.
+        self.late, self.excuses = set(), set()
+        self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
+
+    def take_step(self, name, *arguments):
+        getattr(self, name)(*arguments)
+        if name != "verify" and (name, *arguments[:1]) != ("plan", "lists"):
+            self.lists = None
+
+    def aws(self, *words):
+        return json.loads(self.estate.run("localhsm", *words).stdout or "{}")
+
+    def encrypt(self, key):
+        self.ciphertexts[key] = self.aws("kms", "encrypt", "--key-id", key, "--plaintext", "YQ==")["CiphertextBlob"]
+
+    def cluster(self, side):
+        """None if there is none."""
+        if side == "source" or self.route == "in-place":
+            return self.source
+        made = pathlib.Path(self.estate.path("book", "destination-rehearsal.txt"))
+        return self.estate.clusters.get(self.route) or (made.read_text().strip() if made.exists() else None)
+
+    def has_migrated(self):
+        return self.route == "in-place" and self.describe(self.source)["HsmType"] != "hsm1.medium"
+
+    def describe(self, cluster):
+        return self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]
+
+    def cli(self, side, user, line, password=None):
+        """Whether the command succeeds."""
+        cluster = self.cluster(side)
+        if cluster == self.source and not self.has_migrated():
+            self.excuses.add("the source has changed since the plan")
+        login = {"CLOUDHSM_ROLE": self.roles[user], "CLOUDHSM_PIN": f"{user}:{password or self.passwords[user]}"}
+        return cluster and self.estate.cli(*line.split(), "--cluster-id", cluster, as_user=login).status == 0
+
+    def number(self, word):
+        self.count += 1
+        return f"{word}{self.count}"
+
+    def generate(self, side, user, label, like):
+        words = KEYS[like][1]
+        return self.cli(side, user, f"key generate-symmetric {words} --label {label}" if words else
+                        f"key generate-asymmetric-pair ec --curve secp256r1 --public-label {label} "
+                        f"--private-label {label} --private-attributes sign=true")
+
+    def on_key(self, side, label, command):
+        only = "" if KEYS[label][1] else " attr.class=private-key"
+        return self.cli(side, KEYS[label][0], f"key {command} --filter attr.label={label}{only}")
+
+    def add_user(self, side, name, role):
+        if self.cli(side, "admin", f"user create --username {name} --role {role} --password {PASSWORD}"):
+            self.roles[name], self.passwords[name], self.lines[name] = role, PASSWORD, PASSWORD
+
+    # Mishaps
+
+    def delete_key(self, side, label):
+        self.on_key(side, label, "delete")
+
+    def swap_key(self, side, label):
+        is_swapped = self.on_key(side, label, "delete") and self.generate(side, KEYS[label][0], label, label)
+        if is_swapped and side == "source":
+            self.late.add(label)
+
+    def disable_key(self, side, label):
+        self.on_key(side, label, f"set-attribute --name {'encrypt' if KEYS[label][1] == AES else 'sign'} --value false")
+
+    def seal_key(self, side, label):
+        self.on_key(side, label, "set-attribute --name extractable --value false")
+
+    def rename_key(self, side, label):
+        self.on_key(side, label, f"set-attribute --name label --value {self.number('renamed')}")
+
+    def share_key(self, side, label):
+        self.on_key(side, label, "share --username carol --role crypto-user")
+
+    def unshare_key(self, side):
+        self.on_key(side, "shared", "unshare --username alice --role crypto-user")
+
+    def make_namesake(self, user, label):
+        self.cli("destination", "admin", f"user create --username {user} --role crypto-user --password {PASSWORD}")
+        self.generate("destination", user, label, label)
+
+    def make_key(self, side, user):
+        label = self.number("late")
+        if self.generate(side, user, label, "orders") and side == "source":
+            self.late.add(label)
+
+    def make_user(self, side, role):
+        name = self.number("user")
+        self.add_user(side, name, role)
+        if side == "source":
+            self.late.add(name)
+
+    def delete_user(self, side, user):
+        self.cli(side, "admin", f"user delete --username {user} --role {USERS[user]}")
+
+    def lock_user(self, side, user):
+        for _ in range(12):
+            self.cli(side, user, "key list", "Wr0ng-pass")
+        if side == "source":
+            self.excuses.add("a user of the source is locked")
+
+    def change_password(self, user):
+        self.cli("destination", "admin",
+                 f"user change-password --username {user} --role {USERS[user]} --password 0ther-pass")
+
+    def take_name(self, user):
+        self.cli("destination", "admin", f"user create --username {user} --role admin --password {PASSWORD}")
+
+    def miss_change(self, side, label):
+        """One HSM misses a change of a key."""
+        if not self.cluster(side):
+            return
+        hsm = self.describe(self.cluster(side))["Hsms"][-1]["HsmId"]
+        self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "lost-write")
+        if self.on_key(side, label, "set-attribute --name derive --value true"):
+            self.excuses.add("the HSMs disagree")
+        self.estate.lab_command("fault", "clear")
+
+    def forget_line(self, user):
+        self.lines.pop(user, None)
+
+    def mistype_line(self, user):
+        self.lines[user] = "Typ0-pass"
+
+    def make_store_key(self):
+        key = self.store and self.aws("kms", "create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id",
+                                      self.store)["KeyMetadata"]["Arn"]
+        if key:
+            self.encrypt(key)
+            self.late.add(key)
+
+    def harm_kms_key(self, label, *operation):
+        for key in self.aws("kms", "list-keys")["Keys"]:
+            where = "--key-id", key["KeyId"]
+            if self.aws("kms", "describe-key", *where)["KeyMetadata"]["Description"].endswith(f": {label}"):
+                self.aws("kms", *operation, *where)
+
+    def lose_progress(self):
+        shutil.rmtree(self.estate.path("book", "state"), ignore_errors=True)
+
+    # What the user does
+
+    def restore_lines(self):
+        self.lines = dict(self.passwords)
+
+    def allow_new_keys(self):
+        self.allows_new = True
+
+    def write_lines(self):
+        self.estate.write("people", "".join(f"{self.roles[name]} {name}:{password}\n"
+                                            for name, password in self.lines.items()))
+
+    def collect(self):
+        """Lists serve until the next step that may change something."""
+        if self.lists:
+            return self.lists
+        self.lists = self.number("lists")
+        clusters = {self.source, self.cluster("destination")} - {None}
+        self.write_lines()
+        self.estate.run("localhsm", "run", "--", "sh", COLLECT,
+                        *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
+                        *(["--kms", "us-east-1"] if self.route == "kms" else []),
+                        "--credentials", "people", self.lists)
+        return self.lists
+
+    def plan(self, basis, *options):
+        """After a migration in place, only the lists of an earlier plan still show the source."""
+        target = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
+                  "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
+                  "new-clone": ["--to", "cluster", "--region", "us-east-1"]}.get(self.route)
+        if not target or self.cluster("destination") not in (None, self.source):
+            target = ["--destination-cluster-id", self.cluster("destination")]
+        if self.has_migrated():
+            if not self.plans_lists:
+                return
+        else:
+            self.plans_lists = self.collect() if basis == "lists" else None
+            self.late = set()
+            self.note_users_there()
+            self.excuses -= {"the source has changed since the plan", "the plan lacked a password"}
+            if self.plans_lists and self.lines != self.passwords:
+                self.excuses.add("the plan lacked a password")
+            if self.route == "in-place":
+                with oracle.Oracle(self.estate) as truth:
+                    self.before = truth.view(self.source, self.passwords, unlock=True)
+        result = self.estate.run("localhsm", "plan", "--source-cluster-id", self.source, *target, *options, "--runbook",
+                                 "book", *(["--lists", self.plans_lists] if self.plans_lists else []))
+        if result.status == 0:
+            self.options = options
+        else:
+            self.excuses.add("the source has changed since the plan")
+
+    def note_users_there(self):
+        """A filter waives only the users whom the destination would not have anyway."""
+        cluster = self.cluster("destination")
+        answer = cluster and self.estate.cli("user", "list", "--cluster-id", cluster).answer
+        self.brings_all_users = self.route == "new-clone" and not cluster
+        self.users_there = ({user["username"] for user in answer["data"]["users"]}
+                            if answer and not answer["error_code"] else {"admin"})
+
+    def migrate(self, **env):
+        self.write_lines()
+        script = 'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec bash "$@"' if env else 'exec bash "$@"'
+        return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
+                               "book/migrate.sh", "--rehearsal", "--credentials", "people",
+                               *["--allow-new-keys"] * self.allows_new, env=env, timeout=1200)
+
+    def run(self):
+        result = self.migrate()
+        command = re.search("^To prove the migration: (.*)", result.stdout, re.M)
+        if command:
+            self.excuses.discard("a run was killed")
+            self.judge("run", result, self.estate.shell(command[1], check=False))
+        elif result.status == 0 or self.route == "in-place" and not self.has_migrated():
+            self.verdicts.append(Verdict("run", result.status, False, ["it saved no lists"], False, str(result)))
+
+    def kill_run(self, number):
+        self.migrate(CALLS=self.estate.write("calls", ""), KILL_PATTERN=CHANGES, KILL_AFTER=str(number))
+        self.excuses.add("a run was killed")
+
+    def let_aws_migrate(self):
+        self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm2m.medium")
+
+    def verify(self):
+        lists = self.collect()
+        self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", lists,
+                                                   *["--allow-new-keys"] * self.allows_new))
+
+    # The truth
+
+    def is_wanted(self, use):
+        """By what the user has told the plan and verify."""
+        if "--leave-key" in self.options and use.label == "spare":
+            return False
+        return self.route == "in-place" or not ("--filter" in self.options and use.type != ck.AES
+                                                or self.allows_new and use.label in self.late)
+
+    def wanted_users(self, before):
+        users = set(before.roles) - {"officer"} if "--leave-user" in self.options else set(before.roles)
+        if self.route == "in-place":
+            return users
+        if "--filter" in self.options and not self.brings_all_users:
+            stuck = set() if "clone" in self.route else oracle.stuck_keys(before)
+            users = {name for name in users if name in self.users_there or any(
+                self.is_wanted(use) and use.handle not in stuck for use in before.keys.get(name) or [])}
+        return users - self.late if self.allows_new else users
+
+    def find_harm(self):
+        in_place, takes_all = self.route == "in-place", "clone" in self.route or self.route == "in-place"
+        with oracle.Oracle(self.estate) as truth:
+            before = self.before if in_place else truth.view(self.source, self.passwords, unlock=True)
+            if self.route == "kms":
+                return oracle.harm_in_kms(truth, before, self.is_wanted)
+            # Nobody can know of a password that the user does not give.
+            known = {name: password for name, password in self.passwords.items()
+                     if self.lines.get(name) == password or self.roles[name] != "admin"}
+            after = truth.view(self.cluster("destination"), known)
+            before = before._replace(logs_in={name: before.logs_in.get(name) and name in self.lines for name in known})
+            harm = oracle.harm_on_cluster(before, after, self.is_wanted, self.wanted_users(before),
+                                          takes_all=takes_all, may_have_more=in_place)
+            if in_place and truth.hsm_type(self.source) != "hsm2m.medium":
+                harm.append("the cluster has the old HSMs")
+            if self.store and takes_all and after.roles:
+                harm += [f"the key store lacks {key}"
+                         for key in truth.lost_store_keys(self.store, self.cluster("destination"), self.ciphertexts)
+                         if not (self.allows_new and key in self.late)]
+            return harm
+
+    def judge(self, step, run, verification):
+        is_fair = not self.excuses and self.lines == self.passwords
+        self.verdicts.append(Verdict(step, run and run.status, verification.status == 0, self.find_harm(), is_fair,
+                                     f"{run or ''}\n{verification}"))
+
+
+def choose_mishap(chance, route, side):
+    label, user = chance.choice(sorted(KEYS)), chance.choice(["alice", "bob", "carol", "officer"])
+    mishaps = [("forget_line", user), ("mistype_line", user), ("make_store_key",), ("lose_progress",)]
+    if route == "kms" and side == "destination":
+        operation = chance.choice(["disable-key", "delete-imported-key-material", "schedule-key-deletion"])
+        return chance.choice([("harm_kms_key", label, operation)] * 4 + mishaps)
+    mishaps += [(name, side, label) for name in ("delete_key", "swap_key", "disable_key", "seal_key", "rename_key",
+                                                 "share_key", "share_key", "miss_change")]
+    mishaps += [("unshare_key", side), ("make_key", side, chance.choice(["alice", "carol"])), ("lock_user", side, user),
+                ("make_user", side, chance.choice(["admin", "crypto-user"])),
+                ("delete_user", side, chance.choice(["carol", "officer"]))]
+    if side == "source":
+        return chance.choice(mishaps + [("make_key", side, "bob"), ("make_store_key",)])
+    return chance.choice(mishaps + [("make_namesake", chance.choice(["alice", "alice", "bob"]), label)] * 3 +
+                         [("change_password", user), ("take_name", "carol")])
+
+
+def tell(seed):
+    """Plan, run and verify; then plan again, verify, and run again. Mishaps come in between."""
+    chance, route = random.Random(seed), ROUTES[seed % len(ROUTES)]
+    has_store = chance.random() < (0.6 if "clone" in route else 0.3)
+
+    def mishaps(odds, *sides):
+        return [choose_mishap(chance, route, chance.choice(sides)) for _ in range(2) if chance.random() < odds]
+
+    def maybe(odds, *step):
+        return [step] * (chance.random() < odds)
+
+    def plan():
+        return "plan", chance.choice(["lists", "lists", "estate"]), *options
+
+    options = chance.choice([(), (), (), ("--filter", "attr.key-type=aes"), ("--leave-key", "spare"),
+                             ("--leave-user", "officer")])
+    sides = ("source", "destination") if route in ("cluster", "clone") else ("source",)
+    by_aws = route == "in-place" and (has_store or chance.random() < 0.3)
+    steps = [*mishaps(0.4, *sides), plan(), *maybe(0.3, "restore_lines"), *mishaps(0.15, *sides),
+             *maybe(0.2, "allow_new_keys"), *maybe(0.1, "kill_run", chance.randint(1, 12)),
+             *([("let_aws_migrate",), ("verify",)] if by_aws else [("run",)]),
+             *mishaps(0.55, "source", "destination", "destination"), ("verify",),
+             *maybe(0.7, "restore_lines"), plan(), ("verify",), *maybe(0.5, "run")]
+    return Story(route, has_store, tuple(steps))
