@@ -158,7 +158,7 @@ static int cover_places(
 {
 	const char *const needed[] = {scratch->path, "/proc/self/exe"};
 	struct pool pool = {.failed = false};
-	struct covers covers;
+	struct covers covers = {.count = 0};
 	int rc;
 
 	covers_find(&pool, places, needed, ARRAY_LENGTH(needed), &covers);

@@ -45,10 +45,11 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            ("host", "application", "stderr"),
            # It does libpq's work on libpq's variables.
            ("postgres-driver", "options", "getenv"), ("postgres-driver", "options", "environ"),
-           # run --guess reaches every layer, also those that have no ports.
-           ("base", "guess", "secure_getenv"),
+           # run --guess and a drill's trial reach every layer, also those that have no ports.
+           ("base", "sandbox", "secure_getenv"), ("base", "sandbox", "environ"),
            # The drill starts processes, and limits their real time.
            *(("drill", "process", name) for name in ("_exit", "clock_gettime", "setenv", "sigaction", "sigprocmask")),
+           *(("drill", "isolation", name) for name in ("_exit", "environ", "setenv")),
            ("drill", "run", "_exit"), ("drill", "run", "sigaction"),
            # Its threads leave all signals to the program's own.
            ("server", "server", "pthread_sigmask")}

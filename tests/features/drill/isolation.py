@@ -103,7 +103,8 @@ class EstateTest(IsolationCase):
 
     def test_a_refusal_that_the_script_ignores_stops_the_drill(self):
         for machine in one_of(WITHOUT_MOUNTS):
-            result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol", "drill")
+            result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol",
+                                "drill")
             self.assertRefused(result)
             self.assertIn("was refused an estate", result.data)
 
@@ -165,7 +166,7 @@ class DirectoryTest(IsolationCase):
         for machine in one_of(WITHOUT_MOUNTS):
             for verb, change in ("made", "touch"), ("changed", "echo more >>"), ("removed", "rm"):
                 path = self.estate.path("state")
-                result = self.start(machine, f'echo run >>"$HOME/{verb}"; {change} {path}; carol', "drill", "--jobs", "1")
+                result = self.start(machine, f'echo run >>"$HOME/{verb}"; {change} {path}; carol', "drill")
                 self.assertRefused(result)
                 self.assertIn(f"has {verb} {path} in your own directory", result.data)
                 self.assertEqual(pathlib.Path(self.user, verb).read_text(), "run\n")
