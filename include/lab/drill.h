@@ -72,6 +72,7 @@ struct drill_change {
 	const char *subject; /* a username or a label; "" if it is not known */
 	const char *command; /* the command or call, without secrets; of a library its program */
 	bool is_read;
+	size_t place, n_of_kind; /* among the drill's changes or reads of that kind, from 0 */
 };
 
 /* One run of the command. */

@@ -134,6 +134,16 @@ static void add_guesses(const char *lines, struct guess_set *guesses)
 	}
 }
 
+static void count_kinds(struct drill_change *all, size_t n_all)
+{
+	struct request_counts before = {.counts = {0}}, after = {.counts = {0}};
+
+	for (size_t i = 0; i < n_all; i++)
+		all[i].place = count_request(&before, all[i].kind) - 1;
+	for (size_t i = n_all; i-- > 0;)
+		all[i].n_of_kind = all[i].place + count_request(&after, all[i].kind);
+}
+
 static void read_guesses(const struct record *record, struct guess_set *guesses)
 {
 	for (size_t i = 0; i < record->journal.n_commands; i++)
@@ -161,6 +171,8 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 		else if (!is_elsewhere && (is_read || is_made_change(columns)))
 			add_change(drill, &record, columns, ordinal);
 	}
+	count_kinds(drill->changes, drill->n_changes);
+	count_kinds(drill->reads, drill->n_reads);
 	read_guesses(&record, guesses);
 	record_done(&record);
 	return rc;

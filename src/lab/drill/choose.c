@@ -9,17 +9,10 @@ static const char *const variant_names[] = {
     [VARIANT_AT_ONCE] = "at-once", [VARIANT_RERUN] = "rerun"};
 
 /* Whether it is the first, the middle or the last of its kind. */
-static bool is_in_sample(const struct drill_change *all, size_t n_all, size_t index)
+static bool is_in_sample(const struct drill_change *change)
 {
-	size_t before = 0, count = 0;
-
-	for (size_t i = 0; i < n_all; i++) {
-		if (strcmp(all[i].kind, all[index].kind) != 0)
-			continue;
-		before += i < index;
-		count++;
-	}
-	return before == 0 || before == count / 2 || before == count - 1;
+	return change->place == 0 || change->place == change->n_of_kind / 2 ||
+	       change->place == change->n_of_kind - 1;
 }
 
 static bool applies(const struct drill_change *change, enum trial_fault fault)
@@ -81,7 +74,7 @@ static size_t offer_faults(const struct drill_request *request, struct drill *dr
 	size_t n_skipped = 0;
 
 	for (size_t i = 0; i < n_all; i++) {
-		if (!request->tries_all && !request->only && !is_in_sample(all, n_all, i)) {
+		if (!request->tries_all && !request->only && !is_in_sample(&all[i])) {
 			n_skipped++;
 			continue;
 		}
@@ -166,16 +159,6 @@ static struct guess_set settled_guesses(const struct setup *setup, const struct 
 	return settled;
 }
 
-static size_t count_kind(const struct drill *drill, const struct drill_change *change)
-{
-	const struct drill_change *all = change->is_read ? drill->reads : drill->changes;
-	size_t count = 0;
-
-	for (size_t i = 0; i < (change->is_read ? drill->n_reads : drill->n_changes); i++)
-		count += strcmp(all[i].kind, change->kind) == 0;
-	return count;
-}
-
 /*
  * Three requests of a kind are likely to come from one loop, which treats a guess alike each time.
  * But what follows an unnoticed failure depends on where it is.
@@ -184,7 +167,7 @@ static bool is_sampled(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
 {
 	if ((guess == GUESS_CLI_EXIT_STATUS && trial->fault == TRIAL_THROTTLED) ||
-	    count_kind(drill, trial->change) < 3)
+	    trial->change->n_of_kind < 3)
 		return false;
 	for (const struct drill_trial *other = drill->trials;
 	     other < drill->trials + drill->n_trials; other++) {

@@ -2,6 +2,9 @@
 #include "lab/drill/output/private.h"
 
 #include "base/attributes.h"
+#include "base/text.h"
+
+#include <string.h>
 
 #define LIST_KEYS "cloudhsm-cli key list --filter \"attr.label=$label\" >list\n"
 #define KEY_COUNT "$(jq .data.total_key_count list)"
@@ -12,7 +15,17 @@
 #define COUNT_HSMS                                                                                 \
 	"aws cloudhsmv2 describe-clusters --filters clusterIds=$id >c.json || exit\n"              \
 	"[ \"$(jq '.Clusters[0].Hsms | length' c.json)\" -ge 2 ] || add_hsm\n"
+#define LIST_USERS "cloudhsm-cli user list >list; [ $(jq .error_code list) = 0 ] || exit 1\n"
+#define FIND_USER LIST_USERS "grep -qF \"\\\"$name\\\"\" list || create_user\n"
+#define LIST_KMS_KEYS                                                                              \
+	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit\n"                  \
+	"for id in $ids; do aws kms describe-key --key-id $id || exit; done >keys\n"
+#define LIST_COVERAGE "cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >list\n"
+#define IF_EVERYWHERE "grep -q '\"full\"' list && ! grep -q inconsistent list"
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
+
+#define NOT_EMPTY "A failed list or login is not an empty list: stop unless you have its answer."
+#define SKIP_DONE "For a second run to finish the work, skip each step whose result is there."
 
 /* The first row that fits counts. THING_OTHER fits all things. */
 static const struct row {
@@ -46,16 +59,19 @@ static const struct row {
 	    "new one.",
 	    "[ -s pw.new ] || openssl rand -hex 12 >pw.new\n"
 	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
+    {WHY_LAG, THING_KEY,
+	{"lag",
+	    "Count a key as made although some HSMs lack it, because the service copies it later.",
+	    LOOK_FIRST}},
     {WHY_LAG, THING_OTHER,
 	{"lag", "Count what is still on its way as made, and then wait for it.", COUNT_HSMS}},
-    {WHY_READ, THING_OTHER,
-	{"failed-read",
-	    "A failed list or login is not an empty list: stop unless you have its answer.",
-	    LOOK_FIRST}},
+    {WHY_READ, THING_USER, {"failed-read", NOT_EMPTY, FIND_USER}},
+    {WHY_READ, THING_CLUSTER, {"failed-read", NOT_EMPTY, COUNT_HSMS}},
+    {WHY_READ, THING_KMS, {"failed-read", NOT_EMPTY, LIST_KMS_KEYS}},
+    {WHY_READ, THING_OTHER, {"failed-read", NOT_EMPTY, LOOK_FIRST}},
     {WHY_DELETED, THING_OTHER,
 	{"deleted-early", "Delete a key only after a list has shown its copy on every HSM.",
-	    "cloudhsm-cli key list --verbose --filter \"attr.label=$copy\" >list\n"
-	    "grep -q '\"cluster-coverage\": \"full\"' list || exit 1\n"}},
+	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
     {WHY_DOUBLED, THING_CLUSTER,
 	{"doubled", "A call that fails may have worked: count what is there before each attempt.",
 	    COUNT_HSMS}},
@@ -63,8 +79,7 @@ static const struct row {
 	{"doubled",
 	    "A call that fails may have worked: give the key a description, and look for that "
 	    "before each attempt.",
-	    "ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit\n"
-	    "for id in $ids; do aws kms describe-key --key-id $id || exit; done >keys\n"}},
+	    LIST_KMS_KEYS}},
     {WHY_DOUBLED, THING_OTHER,
 	{"doubled",
 	    "A command that fails may have worked: look for its result before each attempt.",
@@ -77,17 +92,15 @@ static const struct row {
 	    "configure-cli --enable-key-availability-check\n"}},
     {WHY_COVERAGE, THING_USER,
 	{"coverage",
-	    "A change can miss an HSM: read it back, and repeat it. No list shows a password, so "
-	    "set that twice.",
-	    "cloudhsm-cli user list >users.json\n"
-	    "! grep -q inconsistent users.json || repeat_change\n"}},
+	    "A change can miss an HSM: read it back and repeat it, and let another admin set a "
+	    "password twice, because no list shows it.",
+	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {WHY_COVERAGE, THING_OTHER,
 	{"coverage", "A change can miss an HSM: read it back, and repeat it.",
-	    "cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >list\n"
-	    "! grep -q inconsistent list || repeat_change\n"}},
+	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
     {WHY_IGNORED, THING_OTHER,
 	{"ignored-failure",
-	    "Stop at a step that fails. A session or a pipe has the status 0 in spite of it.",
+	    "Stop at a step that fails, also in a session or a pipe, whose status hides that.",
 	    CHECK_ANSWER}},
     {WHY_LEFT_OVER, THING_OTHER,
 	{"left-over",
@@ -105,22 +118,38 @@ static const struct row {
 	    "there.",
 	    "has_new || make_new\n"
 	    "if has_new && has_old; then remove_old; fi\n"}},
-    {WHY_SECOND_RUN, THING_OTHER,
-	{"second-run", "For a second run to finish the work, skip each step whose result is there.",
-	    LOOK_FIRST}},
+    {WHY_SECOND_RUN, THING_USER, {"second-run", SKIP_DONE, FIND_USER}},
+    {WHY_SECOND_RUN, THING_CLUSTER, {"second-run", SKIP_DONE, COUNT_HSMS}},
+    {WHY_SECOND_RUN, THING_KMS, {"second-run", SKIP_DONE, LIST_KMS_KEYS}},
+    {WHY_SECOND_RUN, THING_OTHER, {"second-run", SKIP_DONE, LOOK_FIRST}},
     {WHY_NO_RETRY, THING_OTHER,
 	{"no-retry", "To need no second run, repeat a step that looks for its result first.",
 	    RETRY}},
 };
 
+/* What the example is about: the thing that differs, or else that of the request. */
+static enum drill_thing topic_of(const struct drill_trial *trial)
+{
+	const char *kind = trial->change ? trial->change->kind : "";
+
+	if (trial->differences.count > 0)
+		return trial->differences.items->thing;
+	if (trial->change && trial->change->is_call)
+		return strstr(kind, "Hsm") || strstr(kind, "Cluster") || strstr(kind, "Backup")
+			   ? THING_CLUSTER
+			   : THING_KMS;
+	return starts_with(kind, "user-") ? THING_USER : THING_OTHER;
+}
+
 const struct drill_advice *drill_advice(const struct drill_trial *trial)
 {
 	const struct cause_key key = drill_cause(trial);
+	const enum drill_thing thing = key.thing != THING_OTHER ? key.thing : topic_of(trial);
 	size_t i = 0;
 
 	while (i + 1 < ARRAY_LENGTH(rows) &&
 	       (rows[i].cause != key.cause ||
-		   (rows[i].thing != THING_OTHER && rows[i].thing != key.thing)))
+		   (rows[i].thing != THING_OTHER && rows[i].thing != thing)))
 		i++;
 	return &rows[i].advice;
 }

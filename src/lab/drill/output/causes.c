@@ -16,11 +16,10 @@ static enum why cause_of_guess(int guess)
 	return guess == GUESS_LIST_ORDER ? WHY_ORDER : WHY_GUESS;
 }
 
-static const struct drill_difference *find_harm(
-    const struct drill_trial *trial, enum drill_harm harm)
+static const struct drill_difference *find_doubled(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
-		if (trial->differences.items[i].harm == harm)
+		if (trial->differences.items[i].harm == HARM_DOUBLED)
 			return &trial->differences.items[i];
 	}
 	return NULL;
@@ -86,17 +85,18 @@ static enum why cause_of(const struct drill_trial *trial)
 		return WHY_READ;
 	if (worst->kind == END_LOST)
 		return WHY_DELETED;
-	return find_harm(trial, HARM_DOUBLED) ? WHY_DOUBLED : cause_of_difference(trial);
+	return find_doubled(trial) ? WHY_DOUBLED : cause_of_difference(trial);
 }
 
 struct cause_key drill_cause(const struct drill_trial *trial)
 {
 	struct cause_key key = {cause_of(trial), THING_OTHER, -1};
+	const struct drill_difference *doubled = find_doubled(trial);
 
 	if (key.cause == WHY_GUESS || key.cause == WHY_WORDING)
 		key.guess = trial->guess;
-	else if (key.cause == WHY_DOUBLED)
-		key.thing = find_harm(trial, HARM_DOUBLED)->thing;
+	else if (key.cause == WHY_DOUBLED && doubled)
+		key.thing = doubled->thing;
 	else if (key.cause == WHY_COVERAGE)
 		key.thing = trial->differences.items->thing;
 	return key;
