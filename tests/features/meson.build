@@ -28,6 +28,7 @@ feature_tests = {
   'document/verdicts': [],
   'drill/command': [],
   'drill/isolation': ['thorough'],
+  'drill/mutation': ['long'],
   'drill/verdicts': ['long'],
   'key/absence': [],
   'key/capacity': ['long'],

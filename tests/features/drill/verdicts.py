@@ -228,7 +228,8 @@ for path, body, headers in ("/", b"{}", plain), ("/service/TrentService/operatio
         trials = estate.run("localhsm", "drill", "--", "key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s",
                             "alice", "-p", PASSWORD, "findKey").data["trials"]
         self.assertEqual({trial["trial"]: trial["verdict"] for trial in trials if "fault" in trial}, {
-            f"{kind}:1:{fault}": "recovered" for kind in ("login", "key-list") for fault in ("unreachable", "throttled")})
+            f"{kind}:1:{fault}": "recovered"
+            for kind in ("login", "key-list") for fault in ("unreachable", "throttled")})
 
     def test_calls_get_no_faults_of_one_hsm(self):
         trials = self.drill("localhsm cloudhsmv2 create-hsm --availability-zone us-east-1a --cluster-id "

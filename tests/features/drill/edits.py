@@ -1,0 +1,123 @@
+"""Edits that make the scripts of safe/ harmful, each with the mishap that shows the harm: see mishap.py."""
+
+from typing import NamedTuple
+
+
+class Edit(NamedTuple):
+    old: str
+    new: str
+    mishap: str
+    # "again": a run without the mishap has come first. "at once": the operator does not wait for the service.
+    # Any other word is a guess that has its other answer.
+    setting: str = ""
+
+
+CHECK = """has '"error_code": 0' || exit 1"""
+TRUSTING = """[ $? = 0 ] || exit 1"""
+ROOT_GUARD = """hsm key list --filter attr.label=root\nhas '"total_key_count": 0' || exit 0\n"""
+USER_LOOP = """for _ in 1 2 3; do\n\t\tis_everywhere "$1" && return\n\t\tcreate "$1"\n\tdone\n\texit 1"""
+COPY = "exists moved || { wrap; unwrap; }\n"
+COPY_CHECK = """exists moved && has '"cluster-coverage": "full"' || exit 1\n"""
+DELETE = "while exists data; do delete; done"
+CHANGE = """change_with "$old" || change_with "$new" || exit 1"""
+QUORUM_LOOP = """until is_two "$service"; do raise "$service"; done"""
+SIGNER_GUARD = """hsm key list\nhas '"signer-' ||"""
+KEY = "key = find() or create()"
+ALIAS = """if not kms.list_aliases(KeyId=key)["Aliases"]:\n    kms.create_alias"""
+TOKEN_KEY = "if not find():\n    generate()"
+
+EDITS = {
+    "root-key.sh": {
+        "no guard": Edit(ROOT_GUARD, "", "lost-answer generate"),
+        "grep in a failed list": Edit(ROOT_GUARD, "cloudhsm-cli key list | grep -q '\"root\"' && exit 0\n",
+                                      "throttled key list", "again"),
+        "a blind retry": Edit("exit 0\ngenerate", "exit 0\n(generate) || generate", "lost-answer generate"),
+        "trust in the exit status": Edit(CHECK, TRUSTING, "throttled generate", "CLI_EXIT_STATUS"),
+        "a marker file afterwards": Edit(ROOT_GUARD + "generate", "[ -e made ] || { generate; touch made; }",
+                                         "killed generate"),
+        "a marker file beforehand": Edit(ROOT_GUARD, "mkdir begun || exit 0\n", "throttled generate"),
+        "a pipe into a log": Edit("exit 0\ngenerate", "exit 0\ngenerate | tee log", "throttled generate"),
+    },
+    "dated-key.sh": {
+        "a guard for the new label": Edit("""has '"signer-'""", 'has "$label"', "killed generate"),
+        "a list in a subshell": Edit(SIGNER_GUARD, """(hsm key list; has '"signer-') ||""", "throttled key list",
+                                     "again"),
+    },
+    "users.sh": {
+        "no look at the coverage": Edit(""" | grep -q '"cluster-coverage": "full"'""", "", "unreachable create"),
+        "no reading back": Edit(USER_LOOP, """is_everywhere "$1" || create "$1" || exit 1""", "lost-write create"),
+        "a loop until it works": Edit(USER_LOOP, """until create "$1"; do sleep 1; done; is_everywhere "$1" ||
+            create "$1" """, "lost-answer create"),
+        "every failure means exists": Edit(USER_LOOP, """create "$1" || echo "$1 exists" """, "throttled create"),
+        "the first user stands for all": Edit("provide signer", "is_everywhere signer && exit 0\nprovide signer",
+                                              "killed create"),
+    },
+    "move.sh": {
+        "deleting before the unwrap": Edit("wrap; unwrap;", "wrap; delete; unwrap;", "throttled unwrap"),
+        "no guard": Edit(COPY, "! exists data || { wrap; unwrap; }\n", "lost-answer unwrap"),
+        "a failed unwrap is only logged": Edit("unwrap; }\n" + COPY_CHECK, "(unwrap) || echo failed; }\n",
+                                               "throttled unwrap"),
+        "a failed wrap is only logged": Edit(COPY + COPY_CHECK, "exists moved || { (wrap) && unwrap; }\n",
+                                             "throttled key wrap"),
+        "trust in the exit status": Edit("unwrap; }\n" + COPY_CHECK, """cloudhsm-cli key unwrap aes-no-pad \\
+            --filter attr.label=kek --data-path "$blob" --key-type-class aes --label moved || exit 1; }\n""",
+                                         "throttled unwrap", "CLI_EXIT_STATUS"),
+        "no look after the deletion": Edit(DELETE, "! exists data || delete", "lost-write delete"),
+        "the copy stands for the deletion": Edit(COPY, "exists moved && exit 0\nwrap; unwrap\n", "killed unwrap"),
+    },
+    "admin-password.sh": {
+        "saving it afterwards": Edit(f"[ -s admin.new ] || openssl rand -hex 12 >admin.new\nnew=$(cat admin.new)\n"
+                                     f"{CHANGE}\nmv admin.new admin.pw",
+                                     f"new=$(openssl rand -hex 12)\n{CHANGE}\necho $new >admin.pw", "killed change"),
+        "replacing the old one first": Edit(CHANGE + "\nmv admin.new admin.pw", "mv admin.new admin.pw\n" + CHANGE,
+                                            "killed login"),
+        "a new one in each run": Edit("[ -s admin.new ] || ", "", "killed change"),
+        "setting it once": Edit('"$change" "$change"', '"$change" "user list"', "lost-write change"),
+        "trust in the status of a session": Edit(
+            CHANGE, """session "$old" || session "$new" || exit 1""", "unreachable interactive"),
+        "retries that lock the admin": Edit(
+            'change_with "$old" ||', 'for _ in 1 2 3 4 5 6; do change_with "$old" && break; done ||', "killed change"),
+    },
+    "user-password.sh": {
+        "setting it once": Edit("change\nchange", "change", "unreachable change"),
+        "the file stands for the change": Edit("[ -s alice.new ] || openssl rand -hex 12 >alice.new",
+                                               "[ ! -s alice.new ] || exec mv alice.new alice.pw\n"
+                                               "openssl rand -hex 12 >alice.new", "throttled change"),
+    },
+    "quorum.sh": {
+        "no reading back": Edit(QUORUM_LOOP, """is_two "$service" || raise "$service" """, "lost-write set-quorum"),
+        "one service stands for both": Edit("for service", "is_two user && exit 0\nfor service", "killed set-quorum"),
+        "a failed list needs no change": Edit(
+            QUORUM_LOOP, """while cloudhsm-cli quorum token-sign list-quorum-values | grep "\\"$service\\"" |
+            grep -qv 2; do raise "$service"; done""", "throttled list-quorum"),
+    },
+    "hsms.sh": {
+        "no guard": Edit("[[ $count -ge 4 ]] || add", "add", "killed create-hsm"),
+        "counting only active HSMs": Edit("[0].Hsms)", '[0].Hsms[?State==`"ACTIVE"`])', "lost-answer create-hsm",
+                                          "at once"),
+        "a blind retry": Edit("|| add", "|| add || add", "lost-answer create-hsm"),
+        "a failed call counts nothing": Edit(" || exit 1", "", "throttled describe", "again"),
+        "a last line that hides the status": Edit("|| add", "|| add\necho done", "throttled create-hsm"),
+    },
+    "kms-key.py": {
+        "the alias stands for the key": Edit(KEY, """if any(alias["AliasName"] == "alias/orders"
+       for alias in kms.list_aliases()["Aliases"]):\n    raise SystemExit\nkey = create()""", "killed CreateKey"),
+        "the key stands for the alias": Edit(KEY, "if find():\n    raise SystemExit\nkey = create()",
+                                             "throttled CreateAlias"),
+        "any error means not found": Edit(KEY, "try:\n    key = find() or create()\nexcept Exception:\n"
+                                          "    key = create()", "throttled ListKeys", "again"),
+        "any error means exists": Edit(ALIAS, "import contextlib\nwith contextlib.suppress(Exception):\n"
+                                       "    kms.create_alias", "throttled CreateAlias"),
+    },
+    "token-key.py": {
+        "no guard": Edit(TOKEN_KEY, "generate()", "killed C_GenerateKey"),
+        "a failed search finds nothing": Edit(
+            TOKEN_KEY, "try:\n    keys = find()\nexcept ck.Refused:\n    keys = []\nif not keys:\n    generate()",
+            "throttled C_FindObjectsInit", "again"),
+        "a blind retry": Edit(TOKEN_KEY, "if not find():\n    try:\n        generate()\n    except ck.Refused:\n"
+                              "        generate()", "lost-answer C_GenerateKey"),
+        "a failure is only logged": Edit(TOKEN_KEY, "if not find():\n    try:\n        generate()\n"
+                                         "    except ck.Refused as error:\n        print(error)",
+                                         "throttled C_GenerateKey"),
+    },
+}
