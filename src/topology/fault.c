@@ -27,6 +27,16 @@ bool fault_kind_is_counted(enum fault_kind kind)
 	return kind == FAULT_THROTTLED || kind == FAULT_LOST_ANSWER || kind == FAULT_REFUSES;
 }
 
+bool faults_allow_requests(const struct hsm_faults *faults)
+{
+	return !faults->has[FAULT_UNREACHABLE] && !faults->has[FAULT_TAMPER];
+}
+
+bool faults_allow_changes(const struct hsm_faults *faults)
+{
+	return faults_allow_requests(faults) && !faults->has[FAULT_LOST_WRITE];
+}
+
 int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err)
 {

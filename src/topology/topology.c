@@ -18,11 +18,10 @@ void topology_cluster_done(struct topology_cluster *cluster)
 
 static int load_faults(struct store *store, struct topology_hsm *hsm, struct error *err)
 {
-	const bool *has = hsm->faults.has;
 	int rc = topology_faults(store, hsm->hsm_id, &hsm->faults, err);
 
-	hsm->reachable = !has[FAULT_UNREACHABLE] && !has[FAULT_TAMPER];
-	hsm->loses_writes = has[FAULT_LOST_WRITE];
+	hsm->reachable = faults_allow_requests(&hsm->faults);
+	hsm->loses_writes = hsm->faults.has[FAULT_LOST_WRITE];
 	return rc;
 }
 

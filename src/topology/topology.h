@@ -63,6 +63,9 @@ MUST_CHECK int topology_hsm_at(
 
 /* fault.c */
 
+/* Whether a client gets through to such an HSM; whether the HSM also keeps what it is told. */
+bool faults_allow_requests(const struct hsm_faults *faults);
+bool faults_allow_changes(const struct hsm_faults *faults);
 /* Inside a transaction. */
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
