@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/quoted.h"
 #include "base/text.h"
+#include "localhsm/api-kms.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
 #include "store/share.h"
@@ -389,16 +390,18 @@ static void advise_unlock(const struct connection *connection, const char *name,
 	else if ((size_t)__builtin_popcount(fewest) < connection->n_hsms)
 		error_advise(err,
 		    LOCKED "No admin can log in to unlock it. The user %s can log in once you "
-			   "delete %s with 'localhsm cloudhsmv2 delete-hsm --cluster-id %s "
-			   "--hsm-id <HSM ID> --region %s'. Then create as many new HSMs.",
+			   "replace %s, which destroys whatever no other HSM has. 'localhsm check "
+			   "--cluster-id %s' names that, and the mildest repair.",
 		    name, where.list, freed, connection_name_hsms(connection, fewest).list,
-		    connection->cluster_id,
-		    look_up(connection->client, connection->cluster_id).region);
+		    connection->cluster_id);
 	else
 		error_advise(err,
 		    LOCKED "So is every admin. One who is still logged in can set a new password. "
 			   "Otherwise make a cluster from a backup that is older than the lock.",
 		    name, where.list);
+	if (strcmp(name, KMS_USER) == 0)
+		error_add_hint(err,
+		    " A key store must then get the new password, with update-custom-key-store.");
 	free(users);
 }
 

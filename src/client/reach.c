@@ -113,7 +113,8 @@ static void advise(
 	if (misses & BIT(MISS_USER))
 		bytes_append_text(text, " 'user create' puts the user there.");
 	if (remedy == REMEDY_REPLACE)
-		bytes_append_text(text, " Delete those HSMs, and create others in their place.");
+		bytes_append_text(text, " Delete those HSMs, which hold no user or key yet, and "
+					"create others in their place.");
 	else if (remedy == REMEDY_KEYS_FOLLOW && (misses & BIT(MISS_REFUSED)))
 		bytes_append_text(text, " The other HSMs keep the key, and the service copies it "
 					"if it can. Check 'key list' before you make it again.");

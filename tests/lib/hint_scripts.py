@@ -278,9 +278,9 @@ SCRIPTS = {
             cloudhsm-cli user change-password --username admin --role admin --password $P; admin key list"""),
     "USER_LOCKED of the only admin on one HSM": Script(
         "hsm2m", "lock_admin", "admin key list",
-        """grep "admin can log in once you delete $oldest with" refusal.out; test $(grep -c backup refusal.out) = 0
-        localhsm cloudhsmv2 delete-hsm --cluster-id $source --hsm-id $oldest --region us-east-1
-        localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a; admin key list"""),
+        """grep "admin can log in once you replace $oldest, which destroys" refusal.out
+        test $(grep -c backup refusal.out) = 0; localhsm check --cluster-id $source --fail-on never >check.json
+        eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
     "USER_LOCKED of the only admin everywhere": Script(
         "hsm2m", 'for _ in {1..12}; do session "${ADMIN/$P/wrong-one}" || :; done', "admin key list",
         "grep 'So is every admin.*still logged in.*backup' refusal.out", quotes=False),

@@ -101,10 +101,14 @@ static int generate_service(struct connection *connection, struct generation *ge
 	    .absent = ERR_KEY_NOT_SINGLE,
 	    .all_or_none = true, /* a failed command writes no file for its tokens */
 	    .durability = STORE_NO_FLUSH,
-	    .remedy = REMEDY_AGAIN,
-	    .meanwhile = "Delete this token first, with 'quorum token-sign delete --scope user'."};
-	int rc = connection_fan_out(connection, &fan_out, err);
+	    .remedy = REMEDY_AGAIN};
+	int rc;
 
+	/* Only an admin is limited to one token for a service, and can delete it. */
+	if (generation->service < QUORUM_VALUES)
+		fan_out.meanwhile =
+		    "Delete this token first, with 'quorum token-sign delete --scope user'.";
+	rc = connection_fan_out(connection, &fan_out, err);
 	if (rc)
 		return rc;
 	rc = token_file_write_service(path, generation->service, &generation->records, err);
