@@ -44,7 +44,7 @@ static const struct option_spec options[] = {
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Findings that you accept, one a line: RULE SUBJECT REASON"},
+	.help = "Findings that you accept, one a line: RULE[:SEVERITY] SUBJECT REASON"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -125,13 +125,33 @@ const struct command command_check = {
     .path = "check",
     .summary = "Find what is wrong with a cluster, before it locks you out",
     .description =
-	"Applies the rules of localhsm-check(1) to the clusters of the estate, or to the lists "
-	"that collect saved of real ones. It needs no login and changes nothing. What the lists "
-	"do not show is reported as not checked. The exit status is 1 for a critical finding, and "
-	"if there is no cluster. On a terminal the worst findings come last, above the verdict.\n\n"
-	"Each line of the ignore file has a rule, a subject and a reason, or begins with #. The "
-	"subject is that of a finding, a key's reference or label, or * for all. Put it in quotes "
-	"if it has blanks. CLUSTER-ID/SUBJECT limits it to one cluster. Entries that match nothing "
+	"Applies the rules of localhsm-check(1) to each HSM of the estate's clusters, or to the "
+	"lists "
+	"that collect saved of real ones. It needs no login and changes nothing. The exit status "
+	"is "
+	"1 for a critical finding, and if there is no cluster. On a terminal the worst findings "
+	"come "
+	"last, above the verdict. Text shows the first few subjects of a rule; the other formats "
+	"have all.\n\n"
+	"A finding has a command only if that is safe alone, and in any order with the others. "
+	"Otherwise its advice says what comes first, or that no repair is safe; check again after "
+	"each round of repairs. A step that cannot be undone waits for the other findings of its "
+	"subject, and names the users and keys that it destroys. A command is a line for a shell "
+	"on "
+	"this host, or on the one that made the lists. run-as names the user who logs in for it. "
+	"With "
+	"in-session it is a line for 'cloudhsm-cli interactive', and approval names the service "
+	"whose token it needs.\n\n"
+	"A list that is damaged or empty is a warning, and one that was not collected is advice. "
+	"The rules that lack it are under not-checked. What lists never show is under limits, and "
+	"fails no check.\n\n"
+	"Each line of the ignore file has a rule, a subject and a reason, or begins with #. "
+	"RULE:SEVERITY accepts no finding above that severity. The "
+	"subject is that of a finding, a key's reference or label, or * for all; it is no pattern. "
+	"Put it in quotes "
+	"if it has blanks. CLUSTER-ID/SUBJECT limits it to one cluster. Ignored findings stay in "
+	"the "
+	"answer, with their reasons. Entries that match nothing "
 	"are reported and do not fail the check; they are stale if their rule was checked in full.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

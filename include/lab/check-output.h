@@ -14,6 +14,7 @@ struct json_writer;
 struct check_ignore {
 	size_t line;
 	enum rule_id rule;
+	enum severity most;                   /* that it accepts */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": any */
 	char reference[KEY_REFERENCE_SIZE];   /* the subject as a key's; "" if it is no number */
 	const char *subject, *reason;
@@ -27,7 +28,14 @@ struct check_row {
 	size_t line;   /* of an entry */
 	bool is_stale; /* an entry whose rule was checked in full */
 };
-enum check_list { CHECK_FOUND, CHECK_IGNORED, CHECK_OMITTED, CHECK_UNUSED, CHECK_LISTS };
+enum check_list {
+	CHECK_FOUND,
+	CHECK_IGNORED,
+	CHECK_OMITTED,
+	CHECK_LIMITS,
+	CHECK_UNUSED,
+	CHECK_LISTS
+};
 
 /* It begins as zeros, and lives in its report's pool. */
 struct check_result {

@@ -9,6 +9,7 @@
 
 #include "base/attributes.h"
 #include "base/pool.h"
+#include "lab/steps.h"
 #include "localhsm/estate.h"
 
 #include <stdbool.h>
@@ -46,7 +47,10 @@ struct check_finding {
 	const char *subject; /* the name, and for a key with a label "NAME (LABEL)" */
 	const char *message; /* what is wrong, in whole sentences */
 	const char *advice;  /* the next step, and who may take it */
-	const char *command; /* a line for a shell; NULL if none repairs it */
+	/* It is safe alone, and in any order with the others. NULL if there is no such repair. */
+	const char *command;
+	struct repair_terms terms;
+	bool is_final; /* only an earlier state of the cluster is free of it */
 };
 
 /* A rule that was applied to only a part of a cluster, or not at all. */
@@ -54,6 +58,7 @@ struct check_omission {
 	enum rule_id rule;                    /* RULE_COUNT: it concerns all rules */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": it concerns no single cluster */
 	const char *reason;                   /* a sentence */
+	bool is_limit; /* this kind of input never shows it; otherwise it is a gap */
 };
 
 struct checked_cluster {

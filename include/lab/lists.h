@@ -25,15 +25,19 @@ struct secret;
 
 struct listed_user {
 	char name[USERNAME_MAX + 1];
-	enum user_role role;   /* ROLE_ADMIN or ROLE_CRYPTO_USER */
-	unsigned id, failures; /* only Client SDK 3 lists them; 0 otherwise */
+	enum user_role role;      /* ROLE_ADMIN or ROLE_CRYPTO_USER */
+	unsigned id, failures;    /* only Client SDK 3 lists them; 0 otherwise */
+	unsigned fewest_failures; /* of its HSMs, where failures has the most */
+	uint64_t servers; /* a bit for each of cloudhsm_mgmt_util that has listed the user */
 	bool is_locked;
 	bool lock_differs;    /* only some HSMs have locked the user; the twin's have not */
 	bool is_inconsistent; /* HSMs disagree about the user */
-	bool is_presumed;     /* its role, lock or registration is no fact */
-	bool is_unlisted;     /* no list has all keys of the user */
-	bool mfa, quorum;     /* what the public key is registered for */
-	size_t material;      /* of that key pair; 0: there is none */
+	bool is_partial;      /* some HSMs lack it */
+	bool mfa_differs, quorum_differs;
+	bool is_presumed;              /* its role, lock or registration is no fact */
+	bool is_unlisted;              /* no list has all keys of the user */
+	bool mfa, quorum;              /* what the public key is registered for */
+	size_t material;               /* of that key pair; 0: there is none */
 	const struct secret *password; /* borrowed; NULL until twin_write */
 };
 
@@ -59,6 +63,7 @@ void listed_key_record(struct pool *pool, const struct listed_key *key, struct k
 struct listed_key_store {
 	char id[64], name[257];
 	char state[32]; /* "CONNECTED"; "": not known */
+	char error[48]; /* why it has FAILED: "USER_LOCKED_OUT" */
 };
 
 /* What the lists of a cluster may lack. The twin then has a default, which is no fact. */
@@ -83,14 +88,16 @@ enum shown_fact {
 struct listed_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char zone[32], eni_id[32], ip[16];
-	enum hsm_state state; /* of the real HSM. Those of a twin are ACTIVE. */
+	enum hsm_state state;      /* of the real HSM. Those of a twin are ACTIVE. */
+	const char *state_message; /* may be NULL */
 };
 
 struct listed_backup {
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t created; /* microseconds since 1970 */
 	bool never_expires;
-	bool is_copy; /* from another region */
+	bool is_copy;                /* from another region */
+	char region[REGION_MAX + 1]; /* "": not known */
 };
 
 struct listed_cluster {
@@ -135,13 +142,21 @@ struct listed_cluster {
 	struct lists_evidence *evidence; /* for the readers of lists, and the inventory */
 };
 
+/* Why the lists have a gap. */
+enum gap_cause {
+	GAP_DAMAGED,     /* a file is empty, cut off or contradicted, or a command has failed */
+	GAP_UNCOLLECTED, /* nobody has asked for the keys of a user */
+	GAP_PRESUMED,    /* the twin makes something up; the members of the cluster show what */
+};
+
 /* Something in the lists that the twin does not have, or has in another way. */
 struct lists_note {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* "" if it is of none */
 	const char *what;                     /* "key 0x0000000000000107" */
 	const char *reason;                   /* a sentence without full stop */
 	bool is_gap;                          /* it makes the twin incomplete */
-	bool is_of_backups;                   /* it is only about what backups there are, or hold */
+	enum gap_cause cause;
+	bool is_of_backups; /* it is only about what backups there are, or hold */
 	/*
 	 * Of a gap that leaves open nothing but keys that one crypto user owns: that user, in lower
 	 * case. Otherwise "". Nobody can list the keys of KMS_USER while a key store is connected,

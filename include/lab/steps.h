@@ -7,7 +7,15 @@
 
 #include "base/quoted.h"
 
+#include <stdbool.h>
 #include <stddef.h>
+
+/* Who runs a repair command, and where. Zeros: anybody, in a shell. */
+struct repair_terms {
+	const char *user;     /* who logs in for it, or NULL */
+	const char *approval; /* the service whose quorum approves it, or NULL */
+	bool needs_session;   /* it is then one line for 'cloudhsm-cli interactive' */
+};
 
 /* Adds a step with these words. quoted_append_words adds more words to it. */
 #define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)

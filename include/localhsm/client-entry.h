@@ -5,6 +5,7 @@
 #include "base/attributes.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 
 struct config;
 struct error;
@@ -16,6 +17,7 @@ struct client_entry {
 	bool is_by_address;   /* the entry has no id, so commands cannot name the cluster */
 	bool takes_one_hsm;   /* it turns the key availability check off */
 	bool has_certificate; /* for mutual TLS */
+	size_t index;         /* among the clusters of the configuration */
 };
 
 /*

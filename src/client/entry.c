@@ -39,6 +39,7 @@ int client_entry_find(struct store *store, const struct config *config, const ch
 			return rc;
 		if (!found.is_known)
 			continue;
+		found.index = i;
 		found.is_by_address = config_cluster_id(config, i)[0] == '\0';
 		found.takes_one_hsm = !config_key_availability_check(config, i);
 		(void)config_mtls_certificate(config, i, &found.has_certificate);

@@ -39,7 +39,6 @@ MUST_CHECK int partition_drop_shares(
     struct partition *partition, const char *name, struct error *err);
 /* But for the failures that each HSM counts for itself. */
 bool partition_same_user(const struct user_row *a, const struct user_row *b);
-bool partition_same_password(const struct user_row *a, const struct user_row *b);
 
 /*
  * What is stored of a password's hash: a MAC of it, so that the database alone does not let anybody

@@ -3,6 +3,8 @@
 
 #include "base/error.h"
 #include "base/plural.h"
+#include "lab/check/repair/repair.h"
+#include "localhsm/api-kms.h"
 
 #include <limits.h>
 #include <stdarg.h>
@@ -29,26 +31,59 @@ const char *severity_name(enum severity severity)
 	return names[severity];
 }
 
+/* Their repairs cannot be undone, so they wait for all others. Each also waits for those before it.
+ */
+static const enum rule_id irreversible[] = {
+    RULE_TRANSPORT_KEY, RULE_TRUSTED_KEY, RULE_EXTRACTABLE_KEY};
+
+static bool is_irreversible(enum rule_id rule)
+{
+	for (size_t i = 0; i < ARRAY_LENGTH(irreversible); i++) {
+		if (irreversible[i] == rule)
+			return true;
+	}
+	return false;
+}
+
 /* Findings */
+
+/* Thousands of findings may have the same sentences. */
+static const char *keep_text(struct pool *pool, const struct bytes *text, const char *last)
+{
+	pool->failed |= bytes_failed(text);
+	if (last && strcmp(last, bytes_text(text)) == 0)
+		return last;
+	return pool_copy(pool, bytes_text(text), text->len);
+}
 
 static void add_finding(struct checker *checker)
 {
+	static const struct check_finding none = {.name = NULL};
 	struct check_report *report = checker->report;
 	struct pool *pool = &report->pool;
 	struct check_finding *added = POOL_ADD(pool, report->findings, report->n_findings);
+	const struct check_finding *last =
+	    report->n_findings > 1 && !pool->failed ? added - 1 : &none;
+	const char *user = checker->terms.user;
 
 	added->rule = checker->rule;
 	added->severity = checker->severity;
+	added->is_final = checker->is_final;
 	SET_TEXT(added->cluster_id, checker->cluster->cluster_id);
 	added->subject = added->name = pool_text(pool, checker->name);
 	added->label = pool_text(pool, checker->label);
 	if (added->label && added->label[0] != '\0')
 		added->subject = pool_format(pool, "%s (%s)", added->name, added->label);
-	added->message = pool_take(pool, &checker->message);
-	added->advice = pool_take(pool, &checker->advice);
-	added->command = pool_take(pool, &checker->command);
-	if (added->command[0] == '\0')
-		added->command = NULL;
+	added->message = keep_text(pool, &checker->message, last->message);
+	added->advice = keep_text(pool, &checker->advice, last->advice);
+	pool->failed |= bytes_failed(&checker->command);
+	if (checker->command.len == 0)
+		return;
+	added->command = keep_text(pool, &checker->command, last->command);
+	added->terms = checker->terms;
+	added->terms.user = user && last->terms.user && strcmp(user, last->terms.user) == 0
+				? last->terms.user
+				: pool_text(pool, user);
 }
 
 static void end_finding(struct checker *checker)
@@ -56,6 +91,17 @@ static void end_finding(struct checker *checker)
 	if (checker->name && checker->severity >= checker->least)
 		add_finding(checker);
 	checker->name = checker->label = NULL;
+	checker->is_final = false;
+	bytes_clear(&checker->message);
+	bytes_clear(&checker->advice);
+	bytes_clear(&checker->command);
+	checker->terms = (struct repair_terms){0};
+}
+
+void checker_done(struct checker *checker)
+{
+	checker->pool->failed |= checker->scratch.failed;
+	pool_done(&checker->scratch);
 	bytes_done(&checker->message);
 	bytes_done(&checker->advice);
 	bytes_done(&checker->command);
@@ -73,6 +119,8 @@ void found_key(struct checker *checker, const struct key_record *key)
 	found(checker, checker->reference);
 	key_reference_text(key->reference, checker->reference);
 	checker->label = key->label;
+	if (!is_irreversible(checker->rule))
+		checker->has_finding[key - checker->cluster->keys] = true;
 }
 
 void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text)
@@ -85,77 +133,51 @@ void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text)
 		bytes_append_format(text, "%s%s", separator, checker->cluster->hsms[i].hsm_id);
 		separator = ", ";
 	}
-	bytes_append_text(text, mask == 0 ? "some HSMs" : "");
+	bytes_append_text(text, separator[0] == '\0' ? "some HSMs" : "");
 }
 
-/* Commands */
-
-void name_cluster(struct checker *checker)
+void name_key(const struct key_record *key, struct bytes *text)
 {
-	if (checker->cluster->option_id)
-		quoted_append_words(&checker->command, "--cluster-id", checker->cluster->option_id);
-}
+	char reference[KEY_REFERENCE_SIZE];
 
-void name_region(struct checker *checker)
-{
-	if (checker->cluster->region[0] != '\0')
-		quoted_append_words(&checker->command, "--region", checker->cluster->region);
-}
-
-void step_key(struct checker *checker, const char *attribute, const char *value)
-{
-	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE];
-
-	/* Each of many keys can have advice that nobody has asked for. */
-	if (checker->severity < checker->least)
-		return;
-	(void)snprintf(filter, sizeof(filter), "key-reference=%s", checker->reference);
-	if (attribute)
-		step_cli(checker, "key", "set-attribute", "--filter", filter, "--name", attribute,
-		    "--value", value);
-	else
-		step_cli(checker, "key", "delete", "--filter", filter);
-}
-
-const char *migration_note(const struct inventory *cluster)
-{
-	return cluster_state_is_migrating(cluster->state) ? " Wait until the migration has ended."
-							  : "";
-}
-
-void advise_owner(struct checker *checker, const struct key_record *key)
-{
-	advise(checker, " Run this as %s.%s%s", key->owner,
-	    key->manage_quorum >= QUORUM_MIN ? NEEDS_APPROVAL : "",
-	    migration_note(checker->cluster));
-}
-
-void advise_admin(struct checker *checker, enum quorum_service service)
-{
-	advise(checker, " Run this as an admin.%s%s",
-	    checker->cluster->quorum[service] >= QUORUM_MIN ? NEEDS_APPROVAL : "",
-	    migration_note(checker->cluster));
+	bytes_append_text(text, key_reference_text(key->reference, reference));
+	if (key->label && key->label[0] != '\0')
+		bytes_append_format(text, " (%s)", key->label);
 }
 
 /* What was not checked */
 
-void check_omit(
-    struct check_report *report, enum rule_id rule, const char *cluster_id, const char *format, ...)
+void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
+    bool is_limit, const char *format, ...)
 {
 	struct check_omission *added =
 	    POOL_ADD(&report->pool, report->omissions, report->n_omissions);
 	va_list arguments;
 
 	added->rule = rule;
+	added->is_limit = is_limit;
 	SET_TEXT(added->cluster_id, cluster_id);
 	va_start(arguments, format);
 	added->reason = pool_vformat(&report->pool, format, arguments);
 	va_end(arguments);
 }
 
-void not_checked(struct checker *checker, const char *reason)
+void not_checked(struct checker *checker, const char *list, const char *reason)
 {
-	check_omit(checker->report, checker->rule, checker->cluster->cluster_id, "%s", reason);
+	check_omit(
+	    checker->report, checker->rule, checker->cluster->cluster_id, false, "%s", reason);
+	for (size_t i = 0; i < checker->n_missing; i++) {
+		if (strcmp(checker->missing[i].subject, list) == 0)
+			return;
+	}
+	*POOL_ADD(&checker->scratch, checker->missing, checker->n_missing) =
+	    (struct missing_list){list, reason};
+}
+
+void cannot_check(struct checker *checker, const char *reason)
+{
+	check_omit(
+	    checker->report, checker->rule, checker->cluster->cluster_id, true, "%s", reason);
 }
 
 bool shows(struct checker *checker, unsigned facts)
@@ -163,17 +185,19 @@ bool shows(struct checker *checker, unsigned facts)
 	static const struct {
 		unsigned facts;
 		bool is_of_hsms; /* and not of the control plane */
-		const char *reason;
+		const char *list, *reason;
 	} answers[] = {
-	    {SHOWN_USERS, true, "The lists lack the answer of 'user list'."},
-	    {SHOWN_QUORUM, true,
+	    {SHOWN_USERS, true, "users", "The lists lack the answer of 'user list'."},
+	    {SHOWN_QUORUM, true, "quorum-values",
 		"The lists lack the answer of 'quorum token-sign list-quorum-values'."},
-	    {SHOWN_ANCHORS, true,
+	    {SHOWN_ANCHORS, true, "trust-anchors",
 		"The lists lack the answer of 'cluster mtls list-trust-anchors'."},
-	    {SHOWN_MTLS, true, "The lists lack the answer of 'cluster mtls get-enforcement'."},
-	    {SHOWN_KEY_STORES, false,
+	    {SHOWN_MTLS, true, "mtls-enforcement",
+		"The lists lack the answer of 'cluster mtls get-enforcement'."},
+	    {SHOWN_KEY_STORES, false, "key-stores",
 		"The lists lack the answer of 'aws kms describe-custom-key-stores'."},
-	    {UINT_MAX, false, "The lists lack the answer of 'aws cloudhsmv2 describe-clusters'."},
+	    {UINT_MAX, false, "clusters",
+		"The lists lack the answer of 'aws cloudhsmv2 describe-clusters'."},
 	};
 	const struct inventory *cluster = checker->cluster;
 
@@ -183,7 +207,7 @@ bool shows(struct checker *checker, unsigned facts)
 		    !(cluster->has_contents && is_in_service(cluster)))
 			return false;
 		if (facts & answers[i].facts & ~cluster->shown) {
-			not_checked(checker, answers[i].reason);
+			not_checked(checker, answers[i].list, answers[i].reason);
 			return false;
 		}
 	}
@@ -192,26 +216,35 @@ bool shows(struct checker *checker, unsigned facts)
 
 bool key_is_shown(const struct key_record *key, uint64_t attributes)
 {
-	return key_knows(key, FACT(FACT_OWNER) | attributes) && !key->has_conflict;
+	return key_knows(key, FACT(FACT_OWNER) | (attributes & ~key->disputed)) &&
+	       !key->has_conflict;
+}
+
+bool key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
+{
+	return cluster->is_from_lists && !key_knows(key, FACT(FACT_OWNER)) &&
+	       strcmp(cluster->lists.only_unlisted, KMS_USER) == 0;
 }
 
 void keys_not_checked(struct checker *checker, size_t count)
 {
 	if (count > 0)
-		check_omit(checker->report, checker->rule, checker->cluster->cluster_id,
-		    "The lists show too little of %zu %s.", COUNTED(count, "key"));
+		not_checked(checker, "keys",
+		    pool_format(&checker->scratch, "The lists show too little of %zu %s.",
+			COUNTED(count, "key")));
 }
 
 void for_each_key(struct checker *checker, uint64_t attributes,
     void (*judge)(struct checker *checker, const struct key_record *key))
 {
+	const struct inventory *cluster = checker->cluster;
 	size_t unknown = 0;
 
-	for (size_t i = 0; i < checker->cluster->n_keys; i++) {
-		if (key_is_shown(&checker->cluster->keys[i], attributes))
-			judge(checker, &checker->cluster->keys[i]);
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		if (key_is_shown(&cluster->keys[i], attributes))
+			judge(checker, &cluster->keys[i]);
 		else
-			unknown++;
+			unknown += !key_is_hidden_by_kms(cluster, &cluster->keys[i]);
 	}
 	keys_not_checked(checker, unknown);
 }
@@ -224,23 +257,42 @@ static void note_scope(struct checker *checker)
 
 	checker->rule = RULE_COUNT;
 	if (!cluster->has_contents || !is_in_service(cluster))
-		not_checked(checker, cluster->is_from_lists
-					 ? "Its users, keys and policies are not in the lists. Run "
-					   "collect for it, with --cluster-id."
-					 : "Its users, keys and policies cannot be read now.");
-	else if (cluster->lists.n_serials > 0 &&
-		 cluster->lists.n_serials < count_hsms(inventory_hsms(cluster, HSM_ACTIVE)))
-		not_checked(
-		    checker, "The lists do not show what the HSMs that did not answer hold.");
+		not_checked(checker, cluster->cluster_id,
+		    cluster->is_from_lists ? "Its users, keys and policies are not in the lists."
+					   : "Its users, keys and policies cannot be read now.");
+	else if (inventory_is_partly_listed(cluster))
+		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
+		    "The lists do not show what the HSMs that did not answer hold.");
 	if (cluster->is_twin)
-		not_checked(checker, "This is a twin, which lacks some traits of the real cluster. "
-				     "Check that one with --lists.");
+		cannot_check(checker,
+		    "The estate lacks some traits of the real cluster that it was "
+		    "made from. Check that one with --lists.");
+}
+
+static void apply_rule(struct checker *checker, enum rule_id rule)
+{
+	checker->rule = rule;
+	functions[rule](checker);
+	end_finding(checker);
+}
+
+/* The last rule names the lists that the others have missed. */
+static void apply_rules(struct checker *checker)
+{
+	for (enum rule_id rule = 0; rule < RULE_COUNT; rule++) {
+		if (!is_irreversible(rule) && rule != RULE_MISSING_LIST)
+			apply_rule(checker, rule);
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(irreversible); i++)
+		apply_rule(checker, irreversible[i]);
+	apply_rule(checker, RULE_MISSING_LIST);
 }
 
 int check_apply(const struct inventory *inventory, enum severity least, struct check_report *report,
     struct error *err)
 {
-	struct checker checker = {.cluster = inventory, .report = report, .least = least};
+	struct checker checker = {
+	    .cluster = inventory, .report = report, .pool = &report->pool, .least = least};
 	struct checked_cluster *added =
 	    POOL_ADD(&report->pool, report->clusters, report->n_clusters);
 
@@ -253,11 +305,11 @@ int check_apply(const struct inventory *inventory, enum severity least, struct c
 	added->users = inventory->n_users;
 	added->keys = inventory->n_keys;
 	note_scope(&checker);
-	for (size_t i = 0; i < RULE_COUNT; i++) {
-		checker.rule = (enum rule_id)i;
-		functions[i](&checker);
-		end_finding(&checker);
-	}
+	checker.has_finding = pool_array(&checker.scratch, inventory->n_keys, sizeof(bool));
+	repair_prepare(&checker);
+	if (!checker.scratch.failed)
+		apply_rules(&checker);
+	checker_done(&checker);
 	return pool_check(&report->pool, err);
 }
 

@@ -3,18 +3,48 @@
 #define LOCALHSM_LAB_CHECK_CHECKER_H
 
 #include "base/bytes.h"
-#include "lab/steps.h"
 #include "lab/check.h"
-#include "lab/inventory/inventory.h"
+#include "lab/check/outlook.h"
 
 #define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
-/* A token ends with its login, so a single command cannot use one. */
-#define NEEDS_APPROVAL " It needs a quorum: type it in an interactive session, and add --approval."
 #define REPLACE_ANCHOR "As an admin, move the clients to a newer anchor, and deregister this one."
+
+/* What all repairs of one cluster depend on. repair_prepare finds it. */
+struct repair_context {
+	const char *obstacle;               /* to every change by cloudhsm-cli; or NULL */
+	bool has_faults;                    /* that defeat a change */
+	const struct inventory_user *admin; /* who logs in to all HSMs; or NULL */
+	bool is_any_admin_fit;              /* to run a command as that one does */
+	/* Without such an admin: one who can make another whole; or NULL. */
+	const struct inventory_user *helper, *patient;
+	uint64_t doomed; /* only the replacement of these HSMs ends a lock-out */
+	bool is_replacement_safe;
+	struct spread *of_users; /* for each user the repair, once it is written */
+};
+
+/* A list that was not collected. */
+struct missing_list {
+	const char *subject, *reason;
+};
+
+/* An RSA key. */
+struct key_half {
+	const char *modulus; /* first, for compare_texts */
+	const struct key_record *key;
+};
 
 struct checker {
 	const struct inventory *cluster;
-	struct check_report *report;
+	struct check_report *report; /* NULL while only repairs are written */
+	struct pool *pool;           /* of the report, or else of the cluster */
+	struct pool scratch;
+	struct repair_context repairs;
+	bool *has_finding;       /* for each key */
+	struct key_half *halves; /* by modulus, once has_halves is set */
+	size_t n_halves;
+	bool has_halves;
+	struct missing_list *missing;
+	size_t n_missing;
 	enum rule_id rule;
 	enum severity least;
 	/* The finding that is being written. */
@@ -23,7 +53,11 @@ struct checker {
 	char reference[KEY_REFERENCE_SIZE];
 	enum severity severity;
 	struct bytes message, advice, command;
+	struct repair_terms terms;
+	bool is_final;
 };
+/* Frees what it holds, and notes a lack of memory in its pool. */
+void checker_done(struct checker *checker);
 
 #define RULE(constant, function, ...) void rule_##function(struct checker *checker);
 #include "lab/check-rules.def"
@@ -35,54 +69,33 @@ void found_key(struct checker *checker, const struct key_record *key);
 /* Append to its texts. */
 #define say(checker, ...) bytes_append_format(&(checker)->message, __VA_ARGS__)
 #define advise(checker, ...) bytes_append_format(&(checker)->advice, __VA_ARGS__)
-/* "hsm-a, hsm-b", or "some HSMs" for an empty mask. */
+/* "hsm-a, hsm-b", or "some HSMs" if the mask has none of them. */
 void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text);
-
-/* Add a step to its command. The first two name the cluster; the control plane may be AWS's. */
-#define step_cli(checker, ...)                                                                     \
-	(steps_add(&(checker)->command, "cloudhsm-cli", __VA_ARGS__), name_cluster(checker))
-#define step_api(checker, ...)                                                                     \
-	(steps_add(&(checker)->command, (checker)->cluster->is_from_lists ? "aws" : "localhsm",    \
-	     __VA_ARGS__),                                                                         \
-	    name_region(checker))
-#define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
-void name_cluster(struct checker *checker);
-void name_region(struct checker *checker);
-/* Sets an attribute of the key of the finding. attribute NULL: deletes the key. */
-void step_key(struct checker *checker, const char *attribute, const char *value);
-/* A sentence for advice that a migrating cluster refuses, or "". */
-const char *migration_note(const struct inventory *cluster);
-/* Advises who runs the command, and with what approval. */
-void advise_owner(struct checker *checker, const struct key_record *key);
-void advise_admin(struct checker *checker, enum quorum_service service);
+/* "0x0000000000000107 (orders)" */
+void name_key(const struct key_record *key, struct bytes *text);
 
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
-    const char *format, ...) PRINTF_LIKE(4, 5);
-/* Says that the rule was not applied, or only in part. */
-void not_checked(struct checker *checker, const char *reason);
+    bool is_limit, const char *format, ...) PRINTF_LIKE(5, 6);
+/* Says that the rule was not applied in full, for want of a list. Both texts must last. */
+void not_checked(struct checker *checker, const char *list, const char *reason);
+/* Says that this kind of input never shows what the rule needs. */
+void cannot_check(struct checker *checker, const char *reason);
 /* Whether these enum shown_fact are facts. If not, the rule is reported as not checked. */
 bool shows(struct checker *checker, unsigned facts);
-/* Whether the owner and these attributes of the key are facts. */
+/* Whether the owner and these attributes of the key are facts, or the HSMs disagree about them. */
 bool key_is_shown(const struct key_record *key, uint64_t attributes);
+/* Whether only KMS could have listed it. */
+bool key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
 void keys_not_checked(struct checker *checker, size_t count);
 /* Calls judge for each key that is shown so, and reports the others as not checked. */
 void for_each_key(struct checker *checker, uint64_t attributes,
     void (*judge)(struct checker *checker, const struct key_record *key));
 
-/* availability.c */
-bool is_in_service(const struct inventory *cluster);
-size_t count_hsms(uint64_t mask);
-/* Adds advice and a command for one more HSM. */
-void repair_by_new_hsm(struct checker *checker);
-
-/* lock-out.c */
-bool can_log_in(const struct inventory_user *user, enum user_role role);
-/* Of the admins who can log in; registered: only those who can approve. */
-size_t count_admins(const struct inventory *cluster, bool registered);
-/* Adds advice, and a command if there is an admin to run it. */
-void repair_lock(struct checker *checker, const struct inventory_user *user);
-
+/* lock-out.c: whether the lists show these facts, and each admin's lock and registration. */
+bool shows_admins(struct checker *checker, unsigned facts);
 /* age.c: begins a finding if the certificate expires soon, and returns whether it did. */
 bool found_expiry(struct checker *checker, const char *what, int64_t expires);
+/* mtls.c: the HSMs that enforce mutual TLS, and have no valid trust anchor. */
+uint64_t closed_hsms(const struct inventory *cluster);
 
 #endif

@@ -6,27 +6,6 @@
 
 #include <string.h>
 
-/* Of one cluster. A broken file can have a gap for each key. */
-#define GAPS_NAMED_MAX 10
-
-static void report_gaps(struct check_report *report, const struct lists *lists, const char *id)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < lists->n_notes; i++) {
-		const struct lists_note *note = &lists->notes[i];
-		const size_t len = strlen(note->reason);
-
-		if (note->is_gap && strcmp(note->cluster_id, id) == 0 && count++ < GAPS_NAMED_MAX)
-			check_omit(report, RULE_COUNT, id, "The lists have a gap. %s: %s%s",
-			    note->what, note->reason,
-			    len > 0 && note->reason[len - 1] == '.' ? "" : ".");
-	}
-	if (count > GAPS_NAMED_MAX)
-		check_omit(report, RULE_COUNT, id, "The lists have %zu more gaps.",
-		    count - GAPS_NAMED_MAX);
-}
-
 static int check_cluster(const struct lists *lists, const struct listed_cluster *cluster,
     enum severity least, struct check_report *report, struct error *err)
 {
@@ -34,20 +13,17 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 	struct inventory inventory;
 	int rc = inventory_from_lists(&pool, lists, cluster, report->now, &inventory, err);
 
+	inventory.lists.is_first = report->n_clusters == 0;
 	if (rc == 0)
 		rc = check_apply(&inventory, least, report, err);
-	/* describe-clusters also shows the clusters that nobody has collected. */
-	if (rc == 0 && inventory.has_contents && cluster->cluster_id[0] != '\0')
-		report_gaps(report, lists, cluster->cluster_id);
 	pool_done(&pool);
 	return rc;
 }
 
 static void report_left_out(struct check_report *report, const struct lists *lists, const char *id)
 {
-	report_gaps(report, lists, "");
 	for (size_t i = 0; !id && i < lists->n_idle; i++)
-		check_omit(report, RULE_COUNT, lists->idle[i],
+		check_omit(report, RULE_COUNT, lists->idle[i], true,
 		    "The cluster is not in service: it is not activated yet, or is being deleted.");
 }
 

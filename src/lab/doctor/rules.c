@@ -44,6 +44,7 @@ static const char *check_of(const struct check_finding *finding, const struct do
 {
 	static const char *const names[RULE_COUNT] = {[RULE_HSM_FAULT] = "faults",
 	    [RULE_ADMINS_LOCKED] = "users",
+	    [RULE_ADMIN_PASSWORD] = "users",
 	    [RULE_ONE_ADMIN] = "users",
 	    [RULE_QUORUM_UNMET] = "users",
 	    [RULE_QUORUM_NO_SPARE] = "users",
@@ -59,6 +60,11 @@ static const char *check_of(const struct check_finding *finding, const struct do
 	if (rule == RULE_NOT_READY || rule == RULE_NO_HSM || rule == RULE_UNREACHABLE ||
 	    rule == RULE_KEY_AVAILABILITY)
 		return entry->component->name;
+	if (rule == RULE_LOCKED_APPROVER && !finding->label)
+		return "users";
+	/* doctor has tried the connection of each component itself. */
+	if (rule == RULE_MTLS_CLIENT)
+		return "";
 	if (names[rule])
 		return names[rule];
 	return finding->label ? "keys" : "cluster";
@@ -69,13 +75,16 @@ static void repair(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_finding *finding)
 {
 	const struct cluster_view *view = &target->view;
+	/* It was written for the configuration of a library, which cloudhsm-cli does not read. */
+	const bool is_for_other_client =
+	    finding->terms.user && strcmp(entry->component->name, CONFIG_CLI) != 0;
 
 	if (finding->rule == RULE_NOT_READY && view->state == CLUSTER_UNINITIALIZED &&
 	    !finding->command)
 		repair_initialize(doctor, entry, target);
-	else if (finding->command)
+	else if (finding->command && !is_for_other_client)
 		doctor_paste(doctor, finding->command);
-	else if (finding->rule == RULE_ADMINS_LOCKED)
+	else if (finding->is_final)
 		doctor_paste(doctor, "localhsm snapshot load --replace <FILE>");
 	else
 		doctor_localhsm(doctor, "check", "--cluster-id", view->cluster_id);

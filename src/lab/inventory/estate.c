@@ -1,8 +1,10 @@
 /* Reads what the control plane of an estate, and a client, know of a cluster. */
 #include "lab/inventory/private.h"
 
+#include "base/time.h"
 #include "kms/kms.h"
 #include "localhsm/cluster-name.h"
+#include "localhsm/config.h"
 #include "store/rows/estate.h"
 
 #include <limits.h>
@@ -30,7 +32,9 @@ static int read_hsms(struct inventory *inventory, struct error *err)
 		SET_TEXT(hsm->zone, rows[i].zone);
 		SET_TEXT(hsm->address, rows[i].ip);
 		hsm->state = rows[i].state;
+		hsm->state_message = pool_text(inventory->pool, rows[i].state_message);
 		hsm->partition = rows[i].partition;
+		hsm->created = store_shown(inventory->store, rows[i].created);
 		rc = topology_faults(inventory->store, hsm->hsm_id, &hsm->faults, err);
 	}
 	free(rows);
@@ -47,6 +51,7 @@ int inventory_open(struct pool *pool, struct estate *estate, const struct cluste
 	    .type = row->type,
 	    .mode = row->mode,
 	    .state = row->state,
+	    .state_message = pool_text(pool, row->state_message),
 	    .now = store_now(store),
 	    .created = store_shown(store, row->created),
 	    .shown = UINT_MAX,
@@ -60,6 +65,7 @@ int inventory_open(struct pool *pool, struct estate *estate, const struct cluste
 	SET_TEXT(inventory->region, row->region);
 	SET_TEXT(inventory->vpc_id, row->vpc_id);
 	SET_TEXT(inventory->security_group, row->security_group);
+	SET_TEXT(inventory->backups.source.backup_id, row->source_backup_id);
 	memcpy(inventory->lineage, row->lineage, sizeof(inventory->lineage));
 	rc = read_hsms(inventory, err);
 	if (rc == 0)
@@ -148,22 +154,70 @@ static int read_subnets(struct inventory *inventory, struct error *err)
 	return rc;
 }
 
+static struct listed_backup describe_backup(
+    const struct inventory *inventory, const struct backup_row *row)
+{
+	struct listed_backup backup = {.created = store_shown(inventory->store, row->created),
+	    .never_expires = row->never_expires,
+	    .is_copy = strcmp(row->region, inventory->region) != 0};
+
+	SET_TEXT(backup.backup_id, row->backup_id);
+	SET_TEXT(backup.region, row->region);
+	return backup;
+}
+
+/* The retention of its own cluster applies, but not to that cluster's last backup. */
+static int take_source_backup(struct inventory *inventory, const struct backup_row *source,
+    const struct backup_row *rows, size_t count, struct error *err)
+{
+	struct cluster_row owner;
+	bool may_expire = false, found = false;
+	int rc;
+
+	inventory->backups.source = describe_backup(inventory, source);
+	for (size_t i = 0; !source->never_expires && source->copied == 0 && i < count; i++)
+		may_expire |= rows[i].state == BACKUP_READY && rows[i].created > source->created &&
+			      strcmp(rows[i].cluster_id, source->cluster_id) == 0;
+	rc = may_expire
+		 ? store_cluster_get(inventory->store, source->cluster_id, &owner, &found, err)
+		 : 0;
+	if (rc == 0 && found) {
+		inventory->backups.source_expires =
+		    inventory->backups.source.created + owner.retention_days * USEC_PER_DAY;
+		cluster_row_done(&owner);
+	}
+	return rc;
+}
+
+static void take_own_backup(struct inventory *inventory, const struct backup_row *row)
+{
+	const struct listed_backup backup = describe_backup(inventory, row);
+	struct inventory_backups *backups = &inventory->backups;
+
+	if (row->state == BACKUP_READY)
+		inventory_take_backup(inventory, &backup);
+	if (backup.is_copy)
+		return;
+	backups->has_unfinished |= row->state == BACKUP_CREATE_IN_PROGRESS;
+	if (row->state == BACKUP_PENDING_DELETION && backup.created >= backups->deleted.created)
+		backups->deleted = backup;
+}
+
 static int read_backups(struct inventory *inventory, struct error *err)
 {
+	const struct listed_backup source = inventory->backups.source;
 	struct backup_row *rows = NULL;
 	size_t count = 0;
 	int rc = store_backup_list(inventory->store, &rows, &count, err);
 
 	inventory->shows_backups = true;
+	inventory->backups = (struct inventory_backups){0};
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct listed_backup backup = {
-		    .created = store_shown(inventory->store, rows[i].created),
-		    .is_copy = strcmp(rows[i].region, inventory->region) != 0};
-
-		SET_TEXT(backup.backup_id, rows[i].backup_id);
-		if (rows[i].state == BACKUP_READY &&
-		    strcmp(rows[i].cluster_id, inventory->cluster_id) == 0)
-			inventory_take_backup(inventory, &backup);
+		if (strcmp(rows[i].cluster_id, inventory->cluster_id) == 0)
+			take_own_backup(inventory, &rows[i]);
+		else if (rows[i].state == BACKUP_READY &&
+			 strcmp(rows[i].backup_id, source.backup_id) == 0)
+			rc = take_source_backup(inventory, &rows[i], rows, count, err);
 	}
 	free(rows);
 	return rc;
@@ -184,6 +238,7 @@ static int read_key_stores(struct inventory *inventory, struct error *err)
 		SET_TEXT(store->id, rows[i].id);
 		SET_TEXT(store->name, rows[i].name);
 		SET_TEXT(store->state, key_store_state_name(rows[i].state));
+		SET_TEXT(store->error, rows[i].error);
 	}
 	key_stores_free(rows, count);
 	return rc;
@@ -198,17 +253,29 @@ static int read_certificates(struct inventory *inventory, struct error *err)
 				      : 0;
 }
 
+static int read_lag(struct inventory *inventory, struct error *err)
+{
+	char *lag = NULL;
+	int rc = store_setting_get(inventory->store, "lag", &lag, err);
+
+	inventory->has_lag = lag && strcmp(lag, "realistic") == 0;
+	free(lag);
+	return rc;
+}
+
 int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err)
 {
 	static int (*const parts[])(struct inventory *, struct error *) = {read_tags, read_subnets,
-	    read_backups, read_key_stores, read_certificates, inventory_read_anchors};
+	    read_backups, read_key_stores, read_certificates, read_lag, inventory_read_anchors};
 	int rc = client_entry_find(
 	    inventory->store, config, inventory->cluster_id, &inventory->client, err);
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(parts); i++)
 		rc = parts[i](inventory, err);
 	inventory->is_strict = estate_is_strict(estate);
+	inventory->client_has_others = config && !config_is_template(config) &&
+				       config_cluster_count(config) > inventory->client.is_known;
 	/* A client that was configured by an HSM's address refuses --cluster-id. */
 	if (rc == 0 && !inventory->client.is_by_address)
 		inventory->option_id = pool_text(inventory->pool, inventory->cluster_id);
@@ -253,7 +320,11 @@ int inventory_read(struct pool *pool, struct estate *estate, const struct cluste
 
 	if (rc == 0)
 		rc = inventory_read_surroundings(inventory, estate, config, err);
-	if (is_only_cluster)
+	if (is_only_cluster && inventory->client.is_known && !inventory->client_has_others)
 		inventory->option_id = NULL;
-	return rc == 0 ? inventory_read_keys(inventory, NULL, err) : rc;
+	if (rc == 0)
+		rc = inventory_read_dependents(inventory, config, err);
+	if (rc == 0)
+		rc = inventory_read_keys(inventory, NULL, err);
+	return rc == 0 ? inventory_read_history(inventory, err) : rc;
 }

@@ -2,49 +2,88 @@
 #include "lab/inventory/private.h"
 
 #include "base/secret.h"
+#include "partition/user/password.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 /* Users */
 
-static int look_at_user(const struct inventory *cluster, size_t hsm,
-    const struct merged_user *merged, struct inventory_user *user, struct error *err)
+static void take_account(struct inventory_user *user, const struct user_row *row, uint64_t hsms)
 {
-	struct user_row row = merged->row;
-	bool found = true;
-	int rc = merged->differs || merged->holders < cluster->n_partitions
-		     ? store_user_get(cluster->store, cluster->partitions[hsm].row.id, user->name,
-			   &row, &found, err)
-		     : 0;
+	user->spread.held_by |= hsms;
+	user->admin_on |= row->role == ROLE_ADMIN ? hsms : 0;
+	user->crypto_user_on |= row->role == ROLE_CRYPTO_USER ? hsms : 0;
+	user->locked_on |= partition_user_is_locked(row) ? hsms : 0;
+	user->mfa_on |= row->mfa ? hsms : 0;
+	user->quorum_on |= row->quorum ? hsms : 0;
+}
 
-	*(found ? &user->spread.held_by : &user->spread.missing_on) |= inventory_bit(cluster, hsm);
-	if (rc == 0 && found) {
-		const bool has_same_key = partition_user_same_key(&merged->row, &row);
+/* rows has one for each partition. */
+static void compare_accounts(
+    const struct inventory *cluster, const struct user_row *rows, struct inventory_user *user)
+{
+	user->same_password = pool_array(cluster->pool, cluster->n_hsms, sizeof(uint64_t));
+	user->same_key = pool_array(cluster->pool, cluster->n_hsms, sizeof(uint64_t));
+	for (size_t i = 0; !cluster->pool->failed && i < cluster->n_partitions; i++) {
+		for (size_t j = 0; j < cluster->n_partitions; j++) {
+			const uint64_t other = inventory_bit(cluster, j) & user->spread.held_by;
 
-		user->locked_on |= partition_user_is_locked(&row) ? inventory_bit(cluster, hsm) : 0;
-		user->mfa = user->mfa && row.mfa && has_same_key;
-		user->quorum = user->quorum && row.quorum && has_same_key;
+			if (partition_same_password(&rows[i], &rows[j]))
+				user->same_password[cluster->places[i]] |= other;
+			if (partition_user_same_key(&rows[i], &rows[j]))
+				user->same_key[cluster->places[i]] |= other;
+		}
 	}
-	secret_wipe(&row, sizeof(row));
+}
+
+static int ask_each_hsm(
+    const struct inventory *cluster, struct inventory_user *user, struct error *err)
+{
+	struct user_row *rows = calloc(cluster->n_partitions, sizeof(*rows));
+	int rc = 0;
+
+	if (!rows)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < cluster->n_partitions; i++) {
+		bool found = false;
+
+		rc = store_user_get(cluster->store, cluster->partitions[i].row.id, user->name,
+		    &rows[i], &found, err);
+		if (rc == 0 && found)
+			take_account(user, &rows[i], inventory_bit(cluster, i));
+	}
+	if (rc == 0)
+		compare_accounts(cluster, rows, user);
+	secret_wipe(rows, cluster->n_partitions * sizeof(*rows));
+	free(rows);
 	return rc;
 }
 
 static int add_user(struct inventory *cluster, const struct merged_user *merged, struct error *err)
 {
 	struct inventory_user *user = POOL_ADD(cluster->pool, cluster->users, cluster->n_users);
+	const struct spread *spread = &user->spread;
+	bool has_one_key;
 	int rc = 0;
 
 	*user = (struct inventory_user){
 	    .role = merged->other_role == ROLE_NONE ? merged->row.role : ROLE_INCONSISTENT,
 	    .lock_differs = merged->lock_differs,
-	    .mfa = true,
-	    .quorum = true,
 	    .is_inconsistent = merged->holders < cluster->n_partitions || merged->lock_differs ||
 			       merged->registration_differs || merged->other_role != ROLE_NONE,
 	    .spread.differs = merged->differs};
 	SET_TEXT(user->name, merged->row.name);
 	user->password_differs = merged->differs && !user->is_inconsistent;
-	for (size_t i = 0; rc == 0 && i < cluster->n_partitions; i++)
-		rc = look_at_user(cluster, i, merged, user, err);
+	if (merged->differs || merged->holders < cluster->n_partitions)
+		rc = ask_each_hsm(cluster, user, err);
+	else
+		take_account(user, &merged->row, cluster->serving);
+	has_one_key = inventory_agree(user->same_key, spread->held_by);
+	user->spread.missing_on = cluster->serving & ~spread->held_by;
 	user->is_locked = user->locked_on != 0;
+	user->mfa = has_one_key && user->mfa_on == spread->held_by;
+	user->quorum = has_one_key && user->quorum_on == spread->held_by;
 	return rc;
 }
 
@@ -103,6 +142,8 @@ static void add_policies(struct inventory *cluster)
 	for (size_t service = 0; service < QUORUM_VALUES; service++)
 		add_quorum(cluster, service);
 	for (size_t i = 0; i < cluster->n_partitions; i++) {
+		memcpy(cluster->hsms[cluster->places[i]].quorum, cluster->partitions[i].row.quorum,
+		    sizeof(cluster->quorum));
 		if (cluster->partitions[i].row.mtls_level == MTLS_CLUSTER)
 			cluster->mtls_enforced_on |= inventory_bit(cluster, i);
 	}
@@ -130,6 +171,7 @@ static int open_partitions(struct inventory *cluster, struct error *err)
 		if (!serves(&cluster->hsms[i]))
 			continue;
 		cluster->places[cluster->n_partitions] = i;
+		cluster->serving |= UINT64_C(1) << i;
 		rc = partition_open(cluster->store, cluster->hsms[i].partition,
 		    &cluster->partitions[cluster->n_partitions++], err);
 	}

@@ -26,13 +26,19 @@ uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state)
 	return mask;
 }
 
+bool inventory_is_partly_listed(const struct inventory *inventory)
+{
+	const int active = __builtin_popcountll(inventory_hsms(inventory, HSM_ACTIVE));
+
+	return inventory->lists.n_serials > 0 && inventory->lists.n_serials < (size_t)active;
+}
+
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->n_partitions; i++) {
 		const struct inventory_hsm *hsm = &inventory->hsms[inventory->places[i]];
-		const bool *has = hsm->faults.has;
 
-		if (has[FAULT_UNREACHABLE] || has[FAULT_TAMPER] || has[FAULT_LOST_WRITE])
+		if (!faults_allow_changes(&hsm->faults))
 			return hsm;
 	}
 	return NULL;
@@ -53,6 +59,11 @@ const struct key_record *inventory_key(const struct inventory *inventory, uint64
 {
 	return array_find(&reference, inventory->keys, inventory->n_keys, sizeof(*inventory->keys),
 	    compare_references);
+}
+
+bool inventory_agree(const uint64_t *same, uint64_t hsms)
+{
+	return !same || hsms == 0 || (hsms & ~same[__builtin_ctzll(hsms)]) == 0;
 }
 
 bool inventory_shows(const struct inventory *inventory, unsigned facts)
@@ -79,8 +90,9 @@ void inventory_take_tags(struct inventory *inventory, const struct tag *tags, si
 
 void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup)
 {
-	if (backup->is_copy)
-		inventory->has_copy = true;
-	else if (backup->created >= inventory->newest_backup.created)
-		inventory->newest_backup = *backup;
+	struct listed_backup *newest =
+	    backup->is_copy ? &inventory->backups.copy : &inventory->backups.own;
+
+	if (backup->created >= newest->created)
+		*newest = *backup;
 }

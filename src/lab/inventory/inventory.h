@@ -1,13 +1,14 @@
 /*
  * What is known of one cluster, from an estate or from lists, and what is not. Bit i of a mask
- * stands for hsms[i]. Lists do not say which HSM differs, so their masks are 0. Times are
- * microseconds since 1970.
+ * stands for hsms[i]. Lists do not say which HSM differs, so their masks have only the two bits
+ * of LISTED_HSMS. Times are microseconds since 1970.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_INVENTORY_H
 #define LOCALHSM_LAB_INVENTORY_INVENTORY_H
 
 #include "base/pool.h"
 #include "lab/key.h"
+#include "lab/steps.h"
 #include "lab/twin.h"
 #include "localhsm/client-entry.h"
 #include "partition/merged/merged.h"
@@ -21,19 +22,45 @@ struct cluster_row;
 #define SET_TEXT(array, text)                                                                      \
 	((void)snprintf((array), sizeof(array), "%.*s", (int)sizeof(array) - 1, (text)))
 
+/* Two groups of unknown HSMs: those that have a user or a trait, and those that may lack it. */
+#define SOME_LISTED_HSMS (UINT64_C(1) << 62)
+#define LISTED_HSMS (UINT64_C(3) << 62)
+
 struct inventory_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
 	struct hsm_faults faults;
-	int64_t partition; /* in an estate; 0: it has no contents yet */
+	int64_t partition;              /* in an estate; 0: it has no contents yet */
+	int64_t created;                /* in an estate */
+	const char *state_message;      /* may be NULL */
+	unsigned quorum[QUORUM_VALUES]; /* in an estate */
+};
+
+struct key_share {
+	char user[USERNAME_MAX + 1];
+	uint64_t shared_on;
+};
+
+/* How the HSMs that have a key differ. */
+struct key_variance {
+	uint64_t attributes;      /* ATTRIBUTE_BIT of each */
+	struct key_share *shares; /* with each user whom any HSM shares it with */
+	size_t n_shares;
 };
 
 /* Which ACTIVE HSMs of an estate have a user or a key. */
 struct spread {
 	uint64_t held_by, missing_on;
 	bool differs; /* among the HSMs that have it */
+	/* After inventory_read_history, if they disagree: */
+	bool is_deleted;    /* that is the last that any HSM was told of it */
+	bool is_tangled;    /* those of newest_on have missed an earlier change */
+	unsigned n_missed;  /* changes since then that others have missed */
+	uint64_t newest_on; /* they have missed no change for the longest time; 0: not known */
+	const struct key_variance *variance; /* of a key that differs; otherwise NULL */
 	/* How to make them agree, after check_find_repairs: */
-	const char *command; /* a line for a shell, or NULL */
+	struct repair_terms terms;
+	const char *command; /* or NULL */
 	const char *advice;  /* who runs it and what comes first, or why there is none */
 };
 
@@ -48,7 +75,9 @@ struct inventory_user {
 	bool is_disputed;      /* the lists show it as inconsistent, which a twin is not */
 	bool is_presumed;      /* the lists do not show its role, lock or registration */
 	bool is_unlisted;      /* no list has all of its keys */
-	uint64_t locked_on;
+	uint64_t admin_on, crypto_user_on, locked_on, mfa_on, quorum_on;
+	/* For each HSM, those with the same record of the password, or public key. NULL: all. */
+	uint64_t *same_password, *same_key;
 	struct spread spread;
 };
 
@@ -57,6 +86,21 @@ struct inventory_anchor {
 	int64_t expires;    /* 0: it cannot be read */
 	bool is_inconsistent;
 	uint64_t held_by;
+};
+
+/* A KMS key of the cluster's key store, unless it is to be deleted. */
+struct inventory_kms_key {
+	uint64_t handle; /* first, for compare_references */
+	const char *id;
+};
+
+/* Of each kind the newest. backup_id is "" if there is none. */
+struct inventory_backups {
+	struct listed_backup own, copy; /* READY, in the cluster's region and in another */
+	struct listed_backup deleted;   /* in the cluster's region, and it can still be restored */
+	struct listed_backup source;    /* READY, and the cluster was made from it */
+	int64_t source_expires;         /* 0: it does not, or that is not known */
+	bool has_unfinished;
 };
 
 /* How the lists of a cluster were made. */
@@ -68,6 +112,11 @@ struct inventory_lists {
 	bool relies_on_admin;       /* for the keys of a user without a list */
 	const char *only_unlisted;  /* the crypto user without a list, if there is one; or "" */
 	bool has_admin_list;        /* of keys, which shows those of all users by reference */
+	bool lacks_users;           /* although a file should have them all */
+	/* Of all clusters of the lists. It answers for those of no cluster if is_first. */
+	const struct lists_note *notes;
+	size_t n_notes;
+	bool is_first;
 };
 
 struct inventory {
@@ -76,6 +125,7 @@ struct inventory {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	enum cluster_state state;
+	const char *state_message; /* may be NULL */
 	int64_t now, created;
 	struct inventory_hsm *hsms;
 	size_t n_hsms;
@@ -87,6 +137,7 @@ struct inventory {
 	unsigned shown;                 /* enum shown_fact: the members that are facts */
 
 	bool has_contents;            /* the members below were read */
+	uint64_t serving;             /* the HSMs whose contents they are */
 	struct inventory_user *users; /* by name */
 	size_t n_users;
 	/* By reference. n_omitted more follow, which the lists of a twin show and the twin lacks.
@@ -96,6 +147,7 @@ struct inventory {
 	size_t n_keys, n_omitted;
 	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs */
 	uint64_t quorum_lower_on[QUORUM_VALUES];
+	unsigned last_quorum[QUORUM_VALUES]; /* that was set, after inventory_read_history; or 0 */
 	enum mtls_level mtls_level;
 	uint64_t mtls_enforced_on;
 
@@ -110,16 +162,24 @@ struct inventory {
 	char vpc_id[32], security_group[32];
 	bool is_dual_stack;
 	unsigned retention_days;
-	bool shows_backups, has_copy; /* a copy in another region */
-	struct listed_backup newest_backup;
+	bool shows_backups;
+	struct inventory_backups backups;
 	struct listed_key_store *key_stores;
 	size_t n_key_stores;
 	const char *certificate, *ca_certificate;  /* PEM; NULL: not known */
 	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
 	int64_t certificate_expires, ca_expires;   /* 0: not known */
-	bool is_strict;
+	bool is_strict, has_lag;
 	struct client_entry client;
-	const char *option_id; /* for --cluster-id; NULL: commands need none */
+	bool client_has_others; /* clusters, so that configure-cli changes no setting */
+	const char *option_id;  /* for --cluster-id; NULL: commands need none */
+
+	/* After inventory_read_dependents */
+	uint64_t client_knows;      /* the HSMs whose addresses it has */
+	uint64_t client_refused_on; /* by mutual TLS */
+	uint64_t kms_refused_on;    /* kmsuser has another password there than the key store */
+	struct inventory_kms_key *kms_keys; /* by handle */
+	size_t n_kms_keys;
 
 	/* Of an estate, while its transaction lasts: to ask the rules of the HSMs */
 	struct store *store;
@@ -138,11 +198,15 @@ void inventory_done(struct inventory *inventory);
 
 /* The mask of the HSMs in that state. */
 uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state);
+/* Whether the client that made the lists reached only some ACTIVE HSMs. */
+bool inventory_is_partly_listed(const struct inventory *inventory);
 /* The first ACTIVE HSM that does not take what it is told, or does not keep it; or NULL. */
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory);
 /* These return NULL if there is none. The second finds no omitted key. */
 const struct inventory_user *inventory_user(const struct inventory *inventory, const char *name);
 const struct key_record *inventory_key(const struct inventory *inventory, uint64_t reference);
+/* Whether these HSMs have the same, by a user's same_password or same_key. */
+bool inventory_agree(const uint64_t *same, uint64_t hsms);
 /* Whether all of these enum shown_fact are facts. */
 bool inventory_shows(const struct inventory *inventory, unsigned facts);
 bool inventory_are_clones(const struct inventory *a, const struct inventory *b); /* of estates */
@@ -174,7 +238,12 @@ void inventory_use_facts(struct inventory *inventory, const struct twin_facts *f
  */
 MUST_CHECK int inventory_read_keys(
     struct inventory *inventory, struct store *fingerprints, struct error *err);
-/* Steps 1, 2 and 4, for a cluster as it is. Commands need no id for the only one of an estate. */
+/* dependents.c, after step 2: what the client and KMS would find if they connected. */
+MUST_CHECK int inventory_read_dependents(
+    struct inventory *inventory, const struct config *config, struct error *err);
+/* history.c, after step 4: what the audit logs say about each disagreement. */
+MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
+/* All steps but 3, for a cluster as it is. Commands need no id for the only one of an estate. */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, bool is_only_cluster, const struct config *config,
     struct inventory *inventory, struct error *err);

@@ -2,6 +2,7 @@
 #include "lab/inventory/private.h"
 
 #include "base/ports.h"
+#include "localhsm/key-difference.h"
 #include "partition/key/trace.h"
 
 #include <string.h>
@@ -94,19 +95,52 @@ static int find_holders(const struct inventory *cluster, const struct merged_key
 	return rc;
 }
 
-/* As in 'key list', a key has the users whom any HSM shares it with. */
-static int add_sharees(const struct partition *hsm, struct key_object *key, struct error *err)
+static void note_shares(
+    struct pool *pool, struct key_variance *variance, const struct key_view *key, uint64_t hsm)
 {
-	struct key_object other;
-	int rc = partition_inspect_key(hsm, key->view.reference, &other, err);
+	for (size_t i = 0; i < key->n_sharees; i++) {
+		struct key_share *share = NULL;
 
-	if (rc != 0)
-		return rc;
-	for (size_t i = 0; rc == 0 && i < other.view.n_sharees; i++) {
-		if (!key_object_is_shared_with(key, other.view.sharees[i].username))
-			rc = key_object_add_sharee(key, other.view.sharees[i].username, err);
+		for (size_t j = 0; !share && j < variance->n_shares; j++) {
+			if (strcmp(variance->shares[j].user, key->sharees[i].username) == 0)
+				share = &variance->shares[j];
+		}
+		if (!share) {
+			share = POOL_ADD(pool, variance->shares, variance->n_shares);
+			SET_TEXT(share->user, key->sharees[i].username);
+		}
+		share->shared_on |= hsm;
 	}
-	key_object_done(&other);
+}
+
+/* As in 'key list', a key has the users whom any HSM shares it with. */
+static int compare_holders(const struct inventory *cluster, size_t first, struct key_object *key,
+    struct spread *spread, struct error *err)
+{
+	struct key_variance *variance = pool_array(cluster->pool, 1, sizeof(*variance));
+	int rc = 0;
+
+	if (!variance)
+		return error_raise(err, ERR_MEMORY);
+	spread->variance = variance;
+	note_shares(cluster->pool, variance, &key->view, inventory_bit(cluster, first));
+	for (size_t i = first + 1; rc == 0 && i < cluster->n_partitions; i++) {
+		struct key_object other;
+
+		if (!(spread->held_by & inventory_bit(cluster, i)))
+			continue;
+		rc = partition_inspect_key(
+		    &cluster->partitions[i], key->view.reference, &other, err);
+		if (rc != 0)
+			break;
+		variance->attributes |= key_view_differences(&key->view, &other.view);
+		note_shares(cluster->pool, variance, &other.view, inventory_bit(cluster, i));
+		key_object_done(&other);
+	}
+	for (size_t i = 0; rc == 0 && i < variance->n_shares; i++) {
+		if (!key_object_is_shared_with(key, variance->shares[i].user))
+			rc = key_object_add_sharee(key, variance->shares[i].user, err);
+	}
 	return rc;
 }
 
@@ -121,10 +155,8 @@ static int add_key(struct inventory *cluster, struct store *fingerprints, struct
 	if (rc != 0)
 		return rc;
 	rc = find_holders(cluster, merged, spread, err);
-	for (size_t i = 0; rc == 0 && merged->differs && i < cluster->n_partitions; i++) {
-		if (i != merged->first && (spread->held_by & inventory_bit(cluster, i)))
-			rc = add_sharees(&cluster->partitions[i], &object, err);
-	}
+	if (rc == 0 && merged->differs)
+		rc = compare_holders(cluster, merged->first, &object, spread, err);
 	if (rc == 0)
 		rc = inventory_describe_key(cluster, &object, fingerprints, key, err);
 	key_object_done(&object);

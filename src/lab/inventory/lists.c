@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-/* A mask has no more bits. AWS allows 28. */
-#define HSMS_MAX 64
+/* A mask has no more bits below LISTED_HSMS. AWS allows 28. */
+#define HSMS_MAX 62
 
 static int by_name(const void *a, const void *b)
 {
@@ -29,28 +29,60 @@ static void take_two_roles(struct inventory *inventory, const char *name)
 	*user = (struct inventory_user){.role = ROLE_INCONSISTENT,
 	    .is_inconsistent = true,
 	    .is_disputed = true,
+	    .admin_on = SOME_LISTED_HSMS,
+	    .crypto_user_on = SOME_LISTED_HSMS,
+	    .spread.held_by = LISTED_HSMS,
 	    .is_unlisted = user->is_unlisted};
 	SET_TEXT(user->name, name);
 }
 
+static uint64_t listed_hsms(bool is_so, bool differs)
+{
+	if (differs)
+		return SOME_LISTED_HSMS;
+	return is_so ? LISTED_HSMS : 0;
+}
+
+/* Client SDK 3 lists the failed logins, and not the lock. */
+static bool locks(unsigned failures)
+{
+	return partition_user_is_locked(&(struct user_row){.failures = failures});
+}
+
+static void take_user(struct inventory *inventory, const struct listed_user *user)
+{
+	/* A client that misses an HSM lists every user as partial. */
+	const uint64_t held_by =
+	    listed_hsms(true, user->is_partial && !inventory_is_partly_listed(inventory));
+	const bool lock_differs =
+	    user->lock_differs || locks(user->failures) != locks(user->fewest_failures);
+	const uint64_t locked_on =
+	    listed_hsms(user->is_locked || locks(user->failures), lock_differs);
+	struct inventory_user *taken =
+	    POOL_ADD(inventory->pool, inventory->users, inventory->n_users);
+
+	*taken = (struct inventory_user){.role = user->role,
+	    .is_locked = locked_on != 0,
+	    .lock_differs = lock_differs,
+	    .mfa = user->mfa && !user->mfa_differs,
+	    .quorum = user->quorum && !user->quorum_differs,
+	    .is_inconsistent = user->is_inconsistent || lock_differs,
+	    .is_disputed = user->is_inconsistent || lock_differs,
+	    .is_presumed = user->is_presumed,
+	    .is_unlisted = user->is_unlisted,
+	    .admin_on = user->role == ROLE_ADMIN ? held_by : 0,
+	    .crypto_user_on = user->role == ROLE_CRYPTO_USER ? held_by : 0,
+	    .locked_on = locked_on,
+	    .mfa_on = held_by & listed_hsms(user->mfa, user->mfa_differs),
+	    .quorum_on = held_by & listed_hsms(user->quorum, user->quorum_differs),
+	    .spread = {held_by, LISTED_HSMS & ~held_by}};
+	SET_TEXT(taken->name, user->name);
+}
+
 static void take_users(struct inventory *inventory, const struct listed_cluster *cluster)
 {
-	for (size_t i = 0; i < cluster->n_users; i++) {
-		const struct listed_user *user = &cluster->users[i];
-		struct inventory_user *taken =
-		    POOL_ADD(inventory->pool, inventory->users, inventory->n_users);
-
-		*taken = (struct inventory_user){.role = user->role,
-		    .is_locked = user->is_locked || user->lock_differs,
-		    .lock_differs = user->lock_differs,
-		    .mfa = user->mfa,
-		    .quorum = user->quorum,
-		    .is_inconsistent = user->is_inconsistent,
-		    .is_disputed = user->is_inconsistent,
-		    .is_presumed = user->is_presumed,
-		    .is_unlisted = user->is_unlisted};
-		SET_TEXT(taken->name, user->name);
-	}
+	for (size_t i = 0; i < cluster->n_users; i++)
+		take_user(inventory, &cluster->users[i]);
 	for (size_t i = 0; i < cluster->evidence->n_two_roles; i++)
 		take_two_roles(inventory, cluster->evidence->two_roles[i]);
 	array_sort(inventory->users, inventory->n_users, sizeof(*inventory->users), by_name);
@@ -84,6 +116,7 @@ static void take_hardware(struct inventory *inventory, const struct listed_clust
 
 		SET_TEXT(hsm->hsm_id, cluster->hsms[i].hsm_id);
 		SET_TEXT(hsm->zone, cluster->hsms[i].zone);
+		hsm->state_message = cluster->hsms[i].state_message;
 		hsm->state = evidence->described_hsms > 0 ? cluster->hsms[i].state : HSM_ACTIVE;
 	}
 	inventory->shown |= has_none ? SHOWN_HSMS : 0;
@@ -92,8 +125,8 @@ static void take_hardware(struct inventory *inventory, const struct listed_clust
 static void take_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	/* Only the control plane tells the id. */
-	SET_TEXT(
-	    inventory->cluster_id, inventory->option_id ? cluster->cluster_id : "cluster-unknown");
+	SET_TEXT(inventory->cluster_id,
+	    cluster->cluster_id[0] != '\0' ? cluster->cluster_id : "cluster-unknown");
 	SET_TEXT(inventory->region, cluster->shown & SHOWN_REGION ? cluster->region : "");
 	SET_TEXT(inventory->vpc_id, cluster->vpc_id);
 	SET_TEXT(inventory->security_group, cluster->security_group);
@@ -103,12 +136,34 @@ static void take_control_plane(struct inventory *inventory, const struct listed_
 		inventory->shows_backups &= cluster->backups[i].created > 0;
 	}
 	/* The clock of the control plane may be ahead of this host's. */
-	if (inventory->newest_backup.created > inventory->now)
-		inventory->now = inventory->newest_backup.created;
+	if (inventory->backups.own.created > inventory->now)
+		inventory->now = inventory->backups.own.created;
+}
+
+static void take_source_backup(
+    struct inventory *inventory, const struct lists *lists, const char *backup_id)
+{
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		for (size_t j = 0; j < lists->clusters[i].n_backups; j++) {
+			if (strcmp(lists->clusters[i].backups[j].backup_id, backup_id) == 0)
+				inventory->backups.source = lists->clusters[i].backups[j];
+		}
+	}
+}
+
+/* collect always saves the users, unless no HSM answers. */
+static bool lacks_users(const struct listed_cluster *cluster)
+{
+	const struct lists_evidence *evidence = cluster->evidence;
+
+	return !evidence->has_users && (evidence->is_collected || evidence->users_are_cut);
 }
 
 static void take_policies(struct inventory *inventory, const struct listed_cluster *cluster)
 {
+	if (cluster->mtls_level != MTLS_NONE)
+		inventory->mtls_enforced_on =
+		    listed_hsms(true, cluster->mtls_level != MTLS_CLUSTER);
 	memcpy(inventory->quorum, cluster->quorum, sizeof(inventory->quorum));
 	for (size_t i = 0; i < cluster->n_anchors; i++)
 		*POOL_ADD(inventory->pool, inventory->anchors, inventory->n_anchors) =
@@ -127,28 +182,38 @@ int inventory_from_lists(struct pool *pool, const struct lists *lists,
 	*inventory = (struct inventory){.pool = pool,
 	    .type = cluster->type,
 	    .mode = cluster->mode,
-	    .state = evidence->is_migrating ? CLUSTER_MODIFY_IN_PROGRESS : CLUSTER_ACTIVE,
+	    .state = evidence->is_migrating  ? CLUSTER_MODIFY_IN_PROGRESS
+		     : evidence->is_degraded ? CLUSTER_DEGRADED
+					     : CLUSTER_ACTIVE,
+	    .state_message = evidence->state_message,
 	    .now = now,
 	    .created = cluster->created,
 	    .is_from_lists = true,
 	    .lists = {cluster->listed_at, evidence->serials, evidence->n_serials,
 		evidence->is_described && !evidence->is_active, evidence->relies_on_admin,
-		evidence->only_unlisted, evidence->has_admin_list},
+		evidence->only_unlisted, evidence->has_admin_list, lacks_users(cluster),
+		lists->notes, lists->n_notes},
 	    .shown = cluster->shown,
 	    .has_contents = listed_cluster_has_contents(cluster),
+	    .serving = LISTED_HSMS,
 	    .mtls_level = cluster->mtls_level,
 	    .subnets = cluster->subnets,
 	    .n_subnets = cluster->n_subnets,
 	    .is_dual_stack = cluster->is_dual_stack,
 	    .retention_days = cluster->retention_days,
 	    .shows_backups = lists->has_backups,
+	    .backups = {.deleted = evidence->deleted_backup,
+		.has_unfinished = evidence->has_unfinished_backup},
 	    .key_stores = cluster->key_stores,
 	    .n_key_stores = cluster->n_key_stores,
 	    .certificate = evidence->certificate,
 	    .certificate_expires = inventory_expiry(evidence->certificate),
-	    .option_id = cluster->cluster_id[0] != '\0' ? cluster->cluster_id : NULL};
+	    .option_id = cluster->cluster_id[0] != '\0' && !evidence->is_by_address
+			     ? cluster->cluster_id
+			     : NULL};
 	take_hardware(inventory, cluster);
 	take_control_plane(inventory, cluster);
+	take_source_backup(inventory, lists, cluster->source_backup_id);
 	take_policies(inventory, cluster);
 	take_keys(inventory, cluster);
 	if (inventory->has_contents)

@@ -125,7 +125,7 @@ static void take_user_list(struct lists_source *source, const struct json *data)
 
 	for (const struct json *at = lists_first(data, "users"); at; at = json_next(at))
 		is_whole = is_whole && has(at, "username") && has(at, "role");
-	if (cluster && has(data, LISTS_CUT_MEMBER))
+	if (cluster && (has(data, LISTS_CUT_MEMBER) || !lists_first(data, "users")))
 		cluster->evidence->users_are_cut = true;
 	else if (cluster && is_whole)
 		cluster->evidence->has_users = true;

@@ -1,6 +1,7 @@
 /* Clusters, HSMs and backups, as the control plane describes them. */
 #include "lab/lists/private.h"
 
+#include "base/arn.h"
 #include "json/json.h"
 #include "localhsm/cluster-name.h"
 
@@ -89,6 +90,7 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 			 ? HSM_CREATE_IN_PROGRESS
 		     : strcmp(state, hsm_state_name(HSM_DEGRADED)) == 0 ? HSM_DEGRADED
 									: HSM_ACTIVE;
+	hsm->state_message = pool_text(&lists->pool, json_text(object, "StateMessage"));
 	copy_member(lists, cluster, object, "HsmId", hsm->hsm_id, sizeof(hsm->hsm_id));
 	copy_member(lists, cluster, object, "AvailabilityZone", hsm->zone, sizeof(hsm->zone));
 	copy_member(lists, cluster, object, "EniId", hsm->eni_id, sizeof(hsm->eni_id));
@@ -200,6 +202,8 @@ static void fill_cluster(
 
 	evidence->is_described = true;
 	evidence->is_active = strcmp(state, cluster_state_name(CLUSTER_ACTIVE)) == 0;
+	evidence->is_degraded = strcmp(state, cluster_state_name(CLUSTER_DEGRADED)) == 0;
+	evidence->state_message = pool_text(&lists->pool, json_text(object, "StateMessage"));
 	for (enum cluster_state each = 0; each <= CLUSTER_PENDING_ROLLBACK; each++)
 		evidence->is_migrating |= cluster_state_is_migrating(each) &&
 					  strcmp(state, cluster_state_name(each)) == 0;
@@ -255,6 +259,34 @@ void lists_take_cluster(struct lists *lists, const struct json *object)
 	}
 }
 
+static struct listed_backup read_backup(const struct json *object)
+{
+	struct listed_backup backup = {.created = lists_time(object, "CreateTimestamp"),
+	    .never_expires = lists_truth(object, "NeverExpires"),
+	    .is_copy = json_text(object, "SourceRegion")[0] != '\0'};
+	struct arn arn;
+
+	lists_copy(json_text(object, "BackupId"), backup.backup_id, sizeof(backup.backup_id));
+	if (arn_parse(json_text(object, "BackupArn"), &arn))
+		lists_copy(arn.region, backup.region, sizeof(backup.region));
+	return backup;
+}
+
+/* The twin has no backup that is being made or deleted. */
+static void note_backup(struct lists_evidence *evidence, const struct json *object)
+{
+	const char *state = json_text(object, "BackupState");
+	const struct listed_backup backup = read_backup(object);
+
+	if (backup.is_copy)
+		return;
+	if (strcmp(state, backup_state_name(BACKUP_CREATE_IN_PROGRESS)) == 0)
+		evidence->has_unfinished_backup = true;
+	if (strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) == 0 &&
+	    backup.created >= evidence->deleted_backup.created)
+		evidence->deleted_backup = backup;
+}
+
 static void add_backup(
     struct lists *lists, struct listed_cluster *cluster, const char *id, const struct json *object)
 {
@@ -266,10 +298,7 @@ static void add_backup(
 			return;
 	}
 	backup = POOL_ADD(&lists->pool, cluster->backups, cluster->n_backups);
-	lists_copy(id, backup->backup_id, sizeof(backup->backup_id));
-	backup->created = lists_time(object, "CreateTimestamp");
-	backup->is_copy = json_text(object, "SourceRegion")[0] != '\0';
-	backup->never_expires = lists_truth(object, "NeverExpires");
+	*backup = read_backup(object);
 	if (backup->created == 0)
 		lists_note(lists, cluster, id,
 		    "the list does not show when it was made; the present time is presumed");
@@ -295,6 +324,8 @@ void lists_take_backup(struct lists *lists, const struct json *object)
 		    "it is a backup of the cluster %s, of which there is no list", cluster_id);
 	else
 		add_backup(lists, cluster, id, object);
+	if (cluster && is_id(id))
+		note_backup(cluster->evidence, object);
 }
 
 /* It stands in for what the control plane does not show. */

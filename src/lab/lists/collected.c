@@ -14,9 +14,27 @@ void lists_take_origin(struct lists_source *source, const struct json *origin)
 		return;
 	}
 	cluster = lists_source_cluster(source);
+	if (!cluster)
+		return;
+	cluster->evidence->is_collected = true;
+	cluster->evidence->is_by_address = lists_truth(origin, "ConfiguredByAddress");
 	/* Lists are as old as the oldest of them. */
-	if (cluster && date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
+	if (date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
 		cluster->listed_at = date;
+}
+
+/* collect has worded these alike in all releases. Any other reason is a failure. */
+static enum gap_cause cause_of(const char *reason)
+{
+	static const char *const choices[] = {"because the credentials have no line for that user",
+	    "and --signing-keys has no key for it", "KMS has changed the password",
+	    "KMS may have changed the password"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(choices); i++) {
+		if (strstr(reason, choices[i]))
+			return GAP_UNCOLLECTED;
+	}
+	return starts_with(reason, "only an admin saw ") ? GAP_PRESUMED : GAP_DAMAGED;
 }
 
 static void take_gap(struct lists_source *source, const struct json *entry)
@@ -33,6 +51,7 @@ static void take_gap(struct lists_source *source, const struct json *entry)
 	lists_gap(source->lists, cluster, file[0] != '\0' ? bytes_text(&path) : source->path,
 	    "collect reported: %s", json_text(entry, "reason"));
 	lists_mark_keys_of(source->lists, json_text(entry, "keys-of"));
+	lists_mark_cause(source->lists, cause_of(json_text(entry, "reason")));
 	if (bytes_failed(&path))
 		source->lists->pool.failed = true;
 	bytes_done(&path);
@@ -55,6 +74,7 @@ static void add_key_store(
 		    "its id or name is too long: the limits are %zu and %zu bytes",
 		    sizeof(store.id) - 1, sizeof(store.name) - 1);
 	lists_copy(json_text(object, "ConnectionState"), store.state, sizeof(store.state));
+	lists_copy(json_text(object, "ConnectionErrorCode"), store.error, sizeof(store.error));
 	for (size_t i = 0; i < cluster->n_key_stores; i++) {
 		if (strcmp(cluster->key_stores[i].id, store.id) == 0)
 			return;

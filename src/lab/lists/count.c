@@ -347,6 +347,7 @@ static void check_user(
 		    "answer of the user's 'key list --verbose', without --filter, as %s.json",
 		    user->name);
 	lists_mark_keys_of(census->lists, user->name);
+	lists_mark_cause(census->lists, GAP_UNCOLLECTED);
 }
 
 /* Keys whose owner no list shows must be those of a user who has no whole list. */

@@ -5,8 +5,13 @@
 #include "lab/lists.h"
 
 struct lists_evidence {
-	bool is_described;            /* by the control plane */
-	bool is_active, is_migrating; /* by that description */
+	bool is_described;                         /* by the control plane */
+	bool is_active, is_migrating, is_degraded; /* by that description */
+	const char *state_message;                 /* may be NULL */
+	bool is_collected;                         /* by scripts/collect */
+	bool is_by_address;                  /* so the client that it used refuses --cluster-id */
+	struct listed_backup deleted_backup; /* the newest one that can still be restored */
+	bool has_unfinished_backup;
 	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
 	bool users_are_cut, anchors_are_cut; /* so an entry does not stand for a whole list */
 	const char *certificate;             /* the cluster's, as it is described */
@@ -33,6 +38,7 @@ struct lists_evidence {
 	size_t n_answers;
 	const char *numbered_file; /* one whose name was taken for a handle or a user's id */
 	uint64_t sdk3_users;       /* how many the last listUsers found */
+	uint64_t sdk3_servers;     /* a bit for each whose users are listed */
 };
 
 #endif

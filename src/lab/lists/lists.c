@@ -63,6 +63,12 @@ void lists_note_backups(
 		lists->notes[lists->n_notes - 1].is_of_backups = true;
 }
 
+void lists_mark_cause(struct lists *lists, enum gap_cause cause)
+{
+	if (lists->n_notes > 0)
+		lists->notes[lists->n_notes - 1].cause = cause;
+}
+
 void lists_mark_keys_of(struct lists *lists, const char *username)
 {
 	if (lists->n_notes > 0 && username[0] != '\0')

@@ -82,8 +82,10 @@ static bool check_key(
 	lists_key_name(key->view.reference, name);
 	if (key->refusal) {
 		lists_gap(lists, cluster, name, "%s", key->refusal);
-		if (key->view.owner[0] == '\0')
+		if (key->view.owner[0] == '\0') {
 			lists_mark_keys_of(lists, cluster->evidence->only_unlisted);
+			lists_mark_cause(lists, GAP_PRESUMED);
+		}
 		return false;
 	}
 	if (!key_view_flag(&key->view, ATTR_TOKEN)) {
@@ -113,12 +115,14 @@ static void note_absent(
 		if ((cluster->keys[i].absent & ATTRIBUTE_BIT(attribute)) && count++ == 0)
 			lists_key_name(cluster->keys[i].view.reference, first);
 	}
-	if (count > 0)
-		(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists,
-		    cluster, key_attribute_name(attribute),
-		    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
-		    "the default of a new key is presumed",
-		    count, cluster->n_keys, first);
+	if (count == 0)
+		return;
+	(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists, cluster,
+	    key_attribute_name(attribute),
+	    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
+	    "the default of a new key is presumed",
+	    count, cluster->n_keys, first);
+	lists_mark_cause(lists, GAP_PRESUMED);
 }
 
 /* Takes the key over. */

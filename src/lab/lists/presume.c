@@ -12,7 +12,7 @@ static void presume_user(struct lists *lists, struct listed_cluster *cluster, co
 		return;
 	lists_add_user(
 	    lists, cluster, username, &(struct listed_user){.role = role, .is_presumed = true});
-	lists_gap(lists, cluster, lists_user_name(username, name), "%s", reason);
+	lists_gap_presumed(lists, cluster, lists_user_name(username, name), "%s", reason);
 }
 
 static void presume_users(struct lists *lists, struct listed_cluster *cluster)
@@ -22,7 +22,7 @@ static void presume_users(struct lists *lists, struct listed_cluster *cluster)
 	bool has_admin = false;
 
 	if (!cluster->evidence->has_users)
-		lists_gap(lists, cluster, "users",
+		lists_gap_presumed(lists, cluster, "users",
 		    "no file has the whole answer of 'user list', so users and their keys may be "
 		    "missing");
 	for (size_t i = 0; i < cluster->n_users; i++)
@@ -45,15 +45,15 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 	const struct lists_evidence *evidence = cluster->evidence;
 
 	if (!evidence->is_described)
-		lists_gap(lists, cluster, "cluster",
+		lists_gap_presumed(lists, cluster, "cluster",
 		    "no answer of 'describe-clusters' shows it; its HSMs get new ids and "
 		    "addresses");
 	if (!evidence->has_type)
-		lists_gap(lists, cluster, "HSM type",
+		lists_gap_presumed(lists, cluster, "HSM type",
 		    "no list shows one that this version knows; %s is presumed",
 		    hsm_type_name(cluster->type));
 	if (!evidence->has_mode && hsm_type_has_mode(cluster->type, CLUSTER_MODE_NON_FIPS))
-		lists_gap(lists, cluster, "mode",
+		lists_gap_presumed(lists, cluster, "mode",
 		    "no list shows one that this version knows; %s is presumed. Save the answer of "
 		    "'cluster hsm-info'",
 		    cluster_mode_name(cluster->mode));
@@ -66,9 +66,9 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 		return;
 	}
 	if (evidence->n_serials == 0)
-		lists_gap(lists, cluster, "HSMs", "the lists show none; one was made");
+		lists_gap_presumed(lists, cluster, "HSMs", "the lists show none; one was made");
 	else if (evidence->is_described)
-		lists_gap(lists, cluster, "HSMs",
+		lists_gap_presumed(lists, cluster, "HSMs",
 		    "only 'cluster hsm-info' shows them; they get new ids and addresses");
 	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
 		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
@@ -98,10 +98,12 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
 
 	for (size_t i = 0; i < cluster->n_users; i++)
 		approvers += cluster->users[i].role == ROLE_ADMIN && cluster->users[i].quorum;
-	if ((cluster->evidence->quorum_services & needed) != needed)
+	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
 		    "no file has the answer of 'quorum token-sign list-quorum-values', or of "
 		    "getMValue 3 and 4; a missing quorum is presumed to be off");
+		lists_mark_cause(lists, GAP_PRESUMED);
+	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)
 		lists_note(lists, cluster, "trust anchors",
 		    "no file has the answer of 'cluster mtls list-trust-anchors'; none are "

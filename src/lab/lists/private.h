@@ -76,6 +76,11 @@ void lists_note_backups(
     struct lists *lists, const struct listed_cluster *cluster, const char *reason);
 /* Says of the last note that it is only about the keys of that user. "" changes nothing. */
 void lists_mark_keys_of(struct lists *lists, const char *username);
+/* Gives the last gap another cause than damage. */
+void lists_mark_cause(struct lists *lists, enum gap_cause cause);
+/* Adds a gap for something that the twin makes up. */
+#define lists_gap_presumed(lists, ...)                                                             \
+	(lists_gap(lists, __VA_ARGS__), lists_mark_cause(lists, GAP_PRESUMED))
 /* What notes call a key or a user. */
 #define LISTS_NAME_SIZE 80
 const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE]);

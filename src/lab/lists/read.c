@@ -31,6 +31,7 @@ static void finish(const struct lists_reader *reader)
 	for (size_t i = 0; i < lists->n_clusters && !lists->pool.failed; i++) {
 		struct listed_cluster *cluster = &lists->clusters[i];
 
+		sdk3_compare_servers(cluster);
 		sdk3_make_keys(lists, cluster);
 		lists_merge_keys(cluster);
 		lists_presume(lists, cluster);

@@ -12,6 +12,7 @@
 #define WORDS_MAX 24
 #define ROW_MAX 512    /* bytes of a command, or of a row of listUsers */
 #define COLUMNS_MIN 30 /* of a terminal */
+#define SERVERS_MAX 64 /* bits of a mask */
 #define USER_MANAGEMENT_SERVICE 3
 #define QUORUM_SERVICE 4
 
@@ -123,15 +124,30 @@ static void end_value(struct lists_source *source)
 	bytes_done(&parser->overflow);
 }
 
-static void end_users(struct lists *lists, const struct listed_cluster *cluster, uint64_t count)
+static void end_users(
+    struct lists *lists, const struct listed_cluster *cluster, const struct sdk3_parser *parser)
 {
 	struct lists_evidence *evidence = cluster->evidence;
+	const uint64_t count = parser->answer.count;
 
 	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
 		lists_note(lists, cluster, "users",
 		    "HSMs disagree about their number; here each HSM has all of them");
 	evidence->sdk3_users = count;
 	evidence->has_users = true;
+	/* A list that is cut off does not show that its HSM lacks a user. */
+	if (parser->users >= count)
+		evidence->sdk3_servers |= parser->server;
+}
+
+void sdk3_compare_servers(struct listed_cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		struct listed_user *user = &cluster->users[i];
+
+		if (user->servers != 0 && (cluster->evidence->sdk3_servers & ~user->servers))
+			user->is_partial = user->is_inconsistent = true;
+	}
 }
 
 /* findKey shows the same keys as `key list`. */
@@ -159,7 +175,7 @@ void sdk3_end_answer(struct lists_source *source)
 	if (cluster && answer->kind == SDK3_FOUND_KEYS)
 		add_page(source, cluster, answer);
 	if (cluster && answer->kind == SDK3_USERS)
-		end_users(source->lists, cluster, answer->count);
+		end_users(source->lists, cluster, parser);
 	else if (cluster)
 		kept = POOL_ADD(
 		    &source->lists->pool, cluster->evidence->answers, cluster->evidence->n_answers);
@@ -256,6 +272,8 @@ static bool read_user_row(struct lists_source *source, const char *row)
 	    .role = strcmp(word[1], "CU") == 0 ? ROLE_CRYPTO_USER : ROLE_ADMIN,
 	    .quorum = strcmp(word[3], "YES") == 0,
 	    .failures = (unsigned)number_of(word[4]),
+	    .fewest_failures = (unsigned)number_of(word[4]),
+	    .servers = source->sdk3->server,
 	    .mfa = strcmp(word[5], "YES") == 0};
 	if (user.id == 0 || (!user.mfa && strcmp(word[5], "NO") != 0))
 		return false;
@@ -411,8 +429,12 @@ static bool read_first_line(struct lists_source *source, const char *text, size_
 {
 	uint64_t number;
 
-	if (read_heading(text, "Number of users found", &number)) {
+	if (read_heading(text, "Users on server", &number)) {
+		source->sdk3->next_server = number < SERVERS_MAX ? UINT64_C(1) << number : 0;
+	} else if (read_heading(text, "Number of users found", &number)) {
 		begin_answer(source, SDK3_USERS, line)->count = number;
+		source->sdk3->server = source->sdk3->next_server;
+		source->sdk3->next_server = 0;
 	} else if (read_heading(text, "Number of keys found", &number)) {
 		begin_answer(source, SDK3_USER_KEYS, line)->count = number;
 	} else if (read_heading(text, "Total number of keys present", &number)) {

@@ -41,11 +41,12 @@ struct sdk3_answer {
 
 /* The state within one text. */
 struct sdk3_parser {
-	struct sdk3_subject subject; /* of the last command */
-	struct sdk3_answer answer;   /* that is being read */
-	size_t line;                 /* where it began */
-	size_t users;                /* rows of listUsers so far */
-	const char *attribute;       /* whose value is being read, or NULL */
+	struct sdk3_subject subject;  /* of the last command */
+	struct sdk3_answer answer;    /* that is being read */
+	size_t line;                  /* where it began */
+	size_t users;                 /* rows of listUsers so far */
+	uint64_t next_server, server; /* bits of those that headings of listUsers name; 0: none */
+	const char *attribute;        /* whose value is being read, or NULL */
 	size_t value_lines;
 	bool is_padded; /* blanks follow its name, so those after its value are not part of it */
 	struct bytes value;    /* of that attribute, or the beginning of a row of listUsers */
@@ -56,6 +57,8 @@ struct sdk3_parser {
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
 /* Also at the end of a text. */
 void sdk3_end_answer(struct lists_source *source);
+/* After all files: marks the users whom listUsers shows on some HSMs only. */
+void sdk3_compare_servers(struct listed_cluster *cluster);
 void sdk3_answers_done(struct sdk3_answer *answers, size_t count);
 /* Reads the next decimal number of a text, and leaves *at after it. False if there is none. */
 bool sdk3_next_number(const char **at, uint64_t *number);

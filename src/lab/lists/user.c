@@ -38,15 +38,36 @@ bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1])
 /* Returns whether both lists say the same. Only listUsers has ids. */
 static bool merge_user(struct listed_user *known, const struct listed_user *user)
 {
-	if (known->id == 0)
+	if (known->id == 0) {
 		known->id = user->id;
+		known->fewest_failures = user->failures;
+	}
 	if (user->failures > known->failures)
 		known->failures = user->failures;
+	if (user->id != 0 && user->failures < known->fewest_failures)
+		known->fewest_failures = user->failures;
+	known->servers |= user->servers;
 	known->is_locked = known->is_locked || user->is_locked;
 	known->lock_differs = known->lock_differs || user->lock_differs;
 	known->is_inconsistent = known->is_inconsistent || user->is_inconsistent;
+	known->is_partial = known->is_partial || user->is_partial;
+	known->mfa_differs = known->mfa_differs || user->mfa_differs;
+	known->quorum_differs = known->quorum_differs || user->quorum_differs;
 	return known->role == user->role && known->mfa == user->mfa &&
 	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
+}
+
+/* It is the HSMs that disagree, and not two lists of them. */
+static void take_other_server(struct lists *lists, const struct listed_cluster *cluster,
+    struct listed_user *known, const struct listed_user *user)
+{
+	known->is_inconsistent = true;
+	known->mfa_differs = known->mfa_differs || known->mfa != user->mfa;
+	known->quorum_differs = known->quorum_differs || known->quorum != user->quorum;
+	if (known->role != user->role)
+		lists_add_text(lists, &cluster->evidence->two_roles,
+		    &cluster->evidence->n_two_roles, known->name);
+	lists_mark_cause(lists, GAP_PRESUMED);
 }
 
 void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const char *name,
@@ -57,10 +78,16 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 
 	lists_user_name(name, what);
 	if (known) {
+		const bool is_other_server =
+		    known->servers != 0 && (user->servers & ~known->servers);
+
 		if (merge_user(known, user))
 			return;
-		known->is_presumed = true;
 		lists_gap(lists, cluster, what, "the lists disagree about it; the first was taken");
+		if (is_other_server)
+			take_other_server(lists, cluster, known, user);
+		else
+			known->is_presumed = true;
 	} else if (!lists_copy_username(name, named.name)) {
 		lists_gap(lists, cluster, what, "HSMs refuse this name");
 	} else if (cluster->n_users == HSM_USERS_MAX) {
@@ -108,6 +135,9 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	    .is_locked = lists_truth(object, "locked"),
 	    .lock_differs = strcmp(json_text(object, "locked"), inconsistent) == 0,
 	    .is_inconsistent = is_inconsistent(object) || has_inconsistent_registration(object),
+	    .is_partial = strcmp(json_text(object, "cluster-coverage"), inconsistent) == 0,
+	    .mfa_differs = has_status(object, "mfa", inconsistent),
+	    .quorum_differs = has_status(object, "quorum", inconsistent),
 	    .is_presumed = lacks_members(object),
 	    .mfa = has_status(object, "mfa", "enabled"),
 	    .quorum = has_status(object, "quorum", "enabled")};
@@ -117,9 +147,12 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	/* Every HSM has its own. A list that still shows it was not filtered. */
 	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
 		cluster->evidence->has_users |= !cluster->evidence->users_are_cut;
+	} else if (user.role == ROLE_NONE && strcmp(role, inconsistent) != 0) {
+		lists_gap(lists, cluster, what, "this version does not know the role %s", role);
 	} else if (user.role == ROLE_NONE) {
-		lists_gap(lists, cluster, what, "the twin has no users of the role %s", role);
-		if (strcmp(role, inconsistent) == 0 && lists_copy_username(name, kept))
+		lists_gap_presumed(
+		    lists, cluster, what, "the twin has no users of the role %s", role);
+		if (lists_copy_username(name, kept))
 			lists_add_text(lists, &cluster->evidence->two_roles,
 			    &cluster->evidence->n_two_roles, kept);
 	} else {

@@ -82,6 +82,8 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	if (rc == 0)
 		rc = inventory_read_surroundings(
 		    cluster, planner->estate, planner->request->config, err);
+	if (rc == 0)
+		rc = inventory_read_dependents(cluster, planner->request->config, err);
 	if (rc != 0)
 		return rc;
 	inventory_use_facts(cluster, &planner->facts);
@@ -127,6 +129,8 @@ static int read_side(struct planner *planner, struct plan_side *side, struct err
 	int rc =
 	    inventory_read_keys(cluster, needs_fingerprints(planner) ? cluster->store : NULL, err);
 
+	if (rc == 0)
+		rc = inventory_read_history(cluster, err);
 	if (rc == 0)
 		rc = check_apply(cluster,
 		    planner->request->lists ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,

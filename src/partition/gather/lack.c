@@ -9,6 +9,7 @@
 #include "partition/gather/gather.h"
 #include "partition/merged/merged.h"
 #include "partition/private.h"
+#include "partition/user/password.h"
 #include "store/rows/certificate.h"
 
 #include <inttypes.h>

@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
+#include "partition/user/password.h"
 #include "store/rows/audit.h"
 
 #include <stdlib.h>
@@ -81,6 +82,33 @@ int partition_login_parameters(const struct partition *partition, const char *na
 	return rc;
 }
 
+static int is_password_of(const struct partition *partition, const struct user_row *user,
+    const struct password_verifier *offered, bool *is_right, struct error *err)
+{
+	struct password_verifier sealed;
+	int rc = partition_verifier_seal(partition, offered, &sealed, err);
+
+	*is_right =
+	    rc == 0 && secret_bytes_equal(user->verifier.hash, sealed.hash, sizeof(sealed.hash));
+	return rc;
+}
+
+int partition_inspect_password(const struct partition *partition, const struct user_row *user,
+    const struct secret *password, bool *is_right, struct error *err)
+{
+	struct password_verifier offered = user->verifier;
+	int rc;
+
+	*is_right = false;
+	if (offered.cost == 0)
+		return 0;
+	rc = crypto_password_verifier(password, offered.salt, offered.cost, offered.hash, err);
+	if (rc == 0)
+		rc = is_password_of(partition, user, &offered, is_right, err);
+	secret_wipe(&offered, sizeof(offered));
+	return rc;
+}
+
 static int count_failure(struct partition *partition, struct user_row *user, struct error *err)
 {
 	int rc;
@@ -105,13 +133,11 @@ static int check_factors(struct partition *partition, struct user_row *user,
     const struct password_verifier *offered, const struct bytes *signature,
     const struct partition_session *session, struct error *err)
 {
-	struct password_verifier sealed;
-	bool holds;
-	int rc = partition_verifier_seal(partition, offered, &sealed, err);
+	bool holds = false;
+	int rc = is_password_of(partition, user, offered, &holds, err);
 
 	if (rc != 0)
 		return rc;
-	holds = secret_bytes_equal(user->verifier.hash, sealed.hash, sizeof(sealed.hash));
 	if (user->mfa && signature)
 		holds = signature_holds(user, session, signature) && holds;
 	if (!holds)

@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "partition/private.h"
+#include "partition/user/password.h"
 
 #include <string.h>
 

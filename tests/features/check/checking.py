@@ -87,7 +87,9 @@ def collect(estate, *names, regions=()):
 
 
 def facts(report):
-    return {(each["rule"], each["severity"], each["subject"]) for each in report["findings"]}
+    """The findings about the cluster, without those about its lists."""
+    return {(each["rule"], each["severity"], each["subject"]) for each in report["findings"]
+            if not each["rule"].endswith("-list")}
 
 
 def unchecked(report):

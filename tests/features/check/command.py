@@ -105,7 +105,8 @@ class CommandTest(lab.LabTest):
                 self.assertIn(words, " ".join(text.split()), form)
         kinds = [row["kind"] for row in self.rows(ignore=entries)]
         self.assertEqual(kinds, ["finding"] * len(data["findings"]) + ["ignored"] +
-                         ["not-checked"] * len(data["not-checked"]) + ["stale-ignore"])
+                         ["not-checked"] * len(data["not-checked"]) + ["limit"] * len(data["limits"]) +
+                         ["stale-ignore"])
 
     def test_labels_stay_text(self):
         # Twice, because other rules have the label in their sentences.
@@ -136,6 +137,11 @@ class CommandTest(lab.LabTest):
         reasons = self.ignored(f"{RULE} orders one\n{RULE} * all\n{RULE} * all\n")
         self.assertEqual([reason for _, _, reason in reasons], ["one"] + ["all"] * 9)
 
+    def test_an_entry_can_name_the_highest_severity_that_it_accepts(self):
+        for severity, count in (":advice", 0), (":warning", 1), (":critical", 1), ("", 1):
+            data = self.check(ignore=f"one-admin{severity} * why").data
+            self.assertEqual((len(data["ignored"]), data["unused-ignores"]), (count, []))
+
     def test_an_entry_for_one_cluster(self):
         self.save(["orders"], NEW_CLUSTER)
         entry = f"{RULE} {NEW_CLUSTER}/orders why\n"
@@ -159,6 +165,7 @@ class CommandTest(lab.LabTest):
 
     def test_a_bad_entry_is_refused_with_its_line(self):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
+                             (b"one-admin:bad * why", "no severity 'bad'"),
                              (b"one-admin", "subject is missing"), (b"one-admin * ", "reason is missing"),
                              (b"one-admin 'a b why", "closing quote"), (b"one-admin \xe4 why", "not UTF-8")):
             with self.subTest(entry=entry):

@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import re
 import unittest
 
@@ -97,15 +98,20 @@ class Case(lab.LabTest):
 
     def repair(self, finding, *approval):
         """Runs its command as the user whom it names: in bash on a terminal, or in a session if it says so."""
-        named = re.search(r"Run this as (?:(?:an|another|that) admin|(\w+))", finding["message"])
-        name = named and (named[1] or "admin")
+        name = finding.get("run-as")
+        self.assertEqual(bool(re.search(f"Run this as (an admin|{name})\\.", finding["message"])), bool(name), finding)
         self.assertEqual("interactive session, and add --approval" in finding["message"], bool(approval), finding)
+        self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
             password = f" --password {PASSWORD}" if "password" in finding["command"] else ""
-            self.approved(name, finding["command"].removeprefix("cloudhsm-cli ") + password, *approval)
+            self.approved(name, finding["command"] + password, *approval)
         else:
             self.type(finding["command"], pin(name, role_of(name)) if name else {})
         self.quiet(finding["rule"], finding["subject"])
+
+    def waits(self, *arguments, **more):
+        """As finds, for a finding without a command."""
+        self.assertNotIn("command", self.finds(*arguments, **more))
 
     def type(self, command, user):
         """Answers each prompt with the usual password."""
@@ -122,6 +128,16 @@ class Case(lab.LabTest):
     def make_key_store(self):
         self.do("admin", create("kmsuser"))
         return self.estate.shell(KEY_STORE.format(self.cluster)).stdout
+
+    def kms_works(self):
+        key, = self.localhsm("kms list-keys").answer["Keys"]
+        result = self.estate.run("localhsm", "kms", "encrypt", "--key-id", key["KeyId"], "--plaintext", "aGk=")
+        return result.status == 0
+
+    def backups(self):
+        """The newest first."""
+        backups = self.localhsm("cloudhsmv2 describe-backups").answer["Backups"]
+        return [each["BackupId"] for each in sorted(backups, key=lambda each: each["CreateTimestamp"], reverse=True)]
 
     def copy_backup(self):
         backup = self.localhsm("cloudhsmv2 describe-backups").answer["Backups"][0]["BackupId"]
@@ -164,7 +180,9 @@ class Rules(Case):
         self.quiet("unreachable")
         self.localhsm(f"fault set --kind unreachable --hsm-id {second}")
         collect(self.estate, "alice")
-        self.assertIn("unreachable", unchecked(check(self.estate, "--lists", "lists")))
+        report = check(self.estate, "--lists", "lists")
+        self.assertIn("unreachable", unchecked(report))
+        self.assertTrue(self.of("damaged-list", report=report))
         self.repair(self.finds("unreachable", "critical"))
 
     def test_hsm_fault(self):
@@ -178,6 +196,16 @@ class Rules(Case):
                 if kind == "tamper":
                     self.listed("hsm-fault")
                 self.repair(self.finds("hsm-fault", severity, hsm))
+
+    def test_degraded(self):
+        hsm = hsms(self.on("three"))[0]
+        self.quiet("degraded")
+        self.localhsm(f"fault set --hsm-id {hsm} --kind tamper")
+        self.listed("degraded")
+        self.repair(self.finds("degraded", "warning", says=f"{hsm} is DEGRADED: it was tampered with."))
+        self.assertEqual(len(hsms(self.estate)), 3)
+        report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, [], State="DEGRADED", StateMessage="No capacity"))
+        self.assertIn("DEGRADED: No capacity.", self.of("degraded", report=report)[0]["message"])
 
     def test_key_availability(self):
         self.on("single")
@@ -220,6 +248,41 @@ class Rules(Case):
         self.listed("admins-locked")
         self.repair(self.finds("admins-locked", "critical", says=f"only on {second}"))
         self.do("admin", create("carol"))
+        self.assertEqual(len(hsms(self.estate)), 2)
+
+    def test_admins_locked_on_an_hsm_that_alone_has_something(self):
+        first, *others = hsms(self.on("three"))
+        self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
+        with Away(self.estate, *others):
+            self.do("alice", f"{AES} payroll")
+            for name in "admin", *recipes.OFFICERS:
+                lock(self.estate, name)
+        self.waits("admins-locked", "critical", says="(payroll). So no command is safe")
+        collect(self.estate, "alice")
+        listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
+        self.assertRegex(listed["message"], "First follow AWS's page.*No command is safe")
+        self.repair(self.finds("inconsistent-key", "warning", "payroll"))
+        self.repair(self.finds("admins-locked", "critical", says=f"delete {first}, and only then"))
+        self.do("alice", "key set-attribute --filter attr.label=payroll --name encrypt --value true")
+
+    def test_admins_locked_on_different_hsms(self):
+        first, second = before = hsms(self.on("hsm2m"))
+        self.do("admin", create("officer1"))
+        for name, away in ("admin", first), ("officer1", second):
+            with Away(self.estate, away):
+                lock(self.estate, name)
+        self.repair(self.finds("admins-locked", "critical", says="admin can unlock officer1"))
+        self.repair(self.finds("admin-password", "warning"))
+        self.repair(self.finds("locked-user", "warning", "admin"))
+        self.assertEqual(hsms(self.estate), before)
+
+    def test_admin_password(self):
+        self.do_away("three", new_password("admin"))
+        self.quiet("admin-password")
+        self.do_away("hsm2m", new_password("admin"), create("carol"))
+        self.waits("inconsistent-user", "warning", "carol", says="No admin is sure")
+        self.repair(self.finds("admin-password", "warning"))
+        self.repair(self.finds("inconsistent-user", "warning", "carol"))
 
     def test_one_admin(self):
         self.on("hsm2m")
@@ -232,35 +295,58 @@ class Rules(Case):
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 3))
         self.quiet("quorum-unmet")
-        lock(self.estate, "officer2")
+        self.approved("admin", "user delete --username officer2 --role admin", "user", "admin officer1 officer2")
         self.finds("quorum-unmet", "critical", "user", says="Lower the value")
         self.listed("quorum-unmet")
         self.do("admin", SET_QUORUM.format("user", 2))
         self.quiet("quorum-unmet")
 
     def test_quorum_unmet_for_good(self):
-        self.on("three")
+        away = hsms(self.on("three"))[2]
         self.do("admin", SET_QUORUM.format("user", 3), SET_QUORUM.format("quorum", 3))
-        with Away(self.estate, *hsms(self.estate)[1:]):
-            lock(self.estate, "officer2")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="delete"))
-        lock(self.estate, "officer2")
-        self.assertNotIn("command", self.finds("quorum-unmet", "critical", "user", says="backup"))
+        delete = "user delete --username officer{} --role admin"
+        with Away(self.estate, away):
+            for service in "user", "quorum":
+                self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
+            self.approved("admin", delete.format(2), "user", "admin officer1")
+        self.waits("inconsistent-policy", "warning", "user", says="again to 2")
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="finishes the deletion of the user officer2"))
+        self.approved("admin", delete.format(1), "user", "admin officer1")
+        self.waits("quorum-unmet", "critical", "user", says="backup")
 
     def test_quorum_unmet_and_a_new_password(self):
         self.on("three")
-        self.do("admin", SET_QUORUM.format("cluster", 3))
-        lock(self.estate, "officer2")
-        self.finds("quorum-unmet", "critical", "cluster", says="new password for officer2.")
-        self.do("admin", new_password("officer2"))
-        self.quiet("quorum-unmet")
-        self.do("admin", new_password("officer2") + " --deregister-quorum true")
+        self.do("admin", SET_QUORUM.format("cluster", 3), new_password("officer2") + " --deregister-quorum true")
         lock(self.estate, "officer2")
         self.finds("quorum-unmet", "critical", "cluster", says="new password for officer2, who must then register")
         self.do("admin", new_password("officer2"))
         self.finds("quorum-unmet", "critical", "cluster", says="Have officer2 register")
         self.register("officer2")
         self.quiet("quorum-unmet")
+
+    def test_locked_approver(self):
+        self.make_quorum_keys()
+        self.do("admin", SET_QUORUM.format("user", 3))
+        for name in "bob", "officer2":
+            lock(self.estate, name)
+        self.assertEqual(check(self.estate)["counts"]["critical"], 0)
+        self.quiet("locked-approver", "trio")
+        self.listed("locked-approver", "alice")
+        guessed = self.estate.run("localhsm", "check", env={"LOCALHSM_GUESS": "LOCKED_APPROVER"}).data
+        self.assertEqual([len(self.of(rule, report=guessed)) for rule in ("quorum-unmet", "key-quorum-unmet")], [1, 1])
+        for subject in "user", "pair":
+            self.repair(self.finds("locked-approver", "warning", subject, says="a guess (LOCKED_APPROVER)"),
+                        "user", "admin officer1 officer2")
+
+    def test_no_repair_removes_a_registration_that_a_quorum_needs(self):
+        self.on("three")
+        with recipes.Registering(self.estate) as users:
+            users.mfa("officer2", "admin")
+        self.do("admin", SET_QUORUM.format("cluster", 3))
+        self.estate.session(*[login("officer2", "Wrong-Passw0rd")] * 18, env={"LOCALHSM_GUESS": "MFA_BEFORE_PASSWORD"})
+        self.waits("locked-user", "warning", "officer2", says="the service cluster needs the registration of officer2")
+        self.do("admin", SET_QUORUM.format("cluster", 2))
+        self.repair(self.finds("locked-user", "warning", "officer2", says="must register for the quorum again"))
 
     def test_quorum_no_spare(self):
         self.on("three")
@@ -283,11 +369,11 @@ class Rules(Case):
     def test_key_quorum_unmet(self):
         self.make_quorum_keys()
         self.quiet("key-quorum-unmet")
-        lock(self.estate, "bob")
+        self.do("admin", new_password("bob") + " --deregister-quorum true")
         self.quiet("key-quorum-unmet", "trio")
-        self.finds("key-quorum-unmet", "critical", "pair", says="new password for bob")
+        self.finds("key-quorum-unmet", "critical", "pair", says="Have bob register")
         self.listed("key-quorum-unmet", "alice")
-        self.do("admin", new_password("bob"))
+        self.register("bob")
         self.quiet("key-quorum-unmet")
         self.do("admin", "user delete --username bob --role crypto-user")
         self.finds("key-quorum-unmet", "critical", "pair", says="backup")
@@ -332,9 +418,18 @@ class Rules(Case):
         with Away(self.estate, away):
             self.estate.session(login("admin"), SECOND_ANCHOR)
         self.localhsm("clock advance --by 3651d")
-        self.finds("mtls-anchor", "critical", says=f"No client can connect to {away}. Delete")
+        self.finds("mtls-anchor", "critical", says=f"No client can connect to {away}. The other HSMs still work")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {away}")
         self.finds("mtls-anchor", "warning", says="deregister this one")
+
+    def test_mtls_client(self):
+        self.on("mtls")
+        self.do("admin", ENFORCE)
+        self.quiet("mtls-client")
+        self.localhsm("clock advance --by 1826d")
+        self.assertEqual(self.estate.cli("user", "list").status, 1)
+        self.waits("mtls-client", "critical", says="its certificate has expired")
+        self.waits("one-admin", "warning", says="First repair mutual TLS")
 
     # Consistency
 
@@ -365,6 +460,9 @@ class Rules(Case):
     def test_inconsistent_policy(self):
         away = self.do_away("three", SET_QUORUM.format("user", 2))
         self.repair(self.finds("inconsistent-policy", "warning", "user", says=away))
+        with Away(self.estate, away):
+            self.do("admin", SET_QUORUM.format("user", 1))
+        self.repair(self.finds("inconsistent-policy", "warning", "user", says="again to 1"))
         self.do_away("mtls", SECOND_ANCHOR, ENFORCE)
         self.finds("inconsistent-policy", "warning", "trust-anchors")
         self.finds("inconsistent-policy", "warning", "mtls-enforcement")
@@ -382,6 +480,27 @@ class Rules(Case):
         self.listed("inconsistent-key", "alice")
         for label in "changed", "deleted", "new":
             self.repair(self.finds("inconsistent-key", "warning", label))
+
+    def test_inconsistent_key_of_which_each_hsm_missed_a_change(self):
+        self.on("hsm2m").run("configure-cli", "--disable-key-availability-check", check=True)
+        self.do("alice", f"{AES} key")
+        for away, name in zip(hsms(self.estate), ("encrypt", "derive")):
+            with Away(self.estate, away):
+                self.do("alice", f"key set-attribute --filter attr.label=key --name {name} --value true")
+        self.waits("inconsistent-key", "warning", says="do not show which HSM is right")
+
+    def test_key_unusable(self):
+        self.on("hsm2m")
+        self.do("alice", f"{AES} gone")
+        self.localhsm(f"fault set --hsm-id {hsms(self.estate)[1]} --kind lost-write")
+        self.do("alice", "key delete --filter attr.label=gone", f"{AES} alone")
+        self.quiet("key-unusable", "gone")
+        self.repair(self.finds("key-unusable", "critical", "alone"))
+        self.repair(self.finds("inconsistent-key", "warning", "gone", says="(gone)"))
+        self.assertFalse(self.estate.config()["clusters"][0]["cluster"]["options"]["disable_key_availability_check"])
+        self.do_away("hsm2m", new_password("alice"))
+        self.do("alice", f"{AES} doubtful")
+        self.repair(self.finds("key-unusable", "warning", "doubtful"))
 
     def test_locked_user(self):
         self.on("three").session(login("alice", "Wrong-Passw0rd"))
@@ -431,8 +550,31 @@ class Rules(Case):
     def test_one_hsm_while_another_is_created(self):
         self.on("single")
         self.localhsm("set lag realistic")
-        self.type(self.finds("one-hsm", "warning")["command"], {})
-        self.repair(self.finds("one-hsm", "warning", says="being created"))
+        create_hsm, wait = self.finds("one-hsm", "warning")["command"].split(" && ")
+        self.type(create_hsm, {})
+        self.waits("one-admin", "warning", says="Wait until the new HSM is ACTIVE")
+        self.assertEqual(self.finds("one-hsm", "warning", says="being created")["command"], wait)
+        self.repair(self.finds("one-hsm", "warning"))
+
+    def test_no_backup(self):
+        self.on("single")
+        self.quiet("no-backup")
+        self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[0]}")
+        self.quiet("no-backup")
+        newest, *older = self.backups()
+        self.localhsm(f"cloudhsmv2 delete-backup --backup-id {newest}")
+        self.finds("no-backup", "warning", says=newest)
+        self.waits("no-hsm", "critical", says="First restore the newest backup")
+        for backup in older:
+            self.localhsm(f"cloudhsmv2 delete-backup --backup-id {backup}")
+        self.listed("no-backup")
+        self.repair(self.finds("no-backup", "critical", says=newest))
+        self.repair(self.finds("no-hsm", "critical"))
+        self.do("alice")
+        self.on("hsm2m")
+        for backup in self.backups():
+            self.localhsm(f"cloudhsmv2 delete-backup --backup-id {backup}")
+        self.waits("no-backup", "warning", says="If its HSMs fail")
 
     def test_backup_age(self):
         self.on("hsm2m")
@@ -472,6 +614,15 @@ class Rules(Case):
             collect(self.estate, regions=regions)
             report = check(self.estate, "--lists", "lists")
             self.assertEqual(("backup-copy" in unchecked(report), self.of("backup-copy", report=report)), (is_open, []))
+
+    def test_backup_copy_age(self):
+        self.on("hsm2m")
+        self.copy_backup()
+        self.localhsm("clock advance --by 6d")
+        self.quiet("backup-copy-age")
+        self.localhsm("clock advance --by 3d")
+        self.listed("backup-copy-age", regions=["us-east-1", "eu-west-1"])
+        self.repair(self.finds("backup-copy-age", "advice"))
 
     def test_key_capacity(self):
         self.on("none")
@@ -523,8 +674,9 @@ class Rules(Case):
             for label in "open", "priv":
                 self.repair(self.finds("extractable-key", "advice", label))
         self.make_quorum_keys()
-        self.repair(self.finds("extractable-key", "advice", "pair"),
-                    "key-management", "alice bob", "--filter attr.label=pair")
+        self.waits("extractable-key", "advice", "pair", says="First repair the other findings")
+        self.repair(self.finds("extractable-key", "advice", "trio"),
+                    "key-management", "alice bob", "--filter attr.label=trio")
         self.do("alice", f"{AES} fixed --attributes modifiable=false")
         self.assertNotIn("command", self.finds("extractable-key", "advice", "fixed"))
 
@@ -538,6 +690,27 @@ class Rules(Case):
             self.listed("wrap-and-decrypt", "alice")
             self.repair(self.finds("wrap-and-decrypt", "advice", "both"))
             self.repair(self.finds("wrap-and-decrypt", "warning", "trusted"))
+
+    def test_wrap_and_decrypt_by_the_halves_of_a_pair(self):
+        self.on("keys")
+        self.quiet("wrap-and-decrypt")
+        self.do("alice", "key set-attribute --filter attr.label=unwrapping --name decrypt --value true")
+        self.finds("wrap-and-decrypt", "advice", "wrapping", says="(unwrapping)")
+        self.do("admin", trust("wrapping"))
+        self.listed("wrap-and-decrypt", "alice")
+        for label in "wrapping", "unwrapping":
+            self.waits("trusted-key", "advice", label, says="other findings of the key pair")
+        self.repair(self.finds("wrap-and-decrypt", "warning", says="(wrapping) can wrap"))
+        for label in "unwrapping", "wrapping":
+            self.repair(self.finds("trusted-key", "advice", label))
+
+    def test_wrap_and_decrypt_on_one_hsm(self):
+        away = hsms(self.on("three"))[2]
+        self.do("alice", f"{AES} kek --attributes wrap=true decrypt=true")
+        with Away(self.estate, away):
+            self.do("alice", "key set-attribute --filter attr.label=kek --name decrypt --value false")
+        self.waits("wrap-and-decrypt", "advice", "kek", says="First make the HSMs agree")
+        self.listed("wrap-and-decrypt", "alice")
 
     def test_trusted_key(self):
         for recipe in "hsm2m", "hsm1":
@@ -643,6 +816,79 @@ class Rules(Case):
         self.localhsm(f"kms disconnect-custom-key-store --custom-key-store-id {store}")
         self.listed("key-store")
         self.repair(self.finds("key-store", "warning", store))
+        self.localhsm(f"kms disconnect-custom-key-store --custom-key-store-id {store}")
+        self.do("admin", new_password("kmsuser"))
+        self.repair(self.finds("key-store", "warning", store, says="update-custom-key-store"))
+        self.assertTrue(self.kms_works())
+
+    def test_key_store_broken(self):
+        self.on("hsm2m")
+        store = self.make_key_store()
+        self.quiet("key-store-broken")
+        self.do("admin", new_password("kmsuser"))
+        self.repair(self.finds("key-store-broken", "critical", store, says="another password"))
+        lock(self.estate, "kmsuser")
+        self.assertEqual(self.finds("locked-user", "warning")["command"],
+                         self.finds("key-store-broken", "critical", says="kmsuser is locked")["command"])
+        for step in "disconnect", "connect":
+            self.localhsm(f"kms {step}-custom-key-store --custom-key-store-id {store}")
+        self.listed("key-store-broken")
+        self.repair(self.finds("key-store-broken", "critical", says="FAILED with USER_LOCKED_OUT"))
+        self.assertTrue(self.kms_works())
+
+    def test_kms_key(self):
+        self.on("hsm2m")
+        store = f"custom-key-store --custom-key-store-id {self.make_key_store()}"
+        self.quiet("kms-key")
+        self.localhsm(f"kms disconnect-{store}")
+        self.do("admin", new_password("kmsuser"))
+        self.localhsm(f"fault set --hsm-id {hsms(self.estate)[1]} --kind lost-write")
+        self.do("kmsuser", "key delete --filter attr.class=secret-key")
+        self.finds("kms-key", "warning", says="was deleted")
+        self.waits("inconsistent-key", "warning", says="depends on it")
+        self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[1]}")
+        self.waits("kms-key", "critical", says="is gone")
+
+    # Lists
+
+    def collect_whole(self):
+        self.on("three")
+        self.make_key_store()
+        self.copy_backup()
+        self.do("alice", f"{AES} own")
+        self.do("bob", f"{AES} other")
+        collect(self.estate, "admin", "alice", "bob", "carol", "dave", regions=["us-east-1", "eu-west-1"])
+
+    def check_lists(self, *words):
+        return self.estate.run("localhsm", "check", "--lists", "lists", "--fail-on", "warning", *words)
+
+    def test_damaged_list(self):
+        self.collect_whole()
+        whole = self.check_lists()
+        self.assertEqual((whole.status, whole.data["not-checked"], self.of("missing-list", report=whole.data)),
+                         (0, [], []))
+        self.assertIn("keys of kmsuser", str(whole.data["limits"]))
+        self.estate.write("accepted", "damaged-list * known")
+        for path in sorted(pathlib.Path(self.estate.path("lists")).rglob("*.json")):
+            text = path.read_text()
+            for damaged in "", text[:len(text) // 2]:
+                with self.subTest(path.name, damaged=damaged):
+                    path.write_text(damaged)
+                    result = self.check_lists()
+                    self.assertEqual((result.status, bool(self.of("damaged-list", report=result.data))), (1, True))
+                    self.assertNotIn("twin", result.stdout)
+            path.write_text(text)
+        self.estate.write("lists/cluster/users.json", '{"error_code": 0, "data": {"users": []}}')
+        self.assertEqual((self.check_lists().status, self.check_lists("--ignore", "accepted").status), (1, 0))
+
+    def test_missing_list(self):
+        self.collect_whole()
+        collect(self.estate, "admin", "alice", "carol", "dave")
+        result = self.check_lists()
+        missing = self.of("missing-list", report=result.data)
+        self.assertEqual((result.status, {(each["severity"], each["subject"]) for each in missing}),
+                         (0, {("advice", subject) for subject in ("bob", "keys", "backup-copies")}))
+        self.assertNotIn("twin", result.stdout)
 
 
 class Whole(Case):
@@ -693,7 +939,8 @@ class Whole(Case):
             self.assertEqual(len(self.of("admin-mfa", report=report)), 3)
         with self.subTest("only the clusters"):
             self.estate.shell("rm -r lists/cluster")
-            self.assertEqual(self.assertPartial(own, None)["findings"], [])
+            self.assertEqual({(each["rule"], each["subject"]) for each in self.assertPartial(own, None)["findings"]},
+                             {("missing-list", subject) for subject in (self.cluster, "backups", "key-stores")})
         with self.subTest("no clusters"):
             self.estate.shell("rm lists/*; cloudhsm-cli user list >lists/users.json")
             report = self.assertPartial(own, "one-hsm", "one-zone", "old-hsm-type", "backup-retention", "key-store")
@@ -709,6 +956,37 @@ class Whole(Case):
             report = self.saved({**files, name: text})
             self.assertEqual((len(self.of("extractable-key", report=report)), None in unchecked(report)),
                              (count, has_gap), report["not-checked"][-3:])
+
+    def test_commands_fit_the_client_of_this_host(self):
+        self.on("hsm2m")
+        lock(self.estate, "alice")
+        self.estate.run("configure-cli", "-a", describe(self.estate)["Hsms"][0]["EniIp"], check=True)
+        collect(self.estate, "bob")
+        self.repair(self.of("locked-user", report=check(self.estate, "--lists", "lists"))[0])
+        lock(self.estate, "alice")
+        os.remove(self.estate.config_path())
+        self.repair(self.finds("locked-user", "warning"))
+        with recipes.Registering(self.estate) as users:
+            recipes.make_user_keys(self.estate, "admin")
+            users.mfa("admin", "admin")
+        finding = self.finds("one-admin", "warning", says="second factor: type it in an interactive session")
+        self.assertEqual((finding["in-session"], finding["command"]),
+                         (True, "user create --username admin2 --role admin"))
+
+    def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
+        away = hsms(self.on("sdk3"))[1]
+        self.estate.run("configure", "-m", check=True)
+        with Away(self.estate, away):
+            self.do("admin", create("carol"))
+            lock(self.estate, "bob")
+        lock(self.estate, "admin")
+        os.mkdir(self.estate.path("lists"))
+        config = os.path.join(os.path.dirname(self.estate.config_path()), "cloudhsm_mgmt_util.cfg")
+        self.estate.write("lists/log", self.estate.run("cloudhsm_mgmt_util", config, stdin="listUsers\nquit\n").stdout)
+        own, listed = ({(rule, subject) for rule, _, subject in facts(report) if rule.endswith("-user")} | {
+            rule for rule, severity, _ in facts(report) if severity == "critical"}
+            for report in (check(self.estate), check(self.estate, "--lists", "lists")))
+        self.assertEqual((listed, len(own)), (own, 5))
 
     def test_lists_of_client_sdk_3(self):
         self.on("sdk3")

@@ -20,7 +20,8 @@ LIFE = 30    # steps after which the estate is new again, because most damage la
 ADMINS = ("admin", "officer1", "officer2")
 USERS = ("alice", "bob", "carol")
 # Lists never show these, and say so.
-UNLISTED = {"hsm-fault", "inconsistent-password", "inconsistent-policy", "backup-copy", "key-availability"}
+UNLISTED = {"hsm-fault", "inconsistent-password", "inconsistent-policy", "backup-copy", "key-availability",
+            "admin-password", "key-unusable"}
 ABOUT_KEYS = {"key-quorum-unmet", "key-quorum-no-spare", "inconsistent-key", "key-owner", "extractable-key",
               "wrap-and-decrypt", "trusted-key", "duplicate-label", "duplicate-id"}
 FLAGS = ("extractable", "wrap", "decrypt", "wrap-with-trusted", "modifiable")
@@ -131,7 +132,7 @@ class Walk(lab.LabTest):
         collect(estate, "admin", *USERS)
         own, listed = check(estate), check(estate, "--lists", "lists")
         reasons = collections.defaultdict(str)
-        for each in listed["not-checked"]:
+        for each in listed["not-checked"] + listed["limits"]:
             reasons[each.get("rule")] += each["reason"]
         self.assertEqual(facts(listed) - facts(own), set(), "only the lists have these")
         whole = facts(own) & facts(listed)

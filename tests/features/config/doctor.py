@@ -248,7 +248,8 @@ class DoctorTest(LabTest):
                   'localhsm fault set --kind lost-write --hsm-id "$HSM1";'
                   "export AWS_SHARED_CREDENTIALS_FILE=$PWD/keys PATH=$PWD/aws:$PATH")
         self.assertEqual(self.findings(), [])
-        self.assertIn(f"{self.lab.bin}/cloudhsm-cli user change-password --username bob --role crypto-user",
+        self.assertIn(f"localhsm fault clear --hsm-id {self.env['HSM1']} && "
+                      f"{self.lab.bin}/cloudhsm-cli user change-password --username bob --role crypto-user",
                       [finding["command"] for finding in self.findings("warning")])
         for check, cause in (("log", "Not a directory"), ("faults", "lost-write"), ("aws-sdk", "aws/cloudhsm-cli"),
                              ("aws-profile", "profile work")):

@@ -178,7 +178,7 @@ class Lists(ListsCase):
                                                                   directory).data["findings"]}
         plan = self.estate.lab_command("plan", "--lists", directory, "--to", "cluster").data
         self.assertIn("certificate-expiry", checked)
-        self.assertEqual(kept(plan), checked)
+        self.assertEqual(kept(plan), checked - {"missing-list"})
         self.assertTrue(plan["keys"][0]["label-inexact"])
         self.estate.lab_command("twin", directory, "--password", PASSWORD)
         self.assertIn("certificate-expiry", kept(self.estate.lab_command("plan", "--to", "cluster").data))

@@ -127,12 +127,12 @@ class StatusTest(LabTest):
         self.estate.ask("user", "create", *spare, "--password", PASSWORD, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", *spare, "--password", "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("as another admin", self.repair(ADMIN)["advice"])
+        self.assertIn("Run this as admin.", self.repair(ADMIN)["advice"])
         self.estate.ask("user", "delete", *spare, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin", "--password",
                             "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("Otherwise delete the HSMs", self.status()["inconsistent"]["items"][0]["advice"])
+        self.assertIn("once with each of them", self.status()["inconsistent"]["items"][0]["advice"])
         self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms[1])
         self.assertEqual(self.status()["clusters"][0]["health"], "one-hsm")
         self.assertIn("The cluster cannot be used.", self.page())

@@ -7,7 +7,8 @@
 
 void check_write_csv(struct bytes *out, const struct check_result *result, bool for_terminal)
 {
-	static const char *const kinds[] = {"finding", "ignored", "not-checked", "unused-ignore"};
+	static const char *const kinds[] = {
+	    "finding", "ignored", "not-checked", "limit", "unused-ignore"};
 	static const char *const heads[COLUMNS] = {"kind", "rule", "severity", "cluster-id",
 	    "subject", "label", "message", "advice", "command", "source", "reason"};
 	static const struct check_finding none = {.name = NULL};

@@ -1,4 +1,4 @@
-/* Reads the ignore file: RULE [CLUSTER-ID/]SUBJECT REASON, one entry a line. */
+/* Reads the ignore file: RULE[:SEVERITY] [CLUSTER-ID/]SUBJECT REASON, one entry a line. */
 #include "lab/check-output.h"
 
 #include "base/encoding.h"
@@ -14,15 +14,29 @@
 #define FILE_MAX ((size_t)16 << 20)
 #define BLANKS " \t"
 
+/* name NULL: the entry accepts any. */
+static int read_severity(const char *name, struct check_ignore *entry, struct error *err)
+{
+	for (entry->most = SEVERITY_ADVICE; entry->most < SEVERITY_CRITICAL; entry->most++) {
+		if (name && strcmp(name, severity_name(entry->most)) == 0)
+			return 0;
+	}
+	if (!name || strcmp(name, severity_name(SEVERITY_CRITICAL)) == 0)
+		return 0;
+	return error_raisef(
+	    err, ERR_LAB, "There is no severity '%s'. Write advice, warning or critical", name);
+}
+
 static int read_rule(char **at, struct check_ignore *entry, struct error *err)
 {
-	const char *name = strsep(at, BLANKS), *names[RULE_COUNT], *nearest;
+	char *severity = strsep(at, BLANKS);
+	const char *name = strsep(&severity, ":"), *names[RULE_COUNT], *nearest;
 
 	for (size_t i = 0; i < RULE_COUNT; i++)
 		names[i] = check_rules[i].name;
 	entry->rule = (enum rule_id)text_index(name, names, RULE_COUNT);
 	if (entry->rule != RULE_COUNT)
-		return 0;
+		return read_severity(severity, entry, err);
 	nearest = names_nearest(name, names, RULE_COUNT);
 	if (nearest)
 		return error_raisef(

@@ -13,7 +13,10 @@
 	X(APPENDED, "message",                                                                     \
 	    bytes_append_format(&text, "%s %s", row->finding->message, row->finding->advice))      \
 	X(TEXT, "source", check_rules[row->finding->rule].source)                                  \
-	X(NONEMPTY, "command", row->finding->command)
+	X(NONEMPTY, "command", row->finding->command)                                              \
+	X(NONEMPTY, "run-as", row->finding->terms.user)                                            \
+	IF(row->finding->terms.needs_session, BOOL, "in-session", true)                            \
+	X(NONEMPTY, "approval", row->finding->terms.approval)
 JSON_ROW(put_finding, FINDING_COLUMNS, const struct check_row *row)
 
 #define IGNORED_COLUMNS(X, IF) FINDING_COLUMNS(X, IF) X(TEXT, "reason", row->reason)
@@ -62,5 +65,6 @@ JSON_ROW(put_counts, COUNT_COLUMNS, const struct check_result *result)
 	ROWS(X, "findings", CHECK_FOUND, put_finding)                                              \
 	ROWS(X, "ignored", CHECK_IGNORED, put_ignored)                                             \
 	ROWS(X, "not-checked", CHECK_OMITTED, put_omission)                                        \
+	ROWS(X, "limits", CHECK_LIMITS, put_omission)                                              \
 	ROWS(X, "unused-ignores", CHECK_UNUSED, put_unused)
 JSON_ANSWER(check_reply, check_write_json, RESULT_COLUMNS, const struct check_result *result)

@@ -27,7 +27,7 @@ static void append_row(struct bytes *out, enum check_list list, const struct che
 		visible_append_line(out, row->subject);
 		bytes_append_text(out, ": ");
 	} else {
-		bytes_append_text(out, "not checked: ");
+		bytes_append_text(out, list == CHECK_LIMITS ? "limit: " : "not checked: ");
 	}
 	visible_append_line(out, row->reason ? row->reason : finding ? finding->message : "");
 	if (!finding || list != CHECK_FOUND)
@@ -74,26 +74,45 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 	const size_t ignored = append_rows(junit, result, CHECK_IGNORED, cluster_id, rule->name);
 	const size_t omitted = append_rows(junit, result, CHECK_OMITTED, cluster_id, rule->name) +
 			       append_rows(junit, result, CHECK_OMITTED, "", rule->name);
+	const size_t limits = append_rows(junit, result, CHECK_LIMITS, cluster_id, rule->name);
 
 	bytes_append_text(&junit->name, rule->name);
 	if (found > 0)
 		bytes_append_format(
 		    &junit->message, "%s (%zu %s)", rule->title, COUNTED(found, "finding"));
-	else if (omitted > 0)
+	else if (omitted + limits > 0)
 		bytes_append_text(&junit->message, "Not checked in full");
 	else if (ignored > 0)
 		bytes_append_format(&junit->message, "%zu %s ignored", COUNTED(ignored, "finding"));
 	if (fails(result, cluster_id, rule->name))
 		junit_add(junit, JUNIT_FAILED);
 	else
-		junit_add(junit,
-		    omitted > 0 || (ignored > 0 && found == 0) ? JUNIT_SKIPPED : JUNIT_PASSED);
+		junit_add(junit, omitted + limits > 0 || (ignored > 0 && found == 0)
+				     ? JUNIT_SKIPPED
+				     : JUNIT_PASSED);
+}
+
+/* What concerns all rules. */
+static void add_general(
+    struct junit *junit, const struct check_result *result, enum check_list list, const char *kind)
+{
+	size_t number = 0;
+
+	for (size_t i = 0; i < result->n_rows[list]; i++) {
+		const struct check_row *row = &result->rows[list][i];
+
+		if (row->rule)
+			continue;
+		bytes_append_format(&junit->name, "%s %zu%s%s", kind, ++number,
+		    *row->cluster_id != '\0' ? " in " : "", row->cluster_id);
+		bytes_append_text(&junit->message, row->reason);
+		junit_add(junit, JUNIT_SKIPPED);
+	}
 }
 
 void check_write_junit(struct bytes *out, const struct check_result *result)
 {
 	struct junit junit;
-	size_t number = 0;
 
 	junit_begin(&junit, "check");
 	for (size_t i = 0; i < result->report.n_clusters; i++) {
@@ -104,15 +123,7 @@ void check_write_junit(struct bytes *out, const struct check_result *result)
 			add_rule(&junit, result, cluster_id, &check_rules[rule]);
 	}
 	junit_suite(&junit, "not-checked");
-	for (size_t i = 0; i < result->n_rows[CHECK_OMITTED]; i++) {
-		const struct check_row *row = &result->rows[CHECK_OMITTED][i];
-
-		if (row->rule)
-			continue;
-		bytes_append_format(&junit.name, "gap %zu%s%s", ++number,
-		    *row->cluster_id != '\0' ? " in " : "", row->cluster_id);
-		bytes_append_text(&junit.message, row->reason);
-		junit_add(&junit, JUNIT_SKIPPED);
-	}
+	add_general(&junit, result, CHECK_OMITTED, "gap");
+	add_general(&junit, result, CHECK_LIMITS, "limit");
 	junit_end(&junit, result->has_passed, result->verdict, out);
 }

@@ -151,8 +151,8 @@ static void put_findings(struct page *page, const struct check_result *result)
 void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium)
 {
-	static const char *const headings[] = {
-	    NULL, "Ignored", "Not checked", "Entries of the ignore file that match nothing"};
+	static const char *const headings[] = {NULL, "Ignored", "Not checked",
+	    "Limits of the input", "Entries of the ignore file that match nothing"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];
 	enum page_tone tone = found ? tones[found->finding->severity] : PAGE_NEUTRAL;

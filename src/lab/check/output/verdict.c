@@ -18,7 +18,8 @@ static bool overlap(const char *cluster_id, const char *other)
 	return *cluster_id == '\0' || *other == '\0' || strcmp(cluster_id, other) == 0;
 }
 
-/* Marks each entry that matches as used. Returns the reason of the most specific one, or NULL. */
+/* Marks each entry that matches as used. Returns the reason of the most specific one that accepts
+ * the severity, or NULL. */
 static const char *match(const struct check_finding *finding, struct spelling *index, size_t count)
 {
 	const char *const texts[] = {"*", finding->label, finding->name, finding->subject};
@@ -35,7 +36,8 @@ static const char *match(const struct check_finding *finding, struct spelling *i
 			    !overlap(at->entry->cluster_id, finding->cluster_id))
 				continue;
 			at->entry->is_used = true;
-			reason = at->entry->reason;
+			if (finding->severity <= at->entry->most)
+				reason = at->entry->reason;
 		}
 	}
 	return reason;
@@ -103,7 +105,7 @@ static void judge(struct check_result *result, enum severity fail_on)
 	    "%s: %zu critical, %zu %s, %zu advice%s%s.", fail_on == SEVERITIES ? "Found" : word,
 	    counts[SEVERITY_CRITICAL], COUNTED(counts[SEVERITY_WARNING], "warning"),
 	    counts[SEVERITY_ADVICE], ignored,
-	    result->report.n_omissions > 0 ? "; parts not checked" : "");
+	    result->n_rows[CHECK_OMITTED] > 0 ? "; parts not checked" : "");
 	if (result->report.n_clusters == 0)
 		sentence_print(result->verdict, sizeof(result->verdict),
 		    "Nothing was checked: there is no cluster.");
@@ -121,7 +123,7 @@ int check_conclude(
 	for (size_t i = 0; i < report->n_omissions; i++) {
 		const struct check_omission *omission = &report->omissions[i];
 
-		add(result, CHECK_OMITTED,
+		add(result, omission->is_limit ? CHECK_LIMITS : CHECK_OMITTED,
 		    (struct check_row){
 			omission->rule == RULE_COUNT ? NULL : check_rules[omission->rule].name,
 			omission->cluster_id, .reason = omission->reason});

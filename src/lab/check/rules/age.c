@@ -50,8 +50,9 @@ bool found_expiry(struct checker *checker, const char *what, int64_t expires)
 	char date[TIME_TEXT_SIZE];
 
 	if (expires == 0)
-		check_omit(checker->report, checker->rule, checker->cluster->cluster_id,
-		    "%s is not in the lists, or cannot be read.", what);
+		not_checked(checker, "certificates",
+		    pool_format(
+			&checker->scratch, "%s is not in the lists, or cannot be read.", what));
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;
 	found(checker, NULL);
@@ -80,7 +81,11 @@ void rule_certificate_expiry(struct checker *checker)
 	if (!is_in_service(cluster))
 		return;
 	judge_certificate(checker, "The cluster's certificate", cluster->certificate_expires);
-	judge_certificate(checker, "The certificate of the cluster's CA", cluster->ca_expires);
+	if (cluster->is_from_lists)
+		cannot_check(checker, "Lists do not show the certificate of the cluster's CA.");
+	else
+		judge_certificate(
+		    checker, "The certificate of the cluster's CA", cluster->ca_expires);
 	if (!shows(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {

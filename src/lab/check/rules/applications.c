@@ -1,4 +1,4 @@
-/* Rules about what makes applications fail, or take the wrong key. */
+/* Rules about what makes applications take the wrong key. */
 #include "lab/check/checker.h"
 
 #include "base/array.h"
@@ -39,8 +39,10 @@ static size_t list_sights(
 		const bool is_public = key->class == KEY_CLASS_PUBLIC;
 		struct sight sight = {key, is_public ? "" : key->owner, key_value(key, attribute)};
 
+		if (key->disputed & ATTRIBUTE_BIT(attribute))
+			continue;
 		if (!key_is_shown(key, ATTRIBUTE(CLASS) | ATTRIBUTE_BIT(attribute))) {
-			unknown++;
+			unknown += !key_is_hidden_by_kms(cluster, key);
 			continue;
 		}
 		if (strcmp(sight.name, attribute == ATTR_ID ? "0x" : "") == 0)
@@ -99,26 +101,4 @@ void rule_duplicates(struct checker *checker)
 	}
 	keys_not_checked(checker, unknown);
 	pool_done(&sights.pool);
-}
-
-void rule_key_store(struct checker *checker)
-{
-	const struct listed_key_store *store = checker->cluster->key_stores;
-
-	if (!shows(checker, SHOWN_KEY_STORES) || !store || strcmp(store->state, "CONNECTED") == 0)
-		return;
-	if (store->state[0] == '\0') {
-		not_checked(checker, "The lists do not show the state of the key store.");
-		return;
-	}
-	found(checker, store->id);
-	say(checker, "The key store is %s, so KMS cannot use its keys.", store->state);
-	if (strcmp(store->state, "DISCONNECTED") != 0) {
-		advise(checker,
-		    "'kms describe-custom-key-stores' shows the cause. If it has failed, "
-		    "disconnect it, fix the cause, and connect it again.");
-		return;
-	}
-	advise(checker, "Connect it, unless somebody is working as kmsuser.");
-	step_api(checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
 }

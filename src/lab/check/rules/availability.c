@@ -1,26 +1,10 @@
 /* Rules about whether clients can use a cluster now. */
-#include "lab/check/checker.h"
+#include "lab/check/repair/repair.h"
 
 #include <string.h>
 
-/* The key availability check asks for so many. */
-#define HSMS_FOR_KEYS 2
-
-bool is_in_service(const struct inventory *cluster)
-{
-	const enum cluster_state state = cluster->state;
-
-	/* The control plane learns of the activation some time after the HSMs. */
-	if (state == CLUSTER_INITIALIZED)
-		return cluster->n_users > 0 && cluster->users[0].role != ROLE_UNACTIVATED_ADMIN;
-	return state == CLUSTER_ACTIVE || state == CLUSTER_DEGRADED ||
-	       state == CLUSTER_UPDATE_IN_PROGRESS || cluster_state_is_migrating(state);
-}
-
-size_t count_hsms(uint64_t mask)
-{
-	return (size_t)__builtin_popcountll(mask);
-}
+#define UNLESS_REPLACED                                                                            \
+	"AWS replaces a DEGRADED HSM. If it does not, add an HSM before you delete that one."
 
 static uint64_t unreachable_hsms(const struct inventory *cluster)
 {
@@ -29,13 +13,6 @@ static uint64_t unreachable_hsms(const struct inventory *cluster)
 	for (size_t i = 0; i < cluster->n_hsms; i++)
 		mask |= (uint64_t)cluster->hsms[i].faults.has[FAULT_UNREACHABLE] << i;
 	return mask & inventory_hsms(cluster, HSM_ACTIVE);
-}
-
-static void repair_by_waiting(struct checker *checker)
-{
-	advise(checker, "Wait%s.", checker->cluster->is_from_lists ? "" : ", or advance the clock");
-	if (!checker->cluster->is_from_lists)
-		step_localhsm(checker, "clock", "advance", "--by", "30m");
 }
 
 static void repair_unreachable(struct checker *checker)
@@ -48,37 +25,6 @@ static void repair_unreachable(struct checker *checker)
 			step_localhsm(checker, "fault", "clear", "--hsm-id",
 			    cluster->hsms[i].hsm_id, "--kind", fault_kind_name(FAULT_UNREACHABLE));
 	}
-}
-
-static size_t count_in_zone(const struct inventory *cluster, const char *zone)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < cluster->n_hsms; i++)
-		count += strcmp(cluster->hsms[i].zone, zone) == 0;
-	return count;
-}
-
-void repair_by_new_hsm(struct checker *checker)
-{
-	const struct inventory *cluster = checker->cluster;
-	const char *zone = NULL;
-
-	if (inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) != 0) {
-		advise(checker, "An HSM is being created. ");
-		repair_by_waiting(checker);
-		return;
-	}
-	for (size_t i = 0; i < cluster->n_subnets; i++) {
-		if (!zone ||
-		    count_in_zone(cluster, cluster->subnets[i].zone) < count_in_zone(cluster, zone))
-			zone = cluster->subnets[i].zone;
-	}
-	advise(checker, "Add an HSM%s.%s",
-	    cluster->is_from_lists ? ", which AWS bills by the hour" : "", migration_note(cluster));
-	if (zone)
-		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
-		    "--availability-zone", zone);
 }
 
 void rule_not_ready(struct checker *checker)
@@ -96,7 +42,11 @@ void rule_not_ready(struct checker *checker)
 	} else if (cluster->state == CLUSTER_INITIALIZED) {
 		say(checker, ", but not activated.");
 		advise(checker, "Set the password of its first admin.");
-		step_cli(checker, "cluster", "activate");
+		if (cluster->client.is_known)
+			step_cli(checker, "cluster", "activate");
+		else
+			advise(
+			    checker, " First add the cluster to this host with 'localhsm join'.");
 	} else if (cluster->state == CLUSTER_UNINITIALIZED) {
 		say(checker, ": it is not initialized with a certificate.");
 		if (inventory_hsms(cluster, HSM_ACTIVE) == 0)
@@ -126,7 +76,8 @@ void rule_unreachable(struct checker *checker)
 	const uint64_t active = inventory_hsms(checker->cluster, HSM_ACTIVE);
 
 	if (checker->cluster->is_from_lists && !checker->cluster->has_contents)
-		not_checked(checker, "No list shows whether an HSM answers.");
+		not_checked(
+		    checker, checker->cluster->cluster_id, "No list shows whether an HSM answers.");
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)
 		return;
 	found(checker, NULL);
@@ -145,9 +96,8 @@ static void judge_fault(
 	say(checker, "%s has the fault %s%s.", hsm->hsm_id, fault_kind_name(kind),
 	    never_ends ? ", without end" : "");
 	if (kind == FAULT_TAMPER) {
-		advise(checker, "It has wiped itself. Delete it.");
-		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id",
-		    checker->cluster->cluster_id, "--hsm-id", hsm->hsm_id);
+		advise(checker, "It has wiped itself, and is being replaced. ");
+		repair_by_waiting(checker);
 		return;
 	}
 	advise(checker, "Clear the fault.");
@@ -160,9 +110,9 @@ static void judge_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	not_checked(
+	cannot_check(
 	    checker, "Lists do not show whether an HSM is slow, or refuses or loses changes.");
-	if (cluster->lists.n_serials > 0 && cluster->lists.n_serials < active) {
+	if (inventory_is_partly_listed(cluster)) {
 		found(checker, NULL);
 		say(checker, "The client that made the lists reached only %zu of %zu HSMs.",
 		    cluster->lists.n_serials, active);
@@ -173,7 +123,7 @@ static void judge_listed_hsms(struct checker *checker)
 			continue;
 		found(checker, cluster->hsms[i].hsm_id);
 		say(checker, "%s is DEGRADED.", cluster->hsms[i].hsm_id);
-		advise(checker, "If AWS does not replace it, add an HSM and delete this one.");
+		advise(checker, UNLESS_REPLACED);
 	}
 }
 
@@ -191,6 +141,41 @@ void rule_hsm_fault(struct checker *checker)
 	}
 }
 
+static void say_cause(struct checker *checker, const char *message)
+{
+	const size_t len = message ? strlen(message) : 0;
+
+	if (len > 0)
+		say(checker, ": %s", message);
+	say(checker, "%s", len > 0 && message[len - 1] == '.' ? "" : ".");
+}
+
+void rule_degraded(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (cluster->state != CLUSTER_DEGRADED)
+		return;
+	found(checker, NULL);
+	say(checker, "The cluster is DEGRADED");
+	say_cause(checker, cluster->state_message);
+	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		const struct inventory_hsm *hsm = &cluster->hsms[i];
+
+		if (hsm->state != HSM_DEGRADED)
+			continue;
+		say(checker, " %s is DEGRADED", hsm->hsm_id);
+		say_cause(checker,
+		    hsm->faults.has[FAULT_TAMPER] ? "it was tampered with" : hsm->state_message);
+	}
+	if (inventory_hsms(cluster, HSM_DEGRADED) == 0)
+		advise(checker, "If that lasts, ask AWS Support.");
+	else if (cluster->is_from_lists)
+		advise(checker, UNLESS_REPLACED);
+	else
+		repair_by_waiting(checker);
+}
+
 void rule_key_availability(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -203,8 +188,8 @@ void rule_key_availability(struct checker *checker)
 	    answering != HSMS_FOR_KEYS - 1 || !shows(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
-		not_checked(checker, "With one HSM, a client can use no key unless it has "
-				     "--disable-key-availability-check. Lists do not show that.");
+		cannot_check(checker, "With one HSM, a client can use no key unless it has "
+				      "--disable-key-availability-check. Lists do not show that.");
 		return;
 	}
 	found(checker, NULL);

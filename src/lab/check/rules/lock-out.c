@@ -1,24 +1,7 @@
-/* Rules about losing control of a cluster or of a key, which AWS cannot undo. */
-#include "lab/check/checker.h"
+/* Rules about losing the admins of a cluster, which AWS cannot undo. */
+#include "lab/check/repair/repair.h"
 
-#define EARLIER_BACKUP "AWS has no back door. Make a cluster from a backup of before the lock-out"
-
-bool can_log_in(const struct inventory_user *user, enum user_role role)
-{
-	return user && user->role == role && !user->is_locked;
-}
-
-size_t count_admins(const struct inventory *cluster, bool registered)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < cluster->n_users; i++)
-		count += can_log_in(&cluster->users[i], ROLE_ADMIN) &&
-			 (!registered || cluster->users[i].quorum);
-	return count;
-}
-
-static bool shows_admins(struct checker *checker, unsigned facts)
+bool shows_admins(struct checker *checker, unsigned facts)
 {
 	if (!shows(checker, SHOWN_USERS | facts))
 		return false;
@@ -26,89 +9,87 @@ static bool shows_admins(struct checker *checker, unsigned facts)
 		const struct inventory_user *user = &checker->cluster->users[i];
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
-			not_checked(checker,
-			    "The lists do not show the lock and the registration of "
-			    "every admin.");
+			not_checked(checker, "users",
+			    "The lists do not show the lock and the registration of every admin.");
 			return false;
 		}
 	}
 	return true;
 }
 
-static bool can_manage_users(const struct inventory *cluster)
+/* Of the admins whom all HSMs have, unlocked. *last may be NULL. */
+static size_t count_admins(const struct inventory *cluster, const struct inventory_user **last)
 {
-	return count_admins(cluster, false) >= cluster->quorum[QUORUM_USER];
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (!is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+			continue;
+		count++;
+		if (last)
+			*last = &cluster->users[i];
+	}
+	return count;
 }
 
-/* The locked admin whom the fewest HSMs have locked, or NULL. */
-static const struct inventory_user *find_locked_admin(const struct inventory *cluster)
+static uint64_t refused_on(const struct inventory *cluster, const struct inventory_user *admin)
+{
+	return cluster->serving & (admin->locked_on | ~admin->admin_on);
+}
+
+/* The admin whom the fewest HSMs, but some, lack or have locked; or NULL. */
+static const struct inventory_user *find_refused_admin(const struct inventory *cluster)
 {
 	const struct inventory_user *best = NULL;
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
-		if (user->role == ROLE_ADMIN && user->is_locked &&
-		    (!best || user->lock_differs > best->lock_differs ||
-			count_hsms(user->locked_on) < count_hsms(best->locked_on)))
+		if (user->admin_on != 0 && !user->spread.is_deleted &&
+		    refused_on(cluster, user) != 0 &&
+		    (!best || count_hsms(refused_on(cluster, user)) <
+				  count_hsms(refused_on(cluster, best))))
 			best = user;
 	}
 	return best;
 }
 
-/* For a cluster in which too few admins can log in to unlock another. */
-static void repair_without_admins(struct checker *checker)
-{
-	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *admin = find_locked_admin(cluster);
-
-	if (!admin || !admin->lock_differs) {
-		advise(checker, EARLIER_BACKUP "%s.",
-		    cluster->is_from_lists ? "" : ", or load an earlier snapshot");
-		return;
-	}
-	advise(checker, "The other HSMs still accept %s, so delete ", admin->name);
-	if (admin->locked_on == 0)
-		advise(checker, "those whose audit logs show the failed logins");
-	else
-		name_hsms(checker, admin->locked_on, &checker->advice);
-	advise(checker, ". That loses what no other HSM has. Add new HSMs only afterwards.");
-	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		if ((admin->locked_on >> i) & 1U)
-			step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id",
-			    cluster->cluster_id, "--hsm-id", cluster->hsms[i].hsm_id);
-	}
-}
-
-void repair_lock(struct checker *checker, const struct inventory_user *user)
-{
-	if (!can_manage_users(checker->cluster)) {
-		advise(checker, "Too few admins can log in to unlock %s. Repair that first.",
-		    user->name);
-		return;
-	}
-	advise(checker, "A new password unlocks %s.", user->name);
-	advise_admin(checker, QUORUM_USER);
-	step_cli(checker, "user", "change-password", "--username", user->name, "--role",
-	    user_role_name(user->role));
-}
-
-/* Admins */
-
 void rule_admins_locked(struct checker *checker)
 {
-	const struct inventory_user *admin = find_locked_admin(checker->cluster);
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *admin = find_refused_admin(cluster);
+	bool is_any_missing = false;
 
-	if (!shows_admins(checker, 0) || count_admins(checker->cluster, false) > 0 || !admin)
+	if (!shows_admins(checker, 0) || count_admins(cluster, NULL) > 0)
+		return;
+	for (size_t i = 0; i < cluster->n_users; i++)
+		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
+	found(checker, NULL);
+	say(checker, "Every admin is locked%s", is_any_missing ? " or missing on an HSM" : "");
+	if (admin && refused_on(cluster, admin) != cluster->serving) {
+		say(checker, ", %s only on ", admin->name);
+		name_hsms(checker, refused_on(cluster, admin), &checker->message);
+	}
+	say(checker, ". Nobody can manage users%s.", is_any_missing ? " on all HSMs" : "");
+	if (checker->repairs.patient)
+		repair_user(checker, checker->repairs.patient);
+	else
+		repair_by_replacement(checker);
+}
+
+void rule_admin_password(struct checker *checker)
+{
+	const struct inventory_user *admin = NULL;
+
+	if (checker->cluster->is_from_lists && checker->cluster->has_contents)
+		cannot_check(
+		    checker, "Lists do not show whether the HSMs have the same passwords.");
+	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	found(checker, NULL);
-	say(checker, "Every admin is locked");
-	if (admin->lock_differs) {
-		say(checker, ", %s only on ", admin->name);
-		name_hsms(checker, admin->locked_on, &checker->message);
-	}
-	say(checker, ". Nobody can manage users.");
-	repair_without_admins(checker);
+	say(checker, "The HSMs got the password of each admin who is left from different commands. "
+		     "Unless it is the same password, nobody can manage users on all HSMs.");
+	repair_user(checker, admin);
 }
 
 static void repair_by_new_admin(struct checker *checker)
@@ -120,213 +101,26 @@ static void repair_by_new_admin(struct checker *checker)
 		(void)snprintf(name, sizeof(name), "admin%u", number++);
 	while (inventory_user(checker->cluster, name));
 	advise(checker, "Create an admin for another person.");
-	advise_admin(checker, QUORUM_USER);
-	step_cli(checker, "user", "create", "--username", name, "--role", "admin");
+	if (by_admin(checker, QUORUM_USER))
+		step_cli(checker, "user", "create", "--username", name, "--role", "admin");
 }
 
 void rule_one_admin(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *locked = find_locked_admin(cluster), *only = cluster->users;
+	const struct inventory_user *other = find_refused_admin(cluster), *only = NULL;
 
-	if (!shows_admins(checker, 0) || count_admins(cluster, false) != 1)
+	if (!shows_admins(checker, 0) || count_admins(cluster, &only) != 1 || !only)
 		return;
-	while (!can_log_in(only, ROLE_ADMIN))
-		only++;
 	found(checker, only->name);
 	say(checker,
 	    "%s is the only admin%s. If that password is lost or locked, nobody can manage users.",
-	    only->name, locked ? " who is not locked" : "");
-	if (locked)
-		repair_lock(checker, locked);
+	    only->name,
+	    !other             ? ""
+	    : other->is_locked ? " who is not locked"
+			       : " whom all HSMs have");
+	if (other)
+		repair_user(checker, other);
 	else
 		repair_by_new_admin(checker);
-}
-
-/* Quorum */
-
-/* The users who may approve for a service or a key. */
-struct approvers {
-	size_t ready, unregistered; /* both can log in */
-	const struct inventory_user *first_unregistered, *first_locked;
-	bool is_presumed;
-};
-
-static void add_approver(
-    struct approvers *approvers, const struct inventory_user *user, enum user_role role)
-{
-	if (!user || user->role != role)
-		return;
-	approvers->is_presumed |= user->is_presumed;
-	if (user->is_locked && !approvers->first_locked)
-		approvers->first_locked = user;
-	if (!user->is_locked && !user->quorum && approvers->unregistered++ == 0)
-		approvers->first_unregistered = user;
-	approvers->ready += !user->is_locked && user->quorum;
-}
-
-static bool is_short(
-    const struct checker *checker, const struct approvers *approvers, unsigned value)
-{
-	const bool wants_unmet =
-	    checker->rule == RULE_QUORUM_UNMET || checker->rule == RULE_KEY_QUORUM_UNMET;
-
-	return value >= QUORUM_MIN &&
-	       (wants_unmet ? approvers->ready < value : approvers->ready == value);
-}
-
-/* Returns whether it has advised the use of a user who is there already. */
-static bool explain_quorum(
-    struct checker *checker, const struct approvers *approvers, unsigned value)
-{
-	const struct inventory_user *unregistered = approvers->first_unregistered;
-	const struct inventory_user *locked = approvers->first_locked;
-
-	say(checker, " needs %u approvals, and %s%zu can give one.", value,
-	    approvers->ready == 0 ? "" : "only ", approvers->ready);
-	if (locked)
-		say(checker, " %s is locked.", locked->name);
-	if (unregistered)
-		say(checker, " %s%s not registered a key.", unregistered->name,
-		    approvers->unregistered > 1 ? " and others have" : " has");
-	if (unregistered && approvers->ready + approvers->unregistered >= value)
-		advise(checker, "Have %s register with 'user change-quorum token-sign register'.",
-		    approvers->unregistered > 1 ? "them" : unregistered->name);
-	else if (locked && can_manage_users(checker->cluster))
-		advise(checker, "Have an admin set a new password for %s%s.", locked->name,
-		    /* A registration that came with a second factor ends with the password. */
-		    locked->quorum && !locked->mfa ? "" : ", who must then register a key");
-	return checker->advice.len > 0;
-}
-
-void rule_service_quorum(struct checker *checker)
-{
-	const struct inventory *cluster = checker->cluster;
-	struct approvers approvers = {0};
-
-	if (!shows_admins(checker, SHOWN_QUORUM))
-		return;
-	for (size_t i = 0; i < cluster->n_users; i++)
-		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
-	for (unsigned service = 0; service < QUORUM_VALUES; service++) {
-		const char *name = quorum_service_name((enum quorum_service)service);
-
-		if (!is_short(checker, &approvers, cluster->quorum[service]))
-			continue;
-		found(checker, name);
-		say(checker, "The service %s", name);
-		if (explain_quorum(checker, &approvers, cluster->quorum[service]))
-			continue;
-		if (can_manage_users(cluster))
-			advise(
-			    checker, "Create another admin, and have that admin register a key.");
-		else if (count_admins(cluster, false) >= cluster->quorum[QUORUM_QUORUM])
-			advise(checker,
-			    "Lower the value of the service user with 'quorum token-sign "
-			    "set-quorum-value', and add admins before you raise it again.");
-		else
-			repair_without_admins(checker);
-	}
-}
-
-static void judge_key(struct checker *checker, const struct key_record *key)
-{
-	const unsigned value =
-	    key->use_quorum > key->manage_quorum ? key->use_quorum : key->manage_quorum;
-	struct approvers approvers = {0};
-
-	for (size_t i = 0; value >= QUORUM_MIN && i <= key->n_sharees; i++)
-		add_approver(&approvers,
-		    inventory_user(
-			checker->cluster, i < key->n_sharees ? key->sharees[i] : key->owner),
-		    ROLE_CRYPTO_USER);
-	if (approvers.is_presumed || !is_short(checker, &approvers, value))
-		return;
-	found_key(checker, key);
-	say(checker, "%s the key", key->use_quorum == value ? "Using" : "Managing");
-	if (explain_quorum(checker, &approvers, value))
-		return;
-	if (approvers.ready + approvers.unregistered >= key->manage_quorum)
-		advise(checker,
-		    "Have %s share it with another crypto user who has registered a key.",
-		    key->owner);
-	else
-		advise(checker, "Sharing it needs that quorum, too. " EARLIER_BACKUP ".");
-}
-
-void rule_key_quorum(struct checker *checker)
-{
-	const struct inventory *cluster = checker->cluster;
-	bool is_known = true;
-
-	if (!shows(checker, SHOWN_USERS))
-		return;
-	for (size_t i = 0; i < cluster->n_keys; i++)
-		is_known &=
-		    key_knows(&cluster->keys[i], QUORUM_FACTS) || cluster->keys[i].is_omitted;
-	for (size_t i = 0; i < cluster->n_users; i++)
-		is_known &= !cluster->users[i].is_presumed;
-	if (!is_known)
-		not_checked(
-		    checker, "The lists lack quorum values of keys, or registrations of users.");
-	for_each_key(checker, 0, judge_key);
-}
-
-/* Mutual TLS */
-
-/* The HSMs that enforce it, and have no valid anchor. For lists: whether there may be one. */
-static bool shuts_out(const struct inventory *cluster, uint64_t *closed)
-{
-	bool has_common = false;
-
-	*closed = cluster->mtls_enforced_on;
-	for (size_t i = 0; i < cluster->n_anchors; i++) {
-		const struct inventory_anchor *anchor = &cluster->anchors[i];
-
-		if (anchor->expires != 0 && anchor->expires <= cluster->now)
-			continue;
-		has_common |= !anchor->is_inconsistent;
-		*closed &= ~anchor->held_by;
-	}
-	return !has_common;
-}
-
-void rule_mtls_anchor(struct checker *checker)
-{
-	const struct inventory *cluster = checker->cluster;
-	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
-	uint64_t closed = 0;
-
-	if (!shows(checker, SHOWN_MTLS | SHOWN_ANCHORS) || cluster->mtls_level == MTLS_NONE)
-		return;
-	if (shuts_out(cluster, &closed)) {
-		found(checker, NULL);
-		checker->severity = SEVERITY_CRITICAL;
-		say(checker, "Mutual TLS is enforced, and no valid trust anchor is on all HSMs.");
-		if (closed == active) {
-			advise(checker, "No client can connect. " EARLIER_BACKUP ".");
-		} else if (closed != 0) {
-			advise(checker, "No client can connect to ");
-			name_hsms(checker, closed, &checker->advice);
-			advise(checker, ". Delete those HSMs, and add new ones afterwards.");
-		} else {
-			advise(checker,
-			    "As an admin, register an anchor again while all HSMs answer.");
-		}
-		return;
-	}
-	for (size_t i = 0; i < cluster->n_anchors; i++) {
-		const struct inventory_anchor *anchor = &cluster->anchors[i];
-
-		if (anchor->is_inconsistent) {
-			found(checker, NULL);
-			say(checker, "Mutual TLS is enforced, and a trust anchor is missing on ");
-			name_hsms(checker, anchor->held_by ? active & ~anchor->held_by : 0,
-			    &checker->message);
-			say(checker, ". Clients under it cannot connect there.");
-			advise(checker, "As an admin, register it again while all HSMs answer.");
-		} else if (found_expiry(checker, "An enforced trust anchor", anchor->expires)) {
-			advise(checker, REPLACE_ANCHOR);
-		}
-	}
 }

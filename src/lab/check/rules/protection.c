@@ -1,8 +1,8 @@
 /* Rules about what a single user, or a stolen password, can do. */
-#include "lab/check/checker.h"
+#include "lab/check/repair/repair.h"
 
+#include "base/array.h"
 #include "lab/plan.h"
-#include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 
 #include <string.h>
@@ -26,7 +26,7 @@ void rule_no_quorum(struct checker *checker)
 		    "Managing users needs %u approvals, but lowering that value needs only %u.",
 		    value, quorum[QUORUM_QUORUM]);
 	/* With fewer approvers, a quorum is the greater risk. */
-	if (count_admins(checker->cluster, true) <= value) {
+	if (approvers_for_value(checker->cluster, value).lasting <= value) {
 		advise(checker,
 		    "Have at least %u admins register a key. Then set the quorum values of "
 		    "the services user and quorum.",
@@ -34,11 +34,17 @@ void rule_no_quorum(struct checker *checker)
 		return;
 	}
 	advise(checker, "Enough admins have registered a key.");
-	advise_admin(checker, QUORUM_QUORUM);
-	for (unsigned service = QUORUM_USER; service <= QUORUM_QUORUM; service++) {
+	/* The other commands of admins are written for the quorum as it is. */
+	if (has_user_repairs(checker) || hsms_disagree(checker->cluster)) {
+		advise(checker, " Repair the users and the HSMs first. " NEXT_CHECK);
+		return;
+	}
+	if (!by_admin(checker, QUORUM_QUORUM))
+		return;
+	for (enum quorum_service service = QUORUM_USER; service <= QUORUM_QUORUM; service++) {
 		if (quorum[service] < value)
 			step_cli(checker, "quorum", "token-sign", "set-quorum-value", "--service",
-			    quorum_service_name((enum quorum_service)service), "--value", digit);
+			    quorum_service_name(service), "--value", digit);
 	}
 }
 
@@ -50,8 +56,8 @@ void rule_admin_mfa(struct checker *checker)
 		const struct inventory_user *user = &checker->cluster->users[i];
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
-			not_checked(
-			    checker, "The lists do not show whether an admin has a second factor.");
+			not_checked(checker, "users",
+			    "The lists do not show whether an admin has a second factor.");
 		} else if (user->role == ROLE_ADMIN && !user->mfa) {
 			found(checker, user->name);
 			say(checker, "The admin logs in with a password alone.");
@@ -64,37 +70,136 @@ void rule_admin_mfa(struct checker *checker)
 
 /* Keys */
 
-/* Only KMS may change its keys. */
-static bool is_of_kms(const struct key_record *key)
+/* An attacker can choose the HSM, so an attribute counts if any of them has it. */
+static bool may_have(
+    const struct inventory *cluster, const struct key_record *key, enum key_attribute attribute)
 {
-	return strcmp(key->owner, KMS_USER) == 0;
+	const struct key_variance *variance = spread_of(cluster, key)->variance;
+
+	return ((key->flags | key->disputed | (variance ? variance->attributes : 0)) &
+		   ATTRIBUTE_BIT(attribute)) != 0;
 }
 
-static bool is_exportable(const struct key_record *key)
+static bool may_lack(
+    const struct inventory *cluster, const struct key_record *key, enum key_attribute attribute)
 {
-	return key->class != KEY_CLASS_PUBLIC && key_flag(key, ATTR_EXTRACTABLE);
+	const struct key_variance *variance = spread_of(cluster, key)->variance;
+
+	return ((~key->flags | key->disputed | (variance ? variance->attributes : 0)) &
+		   ATTRIBUTE_BIT(attribute)) != 0;
 }
 
-/* Returns whether the owner can repair the key. */
+static bool is_exportable(const struct inventory *cluster, const struct key_record *key)
+{
+	return key->class != KEY_CLASS_PUBLIC && may_have(cluster, key, ATTR_EXTRACTABLE);
+}
+
+/* The halves of RSA pairs, by their modulus. Only those can wrap. */
+
+static const char *modulus_of(const struct key_record *key)
+{
+	return key_knows(key, KIND_FACTS) && key->spec.type == KEY_RSA ? key_evidence(key).digits
+								       : NULL;
+}
+
+static void index_halves(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	checker->has_halves = true;
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct key_half half = {modulus_of(&cluster->keys[i]), &cluster->keys[i]};
+
+		if (half.modulus)
+			*POOL_ADD(&checker->scratch, checker->halves, checker->n_halves) = half;
+	}
+	array_sort(checker->halves, checker->n_halves, sizeof(*checker->halves), compare_texts);
+}
+
+typedef bool half_test(const struct checker *checker, const struct key_record *half);
+
+/* A key of the other class with the same modulus that passes the test, or NULL. */
+static const struct key_record *find_half(
+    struct checker *checker, const struct key_record *key, half_test *test)
+{
+	const char *modulus = modulus_of(key);
+
+	if (!modulus)
+		return NULL;
+	if (!checker->has_halves)
+		index_halves(checker);
+	for (size_t i = array_lower_bound(&modulus, checker->halves, checker->n_halves,
+		 sizeof(*checker->halves), compare_texts);
+	     i < checker->n_halves && strcmp(checker->halves[i].modulus, modulus) == 0; i++) {
+		const struct key_record *half = checker->halves[i].key;
+
+		if (half->class != key->class && test(checker, half))
+			return half;
+	}
+	return NULL;
+}
+
+static bool is_trusted(const struct checker *checker, const struct key_record *key)
+{
+	return may_have(checker->cluster, key, ATTR_TRUSTED);
+}
+
+static bool wraps_as_trusted(const struct checker *checker, const struct key_record *key)
+{
+	return is_trusted(checker, key) && may_have(checker->cluster, key, ATTR_WRAP);
+}
+
+static bool decrypts(const struct checker *checker, const struct key_record *key)
+{
+	return may_have(checker->cluster, key, ATTR_DECRYPT);
+}
+
+static bool has_finding(const struct checker *checker, const struct key_record *key)
+{
+	return checker->has_finding[key - checker->cluster->keys];
+}
+
+/* Returns whether steps of the owner may follow. */
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
-	if (!key_flag(key, ATTR_MODIFIABLE)) {
+	/* Each of many keys can have advice that nobody has asked for. */
+	if (checker->severity < checker->least)
+		return false;
+	if (may_lack(checker->cluster, key, ATTR_MODIFIABLE) &&
+	    key_knows(key, ATTRIBUTE(MODIFIABLE))) {
 		advise(checker, "It is not modifiable, so only a new key can replace it.");
 		return false;
 	}
-	advise(checker, "%s", advice);
-	advise_owner(checker, key);
+	bytes_append_text(&checker->advice, advice);
+	if (key->is_inconsistent) {
+		advise(checker, " First make the HSMs agree about the key. " NEXT_CHECK);
+		return false;
+	}
 	return true;
+}
+
+/* For a step that cannot be undone. Later ones on the key wait for it. */
+static bool is_last_repair(struct checker *checker, const struct key_record *key, bool is_guarded)
+{
+	if (has_finding(checker, key) || find_half(checker, key, has_finding)) {
+		advise(checker, " First repair the other findings of the key%s. " NEXT_CHECK,
+		    key->class == KEY_CLASS_SECRET ? "" : " pair");
+		return false;
+	}
+	checker->has_finding[key - checker->cluster->keys] = by_owner(checker, key, is_guarded);
+	return has_finding(checker, key);
 }
 
 static void judge_extractable(struct checker *checker, const struct key_record *key)
 {
-	if (!is_exportable(key) || key_flag(key, ATTR_WRAP_WITH_TRUSTED) || is_of_kms(key))
+	if (!is_exportable(checker->cluster, key) ||
+	    !may_lack(checker->cluster, key, ATTR_WRAP_WITH_TRUSTED))
 		return;
 	found_key(checker, key);
 	say(checker, "Its owner can wrap it with any key, and so take it out of the HSMs.");
-	if (advise_change(checker, key, "Allow only trusted keys to wrap it. " FOR_GOOD))
-		step_key(checker, "wrap-with-trusted", "true");
+	if (advise_change(checker, key, "Allow only trusted keys to wrap it. " FOR_GOOD) &&
+	    is_last_repair(checker, key, true))
+		step_key(checker, key, "wrap-with-trusted", "true");
 }
 
 void rule_extractable_key(struct checker *checker)
@@ -104,19 +209,47 @@ void rule_extractable_key(struct checker *checker)
 	    judge_extractable);
 }
 
+/* A trusted key is there to wrap, so it is decrypt that goes. */
+static void report_usage(struct checker *checker, const struct key_record *key,
+    const struct key_record *half, bool trusted)
+{
+	found_key(checker, key);
+	if (trusted)
+		checker->severity = SEVERITY_WARNING;
+	if (half) {
+		say(checker, "Its %s half ", trusted ? "public" : "private");
+		name_key(half, &checker->message);
+		say(checker, trusted ? " can wrap another key, and this one can decrypt the result."
+				     : " can decrypt the keys that this one wraps.");
+	} else {
+		say(checker, "Its users can wrap another key with it, and decrypt the result.");
+	}
+	if (trusted)
+		say(checker, " %s is trusted, so wrap-with-trusted does not prevent that.",
+		    half ? "That half" : "It");
+	if (advise_change(checker, key, "Turn off the use that no application needs.") &&
+	    by_owner(checker, key, true))
+		step_key(checker, key, trusted ? "decrypt" : "wrap", "false");
+}
+
+/* The finding is about the half that its repair changes. */
 static void judge_usage(struct checker *checker, const struct key_record *key)
 {
-	const bool is_trusted = key_flag(key, ATTR_TRUSTED);
+	const bool wraps = may_have(checker->cluster, key, ATTR_WRAP);
+	const struct key_record *half = NULL;
 
-	if (!key_flag(key, ATTR_WRAP) || !key_flag(key, ATTR_DECRYPT) || is_of_kms(key))
+	if (wraps && decrypts(checker, key)) {
+		/* KMS chooses the attributes of its keys, and wraps nothing with them. */
+		if (is_trusted(checker, key) || !is_held_by_kms(checker->cluster, key->owner))
+			report_usage(checker, key, NULL, is_trusted(checker, key));
 		return;
-	found_key(checker, key);
-	if (is_trusted)
-		checker->severity = SEVERITY_WARNING;
-	say(checker, "Its users can wrap another key with it, and decrypt the result.%s",
-	    is_trusted ? " It is trusted, so wrap-with-trusted does not prevent that." : "");
-	if (advise_change(checker, key, "Turn off the use that no application needs."))
-		step_key(checker, is_trusted ? "decrypt" : "wrap", "false");
+	}
+	if (key->class == KEY_CLASS_PRIVATE && decrypts(checker, key))
+		half = find_half(checker, key, wraps_as_trusted);
+	else if (key->class == KEY_CLASS_PUBLIC && wraps && !is_trusted(checker, key))
+		half = find_half(checker, key, decrypts);
+	if (half)
+		report_usage(checker, key, half, key->class == KEY_CLASS_PRIVATE);
 }
 
 void rule_wrap_and_decrypt(struct checker *checker)
@@ -127,26 +260,32 @@ void rule_wrap_and_decrypt(struct checker *checker)
 
 static void judge_trusted(struct checker *checker, const struct key_record *key)
 {
-	const bool is_modifiable = key_flag(key, ATTR_MODIFIABLE);
+	const struct inventory *cluster = checker->cluster;
+	const bool is_modifiable = may_have(cluster, key, ATTR_MODIFIABLE);
+	const bool can_export = is_exportable(cluster, key);
 
-	if (!key_flag(key, ATTR_TRUSTED) || !(is_exportable(key) || is_modifiable))
+	if (!(can_export || is_modifiable) ||
+	    !(is_trusted(checker, key) ||
+		(key->class == KEY_CLASS_PRIVATE && find_half(checker, key, is_trusted))))
 		return;
 	found_key(checker, key);
-	say(checker, "The key is trusted, but its owner can %s.",
-	    !is_exportable(key) ? "change what it may do"
-	    : is_modifiable     ? "export it, and change what it may do"
-				: "export it");
-	if (is_exportable(key) && !key_attribute_can_become(checker->cluster->type, key->spec.type,
-				      &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
+	say(checker, "%s is trusted, but its owner can %s.",
+	    is_trusted(checker, key) ? "The key" : "The key's public half",
+	    !can_export     ? "change what it may do"
+	    : is_modifiable ? "export it, and change what it may do"
+			    : "export it");
+	if (can_export && !key_attribute_can_become(cluster->type, key->spec.type,
+			      &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
 		advise(checker, "On %s it stays extractable, so only a new key can replace it.",
-		    hsm_type_name(checker->cluster->type));
+		    hsm_type_name(cluster->type));
 		return;
 	}
-	if (!advise_change(checker, key, "Fix its attributes. " FOR_GOOD))
+	if (!advise_change(checker, key, "Fix its attributes. " FOR_GOOD) ||
+	    !is_last_repair(checker, key, true))
 		return;
-	if (is_exportable(key))
-		step_key(checker, "extractable", "false");
-	step_key(checker, "modifiable", "false");
+	if (can_export)
+		step_key(checker, key, "extractable", "false");
+	step_key(checker, key, "modifiable", "false");
 }
 
 void rule_trusted_key(struct checker *checker)
@@ -158,13 +297,19 @@ void rule_trusted_key(struct checker *checker)
 
 static void judge_transport(struct checker *checker, const struct key_record *key)
 {
-	if (!plan_is_transport_key(key))
+	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
 	found_key(checker, key);
 	say(checker, "It has the label and the id of a temporary key of a migration runbook.");
-	advise(checker, "Delete it, unless that runbook is still at work.");
-	advise_owner(checker, key);
-	step_key(checker, NULL, NULL);
+	if (may_lack(checker->cluster, key, ATTR_DESTROYABLE)) {
+		advise(checker, "It is not destroyable, so no command deletes it.");
+		return;
+	}
+	advise(checker, "Delete the key ");
+	name_key(key, &checker->advice);
+	advise(checker, ", unless that runbook is still at work.");
+	if (is_last_repair(checker, key, false))
+		step_key(checker, key, NULL, NULL);
 }
 
 void rule_transport_key(struct checker *checker)

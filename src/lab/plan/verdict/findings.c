@@ -20,6 +20,7 @@ enum bearer {
 	OF_KEY,          /* one key, also if it is wrapped */
 	OF_KEY_STORE,    /* it stays bound to the source */
 	OF_DESTINATION,  /* any finding of an existing destination */
+	OF_LISTS,        /* and not of the cluster: the plan names its own gaps */
 	BEARERS
 };
 
@@ -33,12 +34,17 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_HSM_FAULT:
 	case RULE_KEY_AVAILABILITY:
 	case RULE_ONE_HSM:
+	case RULE_DEGRADED:
+	case RULE_NO_BACKUP:
 	case RULE_BACKUP_AGE:
+	case RULE_BACKUP_COPY_AGE:
 		return OF_HSMS;
 	case RULE_INCONSISTENT_USER:
 	case RULE_INCONSISTENT_PASSWORD:
 	case RULE_INCONSISTENT_POLICY:
 	case RULE_INCONSISTENT_KEY:
+	case RULE_ADMIN_PASSWORD:
+	case RULE_KEY_UNUSABLE:
 		return OF_DISAGREEMENT;
 	case RULE_TWO_HSMS:
 	case RULE_ONE_ZONE:
@@ -52,7 +58,9 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_ADMINS_LOCKED:
 	case RULE_QUORUM_UNMET:
 	case RULE_QUORUM_NO_SPARE:
+	case RULE_LOCKED_APPROVER:
 	case RULE_MTLS_ANCHOR:
+	case RULE_MTLS_CLIENT:
 	case RULE_LOCKED_USER:
 	case RULE_TRANSPORT_KEY:
 		return OF_CONTENTS;
@@ -74,7 +82,12 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_DUPLICATE_ID:
 		return OF_KEY;
 	case RULE_KEY_STORE:
+	case RULE_KEY_STORE_BROKEN:
+	case RULE_KMS_KEY:
 		return OF_KEY_STORE;
+	case RULE_DAMAGED_LIST:
+	case RULE_MISSING_LIST:
+		return OF_LISTS;
 	case RULE_COUNT:
 		break;
 	}
@@ -256,9 +269,13 @@ static void take_findings(struct planner *planner, const struct plan_side *side)
 	struct check_group group = {NULL, 0};
 
 	while (report->n_clusters > 0 &&
-	       check_next_group(report, report->clusters[0].cluster_id, &group))
-		add_group(planner, &group,
-		    side == &planner->source ? bearer_of(group.first->rule) : OF_DESTINATION);
+	       check_next_group(report, report->clusters[0].cluster_id, &group)) {
+		const enum bearer bearer = bearer_of(group.first->rule);
+
+		if (bearer != OF_LISTS)
+			add_group(
+			    planner, &group, side == &planner->source ? bearer : OF_DESTINATION);
+	}
 }
 
 /* Sentences */

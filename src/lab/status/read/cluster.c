@@ -66,6 +66,7 @@ static enum status_health health_of(const struct check_finding *finding)
 	    [RULE_INCONSISTENT_PASSWORD] = HEALTH_INCONSISTENT,
 	    [RULE_INCONSISTENT_POLICY] = HEALTH_INCONSISTENT,
 	    [RULE_INCONSISTENT_KEY] = HEALTH_INCONSISTENT,
+	    [RULE_KEY_UNUSABLE] = HEALTH_INCONSISTENT,
 	    [RULE_KEY_AVAILABILITY] = HEALTH_ONE_HSM};
 
 	return healths[finding->rule] == HEALTH_OK && finding->severity == SEVERITY_CRITICAL

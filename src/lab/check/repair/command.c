@@ -1,0 +1,275 @@
+/* Who can run a command of cloudhsm-cli, where, and with what before it. */
+#include "lab/check/repair/repair.h"
+
+#include "base/error.h"
+
+#include <string.h>
+
+/* A token ends with its login, so a single command cannot use one. */
+#define NEEDS_APPROVAL " It needs a quorum: type it in an interactive session, and add --approval."
+#define NEEDS_FACTOR " The login needs a second factor: type it in an interactive session."
+
+static bool defeats_changes(const struct inventory_hsm *hsm)
+{
+	bool defeats = !faults_allow_changes(&hsm->faults);
+
+	for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
+		defeats |= fault_kind_is_counted(kind) && hsm->faults.has[kind];
+	return defeats && hsm->state == HSM_ACTIVE;
+}
+
+static bool has_expired(const struct inventory *cluster, int64_t expires)
+{
+	return expires != 0 && expires <= cluster->now;
+}
+
+static const char *find_obstacle(const struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (cluster_state_is_migrating(cluster->state))
+		return "Wait until the migration has ended.";
+	if (inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) != 0)
+		return "Wait until the new HSM is ACTIVE, or it misses the change.";
+	if (inventory_is_partly_listed(cluster))
+		return "First make every HSM answer, or some miss the change.";
+	if (cluster->client_refused_on != 0)
+		return "First repair mutual TLS: an HSM refuses this host's client.";
+	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
+				      has_expired(cluster, cluster->ca_expires)))
+		return "No client can do that in strict mode, because a certificate has expired.";
+	return NULL;
+}
+
+static void find_admin(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	struct repair_context *context = &checker->repairs;
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		if (logs_in_on(user, ROLE_ADMIN, cluster->serving) &&
+		    (!context->admin || (context->admin->mfa_on != 0 && user->mfa_on == 0)))
+			context->admin = user;
+	}
+	context->is_any_admin_fit = context->admin != NULL;
+	for (size_t i = 0; context->admin && i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		if (user->admin_on != 0 && (!logs_in_on(user, ROLE_ADMIN, cluster->serving) ||
+					       (user->mfa_on != 0 && context->admin->mfa_on == 0)))
+			context->is_any_admin_fit = false;
+	}
+}
+
+void repair_prepare(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	struct repair_context *context = &checker->repairs;
+
+	context->of_users = pool_array(&checker->scratch, cluster->n_users, sizeof(struct spread));
+	for (size_t i = 0; i < cluster->n_hsms; i++)
+		context->has_faults |= defeats_changes(&cluster->hsms[i]);
+	context->obstacle = find_obstacle(checker);
+	find_admin(checker);
+	repair_find_helper(checker);
+	repair_find_doomed(checker);
+	if (context->is_replacement_safe)
+		context->obstacle = "First replace the HSMs that cause the lock-out.";
+}
+
+/* Who runs it */
+
+static bool must_wait(struct checker *checker, const char *obstacle)
+{
+	advise(checker, " %s " NEXT_CHECK, obstacle);
+	return false;
+}
+
+static bool must_join(const struct inventory *cluster)
+{
+	return !cluster->is_from_lists && !cluster->client.is_known;
+}
+
+static void clear_the_way(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	for (size_t i = 0; checker->repairs.has_faults && i < cluster->n_hsms; i++) {
+		if (defeats_changes(&cluster->hsms[i]))
+			step_localhsm(
+			    checker, "fault", "clear", "--hsm-id", cluster->hsms[i].hsm_id);
+	}
+	if (must_join(cluster))
+		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
+}
+
+static bool run_as(struct checker *checker, const struct inventory_user *user, const char *who,
+    const char *approval)
+{
+	const bool needs_session = approval || user->mfa_on != 0;
+
+	if (checker->repairs.obstacle)
+		return must_wait(checker, checker->repairs.obstacle);
+	if (needs_session && checker->repairs.has_faults)
+		return must_wait(checker, "First clear the faults of the HSMs.");
+	if (needs_session && must_join(checker->cluster))
+		return must_wait(
+		    checker, "First add the cluster to this host with 'localhsm join'.");
+	advise(checker, " Run this as %s.%s", who,
+	    approval        ? NEEDS_APPROVAL
+	    : needs_session ? NEEDS_FACTOR
+			    : "");
+	checker->terms = (struct repair_terms){user->name, approval, needs_session};
+	clear_the_way(checker);
+	return true;
+}
+
+bool by_user(struct checker *checker, const struct inventory_user *user, const char *approval)
+{
+	return run_as(checker, user, user->name, approval);
+}
+
+bool by_admin(struct checker *checker, enum quorum_service service)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *admin = checker->repairs.admin;
+	struct approvers approvers = {.value = QUORUM_OFF};
+
+	if (service < QUORUM_VALUES)
+		approvers = service_approvers(cluster, service, cluster->serving);
+	if (!admin)
+		return must_wait(
+		    checker, "No admin is sure to log in to all HSMs. Repair that first.");
+	if (!is_met(&approvers))
+		return must_wait(
+		    checker, "Too few admins can approve that. Repair the quorum first.");
+	return run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
+	    approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL);
+}
+
+/* The client must also find the key on enough HSMs, unless its deletion is being finished. */
+static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
+    const struct inventory_user *owner)
+{
+	const struct spread *spread = spread_of(cluster, key);
+	const uint64_t holders =
+	    cluster->is_from_lists ? inventory_hsms(cluster, HSM_ACTIVE) : spread->held_by;
+
+	if (!logs_in_on(owner, ROLE_CRYPTO_USER, spread->held_by) || owner->is_locked ||
+	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
+		return "First repair its owner.";
+	if (count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
+		return "A client with the key availability check needs the key on a second HSM "
+		       "first.";
+	return NULL;
+}
+
+bool by_owner(struct checker *checker, const struct key_record *key, bool is_guarded)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *owner = inventory_user(cluster, key->owner);
+	const char *obstacle = find_key_obstacle(cluster, key, owner);
+	const struct approvers managers = key_managers(cluster, key);
+
+	if (is_held_by_kms(cluster, key->owner)) {
+		advise(checker,
+		    " No command is safe while KMS uses kmsuser. Disconnect the key store, "
+		    "do that as kmsuser with a new password, and give KMS that password "
+		    "with 'kms update-custom-key-store'.");
+		return false;
+	}
+	if (obstacle)
+		return must_wait(checker, obstacle);
+	if (is_guarded && !is_met(&managers))
+		return must_wait(
+		    checker, "Too few users can approve that. Repair the quorum first.");
+	return by_user(checker, owner,
+	    is_guarded && managers.value >= QUORUM_MIN ? quorum_service_name(QUORUM_KEY_MANAGEMENT)
+						       : NULL);
+}
+
+/* Steps */
+
+bool begin_cli_step(struct checker *checker)
+{
+	if (!checker->terms.needs_session)
+		steps_add(&checker->command, "cloudhsm-cli");
+	else if (checker->command.len > 0 && !strstr(bytes_text(&checker->advice), NEXT_CHECK))
+		advise(checker, " " NEXT_CHECK);
+	return !checker->terms.needs_session || checker->command.len == 0;
+}
+
+void name_cluster(struct checker *checker)
+{
+	if (checker->cluster->option_id)
+		quoted_append_words(&checker->command, "--cluster-id", checker->cluster->option_id);
+}
+
+void name_region(struct checker *checker)
+{
+	if (checker->cluster->region[0] != '\0')
+		quoted_append_words(&checker->command, "--region", checker->cluster->region);
+}
+
+void step_key(
+    struct checker *checker, const struct key_record *key, const char *attribute, const char *value)
+{
+	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE] = "key-reference=";
+
+	if (!begin_cli_step(checker))
+		return;
+	key_reference_text(key->reference, filter + strlen(filter));
+	quoted_append_words(
+	    &checker->command, "key", attribute ? "set-attribute" : "delete", "--filter", filter);
+	if (attribute) {
+		quoted_append_words(&checker->command, "--name", attribute);
+		quoted_append_option(&checker->command, "--value", value);
+	}
+	name_cluster(checker);
+}
+
+/* Repairs that several findings share */
+
+void repair_save(struct checker *checker, struct pool *pool, struct spread *spread)
+{
+	const char *command = pool_take(pool, &checker->command);
+
+	spread->command = command[0] != '\0' ? command : NULL;
+	spread->advice = pool_take(pool, &checker->advice);
+	spread->terms = checker->terms;
+	checker->terms = (struct repair_terms){0};
+}
+
+void repair_load(struct checker *checker, const struct spread *spread)
+{
+	bytes_append_text(&checker->advice, spread->advice);
+	bytes_append_text(&checker->command, spread->command ? spread->command : "");
+	checker->terms = spread->terms;
+}
+
+int check_find_repairs(struct inventory *inventory, struct error *err)
+{
+	struct checker checker = {.cluster = inventory, .pool = inventory->pool};
+	int rc;
+
+	repair_prepare(&checker);
+	rc = pool_check(&checker.scratch, err);
+	for (size_t i = 0; rc == 0 && i < inventory->n_users; i++) {
+		struct inventory_user *user = &inventory->users[i];
+
+		if (!user->is_inconsistent && !user->spread.differs)
+			continue;
+		repair_user(&checker, user);
+		repair_save(&checker, inventory->pool, &user->spread);
+	}
+	for (size_t i = 0; rc == 0 && i < inventory->n_keys; i++) {
+		if (!inventory->keys[i].is_inconsistent)
+			continue;
+		rc = repair_key(&checker, i, err);
+		repair_save(&checker, inventory->pool, &inventory->key_spreads[i]);
+	}
+	checker_done(&checker);
+	return rc == 0 ? pool_check(inventory->pool, err) : rc;
+}

@@ -1,0 +1,365 @@
+/* Repairs by adding an HSM, or as the last resort by replacing some. */
+#include "lab/check/repair/repair.h"
+
+#include "base/plural.h"
+
+#include <string.h>
+
+/* Of what a replacement destroys. With more, the command is not printed. */
+#define NAMES_MAX 20
+
+void repair_by_waiting(struct checker *checker)
+{
+	advise(checker, "Wait%s.", checker->cluster->is_from_lists ? "" : ", or advance the clock");
+	if (!checker->cluster->is_from_lists)
+		step_localhsm(checker, "clock", "advance", "--by", "30m");
+}
+
+/* A new HSM */
+
+/* An HSM misses for good what changes while it is being created, so no other command may start. */
+static void await_new_hsms(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	char filter[sizeof("clusterIds=") + RESOURCE_ID_MAX];
+
+	if (cluster->has_lag)
+		step_localhsm(checker, "clock", "advance", "--by", "30m");
+	if (!cluster->is_from_lists)
+		return;
+	(void)snprintf(filter, sizeof(filter), "clusterIds=%s", cluster->cluster_id);
+	steps_add(&checker->command, "while", "aws", "cloudhsmv2", "describe-clusters", "--filters",
+	    filter);
+	name_region(checker);
+	bytes_append_text(&checker->command, " | grep -q CREATE_IN_PROGRESS; do sleep 20; done");
+}
+
+static size_t count_in_zone(const struct inventory *cluster, const char *zone)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_hsms; i++)
+		count += strcmp(cluster->hsms[i].zone, zone) == 0;
+	return count;
+}
+
+static const char *choose_zone(const struct inventory *cluster)
+{
+	const char *zone = NULL;
+
+	for (size_t i = 0; i < cluster->n_subnets; i++) {
+		if (!zone ||
+		    count_in_zone(cluster, cluster->subnets[i].zone) < count_in_zone(cluster, zone))
+			zone = cluster->subnets[i].zone;
+	}
+	return zone;
+}
+
+/* The first HSM is filled from the newest backup that is READY. */
+static const char *find_objection(const struct inventory *cluster)
+{
+	const struct inventory_backups *backups = &cluster->backups;
+	const bool needs_backup = is_in_service(cluster) && cluster->shows_backups &&
+				  inventory_hsms(cluster, HSM_ACTIVE) == 0 &&
+				  !backups->has_unfinished;
+
+	if (cluster_state_is_migrating(cluster->state))
+		return "Wait until the migration has ended.";
+	if (needs_backup && backups->deleted.created > backups->own.created)
+		return "First restore the newest backup, or the HSM lacks its keys. " NEXT_CHECK;
+	if (needs_backup && backups->own.backup_id[0] == '\0' &&
+	    backups->source.backup_id[0] == '\0')
+		return "No command does that, because there is no backup to fill it from.";
+	if (hsms_disagree(cluster))
+		return "First repair what the HSMs disagree on, or it may copy the wrong "
+		       "one. " NEXT_CHECK;
+	return NULL;
+}
+
+void repair_by_new_hsm(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const char *zone = choose_zone(cluster), *objection = find_objection(cluster);
+
+	if ((inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) |
+		inventory_hsms(cluster, HSM_DEGRADED)) != 0) {
+		advise(checker, "An HSM is being %s. ",
+		    inventory_hsms(cluster, HSM_DEGRADED) != 0 ? "replaced" : "created");
+		repair_by_waiting(checker);
+		return;
+	}
+	advise(checker, "Add an HSM%s.",
+	    cluster->is_from_lists ? ", which AWS bills by the hour" : "");
+	if (objection)
+		advise(checker, " %s", objection);
+	if (objection || !zone)
+		return;
+	step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
+	    "--availability-zone", zone);
+	await_new_hsms(checker);
+	if (cluster->n_hsms == 0 && is_in_service(cluster) && cluster->client.is_known)
+		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
+}
+
+/* What goes with some HSMs */
+
+struct names {
+	struct bytes text;
+	size_t count;
+};
+
+struct casualties {
+	struct names losses;    /* no other HSM has these */
+	struct names leftovers; /* the other HSMs have deleted these */
+};
+
+static void add_name(
+    struct names *names, const char *what, const char *name, const struct key_record *key)
+{
+	if (names->count++ >= NAMES_MAX)
+		return;
+	bytes_append_format(&names->text, "%s%s %s", names->count > 1 ? ", " : "", what, name);
+	if (key)
+		name_key(key, &names->text);
+}
+
+/* is_alike: each of the doomed HSMs has it as one of the survivors does. */
+static void weigh(struct casualties *casualties, const struct spread *spread, uint64_t survivors,
+    bool is_alike, const char *name, const struct key_record *key)
+{
+	if (!(spread->held_by & survivors))
+		add_name(spread->is_deleted ? &casualties->leftovers : &casualties->losses,
+		    key ? "the key" : "the user", name, key);
+	else if (spread->is_deleted && !(spread->missing_on & survivors))
+		add_name(&casualties->losses, "the deletion of", name, key);
+	else if (!is_alike && (spread->is_tangled || !(spread->newest_on & survivors)))
+		add_name(&casualties->losses, "a change of", name, key);
+}
+
+static bool survives_alike(const struct inventory_user *user, uint64_t survivors)
+{
+	for (uint64_t doomed = user->spread.held_by & ~survivors;
+	     user->same_password && doomed != 0; doomed &= doomed - 1) {
+		const int hsm = __builtin_ctzll(doomed);
+		const uint64_t mfa = (user->mfa_on >> hsm) & 1U ? user->mfa_on : ~user->mfa_on;
+		const uint64_t quorum =
+		    (user->quorum_on >> hsm) & 1U ? user->quorum_on : ~user->quorum_on;
+
+		if (!(user->same_password[hsm] & user->same_key[hsm] & mfa & quorum & survivors))
+			return false;
+	}
+	return true;
+}
+
+static void weigh_policies(
+    const struct inventory *cluster, uint64_t survivors, struct names *losses)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		bool survives = cluster->quorum_lower_on[service] == 0;
+
+		for (size_t i = 0; i < cluster->n_hsms; i++)
+			survives |= ((survivors >> i) & 1U) && cluster->hsms[i].quorum[service] ==
+								   cluster->last_quorum[service];
+		if (!survives)
+			add_name(losses, "the quorum value of the service",
+			    quorum_service_name(service), NULL);
+	}
+	for (size_t i = 0; i < cluster->n_anchors; i++) {
+		if (!(cluster->anchors[i].held_by & survivors))
+			add_name(losses, "a", "trust anchor", NULL);
+	}
+	if (cluster->mtls_enforced_on != 0 && !(cluster->mtls_enforced_on & survivors))
+		add_name(losses, "the enforcement of", "mutual TLS", NULL);
+}
+
+/* The caller calls casualties_done. */
+static struct casualties find_casualties(const struct inventory *cluster, uint64_t survivors)
+{
+	struct casualties casualties = {{BYTES_INIT, 0}, {BYTES_INIT, 0}};
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		weigh(&casualties, &user->spread, survivors, survives_alike(user, survivors),
+		    user->name, NULL);
+	}
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct spread *spread = spread_of(cluster, &cluster->keys[i]);
+
+		weigh(&casualties, spread, survivors, !spread->differs, "", &cluster->keys[i]);
+	}
+	weigh_policies(cluster, survivors, &casualties.losses);
+	return casualties;
+}
+
+static void casualties_done(struct checker *checker, struct casualties *casualties)
+{
+	checker->pool->failed |=
+	    bytes_failed(&casualties->losses.text) || bytes_failed(&casualties->leftovers.text);
+	bytes_done(&casualties->losses.text);
+	bytes_done(&casualties->leftovers.text);
+}
+
+/* Which HSMs to replace */
+
+/* Takes these survivors if they lose less than the best so far, or as little with fewer HSMs. */
+static void consider(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
+{
+	const struct inventory *cluster = checker->cluster;
+	struct repair_context *context = &checker->repairs;
+	const uint64_t doomed = cluster->serving & ~survivors;
+	struct casualties casualties;
+
+	if (survivors == 0 || doomed == 0 || doomed == context->doomed)
+		return;
+	casualties = find_casualties(cluster, survivors);
+	if (casualties.losses.count < *fewest_losses ||
+	    (casualties.losses.count == *fewest_losses &&
+		count_hsms(doomed) < count_hsms(context->doomed))) {
+		*fewest_losses = casualties.losses.count;
+		context->doomed = doomed;
+		context->is_replacement_safe =
+		    casualties.losses.count == 0 && casualties.leftovers.count <= NAMES_MAX;
+	}
+	casualties_done(checker, &casualties);
+}
+
+static void consider_if_manageable(
+    struct checker *checker, uint64_t survivors, size_t *fewest_losses)
+{
+	if (survivors != 0 && can_manage_users(checker->cluster, survivors))
+		consider(checker, survivors, fewest_losses);
+}
+
+/* Whether users can be managed again after a registration, an own password, or a lower value. */
+static bool has_milder_repair(const struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct approvers users = service_approvers(cluster, QUORUM_USER, cluster->serving);
+	const struct approvers values = service_approvers(cluster, QUORUM_QUORUM, cluster->serving);
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+			return can_be_met(&users) || can_be_met(&values);
+	}
+	return checker->repairs.helper != NULL;
+}
+
+static void find_survivors(struct checker *checker, size_t *fewest_losses)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		consider_if_manageable(checker,
+		    cluster->users[i].admin_on & ~cluster->users[i].locked_on, fewest_losses);
+	for (uint64_t hsms = cluster->serving; hsms != 0; hsms &= hsms - 1) {
+		uint64_t survivors = hsms & -hsms;
+
+		for (uint64_t more = cluster->serving; more != 0; more &= more - 1) {
+			if (can_manage_users(cluster, survivors | (more & -more)))
+				survivors |= more & -more;
+		}
+		consider_if_manageable(checker, survivors, fewest_losses);
+	}
+}
+
+void repair_find_doomed(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	struct repair_context *context = &checker->repairs;
+	size_t fewest_losses = SIZE_MAX;
+
+	if (cluster->is_from_lists || !cluster->has_contents || !is_in_service(cluster))
+		return;
+	if (closed_hsms(cluster) != 0)
+		consider(checker, cluster->serving & ~closed_hsms(cluster), &fewest_losses);
+	else if (!has_milder_repair(checker))
+		find_survivors(checker, &fewest_losses);
+	/* The others must be there to stay, and no HSM may be on its way. */
+	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
+	    count_hsms(cluster->serving) < cluster->n_hsms ||
+	    (closed_hsms(cluster) != 0 &&
+		!can_manage_users(cluster, cluster->serving & ~context->doomed)))
+		context->is_replacement_safe = false;
+}
+
+/* The replacement */
+
+static void replace_hsms(struct checker *checker, uint64_t doomed)
+{
+	const struct inventory *cluster = checker->cluster;
+	const uint64_t survivors = cluster->serving & ~doomed;
+	const bool loses_client = cluster->client.is_known && !(cluster->client_knows & survivors);
+
+	if (loses_client && cluster->client.is_by_address)
+		steps_add(&checker->command, "configure-cli", "-a",
+		    cluster->hsms[__builtin_ctzll(survivors)].address);
+	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
+		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id", cluster->cluster_id,
+		    "--hsm-id", cluster->hsms[__builtin_ctzll(hsms)].hsm_id);
+	/* Only now, or a new HSM could be a copy of a doomed one. */
+	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
+		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
+		    "--availability-zone", cluster->hsms[__builtin_ctzll(hsms)].zone);
+	await_new_hsms(checker);
+	if (loses_client && !cluster->client.is_by_address)
+		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
+}
+
+static void advise_names(struct checker *checker, const char *verb, const struct names *names)
+{
+	if (names->count > 0)
+		advise(checker, " That %s %s%s.", verb, bytes_text(&names->text),
+		    and_more(names->count, names->count < NAMES_MAX ? names->count : NAMES_MAX)
+			.text);
+}
+
+static void advise_for_lists(struct checker *checker)
+{
+	if (!hsms_disagree(checker->cluster)) {
+		advise(checker, EARLIER_BACKUP ".");
+		return;
+	}
+	advise(checker,
+	    "First follow AWS's page on inconsistent values: log in as an inconsistent admin, "
+	    "and repeat its repair until 'user list' agrees. localhsm guesses that this "
+	    "fails (PARTIAL_LOCK, SELF_REPAIR). Only then replace the HSMs that their audit "
+	    "logs show to be wrong. No command is safe, because each user and key that is "
+	    "inconsistent may be on those HSMs alone.");
+}
+
+void repair_by_replacement(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const uint64_t doomed = checker->repairs.doomed, survivors = cluster->serving & ~doomed;
+	struct casualties casualties;
+
+	if (cluster->is_from_lists) {
+		advise_for_lists(checker);
+		return;
+	}
+	if (doomed == 0) {
+		checker->is_final = true;
+		advise(checker, EARLIER_BACKUP ", or load an earlier snapshot.");
+		return;
+	}
+	casualties = find_casualties(cluster, survivors);
+	advise(checker, "The other HSMs still work, so delete ");
+	name_hsms(checker, doomed, &checker->advice);
+	advise(checker, ", and only then create new ones.");
+	advise_names(checker, "destroys", &casualties.losses);
+	advise_names(checker, "finishes the deletion of", &casualties.leftovers);
+	if (casualties.losses.count + casualties.leftovers.count == 0)
+		advise(checker, " No user or key goes with them.");
+	if (count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
+		advise(checker,
+		    " Until a new one is ACTIVE, the key availability check refuses all keys.");
+	if (checker->repairs.is_replacement_safe)
+		replace_hsms(checker, doomed);
+	else
+		advise(checker,
+		    casualties.losses.count > 0
+			? " So no command is safe: save or repeat that first."
+			: " No command is safe while anything else is wrong with the HSMs.");
+	casualties_done(checker, &casualties);
+}

@@ -1,0 +1,93 @@
+/* Repairs the login of KMS: kmsuser's password, and the key store that must be told it. */
+#include "lab/check/repair/repair.h"
+
+#include "localhsm/api-kms.h"
+
+#include <string.h>
+
+/* KMS replaces it when it connects, so nobody needs to know it. */
+#define MAKE_PASSWORD "password=$(openssl rand -hex 16)"
+#define PASSWORD " \"$password\""
+
+#define BY_HAND                                                                                    \
+	"disconnect the key store, give kmsuser a new password on all HSMs, tell KMS with 'kms "   \
+	"update-custom-key-store', and connect the key store again."
+
+bool is_held_by_kms(const struct inventory *cluster, const char *username)
+{
+	return cluster->n_key_stores > 0 && strcmp(username, KMS_USER) == 0;
+}
+
+static void step_password(struct checker *checker, const char *command)
+{
+	step_cli(checker, "user", command, "--username", KMS_USER, "--role",
+	    user_role_name(ROLE_CRYPTO_USER));
+	quoted_append_words(&checker->command, "--password");
+	bytes_append_text(&checker->command, PASSWORD);
+}
+
+/* Run twice, the line fails only before it has disconnected the store. */
+static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
+{
+	const struct listed_key_store *store = checker->cluster->key_stores;
+	const bool is_disconnected = strcmp(store->state, "DISCONNECTED") == 0;
+
+	steps_next(&checker->command);
+	bytes_append_text(
+	    &checker->command, checker->command.len > 0 ? " " MAKE_PASSWORD : MAKE_PASSWORD);
+	if (!user || user->spread.missing_on != 0)
+		step_password(checker, "create");
+	if (!is_disconnected)
+		step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id",
+		    store->id);
+	step_password(checker, "change-password");
+	step_api(checker, "kms", "update-custom-key-store", "--custom-key-store-id", store->id);
+	quoted_append_words(&checker->command, "--key-store-password");
+	bytes_append_text(&checker->command, PASSWORD);
+	if (!is_disconnected || connects)
+		step_api(
+		    checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
+}
+
+/* Why no single line can do it, or NULL. */
+static const char *find_objection(const struct checker *checker, const struct inventory_user *user)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *admin = checker->repairs.admin;
+	const char *state = cluster->key_stores->state;
+
+	if (cluster->mtls_level != MTLS_NONE)
+		return "KMS has no certificate for mutual TLS, so end its enforcement first. Then ";
+	if (user && (user->mfa_on != 0 || user->admin_on != 0))
+		return "KMS needs kmsuser as a crypto user without a second factor. Make it one. "
+		       "Then ";
+	if (user && user->spread.is_deleted)
+		return "Some HSMs missed the deletion of kmsuser. To keep the key store, create it "
+		       "again. Then ";
+	if (user && user->quorum_on != 0 && user->is_inconsistent)
+		return "Repair the registration of kmsuser while you ";
+	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
+	    strcmp(state, "DISCONNECTED") != 0)
+		return "Wait until the state of the key store has settled. Then ";
+	if (cluster->quorum[QUORUM_USER] >= QUORUM_MIN || (admin && admin->mfa_on != 0))
+		return "An admin needs an interactive session for this, so do it step by step: ";
+	return NULL;
+}
+
+void repair_kms_login(struct checker *checker, bool connects)
+{
+	const struct inventory_user *user = inventory_user(checker->cluster, KMS_USER);
+	const char *objection = find_objection(checker, user);
+
+	if (objection) {
+		advise(checker, "%s" BY_HAND, objection);
+		return;
+	}
+	advise(checker,
+	    "Give kmsuser a new password, and tell KMS with 'kms update-custom-key-store'. "
+	    "Its keys are unavailable meanwhile.");
+	if (checker->cluster->is_from_lists)
+		advise(checker, " If a step finds the store still disconnecting, check again.");
+	if (by_admin(checker, QUORUM_USER))
+		write_steps(checker, user, connects);
+}

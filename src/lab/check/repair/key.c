@@ -1,0 +1,283 @@
+/* Repairs a key by repeating the change that some HSMs missed. */
+#include "lab/check/repair/repair.h"
+
+#include "base/array.h"
+#include "base/error.h"
+
+#include <string.h>
+
+/* These change in one direction only, so all HSMs must get their final value. */
+#define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
+#define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
+
+static uint64_t differing(const struct spread *spread)
+{
+	return spread->variance ? spread->variance->attributes : 0;
+}
+
+static bool is_off_somewhere(
+    const struct key_record *key, const struct spread *spread, enum key_attribute attribute)
+{
+	return !key_flag(key, attribute) || (differing(spread) & ATTRIBUTE_BIT(attribute));
+}
+
+static void advise_frozen(struct checker *checker, const struct spread *spread)
+{
+	advise(checker,
+	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing ");
+	name_hsms(checker,
+	    spread->is_deleted       ? spread->held_by
+	    : spread->newest_on != 0 ? spread->held_by & ~spread->newest_on
+				     : 0,
+	    &checker->advice);
+	advise(checker, " ends that, but destroys whatever no other HSM has.");
+}
+
+/* Missing keys */
+
+static bool is_used_by_kms(struct checker *checker, const struct key_record *key)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_kms_key *user = array_find(&key->reference, cluster->kms_keys,
+	    cluster->n_kms_keys, sizeof(*cluster->kms_keys), compare_references);
+
+	if (user)
+		advise(checker, " There is no safe repair, because the KMS key %s depends on it.",
+		    user->id);
+	return user != NULL;
+}
+
+/* Some HSMs may have refused the deletion, because the key is not destroyable there. */
+static void finish_deletion(
+    struct checker *checker, const struct key_record *key, const struct spread *spread)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *owner = inventory_user(cluster, key->owner);
+	const bool is_protected = is_off_somewhere(key, spread, ATTR_DESTROYABLE);
+	const bool is_alone = count_hsms(spread->held_by) == 1 && !cluster->client.takes_one_hsm;
+	const bool needs_session =
+	    (owner && owner->mfa_on != 0) || (is_protected && key->manage_quorum >= QUORUM_MIN);
+
+	if (is_protected && is_off_somewhere(key, spread, ATTR_MODIFIABLE)) {
+		advise_frozen(checker, spread);
+		return;
+	}
+	advise(checker, "Some HSMs missed the deletion of the key ");
+	name_key(key, &checker->advice);
+	advise(checker, ".");
+	if (is_used_by_kms(checker, key))
+		return;
+	/* configure-cli cannot change a configuration that has several clusters. */
+	if (is_alone && (needs_session || cluster->client_has_others)) {
+		advise(checker,
+		    " Delete it as %s, from a client that has only this cluster and "
+		    "--disable-key-availability-check.",
+		    key->owner);
+		return;
+	}
+	if (!by_owner(checker, key, is_protected))
+		return;
+	if (owner && owner->spread.missing_on != 0)
+		advise(checker, " Some HSMs lack that user, so repeat it if the login fails.");
+	if (is_alone)
+		steps_add(&checker->command, "configure-cli", "--disable-key-availability-check");
+	if (is_protected)
+		step_key(checker, key, key_attribute_name(ATTR_DESTROYABLE), "true");
+	step_key(checker, key, NULL, NULL);
+	if (is_alone)
+		steps_add(&checker->command, "configure-cli", "--enable-key-availability-check");
+}
+
+/* The first of the key's owner and sharees who is no crypto user on some of these HSMs, or NULL. */
+static const char *find_missing_user(
+    const struct inventory *cluster, const struct key_record *key, uint64_t hsms)
+{
+	for (size_t i = 0; i <= key->n_sharees; i++) {
+		const struct inventory_user *user =
+		    inventory_user(cluster, i == 0 ? key->owner : key->sharees[i - 1]);
+
+		if (user && (hsms & ~user->crypto_user_on))
+			return user->name;
+	}
+	return NULL;
+}
+
+static void await_copy(
+    struct checker *checker, const struct key_record *key, const struct spread *spread)
+{
+	const char *user = find_missing_user(checker->cluster, key, spread->missing_on);
+	const enum cluster_state state = checker->cluster->state;
+
+	if (user) {
+		advise(checker, "Repair the user %s first. The cluster then copies the key.", user);
+	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
+		advise(checker, "The cluster copies the key when it is ACTIVE again.");
+	} else {
+		advise(
+		    checker, "The cluster copies the key within 5 minutes. This skips the wait.");
+		step_localhsm(checker, "clock", "advance", "--by", "5m");
+	}
+}
+
+/* Keys that differ */
+
+static void set_attribute(struct checker *checker, const struct key_record *key,
+    const struct key_view *model, enum key_attribute attribute)
+{
+	const uint64_t flags = (model->flags | ENDS_TRUE) & ~ENDS_FALSE;
+	struct bytes value = BYTES_INIT;
+
+	if (attribute == ATTR_LABEL) {
+		bytes_append_text(&value, model->label);
+	} else if (attribute == ATTR_ID) {
+		bytes_append_text(&value, "0x");
+		bytes_append_hex(&value, model->id, model->id_len);
+	} else {
+		bytes_append_text(&value, flags & ATTRIBUTE_BIT(attribute) ? "true" : "false");
+	}
+	checker->pool->failed |= bytes_failed(&value);
+	step_key(checker, key, key_attribute_name(attribute), bytes_text(&value));
+	bytes_done(&value);
+}
+
+/* Of the shares that the model has, or of those that it lacks. Returns how many differ. */
+static size_t count_shares(const struct spread *spread, uint64_t model, bool are_shared)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < spread->variance->n_shares; i++) {
+		const uint64_t shared_on = spread->variance->shares[i].shared_on;
+
+		count += shared_on != spread->held_by && ((shared_on & model) != 0) == are_shared;
+	}
+	return count;
+}
+
+static void set_shares(
+    struct checker *checker, const struct key_record *key, uint64_t model, bool are_shared)
+{
+	const struct spread *spread = spread_of(checker->cluster, key);
+	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE] = "key-reference=";
+
+	key_reference_text(key->reference, filter + strlen(filter));
+	for (size_t i = 0; i < spread->variance->n_shares; i++) {
+		const struct key_share *share = &spread->variance->shares[i];
+
+		if (share->shared_on != spread->held_by &&
+		    ((share->shared_on & model) != 0) == are_shared)
+			step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter",
+			    filter, "--username", share->user, "--role",
+			    user_role_name(ROLE_CRYPTO_USER));
+	}
+}
+
+/* A quorum needs its new users before it loses old ones; otherwise the limit of sharees counts. */
+static void repeat_changes(struct checker *checker, const struct key_record *key,
+    const struct key_view *model, uint64_t model_hsm)
+{
+	const bool has_quorum = key->manage_quorum >= QUORUM_MIN || key->use_quorum >= QUORUM_MIN;
+	const uint64_t attributes = differing(spread_of(checker->cluster, key));
+
+	/* An admin sets trusted, and the owner all else: one line cannot do both. */
+	if (attributes & ATTRIBUTE(TRUSTED)) {
+		if (by_admin(checker, QUORUM_SERVICES))
+			set_attribute(checker, key, model, ATTR_TRUSTED);
+		return;
+	}
+	if (!by_owner(checker, key, true))
+		return;
+	set_shares(checker, key, model_hsm, has_quorum);
+	set_shares(checker, key, model_hsm, !has_quorum);
+	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
+		if (i != ATTR_MODIFIABLE && (attributes & ATTRIBUTE_BIT(i)))
+			set_attribute(checker, key, model, i);
+	}
+	if (attributes & ATTRIBUTE(MODIFIABLE))
+		set_attribute(checker, key, model, ATTR_MODIFIABLE);
+}
+
+/* Whether the key's quorum is met on some HSM, and would not be with the users of the model. */
+static bool ends_quorum(
+    const struct inventory *cluster, const struct key_record *key, uint64_t model)
+{
+	const struct spread *spread = spread_of(cluster, key);
+	const struct approvers now = key_users(cluster, key);
+	const struct approvers then = key_users_on(cluster, key, model);
+
+	return count_shares(spread, model, false) > 0 && is_met(&now) && now.value >= QUORUM_MIN &&
+	       then.lasting < then.value;
+}
+
+/* Advises and returns false unless it is clear, and safe, to make the key as the model has it. */
+static bool can_even_out(struct checker *checker, const struct key_record *key, uint64_t model)
+{
+	const struct spread *spread = spread_of(checker->cluster, key);
+	const uint64_t attributes = differing(spread);
+	const size_t shares =
+	    count_shares(spread, model, true) + count_shares(spread, model, false);
+	const size_t choices = shares + count_hsms(attributes & ~(ENDS_FALSE | ENDS_TRUE));
+	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
+
+	if (user)
+		advise(checker, "Repair the user %s first. " NEXT_CHECK, user);
+	else if (attributes == 0 && shares == 0)
+		advise(checker,
+		    "There is no safe repair: the HSMs hold different keys under this "
+		    "reference. Delete the key, or replace the HSM that has the wrong one.");
+	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
+		 is_off_somewhere(key, spread, ATTR_MODIFIABLE))
+		advise_frozen(checker, spread);
+	else if (choices > 0 &&
+		 (spread->newest_on == 0 || (spread->is_tangled && choices > spread->n_missed)))
+		advise(checker,
+		    "The audit logs do not show which HSM is right, so no command is safe. "
+		    "Have %s repeat each change that 'key list --verbose' shows as "
+		    "inconsistent.",
+		    key->owner);
+	else if (ends_quorum(checker->cluster, key, model))
+		advise(checker,
+		    "Some HSMs missed an unsharing. No command is safe, because the key's "
+		    "quorum needs that user. Add an approver first.");
+	else
+		return true;
+	return false;
+}
+
+/* Every HSM has the key. */
+static int even_out(struct checker *checker, const struct key_record *key,
+    const struct spread *spread, struct error *err)
+{
+	const struct inventory *cluster = checker->cluster;
+	const size_t hsm =
+	    (size_t)__builtin_ctzll(spread->newest_on != 0 ? spread->newest_on : spread->held_by);
+	struct key_object model;
+	size_t partition = 0;
+	int rc;
+
+	if (!can_even_out(checker, key, UINT64_C(1) << hsm))
+		return 0;
+	while (cluster->places[partition] != hsm)
+		partition++;
+	rc = partition_inspect_key(&cluster->partitions[partition], key->reference, &model, err);
+	if (rc != 0)
+		return rc;
+	advise(checker, "Some HSMs missed a change. Make the key as %s has it.",
+	    cluster->hsms[hsm].hsm_id);
+	repeat_changes(checker, key, &model.view, UINT64_C(1) << hsm);
+	key_object_done(&model);
+	return 0;
+}
+
+int repair_key(struct checker *checker, size_t index, struct error *err)
+{
+	const struct key_record *key = &checker->cluster->keys[index];
+	const struct spread *spread = spread_of(checker->cluster, key);
+
+	if (spread->missing_on == 0)
+		return even_out(checker, key, spread, err);
+	if (spread->is_deleted)
+		finish_deletion(checker, key, spread);
+	else
+		await_copy(checker, key, spread);
+	return 0;
+}

@@ -1,0 +1,102 @@
+/* Repairs a quorum value by repeating the change that some HSMs missed. */
+#include "lab/check/repair/repair.h"
+
+#include <string.h>
+
+bool has_user_repairs(const struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		if (user->is_locked || user->is_inconsistent || user->password_differs)
+			return true;
+	}
+	return cluster->n_key_stores > 0 &&
+	       (cluster->kms_refused_on != 0 ||
+		   strcmp(cluster->key_stores->state, "CONNECTED") != 0);
+}
+
+/* AWS refuses a value of the service user that is above that of the service quorum, unless that
+ * is 1. */
+static bool keeps_order(const struct inventory *cluster, enum quorum_service service)
+{
+	for (size_t i = 0; service != QUORUM_CLUSTER && i < cluster->n_hsms; i++) {
+		const unsigned *own = cluster->hsms[i].quorum,
+			       value = cluster->last_quorum[service];
+		const unsigned user = service == QUORUM_USER ? value : own[QUORUM_USER];
+		const unsigned guard = service == QUORUM_QUORUM ? value : own[QUORUM_QUORUM];
+
+		if (guard >= QUORUM_MIN && user > guard)
+			return false;
+	}
+	return true;
+}
+
+static size_t count_admins_on_all(const struct inventory *cluster)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		count += cluster->users[i].admin_on == cluster->serving;
+	return count;
+}
+
+/* Why the last value of a service cannot be set again now, or NULL. */
+static const char *find_objection(const struct checker *checker, enum quorum_service service)
+{
+	const struct inventory *cluster = checker->cluster;
+	const unsigned value = cluster->last_quorum[service];
+	const struct approvers now = service_approvers(cluster, service, cluster->serving);
+	const struct approvers then = approvers_for_value(cluster, value);
+
+	if (value == 0)
+		return "The audit logs do not show which value was set last, so no command is "
+		       "safe.";
+	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
+				       (then.lasting < value && (is_met(&now) || !is_met(&then)))))
+		return "No command is safe until enough admins are registered on all HSMs.";
+	if (cluster->is_strict && !keeps_order(cluster, service))
+		return "The value of the service user must not exceed that of the service quorum.";
+	if (service == QUORUM_USER && value < QUORUM_MIN && has_user_repairs(checker) &&
+	    can_manage_users(cluster, cluster->serving))
+		return "Repair the users first. " NEXT_CHECK;
+	return NULL;
+}
+
+/* Each value bears on the command for the next, so a check offers one. */
+static enum quorum_service choose_service(const struct checker *checker)
+{
+	enum quorum_service chosen = QUORUM_SERVICES;
+
+	for (enum quorum_service each = 0; each < QUORUM_VALUES; each++) {
+		if (checker->cluster->quorum_lower_on[each] == 0 || find_objection(checker, each))
+			continue;
+		if (keeps_order(checker->cluster, each))
+			return each;
+		chosen = chosen == QUORUM_SERVICES ? each : chosen;
+	}
+	return chosen;
+}
+
+void repair_quorum_value(struct checker *checker, enum quorum_service service)
+{
+	const char *objection = find_objection(checker, service);
+	const unsigned last = checker->cluster->last_quorum[service];
+	char value[sizeof("4294967295")];
+
+	(void)snprintf(value, sizeof(value), "%u", last);
+	if (last == 0)
+		advise(checker, "Set it again while all HSMs answer.");
+	else
+		advise(checker, "Set it again to %s, as the last change did.", value);
+	if (objection)
+		advise(checker, " %s", objection);
+	else if (choose_service(checker) != service)
+		advise(checker, " Repair the value of the service %s first. " NEXT_CHECK,
+		    quorum_service_name(choose_service(checker)));
+	else if (by_admin(checker, QUORUM_QUORUM))
+		step_cli(checker, "quorum", "token-sign", "set-quorum-value", "--service",
+		    quorum_service_name(service), "--value", value);
+}

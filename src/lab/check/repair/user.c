@@ -1,0 +1,266 @@
+/* Repairs a user who is locked, or by repeating the change that some HSMs missed. */
+#include "lab/check/repair/repair.h"
+
+#include <string.h>
+
+#define step_user(checker, command, user)                                                          \
+	step_cli(checker, "user", command, "--username", (user)->name, "--role",                   \
+	    user_role_name((user)->role))
+
+/* Says so if the user's registration is needed for a quorum that works. */
+static bool is_indispensable(struct checker *checker, const struct inventory_user *user)
+{
+	const char *service = service_that_needs(checker->cluster, user);
+	const struct key_record *key = service ? NULL : key_that_needs(checker->cluster, user);
+
+	if (!service && !key)
+		return false;
+	advise(checker, " There is no safe command for that: the quorum of the %s %s",
+	    service ? "service" : "key", service ? service : "");
+	if (key)
+		name_key(key, &checker->advice);
+	advise(checker,
+	    " needs the registration of %s, which it would remove. Add an approver first.",
+	    user->name);
+	return true;
+}
+
+/* An admin helps another, when none can log in to all HSMs */
+
+/* The helper logs in where the patient is missing. */
+static bool can_create(const struct inventory_user *helper, const struct inventory_user *patient)
+{
+	const uint64_t missing_on = patient->spread.missing_on;
+
+	return missing_on != 0 && !patient->spread.is_deleted && !helper->is_locked &&
+	       logs_in_on(patient, ROLE_ADMIN, patient->spread.held_by) &&
+	       logs_in_on(helper, ROLE_ADMIN, missing_on | helper->spread.held_by);
+}
+
+/* The helper logs in while the HSMs that have locked it are out of reach. */
+static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
+    const struct inventory_user *patient)
+{
+	return helper->is_locked && patient->is_locked && helper->mfa_on == 0 &&
+	       patient->admin_on == cluster->serving && patient->mfa_on == 0 &&
+	       !(helper->locked_on & patient->locked_on) &&
+	       logs_in_on(helper, ROLE_ADMIN, cluster->serving & ~helper->locked_on);
+}
+
+void repair_find_helper(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (cluster->is_from_lists || cluster->quorum[QUORUM_USER] >= QUORUM_MIN)
+		return;
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		if (is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+			return;
+	}
+	for (size_t i = 0; i < cluster->n_users; i++) {
+		const struct inventory_user *helper = &cluster->users[i];
+
+		for (size_t j = 0; helper->role == ROLE_ADMIN && j < cluster->n_users; j++) {
+			const struct inventory_user *patient = &cluster->users[j];
+
+			if (!can_create(helper, patient) && !can_unlock(cluster, helper, patient))
+				continue;
+			checker->repairs.helper = helper;
+			checker->repairs.patient = patient;
+			return;
+		}
+	}
+}
+
+static void set_faults(struct checker *checker, const char *command, uint64_t hsms)
+{
+	for (size_t i = 0; i < checker->cluster->n_hsms; i++) {
+		if ((hsms >> i) & 1U)
+			step_localhsm(checker, "fault", command, "--hsm-id",
+			    checker->cluster->hsms[i].hsm_id, "--kind",
+			    fault_kind_name(FAULT_UNREACHABLE));
+	}
+}
+
+static void repair_by_helper(struct checker *checker, const struct inventory_user *user)
+{
+	const struct inventory_user *helper = checker->repairs.helper;
+
+	if (helper->is_locked)
+		advise(checker,
+		    "%s can unlock %s while the client does not reach the HSMs that have "
+		    "locked %s.",
+		    helper->name, user->name, helper->name);
+	else
+		advise(checker, "%s can log in where %s is missing, if not at the first try.",
+		    helper->name, user->name);
+	advise(checker, " Give the password that %s has.", user->name);
+	if (!by_user(checker, helper, NULL))
+		return;
+	set_faults(checker, "set", helper->locked_on);
+	step_user(checker, helper->is_locked ? "change-password" : "create", user);
+	set_faults(checker, "clear", helper->locked_on);
+}
+
+/* A user whom some HSMs lack */
+
+static const struct key_record *find_own_key(
+    const struct inventory *cluster, const struct inventory_user *user)
+{
+	const struct key_record *own = NULL;
+
+	for (size_t i = 0; i < cluster->n_keys && (!own || spread_of(cluster, own)->is_deleted);
+	     i++) {
+		if (strcmp(cluster->keys[i].owner, user->name) == 0)
+			own = &cluster->keys[i];
+	}
+	return own;
+}
+
+static void finish_deletion(struct checker *checker, const struct inventory_user *user)
+{
+	const struct key_record *key = find_own_key(checker->cluster, user);
+
+	advise(checker, "Some HSMs missed the deletion of %s", user->name);
+	if (key) {
+		advise(checker, ", who still owns the key ");
+		name_key(key, &checker->advice);
+		advise(
+		    checker, spread_of(checker->cluster, key)->is_deleted
+				 ? ". Finish its deletion first. " NEXT_CHECK
+				 : " there. There is no safe repair: create the user again if the "
+				   "keys are needed, and otherwise have the user delete them.");
+		return;
+	}
+	advise(checker, ".");
+	if (!is_indispensable(checker, user) && by_admin(checker, QUORUM_USER))
+		step_user(checker, "delete", user);
+}
+
+static void repair_missing(struct checker *checker, const struct inventory_user *user)
+{
+	if (checker->cluster->is_from_lists) {
+		advise(checker,
+		    "Lists do not show whether its creation or its deletion missed an HSM. "
+		    "As an admin, finish it with 'user create' or 'user delete'.");
+		return;
+	}
+	if (user->spread.is_deleted) {
+		finish_deletion(checker, user);
+		return;
+	}
+	advise(checker, "Create the user again, with the password that the user has.");
+	if (!by_admin(checker, QUORUM_USER))
+		return;
+	step_user(checker, "create", user);
+	if (user->spread.differs || user->is_locked || (user->mfa_on | user->quorum_on) != 0)
+		advise(checker, " " NEXT_CHECK);
+}
+
+/* A user whom all HSMs have */
+
+/* Without a quorum, and without another admin. A login reaches the HSMs that take its password. */
+static void repair_own_password(struct checker *checker, const struct inventory_user *user)
+{
+	advise(checker,
+	    "Set one password for %s. If the HSMs have different ones, do so once with each of "
+	    "them, and then once more. A refused login counts towards the lock-out.",
+	    user->name);
+	if (repair_drops_quorum(user) && is_indispensable(checker, user))
+		return;
+	if (by_user(checker, user, NULL))
+		step_user(checker, "change-password", user);
+}
+
+static void repair_password(struct checker *checker, const struct inventory_user *user)
+{
+	const bool drops_quorum = repair_drops_quorum(user);
+
+	if (user->is_locked)
+		advise(checker, "A new password unlocks %s.", user->name);
+	else
+		advise(checker, "Some HSMs missed a new password of %s.", user->name);
+	if (drops_quorum && user->mfa_on != 0 && !repair_drops_mfa(user))
+		advise(checker,
+		    " The user keeps the second factor, and must register for the quorum again.");
+	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
+		advise(checker,
+		    " If AWS refuses that, follow its guide and turn the second factor off first.");
+	if ((drops_quorum && is_indispensable(checker, user)) || !by_admin(checker, QUORUM_USER))
+		return;
+	step_user(checker, "change-password", user);
+	if (repair_drops_mfa(user))
+		quoted_append_words(&checker->command, "--deregister-mfa", "true");
+	if (drops_quorum && (user->quorum_on & ~user->mfa_on) &&
+	    !(user->quorum_on & ~user->mfa_on & user->spread.newest_on) &&
+	    user->spread.newest_on != 0)
+		quoted_append_words(&checker->command, "--deregister-quorum", "true");
+}
+
+static bool misses_mfa(const struct inventory_user *user)
+{
+	return user->mfa_on != 0 && !repair_drops_mfa(user) &&
+	       (user->mfa_on != user->spread.held_by ||
+		   !inventory_agree(user->same_key, user->mfa_on));
+}
+
+static void repair_present(struct checker *checker, const struct inventory_user *user)
+{
+	const struct inventory *cluster = checker->cluster;
+	const bool needs_password = user->is_locked || repair_drops_mfa(user) ||
+				    repair_drops_quorum(user) ||
+				    !inventory_agree(user->same_password, cluster->serving);
+
+	if (needs_password && !can_manage_users(cluster, cluster->serving) &&
+	    is_welcome_on(user, ROLE_ADMIN, cluster->serving))
+		repair_own_password(checker, user);
+	else if (misses_mfa(user))
+		advise(checker,
+		    "As an admin, repeat the last 'user change-mfa token-sign' for %s, who signs "
+		    "the tokens of a new second factor.",
+		    user->name);
+	else if (needs_password)
+		repair_password(checker, user);
+	else if (inventory_is_partly_listed(cluster))
+		advise(checker,
+		    "A client that misses an HSM lists every user so. Make all HSMs answer.");
+	else
+		advise(checker,
+		    "Have %s register again with 'user change-quorum token-sign register'.",
+		    user->name);
+}
+
+static void write_repair(struct checker *checker, const struct inventory_user *user)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
+		advise(checker,
+		    "An HSM missed the activation of the cluster. Delete that HSM before "
+		    "you add another, which could be a copy of it.");
+	else if (user->role == ROLE_INCONSISTENT)
+		advise(checker, "The user has different roles. Delete the user in the role that is "
+				"wrong, and create the user again.");
+	else if (user->is_disputed && !cluster->is_from_lists)
+		advise(checker, ASK_THE_HSMS);
+	else if (user == checker->repairs.patient)
+		repair_by_helper(checker, user);
+	else if (is_held_by_kms(cluster, user->name))
+		repair_kms_login(checker, false);
+	else if (user->spread.missing_on != 0)
+		repair_missing(checker, user);
+	else
+		repair_present(checker, user);
+}
+
+/* Each key of a user can have a finding with this repair. */
+void repair_user(struct checker *checker, const struct inventory_user *user)
+{
+	struct spread *kept = &checker->repairs.of_users[user - checker->cluster->users];
+
+	if (!kept->advice) {
+		write_repair(checker, user);
+		repair_save(checker, &checker->scratch, kept);
+	}
+	repair_load(checker, kept);
+}

@@ -1,0 +1,173 @@
+/* Rules about whether a cluster could be made again if its HSMs were gone. */
+#include "lab/check/repair/repair.h"
+
+#include "base/time.h"
+
+/* AWS makes a backup every day. One more day keeps a late one from being an alarm. */
+#define BACKUP_AGE_MAX (2 * USEC_PER_DAY)
+#define WEEK (7 * USEC_PER_DAY)
+#define RETENTION_DAYS_MIN 30
+
+#define NEXT_BACKUP "AWS makes the next one within a day, or when you add an HSM."
+
+static bool exists(const struct listed_backup *backup)
+{
+	return backup->backup_id[0] != '\0';
+}
+
+static bool shows_backups(struct checker *checker)
+{
+	if (!checker->cluster->shows_backups)
+		not_checked(checker, "backups",
+		    "The lists lack the answer of 'aws cloudhsmv2 describe-backups'.");
+	return checker->cluster->shows_backups && is_in_service(checker->cluster);
+}
+
+static bool has_hsms(const struct inventory *cluster)
+{
+	return inventory_hsms(cluster, HSM_ACTIVE) != 0;
+}
+
+static const char *day_of(int64_t time, char date[TIME_TEXT_SIZE])
+{
+	return time_format(time, "%Y-%m-%d", date);
+}
+
+static void report_deletion(struct checker *checker)
+{
+	const struct listed_backup *deleted = &checker->cluster->backups.deleted;
+
+	say(checker, " Its newest backup %s is being deleted.", deleted->backup_id);
+	advise(checker, "Restore that backup, before it is gone for good.");
+	step_api(checker, "cloudhsmv2", "restore-backup", "--backup-id", deleted->backup_id);
+}
+
+/* Its contents exist only in backups. */
+static void judge_without_hsms(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_backups *backups = &cluster->backups;
+	const bool has_backup = exists(&backups->own) || exists(&backups->source);
+	const bool loses_newest = backups->deleted.created > backups->own.created;
+	const bool loses_source = !exists(&backups->own) && backups->source_expires != 0 &&
+				  backups->source_expires <= cluster->now + WEEK;
+	char date[TIME_TEXT_SIZE];
+
+	if (has_backup && !loses_newest && !loses_source)
+		return;
+	found(checker, NULL);
+	if (!has_backup)
+		checker->severity = SEVERITY_CRITICAL;
+	say(checker, "The cluster has no HSM%s.",
+	    has_backup ? "" : ", and no backup to fill one from");
+	if (loses_newest) {
+		report_deletion(checker);
+	} else if (loses_source) {
+		say(checker, " The backup that it was made from expires on %s.",
+		    day_of(backups->source_expires, date));
+		advise(checker, "Add an HSM before then.");
+	} else if (exists(&backups->copy)) {
+		advise(checker, "Make a cluster from %s, a copy of %s in another region.",
+		    backups->copy.backup_id, day_of(backups->copy.created, date));
+	} else {
+		advise(
+		    checker, "There is no repair, unless a clone or another region has its keys.");
+	}
+}
+
+void rule_no_backup(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_backups *backups = &cluster->backups;
+
+	if (!shows_backups(checker) || !shows(checker, SHOWN_HSMS) || backups->has_unfinished)
+		return;
+	if (!has_hsms(cluster)) {
+		judge_without_hsms(checker);
+		return;
+	}
+	if (exists(&backups->own) || exists(&backups->source))
+		return;
+	found(checker, NULL);
+	say(checker, "The cluster has no backup%s. If its HSMs fail, its keys are lost.",
+	    exists(&backups->copy) ? " in its region" : "");
+	advise(checker, NEXT_BACKUP);
+	if (exists(&backups->deleted))
+		advise(checker, " If %s was deleted by mistake, restore-backup brings it back.",
+		    backups->deleted.backup_id);
+}
+
+void rule_backup_age(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const int64_t newest = cluster->backups.own.created;
+	const int64_t now = cluster->lists.saved_at > 0 ? cluster->lists.saved_at : cluster->now;
+	char date[TIME_TEXT_SIZE];
+
+	/* A cluster without HSMs does not change, and gets no backups. */
+	if (!shows_backups(checker) || !shows(checker, SHOWN_HSMS) || !has_hsms(cluster) ||
+	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
+		return;
+	if (cluster->is_from_lists && cluster->lists.saved_at == 0) {
+		not_checked(checker, "origin",
+		    "The lists have no date, so their backups may only seem old.");
+		return;
+	}
+	found(checker, NULL);
+	if (newest > 0)
+		say(checker, "The newest backup is of %s.", day_of(newest, date));
+	else
+		say(checker, "The cluster has no backup.");
+	advise(checker, NEXT_BACKUP " restore-backup brings back one that was deleted.");
+}
+
+void rule_backup_retention(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (!is_in_service(cluster) || !shows(checker, SHOWN_RETENTION) ||
+	    cluster->retention_days >= RETENTION_DAYS_MIN)
+		return;
+	found(checker, NULL);
+	say(checker, "Backups are deleted after %u days.", cluster->retention_days);
+	advise(checker, "Keep them longer.");
+	if (cluster->state != CLUSTER_ACTIVE)
+		advise(checker, " Wait until the cluster is ACTIVE.");
+	else
+		step_api(checker, "cloudhsmv2", "modify-cluster", "--cluster-id",
+		    cluster->cluster_id, "--backup-retention-policy", "Type=DAYS,Value=90");
+}
+
+void rule_backup_copy(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (exists(&cluster->backups.copy) || !shows_backups(checker))
+		return;
+	if (cluster->is_from_lists) {
+		not_checked(checker, "backup-copies",
+		    "The lists show no copy of a backup, but another region may have one.");
+		return;
+	}
+	found(checker, NULL);
+	say(checker, "No other region has a copy of a backup.");
+	advise(checker, "Copy %s with copy-backup-to-region, to a region where your keys may be.",
+	    exists(&cluster->backups.own) ? cluster->backups.own.backup_id : "a backup");
+}
+
+void rule_backup_copy_age(struct checker *checker)
+{
+	const struct listed_backup *own = &checker->cluster->backups.own;
+	const struct listed_backup *copy = &checker->cluster->backups.copy;
+	char date[TIME_TEXT_SIZE];
+
+	if (!shows_backups(checker) || !exists(copy) || own->created - copy->created <= WEEK)
+		return;
+	found(checker, NULL);
+	say(checker, "The newest copy in another region holds the cluster as it was on %s.",
+	    day_of(copy->created, date));
+	advise(checker, "Copy the newest backup, and do so regularly.");
+	if (copy->region[0] != '\0')
+		step_api(checker, "cloudhsmv2", "copy-backup-to-region", "--backup-id",
+		    own->backup_id, "--destination-region", copy->region);
+}

@@ -1,0 +1,251 @@
+/* Rules about whether KMS works through the key store of a cluster. */
+#include "lab/check/repair/repair.h"
+
+#include "localhsm/api-kms.h"
+
+#include <string.h>
+
+/* The cluster's key store if it is in that state, and otherwise NULL. */
+static const struct listed_key_store *find_store(struct checker *checker, const char *state)
+{
+	const struct listed_key_store *store = checker->cluster->key_stores;
+
+	if (!shows(checker, SHOWN_KEY_STORES) || !store)
+		return NULL;
+	if (store->state[0] == '\0')
+		not_checked(
+		    checker, "key-stores", "The lists do not show the state of the key store.");
+	return strcmp(store->state, state) == 0 ? store : NULL;
+}
+
+/* Where KMS cannot log in, and why. */
+struct refusal {
+	uint64_t hsms;
+	const char *cause; /* NULL: it can */
+};
+
+static void add_cause(struct refusal *refusal, uint64_t hsms, const char *cause)
+{
+	if (hsms != 0 && count_hsms(hsms) >= count_hsms(refusal->hsms))
+		refusal->cause = cause;
+	refusal->hsms |= hsms;
+}
+
+/* A lock on one HSM that KMS reaches ends every login. */
+static struct refusal find_refusal(const struct inventory *cluster)
+{
+	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
+	const uint64_t reached = answering_hsms(cluster) & ~cluster->mtls_enforced_on;
+	struct refusal refusal = {0, NULL};
+
+	if (!cluster->has_contents || !inventory_shows(cluster, SHOWN_USERS))
+		return refusal;
+	add_cause(&refusal, cluster->serving & ~(user ? user->crypto_user_on : 0),
+	    "kmsuser is no crypto user");
+	add_cause(&refusal, cluster->kms_refused_on, "kmsuser has another password than KMS");
+	add_cause(&refusal, user ? user->mfa_on : 0, "kmsuser has a second factor");
+	add_cause(&refusal, user ? user->locked_on : 0, "kmsuser is locked");
+	if (user && (user->locked_on & reached))
+		add_cause(&refusal, cluster->serving, "kmsuser is locked");
+	add_cause(&refusal, cluster->mtls_enforced_on, "mutual TLS is enforced");
+	return refusal;
+}
+
+static bool has_hsms(const struct inventory *cluster)
+{
+	return inventory_hsms(cluster, HSM_ACTIVE) != 0 &&
+	       (cluster->is_from_lists || answering_hsms(cluster) != 0);
+}
+
+static bool awaits_hsms(struct checker *checker)
+{
+	if (!has_hsms(checker->cluster))
+		advise(checker, "First get the cluster an HSM that answers. " NEXT_CHECK);
+	return !has_hsms(checker->cluster);
+}
+
+/* A connection changes the password of kmsuser, so it must reach every HSM. */
+static void connect_store(struct checker *checker, const struct listed_key_store *store)
+{
+	const char *obstacle = checker->repairs.has_faults ? "First clear the faults of the HSMs."
+							   : checker->repairs.obstacle;
+
+	if (obstacle) {
+		advise(checker, " %s " NEXT_CHECK, obstacle);
+		return;
+	}
+	if (strcmp(store->state, "FAILED") == 0)
+		step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id",
+		    store->id);
+	step_api(checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
+}
+
+static void repair_disconnected(struct checker *checker, const struct listed_key_store *store)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
+
+	if (awaits_hsms(checker))
+		return;
+	if (user && (user->is_locked || user->is_inconsistent || user->password_differs)) {
+		advise(checker, "Repair kmsuser first. " NEXT_CHECK);
+		return;
+	}
+	advise(checker, "Connect it, unless somebody is working as kmsuser.");
+	/* Lists do not show whether KMS still has the password. */
+	if (find_refusal(cluster).cause || cluster->is_from_lists) {
+		advise(checker, " ");
+		repair_kms_login(checker, true);
+	} else {
+		connect_store(checker, store);
+	}
+}
+
+void rule_key_store(struct checker *checker)
+{
+	const struct listed_key_store *store = checker->cluster->key_stores;
+
+	if (find_store(checker, "CONNECTED") || !store || store->state[0] == '\0' ||
+	    strcmp(store->state, "FAILED") == 0)
+		return;
+	found(checker, store->id);
+	say(checker, "The key store is %s, so KMS cannot use its keys.", store->state);
+	if (strcmp(store->state, "DISCONNECTED") == 0)
+		repair_disconnected(checker, store);
+	else
+		advise(checker, "Wait until that has ended.");
+}
+
+/* By the ConnectionErrorCode. */
+static const struct failure {
+	const char *code, *cause;
+	bool needs_password, needs_network;
+} failures[] = {
+    {"INVALID_CREDENTIALS", "KMS has a wrong password for kmsuser", true},
+    {"USER_LOCKED_OUT", "kmsuser was locked", true},
+    {"USER_NOT_FOUND", "there was no crypto user kmsuser", true},
+    {"USER_LOGGED_IN", "somebody was logged in as kmsuser"},
+    {"INSUFFICIENT_CLOUDHSM_HSMS", "no HSM answered"},
+    {"INTERNAL_ERROR", "KMS could not finish the connection"},
+    {"CLUSTER_NOT_FOUND", "KMS did not find the cluster", false, true},
+    {"NETWORK_ERRORS", "KMS could not reach the cluster", false, true},
+    {"SUBNET_NOT_FOUND", "a subnet of the cluster was deleted", false, true},
+    {"INSUFFICIENT_FREE_ADDRESSES_IN_SUBNET", "a subnet has no free address", false, true},
+    {NULL, "its cause is not known", false, true},
+};
+
+static void report_failure(struct checker *checker, const struct listed_key_store *store)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
+	const struct failure *failure = failures;
+
+	while (failure->code && strcmp(failure->code, store->error) != 0)
+		failure++;
+	found(checker, store->id);
+	say(checker, "The key store is FAILED%s%s: %s. KMS cannot use its keys.",
+	    store->error[0] != '\0' ? " with " : "", store->error, failure->cause);
+	if (awaits_hsms(checker))
+		return;
+	if (failure->needs_network) {
+		advise(checker, "Disconnect it, fix the cause, and connect it again.");
+	} else if (find_refusal(cluster).cause || (user && user->password_differs) ||
+		   (failure->needs_password && cluster->is_from_lists)) {
+		repair_kms_login(checker, true);
+	} else {
+		advise(checker, "Connect it again, while nobody is logged in as kmsuser.");
+		connect_store(checker, store);
+	}
+}
+
+static void judge_connection(struct checker *checker, const struct listed_key_store *store)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct refusal refusal = find_refusal(cluster);
+
+	if (cluster->is_from_lists)
+		cannot_check(checker, "Lists do not show whether KMS has the password of kmsuser.");
+	if (inventory_shows(cluster, SHOWN_HSMS) && !has_hsms(cluster)) {
+		found(checker, store->id);
+		say(checker,
+		    "The key store is CONNECTED, but no HSM answers, so KMS cannot use its keys.");
+		(void)awaits_hsms(checker);
+	}
+	if (!refusal.cause || !has_hsms(cluster))
+		return;
+	found(checker, store->id);
+	say(checker, "The key store is CONNECTED, but %s", refusal.cause);
+	if (answering_hsms(cluster) & ~refusal.hsms) {
+		checker->severity = SEVERITY_WARNING;
+		say(checker, " on ");
+		name_hsms(checker, refusal.hsms, &checker->message);
+	}
+	say(checker, ", so KMS %s use its keys.",
+	    checker->severity == SEVERITY_WARNING ? "may fail to" : "cannot");
+	repair_kms_login(checker, true);
+}
+
+void rule_key_store_broken(struct checker *checker)
+{
+	const struct listed_key_store *store = checker->cluster->key_stores;
+
+	if (find_store(checker, "CONNECTED"))
+		judge_connection(checker, store);
+	else if (store && strcmp(store->state, "FAILED") == 0)
+		report_failure(checker, store);
+}
+
+/* KMS keys */
+
+static void judge_kms_key(
+    struct checker *checker, const struct inventory_kms_key *kms_key, uint64_t reached)
+{
+	const uint64_t uses = ATTRIBUTE(ENCRYPT) | ATTRIBUTE(DECRYPT);
+	const struct inventory *cluster = checker->cluster;
+	const struct key_record *key = inventory_key(cluster, kms_key->handle);
+	const struct spread *spread = key ? spread_of(cluster, key) : NULL;
+	const uint64_t varying =
+	    spread && spread->variance ? spread->variance->attributes & uses : 0;
+	char reference[KEY_REFERENCE_SIZE];
+
+	if (spread && !spread->is_deleted && (key->flags & ~varying & uses) == uses &&
+	    (spread->held_by & reached))
+		return;
+	found(checker, kms_key->id);
+	say(checker, "The HSM key %s of the KMS key ",
+	    key_reference_text(kms_key->handle, reference));
+	if (!spread) {
+		say(checker, "is gone, so KMS cannot decrypt with it.");
+		advise(checker,
+		    "Make a cluster from a backup that has the key, and give the key store "
+		    "that cluster with 'kms update-custom-key-store'.");
+	} else if (!(spread->held_by & reached)) {
+		say(checker, "is on no HSM that answers KMS and accepts its login.");
+		advise(checker, "Repair that first, and keep the HSMs that have the key.");
+	} else if (spread->is_deleted) {
+		checker->severity = SEVERITY_WARNING;
+		say(checker, "was deleted, and only HSMs that missed that still have it.");
+		advise(checker,
+		    "Keep those HSMs until you have encrypted its data under another key.");
+	} else {
+		if (((key->flags | varying) & uses) == uses)
+			checker->severity = SEVERITY_WARNING;
+		say(checker, "may not both encrypt and decrypt.");
+		advise(checker, "Allow both again.");
+		(void)by_owner(checker, key, true);
+	}
+}
+
+void rule_kms_key(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const uint64_t admitting = answering_hsms(cluster) & ~find_refusal(cluster).hsms;
+	/* If no HSM admits KMS, that is a finding of the key store. */
+	const uint64_t reached = admitting != 0 ? admitting : answering_hsms(cluster);
+
+	if (cluster->is_from_lists && cluster->n_key_stores > 0)
+		cannot_check(checker, "Lists do not show which HSM keys the keys of KMS need.");
+	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
+	     i++)
+		judge_kms_key(checker, &cluster->kms_keys[i], reached);
+}

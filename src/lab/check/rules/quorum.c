@@ -1,0 +1,162 @@
+/* Rules about quorums of services and keys that lack approvers. */
+#include "lab/check/repair/repair.h"
+
+/* Which of the rules applies to a quorum, or RULE_COUNT. */
+static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
+{
+	if (approvers->value < QUORUM_MIN || approvers->ready > approvers->value)
+		return RULE_COUNT;
+	if (!is_met(approvers))
+		return is_of_key ? RULE_KEY_QUORUM_UNMET : RULE_QUORUM_UNMET;
+	if (approvers->ready < approvers->value)
+		return RULE_LOCKED_APPROVER;
+	return is_of_key ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
+}
+
+static void explain(struct checker *checker, const struct approvers *approvers)
+{
+	const struct inventory_user *unregistered = approvers->first_unregistered;
+	const struct inventory_user *locked = approvers->first_locked,
+				    *absent = approvers->first_absent;
+	const size_t count = approvers->ready + (is_met(approvers) ? 0 : approvers->locked);
+
+	say(checker, " needs %u approvals, and %s%zu can give one.", approvers->value,
+	    count == 0 ? "" : "only ", count);
+	if (locked)
+		say(checker, " %s is locked.", locked->name);
+	if (checker->rule == RULE_LOCKED_APPROVER)
+		say(checker,
+		    " localhsm accepts the signature of a locked user, but that is a guess "
+		    "(LOCKED_APPROVER).");
+	if (unregistered)
+		say(checker, " %s%s not registered a key%s.", unregistered->name,
+		    approvers->unregistered > 1 ? " and others have" : " has",
+		    unregistered->quorum_on != 0 ? " on all HSMs" : "");
+	if (absent)
+		say(checker, " Some HSMs refuse the signature of %s.", absent->name);
+}
+
+/* Returns whether it has advised the use of a user who is there already. */
+static bool advise_existing(struct checker *checker, const struct approvers *approvers)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *locked = approvers->first_locked,
+				    *absent = approvers->first_absent;
+	const bool can_repair = can_manage_users(cluster, cluster->serving);
+
+	if (locked && checker->rule == RULE_LOCKED_APPROVER)
+		repair_user(checker, locked);
+	else if (approvers->first_unregistered && can_be_met(approvers))
+		advise(checker, "Have %s register with 'user change-quorum token-sign register'.",
+		    approvers->unregistered > 1 ? "them" : approvers->first_unregistered->name);
+	else if (locked && can_repair)
+		advise(checker, "Have an admin set a new password for %s%s.", locked->name,
+		    locked->quorum && !locked->mfa ? "" : ", who must then register a key");
+	else if (absent && !absent->spread.is_deleted && can_repair)
+		advise(checker, "Repair what the HSMs disagree on about %s.", absent->name);
+	return checker->advice.len > 0;
+}
+
+static void advise_service(struct checker *checker, enum quorum_service service)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct approvers values = service_approvers(cluster, QUORUM_QUORUM, cluster->serving);
+	const struct approvers own = service_approvers(cluster, service, cluster->serving);
+
+	if (can_manage_users(cluster, cluster->serving) || is_met(&own))
+		advise(checker, "Create another admin, and have that admin register a key.");
+	else if (checker->repairs.doomed != 0)
+		repair_by_replacement(checker);
+	else if (can_be_met(&values))
+		advise(checker,
+		    "Lower the value of the service %s with 'quorum token-sign "
+		    "set-quorum-value', and add admins before you raise it again.",
+		    quorum_service_name(service));
+	else if (service != QUORUM_USER)
+		advise(checker, "Repair the management of users first. Then add admins.");
+	else
+		repair_by_replacement(checker);
+}
+
+void rule_service_quorum(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (!shows_admins(checker, SHOWN_QUORUM))
+		return;
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const struct approvers approvers =
+		    service_approvers(cluster, service, cluster->serving);
+
+		if (judge(&approvers, false) != checker->rule)
+			continue;
+		found(checker, quorum_service_name(service));
+		say(checker, "The service %s", quorum_service_name(service));
+		explain(checker, &approvers);
+		if (!advise_existing(checker, &approvers))
+			advise_service(checker, service);
+	}
+}
+
+static int weight_of(enum rule_id rule)
+{
+	if (rule == RULE_KEY_QUORUM_UNMET || rule == RULE_LOCKED_APPROVER)
+		return rule == RULE_KEY_QUORUM_UNMET ? 3 : 2;
+	return rule != RULE_COUNT;
+}
+
+static void judge_key(struct checker *checker, const struct key_record *key)
+{
+	struct approvers users, managers;
+	const struct approvers *worse;
+
+	if ((key->use_quorum < QUORUM_MIN && key->manage_quorum < QUORUM_MIN) ||
+	    spread_of(checker->cluster, key)->is_deleted)
+		return;
+	users = key_users(checker->cluster, key);
+	managers = key_managers(checker->cluster, key);
+	worse =
+	    weight_of(judge(&managers, true)) > weight_of(judge(&users, true)) ? &managers : &users;
+	if (worse->is_presumed || judge(worse, true) != checker->rule)
+		return;
+	found_key(checker, key);
+	say(checker, "%s the key", worse == &users ? "Using" : "Managing");
+	explain(checker, worse);
+	if (advise_existing(checker, worse))
+		return;
+	if (can_be_met(&managers))
+		advise(checker,
+		    "Have %s share it with another crypto user who has registered a key.",
+		    key->owner);
+	else
+		advise(checker, "Sharing it needs that quorum, too. " EARLIER_BACKUP ".");
+}
+
+void rule_key_quorum(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	bool is_known = true;
+
+	if (!shows(checker, SHOWN_USERS))
+		return;
+	for (size_t i = 0; i < cluster->n_keys; i++)
+		is_known &=
+		    key_knows(&cluster->keys[i], QUORUM_FACTS) || cluster->keys[i].is_omitted;
+	for (size_t i = 0; i < cluster->n_users; i++)
+		is_known &= !cluster->users[i].is_presumed;
+	if (!is_known)
+		not_checked(checker, "keys",
+		    "The lists lack quorum values of keys, or registrations of users.");
+	for_each_key(checker, 0, judge_key);
+}
+
+void rule_locked_approver(struct checker *checker)
+{
+	for (size_t i = 0; i < checker->cluster->n_users; i++) {
+		if (checker->cluster->users[i].is_locked) {
+			rule_service_quorum(checker);
+			rule_key_quorum(checker);
+			return;
+		}
+	}
+}

@@ -1,0 +1,224 @@
+/* Finds in the audit logs what was meant where the HSMs of a cluster disagree. */
+#include "lab/inventory/private.h"
+
+#include "base/array.h"
+#include "partition/gather/gather.h"
+#include "store/rows/summary.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define USER_LIVES                                                                                 \
+	(AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) | AUDIT_BIT(AUDIT_DELETE_USER))
+/* Only replication brings a deleted key back under its reference. */
+#define KEY_LIVES (AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT))
+#define KEY_CHANGES (AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT))
+
+/* The successful events of one cluster: by user or key, then the newest first. */
+struct changes {
+	struct audit_row *rows;
+	size_t count;
+};
+
+static uint64_t handle_of(const struct audit_row *row)
+{
+	return row->secret_handle | row->public_handle;
+}
+
+static int by_user(const void *a, const void *b)
+{
+	return strcmp(
+	    ((const struct audit_row *)a)->username, ((const struct audit_row *)b)->username);
+}
+
+static int by_key(const void *a, const void *b)
+{
+	return COMPARE(handle_of(a), handle_of(b));
+}
+
+static int by_age(const struct audit_row *a, const struct audit_row *b)
+{
+	return COMPARE(b->number, a->number);
+}
+
+static int by_user_then_age(const void *a, const void *b)
+{
+	return by_user(a, b) != 0 ? by_user(a, b) : by_age(a, b);
+}
+
+static int by_key_then_age(const void *a, const void *b)
+{
+	return by_key(a, b) != 0 ? by_key(a, b) : by_age(a, b);
+}
+
+/* The newest come first. The caller frees the rows, also on failure. */
+static int read_changes(
+    const struct inventory *cluster, uint64_t opcodes, struct changes *changes, struct error *err)
+{
+	size_t count = 0;
+	int rc =
+	    store_audit_latest(cluster->store, opcodes, INT32_MAX, &changes->rows, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (changes->rows[i].response == AUDIT_SUCCESS &&
+		    strcmp(changes->rows[i].cluster_id, cluster->cluster_id) == 0)
+			changes->rows[changes->count++] = changes->rows[i];
+	}
+	return rc;
+}
+
+static uint64_t hsm_of(const struct inventory *cluster, const struct audit_row *row)
+{
+	for (size_t i = 0; i < cluster->n_partitions; i++) {
+		if (cluster->partitions[i].row.id == row->partition)
+			return inventory_bit(cluster, i);
+	}
+	return 0;
+}
+
+static uint64_t created_after(const struct inventory *cluster, int64_t time)
+{
+	uint64_t hsms = 0;
+
+	for (size_t i = 0; i < cluster->n_hsms; i++)
+		hsms |= (uint64_t)(cluster->hsms[i].created > time) << i;
+	return hsms;
+}
+
+/*
+ * The last change alone does not tell which HSMs are right: it may have reached all. The rows of
+ * one change have the same time. A younger HSM has inherited the change, but that is less certain.
+ */
+static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
+    struct spread *spread)
+{
+	uint64_t candidates = spread->held_by, witnesses = 0, told = 0;
+
+	for (size_t i = 0; i < count && !spread->is_tangled; i++) {
+		uint64_t reached;
+
+		told |= hsm_of(cluster, &rows[i]);
+		if (i + 1 < count && rows[i + 1].at == rows[i].at)
+			continue;
+		reached = (told | created_after(cluster, rows[i].at)) & spread->held_by;
+		spread->is_tangled = reached != 0 && !(reached & candidates);
+		if ((reached & candidates) && reached != spread->held_by) {
+			candidates &= reached;
+			spread->n_missed++;
+		}
+		if (!(witnesses & candidates) && !spread->is_tangled)
+			witnesses = told;
+		told = 0;
+	}
+	if (candidates & witnesses)
+		candidates &= witnesses;
+	spread->newest_on = candidates == spread->held_by ? 0 : candidates;
+}
+
+static void find_newest_of(const struct inventory *cluster, const struct changes *changes,
+    const struct audit_row *subject, int (*compare)(const void *, const void *),
+    struct spread *spread)
+{
+	const size_t first =
+	    array_lower_bound(subject, changes->rows, changes->count, sizeof(*subject), compare);
+	size_t end = first;
+
+	while (end < changes->count && compare(subject, &changes->rows[end]) == 0)
+		end++;
+	if (end > first)
+		find_newest(cluster, &changes->rows[first], end - first, spread);
+}
+
+static int read_users(struct inventory *cluster, struct error *err)
+{
+	struct audit_words lives = {NULL, 0};
+	struct changes changes = {NULL, 0};
+	int rc = store_audit_words_of_users(
+	    cluster->store, cluster->partitions->row.id, USER_LIVES, &lives, err);
+
+	if (rc == 0)
+		rc = read_changes(cluster, GATHER_USER_CHANGES, &changes, err);
+	array_sort(changes.rows, changes.count, sizeof(*changes.rows), by_user_then_age);
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
+		struct inventory_user *user = &cluster->users[i];
+		struct audit_row subject = {0};
+
+		SET_TEXT(subject.username, user->name);
+		user->spread.is_deleted =
+		    user->spread.missing_on != 0 && gathering_was_deleted(&lives, user->name, 0);
+		if (user->spread.differs)
+			find_newest_of(cluster, &changes, &subject, by_user, &user->spread);
+	}
+	free(lives.items);
+	free(changes.rows);
+	return rc;
+}
+
+static int read_key_lives(struct inventory *cluster, struct error *err)
+{
+	struct audit_words lives = {NULL, 0};
+	int rc = store_audit_words_of_keys(
+	    cluster->store, cluster->partitions->row.id, KEY_LIVES, &lives, err);
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++)
+		cluster->key_spreads[i].is_deleted =
+		    cluster->key_spreads[i].missing_on != 0 &&
+		    gathering_was_deleted(&lives, NULL, cluster->keys[i].reference);
+	free(lives.items);
+	return rc;
+}
+
+static int read_key_changes(struct inventory *cluster, struct error *err)
+{
+	struct changes changes = {NULL, 0};
+	int rc = read_changes(cluster, KEY_CHANGES, &changes, err);
+
+	array_sort(changes.rows, changes.count, sizeof(*changes.rows), by_key_then_age);
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
+		if (cluster->key_spreads[i].differs)
+			find_newest_of(cluster, &changes,
+			    &(struct audit_row){.secret_handle = cluster->keys[i].reference},
+			    by_key, &cluster->key_spreads[i]);
+	}
+	free(changes.rows);
+	return rc;
+}
+
+static int read_quorum_values(struct inventory *cluster, struct error *err)
+{
+	struct changes changes = {NULL, 0};
+	int rc = read_changes(cluster, AUDIT_BIT(AUDIT_SET_M_VALUE), &changes, err);
+
+	for (size_t i = 0; i < changes.count; i++) {
+		const struct audit_quorum set = audit_quorum_unpack(changes.rows[i].public_handle);
+
+		if (set.is_known && set.service < QUORUM_VALUES &&
+		    cluster->last_quorum[set.service] == 0)
+			cluster->last_quorum[set.service] = set.value;
+	}
+	free(changes.rows);
+	return rc;
+}
+
+int inventory_read_history(struct inventory *inventory, struct error *err)
+{
+	bool users_differ = false, keys_differ = false, lacks_keys = false, values_differ = false;
+	int rc = 0;
+
+	for (size_t i = 0; i < inventory->n_users; i++)
+		users_differ |= inventory->users[i].spread.differs ||
+				inventory->users[i].spread.missing_on != 0;
+	for (size_t i = 0; i < inventory->n_keys; i++) {
+		keys_differ |= inventory->key_spreads[i].differs;
+		lacks_keys |= inventory->key_spreads[i].missing_on != 0;
+	}
+	for (size_t i = 0; i < QUORUM_VALUES; i++)
+		values_differ |= inventory->quorum_lower_on[i] != 0;
+	if (users_differ)
+		rc = read_users(inventory, err);
+	if (rc == 0 && lacks_keys)
+		rc = read_key_lives(inventory, err);
+	if (rc == 0 && keys_differ)
+		rc = read_key_changes(inventory, err);
+	return rc == 0 && values_differ ? read_quorum_values(inventory, err) : rc;
+}
