@@ -8,6 +8,7 @@ feature_tests = {
   'check/command': [],
   'check/rules': ['long'],
   'check/walk': ['long'],
+  'check/worlds': ['long'],
   'cluster/faults': [],
   'cluster/ipv6': [],
   'cluster/missed_changes': ['thorough'],

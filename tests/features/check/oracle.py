@@ -1,0 +1,122 @@
+"""Finds out what can be done with a cluster, by trying it. It knows no rule, and reads no message."""
+
+import dataclasses
+
+from checking import role_of
+from lab import PASSWORD
+from people import Session
+
+MIXED = "inconsistent"
+
+
+@dataclasses.dataclass
+class Truth:
+    can: set = dataclasses.field(default_factory=set)
+    # What the lists show of the things that people have asked for: True, False, a value, or MIXED.
+    seen: dict = dataclasses.field(default_factory=dict)
+
+
+def works(estate, *words):
+    return estate.run("localhsm", *words).status == 0
+
+
+def look_at_users(session, truth):
+    users = session.ask("user list")
+    if users:
+        coverage = {user["username"]: user["cluster-coverage"] for user in users["users"]}
+        truth.seen.update({("user", name): name in coverage and (coverage[name] == "full" or MIXED)
+                           for name in session.known.people})
+        truth.seen.update({("quorum", service): value for service, value in
+                           (session.ask("quorum token-sign list-quorum-values") or {}).items()})
+    return bool(users)
+
+
+def look_at_keys(session, truth):
+    listed = {key["key-reference"]: key for key in (session.ask("key list --verbose") or {}).get("matched_keys", [])}
+    for reference, key in session.known.keys.items():
+        if key.owner != session.name or reference not in listed:
+            continue
+        info = listed[reference]["key-info"]
+        shares = {user["username"]: user["key-coverage"] == "full" or MIXED for user in info["shared-users"]}
+        truth.can.add(("list", reference))
+        truth.seen["key", reference] = info["cluster-coverage"] == "full" or MIXED
+        for what in key.wanted:
+            truth.seen["key", reference, what] = listed[reference]["attributes"].get(what, shares.get(what, False))
+
+
+def try_keys(session, truth, name):
+    for reference, key in session.known.keys.items():
+        selector = f"key-reference={reference}"
+        if name in key.users and session.on_key(f"crypto sign ecdsa --key-filter {selector} --data aGk= "
+                                                "--hash-function sha256", "key-usage", reference):
+            truth.can.add(("use", reference, name))
+        if name == key.owner and key.has_quorum and session.on_key(
+                f"key set-attribute --filter {selector} --name destroyable --value true", "key-management", reference):
+            truth.can.add(("change", reference))
+
+
+def try_admin(session, truth, probe):
+    """Whether a new user gets to all HSMs. If so, tries the other services."""
+    session.as_admin(f"user create --username {probe} --role crypto-user --password {PASSWORD}", "user")
+    if not any((user["username"], user["cluster-coverage"]) == (probe, "full")
+               for user in (session.ask("user list") or {}).get("users", [])):
+        return False
+    truth.can.add(("service", "user"))
+    if (session.as_admin("cluster mtls register-trust-anchor --path root.crt", "cluster") or
+            session.as_admin("cluster mtls deregister-trust-anchor --certificate-reference 0x01", "cluster")):
+        truth.can.add(("service", "cluster"))
+    if session.as_admin("quorum token-sign set-quorum-value --service cluster --value 1", "quorum"):
+        truth.can.add(("service", "quorum"))
+    return True
+
+
+def try_people(session, truth):
+    known = session.known
+    for name in known.of_role("crypto-user"):
+        if any(name in key.users for key in known.keys.values()) and session.login(name):
+            look_at_keys(session, truth)
+            try_keys(session, truth, name)
+    for name, person in known.people.items():
+        if len(person.passwords) > 1 and name != "kmsuser" and session.login_with(name, person.passwords[0]):
+            truth.can.add(("newest password", name))
+    attempts = ((name, password) for name in known.people if role_of(name) == "admin"
+                for password in known.people[name].passwords)
+    for number, (name, password) in enumerate(attempts):
+        if session.login_with(name, password) and try_admin(session, truth, f"probe{number}"):
+            break
+
+
+def can_restore(estate, cluster):
+    """A cluster without HSMs must get one back. Any other must be made anew."""
+    if not cluster["Hsms"]:
+        return works(estate, "cloudhsmv2", "create-hsm", "--cluster-id", cluster["ClusterId"], "--availability-zone",
+                     min(cluster["SubnetMapping"]))
+    backups = estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]
+    return any(works(estate, "cloudhsmv2", "create-cluster", "--hsm-type", cluster["HsmType"], "--mode", "FIPS",
+                     "--subnet-ids", *cluster["SubnetMapping"].values(), "--source-backup-id", backup["BackupId"])
+               for backup in backups)
+
+
+def try_backups(state, truth):
+    estate = state.estate
+    for when in "now", "next week":
+        state.restore()
+        if when == "next week":
+            estate.lab_command("clock", "advance", "--by", "7d")
+        if can_restore(estate, estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]):
+            truth.can.add(("restore", when))
+
+
+def find_truth(state, known, with_backups):
+    """The estate is in that state afterwards."""
+    estate, truth = state.estate, Truth()
+    state.restore()
+    if known.kms_key and works(estate, "kms", "encrypt", "--key-id", known.kms_key, "--plaintext", "aGk="):
+        truth.can.add(("kms",))
+    with Session(estate, known) as session:
+        if look_at_users(session, truth):
+            try_people(session, truth)
+    if with_backups:
+        try_backups(state, truth)
+    state.restore()
+    return truth

@@ -1,0 +1,240 @@
+"""The people of a generated world: what they know and mean, and how they log in, approve and paste a command."""
+
+import base64
+import contextlib
+import dataclasses
+import functools
+import itertools
+import json
+import os
+import select
+import shutil
+import subprocess
+
+import recipes
+from checking import role_of
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import padding, utils
+from lab import PASSWORD
+
+PATIENCE = 120  # seconds in which a session must answer
+FIRST_KEY, OTHER_KEY = "admin", "officer1"  # of tests/lib/keys
+# Gives the password that a command would ask for.
+TYPIST = """cloudhsm-cli() {
+    case "$1 $2" in
+    "user create" | "user change-password") [[ $* == *--password* ]] || set -- "$@" --password "$P" ;;
+    esac
+    command cloudhsm-cli "$@"
+}
+"""
+
+
+@functools.cache
+def private_key(name):
+    with open(os.path.join(recipes.KEYS, f"{name}.key"), "rb") as file:
+        return serialization.load_pem_private_key(file.read(), None)
+
+
+def sign(key, digest):
+    signature = private_key(key).sign(base64.b64decode(digest), padding.PKCS1v15(), utils.Prehashed(hashes.SHA256()))
+    return base64.b64encode(signature).decode()
+
+
+@dataclasses.dataclass
+class Person:
+    """The lists have the newest first."""
+
+    passwords: list = dataclasses.field(default_factory=lambda: [PASSWORD])
+    keys: list = dataclasses.field(default_factory=list)
+    has_had_mfa: bool = False
+    is_wanted: bool = True
+
+
+@dataclasses.dataclass
+class Key:
+    owner: str
+    users: set  # who have ever had it
+    has_quorum: bool
+    wanted: dict = dataclasses.field(default_factory=dict)  # attributes, and whether it is shared with a user
+    is_wanted: bool = True
+
+
+@dataclasses.dataclass
+class Knowledge:
+    """What the people have done, as far as they were told that it worked."""
+
+    people: dict
+    keys: dict = dataclasses.field(default_factory=dict)  # by reference
+    quorum: dict = dataclasses.field(default_factory=dict)
+    store: str = None
+    kms_key: str = None
+
+    def of_role(self, role):
+        return [name for name in self.people if role_of(name) == role and name != "kmsuser"]
+
+
+class Session:
+    """An interactive session; a context manager. If the client cannot connect, every line fails."""
+
+    def __init__(self, estate, known):
+        self.estate, self.known, self.name = estate, known, None
+        self.process = subprocess.Popen([estate.lab.program("cloudhsm-cli"), "interactive"], cwd=estate.work,
+                                        env=estate.environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                        stderr=subprocess.DEVNULL, bufsize=0)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *unused):
+        self.process.stdin.close()
+        self.process.stdout.close()
+        self.process.wait()
+
+    def write(self, line):
+        with contextlib.suppress(BrokenPipeError):
+            self.process.stdin.write(line.encode() + b"\n")
+
+    def has_answer(self, seconds):
+        return bool(select.select([self.process.stdout], [], [], seconds)[0])
+
+    def ask(self, line=None):
+        """The data of the answer, or None for a refusal."""
+        if line is not None:
+            self.write(line)
+        text = b""
+        while not text.endswith(b"\n}\n"):
+            assert self.has_answer(PATIENCE), f"no answer to {line}"
+            if not (more := self.process.stdout.read(1 << 16)):
+                return None
+            text += more
+        answer = json.loads(text)
+        return answer["data"] if answer["error_code"] == 0 else None
+
+    def sign_challenges(self, key):
+        file = json.loads(self.estate.read("challenges"))
+        for token in file["tokens"]:
+            token["signed"] = sign(key, token["unsigned"])
+        self.estate.write("challenges", json.dumps(file))
+
+    def challenged(self, line, key, *replies):
+        """For a command that writes tokens, and then waits for their signatures."""
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(self.estate.path("challenges"))
+        self.write(f"{line} --token challenges")
+        while not os.path.exists(self.estate.path("challenges")):
+            if self.has_answer(0.002):
+                return self.ask()
+        self.sign_challenges(key)
+        return self.ask("\n".join(("", *replies)))
+
+    def login_with(self, name, password):
+        if self.name:
+            self.ask("logout")
+        person, line = self.known.people[name], f"login --username {name} --role {role_of(name)} --password {password}"
+        is_in = self.ask(line) if not person.has_had_mfa else any(
+            self.challenged(f"{line} mfa-token-sign", key) for key in person.keys)
+        self.name = name if is_in else None
+        return bool(is_in)
+
+    def login(self, name):
+        """An HSM is chosen by chance, and may lack the user. More tries with a wrong password would lock."""
+        passwords = self.known.people[name].passwords
+        return any(self.login_with(name, password) for password in (passwords * 4)[:4])
+
+    def approved(self, line, service, names, selector=""):
+        """Tries each set of signers, the largest first."""
+        choices = [[(name, key) for key in self.known.people[name].keys] + [None] for name in names]
+        teams = sorted(([each for each in team if each] for team in itertools.product(*choices)), key=len, reverse=True)
+        for team in (team for team in teams if len(team) > 1):
+            if not selector:
+                self.ask("quorum token-sign delete --scope user")
+            if not self.ask(f"quorum token-sign generate --service {service} --token token {selector}"):
+                return None
+            file = json.loads(self.estate.read("token"))
+            file["signatures"] = [{"username": name, "role": role_of(name), "signature": sign(key, file["token"])}
+                                  for name, key in team]
+            self.estate.write("token", json.dumps(file))
+            if data := self.ask(f"{line} --approval token"):
+                return data
+        return None
+
+    def as_admin(self, line, service):
+        return self.ask(line) or self.approved(line, service, self.known.of_role("admin"))
+
+    def on_key(self, line, service, reference):
+        key = self.known.keys[reference]
+        return self.ask(line) or (key.has_quorum and self.approved(line, service, sorted(key.users),
+                                                                   f"--filter key-reference={reference}"))
+
+    def register(self, key):
+        if not self.ask("quorum token-sign generate --service registration --token challenges"):
+            return None
+        self.sign_challenges(key)
+        return self.ask(f"user change-quorum token-sign register --public-key {key}.pub --signed-token challenges")
+
+
+class State:
+    """The estate and the client host at one moment."""
+
+    numbers = itertools.count()
+
+    def __init__(self, estate):
+        self.estate, self.place = estate, os.path.join(estate.dir, "states", str(next(self.numbers)))
+        os.makedirs(self.place)
+        shutil.copytree(estate.home, f"{self.place}/home")
+        shutil.copy(estate.config_path(), f"{self.place}/config")
+
+    def restore(self):
+        shutil.rmtree(self.estate.home)
+        shutil.copytree(f"{self.place}/home", self.estate.home)
+        shutil.copy(f"{self.place}/config", self.estate.config_path())
+
+
+def subject_of(command):
+    words = command.split()
+    return words[words.index("--username") + 1] if "--username" in words else None
+
+
+def type_once(estate, known, finding, password):
+    """Where, and as whom, the members of the finding say. A user gets the password that the user has."""
+    command, name = finding["command"], finding.get("run-as")
+    new = known.people.get(subject_of(command), Person()).passwords[0]
+    if not finding.get("in-session"):
+        login = {"CLOUDHSM_ROLE": role_of(name), "CLOUDHSM_PIN": f"{name}:{password}"} if name else {}
+        return estate.run("bash", "-c", TYPIST + command, env={"P": new, **login}).status == 0
+    if command.startswith(("user create", "user change-password")):
+        command += f" --password {new}"
+    with Session(estate, known) as session:
+        if not session.login_with(name, password):
+            return False
+        if "approval" not in finding:
+            return bool(session.ask(command))
+        if role_of(name) == "admin":
+            return bool(session.approved(command, finding["approval"], known.of_role("admin")))
+        reference = finding["key-reference"]
+        return bool(session.approved(command, finding["approval"], sorted(known.keys[reference].users),
+                                     f"--filter key-reference={reference}"))
+
+
+def follow(estate, known, finding):
+    """Returns whether the command has worked. Chance decides which HSM hears a login, so it has several tries."""
+    name = finding.get("run-as")
+    if not name:
+        return type_once(estate, known, finding, None)
+
+    def insist(*passwords):
+        before = State(estate)
+        for password in passwords * 16:
+            if type_once(estate, known, finding, password):
+                return True
+            before.restore()
+        return False
+
+    newest, *older = known.people.setdefault(name, Person()).passwords
+    if subject_of(finding["command"]) == name:
+        for password in older:
+            insist(password)
+    has_worked = insist(newest, *older)
+    if has_worked and subject_of(finding["command"]):
+        known.people.setdefault(subject_of(finding["command"]), Person())
+    return has_worked
