@@ -14,7 +14,22 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_MAX_BYTES 320
+#define LINE_MAX_BYTES 512
+
+/* As AWS's client begins if it cannot write to its log file. */
+static const char log_failure[] =
+    "thread 'CloudHSM Worker' panicked at 'failed to create appender: Os { code: 13, kind: "
+    "PermissionDenied, message: \"Permission denied\" }', src/rolling.rs:499:53\n"
+    "note: run with `RUST_BACKTRACE=1` environment variable to display a backtrace\n"
+    "Error writing to log file. Falling back to standard error.\n";
+
+/* If nothing can be written, the next answer reports it. */
+static void write_noise(const char *text)
+{
+	const int failed = output_visible(STDOUT_FILENO, text, strlen(text));
+
+	(void)failed;
+}
 
 /* The commands run as they come, as in a program that buffers its output. */
 static int hold_output(struct piped *piped)
@@ -36,6 +51,8 @@ int piped_begin(struct piped *piped, const struct shell *shell)
 	piped->output = -1;
 	piped->is_piped =
 	    !style_of_program(shell->program)->prompts_in_pipes && !isatty(STDIN_FILENO);
+	if (piped->is_piped && guess_is_other(GUESS_SESSION_PROMPTS))
+		write_noise(log_failure);
 	return piped->is_piped && guess_is_other(GUESS_SESSION_ANSWERS) ? hold_output(piped) : 0;
 }
 
@@ -73,7 +90,6 @@ void piped_prompt(const struct piped *piped, const char *prompt)
 	char stamp[32] = "", text[LINE_MAX_BYTES];
 	struct tm parts;
 	time_t now;
-	int failed;
 
 	if (!piped->is_piped || !guess_is_other(GUESS_SESSION_PROMPTS))
 		return;
@@ -81,11 +97,11 @@ void piped_prompt(const struct piped *piped, const char *prompt)
 	if (gmtime_r(&now, &parts))
 		(void)strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S.000Z", &parts);
 	(void)snprintf(text, sizeof(text),
-	    "%s INFO [%d] ThreadId(1) [cloudhsm_cli] Waiting for a command\n%s", stamp,
-	    (int)getpid(), prompt);
-	/* If nothing can be written, the next answer reports it. */
-	failed = output_visible(STDOUT_FILENO, text, strlen(text));
-	(void)failed;
+	    "%s INFO  [%d] ThreadId(1) [cloudhsm_provider::hsm1::connection::connection_pool] "
+	    "Adding HSM connection to connection pool: HsmConnection { hsm_info: HSM { IP: "
+	    "\"192.0.2.1\", Port: 2223 } }\n%s",
+	    stamp, (int)getpid(), prompt);
+	write_noise(text);
 }
 
 void piped_record(const struct piped *piped)
