@@ -18,12 +18,14 @@ make_ca() {
 			-out "$state/ca.crt" && mv "$state/ca.crt" "$ca_cert" || die "cannot make a CA in $folder: $cause"
 }
 
+planned_calls+=('new-cluster cloudhsmv2 initialize-cluster --cluster-id ID --signed-cert PEM --trust-anchor PEM')
+
 initialize_cluster() {
 	if $dry_run; then
 		say "Sign the cluster's certificate request with $ca_key"
 	else
 		{ decode "${cluster[destination request]}" "$work/cluster.csr" &&
-			run_openssl x509 -req -in "$work/cluster.csr" -CA "$ca_cert" -CAkey "$ca_key" -sha256 \
+			with_key "$ca_key" x509 -req -in "$work/cluster.csr" -CA "$ca_cert" -CAkey "$ca_key" -sha256 \
 				-days 3652 -set_serial "0x$(openssl rand -hex 16)" -out "$work/cluster.crt"; } ||
 				die "cannot sign the cluster's request: $cause"
 	fi
@@ -57,6 +59,11 @@ check_first_admin() {
 check_ca() {
 	[[ $ca_cert ]] || return 0
 	[[ $ca_key ]] || usage_error 'a new cluster needs --ca-key with --ca-cert'
-	[[ $(openssl x509 -in "$ca_cert" -noout -pubkey 2>&1) == "$(openssl pkey -in "$ca_key" -pubout)" ]] ||
+	if ! { open_key "$ca_key" && with_key "$ca_key" pkey -in "$ca_key" -pubout -out "$work/key.pub"; }; then
+		finding Stop "openssl cannot read the file of --ca-key: $cause."
+	elif ! run_openssl x509 -in "$ca_cert" -noout -pubkey >"$work/cert.pub"; then
+		finding Stop "openssl cannot read the file of --ca-cert: $cause."
+	elif [[ $(<"$work/key.pub") != "$(<"$work/cert.pub")" ]]; then
 		finding Stop '--ca-key is not the key of --ca-cert. Give the two PEM files of one CA.'
+	fi
 }

@@ -32,7 +32,7 @@ sign_with_own_keys() {
 	local user key count=0
 	for user in "${approvers[@]}"; do
 		((count < $2)) || break
-		find_signing_key "$1" "$user" || continue
+		can_sign "$1" "$user" || continue
 		sign_digest "$key" "$approval/token.bin" "$approval/$user.sig" || return
 		count=$((count + 1))
 	done
@@ -105,7 +105,11 @@ approve() {
 }
 
 check_approvals() {
-	local ref text='These keys have a quorum. Their approvals take a session, and'
+	local user key ref text='These keys have a quorum. Their approvals take a session, and'
+	for user in ${usernames[source]}; do
+		[[ ${is_registered[source $user]} != true ]] || ! find_signing_key source "$user" || open_key "$key" ||
+			finding Warning 'The script cannot sign for these users.' "$cause"
+	done
 	$has_sessions || for ref in "${references[@]}"; do
 		[[ ${route[$ref]} != @(*wrap|kms) || ${key_settings[source $ref]} != *manage-quorum=[2-9]* ]] ||
 			finding Warning "$text $no_sessions. Move them in a run with sessions." "$ref ${shown_label[$ref]}"

@@ -1,32 +1,47 @@
 ### Running aws
 
-# Sets $cause to the error that a program has written to standard error.
+# Sets $cause to the error that a program has written to standard error. The client's log may be there, too.
 explain_failure() {
 	local line
 	cause=''
 	while IFS= read -r line || [[ $line ]]; do
+		[[ $line != @(????-??-??T*Z\ *|thread\ *panicked*|note:\ *|Error\ writing\ to\ log*) ]] || continue
 		[[ ! $line || ${cause,,} == *error* ]] || cause=${line//[^[:print:]]/?}
 	done <"$work/errors"
 	refuse "${cause:-the command failed without a message}"
 }
 
-# call_aws SIDE SERVICE OPERATION [OPTION...]: sets $answer, as text.
+# run_jq PROGRAM: replaces $answer. jq starts slowly, and most answers are the same as the last time.
+run_jq() {
+	local program=$1 question="$1 $answer" output
+	if [[ ! ${jq_output[$question]} ]]; then
+		output=$(printf '%s\n' "$answer" | jq -r "$program" 2>"$work/errors") || explain_failure || return
+		jq_output[$question]=.$output
+	fi
+	answer=${jq_output[$question]#.}
+}
+
+# call_aws SIDE SERVICE OPERATION [OPTION...]: sets $answer, as text. In the C locale, aws may fail on tags beyond ASCII.
 call_aws() {
 	local side=$1
 	[[ $4 == --generate-cli-skeleton ]] || allow "$READING_CALL" "${@:3}"
-	answer=$(aws "${@:2}" --region "${region[$side]}" --output "${aws_output:-text}" "${endpoint[@]}" \
-		2>"$work/errors" </dev/null) || explain_failure
+	answer=$(exec 2>"$work/errors" </dev/null && LC_ALL=$user_locale \
+		exec aws "${@:2}" --region "${region[$side]}" --output "${aws_output:-text}" "${endpoint[@]}") || explain_failure
 }
 
 # query_aws JQ_PROGRAM SIDE SERVICE OPERATION [OPTION...]: sets $answer to what the program makes of the JSON.
 query_aws() {
-	local is_ours="def is_ours: any(.TagList[]?; .Key == \"$TAG\" and .Value == \"$marker\");"
+	local program=$1 operation=$4
+	[[ $program != *is_ours* ]] ||
+		program="def is_ours: any(.TagList[]?; .Key == \"$TAG\" and .Value == \"$marker\"); $program"
 	aws_output=json call_aws "${@:2}" || return
-	answer=$(printf '%s\n' "$answer" | jq -r "$is_ours $1" 2>"$work/errors") || explain_failure
+	[[ $answer != *'"NextToken": "'* ]] || refuse "aws gave only the first page of $operation" || return
+	run_jq "$program"
 }
 
 aws_knows_hsm2m() {
-	query_aws 'has("HsmType")' source cloudhsmv2 modify-cluster --generate-cli-skeleton input && [[ $answer == true ]]
+	aws_output=json call_aws source cloudhsmv2 modify-cluster --generate-cli-skeleton input &&
+		[[ $answer == *'"HsmType"'* ]]
 }
 
 # An older aws lacks create-cluster --mode and modify-cluster --hsm-type. It merges this file into its model of the API.
@@ -41,5 +56,4 @@ teach_aws() {
 		"ModifyClusterRequest": {"required": ["ClusterId"], "members": {"HsmType": {"shape": "HsmType"}}}
 	}}}' >"$folder/service-2.sdk-extras.json"
 	export AWS_DATA_PATH=$work/models${AWS_DATA_PATH:+:$AWS_DATA_PATH}
-	aws_knows_hsm2m || die 'this aws lacks cloudhsmv2 modify-cluster --hsm-type. Install a current AWS CLI 2'
 }

@@ -36,6 +36,8 @@ add_extra_hsm() {
 	die "cannot add an HSM to the source, which would cause a backup: $cause. Fix that, or give --backup-id"
 }
 
+planned_calls+=('new-clone cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID')
+
 remove_extra_hsm() {
 	if $dry_run && [[ $extra_hsm ]] || find_extra_hsm; then
 		aws_change source cloudhsmv2 delete-hsm --cluster-id "${cluster_id[source]}" --hsm-id "$extra_hsm" ||
@@ -79,6 +81,9 @@ find_copy() {
 	copy=${backups%%,*}
 	[[ $copy && $backups == "$copy,$2"* ]]
 }
+
+planned_calls+=('new-clone cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION
+	--tag-list Key=KEY,Value=VALUE')
 
 # Sets $backup to one in the region of the destination.
 provide_backup() {

@@ -71,9 +71,15 @@ check_client_for() {
 	[[ $configure && ( ! -e $client_config || -w $client_config && -w ${client_config%/*} ) ]] ||
 		finding Stop "configure-cli must add the destination to $client_config. Run as a user who can write there."
 	[[ $kind != new-cluster && ${cluster[$1 certificate]} && ( $ca_cert || -r $client_config ) ]] || return 0
-	{ decode "${cluster[$1 certificate]}" "$work/cluster.crt" &&
-		openssl verify -CAfile "$ca" "$work/cluster.crt" >/dev/null 2>&1; } ||
+	! { decode "${cluster[$1 certificate]}" "$work/cluster.crt" &&
+		run_openssl verify -CAfile "$ca" "$work/cluster.crt" >"$work/output"; } || return 0
+	if [[ ! -r $ca ]]; then
+		finding "${level:-Stop}" "Cannot read $ca. Give the CA of the $1 with --ca-cert."
+	elif [[ $(<"$work/errors")$(<"$work/output") == *'depth lookup'* ]]; then
 		finding "${level:-Stop}" "$ca has not signed the $1's certificate, or has expired. Give its CA with --ca-cert."
+	else
+		finding 'Not checked' "Whether $ca has signed the $1's certificate. openssl says: $cause."
+	fi
 }
 
 check_new_destination() {
@@ -107,8 +113,8 @@ check_new_destination() {
 	elif [[ ! ${planned[zone]} ]]; then
 		finding Stop 'The plan adds no HSM to the source, so nothing causes a backup. Give --backup-id.'
 	elif [[ ! -f $state/old-backups ]] &&
-		call_aws source cloudhsmv2 describe-clusters --query 'length(Clusters[].Hsms[])'; then
-		check_quota source hsms 6 $((${answer//[^0-9]/} + 1))
+		query_aws '[.Clusters[].Hsms[]?] | length' source cloudhsmv2 describe-clusters; then
+		check_quota source hsms 6 $((answer + 1))
 	fi
 }
 
@@ -140,6 +146,7 @@ check_planned_users() {
 
 check_destination() {
 	[[ $kind != *clone ]] || find_source_certificates
+	check_curves
 	if [[ $kind == new-* ]]; then check_new_destination; else check_existing_destination; fi
 }
 

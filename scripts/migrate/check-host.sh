@@ -6,12 +6,29 @@ check_client() {
 	cluster_option[source]="--cluster-id ${cluster_id[source]}"
 	cluster_option[destination]="--cluster-id ${cluster_id[destination]}"
 	[[ -r $client_config ]] || return 0
-	for address in $(jq -r 'select(.clusters | length == 1) | .clusters[0].cluster | select(.cluster_id | not)
-		| .servers[]?.hostname' "$client_config" 2>/dev/null); do
+	read_client_config
+	for address in ${client[|addresses]}; do
 		[[ "${cluster[source hsms]} " != *",$address "* ]] || cluster_option[source]=''
 	done
 	[[ ! ${cluster_option[source]} || $(client_option source servers) ]] || list_users source ||
 		finding Stop "$client_config does not have the source. Add it with configure-cli add-cluster."
+}
+
+# keeps_history: sends a marker through a session, and sets $value to a file that has it then. Passwords would be there.
+keeps_history() {
+	local marker=$TAG-$run_id place file files changed=()
+	printf '%s\n' "user list --help $marker" quit |
+		timeout "$ANSWER_TIMEOUT" "$cli" interactive ${cluster_option[source]} &>/dev/null
+	for place in . "${TMPDIR:-/tmp}" "${client_config%/*}"/{.,..,../run} ~ "${XDG_STATE_HOME:-$HOME/.local/state}" \
+		"${XDG_DATA_HOME:-$HOME/.local/share}" "${XDG_CACHE_HOME:-$HOME/.cache}" "${XDG_CONFIG_HOME:-$HOME/.config}"; do
+		find_files "$place" {,.}'*'{'[Hh]ist*',cloudhsm'*'{,/{,.}'*[Hh]ist*'}}
+		for file in "${files[@]}"; do
+			[[ ! -f $file || $file == *.log?(.*) || $work/plan -nt $file ]] || changed+=("$file")
+		done
+	done
+	((${#changed[@]} > 0)) || return
+	value=$(grep -s -l -F -e "$marker" -- "${changed[@]}") value=${value%%$'\n'*}
+	[[ $value ]]
 }
 
 # Whether the client answers at once on a pipe, and reads quotes there. Neither command needs a login.
@@ -26,10 +43,33 @@ check_sessions() {
 	session_send user list && { session_receive $((5 + 3 * took)) || [[ $answer == *error_code* ]]; } &&
 		has_sessions=true && echo "user 'list'" >&"${session_input[$slot]}" && session_receive || reads_quotes=false
 	session_close
-	! $has_sessions || return 0
-	printf 'user list\nquit\n' | timeout $((5 + 3 * took)) "$cli" interactive ${cluster_option[source]} &>"$work/probe"
-	grep -q error_code "$work/probe" || allows_pipe=false
-	say "Each command logs in by itself, which is slower, because $no_sessions"
+	if ! $has_sessions; then
+		printf 'user list\nquit\n' |
+			timeout $((5 + 3 * took)) "$cli" interactive ${cluster_option[source]} &>"$work/probe"
+		grep -q error_code "$work/probe" || allows_pipe=false
+	fi
+	if $allows_pipe && keeps_history; then
+		has_sessions=false allows_pipe=false no_sessions="cloudhsm-cli would keep the passwords of a session in $value"
+	fi
+	$has_sessions || say "Each command logs in by itself, which is slower, because $no_sessions"
+}
+
+# The host's aws parses each call that only the migration makes, and sends none. An entry of $planned_calls is a pattern
+# for the kind of destination, and then the call with all of its options.
+check_planned_calls() {
+	local call words
+	for call in "${planned_calls[@]}"; do
+		words=($call)
+		# shellcheck disable=SC2053 # a pattern
+		[[ $kind == ${words[0]} ]] || continue
+		if aws_output=json call_aws source "${words[@]:1:2}" --generate-cli-skeleton input "${words[@]:3}"; then
+			continue
+		elif [[ $(<"$work/errors") == *@(Unknown options|[Ii]nvalid choice|Unknown parameter)* ]]; then
+			finding Stop 'This aws is too old for these calls. Install a current AWS CLI 2.' "${words[*]:1:2}: $cause"
+		else
+			finding 'Not checked' 'Whether this aws takes these calls.' "${words[*]:1:2}: $cause"
+		fi
+	done
 }
 
 # Reading calls show some rights. IAM's simulator, where the caller may use it, shows the others.

@@ -1,5 +1,23 @@
 ### Running cloudhsm-cli
 
+# For sed -E. The client may write its log among its answers, even within a line. A label ends with a quote, and stays.
+readonly DROP_LOG=':again
+	/[0-9]Z +[A-Z]+ +\[/ {
+		/",?\r?$/ b kept
+		s/[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z +[A-Z]+ +\[.*//; T kept
+		$!N; s/\n//; b again
+	}
+	:kept'
+# Prints one answer, without prompts and other lines. A usage error has a line "error:" instead.
+readonly ANSWER_LINES=$DROP_LOG'
+	/^     [^\r]*$/ {p; d}
+	s/\r$//; s/^([^ ]+ > )+//; s/^[^ {].*\{$/{/
+	/^[Ee]rror:/ {s/.*password.*/error:/; w /dev/stderr
+		q}
+	/^[{} ]/!d
+	p; /^     /!w /dev/stderr
+	/^}/q'
+
 # member PATTERN: sets $value to the first string of that name in $answer. It is much faster than jq.
 # shellcheck disable=SC2295 # a pattern
 member() {
@@ -14,9 +32,17 @@ check_answer() {
 	if [[ $answer =~ $pattern ]]; then refuse "${BASH_REMATCH[1]//[^[:print:]]/?}"; else explain_failure; fi
 }
 
-# capture COMMAND...: sets $answer. If $page names a file, that gets the output, and $answer only the outer members.
-capture() {
-	if [[ $page ]]; then "$@" >"$page"; answer=$(grep -a -v '^     ' "$page"); else answer=$("$@"); fi
+# read_page COMMAND...: the command ends with sed. The answer goes to the file $page, and $answer gets its outer members.
+read_page() {
+	"$@" -n -E "$ANSWER_LINES" >"$page" 2>"$work/outer"
+	IFS= read -r -d '' answer <"$work/outer"
+	answer=${answer%$'\n'}
+}
+
+# Takes prompts and log lines out of $answer. Most answers have none.
+tidy_answer() {
+	[[ $answer != '{'*'}' || $answer == *[0-9]Z\ * || $answer == *$'\n'[^\ \}]* || $answer == *$'\r'* ]] || return 0
+	answer=$(printf '%s\n' "$answer" | sed -n -E "$ANSWER_LINES" 2>/dev/null)
 }
 
 # run_process LOGIN WORD...: a process and a login for one command. A command for both sides names their ids itself.
@@ -24,7 +50,14 @@ run_process() {
 	local from=${1%,*} to=${1#*,}
 	[[ $1 != *' '* ]] || local -x CLOUDHSM_ROLE=${role[$from]} CLOUDHSM_PIN=${pin[$from]}
 	[[ $1 != *,* ]] || local -x DESTINATION_CLOUDHSM_ROLE=${role[$to]} DESTINATION_CLOUDHSM_PIN=${pin[$to]}
-	capture "$cli" "${@:2}" ${cluster_option[${1% *}]} 2>"$work/errors" </dev/null
+	local command=("$cli" "${@:2}" ${cluster_option[${1% *}]})
+	if [[ $page ]]; then
+		"${command[@]}" >"$work/output" 2>"$work/errors" </dev/null
+		read_page sed <"$work/output"
+	else
+		answer=$(exec "${command[@]}" 2>"$work/errors" </dev/null)
+		[[ ! $answer ]] || tidy_answer
+	fi
 	check_answer
 }
 
@@ -57,8 +90,19 @@ run_cli() {
 	fi
 }
 
+# read_client_config: sets $client. A cluster from configure-cli -a has the id "".
+read_client_config() {
+	local answer id name text
+	client=()
+	[[ -r $client_config ]] && answer=$(<"$client_config") && run_jq '.clusters[]?.cluster | (.cluster_id // "") as $id
+		| .addresses = ([.servers[]?.hostname] | join(" ")) | to_entries[] | select(.value)
+		| "\($id)|\(.key)|\(.value)"' || return 0
+	while IFS='|' read -r id name text; do
+		client[$id|$name]=$text
+	done < <(printf '%s\n' "$answer")
+}
+
 # client_option SIDE NAME: prints what the client's configuration has for that cluster.
 client_option() {
-	[[ ! -r $client_config ]] || jq -r --arg id "${cluster_option[$1]#* }" --arg name "$2" \
-		'first(.clusters[]?.cluster | select((.cluster_id // "") == $id)[$name]) // empty' "$client_config"
+	printf '%s\n' "${client[${cluster_option[$1]#* }|$2]}"
 }

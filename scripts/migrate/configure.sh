@@ -23,6 +23,7 @@ configure() {
 	permissions=$(stat -c %a -- "$client_config" 2>/dev/null)
 	(umask 022 && exec "$configure" "$@" >/dev/null 2>"$work/errors" </dev/null) || explain_failure || return
 	log 'Result: done'
+	read_client_config
 	[[ ! $permissions || ! -O $client_config ]] || chmod "$permissions" -- "$client_config"
 }
 

@@ -9,7 +9,8 @@ collect_side() {
 		[[ ${login_style[$1 $user]} ]] || continue
 		printf '%s\n' "${role[$1 $user]} ${pin[$1 $user]}"
 		! find_signing_key "$1" "$user" || ln -s "$(realpath -- "$key")" "$work/$1/$user.pem"
-	done | sh "$directory/collect" "${options[@]}" --signing-keys "$work/$1" "$lists/$1" >"$work/$1.log" 2>&1
+	done | LC_ALL=$user_locale SIGNING_KEY_PASS_PHRASE=$pass_phrases \
+		sh "$directory/collect" "${options[@]}" --signing-keys "$work/$1" "$lists/$1" >"$work/$1.log" 2>&1
 }
 
 # save_lists COMMAND: runs it meanwhile. The lists of each run go to a new directory.

@@ -10,8 +10,10 @@ find_tools() {
 	configure=${cli%/*}/configure-cli
 	[[ -x $configure ]] || configure=$(command -v configure-cli)
 	cli_version=$("$cli" --version 2>&1 </dev/null)
-	[[ $cli_version =~ cloudhsm-cli\ ([0-9]+)\.([0-9]+) ]] || die "$cli --version shows no version"
-	((BASH_REMATCH[1] * 100 + 10#${BASH_REMATCH[2]} >= 515)) || die "$cli is older than 5.15. Update it"
+	cli_number=''
+	[[ ! $cli_version =~ cloudhsm-cli\ v?([0-9]+)\.([0-9]+) ]] || cli_number=$((BASH_REMATCH[1] * 100 + 10#${BASH_REMATCH[2]}))
+	[[ $cli_number ]] || warn "$cli --version shows no version, so the script presumes that it is new enough"
+	((${cli_number:-515} >= 515)) || die "$cli is older than 5.15. Update it"
 	[[ $mode == rehearsal ]] || prefixes=(/opt/cloudhsm)
 	prefixes+=(${LOCALHSM_CLIENT:+"$LOCALHSM_CLIENT"} ${LOCALHSM_HOME:+"$LOCALHSM_HOME/client"} "${cli%/*}/..")
 	for client_config in "$CLOUDHSM_CONFIG_FILENAME" "${prefixes[@]/%//etc/cloudhsm-cli.cfg}"; do

@@ -27,6 +27,8 @@
 #   --ca-cert FILE                  the certificate of the CA: for a clone, that of the source
 #   --ca-key FILE                   the CA's key, to sign an unrelated cluster's certificate. Default: a new CA
 #
+# The pass phrase of a private key is a line of SIGNING_KEY_PASS_PHRASE, or is asked for once on the terminal.
+#
 # It needs bash 4.2, coreutils, GNU grep and sed, cloudhsm-cli 5.15 with its configure-cli, aws, jq 1.5 and openssl.
 #
 # result-rehearsal.csv or result-real.csv lists each key with its old and new reference. The exit status is 0 if every
@@ -50,8 +52,10 @@
 # No -e, because one failed key must not stop the others. No -u, because bash 4.2 takes an empty array for unset.
 set +aeuvx -f -o pipefail
 umask 077
-export LC_ALL=C TZ=UTC0 AWS_PAGER='' AWS_CLI_AUTO_PROMPT=off
-unset DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN CDPATH
+user_locale=$LC_ALL pass_phrases=$SIGNING_KEY_PASS_PHRASE
+export LC_ALL=C TZ=UTC0 AWS_PAGER='' AWS_CLI_AUTO_PROMPT=off AWS_CLI_ERROR_FORMAT=legacy
+export -n pass_phrases
+unset DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN SIGNING_KEY_PASS_PHRASE CDPATH
 
 if ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] < 402)); then
 	echo 'migrate.sh: this script needs bash 4.2 or later' >&2
@@ -91,7 +95,9 @@ declare -A claimed_by saved_original
 # By username, in lower case
 declare -A keys_of all_keys_of user_route user_role user_spelling user_protection user_failure
 # By the slot of a session
-declare -A session_pid session_input session_output session_login
+declare -A session_pid session_input session_output session_login session_fifo
+# By "CLUSTER_ID|NAME": the client's configuration. By the file of a private key. By the arguments and the input of jq
+declare -A client pass_phrase key_obstacle jq_output
 declare -A is_found finding_subjects lacking
 routes=() references=() new_keys=() owners=() users=() notes=() findings=() lacks=() unlisted_users=() mtls_options=()
-queue=() callbacks=() sent=() sent_callbacks=()
+queue=() callbacks=() sent=() sent_callbacks=() planned_calls=() free_fifos=()

@@ -19,15 +19,27 @@ hsm_change() {
 	change "$who" "$value" run_cli "$@"
 }
 
+# can_quote LOGIN WORD...: whether the session takes the words between single quotes. A list shows that once.
+can_quote() {
+	local login=$1
+	$reads_quotes && [[ ${*:2} != *[[:cntrl:]\'\"\\]* ]] || return
+	if [[ ! $reads_blanks ]] && session_open "$login"; then
+		session_ask key list --filter "attr.label=$TAG \$no #key" && reads_blanks=true || reads_blanks=false
+	fi
+	[[ $reads_blanks == true ]]
+}
+
 # submit CALLBACK REF LOGIN WORD...: runs a command for a key now, or with the next batch, and then CALLBACK REF STATUS.
 # A session goes on after an error. No command of a batch may therefore depend on another one in it.
 submit() {
-	local callback=$1 ref=$2 login=$3 makes_copy=false who
+	local callback=$1 ref=$2 login=$3 makes_copy=false who line=${*:4}
 	shift 3
-	if ! $dry_run && { [[ $login == "$queue_login" ]] || in_session "$login"; } && is_plain "$@"; then
+	if ! $dry_run && { [[ $login == "$queue_login" ]] || in_session "$login"; } &&
+		{ is_plain "$@" || { [[ $callback == take_copy ]] && can_quote "$login" "$@" && session_line "$@"; }; }
+	then
 		[[ $login == "$queue_login" ]] || send_batch
 		show_command "$login" "$@"
-		queue_login=$login queue+=("$*") callbacks+=("$callback $ref") queue_user=$who queue_text+=$value$'\n'
+		queue_login=$login queue+=("$line") callbacks+=("$callback $ref") queue_user=$who queue_text+=$value$'\n'
 		((${#queue[@]} < BATCH_SIZE)) || send_batch
 	else
 		[[ $callback != take_copy ]] || makes_copy=true
@@ -40,8 +52,10 @@ submit() {
 # exchange COMMAND...: prints the members of their answers that the callbacks read.
 exchange() {
 	{ printf '%s\n' "$@" >&"${session_input[$slot]}"; } 2>/dev/null &
-	session_read $# $((ANSWER_TIMEOUT + 2 * $#)) | grep -a -i -o -E -e '^}|^([^ ]+ > )?error:' \
-		-e '"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {].*'
+	timeout $((ANSWER_TIMEOUT + 2 * $#)) grep -a -i -m $# -B 99999999 -E '^}|^([^ ]+ > )*error:' \
+		<&"${session_output[$slot]}" | sed -n -E "$DROP_LOG"'
+			/^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {]/ {p; d}
+			/^ /d; s/^}.*/}/p; s/^([^ ]+ > )*error:.*/error:/Ip'
 }
 
 # Sets $answers to those of the last batch. After a line "error:" they may be out of step, so none is believed.
@@ -49,7 +63,9 @@ read_batch() {
 	local line answer='' slot=$sent_slot
 	await_batch
 	while read -r line && [[ $line == [\"\}]* ]]; do
-		[[ $line == '}' ]] && answers+=("$answer") answer='' || answer+=$line
+		[[ $line == '}' ]] || { answer+=$line && continue; }
+		[[ $answer == *error_code* ]] || break
+		answers+=("$answer") answer=''
 	done <"$work/batch"
 	[[ ! $line ]] || failure=''
 	((${#answers[@]} == ${#sent[@]})) || session_close 0.1

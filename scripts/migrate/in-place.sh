@@ -21,6 +21,8 @@ await_migration() {
 			"versions, and run localhsm plan again"
 }
 
+planned_calls+=('in-place cloudhsmv2 modify-cluster --cluster-id ID --hsm-type hsm2m.medium')
+
 change_hsm_type() {
 	is_resumed_in_place=$has_migrated
 	if ! $has_migrated; then

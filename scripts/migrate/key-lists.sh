@@ -16,32 +16,42 @@ readonly KEY_LINES=$KEY_FORMS'
 				then "split" else "whole" end) as $state
 			| "\($ref)|\(."key-type") \(.class)|\(.label // "" | @uri)|\(material)|\($settings)|\(origin)|\($state)"
 		end;
-	[inputs.data | {total: .total_key_count, refs: [.matched_keys[]."key-reference"], lines: [.matched_keys[] | line]}]
+	[pages.data | {total: .total_key_count, refs: [.matched_keys[]."key-reference"], lines: [.matched_keys[] | line]}]
 	| ([.[].refs[]] | [length, (unique | length)]) as $counts
 	| if any(.[]; [.total, .total] != $counts) then error("the list changed while it was read") else .[].lines[] end'
 
-# fetch_pages SIDE USER OPTION...: a list that fails is not an empty list.
+# fetch_pages SIDE USER OPTION...: sets $pages to the files. A list that fails is not an empty list.
 fetch_pages() {
-	local page=$work/page token=''
-	can_log_in "$1" "$2" && : >"$work/pages" || return
-	while [[ ! ${is_imagined[$1 $2]} ]]; do
-		run_cli "$1 $2" key list "${@:3}" --max-items "$PAGE_SIZE" ${token:+--starting-token "$token"} ||
-			refuse "cannot list the keys of $2 on the $1: $cause" || return
-		[[ ! $token && $answer =~ \"total_key_count\":\ *0 ]] ||
-			sed '0,/{/{/{/!d; s/^[^{]*//}' "$page" >>"$work/pages" || refuse "cannot write to $work" || return
+	local side=$1 user=$2 page token=''
+	pages=()
+	can_log_in "$side" "$user" || return
+	while [[ ! ${is_imagined[$side $user]} ]]; do
+		page=$work/page.${#pages[@]}
+		run_cli "$side $user" key list "${@:3}" --max-items "$PAGE_SIZE" ${token:+--starting-token "$token"} ||
+			refuse "cannot list the keys of $user on the $side: $cause" || return
+		[[ ! $token && $answer =~ \"total_key_count\":\ *0 ]] || pages+=("$page")
 		member next_token && [[ $value != "$token" ]] && token=$value || break
 	done
 }
 
+# sum_pages: sets $sum to a text that changes with the pages. A short list is that text itself.
+sum_pages() {
+	sum=empty
+	((${#pages[@]} == 0)) || { ! IFS= read -r -N 30000 sum <"${pages[0]}" && ((${#pages[@]} == 1)); } ||
+		sum=$(sha256sum "${pages[@]}")
+}
+
 # list_keys SIDE USER [FILTER|brief]: sets $listed to the references. It parses no list that is the same as before.
 list_keys() {
-	local name=$* view=$1 owner=$2 sum ref its_kind label material settings origin its_state
+	local name=$* view=$1 owner=$2 pages sum ref its_kind label material settings origin its_state
 	[[ ${role[$1 $2]} != admin && $3 != brief ]] || view+=-brief owner=''
 	fetch_pages "$1" "$2" ${owner:+--verbose ${3:+--filter $3}} || return
-	sum=$(sha256sum <"$work/pages") listed=(${list_references[$name]})
+	sum_pages
+	listed=(${list_references[$name]})
 	[[ $sum != "${list_digest[$name]}" ]] || return 0
-	{ [[ ! -s $work/pages ]] || jq -rn --arg owner "$owner" "$KEY_LINES" "$work/pages"; } >"$work/keys" \
-		2>"$work/errors" || explain_failure || return
+	{ ((${#pages[@]} == 0)) || { [[ $kind != in-place && $sum == '{'* ]] && ask_parser "$owner" "$sum"; } ||
+		jq -rn --arg owner "$owner" "def pages: inputs; $KEY_LINES" "${pages[@]}"; } >"$work/keys" 2>"$work/errors" ||
+		explain_failure || return
 	for ref in "${listed[@]}"; do
 		key_kind[$view $ref]=''
 	done

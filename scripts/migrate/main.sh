@@ -73,7 +73,7 @@ finish() {
 main() {
 	work='' lock='' approval='' lists='' owner='' slot='' page='' extra_hsm='' other_side='' aws_output=''
 	marker='' queue_login='' queue_text='' sent_slot='' sent_number='' batch_process='' log_file=''
-	is_changing=false is_log_whole=true changes=0
+	is_changing=false is_log_whole=true changes=0 made_fifos=0 reads_blanks=''
 	has_begun=false has_failed=false has_migrated=false has_sessions=false reads_quotes=false
 	is_cluster_imagined=false is_resumed_in_place=false compares_material=true makes_copy=false
 	repair_tries=22 user_quorum=1 moving_keys=0 made_keys=0 progress=0 started='' last_progress=-5 last_results=0

@@ -100,7 +100,7 @@ imagine_user() {
 register_user() {
 	local token=$work/registration.json
 	hsm_change "destination $1" quorum token-sign generate --service registration --token "$token" || return
-	$dry_run || { run_openssl pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } || return
+	$dry_run || { with_key "$2" pkey -in "$2" -pubout -out "$work/user.pub" && sign_challenges "$token" "$2"; } || return
 	hsm_change "destination $1" user change-quorum token-sign register --public-key "$work/user.pub" \
 		--signed-token "$token"
 }
@@ -122,7 +122,7 @@ change_users() {
 			can_bring "$user" && can_log_in destination "${admin[destination]}"
 		else
 			needs_registration "$user" || continue
-			find_signing_key destination "$user" && check_login destination "$user" &&
+			can_sign destination "$user" && check_login destination "$user" &&
 				{ $has_sessions || refuse "$no_sessions"; }
 		fi || { user_failure[$1 $user]=$cause && continue; }
 		busy+=" $user" was_attempted+=" $1:$user"

@@ -1,5 +1,7 @@
 ### A new cluster [clone cluster]
 
+planned_calls+=('new-* cloudhsmv2 create-hsm --cluster-id ID --availability-zone ZONE --ip-address ADDRESS')
+
 # add_hsms COUNT: fills the destination up, zone by zone.
 add_hsms() {
 	local hsms zones=(${cluster[destination zones]:-ZONE})
@@ -24,6 +26,9 @@ find_new_cluster() {
 		refuse "several have the tag $TAG=$marker: $found. Choose one with --destination-cluster-id" || return
 	cluster_id[destination]=$found cluster_option[destination]="--cluster-id $found"
 }
+
+planned_calls+=('new-* cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids ID --source-backup-id ID
+	--backup-retention-policy Type=DAYS,Value=7 --mode FIPS --network-type IPV4 --tag-list Key=KEY,Value=VALUE')
 
 create_cluster() {
 	local backup='' options tags
@@ -58,7 +63,7 @@ provide_cluster() {
 	# Users who are made while an HSM joins are missing on it, so all HSMs come first.
 	add_hsms "$hsm_count"
 	# The client must not depend on the first HSM alone.
-	$dry_run || [[ ! $ca_cert || $(client_option destination servers | grep -c hostname) != 1 ]] ||
+	$dry_run || [[ ! $ca_cert || $(client_option destination addresses) != +([^ ]) ]] ||
 		configure remove-cluster --cluster-id "${cluster_id[destination]}"
 	$dry_run && [[ $kind == new-cluster ]] || configure_change
 	[[ $hsm_count == "${planned[hsms]}" ]] || note "It has $hsm_count HSMs by --hsms, not ${planned[hsms]}."

@@ -14,7 +14,8 @@ readonly KEY_FORMS='
 		+ " wrap=\(.wrap) unwrap=\(.unwrap) derive=\(.derive) extractable=\(.extractable) private=\(.private)"
 		+ " sensitive=\(.sensitive) wrap-with-trusted=\(."wrap-with-trusted") trusted=\(.trusted)"
 		+ " destroyable=\(.destroyable) modifiable=\(.modifiable) sharees=\($sharees | if . then join(",") else . end)"
-		+ " manage-quorum=\($manage | number) use-quorum=\($use | number) id=\(.id | ltrimstr("0x"))" | text;
+		+ " manage-quorum=\($manage | number) use-quorum=\($use | number)"
+		+ " id=\(if .id then .id | ltrimstr("0x") else null end)" | text;
 	def origin: "local=\(.local) always-sensitive=\(."always-sensitive") never-extractable=\(."never-extractable")"
 		| text;'
 

@@ -2,7 +2,7 @@
 
 check_planned_work() {
 	[[ ! $other_side ]] || check_planned_users
-	[[ $kind == in-place ]] || check_approvals
+	[[ $kind == in-place ]] || { check_approvals; check_key_types; }
 	[[ $kind != in-place || ${planned[ready]} == true ]] || $has_migrated ||
 		finding Warning 'The plan is incomplete, or asks for a repair. Do what it says first, and plan again.'
 	[[ $kind == in-place ]] || warn_of_undecided
@@ -23,5 +23,6 @@ preflight() {
 	check_source_contents
 	[[ ! $other_side ]] || check_destination
 	check_rights
+	check_planned_calls
 	check_planned_work
 }

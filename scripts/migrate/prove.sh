@@ -1,35 +1,12 @@
 ### Proving a copy, and giving it its last attributes [clone cluster]
 
-# take_signature REF STATUS: verifies it with the public key of the source.
-take_signature() {
-	if (($2 != 0)); then
-		detail[$1]="the destination did not sign with it: $cause"
-		note "Key $1 has arrived, but the destination did not sign with it: $cause."
-		return 0
-	fi
-	member signature && decode "$value" "$work/signature" && write_public_key "$1" || return
-	if [[ ${key_kind[source $1]} != rsa* ]]; then # The client gives r and s side by side, and openssl takes DER.
-		value=$(od -An -v -tx1 "$work/signature") value=${value//[[:space:]]/}
-		write_der "$work/signature" "r=INTEGER:0x${value:0:${#value}/2}" "s=INTEGER:0x${value:${#value}/2}" || return
-	fi
-	run_openssl dgst -sha512 -verify "$work/public.der" -keyform DER -signature "$work/signature" -out /dev/null \
-		"$work/message" || refuse 'its signature does not verify with the public key of the source' || return
-	proof[$1]='public key and signature'
-}
-
 # Asks for what the lists do not show: a signature, if the key may sign, or the witness.
 ask_for_proof() {
-	local new=${new_reference[$1]} mechanism=ecdsa
+	local new=${new_reference[$1]}
 	is_everywhere "$new" || return
 	looks_like "$1" "$new" || refuse "$new on the destination has another type, label or material" || return
 	case ${key_kind[source $1]} in
-	*private-key)
-		[[ ${key_material[source $1]} != *ed25519 ]] && has_setting source "$1" sign=true &&
-			has_setting source "$1" use-quorum=0 || return 0
-		[[ ${key_kind[source $1]} != rsa* ]] || mechanism=rsa-pkcs
-		submit take_signature "$1" "destination $owner" crypto sign "$mechanism" --key-filter "key-reference=$new" \
-			--hash-function sha512 --data-path "$work/message"
-		;;
+	*private-key) ask_for_signature "$1" ;;
 	generic-secret*)
 		if was_proved_with_approvals "$1"; then
 			proof[$1]='witness in an earlier run'
@@ -60,6 +37,8 @@ prove_material() {
 
 prove_keys() {
 	each_key ask_for_proof
+	verify_together
+	each_key verify_signature
 	each_key prove_material
 }
 

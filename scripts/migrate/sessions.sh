@@ -6,18 +6,25 @@ is_plain() {
 	[[ "$*" != *[^A-Za-z0-9_=./:,+@%!-]* ]]
 }
 
+# For a child that lives long: a session ends only when nobody holds its input, and so does the script's output.
+close_inherited() {
+	local number
+	for number in ${session_input[*]} "$output_copy" "$errors_copy"; do
+		exec {number}>&-
+	done
+}
+
 # session_start SLOT SIDE: a session is one login that lasts for many commands. $slot names the current one.
 session_start() {
-	local input output
+	local side=$2 input output fifo
 	slot=$1
 	session_close
-	mkfifo "$work/answers" || die "cannot write to $work"
-	exec {input}> >(exec {output_copy}>&- {errors_copy}>&- >"$work/answers" 2>&1 &&
-		exec "$cli" interactive ${cluster_option[$2]})
+	fifo=${free_fifos[0]} free_fifos=("${free_fifos[@]:1}")
+	[[ $fifo ]] || { fifo=$work/answers.$((++made_fifos)) && mkfifo "$fifo"; } || die "cannot write to $work"
+	exec {input}> >(close_inherited && exec >"$fifo" 2>&1 && exec "$cli" interactive ${cluster_option[$side]})
 	session_pid[$slot]=$!
-	exec {output}<"$work/answers"
-	rm -f "$work/answers"
-	session_input[$slot]=$input session_output[$slot]=$output
+	exec {output}<"$fifo"
+	session_input[$slot]=$input session_output[$slot]=$output session_fifo[$slot]=$fifo
 }
 
 await_batch() {
@@ -32,7 +39,8 @@ session_close() {
 	await_batch
 	(printf 'quit\n' >&"$input" &) 2>/dev/null
 	exec {input}>&-
-	timeout "${1:-5}" cat <&"$output" >/dev/null || kill "${session_pid[$slot]}" 2>/dev/null
+	read -r -d '' -t "${1:-5}" -u "$output" _ # Its status is 1 at the end of the output.
+	if (($? == 1)); then free_fifos+=("${session_fifo[$slot]}"); else kill "${session_pid[$slot]}" 2>/dev/null; fi
 	exec {output}<&-
 	session_input[$slot]='' session_login[$slot]=''
 }
@@ -43,40 +51,57 @@ close_sessions() {
 	done
 }
 
-# session_send WORD...: printf is a builtin, so no process gets a password as an argument.
-session_send() {
-	local +x word line=''
-	local quote="'" escaped_quote="'\\''"
+# session_line WORD...: sets $line.
+session_line() {
+	local +x word quote="'" escaped_quote="'\\''"
+	line=''
 	for word; do
 		if ! is_plain "$word"; then
 			$reads_quotes && [[ $word != *[[:cntrl:]]* ]] ||
 				refuse 'a session cannot take the special characters of a label, a path or a password' || return
 			word=$quote${word//$quote/"$escaped_quote"}$quote
 		fi
-		line+="$word "
+		line+=${line:+ }$word
 	done
-	{ printf '%s\n' "${line% }" >&"${session_input[$slot]}"; } 2>/dev/null ||
+}
+
+# session_send WORD...: printf is a builtin, so no process gets a password as an argument.
+session_send() {
+	local +x line
+	session_line "$@" || return
+	{ printf '%s\n' "$line" >&"${session_input[$slot]}"; } 2>/dev/null ||
 		{ session_close; refuse 'the session of cloudhsm-cli has ended'; }
 }
 
-# session_read COUNT SECONDS: prints that many answers. An answer ends at a line "}", and a prompt may precede it.
-# A usage error has a line "error:" instead, which may quote a password. bash would read the pipe byte by byte.
+# session_read SECONDS: sets $answer to all lines until one that begins with "}". A usage error has a line "error:"
+# instead, which may quote a password. bash reads a pipe byte by byte, which is too slow for a list of keys.
 session_read() {
-	timeout "$2" grep -a -i -m "$1" -B 99999999 -E '^}|^([^ ]+ > )?error:' <&"${session_output[$slot]}"
+	local +x line seconds=$1 deadline=$((SECONDS + $1))
+	answer=''
+	while ((SECONDS <= deadline)) && IFS= read -r -t "$seconds" -u "${session_output[$slot]}" line; do
+		answer+=${answer:+$'\n'}$line
+		[[ $line == ' '* ]] || { [[ $line != '}'* && ! $line =~ ^([^ ]+\ \>\ )*[Ee]rror: ]] || break; }
+	done
 }
 
-# session_receive [SECONDS]: sets $answer, and $remarks to what the client has printed before it.
+# session_receive [SECONDS]: sets $answer, and $remarks to all that the client has printed.
 session_receive() {
-	local start=$'{\n'
-	capture session_read 1 "${1:-$ANSWER_TIMEOUT}"
-	answer=${answer//$'\r'/}
+	local +x seconds=${1:-$ANSWER_TIMEOUT} printed
+	if [[ $page ]]; then
+		read_page timeout "$seconds" sed <&"${session_output[$slot]}"
+		printed=$answer
+	else
+		session_read "$seconds"
+		printed=${answer//$'\r'/}
+		tidy_answer
+	fi
 	if [[ ${answer: -2} != $'\n}' ]]; then
 		session_close 0.1
-		[[ $answer == *'Error: '* && ${answer##*Error: } != *password* ]] && answer=${answer##*Error: } ||
+		[[ $printed == *'Error: '* && ${printed##*Error: } != *password* ]] && answer=${printed##*Error: } ||
 			answer='the session of cloudhsm-cli gave no answer'
 		refuse "${answer//[^[:print:]]/?}"
 	else
-		remarks=${answer%%"$start"*} answer=$start${answer#*"$start"}
+		remarks=$printed
 		check_answer
 	fi
 }

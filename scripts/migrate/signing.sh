@@ -9,7 +9,37 @@ find_signing_key() {
 }
 
 run_openssl() {
-	openssl "$@" 2>"$work/errors" || explain_failure
+	openssl "$@" 2>"$work/errors" </dev/null || explain_failure
+}
+
+# with_key KEY WORD...: runs openssl, with the pass phrase of that key on a pipe.
+with_key() {
+	printf '%s\n' "${pass_phrase[$1]}" | openssl "${@:2}" -passin stdin 2>"$work/errors"
+	((PIPESTATUS[1] == 0)) || explain_failure
+}
+
+# open_key KEY: finds the pass phrase of a private key, if it has one. It asks the terminal only at the first need.
+open_key() {
+	local +x file=$1 phrase try
+	[[ ! ${key_obstacle[$file]} ]] || refuse "${key_obstacle[$file]}" || return
+	[[ ! ${pass_phrase[$file]} && -r $file && $(<"$file") == *ENCRYPTED* ]] || return 0
+	while IFS= read -r phrase; do
+		pass_phrase[$file]=$phrase
+		[[ ! $phrase ]] || ! with_key "$file" pkey -in "$file" -noout || return 0
+	done < <(printf '%s\n' "$pass_phrases")
+	for try in 1 2 3; do
+		{ printf 'Pass phrase of %s: ' "$file" >/dev/tty && IFS= read -r -s -t "$approval_timeout" phrase </dev/tty &&
+			echo >/dev/tty; } 2>/dev/null || break
+		pass_phrase[$file]=$phrase pass_phrases+=$'\n'$phrase
+		! with_key "$file" pkey -in "$file" -noout || return 0
+	done
+	key_obstacle[$file]="$file needs its pass phrase. Give it in SIGNING_KEY_PASS_PHRASE, or type it on a terminal"
+	refuse "${key_obstacle[$file]}"
+}
+
+# can_sign SIDE USER: sets $key.
+can_sign() {
+	find_signing_key "$1" "$2" && open_key "$key"
 }
 
 # decode BASE64 FILE
@@ -19,7 +49,7 @@ decode() {
 
 # sign_digest KEY DIGEST_FILE SIGNATURE_FILE
 sign_digest() {
-	run_openssl pkeyutl -sign -inkey "$1" -pkeyopt digest:sha256 -in "$2" -out "$3"
+	with_key "$1" pkeyutl -sign -inkey "$1" -pkeyopt digest:sha256 -in "$2" -out "$3"
 }
 
 # sign_challenges FILE KEY: signs a token of a registration or of a second factor in place.

@@ -49,7 +49,8 @@ choose_directory() {
 }
 
 digest() {
-	printf '%s\n' "$@" | sha256sum | cut -c 1-32
+	local sum
+	sum=$(printf '%s\n' "$@" | sha256sum) && echo "${sum:0:32}"
 }
 
 # A twin shares ids and references with its original, but not the cluster certificate. $marker therefore tells this

@@ -49,6 +49,9 @@ find_kms_keys() {
 		'The script presumes that no earlier run has made them.'
 }
 
+planned_calls+=('kms kms create-key --origin EXTERNAL --key-spec RSA_2048 --key-usage SIGN_VERIFY --description TEXT
+	--tags TagKey=KEY,TagValue=VALUE')
+
 # KMS takes 5 of these calls a second, and a throttled one makes no key.
 create_kms_key() {
 	retry '\(ThrottlingException\)' aws_change destination kms create-key --origin EXTERNAL \
@@ -66,6 +69,11 @@ call_kms() {
 	retry '\((NotFound|KMSInvalidState|Throttling)Exception\)' \
 		aws_change destination kms "$2" --key-id "${new_reference[$1]}" "${@:3}"
 }
+
+planned_calls+=('kms kms get-parameters-for-import --key-id ID --wrapping-algorithm RSAES_OAEP_SHA_256
+	--wrapping-key-spec RSA_2048')
+planned_calls+=('kms kms import-key-material --key-id ID --encrypted-key-material DATA --import-token DATA
+	--expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE')
 
 # import_material REF: AWS's guide asks for a new token and wrapping key for each import.
 import_material() {
@@ -95,6 +103,8 @@ keep_kms_key() {
 	new_reference[$1]=${new_reference[$holder]}
 	keep_key "$1"
 }
+
+planned_calls+=('kms kms get-public-key --key-id ID')
 
 move_key_to_kms() {
 	local how='second import' imports=0

@@ -9,7 +9,8 @@ readonly USER_LINES='def is_split: any(..; . == "inconsistent");
 list_users() {
 	local answer page='' name its_role locked mfa registered whole disputed
 	run_cli "$1" user list || return
-	printf '%s\n' "$answer" | jq -r "$USER_LINES" >"$work/users" 2>"$work/errors" || explain_failure || return
+	run_jq "$USER_LINES" || return
+	printf '%s' "${answer:+$answer$'\n'}" >"$work/users" || refuse "cannot write to $work" || return
 	for name in ${usernames[$1]}; do
 		role[$1 $name]='' is_whole[$1 $name]='' is_disputed[$1 $name]=''
 	done
@@ -102,6 +103,8 @@ find_obstacle() {
 	elif [[ ${has_mfa[$name]} == true ]] && ! { find_signing_key "$1" "$2" && $has_sessions; }; then
 		refuse "the user has a second factor, which takes a session and its private key as $2.pem in --signing-keys." \
 			'Give both, or turn MFA off for the migration'
+	elif [[ ${has_mfa[$name]} == true ]]; then
+		open_key "$key"
 	fi
 }
 

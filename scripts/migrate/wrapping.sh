@@ -86,14 +86,35 @@ write_der() {
 	run_openssl asn1parse -genconf "$work/der.conf" -noout -out "$1"
 }
 
-# write_public_key REF: writes the public key that the source shows for an RSA or EC key to $work/public.der.
-write_public_key() {
-	local number=${key_material[source $1]% *} parameter=${key_material[source $1]#* } lines
+# describe_public_key REF: sets $lines to the public key that the source shows for an RSA or EC key, as for write_der.
+describe_public_key() {
+	local ref=$1 number=${key_material[source $1]% *} parameter=${key_material[source $1]#* }
 	case $parameter in
-	0x*) lines=('key=BITWRAP,SEQUENCE:rsa' '[rsa]' "n=INTEGER:$number" "e=INTEGER:$parameter" '[type]'
+	0x*) lines=("key=BITWRAP,SEQUENCE:rsa$ref" "[rsa$ref]" "n=INTEGER:$number" "e=INTEGER:$parameter" "[type$ref]"
 		'a=OID:rsaEncryption' 'b=NULL') ;;
-	ed25519) lines=("key=FORMAT:HEX,BITSTRING:$number" '[type]' 'a=OID:1.3.101.112') ;;
-	*) lines=("key=FORMAT:HEX,BITSTRING:$number" '[type]' 'a=OID:id-ecPublicKey' "b=OID:$parameter") ;;
+	ed25519) lines=("key=FORMAT:HEX,BITSTRING:$number" "[type$ref]" 'a=OID:1.3.101.112') ;;
+	*) lines=("key=FORMAT:HEX,BITSTRING:$number" "[type$ref]" 'a=OID:id-ecPublicKey' "b=OID:$parameter") ;;
 	esac
-	write_der "$work/public.der" 'type=SEQUENCE:type' "${lines[@]}"
+	lines=("type=SEQUENCE:type$ref" "${lines[@]}")
+}
+
+# write_public_key REF: to $work/public.der.
+write_public_key() {
+	local lines
+	describe_public_key "$1"
+	write_der "$work/public.der" "${lines[@]}"
+}
+
+# An older client does not know these keys.
+check_key_types() {
+	local ref needed
+	for ref in "${references[@]}"; do
+		case ${result[$ref]}:${key_kind[plan $ref]}:${key_material[plan $ref]} in
+		pending:*:*ed25519) needed=17 ;;
+		pending:ml-dsa*) needed=18 ;;
+		*) continue ;;
+		esac
+		((${cli_number:-999} >= 500 + needed)) ||
+			finding Stop "These keys need cloudhsm-cli 5.$needed or later. Update it." "$ref ${shown_label[$ref]}"
+	done
 }

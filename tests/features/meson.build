@@ -40,6 +40,7 @@ feature_tests = {
   'key/random_walk': ['long'],
   'key/reservations': [],
   'key/single_match': [],
+  'migration/awkward_hosts': ['long'],
   'migration/collect': ['long'],
   'migration/copies': ['thorough'],
   'migration/in_place': [],

@@ -29,6 +29,15 @@ class RoutesTest(RunbookTest):
         self.assertMigrated()
         self.assertTrue(self.verify(output)["complete"])
         self.assertLogged()
+        self.assertParsedBefore()
+
+    def assertParsedBefore(self):
+        """The preflight has let aws parse each call that changes something, with each of its options."""
+        changes = [call.split()[1:] for call in self.calls if call.startswith("aws") and not re.search(READING, call)]
+        parsed = [line.split() for line in self.estate.read("calls.parsed").decode().splitlines()] if changes else []
+        for words in changes:
+            options = {word for word in words if word.startswith("--")} - {"--query"}
+            self.assertTrue(any(each[:2] == words[:2] and options <= set(each) for each in parsed), words)
 
     def assertLogged(self):
         """The log has the tools, the digests, and each change that the programs got, with its result."""

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Stands in for aws and cloudhsm-cli. It appends each command to $CALLS, also those of a session, without passwords.
+# Calls that aws only parses go to $CALLS.parsed.
 #
 # It counts the commands that match $KILL_PATTERN, and kills $RUNBOOK before number $KILL_BEFORE or after $KILL_AFTER.
 # It runs the shell commands $BEFORE and $AFTER around the first $HOOK_TIMES commands that match $HOOK_PATTERN.
@@ -42,14 +43,17 @@ observe() {
 relay() {
 	local answer
 	printf '%s\n' "$1" >&7
-	[[ $KILL_PATTERN$HOOK_PATTERN && $1 != quit ]] || return 0
+	[[ $KILL_PATTERN$HOOK_PATTERN && $1 != @(quit|*--help*) ]] || return 0
 	while IFS= read -r answer <&8; do
 		printf '%s\n' "$answer"
 		[[ $answer != '}' && $answer != [Ee]rror:* ]] || break
 	done
 }
 
-if [[ $1 != interactive ]]; then
+if [[ $3 == --generate-cli-skeleton ]]; then
+	printf '%s\n' "$*" >>"$CALLS.parsed"
+	exec "$program" "$@"
+elif [[ $1 != interactive ]]; then
 	observe "$*${CLOUDHSM_PIN:+ # as ${CLOUDHSM_PIN%%:*}}" "$program" "$@"
 	exit
 fi

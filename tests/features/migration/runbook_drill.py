@@ -102,7 +102,7 @@ class DrillTest(RunbookTest):
         self.make_source()
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.write("shims/aws", """#!/bin/sh
-            [ "$2" != create-hsm ] || [ -e failed ] || { localhsm "$@" >failed &&
+            [ "$2 $3" != 'create-hsm --cluster-id' ] || [ -e failed ] || { localhsm "$@" >failed &&
                 echo 'An error occurred (CloudHsmInternalFailureException)' >&2; exit 254; }
             exec localhsm "$@" """)
         self.migrate(status=1)

@@ -101,10 +101,14 @@ class SessionTest(Estate):
         return [call.split()[2] for call in self.calls if "# as " in call and " key list " not in call and
                 "mtls" not in call]
 
-    def test_only_a_label_with_quotes_takes_a_process(self):
-        self.migrate()
+    def test_a_label_with_blanks_takes_a_process_only_if_the_client_reads_no_quotes(self):
+        self.migrate(env={"PIPE": "literally"})
         self.assertMigrated()
         self.assertEqual(self.single_commands(), ["unwrap"])
+        self.setUp()
+        self.migrate()
+        self.assertMigrated()
+        self.assertEqual(self.single_commands(), [])
         ids = [word for call in self.calls for word in call.split() if word.startswith("id=0x")]
         self.assertEqual((len(ids), len(set(ids))), (3, 3))
 

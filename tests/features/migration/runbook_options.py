@@ -11,6 +11,7 @@ from runbook_case import REGION, SOURCE, Inventory, RunbookTest, SmallEstate, lo
 # Fails the first calls of aws that have the word $FAIL_CALL.
 FAILING_AWS = """#!/bin/sh
 PATH=${PATH#*:}
+[ "$3" != --generate-cli-skeleton ] || exec aws "$@"
 echo "aws $*" >>"$CALLS"
 if [ "$2" = "$FAIL_CALL" ] && [ "$(grep -c "$FAIL_CALL" "$CALLS")" -le "$FAIL_TIMES" ]; then
     echo "An error occurred ($FAIL_WITH) when calling the operation" >&2

@@ -107,7 +107,8 @@ class DriftTest(SmallEstate):
     def test_quotas_and_rights_are_checked_before_the_first_hsm(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.lab_command("set", "quota-hsms", "--number", "4")
-        self.estate.write("shims/aws", '#!/bin/sh\nPATH=${PATH#*:}\necho "aws $*" >>"$CALLS"\n'
+        self.estate.write("shims/aws", '#!/bin/sh\nPATH=${PATH#*:}\n'
+                          '[ "$3" = --generate-cli-skeleton ] || echo "aws $*" >>"$CALLS"\n'
                           '[ "$2" != list-tags ] || { echo "An error occurred (AccessDenied)" >&2; exit 254; }\n'
                           'exec aws "$@"\n')
         errors = self.migrate(status=1).stderr

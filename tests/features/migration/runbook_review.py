@@ -17,8 +17,9 @@ TO_CLUSTERS = {"check_added_destination", "check_destination", "check_destinatio
                "check_planned_users", "migrate_to_cluster"}
 IN_PLACE = {"await_migration", "check_in_place_end", "migrate_in_place", "name_uncompared_passwords"}
 NEVER_CALLED = {
-    "in-place": TO_CLUSTERS | {"check_approvals", "check_unsettled", "clear_approval", "flush", "leave_key_store",
-                               "migrate_to_kms", "remove_temporary_keys", "start_batch", "warn_of_undecided"},
+    "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_unsettled", "clear_approval",
+                               "flush", "leave_key_store", "migrate_to_kms", "remove_temporary_keys", "start_batch",
+                               "warn_of_undecided"},
     "kms": TO_CLUSTERS | IN_PLACE | {"check_unseen_on_clone", "take_copy"},
     "clone": IN_PLACE | {"activate_cluster", "check_ca", "check_first_admin", "initialize_cluster", "make_ca",
                          "migrate_to_kms"},

@@ -1,0 +1,230 @@
+#!/usr/bin/env python3
+"""migrate.sh, collect and the probe do on awkward hosts what they do on a plain one, or say what the host lacks.
+
+The programs of those hosts are stand-ins. LOCALHSM_TEST_REAL="jq-1.8=DIR old-aws=DIR" puts the real programs of a
+directory in their place, and LOCALHSM_TEST_HOSTS chooses hosts. LOCALHSM_TEST_FULL_SIZE=1 adds level 2 of the probe.
+"""
+
+import collections
+import json
+import os
+import pathlib
+import pty
+import random
+import re
+import select
+
+import lab
+import signing
+from lab import PASSWORD
+from runbook_case import REGION, REGISTERED, ROOT, SOURCE, Inventory, RunbookTest
+
+STAND_IN = pathlib.Path(__file__).with_name("awkward-host.sh")
+REAL = dict(pair.split("=") for pair in os.environ.get("LOCALHSM_TEST_REAL", "").split())
+PHRASE = "it's a $phrase"
+TAG = {"Key": "équipe", "Value": "鍵"}
+
+# jq reads ~/.jq. There 1.5 loses the functions of later versions, and 1.8 gets its stricter ones.
+JQ_1_5 = "".join(f'def {name}: error("jq 1.5 lacks {name}");\n' for name in (
+    "IN(a)", "IN(a; b)", "INDEX(a)", "INDEX(a; b)", "walk(a)", "isempty(a)", "halt", "halt_error", "halt_error(a)",
+    "utf8bytelength", "round", "pick(a)", "abs", "toarray", "trim", "add(a)"))
+JQ_1_8 = """def ltrimstr($left): if startswith($left) then .[$left | length:] else . end;
+def rtrimstr($right): if endswith($right) then .[:length - ($right | length)] else . end;
+def leaf_paths: error("jq 1.8 lacks leaf_paths"); def recurse_down: error("jq 1.8 lacks recurse_down");
+"""
+AWS_CONFIGURATION = ("[default]\ncli_pager = false\ncli_auto_prompt = on\noutput = table\ncli_error_format = json\n"
+                     "cli_timestamp_format = wire\n")
+
+# route: the options of the plan; None is the other cluster. stop: what the preflight of migrate.sh must say.
+Host = collections.namedtuple("Host", "quirks files variables route stop", defaults=("", {}, {}, None, None))
+TO_KMS = "--to", "kms", "--filter", "attr.label=two words"
+TO_NEW_CLONE = "--to", "cluster", "--region", "us-west-2"
+HOSTS = {
+    "jq-1.5": Host(files={".jq": JQ_1_5}),
+    "jq-1.8": Host(files={".jq": JQ_1_8}),
+    "old-aws": Host("old-aws throttled", route=TO_KMS, stop=r"Stop: This aws is too old.*\n +kms create-key: Unknown"),
+    "new-aws": Host("new-aws throttled", {"aws-config": AWS_CONFIGURATION}, route=TO_KMS),
+    "aws-configuration": Host("small-pages strict-locale", {"aws-config": AWS_CONFIGURATION}, route=TO_NEW_CLONE),
+    "log-lines": Host("log-lines"),
+    "pass-phrases": Host(variables={"SIGNING_KEY_PASS_PHRASE": f"another\n{PHRASE}"}),
+}
+
+
+def answer_of(text):
+    """The JSON answer in the output of a step, or whether it has a usage error."""
+    start = re.search(r'\{\s*"error_code"', text)
+    return json.JSONDecoder().raw_decode(text, start.start())[0] if start else "error:" in text
+
+
+class Case(RunbookTest):
+    """user0 has the keys. user1 has a second factor, so that collect needs a session. The source has TAG."""
+
+    frozen = None
+
+    def setUp(self):
+        if not Case.frozen or Case.frozen[0].lab is not self.lab:
+            inventory = Inventory(random.Random(6), 2, "hsm2m.medium")
+            inventory.users[2]["mfa"] = REGISTERED
+            inventory.add("two words")
+            inventory.add("2026-01-02T03:04:05.000Z INFO [7] {")
+            inventory.add_pair("wallet", "secp256k1")
+            inventory.add_pair("pair", "secp521r1")
+            self.make_estate(inventory)
+            self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", SOURCE, "--region", REGION,
+                                    "--tag-list", json.dumps([TAG]))
+            other = self.add_cluster()
+            self.estate.lab_command("set", "quota-hsms", "--number", "9")
+            self.estate.write("people", self.credentials)
+            self.estate.freeze()
+            Case.frozen = self.estate, other, self.credentials
+        self.estate, self.other, self.credentials = Case.frozen
+        self.estate.restore()
+        self.keys_directory = pathlib.Path(self.estate.home, "user-keys")
+
+    def become(self, host, real=None):
+        """Sets self.variables to the environment of that host."""
+        os.mkdir(self.estate.path("host"))
+        for program in "aws", "cloudhsm-cli", "openssl":
+            if host.quirks and not (real and os.path.exists(os.path.join(real, program))):
+                os.chmod(self.estate.write(f"host/{program}", STAND_IN.read_text()), 0o700)
+        for name, text in {"aws-config": "", **host.files}.items():
+            if not (real and name == ".jq"):
+                self.estate.write(name, text)
+        if "SIGNING_KEY_PASS_PHRASE" in host.variables:
+            for key in self.keys_directory.rglob("*.pem"):
+                key.write_bytes(signing.openssl("pkey", "-aes256", "-passout", f"pass:{PHRASE}", data=key.read_bytes()))
+        self.variables = {"QUIRKS": host.quirks, "HOME": self.estate.work, **host.variables}
+        # localhsm run sets both, so they come after it.
+        self.prefix = (f'env PATH="$PWD/host:{real + ":" if real else ""}$PATH" AWS_CONFIG_FILE="$PWD/aws-config"')
+
+    def run_script(self, command, **variables):
+        return self.estate.run("localhsm", "run", "--", "sh", "-c", f"exec {self.prefix} {command}",
+                               env={**self.variables, **variables}, timeout=3600)
+
+    def run_runbook(self, *options, status=0, route=None):
+        if not os.path.exists(self.estate.path("the user's runbook")):
+            self.make_plan(*route or ("--destination-cluster-id", self.other))
+            # What a plan does not know is absent.
+            del self.plan["keys"][0]["attributes"]["id"]
+            (self.book / "plan.json").write_text(json.dumps(self.plan))
+        result = self.run_script(f'bash "{self.book}/migrate.sh" --rehearsal --credentials people {" ".join(options)}',
+                                 THROTTLED="create-key")
+        self.assertEqual(result.status, status, str(result))
+        return result.stdout + result.stderr
+
+    def collect(self, status=0):
+        """The lists, or the messages of a failure."""
+        result = self.run_script(f"sh '{ROOT}/scripts/collect' --cluster-id {SOURCE} --region {REGION} --credentials "
+                                 f"people --signing-keys '{self.keys_directory}' collected", THROTTLED="describe-backups")
+        self.assertEqual(result.status, status, str(result))
+        top = pathlib.Path(self.estate.path("collected"))
+        lists = {str(path.relative_to(top)): json.loads(path.read_text()) for path in top.rglob("*.json")}
+        # The times have the form of each aws, and an old one lacks some members.
+        lists["clusters.json"] = [(each["ClusterId"], each.get("TagList") or [])
+                                  for each in lists["clusters.json"]["Clusters"]]
+        lists["backups.json"] = [each["BackupId"] for each in lists["backups.json"]["Backups"]]
+        del lists[f"{SOURCE}/origin.json"]
+        return result.stderr if status else lists
+
+    def probe(self):
+        """The answer of each step, or at level 2 whether it is a success."""
+        is_full_size = os.environ.get("LOCALHSM_TEST_FULL_SIZE")
+        self.estate.write("admin", f"admin admin:{PASSWORD}\n")
+        result = self.run_script(f"bash '{ROOT}/scripts/probe' " + (
+            f"--throw-away {self.other} --credentials admin" if is_full_size else f"--cluster-id {SOURCE}"))
+        self.assertEqual(result.status, 0, result.stderr)
+        answers = {record["step"]: answer_of(record["out"] + record["err"])
+                   for record in map(json.loads, result.stdout.splitlines()) if "step" in record}
+        return {step: answer["error_code"] if is_full_size and isinstance(answer, dict) else answer
+                for step, answer in answers.items()}
+
+    def proofs(self):
+        return {row["label"]: row["proof"] for row in self.rows().values() if row["route"] == "wrap"}
+
+
+class TableTest(Case):
+    def test_each_script_on_each_host(self):
+        self.become(Host())
+        lists, answers = self.collect(), self.probe()
+        self.assertIn((SOURCE, [TAG]), lists["clusters.json"])
+        for name in os.environ.get("LOCALHSM_TEST_HOSTS", " ".join(HOSTS)).split():
+            host = HOSTS[name]
+            self.setUp()
+            self.become(host, REAL.get(name))
+            with self.subTest(host=name, script="collect"):
+                self.assertEqual(self.collect(), lists)
+            with self.subTest(host=name, script="probe"):
+                self.assertEqual(self.probe(), answers)
+            with self.subTest(host=name, script="migrate.sh"):
+                output = self.run_runbook(status=1 if host.stop else 0, route=host.route)
+                if host.stop:
+                    self.assertRegex(output, host.stop + "(?s:.*)No cluster was changed")
+                    continue
+                self.assertNotRegex(output, "logs in by itself|Not checked|must register|gaps")
+                self.assertNotIn(PHRASE, output + "".join(log.read_text() for log in self.book.glob("*.log")))
+                self.assertMigrated()
+                if host.route == TO_NEW_CLONE:
+                    self.assertIn(TAG, self.aws("cloudhsmv2", "list-tags", "--resource-id", self.new_cluster(),
+                                                region="us-west-2")["TagList"])
+
+
+class LackTest(Case):
+    def test_no_password_goes_to_a_history(self):
+        self.become(Host("history"))
+        self.assertRegex(self.collect(status=1), r"user1 was not asked for.*\.cloudhsm_history")
+        self.assertRegex(self.run_runbook("--preflight", status=1), r"would keep the passwords .*\.cloudhsm_history")
+        self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
+
+    def test_a_missing_pass_phrase_costs_no_login(self):
+        self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
+        self.assertIn("user1 was not asked for, because its signing key needs a pass phrase", self.collect(status=1))
+        output = self.run_runbook("--preflight", status=1)
+        self.assertRegex(output, r"user1 cannot log in to the source: \S+user1.pem needs its pass phrase")
+        self.assertRegex(output, r"cannot sign for these users.\n.*user0.pem needs its pass phrase")
+
+    def test_a_pass_phrase_is_typed_once(self):
+        self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": ""}))
+        self.make_plan("--to", "kms")
+        for command in (f'bash "{self.book}/migrate.sh" --preflight --credentials people',
+                        f"sh '{ROOT}/scripts/collect' --cluster-id {SOURCE} --region {REGION} --credentials people "
+                        f"--signing-keys '{self.keys_directory}' collected"):
+            ours, theirs = pty.openpty()
+            self.addCleanup(os.close, ours)
+            self.addCleanup(os.close, theirs)
+            os.write(ours, f"wrong\n{PHRASE}\n{PHRASE}\n".encode())
+            result = self.run_script(f"setsid -w -c {command} <{os.ttyname(theirs)}")
+            self.assertEqual(result.status, 0, str(result))
+            shown = b""
+            while select.select([ours], [], [], 0)[0]:
+                shown += os.read(ours, 9999)
+            self.assertEqual(shown.count(b"user1.pem: "), 2)
+
+    def test_what_could_not_be_checked_is_not_wrong(self):
+        self.become(Host("no-secp256k1 no-verification"))
+        output = self.run_runbook()
+        self.assertRegex(output, r"Not checked: Signatures on these curves.*\n +secp256k1\n")
+        self.assertIn("openssl could not check its signature: Error setting context", output)
+        self.assertEqual([self.proofs()[label] for label in ("wallet", "pair")], ["public key"] * 2)
+        self.setUp()
+        self.become(Host("broken-aws"))
+        self.assertIn("Not checked: Whether this aws takes these calls", self.run_runbook("--preflight", route=TO_KMS))
+
+    def test_a_wrong_signature_fails_only_its_key(self):
+        self.become(Host("wrong-signature"))
+        self.assertEqual(self.run_runbook(status=1).count("its signature does not verify"), 1)
+        self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
+
+    def test_the_client_must_know_the_planned_keys(self):
+        self.become(Host("version", variables={"CLIENT_VERSION": "cloudhsm-cli 5.14.0"}))
+        self.assertIn("older than 5.15", self.run_runbook("--preflight", status=1))
+        wallet = next(key for key in self.plan["keys"] if key["label"] == "wallet")
+        wallet["attributes"]["curve"] = "ed25519"
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
+        self.variables["CLIENT_VERSION"] = "cloudhsm-cli 5.16.2"
+        self.assertRegex(self.run_runbook("--preflight", status=1), r"need cloudhsm-cli 5.17 or later.*\n.*wallet")
+        self.variables["CLIENT_VERSION"] = "unknown"
+        self.assertIn("presumes that it is new enough", self.run_runbook("--preflight"))
+
+
+if __name__ == "__main__":
+    lab.main()
