@@ -131,7 +131,8 @@ static void append_name(struct bytes *out, const char *path, const char *end)
 	struct bytes name = BYTES_INIT;
 
 	/* What comes through a pipe has no name that a second command could use. */
-	if (!*path || strncmp(path, "/dev/", 5) == 0 || strncmp(path, "/proc/", 6) == 0)
+	if (!*path || (strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0) ||
+	    strncmp(path, "/proc/", 6) == 0)
 		path = "FILE";
 	bytes_append_format(&name, "%s%s%s", path[0] == '-' ? "./" : "", path, end);
 	quoted_append_word(out, bytes_text(&name));
