@@ -2,7 +2,8 @@
 """In generated migrations with mishaps, verify says what an oracle finds by trying, and the run says the same.
 
 A false pass is "complete" although the oracle finds harm. A false alarm is the opposite, if the plan is fresh and the
-user has given every password. A run disagrees if its status is not that of verify on the run's own lists.
+user has given every password. A run disagrees if its status is not that of verify on the run's own lists. A run that
+stops before it has saved lists counts as an alarm.
 
 LOCALHSM_TEST_SEED chooses the first world, and LOCALHSM_TEST_ROUNDS their number.
 """
@@ -19,6 +20,12 @@ def faults_of(verdict):
         ("false pass", verdict.complete and verdict.harm),
         ("false alarm", not verdict.complete and not verdict.harm and verdict.is_fair),
         ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete)) if is_there]
+
+
+def kind_of(verdict):
+    if verdict.step == "stop":
+        return "runs that stop"
+    return "broken" if verdict.harm else "sound" if verdict.is_fair else "sound without evidence"
 
 
 class VerdictTest(lab.LabTest):
@@ -52,8 +59,7 @@ class VerdictTest(lab.LabTest):
             verdicts, story = self.play(worlds.tell(seed))
             counts["worlds"] += 1
             for verdict in verdicts:
-                counts.update(["broken" if verdict.harm else "sound" if verdict.is_fair else "sound, without evidence",
-                               *["runs"] * (verdict.run is not None), *faults_of(verdict)])
+                counts.update([kind_of(verdict), *["runs"] * (verdict.step == "run"), *faults_of(verdict)])
             with self.subTest(seed=seed):
                 if verdicts and faults_of(verdicts[-1]):
                     print(self.describe(seed, story, verdicts[-1]._replace(output="")), "\nShrinking", flush=True)

@@ -25,6 +25,7 @@ AES = "aes --key-length-bytes 32 --attributes encrypt=true decrypt=true"
 HMAC = "generic-secret --key-length-bytes 32 --attributes sign=true"
 KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES), "inconsistent": ("alice", AES),
         "shared": ("bob", AES), "signer": ("bob", None)}
+STALE = "the source has changed since the plan"
 CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 
 # Who tells the story: the route, whether the source has a key store, and the steps.
@@ -75,7 +76,7 @@ class World:
             "kms", "describe-custom-key-stores")["CustomKeyStores"][0]["CustomKeyStoreId"]
         self.ciphertexts = {}
         if self.store:
-            self.encrypt("alias/volumes")
+            self.encrypt(self.aws("kms", "describe-key", "--key-id", "alias/volumes")["KeyMetadata"]["Arn"])
         self.roles = dict(USERS)
         self.passwords = dict.fromkeys(USERS, PASSWORD)
         # The lines of the user's credentials.
@@ -113,7 +114,7 @@ class World:
         """Whether the command succeeds."""
         cluster = self.cluster(side)
         if cluster == self.source and not self.has_migrated():
-            self.excuses.add("the source has changed since the plan")
+            self.excuses.add(STALE)
         login = {"CLOUDHSM_ROLE": self.roles[user], "CLOUDHSM_PIN": f"{user}:{password or self.passwords[user]}"}
         return cluster and self.estate.cli(*line.split(), "--cluster-id", cluster, as_user=login).status == 0
 
@@ -213,6 +214,23 @@ class World:
         if key:
             self.encrypt(key)
             self.late.add(key)
+            if not self.has_migrated():
+                self.excuses.add(STALE)
+
+    def delete_store_key(self):
+        """The destination loses the oldest key of the key store."""
+        cluster, where = self.cluster("destination"), ("--custom-key-store-id", self.store)
+        if not (self.store and cluster) or self.route == "in-place" and not self.has_migrated():
+            return
+        if cluster == self.source:
+            self.aws("kms", "disconnect-custom-key-store", *where)
+        self.cli("destination", "admin",
+                 f"user change-password --username kmsuser --role crypto-user --password {PASSWORD}")
+        self.estate.cli("key", "delete", "--filter", f"attr.label={next(iter(self.ciphertexts))}", "--cluster-id",
+                        cluster, as_user={"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"kmsuser:{PASSWORD}"})
+        if cluster == self.source:
+            self.aws("kms", "update-custom-key-store", *where, "--key-store-password", PASSWORD)
+            self.aws("kms", "connect-custom-key-store", *where)
 
     def harm_kms_key(self, label, *operation):
         for key in self.aws("kms", "list-keys")["Keys"]:
@@ -227,6 +245,13 @@ class World:
 
     def restore_lines(self):
         self.lines = dict(self.passwords)
+
+    def replicate_store_keys(self):
+        """As the run and verify advise."""
+        for key in self.ciphertexts if "clone" in self.route and self.cluster("destination") else []:
+            self.estate.cli("key", "replicate", "--filter", f"attr.label={key}", "--source-cluster-id", self.source,
+                            "--destination-cluster-id", self.cluster("destination"), as_user=lab.ADMIN,
+                            env={f"DESTINATION_{name}": value for name, value in lab.ADMIN.items()})
 
     def allow_new_keys(self):
         self.allows_new = True
@@ -262,7 +287,7 @@ class World:
             self.plans_lists = self.collect() if basis == "lists" else None
             self.late = set()
             self.note_users_there()
-            self.excuses -= {"the source has changed since the plan", "the plan lacked a password"}
+            self.excuses -= {STALE, "the plan lacked a password"}
             if self.plans_lists and self.lines != self.passwords:
                 self.excuses.add("the plan lacked a password")
             if self.route == "in-place":
@@ -273,7 +298,7 @@ class World:
         if result.status == 0:
             self.options = options
         else:
-            self.excuses.add("the source has changed since the plan")
+            self.excuses.add(STALE)
 
     def note_users_there(self):
         """A filter waives only the users whom the destination would not have anyway."""
@@ -296,8 +321,9 @@ class World:
         if command:
             self.excuses.discard("a run was killed")
             self.judge("run", result, self.estate.shell(command[1], check=False))
-        elif result.status == 0 or self.route == "in-place" and not self.has_migrated():
-            self.verdicts.append(Verdict("run", result.status, False, ["it saved no lists"], False, str(result)))
+        else:
+            # It may stop without lists only if the plan is stale, or if it lacks what it needs.
+            self.verdicts.append(Verdict("stop", result.status, False, [], self.is_fair(), str(result)))
 
     def kill_run(self, number):
         self.migrate(CALLS=self.estate.write("calls", ""), KILL_PATTERN=CHANGES, KILL_AFTER=str(number))
@@ -351,15 +377,17 @@ class World:
                          if not (self.allows_new and key in self.late)]
             return harm
 
+    def is_fair(self):
+        return not self.excuses and self.lines == self.passwords
+
     def judge(self, step, run, verification):
-        is_fair = not self.excuses and self.lines == self.passwords
-        self.verdicts.append(Verdict(step, run and run.status, verification.status == 0, self.find_harm(), is_fair,
-                                     f"{run or ''}\n{verification}"))
+        self.verdicts.append(Verdict(step, run and run.status, verification.status == 0, self.find_harm(),
+                                     self.is_fair(), f"{run or ''}\n{verification}"))
 
 
 def choose_mishap(chance, route, side):
     label, user = chance.choice(sorted(KEYS)), chance.choice(["alice", "bob", "carol", "officer"])
-    mishaps = [("forget_line", user), ("mistype_line", user), ("make_store_key",), ("lose_progress",)]
+    mishaps = [("forget_line", user), ("mistype_line", user), ("lose_progress",)]
     if route == "kms" and side == "destination":
         operation = chance.choice(["disable-key", "delete-imported-key-material", "schedule-key-deletion"])
         return chance.choice([("harm_kms_key", label, operation)] * 4 + mishaps)
@@ -369,7 +397,7 @@ def choose_mishap(chance, route, side):
                 ("make_user", side, chance.choice(["admin", "crypto-user"])),
                 ("delete_user", side, chance.choice(["carol", "officer"]))]
     if side == "source":
-        return chance.choice(mishaps + [("make_key", side, "bob"), ("make_store_key",)])
+        return chance.choice(mishaps + [("make_key", side, "bob")])
     return chance.choice(mishaps + [("make_namesake", chance.choice(["alice", "alice", "bob"]), label)] * 3 +
                          [("change_password", user), ("take_name", "carol")])
 
@@ -380,7 +408,9 @@ def tell(seed):
     has_store = chance.random() < (0.6 if "clone" in route else 0.3)
 
     def mishaps(odds, *sides):
-        return [choose_mishap(chance, route, chance.choice(sides)) for _ in range(2) if chance.random() < odds]
+        of_store = [("make_store_key",), ("delete_store_key",)]
+        return [chance.choice(of_store) if has_store and chance.random() < 0.3 else
+                choose_mishap(chance, route, chance.choice(sides)) for _ in range(2) if chance.random() < odds]
 
     def maybe(odds, *step):
         return [step] * (chance.random() < odds)
@@ -396,5 +426,6 @@ def tell(seed):
              *maybe(0.2, "allow_new_keys"), *maybe(0.1, "kill_run", chance.randint(1, 12)),
              *([("let_aws_migrate",), ("verify",)] if by_aws else [("run",)]),
              *mishaps(0.55, "source", "destination", "destination"), ("verify",),
-             *maybe(0.7, "restore_lines"), plan(), ("verify",), *maybe(0.5, "run")]
+             *maybe(0.7, "restore_lines"), *maybe(0.5 * has_store, "replicate_store_keys"),
+             plan(), ("verify",), *maybe(0.5, "run")]
     return Story(route, has_store, tuple(steps))
