@@ -45,7 +45,7 @@ enum drill_difference_kind {
 };
 const char *drill_difference_name(enum drill_difference_kind kind); /* "left-over" */
 
-enum drill_thing { THING_OTHER, THING_KEY, THING_USER, THING_CLUSTER, THING_KMS };
+enum drill_thing { THING_OTHER, THING_KEY, THING_USER, THING_POLICY, THING_CLUSTER, THING_KMS };
 
 /* What cannot be just a step on the way from the start to the clean end. */
 enum drill_harm { HARM_NONE, HARM_DOUBLED, HARM_GONE };

@@ -20,7 +20,7 @@ COPY = "exists moved || { wrap; unwrap; }\n"
 COPY_CHECK = """exists moved && has '"cluster-coverage": "full"' || exit 1\n"""
 DELETE = "while exists data; do delete; done"
 CHANGE = """change_with "$old" || change_with "$new" || exit 1"""
-QUORUM_LOOP = """until is_two "$service"; do raise "$service"; done"""
+IS_TWO = """hsm quorum token-sign list-quorum-values; has "\\"$service\\": 2" """
 SIGNER_GUARD = """hsm key list\nhas '"signer-' ||"""
 KEY = "key = find() or create()"
 ALIAS = """if not kms.list_aliases(KeyId=key)["Aliases"]:\n    kms.create_alias"""
@@ -85,11 +85,10 @@ EDITS = {
                                                "openssl rand -hex 12 >alice.new", "throttled change"),
     },
     "quorum.sh": {
-        "no reading back": Edit(QUORUM_LOOP, """is_two "$service" || raise "$service" """, "lost-write set-quorum"),
-        "one service stands for both": Edit("for service", "is_two user && exit 0\nfor service", "killed set-quorum"),
-        "a failed list needs no change": Edit(
-            QUORUM_LOOP, """while cloudhsm-cli quorum token-sign list-quorum-values | grep "\\"$service\\"" |
-            grep -qv 2; do raise "$service"; done""", "throttled list-quorum"),
+        "setting it once": Edit('raise "$service"\n\traise', "raise", "lost-write set-quorum"),
+        "a guard that reads the highest value": Edit("; do\n", f"; do\n{IS_TWO} && continue\n", "refuses set-quorum"),
+        "one service stands for both": Edit("for service", f"service=user; {IS_TWO} && exit 0\nfor service",
+                                            "killed set-quorum"),
     },
     "hsms.sh": {
         "no guard": Edit("[[ $count -ge 4 ]] || add", "add", "killed create-hsm"),

@@ -20,7 +20,7 @@ STEPS_MAX = 30
 ONE_HSM = ["--hsm-id", os.environ["MISHAP_HSM"]]
 # A client gives up at the fourth refusal.
 FAULTS = {"throttled": ["--requests", "4"], "lost-answer": ["--requests", "1"], "lost-write": ONE_HSM,
-          "unreachable": ONE_HSM}
+          "unreachable": ONE_HSM, "refuses": ONE_HSM}
 
 
 def is_due(step):

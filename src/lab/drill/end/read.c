@@ -21,7 +21,7 @@ static int add_policy(struct reader *r, const char *cluster, const struct partit
 	size_t count = 0;
 	int rc = store_anchor_list(r->store, hsm->row.id, &rows, &count, r->err);
 
-	end_add_item(r, THING_OTHER, "the policy of %s", cluster);
+	end_add_item(r, THING_POLICY, "the policy of %s", cluster);
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		end_set(r, "%s-quorum=%u", quorum_service_name(i), hsm->row.quorum[i]);
 	end_set(r, "mtls-enforcement=%s", mtls_level_name(hsm->row.mtls_level));

@@ -95,6 +95,12 @@ static const struct row {
 	    "A change can miss an HSM: read it back and repeat it, and let another admin set a "
 	    "password twice, because no list shows it.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
+    {WHY_COVERAGE, THING_POLICY,
+	{"coverage",
+	    "A change can miss an HSM, and a list shows only the highest quorum value: set it "
+	    "twice, in every run.",
+	    "set_value || exit 1\n"
+	    "set_value || exit 1\n"}},
     {WHY_COVERAGE, THING_OTHER,
 	{"coverage", "A change can miss an HSM: read it back, and repeat it.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
