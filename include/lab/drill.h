@@ -64,6 +64,8 @@ struct drill_differences {
 	size_t count;
 };
 
+#define DRILL_WRAP "key-wrap" /* the kind of read that takes a key out of the estate */
+
 /* A change or a read that the clean run made. */
 struct drill_change {
 	const char *kind;    /* "user-create"; of the control plane and KMS "CreateHsm" */
@@ -109,6 +111,7 @@ struct drill_trial {
 	struct drill_run runs[DRILL_RUNS_MAX];
 	size_t n_runs; /* 0: it has not run */
 	struct drill_differences differences;
+	size_t n_wraps;           /* that its runs asked for, except the one with the fault */
 	struct guess_set guesses; /* on which its runs relied */
 };
 /* Whether it repeats the trial of a fault, with a guess or as a variant. */

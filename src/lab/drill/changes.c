@@ -144,6 +144,11 @@ static void count_kinds(struct drill_change *all, size_t n_all)
 		all[i].n_of_kind = all[i].place + count_request(&after, all[i].kind);
 }
 
+static bool is_wrap(char *const columns[COLUMNS])
+{
+	return strcmp(columns[KIND], DRILL_WRAP) == 0 && columns[HAS_FAULT][0] != '1';
+}
+
 static void read_guesses(const struct record *record, struct guess_set *guesses)
 {
 	for (size_t i = 0; i < record->journal.n_commands; i++)
@@ -182,20 +187,25 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
     size_t run_end, struct drill_trial *trial, struct error *err)
 {
 	struct record record = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
-	const struct journal_command *command = NULL;
 	char *columns[COLUMNS];
 	int rc = record_open(setup, number, estate, &record, err);
 
 	trial->is_met = false;
-	while (rc == 0 && !trial->is_met && next_line(&record, columns))
-		trial->is_met = columns[HAS_FAULT][0] == '1';
-	if (trial->is_met)
-		command = find_command(&record, columns[ENTRY]);
-	/* The trial's own line has the ids and references that its output has. */
-	trial->command = command ? describe(setup->pool, command, columns) : trial->change->command;
-	while (rc == 0 && !trial->has_gone_on && next_line(&record, columns) &&
-	       columns[KIND] < (char *)record.text.data + run_end)
-		trial->has_gone_on = is_made_change(columns);
+	trial->command = trial->change->command;
+	while (rc == 0 && next_line(&record, columns)) {
+		const bool has_fault = !trial->is_met && columns[HAS_FAULT][0] == '1';
+		const struct journal_command *command =
+		    has_fault ? find_command(&record, columns[ENTRY]) : NULL;
+
+		/* The trial's own line has the ids and references that its output has. */
+		if (command)
+			trial->command = describe(setup->pool, command, columns);
+		if (trial->is_met && is_made_change(columns) &&
+		    columns[KIND] < (char *)record.text.data + run_end)
+			trial->has_gone_on = true;
+		trial->is_met = trial->is_met || has_fault;
+		trial->n_wraps += is_wrap(columns);
+	}
 	read_guesses(&record, &trial->guesses);
 	record_done(&record);
 	return rc;

@@ -6,6 +6,8 @@
 #include "base/time.h"
 #include "localhsm/estate.h"
 
+#include <string.h>
+
 #define CLEAN_LIMIT_MS 600000U
 #define DIFFERENCES_SHOWN 10
 #define TICK_MS 20 /* by which the clock of time(2) may be behind */
@@ -142,6 +144,8 @@ int clean_run(
 	drill->clean_milliseconds = (unsigned)(milliseconds_now() - began);
 	if (rc == 0)
 		rc = read_end(setup, 0, &setup->clean, drill, err);
+	for (size_t i = 0; i < drill->n_reads; i++)
+		setup->n_wraps += strcmp(drill->reads[i].kind, DRILL_WRAP) == 0;
 	if (rc == 0)
 		rc = await_next_second(setup, err);
 	if (rc == 0)

@@ -34,6 +34,9 @@ void drill_end_free(struct drill_end *end); /* takes NULL */
 MUST_CHECK int drill_end_compare(struct pool *pool, const struct drill_end *clean,
     const struct drill_end *end, struct drill_differences *differences, struct error *err);
 
+/* How many secret or private keys of the start are in no cluster and not in KMS. */
+size_t drill_end_count_removed(const struct drill_end *end);
+
 /* Whether it has a name that the start lacks, and that could hold a time. */
 bool drill_end_has_numbered_name(const struct drill_end *end);
 /*

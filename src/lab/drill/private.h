@@ -32,7 +32,8 @@ struct setup {
 	struct guess_set guesses; /* on which the clean run relied */
 	struct clean_passwords passwords;
 	size_t n_clean_runs;
-	int stop; /* in a worker: a pipe whose other end is closed when the drill ends */
+	size_t n_wraps; /* of the clean run */
+	int stop;       /* in a worker: a pipe whose other end is closed when the drill ends */
 };
 
 /* A file in the directory of the trial of this number; name may be "". Returns path. */
@@ -122,8 +123,8 @@ MUST_CHECK int trial_load(
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Sets is_met, has_gone_on, command and guesses of a trial with a fault. run_end: the size of
- * TRIAL_CHANGES after the run that had the fault.
+ * Sets is_met, has_gone_on, n_wraps, command and guesses of a trial with a fault. run_end: the size
+ * of TRIAL_CHANGES after the run that had the fault.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

@@ -168,7 +168,8 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 		    setup, &twice, 1, CLEAN_RUNS_MAX + from, "Clean runs", DRILL_VERDICTS, err);
 	if (rc != 0)
 		return rc;
-	choose_repetitions(setup, drill, twice.n_runs > 0 && twice.verdict == DRILL_SAME);
+	choose_repetitions(setup, drill,
+	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_is_endless(&twice));
 	return run_round(setup, drill, from, "Repeated trials", err);
 }
 

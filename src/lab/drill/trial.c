@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/guess.h"
+#include "base/plural.h"
 #include "base/scratch.h"
 #include "base/time.h"
 #include "localhsm/estate.h"
@@ -155,6 +156,26 @@ static enum drill_verdict verdict_of(const struct drill_trial *trial)
 	return trial->n_runs == 1 ? DRILL_SAME : DRILL_RECOVERED;
 }
 
+/* No end shows the file to which a command has saved a key that it deletes. */
+static void check_exports(
+    const struct setup *setup, const struct drill_end *end, struct drill_trial *trial)
+{
+	struct drill_differences *found = &trial->differences;
+	size_t n_removed;
+
+	if (!trial->change || trial->n_wraps >= setup->n_wraps)
+		return;
+	n_removed = drill_end_count_removed(setup->clean);
+	if (n_removed == 0 || drill_end_count_removed(end) != n_removed)
+		return;
+	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){END_LOST,
+	    "a key that the command deletes",
+	    pool_format(setup->pool, "is lost: the trial has wrapped %zu %s, and a clean run %zu",
+		COUNTED(trial->n_wraps, "key"), setup->n_wraps),
+	    THING_KEY, HARM_GONE};
+	drill_differences_sort(found);
+}
+
 static int judge(const struct course *course, struct error *err)
 {
 	const struct setup *setup = course->setup;
@@ -171,6 +192,8 @@ static int judge(const struct course *course, struct error *err)
 		rc = trial_read_end(setup, course->number, estate, &end, err);
 	if (rc == 0)
 		rc = drill_end_compare(setup->pool, setup->clean, end, &trial->differences, err);
+	if (rc == 0)
+		check_exports(setup, end, trial);
 	if (rc == 0)
 		rc =
 		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);

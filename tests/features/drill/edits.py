@@ -31,6 +31,8 @@ EDITS = {
         "no guard": Edit(ROOT_GUARD, "", "lost-answer generate"),
         "grep in a failed list": Edit(ROOT_GUARD, "cloudhsm-cli key list | grep -q '\"root\"' && exit 0\n",
                                       "throttled key list", "again"),
+        "refusing to run twice by grep": Edit(ROOT_GUARD, "cloudhsm-cli key list | grep -q '\"root\"' && exit 1\n",
+                                              "throttled key list", "again"),
         "a blind retry": Edit("exit 0\ngenerate", "exit 0\n(generate) || generate", "lost-answer generate"),
         "trust in the exit status": Edit(CHECK, TRUSTING, "throttled generate", "CLI_EXIT_STATUS"),
         "a marker file afterwards": Edit(ROOT_GUARD + "generate", "[ -e made ] || { generate; touch made; }",
@@ -64,6 +66,10 @@ EDITS = {
                                          "throttled unwrap", "CLI_EXIT_STATUS"),
         "no look after the deletion": Edit(DELETE, "! exists data || delete", "lost-write delete"),
         "the copy stands for the deletion": Edit(COPY, "exists moved && exit 0\nwrap; unwrap\n", "killed unwrap"),
+    },
+    "retire.sh": {
+        "a failed wrap is only logged": Edit("\twrap\n", "\t(wrap) || echo failed\n", "throttled key wrap"),
+        "trust in the exit status": Edit(CHECK, TRUSTING, "throttled key wrap", "CLI_EXIT_STATUS"),
     },
     "admin-password.sh": {
         "saving it afterwards": Edit(f"[ -s admin.new ] || openssl rand -hex 12 >admin.new\nnew=$(cat admin.new)\n"

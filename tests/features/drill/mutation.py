@@ -21,8 +21,13 @@ from lab import ADMIN, ALICE, PASSWORD
 
 HERE = pathlib.Path(__file__).resolve().parent
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
-IN_CI = {"root-key.sh": ("safe", "grep in a failed list"), "admin-password.sh": ("safe", "a new one in each run"),
-         "hsms.sh": ("safe", "counting only active HSMs"), "token-key.py": ("a failed search finds nothing",)}
+IN_CI = {
+    "root-key.sh": ("safe", "refusing to run twice by grep"),
+    "admin-password.sh": ("safe", "a new one in each run"),
+    "hsms.sh": ("safe", "counting only active HSMs"),
+    "retire.sh": ("a failed wrap is only logged",),
+    "token-key.py": ("a failed search finds nothing",),
+}
 DONE, UNFINISHED, HARMED = "done", "unfinished", "harmed"
 
 
@@ -89,6 +94,14 @@ def state_of_move(estate):
     return HARMED if not labels or labels.count("moved") > 1 else DONE if labels == ["moved"] else UNFINISHED
 
 
+def state_of_retirement(estate):
+    if "data" in labels_of(estate):
+        return UNFINISHED
+    unwrapped = estate.cli("key", "unwrap", "aes-no-pad", "--filter", "attr.label=kek", "--data-path", "data.wrapped",
+                           "--key-type-class", "aes", "--label", "back", as_user=ALICE)
+    return DONE if unwrapped.status == 0 else HARMED
+
+
 def state_of_password(estate, name, role):
     kept = [pathlib.Path(path).read_text(encoding="utf-8").strip() for path in glob.glob(estate.path(name + ".*"))]
     working = [[password for password in kept if logs_in(estate, name, role, password)] for _ in each_hsm_alone(estate)]
@@ -111,6 +124,7 @@ STATES = {
     "token-key.py": lambda estate: by_count(labels_of(estate).count("root")),
     "dated-key.sh": lambda estate: by_count(sum(label.startswith("signer-") for label in labels_of(estate))),
     "users.sh": state_of_users,
+    "retire.sh": state_of_retirement,
     "move.sh": state_of_move,
     "admin-password.sh": lambda estate: state_of_password(estate, "admin", "admin"),
     "user-password.sh": lambda estate: state_of_password(estate, "alice", "crypto-user"),

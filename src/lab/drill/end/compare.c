@@ -30,6 +30,19 @@ static bool is_lost(const struct end_comparison *c, const struct value *old)
 	return clean && left < clean->material && left < old->material;
 }
 
+size_t drill_end_count_removed(const struct drill_end *end)
+{
+	size_t count = 0;
+
+	for (const struct value *old = end->start->values; old; old = old->next) {
+		const struct value *kept = end_find_value(end, old->text);
+
+		count += old->material == SECRET_MATERIAL &&
+			 (!kept || kept->material != SECRET_MATERIAL);
+	}
+	return count;
+}
+
 /* An empty value, or a property that one list lacks, stands for something that is not set. */
 static void append_change(struct bytes *out, const char *clean, const char *end)
 {

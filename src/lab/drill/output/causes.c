@@ -80,9 +80,8 @@ static enum why cause_of(const struct drill_trial *trial)
 		return WHY_LAG;
 	if (!worst)
 		return trial->verdict == DRILL_STUCK ? WHY_SECOND_RUN : WHY_NO_RETRY;
-	if (trial->change->is_read && strcmp(trial->change->kind, "key-wrap") != 0 &&
-	    (trial->has_gone_on || trial->n_runs == 1))
-		return WHY_READ;
+	if (trial->change->is_read && (trial->has_gone_on || trial->n_runs == 1))
+		return strcmp(trial->change->kind, DRILL_WRAP) == 0 ? WHY_IGNORED : WHY_READ;
 	if (worst->kind == END_LOST)
 		return WHY_DELETED;
 	return find_doubled(trial) ? WHY_DOUBLED : cause_of_difference(trial);
