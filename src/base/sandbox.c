@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/process.h"
+#include "base/trial.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -181,7 +182,7 @@ static bool next_keeper(struct ancestor *at)
 	return false;
 }
 
-static bool read_description(const char *path, bool must_own)
+static bool read_description(const char *path, uid_t owner)
 {
 	const int file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	struct stat status;
@@ -189,12 +190,26 @@ static bool read_description(const char *path, bool must_own)
 
 	if (file < 0)
 		return false;
-	if (fstat(file, &status) == 0 && (!must_own || status.st_uid == geteuid()))
+	if (fstat(file, &status) == 0 && status.st_uid == owner)
 		len = read(file, own_text, sizeof(own_text) - 1);
 	(void)close(file);
 	if (len > 0)
 		own.description = (struct bytes){.data = own_text, .len = (size_t)len};
 	return len > 0;
+}
+
+/* Anyone can put a file beside an estate in /tmp, so all three must have one owner. */
+static bool read_beside(const char *estate)
+{
+	struct stat status, parent;
+	char path[PATH_MAX];
+
+	if (!estate || stat(estate, &status) != 0 ||
+	    snprintf(path, sizeof(path), "%s/..", estate) >= (int)sizeof(path) ||
+	    stat(path, &parent) != 0 || parent.st_uid != status.st_uid)
+		return false;
+	return snprintf(path, sizeof(path), "%s/../" DESCRIPTION, estate) < (int)sizeof(path) &&
+	       read_description(path, status.st_uid);
 }
 
 /*
@@ -204,18 +219,18 @@ static bool read_description(const char *path, bool must_own)
 static void find_sandbox(void)
 {
 	const int number = errno;
-	const char *estate = secure_getenv("LOCALHSM_HOME");
 	struct ancestor keeper = {.process = 0};
 	char path[PATH_MAX];
 
 	if (next_keeper(&keeper)) {
 		(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%ld/" DESCRIPTION,
 		    (long)keeper.process, keeper.kept);
-		own.state = read_description(path, true) ? SANDBOX_OPEN : SANDBOX_CLOSED;
+		own.state = read_description(path, geteuid()) ? SANDBOX_OPEN : SANDBOX_CLOSED;
 	}
-	if (own.state != SANDBOX_OPEN && estate &&
-	    snprintf(path, sizeof(path), "%s/../" DESCRIPTION, estate) < (int)sizeof(path) &&
-	    read_description(path, false))
+	/* A PID namespace hides the keeper. */
+	if ((own.state == SANDBOX_CLOSED ||
+		(own.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&
+	    read_beside(secure_getenv("LOCALHSM_HOME")))
 		own.state = SANDBOX_OPEN;
 	errno = number;
 }

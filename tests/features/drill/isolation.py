@@ -121,6 +121,22 @@ class EstateTest(IsolationCase):
         result = self.start(["env"], 'bare HOME="$HOME" setpriv --reuid=1234 cloudhsm-cli user list', "drill")
         self.assertIn("cannot find the temporary estate", result.stderr)
 
+    @sharing.local_only("a trial opens no shared estate")
+    @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
+    def test_a_description_beside_an_estate_counts_only_in_a_trial_and_from_their_owner(self):
+        """This one would hide the estate."""
+        planted = pathlib.Path(self.estate.dir, ".localhsm-sandbox")
+        planted.write_text(f"estate={self.estate.home}\0")
+
+        def is_believed(**env):
+            return "LOCALHSM_HOME and LOCALHSM_CLIENT as" in str(self.estate.run("localhsm", "status", env=env))
+
+        in_trial = {"LOCALHSM_TRIAL": self.estate.dir + "/"}
+        self.assertEqual((is_believed(), is_believed(**in_trial)), (False, True))
+        for path in planted, self.estate.dir:
+            os.chown(path, 1234, -1)
+            self.assertFalse(is_believed(**in_trial))
+
     @sharing.local_only("it moves the estate")
     def test_an_estate_in_the_current_directory(self):
         self.env["TMPDIR"] = self.user
