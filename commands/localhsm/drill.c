@@ -230,13 +230,27 @@ static enum drill_verdict read_fail_on(const struct args *args)
 	return choice < 0 ? DRILL_SILENT : (enum drill_verdict)(DRILL_RECOVERED + choice);
 }
 
+/* A worker sets a variable, and that may free the array that environ points to now. */
+static char **copy_environment(void)
+{
+	size_t count = 0;
+	char **copy;
+
+	while (environ && environ[count])
+		count++;
+	copy = calloc(count + 1, sizeof(*copy));
+	for (size_t i = 0; copy && i < count; i++)
+		copy[i] = environ[i];
+	return copy;
+}
+
 static int run_trials(struct command_context *context, const struct args *args,
     const struct scratch *scratch, const struct bytes *places, struct drill *drill,
     struct error *err)
 {
 	struct app *app = context->app;
 	struct bytes explanation = BYTES_INIT;
-	char program[PATH_MAX];
+	char program[PATH_MAX], **variables = copy_environment();
 	struct drill_request request = {
 	    .program = realpath("/proc/self/exe", program),
 	    .workspace = scratch->path,
@@ -246,20 +260,24 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .tries_all = args_has(args, OPT_ALL),
 	    .fails_fast = args_has(args, OPT_FAIL_FAST),
 	    .fail_on = read_fail_on(args),
-	    .environment = environ,
+	    .environment = variables,
 	    .only = args_text(args, OPT_ONLY),
 	    .copy_megabytes = args_number(args, OPT_MAX_COPY, COPY_MEGABYTES),
 	};
 	int rc;
 
-	if (!request.program)
-		return error_raisef(err, ERR_RUN, "Cannot find localhsm: %s", strerror(errno));
 	request.words = args_list(args, OPT_COMMAND, &request.n_words);
-	rc = read_timeout(args, &request.limit_seconds, err);
+	if (!request.program)
+		rc = error_raisef(err, ERR_RUN, "Cannot find localhsm: %s", strerror(errno));
+	else if (!variables)
+		rc = error_raise(err, ERR_MEMORY);
+	else
+		rc = read_timeout(args, &request.limit_seconds, err);
 	if (rc == 0)
 		rc = drill_run(&request, drill, &explanation, err);
 	say_lines(context, &explanation);
 	bytes_done(&explanation);
+	free((void *)variables);
 	return rc;
 }
 

@@ -131,6 +131,12 @@ class CommandTest(DrillCase):
     def test_a_command_with_an_estate_of_its_own_is_not_passed(self):
         self.assertIn("an estate of its own", self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
 
+    def test_the_variables_are_searched_for_a_password_after_the_worker_has_set_its_own(self):
+        """One of these lengths of the environment makes the array move, and freed memory is overwritten."""
+        for count in range(2):
+            env = {"MALLOC_PERTURB_": "165", **{f"FILLER_{number}": "" for number in range(200 + count)}}
+            self.drill("carol", *ONE_TRIAL, env=env)
+
     def test_a_large_directory_is_refused(self):
         self.estate.write("large", "x" * 2_000_000)
         self.assertIn("more than 1 MB. Run the drill in a smaller directory, or raise --max-copy",
