@@ -85,7 +85,8 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Run only the trial of this name, and show the command's output"},
+	.help = "Run only the trial of this name, and show the command's output. Separate several "
+		"names by commas"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",

@@ -155,7 +155,7 @@ struct drill_request {
 	bool fails_fast; /* no trial begins after one has weighed fail_on */
 	enum drill_verdict fail_on;
 	char *const *environment; /* the command's, in which it may keep passwords */
-	const char *only;         /* the name of a trial, or NULL */
+	const char *only;         /* names of trials with commas between them, or NULL */
 	unsigned limit_seconds;   /* of a run; 0: a multiple of the clean run's time */
 	uint64_t copy_megabytes;  /* the most that the current directory may hold */
 };

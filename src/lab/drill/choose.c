@@ -90,9 +90,11 @@ static size_t offer_faults(const struct drill_request *request, struct drill *dr
 	return n_skipped;
 }
 
-int choose_trials(const struct setup *setup, struct drill *drill, struct error *err)
+/* request has at most one name in only. */
+static int offer_all(const struct setup *setup, const struct drill_request *request,
+    struct drill *drill, struct error *err)
 {
-	const struct drill_request *request = setup->request;
+	const size_t n_before = drill->n_trials;
 	const struct drill_change *first = drill->n_changes > 0 ? drill->changes : drill->reads;
 	struct pool *pool = &drill->pool;
 	const char *example = "";
@@ -105,7 +107,7 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
 			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
 				.fault = TRIAL_NO_FAULT, .guess = (int)id});
 	}
-	if (pool->failed || !request->only || drill->n_trials > 0)
+	if (pool->failed || !request->only || drill->n_trials > n_before)
 		return pool_check(pool, err);
 	if (first)
 		example = pool_format(pool, ", such as %s:%u:%s", first->kind, first->ordinal,
@@ -113,6 +115,22 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
 	return error_raisef(err, ERR_RUN,
 	    "This command has no trial '%s'. Run the drill without --only to see the names%s",
 	    request->only, example);
+}
+
+int choose_trials(const struct setup *setup, struct drill *drill, struct error *err)
+{
+	struct drill_request single = *setup->request;
+	const char *rest = single.only;
+	int rc = rest ? 0 : offer_all(setup, &single, drill, err);
+
+	while (rc == 0 && rest) {
+		const size_t len = strcspn(rest, ",");
+
+		single.only = pool_copy(&drill->pool, rest, len);
+		rest = rest[len] == ',' ? rest + len + 1 : NULL;
+		rc = offer_all(setup, &single, drill, err);
+	}
+	return rc;
 }
 
 /* Repetitions */

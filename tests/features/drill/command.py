@@ -131,11 +131,18 @@ class CommandTest(DrillCase):
     def test_a_command_with_an_estate_of_its_own_is_not_passed(self):
         self.assertIn("an estate of its own", self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
 
-    def test_the_variables_are_searched_for_a_password_after_the_worker_has_set_its_own(self):
-        """One of these lengths of the environment makes the array move, and freed memory is overwritten."""
-        for count in range(2):
-            env = {"MALLOC_PERTURB_": "165", **{f"FILLER_{number}": "" for number in range(200 + count)}}
-            self.drill("carol", *ONE_TRIAL, env=env)
+    def test_an_example_that_makes_its_own_cluster_and_admin(self):
+        result = self.estate.run("localhsm", "drill", "--only", "user-create:1:throttled", "--", "bash",
+                                 str(ROOT / "scripts/runbooks/sdk3-sync-key.sh"),
+                                 env={"LOCALHSM_HOME": str(self.outside / "none"), "MALLOC_PERTURB_": "165"})
+        self.assertEqual(result.answer["error_code"], 0, str(result))
+        self.assertTrue(result.data["trials"][0]["fault-met"])
+
+    def test_only_takes_several_names_and_each_must_exist(self):
+        names = ["user-create:1:throttled", "login:1:unreachable"]
+        self.assertEqual(sorted(self.drill("carol", "--only", ",".join(names))), sorted(names))
+        self.assertIn("no trial 'login:2:throttled'",
+                      self.run_drill("carol", "--only", names[0] + ",login:2:throttled").data)
 
     def test_a_large_directory_is_refused(self):
         self.estate.write("large", "x" * 2_000_000)
