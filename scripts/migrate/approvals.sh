@@ -27,6 +27,11 @@ has_signatures() {
 	((count >= $2))
 }
 
+# can_sign SIDE USER: sets $key.
+can_sign() {
+	find_signing_key "$1" "$2" && open_key "$key"
+}
+
 # sign_with_own_keys SIDE COUNT
 sign_with_own_keys() {
 	local user key count=0

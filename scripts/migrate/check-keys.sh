@@ -83,11 +83,6 @@ check_keys_of() {
 	done
 }
 
-# The lists of the preflight serve for a minute.
-refresh_keys() {
-	{ ((SECONDS < 60)) && [[ ${list_digest[source $owner]} ]]; } || check_keys_of "$owner"
-}
-
 # check_unlisted_keys USER...: that an admin's list has every key is a guess, so it never counts as a check.
 check_unlisted_keys() {
 	local user ref is_narrow=false

@@ -128,3 +128,8 @@ in_parts() {
 		say "Progress: $((progress / moving_keys))% of $moving_keys keys, about $left left"
 	done
 }
+
+# The lists of the preflight serve for a minute.
+refresh_keys() {
+	{ ((SECONDS < 60)) && [[ ${list_digest[source $owner]} ]]; } || check_keys_of "$owner"
+}

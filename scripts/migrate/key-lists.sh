@@ -71,16 +71,6 @@ list_keys() {
 	list_digest[$name]=$sum list_references[$name]=${listed[*]}
 }
 
-# setting SIDE REF NAME: sets $value.
-setting() {
-	[[ ${key_settings[$1 $2]} =~ \ $3=([^ ]*) ]] && value=${BASH_REMATCH[1]}
-}
-
-# has_setting SIDE REF NAME=VALUE: any setting except encrypt and id, which are at the ends.
-has_setting() {
-	[[ ${key_settings[$1 $2]} == *\ $3\ * ]]
-}
-
 # find_differences WANTED ACTUAL: sets $differences to the names of the settings that are known, and differ.
 find_differences() {
 	local pair

@@ -1,4 +1,4 @@
-### The saved progress of each key [clone cluster kms]
+### The saved progress of a run that copies keys [clone cluster kms]
 
 # Another cluster uses the same references for other keys, so each destination has its own file.
 load_saved_keys() {
@@ -19,4 +19,8 @@ save_key() {
 keep_key() {
 	proof[$1]=$EARLIER_PROOF
 	record "$1" moved "${drift[$1]}"
+}
+
+forget() {
+	$reads_only || rm -f "$state/$1"
 }

@@ -8,10 +8,6 @@ find_signing_key() {
 	refuse "--signing-keys has no $2.pem"
 }
 
-run_openssl() {
-	openssl "$@" 2>"$work/errors" </dev/null || explain_failure
-}
-
 # with_key KEY WORD...: runs openssl, with the pass phrase of that key on a pipe.
 with_key() {
 	printf '%s\n' "${pass_phrase[$1]}" | openssl "${@:2}" -passin stdin 2>"$work/errors"
@@ -35,11 +31,6 @@ open_key() {
 	done
 	key_obstacle[$file]="$file needs its pass phrase. Give it in SIGNING_KEY_PASS_PHRASE, or type it on a terminal"
 	refuse "${key_obstacle[$file]}"
-}
-
-# can_sign SIDE USER: sets $key.
-can_sign() {
-	find_signing_key "$1" "$2" && open_key "$key"
 }
 
 # decode BASE64 FILE

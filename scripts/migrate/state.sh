@@ -80,7 +80,3 @@ save() {
 saved() {
 	[[ ! -f $state/$1 ]] || printf '%s\n' "$(<"$state/$1")"
 }
-
-forget() {
-	$reads_only || rm -f "$state/$1"
-}

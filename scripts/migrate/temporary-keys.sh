@@ -1,5 +1,15 @@
 ### Temporary keys [clone cluster kms]
 
+# setting SIDE REF NAME: sets $value.
+setting() {
+	[[ ${key_settings[$1 $2]} =~ \ $3=([^ ]*) ]] && value=${BASH_REMATCH[1]}
+}
+
+# has_setting SIDE REF NAME=VALUE: any setting except encrypt and id, which are at the ends.
+has_setting() {
+	[[ ${key_settings[$1 $2]} == *\ $3\ * ]]
+}
+
 # new_key_reference [MEMBER]: sets $value to the reference of the key that a command has made.
 new_key_reference() {
 	local answer=$answer

@@ -80,6 +80,10 @@ wrap_key() {
 		--payload-filter "key-reference=$3" --wrapping-filter "key-reference=$4"
 }
 
+run_openssl() {
+	openssl "$@" 2>"$work/errors" </dev/null || explain_failure
+}
+
 # write_der FILE LINE...: the lines describe a sequence to openssl.
 write_der() {
 	printf '%s\n' 'asn1=SEQUENCE:all' '[all]' "${@:2}" >"$work/der.conf"
