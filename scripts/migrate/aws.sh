@@ -21,12 +21,13 @@ run_jq() {
 	answer=${jq_output[$question]#.}
 }
 
-# call_aws SIDE SERVICE OPERATION [OPTION...]: sets $answer, as text. In the C locale, aws may fail on tags beyond ASCII.
+# call_aws SIDE SERVICE OPERATION [OPTION...]: sets $answer, as text. In our locale, aws may fail on tags beyond ASCII.
 call_aws() {
 	local side=$1
 	[[ $4 == --generate-cli-skeleton ]] || allow "$READING_CALL" "${@:3}"
 	answer=$(exec 2>"$work/errors" </dev/null && LC_ALL=$user_locale \
-		exec aws "${@:2}" --region "${region[$side]}" --output "${aws_output:-text}" "${endpoint[@]}") || explain_failure
+		exec aws "${@:2}" --region "${region[$side]}" --output "${aws_output:-text}" "${endpoint[@]}") ||
+		explain_failure
 }
 
 # query_aws JQ_PROGRAM SIDE SERVICE OPERATION [OPTION...]: sets $answer to what the program makes of the JSON.

@@ -41,7 +41,8 @@ read_page() {
 
 # Takes prompts and log lines out of $answer. Most answers have none.
 tidy_answer() {
-	[[ $answer != '{'*'}' || $answer == *[0-9]Z\ * || $answer == *$'\n'[^\ \}]* || $answer == *$'\r'* ]] || return 0
+	[[ $answer != '{'*'}' || $answer == *[0-9]Z\ * || $answer == *$'\n'[^\ \}]* || $answer == *$'\r'* ]] ||
+		return 0
 	answer=$(printf '%s\n' "$answer" | sed -n -E "$ANSWER_LINES" 2>/dev/null)
 }
 

@@ -11,7 +11,8 @@ find_tools() {
 	[[ -x $configure ]] || configure=$(command -v configure-cli)
 	cli_version=$("$cli" --version 2>&1 </dev/null)
 	cli_number=''
-	[[ ! $cli_version =~ cloudhsm-cli\ v?([0-9]+)\.([0-9]+) ]] || cli_number=$((BASH_REMATCH[1] * 100 + 10#${BASH_REMATCH[2]}))
+	[[ ! $cli_version =~ cloudhsm-cli\ v?([0-9]+)\.([0-9]+) ]] ||
+		cli_number=$((BASH_REMATCH[1] * 100 + 10#${BASH_REMATCH[2]}))
 	[[ $cli_number ]] || warn "$cli --version shows no version, so the script presumes that it is new enough"
 	((${cli_number:-515} >= 515)) || die "$cli is older than 5.15. Update it"
 	[[ $mode == rehearsal ]] || prefixes=(/opt/cloudhsm)

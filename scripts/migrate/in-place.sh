@@ -1,5 +1,6 @@
 ### The migration in place [in-place]
 
+# This route makes one change: the call of modify-cluster below. All other parts of its script only read.
 routes+=(in-place)
 
 # No list shows a password. Only a key that its owner sees on every HSM proves that all of them took the login.

@@ -9,8 +9,8 @@ is_plain() {
 # For a child that lives long: a session ends only when nobody holds its input, and so does the script's output.
 close_inherited() {
 	local number
-	for number in ${session_input[*]} "$output_copy" "$errors_copy"; do
-		exec {number}>&-
+	for number in "${session_input[@]}" "$output_copy" "$errors_copy"; do
+		[[ ! $number ]] || exec {number}>&-
 	done
 }
 

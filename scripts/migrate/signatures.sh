@@ -96,7 +96,8 @@ verify_signature() {
 	hex=$(od -An -v -tx1 "$work/signature")
 	split_signature "${hex//[[:space:]]/}"
 	: >"$work/output"
-	if write_public_key "$ref" && { [[ ${key_kind[source $ref]} == rsa* ]] || write_der "$work/signature" "${lines[@]}"; } &&
+	if write_public_key "$ref" &&
+		{ [[ ${key_kind[source $ref]} == rsa* ]] || write_der "$work/signature" "${lines[@]}"; } &&
 		run_openssl dgst -sha512 -verify "$work/public.der" -keyform DER -signature "$work/signature" \
 			"$work/message" >"$work/output"; then
 		proof[$ref]='public key and signature'

@@ -115,7 +115,8 @@ class Case(RunbookTest):
     def collect(self, status=0):
         """The lists, or the messages of a failure."""
         result = self.run_script(f"sh '{ROOT}/scripts/collect' --cluster-id {SOURCE} --region {REGION} --credentials "
-                                 f"people --signing-keys '{self.keys_directory}' collected", THROTTLED="describe-backups")
+                                 f"people --signing-keys '{self.keys_directory}' collected",
+                                 THROTTLED="describe-backups")
         self.assertEqual(result.status, status, str(result))
         top = pathlib.Path(self.estate.path("collected"))
         lists = {str(path.relative_to(top)): json.loads(path.read_text()) for path in top.rglob("*.json")}
