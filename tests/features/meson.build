@@ -29,7 +29,6 @@ feature_tests = {
   'document/verdicts': [],
   'drill/command': [],
   'drill/isolation': ['thorough'],
-  'drill/mutation': ['long'],
   'drill/verdicts': ['long'],
   'key/absence': [],
   'key/capacity': ['long'],
@@ -90,8 +89,8 @@ feature_tests = {
 }
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
-unsanitized += [['its trials would take too long', ['migration-runbook-drill']]]
-feature_tests += is_sanitized ? {} : {'migration/runbook_drill': ['long']}
+unsanitized += [['its trials would take too long', ['drill-mutation', 'migration-runbook-drill']]]
+feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
 
 foreach script, suites : feature_tests
   test(script.replace('/', '-').replace('_', '-'), python, args: files(script + '.py'),

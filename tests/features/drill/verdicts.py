@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The drill gives scripts with known faults the right verdicts, and passes their corrected versions."""
 
+import base64
 import json
 import os
 import sys
@@ -89,14 +90,15 @@ class KnownFaultsTest(DrillCase):
     def test_an_admin_needs_a_password_that_the_script_has_kept(self):
         change = """CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$({} <pw) \\
             cloudhsm-cli user change-password --username admin --role admin --password $new"""
-        plain, hidden, draw = change.format("cat"), change.format("rev"), "new=$(openssl rand -hex 8)"
+        plain, hidden, draw = change.format("cat"), change.format("base64 -d"), "new=$(openssl rand -hex 8)"
+        encoded = base64.b64encode(PASSWORD.encode())
         for script, password, fault, is_locked_out in (
                 (f"{draw}; {plain} && echo $new >pw", PASSWORD, "killed", True),
                 (f"{draw}; echo $new >>next; {plain} && echo $new >pw", PASSWORD, "killed", False),
                 (f"new=Fixed-pass; {plain} && echo $new >pw", PASSWORD, "killed", False),
                 (f"{draw}; {plain}; s=$?; echo $new >pw; exit $s", PASSWORD, "throttled", True),
-                (f"{draw}; {hidden} && rev <<<$new >pw", PASSWORD[::-1], "killed", True),
-                (f"{draw}; {hidden} && rev <<<$new >pw", PASSWORD[::-1], "throttled", False)):
+                (f"{draw}; {hidden} && base64 <<<$new >pw", encoded, "killed", True),
+                (f"{draw}; {hidden} && base64 <<<$new >pw", encoded, "throttled", False)):
             with self.subTest(script=script, fault=fault):
                 self.estate.write("pw", password)
                 # The prelude has the password, so the script must not be in its directory.

@@ -98,9 +98,9 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 
 static const char *run_name(const struct drill_trial *trial, size_t run)
 {
-	static const char *const names[DRILL_RUNS_MAX] = {"first run", "second run", "third run"};
-
-	return trial->n_runs == 1 ? "run" : names[run];
+	if (trial->n_runs == 1)
+		return "run";
+	return run == 0 ? "first run" : run == 1 ? "second run" : "third run";
 }
 
 static void put_status(

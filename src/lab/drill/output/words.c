@@ -35,8 +35,8 @@ static bool opens_gap(const struct drill *drill, size_t index)
 	const struct drill_change *change = drill->trials[index].change;
 
 	for (size_t i = 0; i < drill->n_trials; i++) {
-		if (is_same_duty(drill->trials[i].change, change) &&
-		    (i < index || drill->trials[i].is_met))
+		if ((i < index || drill->trials[i].is_met) &&
+		    is_same_duty(drill->trials[i].change, change))
 			return false;
 	}
 	return true;
