@@ -373,6 +373,20 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
+static void write_limits(struct bytes *text)
+{
+	bytes_append_text(text, "Signatures in an HSM, Luna appliances and commands such as "
+				"'localhsm up' get no faults.\n\n"
+				"The drill does not compare files, output, session keys, logs, "
+				"tags, grants, the policies "
+				"of KMS keys and backups, automatic backups, or CloudHSM Classic. "
+				"It compares new keys by "
+				"label, owner and attributes, but not by material or id.\n\n"
+				"The command meets each fault itself. On AWS, an SDK that retries "
+				"after a lost answer can "
+				"also make a key or an HSM twice.");
+}
+
 const struct command command_drill = {
     .path = "drill",
     .summary = "Find the faults and guesses that break a script",
@@ -415,6 +429,7 @@ const struct command command_drill = {
 	"The exit status is 1 for silent, lost, harm, and a run without end. It is also 1 if "
 	"the command cannot be drilled, if no trial met its fault, or none of those of one "
 	"change or kind of read.",
+    .section = {"LIMITS", write_limits},
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
