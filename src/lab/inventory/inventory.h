@@ -190,6 +190,7 @@ struct inventory {
 	size_t n_partitions;
 	struct merged_users merged_users; /* in the order of users */
 	struct merged_keys merged_keys;   /* in the order of keys */
+	const struct inventory *clone;    /* after inventory_share_keys */
 	const struct twin_facts *facts;
 	struct twin_gaps gaps;
 };
@@ -232,6 +233,13 @@ MUST_CHECK int inventory_read_surroundings(struct inventory *inventory, struct e
  * count, and what it has made up does not. Keys that were copied from a twin are recognized.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
+/*
+ * Before step 4, for two clusters of one estate and one pool. A key that both store in the same
+ * version is then opened once, and gets no fingerprint. Twins share nothing: their facts differ.
+ */
+void inventory_share_keys(struct inventory *a, struct inventory *b);
+/* Whether the key of that index is such a key. */
+bool inventory_key_is_shared(const struct inventory *inventory, size_t index);
 /*
  * keys.c, step 4: opens each key once. With a store, the keys get fingerprints that can be compared
  * with others of that store. Facts need them.

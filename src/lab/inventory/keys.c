@@ -1,6 +1,7 @@
 /* Reads the keys of a cluster from its ACTIVE HSMs, and tells facts from what a twin made up. */
 #include "lab/inventory/private.h"
 
+#include "base/array.h"
 #include "base/ports.h"
 #include "localhsm/key-difference.h"
 #include "partition/key/trace.h"
@@ -144,6 +145,57 @@ static int compare_holders(const struct inventory *cluster, size_t first, struct
 	return rc;
 }
 
+void inventory_share_keys(struct inventory *a, struct inventory *b)
+{
+	if (a->facts && a->facts->count > 0)
+		return;
+	a->clone = b;
+	b->clone = a;
+}
+
+/* The clone's entry for the same stored version, or NULL. */
+static const struct merged_key *find_shared(const struct inventory *cluster, size_t index)
+{
+	const struct merged_key *ours, *theirs;
+	const struct merged_keys *all;
+
+	if (!cluster->clone || cluster->merged_keys.keys[index].differs)
+		return NULL;
+	ours = &cluster->merged_keys.keys[index];
+	all = &cluster->clone->merged_keys;
+	theirs = index < all->count && all->keys[index].handle == ours->handle
+		     ? &all->keys[index]
+		     : array_find(ours, all->keys, all->count, sizeof(*ours), compare_references);
+	return theirs && !theirs->differs && theirs->version == ours->version ? theirs : NULL;
+}
+
+bool inventory_key_is_shared(const struct inventory *inventory, size_t index)
+{
+	return find_shared(inventory, index) != NULL;
+}
+
+/* The record of a shared key, if the clone has been read; otherwise NULL. */
+static const struct key_record *find_record(const struct inventory *cluster, size_t index)
+{
+	const struct merged_key *shared = find_shared(cluster, index);
+
+	return shared && cluster->clone->n_keys > 0
+		   ? &cluster->clone->keys[shared - cluster->clone->merged_keys.keys]
+		   : NULL;
+}
+
+static int take_key(struct inventory *cluster, const struct key_record *record, struct error *err)
+{
+	struct spread *spread = &cluster->key_spreads[cluster->n_keys];
+	struct key_record *key = &cluster->keys[cluster->n_keys];
+	int rc = find_holders(cluster, &cluster->merged_keys.keys[cluster->n_keys], spread, err);
+
+	*key = *record;
+	key->is_inconsistent = spread->missing_on != 0;
+	cluster->n_keys += rc == 0;
+	return rc;
+}
+
 static int add_key(struct inventory *cluster, struct store *fingerprints, struct error *err)
 {
 	const struct merged_key *merged = &cluster->merged_keys.keys[cluster->n_keys];
@@ -174,8 +226,10 @@ static void expect_keys(const struct inventory *cluster, size_t first)
 	uint64_t handles[STORE_KEY_BATCH];
 	size_t count = 0;
 
-	for (; count < STORE_KEY_BATCH && first + count < cluster->merged_keys.count; count++)
-		handles[count] = keys[count].handle;
+	for (size_t i = 0; i < STORE_KEY_BATCH && first + i < cluster->merged_keys.count; i++) {
+		if (!find_record(cluster, first + i))
+			handles[count++] = keys[i].handle;
+	}
 	store_key_expect(cluster->store, cluster->partitions[keys->first].row.id, handles, count);
 }
 
@@ -209,11 +263,15 @@ int inventory_read_keys(struct inventory *inventory, struct store *fingerprints,
 	inventory->key_spreads = pool_array(pool, count, sizeof(*inventory->key_spreads));
 	rc = pool_check(pool, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const struct key_record *record = find_record(inventory, i);
+
 		if (fingerprints)
 			ports_progress(store_ports(fingerprints), "Reading keys", i, count);
 		if (i % STORE_KEY_BATCH == 0)
 			expect_keys(inventory, i);
-		rc = add_key(inventory, fingerprints, err);
+		rc = record
+			 ? take_key(inventory, record, err)
+			 : add_key(inventory, find_shared(inventory, i) ? NULL : fingerprints, err);
 	}
 	store_key_expect(inventory->store, 0, NULL, 0);
 	if (rc == 0)

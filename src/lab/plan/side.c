@@ -236,6 +236,8 @@ int plan_open_sides(struct planner *planner, struct error *err)
 	if (rc == 0 && has_cluster)
 		rc = open_side(
 		    planner, request->destination_id, destination, &plan->destination, err);
+	if (rc == 0 && has_cluster && inventory_are_clones(&source->cluster, &destination->cluster))
+		inventory_share_keys(&source->cluster, &destination->cluster);
 	if (rc == 0)
 		rc = read_side(planner, source, err);
 	plan->source.listed_at = source->cluster.lists.saved_at;

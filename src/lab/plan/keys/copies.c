@@ -45,6 +45,9 @@ static enum copy_state compare_copy(const struct planner *planner, const struct 
 	    planner->plan->kind == DESTINATION_CLONE && copy->reference == key->reference;
 	enum key_match match;
 
+	if (is_replica && inventory_key_is_shared(&planner->source.cluster,
+			      (size_t)(key - planner->source.cluster.keys)))
+		return COPY_EQUAL;
 	if (are_described && key_differences(key, copy, FACT(FACT_OWNER) | KIND_FACTS) != 0)
 		return COPY_NONE;
 	match = key_same_material(key, copy, doubt);
