@@ -87,6 +87,7 @@ check_rights() {
 		finding Stop "Cannot list tags: $cause. Grant cloudhsm:ListTags."
 	[[ $kind != kms ]] || call_aws destination kms list-keys --max-items 1 ||
 		finding Stop "Cannot list the KMS keys: $cause. Grant kms:ListKeys."
+	$checks_iam || override --skip-iam-check "IAM's simulator was not asked about the rights for changes."
 	$checks_iam && [[ $mode == real && ${planned[actions]} ]] || return 0
 	[[ ! $arn =~ ^(arn:[^:]+):sts::([0-9]+):assumed-role/([^/]+) ]] ||
 		arn=${BASH_REMATCH[1]}:iam::${BASH_REMATCH[2]}:role/${BASH_REMATCH[3]}

@@ -19,7 +19,7 @@ new_key() {
 	local level=Stop step='or give --allow-new-keys'
 	[[ ! ${result[$1]} ]] || return 0
 	if [[ $kind == in-place ]]; then
-		step='so that the plan stands for the source'
+		! $allows_new_keys || level=''
 	elif leave_key_store "$1" "\"${2//%20/ }\""; then
 		return 0
 	elif [[ ${planned[unlisted $3]} && $3 != kmsuser ]] && ! is_excused "$3"; then
@@ -31,7 +31,9 @@ new_key() {
 	result[$1]=left detail[$1]='not in the plan' shown_label[$1]=\"${2//%20/ }\"
 	csv_cells[$1]="\"${2//%22/%22%22}\",\"$3\",\"\""
 	[[ $2 != @(%3D|%2B|-|%40|%09|%0D)* ]] || csv_cells[$1]=\"\'${csv_cells[$1]:1}
-	$has_migrated || finding "$level" "The source has new keys that are not in the plan. $PLAN_AGAIN, $step." \
+	! $has_migrated || return 0
+	[[ $level == Stop ]] || override --allow-new-keys 'the source has keys that are not in the plan.'
+	[[ ! $level ]] || finding "$level" "The source has new keys that are not in the plan. $PLAN_AGAIN, $step." \
 		"$1 ${shown_label[$1]}${3:+ of $3}"
 }
 

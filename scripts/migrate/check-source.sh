@@ -21,7 +21,9 @@ check_agreement() {
 check_source_users() {
 	local user text="These users are not as in the plan. $PLAN_AGAIN."
 	for user in $(users_of source admin) $(users_of source crypto-user); do
-		[[ ${user_role[$user]} ]] || $has_migrated || finding Warning "$text" "$user is new"
+		[[ ! ${user_role[$user]} ]] && ! $has_migrated || continue
+		! $allows_new_keys || override --allow-new-keys "the user $user is not in the plan."
+		{ $allows_new_keys && [[ $kind == in-place ]]; } || finding Warning "$text" "$user is new"
 	done
 	for user in "${users[@]}"; do
 		[[ ! ${planned[waived $user]} ]] || continue
@@ -36,7 +38,9 @@ check_source_users() {
 # login_finding SIDE USER: a refused password is a finding, and so is a missing one that keys need.
 login_finding() {
 	[[ ${keys_of[$2]} || ! ${planned[waived $2]} ]] || return 0
-	if [[ ${keys_of[$2]} && $2 != kmsuser || ${obstacle[$1 $2]} == 'the login failed'* ]]; then
+	if [[ $kind == in-place && ${obstacle[$1 $2]} != 'the login failed'* ]]; then
+		guard_keys_of "$2" "$cause"
+	elif [[ ${keys_of[$2]} && $2 != kmsuser || ${obstacle[$1 $2]} == 'the login failed'* ]]; then
 		finding Warning 'These users cannot log in, so their keys cannot move or cannot be proved.' "$cause"
 	else
 		finding 'Not checked' 'The keys of these users. Without a login, new and changed keys may be missed.' "$cause"

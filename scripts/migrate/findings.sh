@@ -24,6 +24,13 @@ report_findings() {
 	return "$status"
 }
 
+# override OPTION TEXT: records that a guard of this script has let the run go on.
+override() {
+	local text="Overridden with $1: $2"
+	[[ ${is_found[$text]} ]] || say "$text"
+	note "$text"
+}
+
 # disagreement SIDE SUBJECT
 disagreement() {
 	finding Stop "The HSMs of the $1 disagree. Wait for new keys to be copied, and repeat other changes." "$2"
@@ -31,16 +38,17 @@ disagreement() {
 
 # A migration in place leaves no source, so everything stops it. Once it has happened, the last check tells the rest.
 judge_findings() {
-	local levels=Stop user
+	local levels=Stop way_on='' user
 	! $is_preflight || levels='Stop|Warning'
-	[[ $kind != in-place ]] || { levels=. && { $has_migrated || name_uncompared_passwords; }; }
+	[[ $kind != in-place ]] || choose_levels_in_place
 	if $is_preflight; then
 		report_findings "$levels" || die 'the preflight has findings. It has changed nothing'
 		say 'The preflight has no findings in what it has checked.'
 		exit 0
 	fi
-	$has_migrated || report_findings "$levels" >&2 || die 'the preflight has stopped the run. No cluster was changed'
-	[[ ${#owners[@]} != 0 && ! ( $kind == *clone && ${admin[source]} ) ]] || return 0
+	$has_migrated || report_findings "$levels" >&2 ||
+		die "the preflight has stopped the run. No cluster was changed$way_on"
+	[[ ${#owners[@]} != 0 && ! $overrides && ! ( $kind == *clone && ${admin[source]} ) ]] || return 0
 	for user in "${owners[@]}"; do
 		! can_log_in source "$user" || return 0
 	done

@@ -19,6 +19,11 @@
 #   --approval-timeout SECONDS      how long to wait for people. Default: 1800; 30 in an unattended rehearsal
 #   --rsa-bits 2048|3072|4096       the size of the transport keys. Default: 4096; 2048 in a rehearsal
 #
+# In place, to override guards that AWS does not ask for. The log and the summary record each use:
+#   --allow-connected-key-store     go on although kmsuser cannot log in. Only an admin then lists its keys
+#   --allow-missing-passwords       the same for other crypto users
+#   --allow-warnings                go on after findings other than Stop
+#
 # If the plan has a new cluster:
 #   --destination-cluster-id ID     use this active cluster, and create none
 #   --subnet-ids ID,ID...           its subnets. Default: those of the source. --real needs them in another region

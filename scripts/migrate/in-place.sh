@@ -13,6 +13,49 @@ name_uncompared_passwords() {
 		'one, the migration may bring the old password back. Unless you are sure, set them again first.'
 }
 
+# guard_keys_of USER WHY: AWS migrates keys that nobody has listed, but nothing would show their loss.
+guard_keys_of() {
+	local user=$1 why=$2 flag=--allow-missing-passwords
+	[[ $user != kmsuser ]] || flag=--allow-connected-key-store
+	if has_word "$overrides" "$flag"; then
+		override "$flag" "the keys of $user are not checked in full."
+	else
+		finding 'Not checked' "The keys of these users. Let them list their keys, or give $flag." "$why"
+	fi
+}
+
+# Each word of planned[gaps] is a user whose list the plan lacks, or "-" for any other reason why it is not ready.
+check_plan_in_place() {
+	local user
+	[[ ${planned[ready]} != true ]] && ! $has_migrated || return 0
+	for user in ${planned[gaps]:--}; do
+		if [[ $user == - ]]; then
+			finding Warning 'The plan is incomplete, or asks for a repair. Do what it says first, and plan again.'
+		elif ! is_excused "$user"; then
+			guard_keys_of "$user" "the plan lacks the list of $user"
+		fi
+	done
+}
+
+# Sets $levels and $way_on for judge_findings. The last check finds an overridden warning again if it still holds.
+choose_levels_in_place() {
+	local name
+	levels=.
+	! $has_migrated || return 0
+	name_uncompared_passwords
+	if ! has_word "$overrides" --allow-warnings; then
+		[[ ${findings[*]} != *'Warning: '* ]] || way_on='. --allow-warnings overrides warnings'
+		return
+	fi
+	levels=Stop list_digest=()
+	for name in "${findings[@]}"; do
+		[[ $name == Stop:* ]] || override --allow-warnings "${name%%. *}."
+	done
+	for name in "${!is_found[@]}"; do
+		[[ $name != Warning:* ]] || is_found[$name]=''
+	done
+}
+
 await_migration() {
 	wait_until 'every HSM is replaced, which takes half an hour each' 900 is_settled source
 	$dry_run || [[ ${cluster[source state]} == ACTIVE && ${cluster[source type]} == "$hsm_type" ]] ||
@@ -41,9 +84,26 @@ change_hsm_type() {
 		"It loses later changes."
 }
 
+# prove_label REF WHY: all that an admin can see.
+prove_label() {
+	local ref=$1 why=$2
+	[[ ${key_kind[source-brief $ref]} && ${key_label[source-brief $ref]} == "${key_label[plan $ref]}" ]] ||
+		refuse 'the cluster has no key with this reference and label' || return
+	new_reference[$ref]=$ref proof[$ref]='reference and label only'
+	record "$ref" moved "$why"
+}
+
 # The lists of the preflight stand for the source. After an interruption only the plan does.
 prove_keys_in_place() {
-	$dry_run || { can_log_in source "$owner" && check_login destination "$owner" && await_keys && each_key prove_clone; }
+	local why
+	! $dry_run || return 0
+	if can_log_in source "$owner"; then
+		check_login destination "$owner" && await_keys && each_key prove_clone
+	else
+		why=$cause
+		[[ $overrides ]] && can_log_in source "${admin[source]}" && list_keys source "${admin[source]}" &&
+			each_key prove_label "$why"
+	fi
 }
 
 migrate_in_place() {

@@ -18,7 +18,7 @@ set_option() {
 read_options() {
 	mode='' dry_run=false is_preflight=false allows_new_keys=false checks_iam=true allows_pipe=true
 	credentials='' destination_credentials='' signing_keys='' approval_timeout='' rsa_bits=''
-	given_cluster='' subnets='' hsm_count='' given_backup='' ca_cert='' ca_key=''
+	given_cluster='' subnets='' hsm_count='' given_backup='' ca_cert='' ca_key='' overrides=''
 	while (($# > 0)); do
 		case $1 in
 		-h | --help) sed -n '/^# It needs /q; /^# usage: /,$ s/^# \?//p' "${BASH_SOURCE[0]}" && exit ;;
@@ -29,6 +29,7 @@ read_options() {
 		--preflight) is_preflight=true ;;
 		--dry-run) dry_run=true ;;
 		--allow-new-keys) allows_new_keys=true ;;
+		--allow-connected-key-store | --allow-missing-passwords | --allow-warnings) overrides+=" $1" ;;
 		--skip-iam-check) checks_iam=false ;;
 		--single-commands) allows_pipe=false ;;
 		--*=*) set_option "${1%%=*}" "${1#*=}" ;;

@@ -33,6 +33,9 @@ readonly PLAN_LINES=$KEY_FORMS'
 	if .format != 1 then error("it is not a plan of format 1") else . end
 	| (.keys + ."other-keys") as $keys
 	| ({complete: (.complete | word), ready: (."all-keys-move" | word),
+		gaps: (if ."needs-repair" != false or any(.keys[]; .route == "undecided" and (.waiver | not)) then []
+			elif .gaps then [.gaps[] | ."keys-of" // "-"] else [.users[] | select(.unlisted).username] end
+			| unique | words | ascii_downcase),
 		zone: (if .date then ."extra-hsm"."availability-zone" | word else "any" end),
 		actions: ((."iam-actions" // []) - (."optional-iam-actions" // []) | words)}
 		+ (.source | {"source id": ."cluster-id", "source region": .region, "source type": ."hsm-type",

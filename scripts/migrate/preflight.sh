@@ -2,16 +2,20 @@
 
 check_planned_work() {
 	[[ ! $other_side ]] || check_planned_users
-	[[ $kind == in-place ]] || { check_approvals; check_key_types; }
-	[[ $kind != in-place || ${planned[ready]} == true ]] || $has_migrated ||
-		finding Warning 'The plan is incomplete, or asks for a repair. Do what it says first, and plan again.'
-	[[ $kind == in-place ]] || warn_of_undecided
+	if [[ $kind == in-place ]]; then
+		check_plan_in_place
+	else
+		check_approvals
+		check_key_types
+		warn_of_undecided
+	fi
 	$reads_only || [[ ! -e $csv || $(head -n 1 "$csv") == *old-reference* ]] ||
 		finding Stop "$csv is not a result of this script. Move it away."
 	[[ -f $directory/collect ]] || finding Warning "$directory lacks collect. Run localhsm plan --runbook again."
 }
 
 preflight() {
+	[[ $kind == in-place || ! $overrides ]] || usage_error "only a migration in place takes$overrides"
 	[[ $mode == rehearsal ]] || check_account
 	[[ $kind != @(new-*|in-place) ]] || teach_aws
 	check_cluster source || find_progress

@@ -47,6 +47,7 @@ feature_tests = {
   'migration/runbook_faults': ['long'],
   'migration/runbook_guards': ['long'],
   'migration/runbook_options': ['long'],
+  'migration/runbook_overrides': ['long'],
   'migration/runbook_preflight': ['long'],
   'migration/runbook_review': [],
   'migration/runbook_safety': ['long'],

@@ -15,7 +15,8 @@ ROUTES = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
 # The functions that a route's script names but lacks. Add one only if a condition keeps that route from calling it.
 TO_CLUSTERS = {"check_added_destination", "check_destination", "check_destination_again", "check_labels",
                "check_planned_users", "migrate_to_cluster"}
-IN_PLACE = {"await_migration", "check_in_place_end", "migrate_in_place", "name_uncompared_passwords"}
+IN_PLACE = {"await_migration", "check_in_place_end", "check_plan_in_place", "choose_levels_in_place", "guard_keys_of",
+            "migrate_in_place"}
 NEVER_CALLED = {
     "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_unsettled", "clear_approval",
                                "flush", "leave_key_store", "migrate_to_kms", "remove_temporary_keys", "start_batch",

@@ -232,7 +232,8 @@ JSON_ROW(put_finding, FINDING_COLUMNS, const struct plan_finding *finding)
 #define NOTE_COLUMNS(X, IF)                                                                        \
 	X(NONEMPTY, "cluster-id", note->cluster_id)                                                \
 	X(TEXT, "what", note->what)                                                                \
-	X(TEXT, "reason", note->reason)
+	X(TEXT, "reason", note->reason)                                                            \
+	X(NONEMPTY, "keys-of", note->keys_of)
 JSON_ROW(put_note, NOTE_COLUMNS, const struct lists_note *note)
 
 #define ROUTE_COLUMNS(X, IF)                                                                       \
@@ -255,6 +256,7 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 	X(TIME, "date", plan->date)                                                                \
 	X(BOOL, "complete", plan->gaps == 0)                                                       \
 	X(BOOL, "all-keys-move", plan_moves_all(plan))                                             \
+	X(BOOL, "needs-repair", plan->needs_repair)                                                \
 	X(OBJECT, "source", put_source, &plan->source)                                             \
 	X(OBJECT, "destination", put_destination, plan, &plan->destination,                        \
 	    plan_makes_cluster(plan), plan_has_cluster(plan))                                      \

@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Each guard of a migration in place that AWS does not ask for has an override, which log and summary record.
+
+An override lets the run start. Whether the migration is complete is judged as ever, and verify agrees.
+"""
+
+import json
+import os
+import pathlib
+
+import lab
+from lab import ADMIN, ALICE, PASSWORD
+from runbook_case import ROOT, SHIM, RunbookTest
+
+NEW_KEY = "key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"
+STORE = {"key-stores": [{"name": "store", "cluster": "old", "password": "kmsPassw0rd"}],
+         "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
+
+
+class OverridesTest(RunbookTest):
+    def make_source(self, **more):
+        self.estate = estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")
+        estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("apply", "-", stdin=json.dumps(
+            {"clusters": [{"name": "old", "admin-password": PASSWORD, "hsm-type": "hsm1.medium"}], **more}))
+        estate.make_users("alice")
+        estate.ask(*NEW_KEY, "data", as_user=ALICE)
+        os.mkdir(estate.path("shims"))
+        for program in ("aws", "cloudhsm-cli"):
+            os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
+        self.credentials = f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n"
+        self.book = pathlib.Path(estate.path("book"))
+
+    def plan_it(self, *options, from_lists=False):
+        if from_lists:
+            self.estate.run("localhsm", "run", "--", "sh", str(ROOT / "scripts" / "collect"), "--credentials",
+                            "/dev/stdin", "lists", stdin=self.credentials)
+            options += "--lists", "lists"
+        self.estate.lab_command("plan", "--to", "cluster", "--runbook", "book", *options)
+
+    def hsm_type(self):
+        return self.aws("cloudhsmv2", "describe-clusters", region="us-east-1")["Clusters"][0]["HsmType"]
+
+    def assertOverrides(self, option, what, status=0, more=()):
+        self.assertIn(option, self.migrate(*more, status=1).stderr)
+        self.assertEqual(self.hsm_type(), "hsm1.medium")
+        for log in self.book.glob("*.log"):
+            log.unlink()
+        output = self.migrate(option, *more, status=status)
+        self.assertEqual(self.hsm_type(), "hsm2m.medium")
+        self.assertRegex(output.stdout, f"(?m)^- Overridden with {option}: .*{what}")
+        log, = self.book.glob("*.log")
+        self.assertRegex(log.read_text(), f"Overridden with {option}: .*{what}(?s:.*)Change 1")
+        self.verify(output, status)
+
+    def test_a_key_store_can_stay_connected(self):
+        for from_lists in False, True:
+            with self.subTest(from_lists=from_lists):
+                self.make_source(kms=STORE)
+                self.plan_it(from_lists=from_lists)
+                self.assertOverrides("--allow-connected-key-store", "keys of kmsuser",
+                                     more=["--allow-missing-passwords"])
+                self.estate.lab_command("kms", "generate-data-key", "--key-id", "alias/volumes", "--key-spec",
+                                        "AES_256")
+
+    def test_without_a_password_it_is_complete_only_if_the_user_is_waived(self):
+        for options, status in ([], 1), (["--leave-user", "alice"], 0):
+            with self.subTest(options=options):
+                self.make_source()
+                self.credentials = f"admin admin:{PASSWORD}\n"
+                self.plan_it(*options)
+                self.assertOverrides("--allow-missing-passwords", "keys of alice", status)
+
+    def test_new_keys_and_users(self):
+        self.make_source()
+        self.plan_it()
+        self.estate.ask(*NEW_KEY, "late", as_user=ALICE)
+        self.estate.ask("user", "create", "--username", "late", "--role", "admin", "--password", PASSWORD,
+                        as_user=ADMIN)
+        self.assertOverrides("--allow-new-keys", "keys that are not in the plan")
+
+    def test_a_warning_that_still_holds_at_the_end_is_a_failure(self):
+        self.make_source()
+        self.estate.ask(*NEW_KEY, "other", as_user=ALICE)
+        self.plan_it("--filter", "attr.label=data")
+        self.estate.ask("key", "delete", "--filter", "attr.label=other", as_user=ALICE)
+        self.assertOverrides("--allow-warnings", "keys are not as in the plan", 1)
+
+    def test_other_routes_refuse_them(self):
+        self.make_source()
+        self.plan_it("--unrelated")
+        self.assertIn("only a migration in place", self.migrate("--allow-warnings", status=2).stderr)
+        self.assertIn("Overridden with --skip-iam-check", self.migrate("--preflight", "--skip-iam-check").stdout)
+
+
+if __name__ == "__main__":
+    lab.main()
