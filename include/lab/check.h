@@ -71,6 +71,7 @@ struct checked_cluster {
 /* It begins as zeros. The caller calls check_report_done, also on failure. */
 struct check_report {
 	struct pool pool;
+	bool is_brief; /* set by a caller who needs no repairs of keys, and no labels in subjects */
 	bool is_from_lists;
 	int64_t now;
 	struct checked_cluster *clusters;

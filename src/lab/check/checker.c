@@ -72,7 +72,7 @@ static void add_finding(struct checker *checker)
 	SET_TEXT(added->cluster_id, checker->cluster->cluster_id);
 	added->subject = added->name = pool_text(pool, checker->name);
 	added->label = pool_text(pool, checker->label);
-	if (added->label && added->label[0] != '\0')
+	if (added->label && added->label[0] != '\0' && !report->is_brief)
 		added->subject = pool_format(pool, "%s (%s)", added->name, added->label);
 	added->message = keep_text(pool, &checker->message, last->message);
 	added->advice = keep_text(pool, &checker->advice, last->advice);

@@ -131,6 +131,7 @@ static int read_side(struct planner *planner, struct plan_side *side, struct err
 
 	if (rc == 0)
 		rc = inventory_read_history(cluster, err);
+	side->checks.is_brief = side->listed_checks.is_brief = true;
 	if (rc == 0)
 		rc = check_apply(cluster,
 		    planner->request->lists ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,

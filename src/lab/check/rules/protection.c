@@ -163,7 +163,7 @@ static bool has_finding(const struct checker *checker, const struct key_record *
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
 	/* Each of many keys can have advice that nobody has asked for. */
-	if (checker->severity < checker->least)
+	if (checker->severity < checker->least || checker->report->is_brief)
 		return false;
 	if (may_lack(checker->cluster, key, ATTR_MODIFIABLE) &&
 	    key_knows(key, ATTRIBUTE(MODIFIABLE))) {
