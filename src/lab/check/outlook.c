@@ -2,6 +2,7 @@
 #include "lab/check/outlook.h"
 
 #include "base/guess.h"
+#include "localhsm/api-kms.h"
 
 #include <string.h>
 
@@ -37,6 +38,11 @@ const struct spread *spread_of(const struct inventory *cluster, const struct key
 	return cluster->key_spreads ? &cluster->key_spreads[key - cluster->keys] : &listed;
 }
 
+bool has_doubtful_label(const struct inventory *cluster, const struct key_record *key)
+{
+	return cluster->is_from_lists && key->label && strcmp(key->label, "inconsistent") == 0;
+}
+
 bool hsms_disagree(const struct inventory *cluster)
 {
 	bool disagree = cluster->mtls_level == MTLS_INCONSISTENT;
@@ -50,8 +56,10 @@ bool hsms_disagree(const struct inventory *cluster)
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct spread *spread = spread_of(cluster, &cluster->keys[i]);
 
-		disagree |= cluster->is_from_lists ? cluster->keys[i].is_inconsistent
-						   : spread->differs || spread->is_deleted;
+		disagree |= cluster->is_from_lists
+				? cluster->keys[i].is_inconsistent ||
+				      has_doubtful_label(cluster, &cluster->keys[i])
+				: spread->differs || spread->is_deleted;
 	}
 	return disagree;
 }
@@ -77,6 +85,15 @@ bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t
 {
 	return is_welcome_on(user, role, hsms) && inventory_agree(user->same_password, hsms) &&
 	       inventory_agree(user->same_key, hsms & user->mfa_on);
+}
+
+uint64_t kms_admitted_on(const struct inventory *cluster)
+{
+	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
+
+	if (!user || cluster->n_key_stores == 0)
+		return 0;
+	return user->crypto_user_on & ~user->locked_on & ~cluster->kms_refused_on;
 }
 
 /* What repairs do to registrations */

@@ -21,6 +21,9 @@ bool is_welcome_on(const struct inventory_user *user, enum user_role role, uint6
 /* That, and one password and one second factor are sure to fit them all. */
 bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
+/* The HSMs that have kmsuser unlocked, with the password of the key store. */
+uint64_t kms_admitted_on(const struct inventory *cluster);
+
 /* The users who may approve a request that some HSMs judge together. */
 struct approvers {
 	unsigned value;       /* how many must */
@@ -56,6 +59,8 @@ const char *service_that_needs(const struct inventory *cluster, const struct inv
 const struct key_record *key_that_needs(
     const struct inventory *cluster, const struct inventory_user *user);
 
+/* Whether lists show it with the label that they also give a key whose labels differ. */
+bool has_doubtful_label(const struct inventory *cluster, const struct key_record *key);
 /* For lists, one that says nothing. */
 const struct spread *spread_of(const struct inventory *cluster, const struct key_record *key);
 

@@ -62,11 +62,12 @@ def try_admin(session, truth, probe):
                for user in (session.ask("user list") or {}).get("users", [])):
         return False
     truth.can.add(("service", "user"))
+    if session.as_admin("quorum token-sign set-quorum-value --service user --value 1", "quorum"):
+        truth.can.add(("service", "quorum"))
+    # The last, because it can shut the client out.
     if (session.as_admin("cluster mtls register-trust-anchor --path root.crt", "cluster") or
             session.as_admin("cluster mtls deregister-trust-anchor --certificate-reference 0x01", "cluster")):
         truth.can.add(("service", "cluster"))
-    if session.as_admin("quorum token-sign set-quorum-value --service cluster --value 1", "quorum"):
-        truth.can.add(("service", "quorum"))
     return True
 
 
@@ -99,11 +100,12 @@ def can_restore(estate, cluster):
 
 def try_backups(state, truth):
     estate = state.estate
+    cluster, = estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
     for when in "now", "next week":
         state.restore()
         if when == "next week":
             estate.lab_command("clock", "advance", "--by", "7d")
-        if can_restore(estate, estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]):
+        if can_restore(estate, cluster):
             truth.can.add(("restore", when))
 
 

@@ -7,6 +7,7 @@ import functools
 import itertools
 import json
 import os
+import re
 import select
 import shutil
 import subprocess
@@ -80,15 +81,13 @@ class Session:
         self.estate, self.known, self.name = estate, known, None
         self.process = subprocess.Popen([estate.lab.program("cloudhsm-cli"), "interactive"], cwd=estate.work,
                                         env=estate.environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        stderr=subprocess.DEVNULL, bufsize=0)
+                                        stderr=subprocess.PIPE, bufsize=0, start_new_session=True)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *unused):
-        self.process.stdin.close()
-        self.process.stdout.close()
-        self.process.wait()
+        self.process.communicate()
 
     def write(self, line):
         with contextlib.suppress(BrokenPipeError):
@@ -103,10 +102,14 @@ class Session:
             self.write(line)
         text = b""
         while not text.endswith(b"\n}\n"):
-            assert self.has_answer(PATIENCE), f"no answer to {line}"
-            if not (more := self.process.stdout.read(1 << 16)):
+            ready, _, _ = select.select([self.process.stdout, self.process.stderr], [], [], PATIENCE)
+            assert ready, f"no answer to {line}"
+            more = ready[0].read(1 << 16)
+            if ready[0] is self.process.stdout:
+                text += more
+            # A line that is no command, or that finds no HSM, has no answer.
+            if not more or re.search(rb"(?m)^[Ee]rror: ", more):
                 return None
-            text += more
         answer = json.loads(text)
         return answer["data"] if answer["error_code"] == 0 else None
 

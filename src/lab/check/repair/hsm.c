@@ -172,6 +172,32 @@ static void weigh_policies(
 		add_name(losses, "the enforcement of", "mutual TLS", NULL);
 }
 
+/* What works only through the doomed HSMs, although the others have its last change. */
+static void weigh_uses(const struct inventory *cluster, uint64_t survivors, struct names *losses)
+{
+	const uint64_t with_kms = kms_admitted_on(cluster);
+
+	if (with_kms != 0 && !(with_kms & survivors))
+		add_name(losses, "the login of", "KMS", NULL);
+	for (size_t i = 0; i < cluster->n_kms_keys; i++) {
+		const struct key_record *key = inventory_key(cluster, cluster->kms_keys[i].handle);
+
+		if (key && !(spread_of(cluster, key)->held_by & survivors))
+			add_name(losses, "the KMS key", cluster->kms_keys[i].id, NULL);
+	}
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct key_record *key = &cluster->keys[i];
+		const struct spread *spread = spread_of(cluster, key);
+		const struct approvers users = key_users(cluster, key);
+		const struct approvers left =
+		    key_users_on(cluster, key, spread->held_by & survivors);
+
+		if (!spread->is_deleted && (spread->held_by & survivors) && is_met(&users) &&
+		    !is_met(&left))
+			add_name(losses, "the quorum of the key", "", key);
+	}
+}
+
 /* The caller calls casualties_done. */
 static struct casualties find_casualties(const struct inventory *cluster, uint64_t survivors)
 {
@@ -189,6 +215,7 @@ static struct casualties find_casualties(const struct inventory *cluster, uint64
 		weigh(&casualties, spread, survivors, !spread->differs, "", &cluster->keys[i]);
 	}
 	weigh_policies(cluster, survivors, &casualties.losses);
+	weigh_uses(cluster, survivors, &casualties.losses);
 	return casualties;
 }
 

@@ -117,8 +117,12 @@ void rule_inconsistent_policy(struct checker *checker)
 void rule_inconsistent_key(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
+	size_t doubts = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
+		if (has_doubtful_label(cluster, &cluster->keys[i]) && doubts++ == 0)
+			cannot_check(checker, "Lists do not tell a key with the label "
+					      "'inconsistent' from one whose labels differ.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
 		found_key(checker, &cluster->keys[i]);

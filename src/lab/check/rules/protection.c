@@ -171,7 +171,7 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 		return false;
 	}
 	bytes_append_text(&checker->advice, advice);
-	if (key->is_inconsistent) {
+	if (key->is_inconsistent || has_doubtful_label(checker->cluster, key)) {
 		advise(checker, " First make the HSMs agree about the key. " NEXT_CHECK);
 		return false;
 	}
