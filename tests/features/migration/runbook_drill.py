@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
 """No fault and no other answer of a guess makes migrate.sh end with 0 and another end, and a stuck run says what to do.
 
-LOCALHSM_TEST_FULL_SIZE=1 drills each change of every route, with more keys.
+usage: runbook_drill.py [--whole] [TEST...]
+
+It runs a few chosen trials of four routes. --whole runs the default drill of every route, in about an hour of processor
+time. LOCALHSM_TEST_FULL_SIZE=1 drills each change and each read, with more keys.
 """
 
 import json
 import os
 import random
+import sys
 import unittest
 
 import lab
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
-full_size = unittest.skipUnless(IS_FULL_SIZE, "it needs LOCALHSM_TEST_FULL_SIZE=1")
+IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
+whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
 # The trials that may be stuck, and the next step that their runs must name.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key"}
@@ -36,7 +41,7 @@ class DrillTest(RunbookTest):
 
     def drill(self, *options, command=RUNBOOK):
         """Returns the trials by name."""
-        result = self.estate.run("localhsm", "drill", "--jobs", "2", *options, "--", *command, timeout=3600)
+        result = self.estate.run("localhsm", "drill", "--timeout", "20m", *options, "--", *command, timeout=36000)
         self.assertEqual(result.answer["error_code"], 0, str(result))
         trials = {trial["trial"]: trial for trial in result.data["trials"]}
         for name, trial in trials.items():
@@ -49,26 +54,31 @@ class DrillTest(RunbookTest):
                     self.assertIn(advice[0], trial["runs"][-1]["output"])
         return trials
 
-    def drill_route(self, *options, expected):
-        self.make_plan(*options)
-        self.assertIn(expected, self.drill(*(["--all"] if IS_FULL_SIZE else [])))
+    def drill_chosen(self, *chosen, command=RUNBOOK):
+        """The chosen trials are among those of the whole drill, and meet their faults."""
+        options = ["--all"] if IS_FULL_SIZE else [] if IS_WHOLE else ["--only", ",".join(chosen)]
+        trials = self.drill(*options, command=command)
+        self.assertEqual([name for name in chosen if not trials[name].get("fault-met", True)], [])
+        return trials
 
     def test_to_an_unrelated_cluster(self):
         self.make_source()
-        self.drill_route("--destination-cluster-id", self.add_cluster(), expected="key-unwrap:1:lost-answer")
+        self.make_plan("--destination-cluster-id", self.add_cluster())
+        self.drill_chosen("user-create:1:lost-write", "key-generate:1:killed", "key-unwrap:1:lost-answer",
+                          "key-delete:1:lost-write", "key-list:1:throttled")
 
-    @full_size
+    @whole
     def test_to_a_new_unrelated_cluster(self):
         self.make_source()
-        self.drill_route("--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.label=data",
-                         expected="InitializeCluster:1:killed")
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.label=data")
+        self.drill_chosen("InitializeCluster:1:killed")
 
-    @full_size
     def test_to_a_new_clone(self):
         self.make_source()
-        self.drill_route("--to", "cluster", "--region", "us-west-2", expected="CreateHsm:1:lost-answer")
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.drill_chosen("CreateHsm:1:lost-answer")
 
-    @full_size
+    @whole
     def test_to_a_clone_that_lacks_a_user_and_a_key(self):
         self.make_source()
         hsm = self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
@@ -79,17 +89,18 @@ class DrillTest(RunbookTest):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "32",
                         "--cluster-id", SOURCE, as_user=login("late"))
         self.estate.write("people", f"{self.credentials}crypto-user late:{lab.PASSWORD}\n")
-        self.drill_route("--destination-cluster-id", clone, expected="key-replicate:1:lost-write")
+        self.make_plan("--destination-cluster-id", clone)
+        self.drill_chosen("key-replicate:1:lost-write")
 
-    @full_size
     def test_in_place(self):
         self.make_source("hsm1.medium")
-        self.drill_route("--to", "cluster", expected="ModifyCluster:1:killed")
+        self.make_plan("--to", "cluster")
+        self.drill_chosen("ModifyCluster:1:killed", "user-list:1:unreachable")
 
-    @full_size
     def test_to_kms(self):
         self.make_source()
-        self.drill_route("--to", "kms", expected="CreateKey:1:lost-answer")
+        self.make_plan("--to", "kms")
+        self.drill_chosen("CreateKey:1:lost-answer", "ListKeys:1:throttled")
 
     def test_a_key_that_no_rsa_key_may_wrap_names_its_empty_kms_key(self):
         self.make_source(wrap_with_trusted=True)
@@ -119,4 +130,5 @@ class DrillTest(RunbookTest):
 
 
 if __name__ == "__main__":
+    sys.argv = [word for word in sys.argv if word != "--whole"]
     lab.main()
