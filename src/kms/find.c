@@ -9,6 +9,11 @@
 
 #define HEX "0123456789abcdefABCDEF"
 
+#define ACCESS_DENIED(what)                                                                        \
+	"User: %s is not authorized to perform: kms:" what " because the resource does not exist " \
+	"in this Region, no resource-based policies allow access, or a resource-based policy "     \
+	"explicitly denies access"
+
 int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err)
 {
@@ -17,11 +22,10 @@ int kms_refuse_access(
 
 	if (rc != 0)
 		return rc;
+	/* Only a format can have a placeholder. */
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
-	    "User: %s is not authorized to perform: kms:%s because the "
-	    "resource does not exist in this Region, no resource-based policies allow access, or a "
-	    "resource-based policy explicitly denies access",
-	    caller.arn, denied);
+	    denied ? ACCESS_DENIED("%s") : ACCESS_DENIED("{operation} on %s"), caller.arn,
+	    denied ? denied : "this resource");
 }
 
 /* No key of another account has a policy that lets this one in. */
@@ -31,7 +35,7 @@ static int check_account(
 	bool is_own = false;
 	int rc = store_account_is_own(store, account, &is_own, err);
 
-	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, KMS_THIS_RESOURCE, err);
+	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, NULL, err);
 }
 
 /* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */

@@ -196,11 +196,10 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 bool kms_is_key_id(const char *name);
 /*
  * Raises the AccessDeniedException with which KMS hides whether a resource exists. denied is the
- * action and its resource, usually KMS_THIS_RESOURCE.
+ * action and its resource, or NULL for the call's operation on the resource that it names.
  */
 MUST_CHECK int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err);
-#define KMS_THIS_RESOURCE "{operation} on this resource"
 
 enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
 /* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */

@@ -340,8 +340,7 @@ static int remove_grant(struct estate *estate, const struct json *input, const c
 		    store, estate_chosen_region(estate), key.number, id, &found, err);
 	if (rc == 0 && !found)
 		rc = retires
-			 ? kms_refuse_access(
-			       store, estate_chosen_region(estate), KMS_THIS_RESOURCE, err)
+			 ? kms_refuse_access(store, estate_chosen_region(estate), NULL, err)
 			 : error_raise_known(err, ERR_API_NOT_FOUND, "Grant ID %s not found", id);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
