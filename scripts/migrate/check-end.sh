@@ -48,7 +48,8 @@ keep_earlier_copy() {
 check_earlier_copies() {
 	local pair differences
 	for pair in ${planned[copies]}; do
-		[[ ${key_kind[destination ${pair#*:}]} ]] || continue
+		# A namesake that an HSM has generated is a replacement, and no copy.
+		[[ ${key_kind[destination ${pair#*:}]} && ${key_origin[destination ${pair#*:}]} != local=true* ]] || continue
 		compare_with_plan "${pair%:*}" "${pair#*:}"
 		[[ ! $differences ]] ||
 			lack 'These keys cannot move, and their earlier copies differ. Change or delete those.' \

@@ -51,7 +51,7 @@ readonly PLAN_LINES=$KEY_FORMS'
 		unseen: [."other-keys"[]? | select((.unseen or (.owner or $is_complete | not)) and (.waiver | not))
 			| ."key-reference"],
 		copies: [.keys[] | select((.route == "rotate" or .route == "stays") and (.waiver | not))
-			| select(."destination-reference") | "\(."key-reference"):\(."destination-reference")"]}
+			| "\(."key-reference"):\(."destination-reference" // ."may-be-same-as" // empty)"]}
 		| to_entries[] | ["fact", .key, (.value | words)]),
 	($keys[], .users[], .destination."other-users"[]? | select(.waiver == "user")
 		| ["fact", "waived \(.username // ."key-reference" | word | ascii_downcase)", "true"]),

@@ -66,11 +66,9 @@ static void prepare(struct verification *verification, struct planned_key *key)
 		key->wanted.known &= ~ORIGIN_FACTS;
 		if (key->new_label)
 			key_record_set_label(&key->wanted, key->new_label);
-		else if (key->earlier_copy != 0 && key_knows(&key->wanted, FACT(ATTR_LABEL)))
+		else if (key->earlier_copy != 0 && key->wanted.label[0] == '\0')
 			key_record_set_label(
-			    &key->wanted, key->wanted.label[0] != '\0'
-					      ? key->wanted.label
-					      : verify_reference(verification, reference));
+			    &key->wanted, verify_reference(verification, reference));
 	}
 }
 
@@ -265,7 +263,7 @@ static void judge_open_key(struct verification *verification, const struct plann
 {
 	struct row left = *row;
 
-	if (!key->on_source && !key->copy && would_show(&verification->source, row->owner)) {
+	if (!key->on_source && would_show(&verification->source, row->owner)) {
 		row->detail = "The source no longer has the key.";
 		verify_waive_key(verification, row, WAIVER_FINAL);
 		return;

@@ -131,7 +131,7 @@ void verify_find_label_clashes(struct verification *verification)
 		add_key(&scratch, &after, &side->keys[i], side->is_paired[i]);
 	array_sort(before.at, before.count, sizeof(*before.at), by_search);
 	array_sort(after.at, after.count, sizeof(*after.at), by_search_and_origin);
-	for (size_t i = 0; !scratch.failed && i < plan->n_keys; i++) {
+	for (size_t i = 0; !scratch.failed && after.at && i < plan->n_keys; i++) {
 		if (plan->keys[i].must_arrive && plan->keys[i].copy &&
 		    has_label(&plan->keys[i].wanted))
 			check_key(&plan->keys[i], &before, &after);

@@ -108,7 +108,10 @@ static void leave_out(const struct verification *verification, struct key_pairin
 
 		if (key->must_arrive || match == MATCH_DIFFERENT || pairing->originals[i].partner)
 			continue;
-		if (key->route < ROUTES && key->waiver != WAIVER_USER && !key->may_be_other)
+		/* A namesake that an HSM has generated is a replacement, and no copy. */
+		if (key->route < ROUTES && key->waiver != WAIVER_USER &&
+		    (!key->may_be_other ||
+			(key_is_described(copy->key) && !copy->key->is_generated)))
 			key_pair(&pairing->originals[i], copy);
 		else
 			copy->key = NULL;

@@ -374,6 +374,11 @@ class VerifyTest(LabTest):
         self.verify(0)
         self.destination.keys[-1]["attributes"]["extractable"] = True
         self.assertFails("root", "differs", "extractable")
+        self.migrate("cluster")
+        self.plan["keys"][OLD["mac"]].update({"route": "rotate",
+                                              "may-be-same-as": self.copy_of("mac")["key-reference"]})
+        self.copy_of("mac")["attributes"]["sign"] = True
+        self.assertFails("mac", "differs", "sign")
 
     def test_a_label_that_lists_cannot_show_is_named(self):
         self.migrate("new-cluster")

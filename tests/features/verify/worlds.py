@@ -257,8 +257,9 @@ class World:
         self.allows_new = True
 
     def write_lines(self):
+        """A waived user has no line, because its refusal would be a gap in the lists."""
         self.estate.write("people", "".join(f"{self.roles[name]} {name}:{password}\n"
-                                            for name, password in self.lines.items()))
+                                            for name, password in self.lines.items() if name not in self.options))
 
     def collect(self):
         """Lists serve until the next step that may change something."""
