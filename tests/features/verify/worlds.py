@@ -115,7 +115,7 @@ class World:
         cluster = self.cluster(side)
         if cluster == self.source and not self.has_migrated():
             self.excuses.add(STALE)
-        login = {"CLOUDHSM_ROLE": self.roles[user], "CLOUDHSM_PIN": f"{user}:{password or self.passwords[user]}"}
+        login = {"CLOUDHSM_ROLE": self.roles[user], "CLOUDHSM_PIN": f"{user}:{password or PASSWORD}"}
         return cluster and self.estate.cli(*line.split(), "--cluster-id", cluster, as_user=login).status == 0
 
     def number(self, word):
@@ -177,7 +177,10 @@ class World:
             self.late.add(name)
 
     def delete_user(self, side, user):
-        self.cli(side, "admin", f"user delete --username {user} --role {USERS[user]}")
+        """collect takes the line of a user whom no cluster has for a typo, and so for a gap."""
+        if self.cli(side, "admin", f"user delete --username {user} --role {USERS[user]}") and self.route == "kms":
+            self.lines.pop(user, None)
+            del self.passwords[user]
 
     def lock_user(self, side, user):
         for _ in range(12):
@@ -206,7 +209,8 @@ class World:
         self.lines.pop(user, None)
 
     def mistype_line(self, user):
-        self.lines[user] = "Typ0-pass"
+        if user in self.passwords:
+            self.lines[user] = "Typ0-pass"
 
     def make_store_key(self):
         key = self.store and self.aws("kms", "create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id",
