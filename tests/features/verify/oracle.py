@@ -19,7 +19,7 @@ import cryptoki as ck
 import lab
 
 MESSAGE = b"sixteen bytes..."
-AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, AES_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x80002109
+AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x8000210a
 STORE_PASSWORD = "St0re-pass!"
 
 # What a user gets of one key. material tells keys apart, also if they refuse all work.
@@ -63,7 +63,7 @@ def try_key(session, key, wrapping):
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]
     return Use(session.get(key, ck.LABEL).decode(), kind, its_type, key, material, results,
-               kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(AES_WRAP), wrapping, key) is not None)
+               kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None)
 
 
 def behavior(use):

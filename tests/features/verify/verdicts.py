@@ -12,6 +12,7 @@ import collections
 import os
 
 import lab
+import oracle
 import worlds
 
 
@@ -31,10 +32,13 @@ def kind_of(verdict):
 class VerdictTest(lab.LabTest):
     estates = {}
 
-    def play(self, story):
+    def make_world(self, story):
         if story.has_store not in self.estates:
             self.estates[story.has_store] = worlds.prepare(self.lab, story.has_store)
-        world = worlds.World(self.estates[story.has_store], story)
+        return worlds.World(self.estates[story.has_store], story)
+
+    def play(self, story):
+        world = self.make_world(story)
         for count, step in enumerate(story.steps, 1):
             world.take_step(*step)
             if world.verdicts and faults_of(world.verdicts[-1]):
@@ -52,6 +56,13 @@ class VerdictTest(lab.LabTest):
             if verdicts and faults_of(verdicts[-1]) == faults_of(verdict):
                 story, verdict = shorter, verdicts[-1]
         return story, verdict
+
+    def test_the_oracle_excuses_only_the_key_that_cannot_leave(self):
+        world = self.make_world(worlds.Story("cluster", False, ()))
+        with oracle.Oracle(world.estate) as truth:
+            view = truth.view(world.source, world.passwords)
+        stuck = oracle.stuck_keys(view)
+        self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.handle in stuck], ["root"])
 
     def test_the_verdicts_are_true(self):
         counts = collections.Counter()
