@@ -314,6 +314,18 @@ class Rules(Case):
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
+    def test_quorum_unmet_is_in_doubt_if_lists_show_an_approver_as_inconsistent(self):
+        self.do_away("three", create("officer3"))
+        self.estate.shell("for half in key pub; do cp admin.$half officer3.$half; done")
+        with Away(self.estate, hsms(self.estate)[-1]):
+            self.register("officer3")
+            self.do("admin", SET_QUORUM.format("user", 4))
+        self.quiet("quorum-unmet")
+        collect(self.estate)
+        report = check(self.estate, "--lists", "lists")
+        self.assertEqual([each["severity"] for each in self.of("quorum-unmet", report=report)], ["warning"])
+        self.assertIn("quorum-unmet", [each.get("rule") for each in report["limits"]])
+
     def test_quorum_unmet_and_a_new_password(self):
         self.on("three")
         self.do("admin", SET_QUORUM.format("cluster", 3), new_password("officer2") + " --deregister-quorum true")

@@ -21,9 +21,9 @@ ADMINS = ("admin", "officer1", "officer2")
 USERS = ("alice", "bob", "carol")
 # Lists never show these, and say so.
 UNLISTED = {"hsm-fault", "inconsistent-password", "inconsistent-policy", "backup-copy", "key-availability",
-            "admin-password", "key-unusable"}
+            "admin-password", "key-unusable", "quorum-unmet"}
 ABOUT_KEYS = {"key-quorum-unmet", "key-quorum-no-spare", "inconsistent-key", "key-owner", "extractable-key",
-              "wrap-and-decrypt", "trusted-key", "duplicate-label", "duplicate-id"}
+              "wrap-and-decrypt", "trusted-key", "duplicate-label", "duplicate-id", "locked-approver"}
 FLAGS = ("extractable", "wrap", "decrypt", "wrap-with-trusted", "modifiable")
 
 
@@ -134,7 +134,8 @@ class Walk(lab.LabTest):
         reasons = collections.defaultdict(str)
         for each in listed["not-checked"] + listed["limits"]:
             reasons[each.get("rule")] += each["reason"]
-        self.assertEqual(facts(listed) - facts(own), set(), "only the lists have these")
+        doubts = {fact for fact in facts(listed) if fact[:2] == ("quorum-unmet", "warning") and reasons[fact[0]]}
+        self.assertEqual(facts(listed) - facts(own), doubts, "only the lists have these")
         whole = facts(own) & facts(listed)
         seen = self.whole_keys(estate)
         for finding in own["findings"]:
@@ -142,8 +143,9 @@ class Walk(lab.LabTest):
             if (rule, finding["severity"], finding["subject"]) in whole:
                 continue
             # The key that has the same name may be the one that the lists lack.
-            if rule in ABOUT_KEYS and (len(seen) < own["clusters"][0]["keys"] if rule.startswith("duplicate-")
-                                       else finding["key-reference"] not in seen):
+            if rule in ABOUT_KEYS and "key-reference" in finding and (
+                    len(seen) < own["clusters"][0]["keys"] if rule.startswith("duplicate-")
+                    else finding["key-reference"] not in seen):
                 self.assertTrue(reasons[None] or reasons[rule], finding)
             else:
                 self.assertIn(rule, UNLISTED, (finding, listed["not-checked"]))

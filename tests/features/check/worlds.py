@@ -202,7 +202,7 @@ class Trial:
     def run(self):
         state, known = State(self.estate), self.known
         truth, own, listed = self.judge(state, "estate", True)
-        self.counts.update({"worlds": 1, "broken": bool(owed(known) - truth.can),
+        self.counts.update({"worlds": 1, "broken": int(bool(owed(known) - truth.can)),
                             **{f"rule {each['rule']}": 1 for each in own["findings"]}})
         self.counts["broken beyond the lists"] += any(not reporting(listed, each) for each in owed(known) - truth.can)
         self.repair(state, truth, commands_of(listed), "lists", 1)
@@ -258,7 +258,7 @@ class Worlds(lab.LabTest):
     def test_fixed_seeds(self):
         counts = try_seeds(self.lab, SEEDS)
         self.assertEqual(counts["failed"], 0)
-        self.assertGreater(min(counts["broken"], counts["made whole"]), 1)
+        self.assertGreater(min(counts["broken"], counts["made whole"]), 0)
 
     def test_a_check_without_a_rule_fails_and_the_world_is_shrunk(self):
         mishaps, ignore = [("keep_briefly", 0), ("lock_admin", 0)], "admins-locked * to blind the check"

@@ -213,19 +213,23 @@ void name_region(struct checker *checker)
 		quoted_append_words(&checker->command, "--region", checker->cluster->region);
 }
 
+/* Each of many keys can have this step, and only the value may need quotes. */
 void step_key(
     struct checker *checker, const struct key_record *key, const char *attribute, const char *value)
 {
-	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE] = "key-reference=";
+	struct bytes *line = &checker->command;
+	char reference[KEY_REFERENCE_SIZE];
 
 	if (!begin_cli_step(checker))
 		return;
-	key_reference_text(key->reference, filter + strlen(filter));
-	quoted_append_words(
-	    &checker->command, "key", attribute ? "set-attribute" : "delete", "--filter", filter);
+	bytes_append_text(line, line->len > 0 ? " key " : "key ");
+	bytes_append_text(line, attribute ? "set-attribute" : "delete");
+	bytes_append_text(line, " --filter key-reference=");
+	bytes_append_text(line, key_reference_text(key->reference, reference));
 	if (attribute) {
-		quoted_append_words(&checker->command, "--name", attribute);
-		quoted_append_option(&checker->command, "--value", value);
+		bytes_append_text(line, " --name ");
+		bytes_append_text(line, attribute);
+		quoted_append_option(line, "--value", value);
 	}
 	name_cluster(checker);
 }

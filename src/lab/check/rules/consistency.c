@@ -179,11 +179,17 @@ void rule_key_unusable(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const uint64_t reached = answering_hsms(cluster) & ~cluster->client_refused_on;
+	bool is_whole;
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		cannot_check(checker, "Lists do not show how many HSMs have an inconsistent key.");
-	for (size_t i = 0; !cluster->is_from_lists && i < cluster->n_keys; i++)
-		judge_reach(checker, &cluster->keys[i], reached);
+	if (cluster->is_from_lists)
+		return;
+	is_whole = reached == cluster->serving && !hsms_disagree(cluster);
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		if (!is_whole || cluster->keys[i].is_inconsistent)
+			judge_reach(checker, &cluster->keys[i], reached);
+	}
 }
 
 void rule_locked_user(struct checker *checker)

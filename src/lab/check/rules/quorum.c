@@ -65,17 +65,28 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 
 	if (can_manage_users(cluster, cluster->serving) || is_met(&own))
 		advise(checker, "Create another admin, and have that admin register a key.");
-	else if (checker->repairs.doomed != 0)
+	else if (checker->repairs.doomed != 0 || (service == QUORUM_USER && !can_be_met(&values)))
 		repair_by_replacement(checker);
 	else if (can_be_met(&values))
 		advise(checker,
 		    "Lower the value of the service %s with 'quorum token-sign "
 		    "set-quorum-value', and add admins before you raise it again.",
 		    quorum_service_name(service));
-	else if (service != QUORUM_USER)
-		advise(checker, "Repair the management of users first. Then add admins.");
 	else
-		repair_by_replacement(checker);
+		advise(checker, "Repair the management of users first. Then add admins.");
+}
+
+/* Lists show the highest value. An HSM that missed an approver may have missed the quorum too. */
+static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_service service)
+{
+	const struct approvers best =
+	    service_approvers(checker->cluster, service, SOME_LISTED_HSMS);
+
+	if (!is_met(&best))
+		return;
+	checker->severity = SEVERITY_WARNING;
+	say(checker, " So nobody can use it, unless the HSMs that differ have no quorum.");
+	cannot_check(checker, "Lists do not show which HSMs ask for approvals.");
 }
 
 void rule_service_quorum(struct checker *checker)
@@ -93,6 +104,8 @@ void rule_service_quorum(struct checker *checker)
 		found(checker, quorum_service_name(service));
 		say(checker, "The service %s", quorum_service_name(service));
 		explain(checker, &approvers);
+		if (checker->rule == RULE_QUORUM_UNMET && cluster->is_from_lists)
+			allow_for_unguarded_hsms(checker, service);
 		if (!advise_existing(checker, &approvers))
 			advise_service(checker, service);
 	}
