@@ -29,7 +29,7 @@ foreach page, not_run : {
   'docs/runbook': 1,
   'docs/sdk3': 0,
   'docs/sessions': 0,
-  'docs/setup': 6,
+  'docs/setup': 5,
   'docs/tour': 0,
 }
   name = 'page-' + page.split('/')[-1].to_lower()
