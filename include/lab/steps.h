@@ -21,6 +21,8 @@ struct repair_terms {
 #define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)
 /* Begins a step without words, and returns line. */
 struct bytes *steps_next(struct bytes *line);
+/* Ends the line with steps that undo the first ones, and that also run if the line has failed. */
+void steps_finally(struct bytes *line, const char *undo);
 /* Returns the length of the step at *rest, and moves *rest to the next step or to the end. */
 size_t steps_take(const char **rest);
 

@@ -16,6 +16,12 @@ struct bytes *steps_next(struct bytes *line)
 }
 
 /* base/quoted.c never writes a quote inside of quotes, also in $'...'. */
+void steps_finally(struct bytes *line, const char *undo)
+{
+	if (undo[0] != '\0')
+		bytes_append_format(steps_next(line), " %s || { %s; false; }", undo, undo);
+}
+
 size_t steps_take(const char **rest)
 {
 	const char *step = *rest, *at = step;

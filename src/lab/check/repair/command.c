@@ -114,7 +114,8 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 		return must_wait(checker, checker->repairs.obstacle);
 	if (needs_session && checker->repairs.has_faults)
 		return must_wait(checker, "First clear the faults of the HSMs.");
-	if (needs_session && must_join(checker->cluster))
+	/* After a join, the repairs of the client's only cluster would need --cluster-id. */
+	if ((needs_session || checker->cluster->client_has_others) && must_join(checker->cluster))
 		return must_wait(
 		    checker, "First add the cluster to this host with 'localhsm join'.");
 	advise(checker, " Run this as %s.%s", who,

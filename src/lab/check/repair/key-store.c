@@ -7,6 +7,7 @@
 
 /* KMS replaces it when it connects, so nobody needs to know it. */
 #define MAKE_PASSWORD "password=$(openssl rand -hex 16)"
+#define NEEDS_ADMIN "test \"$CLOUDHSM_ROLE\" = admin"
 #define PASSWORD " \"$password\""
 
 #define BY_HAND                                                                                    \
@@ -32,6 +33,11 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 	const struct listed_key_store *store = checker->cluster->key_stores;
 	const bool is_disconnected = strcmp(store->state, "DISCONNECTED") == 0;
 
+	/* The store must stay connected unless an admin's login works. */
+	if (!is_disconnected) {
+		step_cli(checker, "quorum", "token-sign", "list");
+		bytes_append_text(steps_next(&checker->command), " " NEEDS_ADMIN);
+	}
 	steps_next(&checker->command);
 	bytes_append_text(
 	    &checker->command, checker->command.len > 0 ? " " MAKE_PASSWORD : MAKE_PASSWORD);

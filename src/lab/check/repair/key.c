@@ -85,7 +85,7 @@ static void finish_deletion(
 		step_key(checker, key, key_attribute_name(ATTR_DESTROYABLE), "true");
 	step_key(checker, key, NULL, NULL);
 	if (is_alone)
-		steps_add(&checker->command, "configure-cli", "--enable-key-availability-check");
+		steps_finally(&checker->command, "configure-cli --enable-key-availability-check");
 }
 
 /* The first of the key's owner and sharees who is no crypto user on some of these HSMs, or NULL. */
@@ -136,7 +136,10 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 		bytes_append_text(&value, flags & ATTRIBUTE_BIT(attribute) ? "true" : "false");
 	}
 	checker->pool->failed |= bytes_failed(&value);
-	step_key(checker, key, key_attribute_name(attribute), bytes_text(&value));
+	if (checker->terms.needs_session && !quoted_is_printable(bytes_text(&value)))
+		advise(checker, " A session cannot take that label. Set another.");
+	else
+		step_key(checker, key, key_attribute_name(attribute), bytes_text(&value));
 	bytes_done(&value);
 }
 

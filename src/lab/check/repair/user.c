@@ -1,6 +1,8 @@
 /* Repairs a user who is locked, or by repeating the change that some HSMs missed. */
 #include "lab/check/repair/repair.h"
 
+#include "localhsm/api-kms.h"
+
 #include <string.h>
 
 #define step_user(checker, command, user)                                                          \
@@ -72,11 +74,12 @@ void repair_find_helper(struct checker *checker)
 	}
 }
 
-static void set_faults(struct checker *checker, const char *command, uint64_t hsms)
+static void set_faults(
+    const struct checker *checker, const char *command, uint64_t hsms, struct bytes *line)
 {
 	for (size_t i = 0; i < checker->cluster->n_hsms; i++) {
 		if ((hsms >> i) & 1U)
-			step_localhsm(checker, "fault", command, "--hsm-id",
+			steps_add(line, "localhsm", "fault", command, "--hsm-id",
 			    checker->cluster->hsms[i].hsm_id, "--kind",
 			    fault_kind_name(FAULT_UNREACHABLE));
 	}
@@ -85,6 +88,7 @@ static void set_faults(struct checker *checker, const char *command, uint64_t hs
 static void repair_by_helper(struct checker *checker, const struct inventory_user *user)
 {
 	const struct inventory_user *helper = checker->repairs.helper;
+	struct bytes undo = BYTES_INIT;
 
 	if (helper->is_locked)
 		advise(checker,
@@ -97,9 +101,12 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 	advise(checker, " Give the password that %s has.", user->name);
 	if (!by_user(checker, helper, NULL))
 		return;
-	set_faults(checker, "set", helper->locked_on);
+	set_faults(checker, "set", helper->locked_on, &checker->command);
 	step_user(checker, helper->is_locked ? "change-password" : "create", user);
-	set_faults(checker, "clear", helper->locked_on);
+	set_faults(checker, "clear", helper->locked_on, &undo);
+	steps_finally(&checker->command, bytes_text(&undo));
+	checker->pool->failed |= bytes_failed(&undo);
+	bytes_done(&undo);
 }
 
 /* A user whom some HSMs lack */
@@ -247,6 +254,9 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 		repair_by_helper(checker, user);
 	else if (is_held_by_kms(cluster, user->name))
 		repair_kms_login(checker, false);
+	else if (strcmp(user->name, KMS_USER) == 0 && !inventory_shows(cluster, SHOWN_KEY_STORES))
+		advise(checker, "No command is safe, because a key store may need this password. "
+				"Collect the key stores first.");
 	else if (user->spread.missing_on != 0)
 		repair_missing(checker, user);
 	else

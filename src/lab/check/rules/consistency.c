@@ -128,7 +128,10 @@ void rule_inconsistent_key(struct checker *checker)
 		found_key(checker, &cluster->keys[i]);
 		say(checker, "The HSMs disagree about the key.");
 		say_missing(checker, spread_of(cluster, &cluster->keys[i]));
-		load_key_repair(checker, spread_of(cluster, &cluster->keys[i]));
+		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
+			advise(checker, ASK_THE_HSMS);
+		else
+			load_key_repair(checker, spread_of(cluster, &cluster->keys[i]));
 	}
 }
 

@@ -16,6 +16,18 @@ START_TEST(steps_are_joined)
 }
 END_TEST
 
+START_TEST(the_last_step_also_runs_after_a_failure)
+{
+	struct bytes line = BYTES_INIT;
+
+	steps_add(&line, "off");
+	steps_finally(&line, "");
+	steps_finally(&line, "on");
+	ck_assert_str_eq(bytes_text(&line), "off && on || { on; false; }");
+	bytes_done(&line);
+}
+END_TEST
+
 static const char *const labels[] = {
     "plain", "a && b", "it's && so", "'", "\" && \"", "\\' && \\", "new\nline && 'x'", ""};
 
@@ -43,6 +55,7 @@ int main(void)
 	TCase *tests = tcase_create("steps");
 
 	tcase_add_test(tests, steps_are_joined);
+	tcase_add_test(tests, the_last_step_also_runs_after_a_failure);
 	tcase_add_loop_test(tests, a_label_does_not_end_a_step, 0, ARRAY_LENGTH(labels));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
