@@ -69,6 +69,10 @@ check_key() {
 	# shellcheck disable=SC2053 # a pattern
 	! $compares_material || [[ ! $material || ${key_material[$now]} == ${material/%null/*} ]] ||
 		differences+=' material'
+	# The waiver of a key that cannot move does not cover another key with its reference.
+	[[ $kind == @(in-place|*clone) || ${route[$1]:-stays} != @(rotate|stays) || ${planned[waived $1]} ||
+		$differences != *@(type|material)* ]] || $allows_new_keys ||
+		lack "These references name other keys now. $PLAN_AGAIN." "$1"
 	[[ ! $differences ]] || key_finding "$1" "has changed in: ${differences# }"
 }
 

@@ -115,7 +115,7 @@ migrate_in_place() {
 check_in_place_end() {
 	local user service
 	for user in "${users[@]}"; do
-		[[ ! ${planned[unlisted $user]} || $user == kmsuser ]] || is_excused "$user" ||
+		[[ ! ${planned[unlisted $user]} || ($user == kmsuser && ${planned[unseen]}) ]] || is_excused "$user" ||
 			lack 'The plan lacks the key lists of these users. Plan from whole lists, or with --leave-user.' "$user"
 		[[ ! ${planned[unlocked $user]} || ${is_locked[source $user]} != true ]] || is_excused "$user" ||
 			lack 'These users are locked. An admin unlocks them with user change-password.' "$user"

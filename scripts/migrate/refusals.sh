@@ -5,14 +5,14 @@ name_refusal() {
 	value=$directory/state/refused-$mode-${cluster_id[$1]}-$2
 }
 
-# mark_login SIDE USER: prints 16 bits of a digest. They show a change of the password, and too little to find it.
+# mark_login SIDE USER: prints 12 bits of a digest. They show a change, and fit one in 4,096 other passwords too.
 mark_login() {
 	local key side=$1
 	[[ $kind != in-place ]] || side=source
 	{
 		printf '%s\n' "${cluster[$side certificate]}" "$2" "${password[$1 $2 ${role[$1 $2]}]}"
 		[[ ${has_mfa[$1 $2]} != true ]] || ! find_signing_key "$1" "$2" || cat -- "$key"
-	} | sha256sum | cut -c 1-4
+	} | sha256sum | cut -c 1-3
 }
 
 # remember_refusal SIDE USER: also in a run that only reads.

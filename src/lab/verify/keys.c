@@ -46,6 +46,14 @@ static void oblige(const struct migration_plan *plan, struct planned_key *key)
 			       (key->is_unseen && keeps_all && key->on_source));
 }
 
+/* Whether another key has taken the reference of one that the plan waives. */
+static bool is_superseded(const struct migration_plan *plan, const struct planned_key *key)
+{
+	return key->on_source && !is_clone(plan) && !is_in_place(plan) &&
+	       (key->waiver == WAIVER_FINAL || key->waiver == WAIVER_FILTER) &&
+	       key_differences(&key->facts, key->on_source, KIND_FACTS | MATERIAL_FACTS) != 0;
+}
+
 /* The plan's word counts. The source's list adds what the plan does not say. */
 static void prepare(struct verification *verification, struct planned_key *key)
 {
@@ -62,6 +70,8 @@ static void prepare(struct verification *verification, struct planned_key *key)
 		source->is_paired[key->on_source - source->keys] = true;
 	}
 	oblige(&verification->plan, key);
+	if (is_superseded(&verification->plan, key))
+		source->is_paired[key->on_source - source->keys] = false;
 	if (!verify_keeps_reference(&verification->plan, key)) {
 		key->wanted.known &= ~ORIGIN_FACTS;
 		if (key->new_label)
@@ -380,6 +390,16 @@ static void report_claims(struct verification *verification, const struct tally 
 							 COUNTED(tally->replaced, "key"))});
 }
 
+/* Only an admin's list shows the keys of a key store, and only by reference and label. */
+static bool knows_key_store(const struct migration_plan *plan)
+{
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		if (plan->keys[i].is_unseen && !key_is_described(&plan->keys[i].facts))
+			return true;
+	}
+	return false;
+}
+
 /* In place, a key that the plan could not see may be lost without a trace. */
 static void report_unlisted_users(struct verification *verification)
 {
@@ -388,7 +408,8 @@ static void report_unlisted_users(struct verification *verification)
 	for (size_t i = 0; is_in_place(plan) && i < plan->n_users; i++) {
 		const struct planned_user *user = &plan->users[i];
 
-		if (user->is_unlisted && !user->is_waived && strcmp(user->name, KMS_USER) != 0)
+		if (user->is_unlisted && !user->is_waived &&
+		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
 			verify_fail(verification, TOPIC_PLAN,
 			    "The plan stands for the source, and lacks the key list of %s. Plan "
 			    "from "

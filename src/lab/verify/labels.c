@@ -80,7 +80,9 @@ static void add_source(
 
 	for (size_t i = 0; i < verification->source.n_keys; i++)
 		add_key(pool, sightings, &verification->source.keys[i], false);
-	for (const struct planned_key *key = plan->keys; key < plan->keys + plan->n_keys; key++) {
+	for (size_t at = 0; at < plan->n_keys; at++) {
+		const struct planned_key *key = &plan->keys[at];
+
 		if (key->must_arrive && !(key->on_source && has_label(key->on_source)))
 			add_key(pool, sightings, &key->wanted, false);
 	}

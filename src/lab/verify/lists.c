@@ -90,7 +90,9 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 	side->cluster = cluster;
 	side->keys = cluster->keys;
 	side->n_keys = cluster->n_keys;
-	for (struct key_record *key = cluster->keys; key < cluster->keys + cluster->n_keys; key++) {
+	for (size_t at = 0; at < cluster->n_keys; at++) {
+		struct key_record *key = &cluster->keys[at];
+
 		key_record_normalize(pool, key);
 		/* All other users have listed their keys, so the rest is this user's. */
 		if (!key_knows(key, FACT(FACT_OWNER)) &&
@@ -205,6 +207,16 @@ static int64_t time_of_plan(const struct verification *verification, const struc
 	return saved > 0 && saved + USEC_PER_SEC < date ? 0 : date;
 }
 
+/* The lists of the destination were collected again, and those of the source were not. */
+static bool is_left_over(const struct verification *verification, const struct verify_side *side)
+{
+	const struct verify_side *to = &verification->destination;
+
+	return side != to && side->listed_at > 0 &&
+	       side->cluster->lists.saved_at == side->listed_at && to->cluster &&
+	       to->cluster->lists.saved_at > to->listed_at;
+}
+
 static void check_age(struct verification *verification, const struct verify_side *side)
 {
 	const int64_t planned = time_of_plan(verification, side),
@@ -220,6 +232,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 		    "The lists of the %s are of %s, and older than the plan%s. Run collect again.",
 		    side->name, time_format(listed, TIME_RFC3339, then),
 		    side->listed_at > 0 ? "'s own lists" : "");
+	else if (is_left_over(verification, side))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The lists of the source are the plan's own. Run collect again.");
 	else if (dated == 0 || planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,

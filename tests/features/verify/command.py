@@ -321,6 +321,16 @@ class VerifyTest(LabTest):
         self.destination.keys.append(make_key(51, "orders"))
         self.verify(0)
 
+    def test_a_waiver_does_not_cover_another_key_with_that_reference(self):
+        self.migrate("new-cluster")
+        self.source.keys[OLD["root"]] = make_key(OLD["root"], "new", check_value="0x123456")
+        self.assertFinding(1, "new-keys", "1 key that the plan lacks")
+
+    def test_in_place_a_plan_that_saw_no_key_of_a_key_store_fails(self):
+        self.migrate("in-place")
+        self.plan["users"].append({**self.plan["users"][1], "username": "kmsuser", "unlisted": True})
+        self.assertFinding(1, "plan", "lacks the key list of kmsuser")
+
     def test_what_the_plan_has_not_settled_fails(self):
         for target in ("new-cluster", "kms"):
             self.migrate(target)
@@ -549,6 +559,13 @@ class VerifyTest(LabTest):
         self.plan["destination"]["lists-date"] = "2020-01-02T00:00:00Z"
         self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
         self.verify(0)
+
+    def test_the_plans_own_lists_of_the_source_are_not_fresh(self):
+        self.migrate("new-cluster")
+        self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
+        for side, date in (self.source, "2020-01-02T00:00:00Z"), (self.destination, "2020-01-03T00:00:00Z"):
+            side.files[f"{side.cluster}/origin.json"] = {"collect-origin": {"Date": date}}
+        self.assertFinding(1, "lists", "the plan's own. Run collect again")
 
     def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
         self.migrate("in-place")
