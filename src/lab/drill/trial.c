@@ -337,6 +337,8 @@ int trial_load(
 	char path[PATH_MAX];
 	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
+	/* The next trial with this number may leave none. */
+	(void)remove(path);
 	bytes_reader_init(&reader, text.data, text.len);
 	failure = read_text(setup->pool, &reader);
 	if (rc == 0 && failure[0] != '\0' && !trial->name)

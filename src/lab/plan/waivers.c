@@ -56,7 +56,8 @@ int plan_waive_users(struct planner *planner, struct error *err)
 	for (size_t i = 0; i < plan->n_destination_users; i++)
 		plan->destination_users[i].is_waived =
 		    is_left(planner, plan->destination_users[i].name);
-	for (struct plan_user *user = plan->users; user < plan->users + plan->n_users; user++) {
+	for (size_t at = 0; at < plan->n_users; at++) {
+		struct plan_user *user = &plan->users[at];
 		const enum route route = plan->decisions[user->decision].route;
 
 		user->is_waived = is_left(planner, user->name);
@@ -219,7 +220,8 @@ static void note_passwords(struct planner *planner)
 	struct plan *plan = planner->plan;
 	const bool is_new = plan->kind == DESTINATION_NEW_CLUSTER;
 
-	for (struct plan_user *user = plan->users; user < plan->users + plan->n_users; user++) {
+	for (size_t at = 0; at < plan->n_users; at++) {
+		struct plan_user *user = &plan->users[at];
 		const enum route route = plan->decisions[user->decision].route;
 
 		user->needs_password = lists_keys(user) || route == ROUTE_CREATE;

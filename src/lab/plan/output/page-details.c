@@ -97,7 +97,9 @@ static void put_destination_keys(struct page *page, const struct plan_keys *keys
 
 	page_put(page, PAGE_HEADING, "Other keys of the destination");
 	page_table(page, heads, ARRAY_LENGTH(heads));
-	for (const struct plan_key *key = keys->rows; key < keys->rows + keys->count; key++) {
+	for (size_t at = 0; at < keys->count; at++) {
+		const struct plan_key *key = &keys->rows[at];
+
 		page_put_quoted(page, key_reference_text(key->record->reference, reference));
 		page_put_quoted(page, key->record->owner);
 		plan_put_type_cell(page, key);

@@ -55,7 +55,9 @@ static void note_unknown_of_keys(struct planner *planner)
 	size_t lacking = 0, without_quorum = 0;
 	uint64_t presumed = 0;
 
-	for (const struct plan_key *key = plan->keys; key < plan->keys + plan->n_keys; key++) {
+	for (size_t at = 0; at < plan->n_keys; at++) {
+		const struct plan_key *key = &plan->keys[at];
+
 		presumed |= key->record->presumed;
 		lacking += key->record->presumed != 0;
 		without_quorum += !key_knows(key->record, QUORUM_FACTS);

@@ -184,7 +184,9 @@ static void put_keys(struct page *page, const struct status_list *keys)
 	    "Label", "Reference", "Type", "Owner", "Cluster", "On HSMs"};
 
 	page_table(page, heads, ARRAY_LENGTH(heads));
-	for (const struct status_item *key = keys->items; key < keys->items + keys->count; key++) {
+	for (size_t at = 0; at < keys->count; at++) {
+		const struct status_item *key = &keys->items[at];
+
 		page_quote(page, key->label);
 		page_end_block(page, PAGE_CELL);
 		page_put(page, PAGE_CELL, "%s", key->name);
