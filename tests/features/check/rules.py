@@ -838,7 +838,11 @@ class Rules(Case):
         store = self.make_key_store()
         self.quiet("key-store-broken")
         self.do("admin", new_password("kmsuser"))
-        self.repair(self.finds("key-store-broken", "critical", store, says="another password"))
+        finding = self.finds("key-store-broken", "critical", store, says="another password")
+        for user in pin("alice", "crypto-user"), {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": "admin:Wrong-passw0rd"}:
+            self.assertNotEqual(self.estate.run("bash", "-c", finding["command"], env=user).status, 0)
+            self.assertEqual(self.finds("key-store-broken", "critical", store), finding)
+        self.repair(finding)
         lock(self.estate, "kmsuser")
         self.assertEqual(self.finds("locked-user", "warning")["command"],
                          self.finds("key-store-broken", "critical", says="kmsuser is locked")["command"])
