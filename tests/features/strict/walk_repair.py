@@ -48,7 +48,7 @@ class Repair:
                     return
 
     def repair_user(self, login, item):
-        words = shlex.split(item["command"])[1:]
+        words = shlex.split(item["command"].removeprefix("cloudhsm-cli "))
         self.as_admin(login, "user", words + ([] if "delete" in words else ["--password", PASSWORD]))
         if item["username"] in ADMINS and "--deregister-quorum" in words:
             with self.cluster.login(item["username"], ADMIN_ROLE) as session:
@@ -73,11 +73,12 @@ class Repair:
                 self.as_admin(login, "user", ("user", "change-password", "--username", item["owner"], "--role",
                                               USER_ROLE, "--password", PASSWORD))
                 return
-            for program, *words in map(shlex.split, item["command"].split(" && ")):
-                if program == "cloudhsm-cli":
+            for step in item["command"].partition(" || ")[0].split(" && "):
+                words = shlex.split(step.removeprefix("cloudhsm-cli "))
+                if words[0] == "key":
                     session.run(*words)
                 else:
-                    self.cluster.estate.run(program, *words, check=True)
+                    self.cluster.estate.run(*words, check=True)
 
     def step(self, state, items, login):
         hsms = self.cluster.hsms()
