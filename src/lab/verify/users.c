@@ -89,8 +89,9 @@ static enum waiver find_waiver(const struct planned_user *user)
 static void judge_left_user(const struct planned_user *user, bool is_there, struct row *row)
 {
 	static const char *const reasons[WAIVERS] = {
-	    [WAIVER_NONE] = "The plan left the user undecided. Remove the cause, then plan and run "
-			    "again. 'localhsm plan --leave-user' waives a user.",
+	    [WAIVER_NONE] =
+		("The plan left the user undecided. Remove the cause, then plan and run "
+		 "again. 'localhsm plan --leave-user' waives a user."),
 	    [WAIVER_FILTER] = "No selected key needs the user.",
 	    [WAIVER_USER] = "--leave-user waives the user.",
 	    [WAIVER_FINAL] = "A key store of KMS can move only to a clone.",
