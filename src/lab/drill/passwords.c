@@ -59,7 +59,8 @@ static void search_tree(struct search *search, char *root)
 {
 	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 
-	for (const FTSENT *entry; tree && !search->is_found && (entry = fts_read(tree));) {
+	/* glibc's fts_close leaks memory unless fts_read was called. */
+	for (const FTSENT *entry; tree && (entry = fts_read(tree)) && !search->is_found;) {
 		struct error ignored = ERROR_INIT;
 
 		if (entry->fts_info == FTS_F && file_read_pieces(entry->fts_path, SIZE_MAX,
