@@ -38,6 +38,7 @@ class World:
         self.estate, self.known, self.story = estate, known, []
         self.cluster = estate.clusters["source"]
         self.chance = random.Random(0)
+        self.broken = set()  # HSMs with a fault that stays
 
     def pick(self, choices):
         return self.chance.choice(sorted(choices))
@@ -77,7 +78,8 @@ class World:
 
     @contextlib.contextmanager
     def missed(self):
-        hsms = self.hsms()
+        """One HSM always gets the change. One that none has stored leaves nothing that a judge could find."""
+        hsms = [hsm for hsm in self.hsms() if hsm not in self.broken]
         kind = self.chance.choice(("unreachable", "unreachable", "lost-write"))
         missing = self.chance.sample(hsms, max(0, min(len(hsms) - 1, self.chance.choice((1, 1, 2)))))
         for hsm in missing:
@@ -265,6 +267,7 @@ class World:
     def break_hsm(self):
         for hsm in self.chance.sample(hsms := self.hsms(), min(1, len(hsms))):
             self.localhsm(f"fault set --hsm-id {hsm} --kind {self.pick(('unreachable', 'tamper'))}")
+            self.broken.add(hsm)
 
     def wait(self):
         self.localhsm(f"clock advance --by {self.pick(('10m', '6d', '10d'))}")

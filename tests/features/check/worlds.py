@@ -23,7 +23,9 @@ from oracle import MIXED, find_truth
 from people import State, follow
 
 SEEDS = range(1, 11)
-RETRIES = 12  # of the oracle, before a failure counts: chance decides which HSM hears a login or signs
+# Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
+# three fails 41 times in a row once in 16 million.
+RETRIES = 40
 ORDERS = 3    # each begins with another command, which is so tried alone
 ROUNDS = 8    # of checking and repairing, after which no command may be left
 
